@@ -138,6 +138,7 @@ export function controlOf(backend: Controlled, events: EventSink): NodeControl {
       paused.add(name);
       events.emit("node.paused", { node: name, paused: true });
     } else {
+      if (act === "wipe") events.emit("node.wiped", { node: name });
       frozen.delete(name);
       if (paused.delete(name)) events.emit("node.paused", { node: name, paused: false });
     }

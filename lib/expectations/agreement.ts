@@ -1,8 +1,16 @@
 import { formatDuration } from "../core/duration.ts";
+import { getOrMake } from "../core/get-or-make.ts";
 import { largest, smallest } from "../core/statistics/extremes.ts";
 import { NOTICE_MS } from "../evidence/folds/away.ts";
 import { foldChain } from "../evidence/folds/chain.ts";
-import { type FinalityEvidence, finalHeights, findDivergence, foldFinality } from "../evidence/folds/finality.ts";
+import { conflictSpan } from "../evidence/folds/final-conflict.ts";
+import {
+  type Divergence,
+  type FinalityEvidence,
+  finalHeights,
+  findDivergence,
+  foldFinality,
+} from "../evidence/folds/finality.ts";
 import { groupsEver } from "../evidence/folds/peering.ts";
 import { fullOccupancy } from "../evidence/folds/stake-alive.ts";
 import { slotsOf, type Window } from "../evidence/folds/window.ts";
@@ -22,6 +30,7 @@ import { healthyNetwork } from "../plan/forecast.ts";
 import { chance, figure } from "../plan/shown.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, notJudged, undecided } from "./findings.ts";
+import { lateIn, violation } from "./lateness.ts";
 
 /** Fitting raises the security parameter to at most this. Beyond it, the wait for finality would dwarf the run. */
 const MOST_FITTED_K = 40;
@@ -37,6 +46,14 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
   dependsOnPace: true,
   topics: ["lost-blocks"],
   awaitsFinality: true,
+
+  alarm() {
+    const finalAt = new Map<number, string>();
+    return (event) =>
+      event.type === "chain.view" &&
+      event.libHeight !== null &&
+      getOrMake(finalAt, event.libHeight, () => event.lib) !== event.lib;
+  },
 
   figures: () => ["naturalConflict", "nodes", "highestFinal", "lowestFinal", "firstConflict"],
 
@@ -81,9 +98,18 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
         return `block ${block.id}${when} is final at height ${divergence.height} for ${names(block.nodes)}`;
       });
       const held = divergence.blocks.map((block) => `${block.id.slice(0, 8)} on ${names(block.nodes)}`);
+      const text = `nodes differ at or below their LIB, first at height ${divergence.height}: ${held.join(", ")}`;
+      const span = conflictSpan(evidence.events, blocks, divergence);
+      const reverter = reverterIn(divergence, evidence.events);
       return {
         outcome: "failed",
-        summary: `nodes differ at or below their LIB, first at height ${divergence.height}: ${held.join(", ")}; in a healthy network this happens with probability ${natural.toExponential(1)}`,
+        summary: `${text}; in a healthy network this happens with probability ${natural.toExponential(1)}`,
+        // Healthy nodes part for good if blocks are late for long enough, but none gives up a final block.
+        violations: [
+          reverter === undefined
+            ? violation("final-blocks-conflict", text, lateIn(span))
+            : violation("final-block-reverted", text, { atMs: span.to }, reverter),
+        ],
         figures: { ...figures, firstConflict: divergence.height },
         limits: { conflicts: 0 },
         findings: listed(findings),
@@ -106,6 +132,13 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
     return { outcome: "passed", summary, figures, limits: { conflicts: 0 }, findings: [] };
   }),
 };
+
+/** Returns a node that finalised two of the conflicting blocks without a restart, which may have cost it its disk. */
+function reverterIn({ blocks }: Divergence, events: readonly RunEvent[]): string | undefined {
+  const restarted = new Set(events.flatMap((event) => (event.type === "node.ended" ? [event.node] : [])));
+  const holders = blocks.flatMap(({ nodes }) => [...new Set(nodes)]);
+  return holders.find((node, i) => holders.indexOf(node) < i && !restarted.has(node));
+}
 
 /** Returns the final height that all these nodes have. If some are further, it also names those that hold it down. */
 function reachText(chains: FinalityEvidence["chains"], nodes: ReadonlySet<string>): string {

@@ -2,10 +2,12 @@ import type { BlobLife, ChannelLife } from "../evidence/folds/blobs.ts";
 import { foldWipes, type Wipe } from "../evidence/folds/faults.ts";
 import { foldUndisturbed } from "../evidence/folds/undisturbed.ts";
 import type { Window } from "../evidence/folds/window.ts";
+import type { Lateness } from "../evidence/judgement/excuses.ts";
 import { atTime, counted, names } from "../evidence/text.ts";
 import type { EventOf } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Figure } from "../model/verdict.ts";
+import { lateIn } from "./lateness.ts";
 
 type Holder = NonNullable<BlobLife["read"]>["holders"][number];
 
@@ -123,7 +125,19 @@ export function judgeSamples({ events, plan }: Evidence, blobs: readonly BlobLif
       ),
     },
     findings: lost.map(explainSample),
+    cases: lost.map((sample) => readLateness(sent.get(sample.blob), sample)),
   };
+}
+
+/**
+ * Returns when a slow machine could have spoiled a read: a share can miss its holder during the dispersal, and a holder
+ * can miss a request. Changed data is a proof.
+ */
+export function readLateness(blob: BlobLife | undefined, read: Omit<Sample, "type">): Lateness {
+  const has = (outcome: Holder["outcome"]) => read.holders.some((holder) => holder.outcome === outcome);
+  if (has("corrupt") || (read.ok && read.data !== blob?.dispersed?.data)) return { atMs: read.t };
+  if (!blob?.dispersed || !has("missing")) return lateIn({ from: read.t - GRACE_MS, to: read.t });
+  return lateIn({ from: blob.intended, to: blob.dispersed.t });
 }
 
 /** Names the holders that answered. */

@@ -3,6 +3,8 @@ import type { Duration } from "../core/duration.ts";
 import type { ExpectationKind, OptionsSchema } from "../model/expectation.ts";
 import { agreement } from "./agreement.ts";
 import { bench } from "./bench.ts";
+import { chainRules } from "./chain-rules.ts";
+import { cleanStop } from "./clean-stop.ts";
 import { compatibility } from "./compatibility.ts";
 import { conservation } from "./conservation.ts";
 import { convergence } from "./convergence.ts";
@@ -14,7 +16,9 @@ import { faultRecovery } from "./fault-recovery.ts";
 import { includedIn, inclusionSamples } from "./inclusion-time.ts";
 import { keepUp } from "./keep-up.ts";
 import { leadership } from "./leadership.ts";
+import { ledger } from "./ledger.ts";
 import { liveness } from "./liveness.ts";
+import { logErrors } from "./log-errors.ts";
 import { logs } from "./logs.ts";
 import { noContradiction } from "./no-contradiction.ts";
 import { noUnexpectedExit } from "./no-unexpected-exit.ts";
@@ -52,7 +56,11 @@ const WITH_FIGURES = {
   "keep-up": keepUp,
   steps,
   compatibility,
+  ledger,
+  "chain-rules": chainRules,
   leadership,
+  "log-errors": logErrors,
+  "clean-stop": cleanStop,
 } as const;
 
 const thresholds = createThresholds(

@@ -11,6 +11,7 @@ import { positive } from "../plan/bounds.ts";
 import { USUAL_SLOTS } from "../plan/forecast.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, notJudged, resultWith } from "./findings.ts";
+import { lateIn, violated, violation } from "./lateness.ts";
 import { marginsOf } from "./margins.ts";
 
 const USUAL_MS = 10_000;
@@ -98,7 +99,18 @@ export const convergence: BuiltInExpectation<typeof schema> = {
     const isStale = ({ node }: Apart) => stale.some((one) => one.node === node);
     const unconverged = [...late, ...open].filter(({ apart }) => apart.length === 0 || !apart.every(isStale));
     const findings = listed([...stale.map((one) => staleText(one, inSlots)), ...unconverged.map(convergenceText)]);
-    const result = resultWith({ figures, limits: { withinMs, lagMs }, findings });
+    const violations = [
+      ...stale.map((one) => {
+        const span = { from: one.seenAt, to: one.reachedAt ?? window.closedAt };
+        return violation("node-fell-behind", staleText(one, inSlots), lateIn(span, one.lagMs - lagMs), one.node);
+      }),
+      ...late.map((one) => {
+        const span = { from: one.endedAt, to: one.sharedAt ?? window.closedAt };
+        const lateByMs = span.to - span.from - one.tiedMs - withinMs;
+        return violation("not-converged", convergenceText(one), lateIn(span, lateByMs));
+      }),
+    ];
+    const result = resultWith({ figures, limits: { withinMs, lagMs }, findings, ...violated(evidence, violations) });
     const behind = `${inSlots(longestLagMs)} behind the others, at most ${inSlots(lagMs)} allowed`;
     const limit = `at most ${formatDuration(withinMs)} allowed`;
     const faults = counted(own.length, "fault");

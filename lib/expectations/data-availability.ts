@@ -3,6 +3,7 @@ import { type BlobLife, foldBlobs } from "../evidence/folds/blobs.ts";
 import { foldWipes } from "../evidence/folds/faults.ts";
 import { latencyOf, MAX_UNHEALTHY_PERCENT } from "../evidence/folds/start.ts";
 import type { Window } from "../evidence/folds/window.ts";
+import { Excuses } from "../evidence/judgement/excuses.ts";
 import { LATENCY_FIGURES, latencyFigures } from "../evidence/latency.ts";
 import { counted, names } from "../evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
@@ -17,12 +18,14 @@ import {
   holdersOfBadShares,
   isReadBack,
   judgeSamples,
+  readLateness,
   shareFigures,
 } from "./blob-fate.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { outsideOutages } from "./fault-times.ts";
 import { conclude, inWindow, listed, percentOf, percentText } from "./findings.ts";
 import { unhealthyGenerators } from "./generator-health.ts";
+import { lateIn, tooMany, violated } from "./lateness.ts";
 import { marginsOf } from "./margins.ts";
 import type { Sample } from "./percentiles.ts";
 import { readBack, sampleBlobs } from "./read-back.ts";
@@ -105,11 +108,11 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
   const shares = checked.reduce((sum, blob) => sum + (blob.read?.holders.length ?? 0), 0);
   const badSharesPercent = shares === 0 ? 0 : percentOf(bad.length, shares);
   const spoiled = bad.length > 0 && badSharesPercent > limits.maxBadSharesPercent;
-  const blame = `; ${bad.length} of ${counted(shares, "share")} lost or corrupted by ${names(bad)} (at most ${limits.maxBadSharesPercent} % allowed)`;
+  const blame = `${bad.length} of ${counted(shares, "share")} lost or corrupted by ${names(bad)} (at most ${limits.maxBadSharesPercent} % allowed)`;
 
   const samples = judgeSamples(evidence, blobs, excused);
   const unsampled = samples.findings.length;
-  const missingSamples = `; ${counted(unsampled, "blob")} not returned by the surviving holders during the run`;
+  const missingSamples = `${counted(unsampled, "blob")} not returned by the surviving holders during the run`;
   const inclusion =
     sent.length === 0
       ? "no blob sent"
@@ -118,19 +121,45 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
     asked.length === 0
       ? "no blob read back"
       : `${read.length} of ${asked.length} read back (${percentText(readPercent)}, at least ${limits.minReadPercent} % needed)`;
-  const facts =
-    `${inscribed.length} of ${counted(channels.length, "inscription")} included (at least ${limits.minInscribedPercent} % needed), ` +
-    `${inclusion}, ${reading}${spoiled ? blame : ""}${unsampled > 0 ? missingSamples : ""}`;
-  const failed =
-    inscribedPercent < limits.minInscribedPercent ||
-    includedPercent < limits.minIncludedPercent ||
-    readPercent < limits.minReadPercent ||
-    unsampled > 0 ||
-    spoiled;
+  const opening = `${inscribed.length} of ${counted(channels.length, "inscription")} included (at least ${limits.minInscribedPercent} % needed)`;
+  // The terminal shortens a green line to its beginning, which should be about the blobs.
+  const facts = `${inclusion}, ${reading}, ${opening}${spoiled ? `; ${blame}` : ""}${unsampled > 0 ? `; ${missingSamples}` : ""}`;
+  const untilEnd = (from: number) => lateIn({ from, to: window.closedAt });
+  const ofReads = (lives: readonly BlobLife[]) =>
+    lives.flatMap((life) => (life.read ? readLateness(life, life.read) : []));
+  const spare = (least: number, of: readonly unknown[]) => (1 - least / 100) * of.length;
+  const broken = [
+    inscribedPercent < limits.minInscribedPercent && {
+      kind: "inscriptions-not-included",
+      text: opening,
+      cases: [untilEnd(window.openedAt)],
+      allowed: 0,
+    },
+    includedPercent < limits.minIncludedPercent && {
+      kind: "blobs-not-included",
+      text: inclusion,
+      cases: sent.filter(({ block }) => block === null).map(({ intended }) => untilEnd(intended)),
+      allowed: spare(limits.minIncludedPercent, sent),
+    },
+    readPercent < limits.minReadPercent && {
+      kind: "blobs-not-read",
+      text: reading,
+      cases: ofReads(asked.filter((blob) => !isReadBack(blob))),
+      allowed: spare(limits.minReadPercent, asked),
+    },
+    unsampled > 0 && { kind: "blobs-not-returned", text: missingSamples, cases: samples.cases, allowed: 0 },
+    spoiled && {
+      kind: "bad-shares",
+      text: blame,
+      cases: ofReads(checked.flatMap((blob) => holdersOfBadShares([blob], excused).map(() => blob))),
+      allowed: (limits.maxBadSharesPercent / 100) * shares,
+    },
+  ].flatMap((limit) => (limit ? tooMany(new Excuses(evidence.events), limit) : []));
   const wipes = foldWipes(evidence.events);
   const doubt = whyInconclusive(channels.length, sent.length, included.length - asked.length, unhealthy.length);
   return {
-    ...conclude(failed, doubt, [facts, ...planned.facts].join("; ")),
+    ...conclude(broken.length > 0, doubt, [facts, ...planned.facts].join("; ")),
+    ...violated(evidence, broken),
     figures: {
       channels: channels.length,
       inscribed: inscribed.length,

@@ -15,6 +15,7 @@ import type { Forecast } from "../model/workload.ts";
 import { runMs } from "../plan/forecast.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, undecided } from "./findings.ts";
+import { lateIn, violated, violation } from "./lateness.ts";
 import { AFTER_FAULT_MS } from "./propagation.ts";
 
 /** Options for checking that each leader's share of the blocks matches its stake. */
@@ -99,7 +100,10 @@ function judge(evidence: Evidence, window: Window, { falseAlarm }: Options): Jud
   const all = `${counted(blocks.length, "block")} by ${counted(led.length, "leader")}`;
   if (unfair.length > 0) {
     const summary = `${unfair.map(ledText).join("; ")}; ${all}`;
-    return { outcome: "failed", summary, figures, limits, findings: listed(unfair.map(ledText)) };
+    const whole = lateIn({ from: window.openedAt, to: window.closedAt });
+    const violations = unfair.map((one) => violation("unfair-share", ledText(one), whole, one.name));
+    const findings = listed(unfair.map(ledText));
+    return { outcome: "failed", summary, figures, limits, findings, ...violated(evidence, violations) };
   }
   if (undecidable.length > 0) {
     const who = names(undecidable.map(({ name }) => name));

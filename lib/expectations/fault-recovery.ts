@@ -3,6 +3,7 @@ import { counted, names } from "../evidence/text.ts";
 import { noOptions } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, resultWith } from "./findings.ts";
+import { lateIn, violated, violation } from "./lateness.ts";
 
 /**
  * Expects that every started fault takes effect and that the network recovers from it. The run fails if the network
@@ -19,7 +20,9 @@ export const faultRecovery: BuiltInExpectation<typeof noOptions> = {
   figures: () => ["planned", "skipped", "started", "healed", "unhealed", "ineffective"],
   describe: () => ["every fault takes effect, and its target then follows the chain again"],
 
-  judge: inWindow((evidence) => {
+  testedLess: ({ figures }) => Number(figures["healed"]) > 0,
+
+  judge: inWindow((evidence, window) => {
     const faults = foldFaults(evidence.events);
     const inState = (...states: readonly FaultLife["state"][]) => faults.filter(({ state }) => states.includes(state));
     const healed = inState("healed");
@@ -39,13 +42,16 @@ export const faultRecovery: BuiltInExpectation<typeof noOptions> = {
       unhealed: unhealed.length,
       ineffective: ineffective.length,
     };
-    const findings = listed(
-      [...unhealed, ...ineffective, ...inState("skipped", "planned")].map(
-        ({ fault, kind, target, state, seen }) =>
-          `${fault} (${kind} of ${target}) ${state}${seen === "" ? "" : `: ${seen}`}`,
-      ),
-    );
-    const result = resultWith({ figures, limits: { unhealed: 0, ineffective: 0 }, findings });
+    const findings = listed([...unhealed, ...ineffective, ...inState("skipped", "planned")].map(faultText));
+    const timeOf = (type: "fault.ended" | "fault.unhealed", { fault }: FaultLife) =>
+      evidence.events.find((event) => event.type === type && event.fault === fault)?.t;
+    const violations = unhealed.map((life) => {
+      const from = timeOf("fault.ended", life) ?? life.startedAt ?? life.intended;
+      const to = timeOf("fault.unhealed", life) ?? window.closedAt;
+      return violation("not-recovered", faultText(life), lateIn({ from, to }));
+    });
+    const limits = { unhealed: 0, ineffective: 0 };
+    const result = resultWith({ figures, limits, findings, ...violated(evidence, violations) });
     if (unhealed.length > 0) return result("failed", `${targets(unhealed)} did not recover; ${facts}`);
     if (ineffective.length > 0) {
       return result("inconclusive", `the faults on ${targets(ineffective)} had no visible effect; ${facts}`);
@@ -56,3 +62,7 @@ export const faultRecovery: BuiltInExpectation<typeof noOptions> = {
     return result("inconclusive", `no fault of this kind was started: ${kinds}; ${facts}`);
   }),
 };
+
+function faultText({ fault, kind, target, state, seen }: FaultLife): string {
+  return `${fault} (${kind} of ${target}) ${state}${seen === "" ? "" : `: ${seen}`}`;
+}

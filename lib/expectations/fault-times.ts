@@ -1,5 +1,6 @@
 import type { Span } from "../evidence/folds/away.ts";
 import { isFaultEvent } from "../evidence/folds/faults.ts";
+import { fullOccupancy } from "../evidence/folds/stake-alive.ts";
 import type { Start } from "../evidence/folds/start.ts";
 import { FAULT_KINDS } from "../faults/kinds.ts";
 import { hitsServices } from "../faults/services.ts";
@@ -32,10 +33,15 @@ export function faultTimes(
     }));
 }
 
+/** After a fault, it takes this many blocks until what it lost has been sent again and included. */
+const RESEND_BLOCKS = 6;
+/** If faults hold up more than this share of the sends, the run has tested too little of its load. */
+const MOST_HELD_UP = 1 / 3;
+
 interface Sends<Send> {
   /** All but those that were left out. */
   readonly judged: readonly Send[];
-  /** Those that could start on time, because they weren't due in an outage. */
+  /** Those that could start on time, because they weren't due in an outage, and no fault held them up. */
   readonly paced: readonly Send[];
   /** A fact for the summary, if any were left out. */
   readonly facts: readonly string[];
@@ -46,16 +52,25 @@ interface Sends<Send> {
  * nodes or the generator.
  */
 export function outsideOutages<Send extends Start>(
-  { events, plan }: Evidence,
+  evidence: Evidence,
   sends: readonly Send[],
   wasTaken: (send: Send) => boolean,
 ): Sends<Send> {
-  const outages = faultTimes(events, plan.topology.nodes).filter(({ stopsAll }) => stopsAll);
+  const { events, plan } = evidence;
+  const faults = faultTimes(events, plan.topology.nodes);
+  const outages = faults.filter(({ stopsAll }) => stopsAll);
   // A send may still be under way a slot after it was due.
   const isInOutage = ({ intended }: Send) =>
     outages.some(({ from, to }) => from - plan.consensus.slotMs <= intended && intended <= to);
   const judged = sends.filter((send) => !isInOutage(send) || wasTaken(send));
   const left = sends.length - judged.length;
   const facts = left === 0 ? [] : [`${left} more found no node during a planned outage of all nodes`];
-  return { judged, paced: sends.filter((send) => !isInOutage(send)), facts };
+  const due = sends.filter((send) => !isInOutage(send));
+  const afterMs = (RESEND_BLOCKS * plan.consensus.slotMs) / fullOccupancy(evidence);
+  const isHeldUp = ({ missed, wasBlocked, intended }: Send) =>
+    missed !== null && wasBlocked && faults.some(({ from, to }) => from <= intended && intended <= to + afterMs);
+  const paced = due.filter((send) => !isHeldUp(send));
+  const heldUp = due.length - paced.length;
+  if (heldUp === 0 || heldUp > MOST_HELD_UP * due.length) return { judged, paced: due, facts };
+  return { judged, paced, facts: [...facts, `${heldUp} not sent, because faults held up the earlier ones`] };
 }

@@ -17,7 +17,10 @@ export function unhealthyGenerators(
 ): readonly string[] {
   return [...Map.groupBy(starts, ({ workload }) => workload)].flatMap(([workload, own]) => {
     const reasons = own.map(({ missed }) => missed).filter((why) => why !== null);
-    const delays = own.map(({ intended, startedAt }) => (startedAt ?? intended) - intended);
+    // A send that waited for a wallet was still made, and its wait counts as latency.
+    const delays = own
+      .filter(({ wasBlocked }) => !wasBlocked)
+      .map(({ intended, startedAt }) => (startedAt ?? intended) - intended);
     const late = delays.filter((delay) => delay > slotMs).length;
     const percent = percentOf(reasons.length + late, own.length);
     if (percent <= maxPercent) return [];

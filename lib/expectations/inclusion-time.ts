@@ -47,7 +47,8 @@ export function limitTexts(limits: Limits): readonly string[] {
 export function slowness(included: readonly TxLife[], latencies: Readonly<Record<string, Figure>>, limits: Limits) {
   const samples = included.map(latencyOf);
   return limited(limits).map(({ limit, figure, name, percent, ms }) => {
-    const result = (outcome: Outcome, text: string) => ({ limit, ms, outcome, text });
+    const allowedCount = (1 - (percent ?? 100) / 100) * included.length;
+    const result = (outcome: Outcome, text: string) => ({ limit, ms, outcome, text, allowedCount });
     const value = latencies[figure];
     const allowed = `(at most ${formatDuration(ms)} allowed)`;
     if (typeof value !== "number") {

@@ -5,6 +5,7 @@ import { excused, foldMachineTrouble } from "../evidence/folds/machine-trouble.t
 import { unexplainedMs } from "../evidence/folds/silence.ts";
 import { foldStakeAlive, stakeOf } from "../evidence/folds/stake-alive.ts";
 import { slotAt, slotsOf, type Window } from "../evidence/folds/window.ts";
+import { Excuses } from "../evidence/judgement/excuses.ts";
 import { LATE_SLOTS } from "../evidence/judgement/natural-conflict.ts";
 import { atTime, counted, names, seconds } from "../evidence/text.ts";
 import { slownessMs } from "../faults/slowness.ts";
@@ -15,6 +16,7 @@ import type { Judgement } from "../model/verdict.ts";
 import { notNegative, positive } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, notJudged, resultWith, suspectsIn, switchedOffBy } from "./findings.ts";
+import { lateIn, violation } from "./lateness.ts";
 
 /** Busy nodes miss requests and messages for a few seconds. Both limits are this time, plus a number of slots. */
 const BUSY_MS = 30_000;
@@ -113,7 +115,8 @@ function judgeChains(evidence: Evidence, window: Window, options: Options): Judg
   if (hasStalled(evidence, window, found, options)) {
     const still = `${some([...found.running.keys()])} stalled: no chain grew in the last ${seconds(window.closedAt - found.grewAt)}`;
     const findings = listed([...found.running].map(([node, height]) => `${node} stayed at height ${height}`));
-    return excused({ ...result("failed", `${still}; ${OFF}`), findings }, foldMachineTrouble(events));
+    const violations = [violation("chain-stalled", still, lateIn({ from: found.grewAt, to: window.closedAt }))];
+    return new Excuses(events).weigh({ ...result("failed", `${still}; ${OFF}`), findings, violations }, true);
   }
   // A node on a branch of its own may have too little stake to make a block in time.
   if (healOf(events) === "late" && found.forked.length === 0) {

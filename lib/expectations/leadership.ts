@@ -31,7 +31,7 @@ export const leadership: BuiltInExpectation<typeof noOptions> = {
     const slots = Math.max(...open.map(({ share }) => Math.log(PROVEN) / Math.log1p(-share)));
     // The chain is slower without the suspect, and real nodes lose some of their blocks.
     const forMs = (3 * slots * window.slotMs) / fullOccupancy(evidence);
-    return { nodes: open.map(({ node }) => node), forMs };
+    return { nodes: open.map(({ node }) => node), forMs, alsoAfterSteps: true };
   }),
 
   judge(evidence) {
@@ -50,7 +50,7 @@ function judge(evidence: Evidence, window: Window): Judgement {
   const staked = evidence.plan.topology.nodes.filter(({ stake }) => stake > 0);
   const without = staked.filter(({ name }) => !led.has(name)).length;
   const blocks = [...led.values()].reduce((sum, count) => sum + count, 0);
-  return judgeViolations({
+  return judgeViolations(evidence, {
     facts:
       without === 0
         ? `all ${counted(staked.length, "node")} with stake made blocks, ${blocks} in all`

@@ -1,16 +1,18 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import { foldChain } from "../evidence/folds/chain.ts";
-import { foldStakeAlive, stakeOf } from "../evidence/folds/stake-alive.ts";
-import { slotsOf } from "../evidence/folds/window.ts";
-import { judgeLiveness } from "../evidence/judgement/liveness.ts";
-import { LIVENESS_PROMISE } from "../evidence/judgement/liveness-limits.ts";
+import { foldStakeAlive, fullOccupancy, stakeOf } from "../evidence/folds/stake-alive.ts";
+import { slotStart, slotsOf, type Window } from "../evidence/folds/window.ts";
+import { type ChainBlock, gapsOf, judgeLiveness } from "../evidence/judgement/liveness.ts";
+import { LIVENESS_PROMISE, livenessLimits, shortestWindow } from "../evidence/judgement/liveness-limits.ts";
 import { shortfallOf } from "../evidence/judgement/shortfall.ts";
 import { counted } from "../evidence/text.ts";
+import type { Finding, Judgement } from "../model/verdict.ts";
 import { shortestRunMs } from "../plan/forecast.ts";
 import { chance } from "../plan/shown.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
-import { inWindow, listed, percentText, undecided } from "./findings.ts";
+import { inWindow, listed, percentText, suspectsIn, undecided } from "./findings.ts";
+import { lateIn, violated, violation } from "./lateness.ts";
 import { marginsOf } from "./margins.ts";
 
 /** The error probabilities of the liveness tests. */
@@ -62,6 +64,20 @@ export const liveness: BuiltInExpectation<typeof schema> = {
     return [{ code: "NR-PLAN-WINDOW", path: "durationMs", message, hint }];
   },
 
+  /** Faults take stake away, which can leave a window a little too short. A few more slots then decide it. */
+  suspects: suspectsIn((evidence, window, promise) => {
+    if (!evidence.events.some(({ type }) => type === "fault.started")) return null;
+    const { nodes } = evidence.plan.topology;
+    const alive = foldStakeAlive(evidence.events, nodes, window);
+    const slots = slotsOf(window);
+    const limits = livenessLimits(
+      slots.map((slot) => evidence.occupancy(alive.stakes(slot), stakeOf(nodes))),
+      promise,
+    );
+    if (limits.conclusive || slots.length < shortestWindow(fullOccupancy(evidence), promise)) return null;
+    return { nodes: [], forMs: (window.closedAt - window.openedAt) / 3 };
+  }),
+
   judge: inWindow((evidence, window, promise) => {
     const { nodes } = evidence.plan.topology;
     const alive = foldStakeAlive(evidence.events, nodes, window);
@@ -90,6 +106,32 @@ export const liveness: BuiltInExpectation<typeof schema> = {
     const findings = listed([...judgement.findings, ...down]);
     const shortfall = shortfallOf(evidence, chain, alive, window);
     const summary = judgement.summary + without + (shortfall?.text ? `; ${shortfall.text}` : "");
-    return { ...judgement, summary, figures: { ...judgement.figures, ...shortfall?.figures }, findings };
+    const violations = judgement.outcome === "failed" ? violationsOf(judgement, canonical, window) : [];
+    const figures = { ...judgement.figures, ...shortfall?.figures };
+    return { ...judgement, summary, figures, findings, ...violated(evidence, violations) };
   }),
 };
+
+function violationsOf({ figures, limits }: Judgement, chain: readonly ChainBlock[], window: Window): Finding[] {
+  const [blocks, needed, allowed] = [
+    Number(figures["blocks"]),
+    Number(limits["minimumBlocks"]),
+    Number(limits["longestGap"]),
+  ];
+  const whole = { from: window.openedAt, to: window.closedAt };
+  const missingMs = ((needed - blocks) / Number(figures["expectedBlocks"])) * (whole.to - whole.from);
+  const tooFew = violation(
+    "too-few-blocks",
+    `${counted(blocks, "block")}, at least ${needed} needed`,
+    lateIn(whole, missingMs),
+  );
+  const gaps = gapsOf(window, chain).filter(({ slots, unseen }) => unseen === 0 && slots > allowed);
+  return [
+    ...(blocks < needed ? [tooFew] : []),
+    ...gaps.map(({ fromSlot, slots }) => {
+      const span = { from: slotStart(window, fromSlot), to: slotStart(window, fromSlot + slots) };
+      const text = `no block in ${counted(slots, "slot")} from slot ${fromSlot} on`;
+      return violation("gap-too-long", text, lateIn(span, (slots - allowed) * window.slotMs));
+    }),
+  ];
+}

@@ -19,6 +19,7 @@ export const noContradiction: BuiltInExpectation<typeof noOptions> = {
   needsChain: true,
   dependsOnPace: false,
   topics: ["contradictions"],
+  alarm: () => (event) => event.type === "node.contradiction",
   figures: () => ["equivocations", "contradictions", "blocks", "looks"],
   describe: () => ["no leader signs two blocks for one slot, and no node contradicts its own blocks"],
 

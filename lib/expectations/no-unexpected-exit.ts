@@ -33,6 +33,7 @@ export const noUnexpectedExit: BuiltInExpectation<typeof schema> = {
   dependsOnPace: false,
   topics: ["exits"],
   isMachineTime: () => true,
+  alarm: () => (event) => (event.type === "node.ended" || event.type === "service.ended") && !event.expected,
 
   figures: () => ["starts", "ends", "unexpected"],
   kindsOfFinding(_, { events }) {

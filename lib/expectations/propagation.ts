@@ -151,5 +151,7 @@ function keptText(kept: number, made: number, anonymous: number): string {
   if (made === 0) return `no node's blocks were checked, because no block's leader is known (${NO_LEADER})`;
   const rest =
     anonymous === 0 ? "" : `; ${counted(anonymous, "block")} of unknown leaders went unchecked (${NO_LEADER})`;
-  return `${kept} of ${counted(made, "block")} reached the chain, and no node lost too many${rest}`;
+  if (kept === made) return `all ${counted(made, "block")} reached the chain${rest}`;
+  // Leaders of the same slot compete, so a healthy chain may keep only half of all blocks.
+  return `every leader was heard: ${counted(kept, "block")} in the chain, and ${counted(made - kept, "rival")} for the same heights${rest}`;
 }

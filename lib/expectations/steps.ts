@@ -7,6 +7,7 @@ import type { Finding } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { resultWith } from "./findings.ts";
+import { lateIn, violation } from "./lateness.ts";
 
 const MOST_WARNINGS = 20;
 
@@ -35,7 +36,9 @@ export const steps: BuiltInExpectation<typeof noOptions> = {
     const failed = failedStep(events);
     if (failed?.ended?.failure) {
       const { expected, seen } = failed.ended.failure;
-      return result("failed", `${stepText(failed)} failed: expected ${expected}; last seen: ${seen}`);
+      const text = `${stepText(failed)} failed: expected ${expected}; last seen: ${seen}`;
+      const late = lateIn({ from: failed.startedAt, to: failed.startedAt + failed.ended.ms });
+      return { ...result("failed", text), violations: [violation("step-failed", text, late)] };
     }
     // byHand cancels a line with a mistake, goes on, and passes.
     const settled = new Set(passed.map(({ step }) => step));

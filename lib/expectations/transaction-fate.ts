@@ -1,6 +1,7 @@
 import { MAX_BLOCK_TXS } from "../chain/ledger.ts";
 import { getOrMake } from "../core/get-or-make.ts";
 import { binomialAtLeast } from "../core/statistics/binomial.ts";
+import type { Span } from "../evidence/folds/away.ts";
 import type { ChainEvidence, SeenEvent } from "../evidence/folds/chain.ts";
 import type { TxLife } from "../evidence/folds/transactions.ts";
 import { foldUndisturbed } from "../evidence/folds/undisturbed.ts";
@@ -53,6 +54,8 @@ interface Dropper {
   readonly summary: string;
   /** One finding for each dropped transaction. */
   readonly findings: readonly string[];
+  /** For each of them, the period from its acceptance until it was missed. */
+  readonly spans: readonly Span[];
 }
 
 /**
@@ -80,7 +83,7 @@ export function droppersOf(
   );
   const undisturbed = foldUndisturbed(evidence.events, evidence.plan.topology.nodes, window);
   const due = new Map<string, number>();
-  const dropped = new Map<string, string[]>();
+  const dropped = new Map<string, (Span & { readonly text: string })[]>();
   for (const life of accepted) {
     for (const [i, { node, t, duplicate }] of life.acceptances.entries()) {
       // Skip the current slot: its block may have been made before the transaction arrived.
@@ -96,15 +99,20 @@ export function droppersOf(
       if (again && !undisturbed(again.node, t, until)) continue;
       // Another block included the transaction, so the node did forward it.
       if (life.orphanedIn.some((id) => (chain.blocks.get(id)?.t ?? until) < until)) continue;
-      getOrMake(dropped, node, () => []).push(explainDrop(life, node, block, again?.node));
+      getOrMake(dropped, node, () => []).push({
+        from: t,
+        to: until,
+        text: explainDrop(life, node, block, again?.node),
+      });
     }
   }
-  return [...dropped].flatMap(([node, findings]) => {
+  return [...dropped].flatMap(([node, spans]) => {
+    const findings = spans.map(({ text }) => text);
     const all = due.get(node) ?? 0;
     if (binomialAtLeast(all, maxPercent / 100, findings.length) > falseAlarm) return [];
     const part = percentText(percentOf(findings.length, all));
     const summary = `${node} dropped ${findings.length} of ${all} transactions that it had accepted and should have included in its blocks (${part}, at most ${maxPercent} % allowed)`;
-    return [{ summary, findings }];
+    return [{ summary, findings, spans }];
   });
 }
 

@@ -3,20 +3,27 @@ import { foldChain } from "../evidence/folds/chain.ts";
 import { latencyOf, MAX_UNHEALTHY_PERCENT } from "../evidence/folds/start.ts";
 import { foldTransactions, type TxLife } from "../evidence/folds/transactions.ts";
 import type { Window } from "../evidence/folds/window.ts";
+import { Excuses } from "../evidence/judgement/excuses.ts";
 import { LATENCY_FIGURES, latencyFigures } from "../evidence/latency.ts";
 import { counted } from "../evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
-import type { Judgement } from "../model/verdict.ts";
+import type { Finding, Judgement } from "../model/verdict.ts";
 import { percent, positive } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { outsideOutages } from "./fault-times.ts";
 import { conclude, inWindow, listed, percentOf, percentText, worstOutcome } from "./findings.ts";
 import { unhealthyGenerators } from "./generator-health.ts";
 import { hopelessLimits, LATENCY_BOUNDS, limitTexts, slowness } from "./inclusion-time.ts";
+import { lateIn, tooMany, violated, violation } from "./lateness.ts";
 import { marginsOf } from "./margins.ts";
 import { minSamples } from "./percentiles.ts";
 import { droppersOf, explainLoss, explainRefusal } from "./transaction-fate.ts";
 import { judgeInvalid } from "./transaction-invalid.ts";
+import { examineLosses } from "./transaction-losses.ts";
+import { judgeViolations } from "./violations.ts";
+
+/** Drops that are only inferred from blocks need this margin for error. */
+const USUAL_DROPPED_PERCENT = 1;
 
 /** An optional latency limit in ms. */
 const latencyLimit = v.optional(v.nullable(positive), null);
@@ -27,8 +34,8 @@ const schema = v.strictObject({
   minIncludedPercent: v.optional(percent, 100),
   /** Maximum percentage of transactions that may be refused by every node. */
   maxRefusedPercent: v.optional(percent, 1),
-  /** Maximum percentage of its accepted transactions that a node may drop. */
-  maxDroppedPercent: v.optional(percent, 1),
+  /** Maximum percentage of its accepted transactions that a node may drop. A proven loss is allowed only if you raise it. */
+  maxDroppedPercent: v.optional(percent, USUAL_DROPPED_PERCENT),
   /** Highest probability that a node is blamed for drops although it keeps that limit; 1e-6 if it is left out. */
   falseAlarm: v.optional(v.pipe(v.number(), v.gtValue(0), v.ltValue(1))),
   /** Maximum percentage of starts that may be missed or over a slot late. Above it, the run is `inconclusive`. */
@@ -66,6 +73,9 @@ export const transactionInclusion: BuiltInExpectation<typeof schema> = {
     "includedPercent",
     "final",
     "dropped",
+    "resent",
+    "lossesAllowed",
+    "lossesNotAllowed",
     "inAbandonedBlocks",
     ...LATENCY_FIGURES,
     "invalid",
@@ -116,23 +126,45 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
   const droppers = droppersOf(evidence, window, accepted, chain, maxDroppedPercent, limits.falseAlarm);
   const drops = droppers.flatMap(({ findings }) => findings);
 
-  const facts = [
-    {
-      text: `${included.length} of ${accepted.length} accepted transactions included (${percentText(includedPercent)}, at least ${minIncludedPercent} % needed)`,
-      isBroken: includedPercent < minIncludedPercent,
-    },
-    {
-      text: `${refused.length} of ${started.length} refused by every node asked (at most ${maxRefusedPercent} % allowed)`,
-      isBroken: refusedPercent > maxRefusedPercent,
-    },
-    ...planned.facts.map((text) => ({ text, isBroken: false })),
-    ...slow.map(({ text, outcome }) => ({ text, isBroken: outcome === "failed" })),
-    ...forged.facts.map((text) => ({ text, isBroken: forged.failed })),
-    ...droppers.map(({ summary }) => ({ text: summary, isBroken: true })),
-  ];
-  const failed = forged.failed || facts.some(({ isBroken }) => isBroken);
+  const excuses = new Excuses(evidence.events);
+  const inclusion = `${included.length} of ${accepted.length} accepted transactions included (${percentText(includedPercent)}, at least ${minIncludedPercent} % needed)`;
+  const refusal = `${refused.length} of ${started.length} refused by every node asked (at most ${maxRefusedPercent} % allowed)`;
+  const broken: Finding[] = [];
+  if (includedPercent < minIncludedPercent) {
+    const cases = lost.map(({ intended }) => lateIn({ from: intended, to: window.closedAt }));
+    const allowed = (1 - minIncludedPercent / 100) * accepted.length;
+    broken.push(tooMany(excuses, { kind: "transactions-not-included", text: inclusion, cases, allowed }));
+  }
+  if (refusedPercent > maxRefusedPercent) {
+    const cases = refused.map(({ intended, refusals }) =>
+      lateIn({ from: intended, to: refusals.at(-1)?.t ?? window.closedAt }),
+    );
+    const allowed = (maxRefusedPercent / 100) * started.length;
+    broken.push(tooMany(excuses, { kind: "transactions-refused", text: refusal, cases, allowed }));
+  }
+  for (const { text, ms, allowedCount: allowed } of slow.filter(({ outcome }) => outcome === "failed")) {
+    const cases = included
+      .filter((life) => latencyOf(life) > ms)
+      .map((life) => lateIn({ from: life.intended, to: life.intended + latencyOf(life) }, latencyOf(life) - ms));
+    broken.push(tooMany(excuses, { kind: "transactions-slow", text, cases, allowed }));
+  }
+  if (forged.failed) broken.push(...forged.facts.map((text) => violation("invalid-transaction-accepted", text)));
+  for (const { summary: text, spans } of droppers) {
+    const cases = spans.map((span) => lateIn(span));
+    broken.push(tooMany(excuses, { kind: "transactions-dropped", text, cases, allowed: cases.length / 2 }));
+  }
+  const tolerated = maxDroppedPercent > USUAL_DROPPED_PERCENT ? maxDroppedPercent : 0;
+  const repairs = examineLosses(evidence, window, { accepted, chain }, tolerated);
+  const losses = judgeViolations(evidence, repairs);
+  const failed = broken.length > 0 || losses.outcome === "failed";
+  const repaired = repairs.facts === "" ? [] : [repairs.facts];
+  const facts = [inclusion, refusal, ...repaired, ...planned.facts, ...slow.map(({ text }) => text), ...forged.facts];
   // A failure names only the limits that broke. The figures have the rest.
-  const summary = facts.flatMap(({ text, isBroken }) => (isBroken === failed ? [text] : [])).join("; ");
+  const summary = (
+    failed
+      ? [...broken.map(({ text }) => text), ...(losses.outcome === "failed" ? [losses.summary, ...repaired] : [])]
+      : facts
+  ).join("; ");
   const whyInconclusive = () => {
     if (started.length === 0) return "no transaction was sent";
     if (accepted.length === 0) return "no transaction was accepted";
@@ -143,7 +175,9 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
     .filter((event) => event.type === "node.ended")
     .filter((end) => end.seq < window.closedSeq);
   return {
+    ...losses,
     ...conclude(failed, whyInconclusive(), summary),
+    ...violated(evidence, [...broken, ...(losses.violations ?? [])]),
     figures: {
       planned: all.length,
       started: started.length,
@@ -155,6 +189,7 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
       includedPercent,
       final: included.filter(({ finalAt }) => finalAt !== null).length,
       dropped: drops.length,
+      ...repairs.figures,
       inAbandonedBlocks: started.filter(({ orphanedIn }) => orphanedIn.length > 0).length,
       ...latencies,
       ...forged.figures,
@@ -168,6 +203,7 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
     },
     findings: listed([
       ...forged.findings,
+      ...losses.findings,
       ...drops,
       ...lost.map((life) => explainLoss(life, ends, chain)),
       ...refused.map(explainRefusal),

@@ -11,6 +11,7 @@ import { intendedWithin, loadStages } from "../traffic/transactions/load.ts";
 import { RATE_UNIT, transactionsIn } from "../traffic/transactions/options.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, undecided } from "./findings.ts";
+import { lateIn, violation } from "./lateness.ts";
 import { marginsOf } from "./margins.ts";
 
 /** The minimum rate at which transactions must be included in the chain. */
@@ -78,7 +79,9 @@ function judge(evidence: Evidence, window: Window, { atLeast, per }: Options): J
   const facts = `${counted(included, "transaction")} included during the drive, ${figure(rate)} per ${per} (at least ${figure(atLeast)} needed)`;
   // The network might have reached the rate if the generator had sent everything on time.
   const doubtful = rate < atLeast && rateOf(included + unsent) >= atLeast;
+  const late = lateIn({ from: began.t, to: ended.t }, (1 - rate / atLeast) * (ended.t - began.t));
   return {
+    ...(rate < atLeast && !doubtful && { violations: [violation("rate-too-low", facts, late)] }),
     outcome: rate >= atLeast ? "passed" : doubtful ? "inconclusive" : "failed",
     summary: doubtful ? `the generator itself was late with ${counted(unsent, "transaction")}; ${facts}` : facts,
     figures: { included, rate: Number(rate.toPrecision(4)), per },

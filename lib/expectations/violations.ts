@@ -1,3 +1,4 @@
+import type { Evidence } from "../model/expectation.ts";
 import type { Finding, Judgement } from "../model/verdict.ts";
 import { listed, MAX_FINDINGS } from "./findings.ts";
 
@@ -12,7 +13,7 @@ export interface Examined {
 }
 
 /** Returns the judgement of a check that fails exactly if a rule is broken. */
-export function judgeViolations(examined: Examined): Judgement {
+export function judgeViolations(_evidence: Evidence, examined: Examined): Judgement {
   const { facts, figures, violations, warnings = [] } = examined;
   const rest = { figures, limits: {}, ...(warnings.length > 0 && { warnings }) };
   const [worst] = violations;

@@ -150,6 +150,8 @@ export interface Act {
   during?(ctx: RunContext, until: number): Promise<void>;
   /** Checks whether the fault has taken effect, independently of the call that injected it. */
   look(ctx: RunContext): Promise<Look<string>>;
+  /** Returns the backend's own record of the effect, for a fault that `look` never saw; null if it has none. */
+  lookBack?(ctx: RunContext): string | null;
   /** Undoes the fault; absent if `begin` leaves nothing to undo. */
   end?(ctx: RunContext): Promise<void>;
   /** True if the effect can only be verified after `end`. For example, a wipe shows only once the node is back. */

@@ -136,6 +136,8 @@ export interface Cluster {
    * the node isn't running. Absent when nodes apply link conditions themselves.
    */
   filtered?(name: string): Promise<readonly FilteredPeer[] | null>;
+  /** Counts the messages that link conditions have delayed or dropped so far. Only a simulation knows that. */
+  impaired?(from: string, to: string): { readonly delayed: number; readonly dropped: number };
   /** Set if relays carry the links. The counts of `filtered` are then theirs, not the kernel's. */
   readonly isRelayed?: true;
   /** Returns the conditions of the links that are in force. Absent if the run didn't start the nodes' processes. */

@@ -1,4 +1,5 @@
 import * as v from "valibot";
+import { CHAIN_RULE_EVENTS } from "./chain-rules.ts";
 import { TRAFFIC_EVENTS } from "./traffic-events.ts";
 import type { Finding } from "./verdict.ts";
 
@@ -13,6 +14,7 @@ const finding = v.object({
   node: v.optional(v.string()),
   atMs: v.optional(ms),
   lateSinceMs: v.optional(ms),
+  lateByMs: v.optional(ms),
   fields: figures,
 });
 const findings: v.GenericSchema<readonly Finding[]> = v.array(finding);
@@ -103,8 +105,6 @@ export const EVENT_SCHEMAS = {
   "snapshot.saved": v.object({ name: v.string(), path: v.string(), nodes: v.array(id) }),
   /** The node answered for the first time since that start. */
   "node.answered": v.object({ node: id, start: int }),
-  /** The node reported for the first time since that start that it has finished bootstrapping. */
-  "node.online": v.object({ node: id, start: int }),
   /** The node has its peers and, if blobs are planned, its subnetwork membership. */
   "node.ready": v.object({ node: id, start: int, peers: int }),
   "node.ended": v.object({
@@ -217,12 +217,15 @@ export const EVENT_SCHEMAS = {
     said: v.string(),
     seen: v.string(),
   }),
+  ...CHAIN_RULE_EVENTS,
   /**
    * The judged window in slots, including both ends. `window.opened` has the first judged slot and the canonical height
    * at that time. `window.closed` has the last judged slot, which is old enough that observers have seen its block.
    */
   "window.opened": v.object({ slot: int, height: int }),
   "window.closed": v.object({ slot: int, height: int }),
+  /** The run stops its workloads and waits no longer, because this expectation has failed for good. */
+  "window.cut": v.object({ expectation: v.string() }),
   /**
    * CPU usage of the runner's machine, in percent: the time that it was busy, and the time stolen by its hypervisor.
    * Covers the drive, or the whole run if it ended earlier. Recorded only on Linux, and not in simulations.

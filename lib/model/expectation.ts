@@ -24,6 +24,7 @@ export interface Expectation {
   readonly name: string;
   /**
    * Set to `false` if an overloaded or stalled machine can't make this expectation fail. Failures then always count.
+   * If a judgement has `violations`, these decide instead.
    */
   readonly dependsOnPace?: boolean;
   /** Runs from the baseline to the end of the settle stage, until `ctx.signal` aborts. */
@@ -33,11 +34,13 @@ export interface Expectation {
   judge(evidence: Evidence): Judgement;
 }
 
-/** Nodes that may be broken, although the evidence doesn't prove it yet. */
+/** Nodes that may be broken, although the evidence doesn't prove it yet. None, if it only needs more time. */
 export interface Suspicion {
   readonly nodes: readonly string[];
   /** The longest time for which the run should go on to find out, in ms. */
   readonly forMs: number;
+  /** Set if a run whose steps have passed goes on for it too. */
+  readonly alsoAfterSteps?: true;
 }
 
 /** An object schema whose keys are the option names. Authors can also write a key that ends in `Ms` as a duration. */
@@ -52,15 +55,15 @@ export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, O
   /** Schema of its options, with their defaults. Unless their type says otherwise, functions get checked options. */
   readonly options: Schema;
   /**
-   * When a plan gets this expectation: always, with node control, with several programs, with the workload
+   * When a plan gets this expectation: always, with node control, with wallets, with several programs, with the workload
    * that adds it, or on request. A scenario can request any expectation except one of a workload that it lacks.
    */
-  readonly comes: "always" | "with-control" | "with-programs" | "with-workload" | "on-request";
+  readonly comes: "always" | "with-control" | "with-wallets" | "with-programs" | "with-workload" | "on-request";
   /** Set if a custom expectation of the same name replaces it, because older scenarios may already use the name. */
   readonly isReplaceable?: true;
   /** True if it judges the blockchain. Nodes without one can't have it. */
   readonly needsChain: boolean;
-  /** True if a stalled or overloaded machine can make it fail. Such a failure says nothing about the network. */
+  /** True if a stalled or overloaded machine can make it fail. If a judgement has `violations`, these decide instead. */
   readonly dependsOnPace: boolean;
   /** Set if it judges final blocks, so that the run has to wait until the drive's last blocks are final. */
   readonly awaitsFinality?: true;
@@ -104,6 +107,13 @@ export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, O
   whyFixed?(path: readonly string[]): Pick<Objection, "message" | "hint"> | null;
   /** Returns whom it suspects if the window closes now. The run then keeps the window open, and asks again. */
   suspects?(evidence: Evidence, options: Options): Suspicion | null;
+  /**
+   * Creates a test that sees each event once. If it returns true, the run soon judges this expectation, and ends early
+   * if it has failed. Only for expectations whose failure no later event can undo.
+   */
+  alarm?(): (event: RunEvent) => boolean;
+  /** Returns true if an inconclusive judgement only means that less was tested than planned. A search counts such a trial. */
+  testedLess?(judgement: Judgement): boolean;
   /** `observe`, `collect` and `judge` work as in {@link Expectation}. */
   observe?(ctx: RunContext, options: Options): Promise<void>;
   collect?(ctx: RunContext, options: Options): Promise<void>;

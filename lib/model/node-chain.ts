@@ -1,4 +1,5 @@
 import type { BlobId, Block, Genesis, HeaderId, NotePublicKey, Share } from "../chain/types.ts";
+import type { ChainProtocol } from "./chain-rules.ts";
 import type { LedgerClient } from "./ledger.ts";
 import type { NodeClient, Transport } from "./node-client.ts";
 import type { ServiceClient } from "./node-services.ts";
@@ -45,6 +46,18 @@ export interface NamedWallets {
   at(client: NodeClient): LedgerClient;
 }
 
+/** What a node's mempool does with a transaction. Any node keeps one while it runs, and takes it back from an abandoned block. */
+export interface MempoolRules {
+  /** True if a leader removes the transactions that don't apply to its block. */
+  readonly evictsWhenLeading: boolean;
+  /** False if the status of a transaction in the node's chain is `unknown`. */
+  readonly reportsIncluded: boolean;
+  /** A transaction crosses a working link within this time, in ms, even on a busy machine. */
+  readonly spreadMs: number;
+  /** After a fault, a node receives its neighbours' transactions again within this time, in ms. */
+  readonly reconnectMs: number;
+}
+
 /** The blockchain that the nodes of a kind make. Everything here follows from the plan, without any program. */
 export interface NodeChain {
   /** True if a client can predict a blob's message id. Then a channel can carry more than one blob per block. */
@@ -55,6 +68,10 @@ export interface NodeChain {
   readonly blobStep?: number;
   /** How long a restarted node's blocks may fail to reach any peer, in ms. Absent if they propagate immediately. */
   readonly unheardMs?: number;
+  /** What the rules of consensus and API need to know of these nodes. Without it, they are not judged. */
+  readonly protocol?: ChainProtocol;
+  /** Absent if the nodes promise too little to judge the loss of a transaction. */
+  readonly mempool?: MempoolRules;
   /** The default consensus parameters. Absent if they are the same as the embedded node's. */
   readonly consensus?: Consensus;
   /**

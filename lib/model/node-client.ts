@@ -12,6 +12,7 @@ import type {
   TxHash,
   TxStatus,
 } from "../chain/types.ts";
+import type { BlockUsage, FinalLine } from "./chain-rules.ts";
 import type { NodeConditions } from "./conditions.ts";
 import type { BlockOutline } from "./feed.ts";
 import type { LedgerClient } from "./ledger.ts";
@@ -182,6 +183,16 @@ export interface NodeClient {
   peerIds?(options?: CallOptions): Promise<readonly string[]>;
   /** Makes the node connect to an address, and waits until it has. Absent when the node kind can't be asked to. */
   dial?(address: string, options?: CallOptions): Promise<void>;
+  /** Opens the stream of the blocks that become final from now on. Absent when the node kind or backend has none. */
+  finalBlocks?(signal: AbortSignal): Promise<AsyncIterable<FinalLine>>;
+  /** Returns the ids of the final blocks in these slots, both included. Absent when the node kind can't tell. */
+  finalIn?(fromSlot: number, toSlot: number, options?: CallOptions): Promise<readonly HeaderId[]>;
+  /** Absent when the node kind has no prices. Each call returns null for a block that the node can't tell about. */
+  readonly market?: {
+    usage(id: HeaderId, options?: CallOptions): Promise<BlockUsage | null>;
+    /** Returns the prices of gas after a block that isn't below the last final one. */
+    prices(id: HeaderId, options?: CallOptions): Promise<{ execution: number; storage: number } | null>;
+  };
   /** Returns the tips of all branches that blocks may still extend. Absent when the node kind can't tell. */
   branches?(options?: CallOptions): Promise<readonly HeaderId[]>;
   /**

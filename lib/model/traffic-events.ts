@@ -41,6 +41,18 @@ export const TRAFFIC_EVENTS = {
      */
     made: v.optional(id),
   }),
+  /** A workload traces its transactions, and the nodes' mempools follow these rules. */
+  "mempool.rules": v.object({
+    evictsWhenLeading: v.boolean(),
+    reportsIncluded: v.boolean(),
+    spreadMs: ms,
+    reconnectMs: ms,
+  }),
+  /**
+   * The nodes were asked at `askedAt` about a transaction that a block had passed over, as one of `waiting` such
+   * transactions. `pending` and `unknown` list the nodes that gave these answers.
+   */
+  "tx.traced": v.object({ tx: id, askedAt: ms, waiting: int, pending: v.array(id), unknown: v.array(id) }),
   /** A node refused the transaction. `final` is true when no other node will be asked. */
   "tx.refused": v.object({
     tx: id,
@@ -52,7 +64,8 @@ export const TRAFFIC_EVENTS = {
   }),
   /**
    * A scheduled transaction was not sent because no wallet was free or it was more than a slot late. `generator` is
-   * true when the generator itself was late, which says nothing about the network.
+   * true when the generator itself was late, which says nothing about the network. `blocked` is true when it
+   * waited for a wallet in vain.
    */
   "tx.missed": v.object({
     workload: v.string(),
@@ -60,7 +73,10 @@ export const TRAFFIC_EVENTS = {
     intended: ms,
     why: v.string(),
     generator: v.optional(v.boolean()),
+    blocked: v.optional(v.literal(true)),
   }),
+  /** A scheduled transaction is sent late, because it had to wait for a free wallet. */
+  "tx.waited": v.object({ workload: v.string(), n: int }),
   /**
    * One step of the search for the highest rate, which tried `rate` starting at `from`. It counts transactions
    * scheduled from `countFrom` up to, but excluding, `countUntil`. `drained` is true if the chain had included them all
@@ -94,13 +110,14 @@ export const TRAFFIC_EVENTS = {
     data: v.string(),
   }),
   "blob.failed": v.object({ workload: v.string(), n: int, why: v.string() }),
-  /** A scheduled blob was not sent. `generator` is as in `tx.missed`. */
+  /** A scheduled blob was not sent. `generator` and `blocked` are as in `tx.missed`. */
   "blob.missed": v.object({
     workload: v.string(),
     n: int,
     intended: ms,
     why: v.string(),
     generator: v.optional(v.boolean()),
+    blocked: v.optional(v.literal(true)),
   }),
   /**
    * An included blob was read back. `ok` is true when the holders' shares were enough to recover it. `data` is then the

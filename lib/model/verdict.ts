@@ -54,8 +54,10 @@ export interface Finding {
   readonly node?: string | undefined;
   /** When it first showed, in ms on the run's clock. */
   readonly atMs?: number | undefined;
-  /** Set if something was late since this time, which a busy machine can explain. Absent for a proof. */
+  /** Set if something was late from this time until `atMs`, which a busy machine can explain. Absent for a proof. */
   readonly lateSinceMs?: number | undefined;
+  /** The time that was missing, if it is known. Trouble of that length explains the lateness. */
+  readonly lateByMs?: number | undefined;
   /** How often it happened; once by default. */
   readonly count?: number | undefined;
   readonly fields: Readonly<Record<string, Figure>>;

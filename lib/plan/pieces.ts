@@ -86,7 +86,7 @@ export class PieceResolver {
 
 /** Returns the expectations that are added to a plan automatically, keyed by name. */
 function defaultExpectations(
-  { nodeControl, programs = [] }: WrittenDocument,
+  { nodeControl, programs = [], wallets }: WrittenDocument,
   workloads: readonly PlannedPiece[],
   hasChain: boolean,
   kinds: Kinds,
@@ -94,7 +94,12 @@ function defaultExpectations(
   // A custom workload can stop nodes, whatever capabilities it declares.
   const others = workloads.filter(({ kind }) => kind !== STEPS);
   const control = nodeControl || others.some(({ kind, custom }) => custom || kinds.workloads.get(kind)?.controlsNodes);
-  const occasions = [...(programs.length > 1 ? ["with-programs"] : []), "always", ...(control ? ["with-control"] : [])];
+  const occasions = [
+    ...(programs.length > 1 ? ["with-programs"] : []),
+    "always",
+    ...(wallets.count > 0 || wallets.named?.length ? ["with-wallets"] : []),
+    ...(control ? ["with-control"] : []),
+  ];
   const pieces = [
     ...(hasSteps({ workloads }) ? [{ kind: STEPS, name: STEPS, options: {} }] : []),
     ...occasions

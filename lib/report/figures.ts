@@ -34,6 +34,7 @@ const NAMES = new Map<string, string | readonly [name: string, unit: Unit]>([
   ["lowestFinal", "lowest final height"],
   ["looks", "status reports"],
   ["ends", "exits"],
+  ["resent", "sent again"],
   ["unexpected", "unexpected exits"],
   ["reorgsDepth1", "reorgs of 1 block"],
   ["reorgsDepth2", "reorgs of 2 blocks"],

@@ -5,6 +5,7 @@ import type { Cluster } from "../model/cluster.ts";
 import type { PreparedNodes } from "../model/node-program.ts";
 import { hasLoad, hasSteps } from "../model/steps.ts";
 import { hasCode } from "./coded.ts";
+import { type EarlyEnd, untilEarlyEnd, watchForCertainFailure } from "./early-end.ts";
 import { endGuardian } from "./part-from-guardian.ts";
 import type { Network, Run } from "./run.ts";
 import { restartServices, startServices } from "./services/start.ts";
@@ -37,9 +38,10 @@ export async function conduct(run: Run): Promise<Conducted> {
   }
   const network = await boot(run);
   const window = openWindow(run, network, plan.durationMs);
-  await drive(run, network, window);
-  if (hasLoad(plan) || !hasSteps(plan)) await heal(run, network);
-  await settle(run, network, window, forecast.settleSlots * plan.consensus.slotMs);
+  const early = watchForCertainFailure(run, network);
+  await drive(run, network, window, early);
+  if (hasLoad(plan) || !hasSteps(plan)) await heal(run, network, early);
+  await settle(run, network, window, forecast.settleSlots * plan.consensus.slotMs, early);
   return await judge(run, window);
 }
 
@@ -64,15 +66,16 @@ async function baseline({ stages }: Run, { cluster, health }: Network): Promise<
  * until the nodes are healthy again. Nodes that crashed or froze by themselves stay as they are, and so do those that
  * steps left down.
  */
-async function heal(run: Run, network: Network): Promise<void> {
+async function heal(run: Run, network: Network, early: EarlyEnd): Promise<void> {
   const { cluster, dead, health, leftDown } = network;
   await run.stages.runForEvidence("heal", async (signal, timeoutMs) => {
     await cluster.control.release(signal);
+    if (early.signal.aborted) return;
     const down = new Set([...leftDown, ...dead]);
     const stopped = cluster.nodes().filter((node) => node.state === "stopped" && !down.has(node.planned.name));
     await Promise.all(stopped.map((node) => cluster.control.start(node.planned.name, signal)));
     await restartServices(run, network, signal);
-    await health.healed(down, timeoutMs, signal);
+    await untilEarlyEnd(early, signal, (inner) => health.healed(down, timeoutMs, inner));
   });
 }
 

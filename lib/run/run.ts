@@ -167,6 +167,8 @@ export interface Network {
   readonly dead: ReadonlySet<string>;
   /** Nodes that steps have stopped, or have yet to start. */
   readonly leftDown: Set<string>;
+  /** The files from which steps have taken a person's commands. */
+  readonly commandFiles: Set<string>;
   /** The time of slot 0 on the run's clock. */
   readonly chainStart: number;
   readonly feed: BlockFeed;

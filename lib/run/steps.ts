@@ -39,7 +39,12 @@ export function stepRunner(run: Run, network: Network, driveEnds: number, signal
     lookMs: deployer.simulate ? plan.consensus.slotMs / SIMULATED_LOOKS : LOOK_MS,
     outside: outside ?? ((work) => work()),
     folderOf: (node) => (deployer.name === "local" ? nodeFolder(folder.path, node) : undefined),
-    ...(!deployer.simulate && { openCommands }),
+    ...(!deployer.simulate && {
+      openCommands(name: string) {
+        network.commandFiles.add(name);
+        return openCommands(name);
+      },
+    }),
     snapshots: () => snapshotStore(run, network),
     sourceOf: (error) => userPlace(error?.stack ?? presentStack()),
   });

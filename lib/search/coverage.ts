@@ -1,6 +1,8 @@
 import { foldChain } from "../evidence/folds/chain.ts";
 import { foldFaults } from "../evidence/folds/faults.ts";
 import { foldReorganisations } from "../evidence/folds/reorganisations.ts";
+import { fingerprint } from "../evidence/text.ts";
+import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
 import { chaosIn } from "../faults/foresee.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { isExpectationThat } from "../model/traits.ts";
@@ -18,6 +20,8 @@ export interface Coverage {
   readonly sometimes: Readonly<Record<string, boolean>>;
   /** The other expectations that couldn't decide. */
   readonly undecided: readonly string[];
+  /** Why they couldn't, without numbers and names, so that equal reasons add up. */
+  readonly reasons: readonly string[];
   /** The code of each problem for which a drawn plan was refused. */
   readonly refused: readonly string[];
   /** An upper bound on the probability that healthy nodes fail this trial by chance. */
@@ -25,9 +29,15 @@ export interface Coverage {
 }
 
 /** Returns true if an expectation only asks for states, so that it is judged over the whole search. */
-export function isAboutStates({ kind, expectation }: JudgedExpectation, customs: Customs): boolean {
+function isAboutStates({ kind, expectation }: JudgedExpectation, customs: Customs): boolean {
   // Only the trials that draw an upgrade can show that programs are compatible.
   return isExpectationThat("namesStates")({ kind }) || customs.expectations.get(expectation)?.isState === true;
+}
+
+/** Returns true if a trial counts although this judgement is inconclusive. Its coverage lacks what wasn't tested. */
+export function leavesTrialDecided(judged: JudgedExpectation, customs: Customs): boolean {
+  const testedLess = judged.outcome === "inconclusive" && BUILT_IN_EXPECTATIONS.get(judged.kind)?.testedLess?.(judged);
+  return testedLess === true || isAboutStates(judged, customs);
 }
 
 export function coverageOf(
@@ -45,13 +55,19 @@ export function coverageOf(
     "overlapping faults": faults.some(({ healedAt }, i) => (healedAt ?? 0) > (faults[i + 1]?.startedAt ?? Infinity)),
   };
   const asked = judged.filter((one) => isAboutStates(one, customs));
-  const open = judged.filter((one) => one.outcome === "inconclusive" && !asked.includes(one));
+  const open = judged.filter((one) => one.outcome === "inconclusive" && !leavesTrialDecided(one, customs));
   return {
     faults: faults.map(({ fault, kind }) => written.get(fault) ?? kind),
     states: Object.entries(states).flatMap(([state, isReached]) => (isReached ? [state] : [])),
     sometimes: Object.fromEntries(asked.flatMap(statesIn)),
     undecided: open.map(({ expectation }) => expectation),
+    reasons: open.map(reasonOf),
   };
+}
+
+/** An inconclusive summary begins with its doubt. */
+function reasonOf({ expectation, summary }: JudgedExpectation): string {
+  return `${expectation}: ${fingerprint(summary.replace(/(?:validator|executor)-\d+(?:(?:, | and )(?:validator|executor)-\d+)+/g, "nodes").replace(/;.*/s, ""))}`;
 }
 
 function statesIn({ kind, expectation, outcome, figures, limits }: JudgedExpectation): [string, boolean][] {
@@ -67,11 +83,12 @@ export class CoverageTotals {
   readonly states = new Map<string, number>();
   readonly sometimes = new Map<string, number>();
   readonly undecided = new Map<string, number>();
+  readonly reasons = new Map<string, number>();
   readonly refused = new Map<string, number>();
   falseAlarm = 0;
 
   add(coverage: Coverage): void {
-    for (const list of ["faults", "states", "undecided", "refused"] as const) {
+    for (const list of ["faults", "states", "undecided", "reasons", "refused"] as const) {
       for (const name of coverage[list]) count(this[list], name);
     }
     for (const [name, isReached] of Object.entries(coverage.sometimes)) count(this.sometimes, name, Number(isReached));

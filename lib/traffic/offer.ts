@@ -28,6 +28,8 @@ export interface Offered {
   offeredAt: number;
   /** The last node that accepted the transaction; undefined if none has. */
   node: string | undefined;
+  /** When it did, in ms on the run's clock. */
+  acceptedAt?: number;
 }
 
 interface Offer {

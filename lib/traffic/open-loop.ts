@@ -37,6 +37,10 @@ export interface OpenLoopOptions extends Stretch {
   readonly clock: Clock;
   /** A send that is delayed for longer than this is skipped. */
   readonly patienceMs: number;
+  /** Lets a send that was blocked wait for this long instead. */
+  readonly blockedPatienceMs?: number | undefined;
+  /** Called for each send that begins after it was blocked for longer than `patienceMs`. */
+  waited?(start: PlannedStart): void;
   /** Called for each send at its scheduled time. */
   plan(start: PlannedStart): void;
   /** Tries to send. @returns null on success, otherwise the reason why the send has to wait */
@@ -57,6 +61,8 @@ export class OpenLoop {
   readonly #waiting: PlannedStart[] = [];
   /** Why the queue of waiting sends is blocked; null if it is not. */
   #blockedBy: string | null = null;
+  /** The last send that was waiting while the queue was blocked. */
+  #lastBlocked = -1;
   #intended = 0;
 
   constructor(options: OpenLoopOptions) {
@@ -94,14 +100,18 @@ export class OpenLoop {
 
   /** Retries the waiting sends, oldest first. Call it whenever a wallet or channel becomes free. */
   dispatch(): void {
-    const { clock, patienceMs, begin } = this.#options;
+    const { clock, patienceMs, blockedPatienceMs = patienceMs, begin, waited } = this.#options;
     for (let next = this.#waiting[0]; next; next = this.#waiting[0]) {
       const lateMs = clock.now() - next.intended;
-      if (lateMs > patienceMs) {
+      if (lateMs > (next.n <= this.#lastBlocked ? blockedPatienceMs : patienceMs)) {
         this.#miss(next, `the generator itself was ${formatDuration(lateMs)} late`);
       } else {
         this.#blockedBy = begin(next);
-        if (this.#blockedBy !== null) return;
+        if (this.#blockedBy !== null) {
+          this.#lastBlocked = this.#waiting.at(-1)?.n ?? next.n;
+          return;
+        }
+        if (lateMs > patienceMs) waited?.(next);
       }
       this.#waiting.shift();
     }
@@ -118,7 +128,7 @@ export class OpenLoop {
 export function transactionLoop(
   { clock, events, plan }: RunContext,
   workload: string,
-  options: Stretch & Pick<OpenLoopOptions, "begin"> & Partial<Pick<OpenLoopOptions, "plan">>,
+  options: Stretch & Pick<OpenLoopOptions, "begin"> & Partial<Pick<OpenLoopOptions, "plan" | "blockedPatienceMs">>,
 ): OpenLoop {
   return new OpenLoop({
     ...options,
@@ -128,7 +138,8 @@ export function transactionLoop(
       events.emit("tx.planned", { workload, ...start });
       options.plan?.(start);
     },
+    waited: ({ n }) => events.emit("tx.waited", { workload, n }),
     miss: (start, why, generator) =>
-      events.emit("tx.missed", { workload, ...start, why, ...(generator && { generator }) }),
+      events.emit("tx.missed", { workload, ...start, why, ...(generator ? { generator } : { blocked: true }) }),
   });
 }

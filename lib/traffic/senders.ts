@@ -3,13 +3,18 @@ import type { TxHash } from "../chain/types.ts";
 import { bytesToHex } from "../core/bytes.ts";
 import type { RunningNode } from "../model/cluster.ts";
 import type { BlockFeed, HeadChange } from "../model/feed.ts";
+import { hasOwnPace } from "../model/node-kind.ts";
 import type { RunContext } from "../model/run-context.ts";
+import { blockIntervalMs } from "../plan/forecast.ts";
 import { type Offered, offerToNodes, type Refusal, requestError } from "./offer.ts";
 import { type PlannedStart, type Schedule, transactionLoop } from "./open-loop.ts";
 import { allIncluded, untilOver, WorkloadStage } from "./stage.ts";
+import { recordMempoolRules, traceWaiting } from "./tracing.ts";
 
 /** An accepted transaction is resent to another node if this many blocks pass without including it. */
 const PATIENCE_BLOCKS = 5;
+/** On real nodes, a send waits for a free sender for the mean time of this many blocks. */
+const WAIT_BLOCKS = 6;
 
 /** A node's answer: the transaction that it accepted, or its reason for a refusal. */
 export type SentAnswer = { readonly tx: TxHash } | Refusal;
@@ -55,10 +60,13 @@ export class Senders {
   /** Runs the schedule until the drive ends. @param what the word for a sender in messages, such as `wallet` */
   async drive(ctx: RunContext, schedule: Schedule, what: string): Promise<void> {
     const stage = new WorkloadStage(this.#workload, ctx);
+    recordMempoolRules(ctx);
     const loop = transactionLoop(ctx, this.#workload, {
       from: ctx.clock.now(),
       until: ctx.driveEnds,
       schedule,
+      // Only a block frees a sender, and where few slots have one, the next is many slots away.
+      blockedPatienceMs: hasOwnPace(ctx.nodeKind) ? WAIT_BLOCKS * blockIntervalMs(ctx.plan, ctx.nodeKind) : undefined,
       begin: (start) => {
         const sender = this.#next();
         if (!sender)
@@ -128,6 +136,10 @@ export class Senders {
       const isFinal = [...sent.txs].some((tx) => (feed.txDepth(tx) ?? 0) >= plan.consensus.k);
       if (isFinal) for (const tx of sent.txs) this.#byTx.delete(tx);
     }
+    traceWaiting(
+      stage,
+      [...this.#pending].map((sent) => ({ ...sent, tx: [...sent.txs].at(-1) })),
+    );
     this.#offerOverdue(stage);
   }
 
@@ -169,6 +181,7 @@ export class Senders {
       events.emit("tx.accepted", { tx: attempt, node: taken.node, made: tx });
       sent.offeredAt = feed.head().height;
       sent.node = taken.node;
+      sent.acceptedAt = ctx.clock.now();
       sent.txs.add(tx);
       this.#byTx.set(tx, sent);
       this.#numbers.set(tx, n);

@@ -84,6 +84,8 @@ const LAZY_MODULES = {
   poseidon2: "lib/nodes/real/poseidon2.ts",
   "node-client": "lib/nodes/client/node-client.ts",
   "undici-transport": "lib/nodes/client/undici-transport.ts",
+  "chain-rules": "lib/expectations/chain-rules/rules.ts",
+  "chain-rules-observe": "lib/expectations/chain-rules/observe.ts",
   senders: "lib/traffic/senders.ts",
   "inscriptions-workload": "lib/traffic/inscriptions/workload.ts",
   "transactions-workload": "lib/traffic/transactions/workload.ts",

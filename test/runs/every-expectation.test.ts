@@ -28,7 +28,7 @@ interface Shown {
 interface Row {
   readonly passes: Shown;
   readonly fails: Shown | string;
-  readonly inconclusive: Shown | "it is not judged instead";
+  readonly inconclusive: Shown;
   /**
    * A stricter limit for the run that passes, as `recheck --set expectations.<name>.<option>=<value>` sets it, and the
    * new outcome.
@@ -132,12 +132,6 @@ const ROWS: Readonly<Record<string, Row>> = {
     inconclusive: { run: runs.cutShort, says: /nothing to judge/ },
     tighter: { set: "withinMs", value: "1s", to: "failed" },
   },
-  leadership: {
-    passes: { run: runs.healthy, says: /^all 5 nodes with stake made blocks/ },
-    fails: { run: runs.leaderless, says: /^(validator-2) made no block after its start/ },
-    inconclusive: "it is not judged instead",
-    tighter: "it has no limit",
-  },
   liveness: {
     passes: { run: runs.healthy, says: /blocks in \d+ slots/ },
     fails: { run: runs.stalled, says: /no block in slots \d+ to \d+/ },
@@ -174,7 +168,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     tighter: { set: "maxSilenceMs", value: "1s", to: "failed" },
   },
   propagation: {
-    passes: { run: runs.partlyWithheld, says: /blocks reached the chain, and no node lost too many/ },
+    passes: { run: runs.partlyWithheld, says: /every leader was heard: \d+ blocks in the chain, and \d+ rivals/ },
     fails: { run: runs.withheld, says: /block ([0-9a-f]{64}) of (validator-3) in slot \d+ is not in the chain/ },
     inconclusive: { run: runs.cutShort, says: /nothing to judge/ },
     tighter: { set: "maxLostPercent", value: "0", to: "failed" },
@@ -303,9 +297,7 @@ test("each built-in expectation is listed under its own kind", () => {
 for (const [kind, { passes, fails, inconclusive, tighter }] of Object.entries(ROWS)) {
   test(`${kind} passes`, () => shows(kind, "passed", passes));
   if (typeof fails !== "string") test(`${kind} fails and names the cause`, () => shows(kind, "failed", fails));
-  if (typeof inconclusive !== "string") {
-    test(`${kind} is inconclusive without enough evidence`, () => shows(kind, "inconclusive", inconclusive));
-  }
+  test(`${kind} is inconclusive without enough evidence`, () => shows(kind, "inconclusive", inconclusive));
   if (tighter !== "it has no limit") {
     test(`a recheck of ${kind} with a stricter limit is ${tighter.to}`, async () => {
       const recorded = await passes.run();

@@ -75,9 +75,6 @@ export const quiet = simulated("quiet", (written) =>
   written.topologyWith((t) => t.networkFull().validators(3)).withRunDuration("20s"),
 );
 
-/** validator-2 follows the chain, but makes no block. */
-export const leaderless = simulated("leaderless", misbehave(2, { kind: "stop-leading" }));
-
 /** Steps that wait for this many peers, of which there is one. */
 const awaitingPeers = (count: number) =>
   simulated("stepped", (written) =>

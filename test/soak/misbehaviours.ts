@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import test, { after } from "node:test";
+import { RULE_CASES } from "../../lib/cli/selftest/rule-cases.ts";
 import { MISBEHAVIOURS, type Misbehaviour } from "../../lib/devnet/misbehaviour/misbehaviour.ts";
 import { caughtBy, fiveNodes, withCulprit, withFrozen } from "../support/misbehaviours.ts";
 import type { SimulatedRun } from "../support/simulate.ts";
@@ -14,7 +15,14 @@ type Kind = Misbehaviour["kind"] | typeof HANG;
 /** A node that stops following, stops answering or never gets a block in. */
 const MUST: readonly Kind[] = ["stall", HANG, "withhold-blocks"];
 /** These bugs need faults, and this scenario has none. */
-const LATENT: readonly Kind[] = ["ban-peers-after-pause", "skip-storing-download", "leak-import-workers"];
+const LATENT: readonly Kind[] = [
+  "lose-abandoned-transactions",
+  "ban-peers-after-pause",
+  "skip-storing-download",
+  "leak-import-workers",
+];
+/** The selftest shows that `chain-rules` catches these. */
+const BY_RULES = RULE_CASES.map(({ misbehaviour }) => misbehaviour?.kind);
 const SETTINGS: Partial<Record<Kind, Readonly<Record<string, number>>>> = {
   "serve-old-tip": { slots: 30 },
   "lie-about-height": { by: 5 },
@@ -51,7 +59,10 @@ async function cell(kind: Kind, fromSlot: number): Promise<string> {
   return caught.length === SEEDS.length ? names : `${names}, in ${caught.length} of ${SEEDS.length} runs`;
 }
 
-for (const kind of [...MISBEHAVIOURS.filter((each) => !LATENT.includes(each)), HANG] as const) {
+for (const kind of [
+  ...MISBEHAVIOURS.filter((each) => !LATENT.includes(each) && !BY_RULES.includes(each)),
+  HANG,
+] as const) {
   const must = MUST.includes(kind) ? "is caught by name" : "is judged";
   test(`${kind} in one of five nodes ${must}, from the start and from mid-run`, async () => {
     rows.push(`| \`${kind}\` | ${await cell(kind, 0)} | ${await cell(kind, MID_SLOT)} |`);

@@ -17,6 +17,7 @@ export type Row = readonly [label: string, text: string | null | undefined, copi
 
 const LABEL_COLUMNS = 15;
 const MOST_LINES = 3;
+const MOST_REASONS = 3;
 
 export function rowsText(rows: readonly Row[], screen: Screen): string {
   const columns = Math.max(40, screen.columns()) - LABEL_COLUMNS;
@@ -69,6 +70,7 @@ export function exploreResult(search: Exploration) {
     states: Object.fromEntries(coverage.states),
     sometimes: Object.fromEntries(coverage.sometimes),
     undecided: Object.fromEntries(coverage.undecided),
+    reasons: Object.fromEntries(coverage.reasons),
     refused: Object.fromEntries(coverage.refused),
     falseAlarm: coverage.falseAlarm,
     firstError: search.firstError,
@@ -117,7 +119,7 @@ export function exploreText(result: ExploreResult, screen: Screen): string {
   return `\n${blocks.join("\n")}`;
 }
 
-type Counted = "verdicts" | "undecided" | "faults" | "pairs" | "states" | "sometimes" | "refused";
+type Counted = "verdicts" | "undecided" | "reasons" | "faults" | "pairs" | "states" | "sometimes" | "refused";
 
 export function coverageRows(result: Pick<ExploreResult, Counted | "trials" | "falseAlarm">): Row[] {
   const total = (counts: Counts) => Object.values(counts).reduce((sum, one) => sum + one, 0);
@@ -129,6 +131,10 @@ export function coverageRows(result: Pick<ExploreResult, Counted | "trials" | "f
         .join(", "),
     ],
     ["undecided", countsText(result.undecided)],
+    ...Object.entries(result.reasons)
+      .sort(([, a], [, b]) => b - a)
+      .slice(0, MOST_REASONS)
+      .map(([reason, trials], i): Row => [i === 0 ? "because" : "", `${reason} (${counted(trials, "trial")})`]),
     ["faults", result.trials > 0 ? countsText(result.faults) : null],
     ["pairs", result.trials > 0 ? pairsText(result.pairs) : null],
     ["states", countsText({ ...result.states, ...result.sometimes })],

@@ -28,6 +28,7 @@ const COUNTS = {
   states: counts,
   sometimes: counts,
   undecided: counts,
+  reasons: v.optional(counts, {}),
   refused: counts,
 };
 const schema = v.object({
@@ -100,6 +101,7 @@ function totalsOf(shards: readonly ShardResult[]) {
     states: sums("states"),
     sometimes: sums("sometimes"),
     undecided: sums("undecided"),
+    reasons: sums("reasons"),
     refused: sums("refused"),
   };
 }

@@ -8,7 +8,7 @@ import { RefusedPlan } from "../../plan/problem.ts";
 import { type ResolvedPlan, resolve } from "../../plan/resolve.ts";
 import { verdictOf } from "../../run/stages/judge.ts";
 import { startRun } from "../../run/start.ts";
-import { coverageOf, isAboutStates } from "../../search/coverage.ts";
+import { coverageOf, leavesTrialDecided } from "../../search/coverage.ts";
 import { documentOf, fixedSchedule, withFaults } from "../../search/document.ts";
 import { drawScenario } from "../../search/draw.ts";
 import { failuresOf } from "../../search/failure.ts";
@@ -102,7 +102,7 @@ async function runJob(
     onStart: () => (event) => void events.push(event),
   });
   const report = await started.report;
-  const judged = report.expectations.filter((one) => !isAboutStates(one, customs));
+  const judged = report.expectations.filter((one) => !leavesTrialDecided(one, customs));
   const isJudged = job.type === "draw" && report.verdict === "inconclusive" && judged.length > 0;
   const { verdict, why } = isJudged ? verdictOf(judged, events) : report;
   // The next run needn't wait for the disk. The search removes whatever is left when it ends.

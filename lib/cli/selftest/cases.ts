@@ -5,6 +5,7 @@ import type { Json } from "../../model/plan.ts";
 import type { WrittenPlan } from "../../plan/written.ts";
 import type { ChaosBuilder } from "../../scenario/chaos.ts";
 import { type ScenarioBuilder, scenario } from "../../scenario/scenario.ts";
+import { RULE_CASES } from "./rule-cases.ts";
 
 /** Every case has this many validators, followed by one executor. */
 const VALIDATORS = 4;
@@ -67,7 +68,7 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
     misbehaviour: { kind: "withhold-blocks", fromSlot: BEGINS },
     nodes: [1, 2, 3, 4],
     drive: "120s",
-    extend: (it) => it.expectConsensusLiveness(),
+    extend: (it) => pastConflicts(it).expectConsensusLiveness(),
   },
   {
     name: "never-lead",
@@ -167,11 +168,43 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
   },
   {
     name: "drop-few-transactions",
-    what: "one node forgets 1 % of the transactions that it accepts",
-    caught: null,
-    misbehaviour: { kind: "drop-transactions", percent: 1 },
-    nodes: [2],
+    what: "every node forgets one in twenty of the transactions that it accepts",
+    caught: { expectation: "transaction-inclusion", names: [/-\d forgot \d+ accepted transaction/] },
+    misbehaviour: { kind: "drop-transactions", percent: 5 },
+    nodes: [0, 1, 2, 3, 4],
+    drive: LONG_DRIVE,
     extend: withTransactions,
+  },
+  {
+    name: "withhold-transactions",
+    what: "one node never gossips its transactions",
+    caught: { expectation: "transaction-inclusion", names: [/validator-2 didn't pass on \d+ transaction/] },
+    misbehaviour: { kind: "withhold-transactions" },
+    nodes: [2],
+    drive: "120s",
+    extend: withTransactions,
+  },
+  {
+    name: "ignore-gossiped-transactions",
+    what: "the node with most of the stake takes no transactions from its neighbours",
+    caught: { expectation: "transaction-inclusion", names: [/validator-2 didn't take \d+ transaction/] },
+    misbehaviour: { kind: "ignore-gossiped-transactions" },
+    nodes: [2],
+    drive: LONG_DRIVE,
+    extend: (it) => withTransactions(it).topologyWith((t) => t.stake(2, 16_000)),
+  },
+  {
+    name: "lose-abandoned-transactions",
+    what: "every node loses the transactions of the blocks that it abandons",
+    caught: {
+      expectation: "transaction-inclusion",
+      names: [/-\d lost \d+ accepted transactions? in a reorganisation/],
+    },
+    misbehaviour: { kind: "lose-abandoned-transactions" },
+    nodes: [0, 1, 2, 3, 4],
+    drive: LONG_DRIVE,
+    extend: (it) =>
+      withFaults((chaos) => chaos.partition({ every: "24s", for: "8s", targets: minority() }))(withTransactions(it)),
   },
   {
     name: "accept-double-spends",
@@ -244,7 +277,8 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
     caught: { expectation: "fault-recovery", names: [/validator-2/] },
     misbehaviour: { kind: "ban-peers-after-pause" },
     nodes: [0, 1, 2, 3, 4],
-    extend: withFaults((chaos) => chaos.pause({ at: "10s", for: "8s", targets: "validator-2" })),
+    extend: (it) =>
+      withFaults((chaos) => chaos.pause({ at: "10s", for: "8s", targets: "validator-2" }))(pastConflicts(it)),
   },
   {
     name: "skip-storing-download",
@@ -264,13 +298,15 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
     misbehaviour: { kind: "leak-import-workers" },
     nodes: [0, 1, 2, 3, 4],
     drive: "120s",
-    extend: withFaults((chaos) =>
-      chaos
-        .restart({ at: "6s", targets: "validator-2" })
-        .pause({ at: "46s", for: "8s", targets: "validator-2" })
-        .partition({ at: "76s", for: "8s", targets: "validator-2" }),
-    ),
+    extend: (it) =>
+      withFaults((chaos) =>
+        chaos
+          .restart({ at: "6s", targets: "validator-2" })
+          .pause({ at: "46s", for: "8s", targets: "validator-2" })
+          .partition({ at: "76s", for: "8s", targets: "validator-2" }),
+      )(pastConflicts(it)),
   },
+  ...RULE_CASES,
   ...["a", "b", "c"].map((round) => ({
     name: `healthy-${round}`,
     what: "honest nodes under all kinds of traffic, judged by every expectation",
@@ -312,6 +348,11 @@ export function selftestPlan({
     .withRunDuration(drive)
     .build();
   return { ...written, sites: new Map() };
+}
+
+/** A conflict of final blocks would end the run before the case's own expectation has failed. */
+function pastConflicts(it: ScenarioBuilder): ScenarioBuilder {
+  return it.without("agreement");
 }
 
 function withFaults(add: (chaos: ChaosBuilder) => ChaosBuilder): (it: ScenarioBuilder) => ScenarioBuilder {

@@ -20,6 +20,7 @@ export class VirtualLinks {
   common: LinkModel;
   readonly #seed: string;
   readonly #outgoing = new Map<string, Outgoing>();
+  readonly #impaired = new Map<string, { delayed: number; dropped: number }>();
 
   constructor(seed: string, common: LinkModel) {
     this.#seed = seed;
@@ -47,12 +48,19 @@ export class VirtualLinks {
     return !this.#from(a).imposed.get(b)?.blocked && !this.#from(b).imposed.get(a)?.blocked;
   }
 
+  /** Counts the messages that imposed conditions have delayed or dropped on a link. */
+  impaired(from: string, to: string) {
+    return getOrMake(this.#impaired, `${from}>${to}`, () => ({ delayed: 0, dropped: 0 }));
+  }
+
   /** Returns when a message sent at `now` arrives, or undefined if it is lost. */
   arrival(from: string, to: string, now: number): number | undefined {
     const links = this.#from(from);
     const imposed = links.imposed.get(to);
     const travel = this.#travel(from, to, imposed ? worse(this.common, imposed) : this.common);
+    if (travel === undefined && imposed?.loss) this.impaired(from, to).dropped++;
     if (travel === undefined) return undefined;
+    if (imposed && imposed.delayMs + imposed.jitterMs > 0) this.impaired(from, to).delayed++;
     if (imposed === undefined) return now + travel;
     const arrival = Math.max(now + travel, links.lastArrival.get(to) ?? 0);
     links.lastArrival.set(to, arrival);

@@ -86,7 +86,7 @@ class NodeMachine implements Machine {
     const verifier = new Verifier(genesis, consensus, memo, rules);
     const tree = new BlockTree(genesis, verifier.origin.state, consensus);
     if (snapshot) restoreTree(tree, verifier, snapshot);
-    const mempool = new Mempool(verifier, config.mempoolCapacity);
+    const mempool = new Mempool(verifier, config.mempoolCapacity, config.losesAbandoned);
     const node = { config, outbox, now: () => this.#now };
     this.#tree = tree;
     this.#shares = new Shares(node, snapshot?.shares ?? []);

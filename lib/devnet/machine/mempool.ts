@@ -29,6 +29,7 @@ export interface Selection {
 export class Mempool {
   readonly #verifier: Verifier;
   readonly #capacity: number;
+  readonly #losesAbandoned: boolean;
   /**
    * Pending transactions by hash, with one version for each claimed owner. A hash doesn't cover the owner's proof, and
    * the true owner is unknown until the inputs exist.
@@ -43,7 +44,8 @@ export class Mempool {
   added = 0;
   removed = 0;
 
-  constructor(verifier: Verifier, capacity = CAPACITY) {
+  constructor(verifier: Verifier, capacity = CAPACITY, losesAbandoned = false) {
+    this.#losesAbandoned = losesAbandoned;
     this.#capacity = capacity;
     this.#verifier = verifier;
   }
@@ -168,7 +170,7 @@ export class Mempool {
         const { hash, takes } = txFacts(signed);
         const restorable =
           !this.#pending.has(hash) && !tip.included.has(hash) && !takes.some((place) => lib.taken.has(place));
-        if (restorable) this.#insert(signed);
+        if (restorable && !this.#losesAbandoned) this.#insert(signed);
       }
     }
     for (const node of move.finalised) for (const signed of txsOf(node)) this.#ruleOut(signed);

@@ -33,6 +33,8 @@ export interface MachineConfig {
   readonly neighbours: readonly string[];
   /** Overrides the maximum number of pending transactions. */
   readonly mempoolCapacity?: number;
+  /** Plants a bug: the transactions of abandoned blocks don't return to the mempool. */
+  readonly losesAbandoned?: true;
 }
 
 /** Messages between nodes. Gossip goes to neighbours; DA messages go directly to the node concerned. */
@@ -130,6 +132,8 @@ export interface Machine {
    * at the LIB and after 512 ids. Empty if `from` is unknown or below the LIB.
    */
   headers(from?: HeaderId, to?: HeaderId): readonly HeaderId[];
+  /** Returns how often the stream of final blocks has this block. Only a misbehaving node has this method. */
+  timesStreamed?(id: HeaderId): number;
   /** Returns the tips of all live branches, including the canonical one. */
   branchTips(): readonly HeaderId[];
   /** Returns a stored block of any fork; null for unknown ids and genesis. */

@@ -3,9 +3,9 @@ import { type Block, type HeaderId, ZERO_ID } from "../../chain/types.ts";
 import { signInscription } from "../../chain/wallet.ts";
 import { bytesToHex } from "../../core/bytes.ts";
 import { deriveBytes } from "../../core/random.ts";
-import type { Message, Output, Snapshot } from "../machine/types.ts";
+import type { Message, Output } from "../machine/types.ts";
 import { Disguise } from "./disguise.ts";
-import type { Misbehaviour, MisbehaviourOf } from "./misbehaviour.ts";
+import type { MisbehaviourOf } from "./misbehaviour.ts";
 
 /** A leader that withholds its blocks. */
 export class WithholdsBlocks extends Disguise<MisbehaviourOf<"withhold-blocks">> {
@@ -72,14 +72,4 @@ export class Equivocates extends Disguise<MisbehaviourOf<"equivocate">> {
     this.warn(`signs a second block for slot ${header.slot}: 0x${id} and 0x${twin.id}`);
     return twin;
   }
-}
-
-/** A node that makes no blocks. Its state machine does that by itself, once it starts from {@link withoutLeading}. */
-export class StopsLeading extends Disguise<MisbehaviourOf<"stop-leading">> {}
-
-/** Returns the state that a node starts from. A node never proposes in or before the last slot in which it did. */
-export function withoutLeading(snapshot: Snapshot | null, misbehave?: Misbehaviour): Snapshot | null {
-  if (misbehave?.kind !== "stop-leading" || (misbehave.afterRestart && !snapshot?.tip)) return snapshot;
-  const empty = { blocks: [], tip: null, lib: null, shares: [], sampled: [] };
-  return { ...(snapshot ?? empty), lastProposedSlot: Number.MAX_SAFE_INTEGER };
 }

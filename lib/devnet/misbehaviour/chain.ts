@@ -31,7 +31,13 @@ export class ServesOldTip extends Disguise<MisbehaviourOf<"serve-old-tip">> {
   }
 
   override headers(from?: HeaderId, to?: HeaderId): readonly HeaderId[] {
-    return this.machine.headers(from ?? this.info().tip, to);
+    const { tip, lib } = this.info();
+    const ids = [from ?? tip];
+    for (let block = this.machine.block(from ?? tip); block && block.id !== to && block.id !== lib; ) {
+      ids.push(block.header.parent);
+      block = this.machine.block(block.header.parent);
+    }
+    return this.active ? ids : this.machine.headers(from, to);
   }
 
   override branchTips(): readonly HeaderId[] {

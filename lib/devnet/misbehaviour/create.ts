@@ -1,14 +1,34 @@
 import { createMachine } from "../machine/machine.ts";
 import { createSharedMemo, type SharedMemo } from "../machine/shared-memo.ts";
 import type { Machine, MachineConfig, Snapshot } from "../machine/types.ts";
-import { Equivocates, StopsLeading, WithholdsBlocks, withoutLeading } from "./blocks.ts";
+import { Equivocates, WithholdsBlocks } from "./blocks.ts";
+import {
+  ChangesOldBlocks,
+  CutsHeaders,
+  configOf,
+  Dozes,
+  ForgetsFinalBlock,
+  GarblesFinalStream,
+  LosesOldBlocks,
+  MisdatesBlock,
+  StartsWrong,
+  StepsBack,
+  snapshotOf,
+} from "./broken-rules.ts";
 import { LiesAboutHeight, ServesOldTip } from "./chain.ts";
 import type { Disguised } from "./disguise.ts";
 import { BansPeersAfterPause, LeaksImportWorkers, SkipsStoringDownload } from "./latent-bugs.ts";
 import type { Misbehaviour, MisbehaviourOf } from "./misbehaviour.ts";
 import { CorruptsShares, LosesShares, WithholdsShares } from "./shares.ts";
 import { Stalls } from "./stall.ts";
-import { AcceptsDoubleSpends, DOUBLE_SPENDING, DropsTransactions } from "./transactions.ts";
+import {
+  AcceptsDoubleSpends,
+  DOUBLE_SPENDING,
+  DropsTransactions,
+  IgnoresGossipedTransactions,
+  LosesAbandonedTransactions,
+  WithholdsTransactions,
+} from "./transactions.ts";
 
 export interface NodeMachineConfig extends MachineConfig {
   /** The node is honest if this is absent. */
@@ -22,11 +42,27 @@ const DISGUISES: {
   ) => Machine;
 } = {
   "withhold-blocks": WithholdsBlocks,
-  "stop-leading": StopsLeading,
+  "stop-leading": StartsWrong,
   "drop-transactions": DropsTransactions,
+  "withhold-transactions": WithholdsTransactions,
+  "ignore-gossiped-transactions": IgnoresGossipedTransactions,
+  "lose-abandoned-transactions": LosesAbandonedTransactions,
   equivocate: Equivocates,
   "serve-old-tip": ServesOldTip,
   "lie-about-height": LiesAboutHeight,
+  "forget-recent-blocks": StartsWrong,
+  "forget-final-block": ForgetsFinalBlock,
+  "misplace-final-block": StartsWrong,
+  "step-back": StepsBack,
+  "keep-first-branch": StartsWrong,
+  "run-ahead": StartsWrong,
+  "misdate-block": MisdatesBlock,
+  "cut-headers": CutsHeaders,
+  "lose-old-blocks": LosesOldBlocks,
+  "change-old-blocks": ChangesOldBlocks,
+  "skip-final-blocks": GarblesFinalStream,
+  "repeat-final-blocks": GarblesFinalStream,
+  doze: Dozes,
   "accept-double-spends": AcceptsDoubleSpends,
   "lose-shares": LosesShares,
   "corrupt-shares": CorruptsShares,
@@ -39,17 +75,19 @@ const DISGUISES: {
 
 /** Like `createMachine`, but wraps the state machine if the node is configured to misbehave. */
 export function createNodeMachine(
-  config: NodeMachineConfig,
+  given: NodeMachineConfig,
   snapshot: Snapshot | null,
   now: number,
   memo: SharedMemo = createSharedMemo(),
 ): Machine {
-  const { misbehave } = config;
+  const { misbehave } = given;
+  const config =
+    misbehave?.kind === "lose-abandoned-transactions" ? { ...given, losesAbandoned: true as const } : given;
   // Results computed under different ledger rules must not be shared with honest nodes.
   const machine =
     misbehave?.kind === "accept-double-spends"
       ? createMachine(config, snapshot, now, createSharedMemo(), DOUBLE_SPENDING)
-      : createMachine(config, withoutLeading(snapshot, misbehave), now, memo);
+      : createMachine(configOf(config, misbehave), snapshotOf(snapshot, misbehave), now, memo);
   return misbehave ? disguise({ machine, config }, misbehave.kind, misbehave) : machine;
 }
 

@@ -5,6 +5,11 @@ const fromSlot = v.optional(v.pipe(v.number(), v.integer(), v.minValue(0)), 0);
 /** The percentage of blocks, transactions, shares or pauses that are affected. */
 const percent = v.optional(v.pipe(v.number(), v.gtValue(0), v.maxValue(100)), 100);
 const whole = v.pipe(v.number(), v.integer(), v.minValue(1));
+const by = v.pipe(
+  v.number(),
+  v.integer(),
+  v.check((value) => value !== 0, "must not be 0"),
+);
 
 /** The `misbehave` field of an embedded node's configuration: a kind of misbehaviour and its options. */
 export const MisbehaviourSchema = v.variant("kind", [
@@ -14,20 +19,44 @@ export const MisbehaviourSchema = v.variant("kind", [
   v.strictObject({ kind: v.literal("stop-leading"), afterRestart: v.optional(v.boolean(), false) }),
   /** Accepts transactions from clients and neighbours, but drops them. */
   v.strictObject({ kind: v.literal("drop-transactions"), percent, fromSlot }),
+  /** Keeps transactions and includes them in its own blocks, but sends them to nobody. */
+  v.strictObject({ kind: v.literal("withhold-transactions"), percent, fromSlot }),
+  /** Takes transactions from clients, but none from its neighbours. */
+  v.strictObject({ kind: v.literal("ignore-gossiped-transactions"), fromSlot }),
+  /** Doesn't take the transactions of abandoned blocks back into its mempool. */
+  v.strictObject({ kind: v.literal("lose-abandoned-transactions") }),
   /** Signs two blocks for a slot that it leads. Some neighbours get one, the rest get the other. */
   v.strictObject({ kind: v.literal("equivocate"), percent, fromSlot }),
   /** Reports its chain to clients and neighbours as it was `slots` slots ago. */
   v.strictObject({ kind: v.literal("serve-old-tip"), slots: whole, fromSlot }),
   /** Reports its tip's height plus `by`, which may be negative. */
-  v.strictObject({
-    kind: v.literal("lie-about-height"),
-    by: v.pipe(
-      v.number(),
-      v.integer(),
-      v.check((by) => by !== 0, "must not be 0"),
-    ),
-    fromSlot,
-  }),
+  v.strictObject({ kind: v.literal("lie-about-height"), by, fromSlot }),
+  /** Loads only its final blocks when it restarts. */
+  v.strictObject({ kind: v.literal("forget-recent-blocks") }),
+  /** Reports the genesis as its last final block for three slots after each start. */
+  v.strictObject({ kind: v.literal("forget-final-block") }),
+  /** Finalises a block when k plus `by` blocks lie on it. */
+  v.strictObject({ kind: v.literal("misplace-final-block"), by }),
+  /** Reports its chain without the last two blocks in every tenth slot. */
+  v.strictObject({ kind: v.literal("step-back"), fromSlot }),
+  /** Keeps the branch that it saw first, whatever the rule for ties. */
+  v.strictObject({ kind: v.literal("keep-first-branch") }),
+  /** Begins each slot one slot too soon. */
+  v.strictObject({ kind: v.literal("run-ahead") }),
+  /** Reports slot 0 for the first block from `fromSlot` on. */
+  v.strictObject({ kind: v.literal("misdate-block"), fromSlot }),
+  /** Leaves the oldest id out of each list of headers. */
+  v.strictObject({ kind: v.literal("cut-headers"), fromSlot }),
+  /** Doesn't serve blocks that are more than k slots older than its last final one. */
+  v.strictObject({ kind: v.literal("lose-old-blocks"), fromSlot }),
+  /** Serves such blocks with another slot. */
+  v.strictObject({ kind: v.literal("change-old-blocks"), fromSlot }),
+  /** Leaves blocks out of its stream of final blocks. */
+  v.strictObject({ kind: v.literal("skip-final-blocks"), percent, fromSlot }),
+  /** Sends blocks twice in its stream of final blocks. */
+  v.strictObject({ kind: v.literal("repeat-final-blocks"), percent, fromSlot }),
+  /** Does nothing for `slots` slots, but still responds to chain queries. */
+  v.strictObject({ kind: v.literal("doze"), slots: whole, fromSlot }),
   /** Accepts, relays and proposes transactions with spent inputs, and accepts blocks that contain them. */
   v.strictObject({ kind: v.literal("accept-double-spends") }),
   /** Acknowledges shares but doesn't keep them. */

@@ -3,7 +3,7 @@ import { ledgerHash } from "../../chain/suite.ts";
 import type { SignedTx } from "../../chain/types.ts";
 import { verifyTx } from "../../chain/verify-tx.ts";
 import { LEDGER_RULES, type LedgerRules } from "../machine/ledger-rules.ts";
-import type { Input, Output } from "../machine/types.ts";
+import type { Input, Message, Output } from "../machine/types.ts";
 import { Disguise } from "./disguise.ts";
 import type { MisbehaviourOf } from "./misbehaviour.ts";
 
@@ -22,6 +22,23 @@ export class DropsTransactions extends Disguise<MisbehaviourOf<"drop-transaction
     return verifyTx(signed).ok && this.affects(ledgerHash(signed.tx.ledger));
   }
 }
+
+/** A node that never gossips transactions. They reach the chain only in its own blocks. */
+export class WithholdsTransactions extends Disguise<MisbehaviourOf<"withhold-transactions">> {
+  protected override filterMessage(message: Message): Message | null {
+    return message.type === "tx" && this.affects(ledgerHash(message.tx.tx.ledger)) ? null : message;
+  }
+}
+
+/** A node whose blocks have only the transactions of its own clients. */
+export class IgnoresGossipedTransactions extends Disguise<MisbehaviourOf<"ignore-gossiped-transactions">> {
+  protected override filterInput(input: Input): { readonly input: Input | null } {
+    return { input: input.type === "message" && input.message.type === "tx" ? null : input };
+  }
+}
+
+/** A node that loses transactions in a reorganisation. It needs no overrides: its mempool is configured to do that. */
+export class LosesAbandonedTransactions extends Disguise<MisbehaviourOf<"lose-abandoned-transactions">> {}
 
 /** A node that allows double spending. It needs no overrides: {@link DOUBLE_SPENDING} does all the work. */
 export class AcceptsDoubleSpends extends Disguise<MisbehaviourOf<"accept-double-spends">> {}

@@ -68,6 +68,7 @@ export function foldBlobs(
     if (event.type === "blob.dispersed") getOrMake(dispersals, blob, () => []).push(event);
     if (event.type === "blob.failed") blob.failed = event.why;
     if (event.type === "blob.missed") blob.missed = event.why;
+    if (event.type === "blob.missed" && event.blocked) blob.wasBlocked = true;
   }
 
   const byMessage = new Map<MessageId | null, SeenEvent>();

@@ -115,11 +115,11 @@ function winnersBySlot(events: readonly RunEvent[], window: Window): ReadonlyMap
   return winners;
 }
 
-function sharesOf({ plan, occupancy }: Omit<Evidence, "judgementOf">): ReadonlyMap<string, number> {
+function sharesOf({ events, plan, occupancy }: Omit<Evidence, "judgementOf">): ReadonlyMap<string, number> {
   const { nodes } = plan.topology;
   const total = stakeOf(nodes);
   // At any pace of the chain, the chance is at least the share of the stake.
-  const knowsPace = plan.nodeSource === undefined && plan.chain?.deploymentPatch === undefined;
+  const knowsPace = events.some((event) => event.type === "chain.protocol" && event.isPlanned);
   if (!knowsPace) return new Map(nodes.map(({ name, stake }) => [name, stake / total]));
   // Occupancy leaves out the blocks that Blend turns into rivals, but their leaders did lead.
   const won = (stakes: readonly number[]) => 1 / (1 / occupancy(stakes, total) - blendDelaySlots(plan));

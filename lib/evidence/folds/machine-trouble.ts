@@ -20,11 +20,12 @@ const MAX_BUSY_PERCENT = 95;
 /**
  * Describes problems of the machine that invalidate timing results, one sentence each. They count from the start of the
  * chain, because a network that forks in its first slots stays forked.
+ * @param last the last event that counts; by default the end of the judged window
  */
-export function foldMachineTrouble(events: readonly RunEvent[]): readonly string[] {
+export function foldMachineTrouble(events: readonly RunEvent[], last?: RunEvent): readonly string[] {
   const scheduled = events.find((event) => event.type === "chain.scheduled");
   if (!scheduled) return [];
-  const closed = events.find((event) => event.type === "window.closed") ?? events.at(-1);
+  const closed = last ?? events.find((event) => event.type === "window.closed") ?? events.at(-1);
   const since = events.filter(({ seq }) => seq > scheduled.seq && seq <= (closed?.seq ?? 0));
   const judgedSeq = events.find((event) => event.type === "expectation.judged")?.seq ?? Number.POSITIVE_INFINITY;
   const wholeMs = (closed?.t ?? 0) - scheduled.t;

@@ -11,6 +11,8 @@ export interface Start {
   readonly startedAt: number | null;
   /** Why the generator skipped the send; null if it did not. */
   readonly missed: string | null;
+  /** Set if it was skipped or late because no wallet or channel was free. Older runs didn't record that. */
+  readonly wasBlocked?: true;
   /** The nodes that were tried, in order. */
   readonly askedOf: readonly string[];
   /** The canonical block that contains the transaction or blob when the window closes. */

@@ -11,6 +11,8 @@ export interface Acceptance {
   readonly t: number;
   /** True if the node already had the transaction. */
   readonly duplicate: boolean;
+  /** The transaction's id, if the node built it. */
+  readonly made?: TxHash;
 }
 
 export interface TxRefusal {
@@ -60,6 +62,11 @@ export function foldTransactions(events: readonly RunEvent[], untilSeq = Number.
       if (!life) continue;
       life.missed = event.why;
       life.missedByGenerator = event.generator ?? false;
+      if (event.blocked) life.wasBlocked = true;
+    }
+    if (event.type === "tx.waited") {
+      const life = numbered(event.workload).get(event.n);
+      if (life) life.wasBlocked = true;
     }
     if (event.type === "tx.invalid") {
       const life = numbered(event.workload).get(event.n);
@@ -78,7 +85,10 @@ export function foldTransactions(events: readonly RunEvent[], untilSeq = Number.
     if (event.type === "tx.accepted") {
       const life = byTx.get(event.tx);
       if (!life) continue;
-      life.acceptances = [...life.acceptances, { node: event.node, t: event.t, duplicate: event.duplicate ?? false }];
+      life.acceptances = [
+        ...life.acceptances,
+        { node: event.node, t: event.t, duplicate: event.duplicate ?? false, ...(event.made && { made: event.made }) },
+      ];
       if (event.made === undefined) continue;
       life.tx = event.made;
       byTx.set(event.made, life);

@@ -41,7 +41,7 @@ export function judgeLiveness(evidence: LivenessEvidence, promise: LivenessPromi
   const limits = livenessLimits(slotsOf(evidence.window).map(evidence.occupancy), promise);
   const { slots } = limits;
   const blocks = evidence.blocks.filter((block) => block.slot >= fromSlot && block.slot <= toSlot);
-  const gaps = gapsOf(evidence, blocks);
+  const gaps = gapsOf(evidence.window, evidence.blocks);
   const unseen = gaps.reduce((sum, gap) => sum + gap.unseen, 0);
   const count = blocks.length + unseen;
   const longest = gaps.filter((gap) => gap.unseen === 0).reduce((most, gap) => Math.max(most, gap.slots), 0);
@@ -53,7 +53,7 @@ export function judgeLiveness(evidence: LivenessEvidence, promise: LivenessPromi
     `longest gap ${counted(longest, "slot")}, at most ${limits.longestGap} allowed`;
   return {
     outcome: failed ? "failed" : doubt === null ? "passed" : "inconclusive",
-    summary: doubt === null ? facts : `${facts}; ${doubt}`,
+    summary: doubt === null ? facts : `${doubt}; ${facts}`,
     figures: {
       slots,
       blocks: count,
@@ -73,10 +73,10 @@ export function judgeLiveness(evidence: LivenessEvidence, promise: LivenessPromi
 }
 
 /** Returns the gaps between blocks and at both ends of the window. */
-function gapsOf(evidence: LivenessEvidence, blocks: readonly ChainBlock[]): Gap[] {
-  const { fromSlot, toSlot } = evidence.window;
+export function gapsOf({ fromSlot, toSlot }: LivenessEvidence["window"], chain: readonly ChainBlock[]): Gap[] {
+  const blocks = chain.filter((block) => block.slot >= fromSlot && block.slot <= toSlot);
   const gaps: Gap[] = [];
-  let previous = evidence.blocks.findLast((block) => block.slot < fromSlot);
+  let previous = chain.findLast((block) => block.slot < fromSlot);
   let next = fromSlot;
   for (const block of blocks) {
     const slots = block.slot - next;

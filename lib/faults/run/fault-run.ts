@@ -145,8 +145,10 @@ export class FaultRun {
     } catch (thrown) {
       signal.throwIfAborted();
       if (!(thrown instanceof CodedError)) throw thrown;
-      this.#missed = true;
-      events.emit("fault.ineffective", { fault, seen: thrown.message });
+      const seen = this.#act.lookBack?.(ctx) ?? null;
+      this.#effective = seen !== null;
+      this.#missed = seen === null;
+      events.emit(seen === null ? "fault.ineffective" : "fault.effective", { fault, seen: seen ?? thrown.message });
     }
   }
 

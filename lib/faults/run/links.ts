@@ -1,5 +1,6 @@
 import { getOrMake } from "../../core/get-or-make.ts";
 import type { Look } from "../../core/wait.ts";
+import { counted } from "../../evidence/text.ts";
 import { type Cluster, isLinked, type LinkCondition } from "../../model/cluster.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import type { Act, LinkEffect } from "../kind.ts";
@@ -22,10 +23,24 @@ export function linksAct<Options>(
 ): Act {
   const key = {};
   const conditions = ({ plan }: RunContext) => linkConditions(links, options, targets, plan.topology.nodes);
+  const impaired = (ctx: RunContext) =>
+    conditions(ctx).reduce(
+      (sum, { from, to, loss }) => sum + (ctx.cluster.impaired?.(from, to)[loss > 0 ? "dropped" : "delayed"] ?? 0),
+      0,
+    );
+  let impairedBefore: number | undefined;
   return {
+    lookBack(ctx) {
+      // A dropped message doesn't show that a cut was complete.
+      if (conditions(ctx).some(({ loss }) => loss === 1)) return null;
+      const messages = impaired(ctx) - (impairedBefore ?? 0);
+      const how = conditions(ctx).some(({ loss }) => loss > 0) ? "dropped" : "delayed";
+      return messages > 0 ? `the simulation ${how} ${counted(messages, "message")}` : null;
+    },
     async begin(ctx) {
       const imposed = conditions(ctx);
       await observer.before?.(ctx, imposed);
+      impairedBefore ??= impaired(ctx);
       await book.impose(ctx, key, imposed);
     },
     end: (ctx) => book.lift(ctx, key),

@@ -4,6 +4,8 @@ import { ROUTES } from "../../chain/http/routes.ts";
 import type { HeaderId } from "../../chain/types.ts";
 import { CodedError, errorText } from "../../core/errors.ts";
 import type { CallOptions, NodeClient, NodeResponse, Transport } from "../../model/node-client.ts";
+import { StatusError } from "../../model/status-error.ts";
+import { finalStreamOf } from "./final-stream.ts";
 import { FOREIGN_BLOCK } from "./foreign-block.ts";
 import { outlineOf, wholeTx } from "./outline.ts";
 
@@ -23,6 +25,7 @@ export function createNodeClient(node: string, transport: Transport, isForeign =
   return {
     transport,
     info: (options) => caller.call(ROUTES.chainInfo, null, options),
+    ...finalStreamOf(caller),
     headers: (range = {}, options) => caller.call(ROUTES.headers, range, options),
     block: (id, options) => caller.block(ROUTES.block, id, options),
 
@@ -162,9 +165,7 @@ export class Caller {
 
   /** Creates the error for a response whose status isn't 2xx. */
   refusal({ method, path }: RouteLine, { status, text }: NodeResponse): CodedError {
-    return new CodedError("NR-NODE-STATUS", `${this.node} answered ${method} ${path} with ${status}: ${quote(text)}`, {
-      hint: "See the node's log in the run folder for details.",
-    });
+    return new StatusError(this.node, { route: `${method} ${path}`, status, text: quote(text) });
   }
 
   /** Creates the error for a response that doesn't match the API. */

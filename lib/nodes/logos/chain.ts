@@ -7,6 +7,7 @@ import { proposalIn } from "../real/proposals.ts";
 import { createLogosServices } from "./client.ts";
 import type { KeyRule } from "./dialect.ts";
 import { nodeKeys, underRule } from "./keys.ts";
+import { logosProtocol } from "./protocol.ts";
 import { feeNotes, INPUTS_PER_TRANSFER, namedKey, walletKeys } from "./wallets.ts";
 
 /** The chain of `logos-blockchain-node`. */
@@ -14,6 +15,8 @@ export const logosChain: NodeChain = {
   predictableMessageIds: false,
   slotStepMs: 1_000,
   unheardMs: 60_000,
+  protocol: logosProtocol,
+  mempool: { evictsWhenLeading: true, reportsIncluded: false, spreadMs: 10_000, reconnectMs: 70_000 },
   // With a higher f or a lower k, healthy nodes soon end up on different chains.
   consensus: { slotMs: 1_000, k: 10, f: 0.2, tieBreak: "first-seen" },
   occupancy,

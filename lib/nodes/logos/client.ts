@@ -4,9 +4,11 @@ import { bytesToHex, hexToBytes } from "../../core/bytes.ts";
 import { CodedError } from "../../core/errors.ts";
 import type { Made, NodeClient, NodeResponse, NodeWallet, Transport } from "../../model/node-client.ts";
 import type { ServiceClient } from "../../model/node-services.ts";
+import { finalStreamOf } from "../client/final-stream.ts";
 import { Caller } from "../client/node-client.ts";
 import { baseClient } from "../real/client.ts";
 import { fundRequest, inscribeOp, ledgerOf, reasonOf, WALLET_TIMEOUT_MS } from "./ledger.ts";
+import { marketOf } from "./market.ts";
 import { LOGOS_ROUTES } from "./routes.ts";
 import { servicesOf } from "./service-client.ts";
 import { definitionCalls } from "./services.ts";
@@ -28,6 +30,8 @@ export function createLogosClient(node: string, transport: Transport, peer?: str
   return {
     ...baseClient(caller, "logos"),
     ...definitionCalls(caller),
+    ...finalStreamOf(caller),
+    market: marketOf(caller),
     info: (options) => caller.call(LOGOS_ROUTES.info, {}, options),
     wallet: walletOf(caller),
     ledger: ledgerOf(caller),
@@ -36,6 +40,11 @@ export function createLogosClient(node: string, transport: Transport, peer?: str
       const block = await caller.find(LOGOS_ROUTES.block, { id }, options);
       if (block === null || block.id === id) return block;
       throw caller.malformed(LOGOS_ROUTES.block, `block ${block.id} instead of ${id}`);
+    },
+
+    async finalIn(fromSlot, toSlot, options) {
+      const slots = { slot_from: String(fromSlot), slot_to: String(toSlot) };
+      return (await caller.call(LOGOS_ROUTES.finalBlocks, slots, options)).map(({ header }) => header.id);
     },
 
     async networkInfo(options) {

@@ -7,6 +7,7 @@ import { BLEND_FROM } from "../real/restrictions.ts";
 import type { Dialect } from "./dialect.ts";
 import type { GenesisBlock } from "./genesis.ts";
 import { hasRewards, rewardSettings } from "./mining.ts";
+import { LEARNING_RATE } from "./protocol.ts";
 
 /**
  * The least that nodes accept; the public network has 12. A restarted node loads no blocks below its last final one, and
@@ -113,7 +114,7 @@ function consensusOf(dialect: Dialect, { consensus: { k, f }, chain }: NetworkPl
     epoch_config: epochConfig(chain?.epoch),
     security_param: k,
     slot_activation_coeff: fraction(f),
-    learning_rate: 0.5,
+    learning_rate: LEARNING_RATE,
     sdp_config: { service_params: { BN: service }, min_stake: { threshold: 1, timestamp: 0 } },
     ...((deployment === "uncles" || hasRewards(dialect)) && {
       uncle_reference_window_in_block: UNCLE_WINDOW,

@@ -84,6 +84,7 @@ export const LOGOS_ROUTES = {
   /** Responds with the peer's id once it is connected. */
   dial: post("/network/dial_peer", v.string()),
   block: get("/cryptarchia/blocks/{id}", blockSchema),
+  finalBlocks: get("/cryptarchia/blocks", v.array(v.object({ header: v.object({ id: hex32Schema }) }))),
   /** Returns 404 for a channel without messages. */
   channel: get("/channel/{id}", v.object({ tip_message: hex32Schema })),
   /** Returns 404 for a key that isn't in the node's wallet. */

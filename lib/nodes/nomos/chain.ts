@@ -11,6 +11,12 @@ export const nomosChain: NodeChain = {
   predictableMessageIds: false,
   slotStepMs: 1_000,
   blobStep: CHUNK,
+  protocol: {
+    storesWithinMs: 2_000,
+    listsRanges: false,
+    alteringKeys: ["cryptarchia", "storage", "time"],
+    isPlanned: () => true,
+  },
   consensus: { slotMs: 2_000, k: 10, f: 0.9, tieBreak: "first-seen" },
   occupancy,
   proposalIn,

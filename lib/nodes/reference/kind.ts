@@ -108,6 +108,18 @@ function prepared(plan: Plan, programs: readonly PreparedProgram[] | undefined):
 const chain: NodeChain = {
   predictableMessageIds: true,
   slotStepMs: 1,
+  mempool: { evictsWhenLeading: false, reportsIncluded: true, spreadMs: 3_000, reconnectMs: 30_000 },
+
+  protocol: {
+    storesWithinMs: 0,
+    listsRanges: true,
+    alteringKeys: ["consensus", "chainStartMs", "clockOffsetMs", "imposed", "genesis", "leaderSecret", "store"],
+    isPlanned: () => true,
+    readLine(line) {
+      const height = / starts with tip 0x[0-9a-f]{64} at height (\d+)/.exec(line)?.[1];
+      return height === undefined ? null : { type: "loaded", height: Number(height) };
+    },
+  },
 
   occupancy: ({ f }, alive, total) =>
     winProbability(f, BigInt(alive.reduce((sum, stake) => sum + stake, 0)), BigInt(total)),

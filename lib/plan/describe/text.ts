@@ -243,7 +243,7 @@ function expectationEntries({ plan, forecast }: ResolvedPlan, registry: Registry
   const described = new Map(known.map(({ piece, kind, options }) => [piece, kind.describe(options, plan, forecast)]));
   // Standing checks that are the same in every plan share a line, so that the plan fits on one screen.
   const usual = known
-    .filter(({ kind }) => kind.comes === "always" && !kind.defaults)
+    .filter(({ kind }) => (kind.comes === "always" || kind.comes === "with-wallets") && !kind.defaults)
     .filter(({ kind, options }) => JSON.stringify(options) === JSON.stringify(v.parse(kind.options, {})))
     .map(({ piece }) => piece);
   const own = plan.expectations

@@ -8,8 +8,9 @@ import { BlockTree, contradictions } from "./block-tree.ts";
 import { findGenesis } from "./find-genesis.ts";
 import { NodePoller, type PollerOptions } from "./poller.ts";
 import { type ProposalOptions, Proposals } from "./proposals.ts";
+import { type StartOptions, Starts } from "./starts.ts";
 
-export interface FeedOptions extends Omit<PollerOptions, "request" | "onStopped">, ProposalOptions {
+export interface FeedOptions extends Omit<PollerOptions, "request" | "onStopped">, ProposalOptions, StartOptions {
   /** Root of the tree of blocks: genesis, or a final block if the network was already up. */
   readonly root: SeenBlock;
   /** True if the root's id is unknown. The first node that answers then supplies it, and the others must agree. */
@@ -40,10 +41,9 @@ export class ClusterFeed implements BlockFeed {
   readonly #views = new Map<string, NodeView>();
   /** The distinct tips that nodes report, and how many nodes report each. Even a large network has only a few. */
   readonly #tips = new Map<HeaderId, { readonly height: number; nodes: number }>();
-  /** The latest start in which each node was seen online. */
-  readonly #onlineStarts = new Map<string, number>();
   readonly #poller: NodePoller;
   readonly #proposals: Proposals;
+  readonly #starts: Starts;
   readonly #listeners = new Set<(change: HeadChange) => void>();
   readonly #fetches = new Map<HeaderId, Promise<unknown>>();
   /** Blocks of watched nodes that wait for their ancestors. A long walk over a bad path must not start again. */
@@ -56,9 +56,14 @@ export class ClusterFeed implements BlockFeed {
     this.#tree = new BlockTree(options.root);
     this.#knowsRoot = !options.learnsRoot;
     this.#proposals = new Proposals(options);
+    this.#starts = new Starts(options);
     this.#poller = new NodePoller({
       ...options,
-      request: (node, signal) => this.#read(node, signal, Math.min(WATCH_MS, options.intervalMs)),
+      request: (node, signal) =>
+        this.#read(node, signal, Math.min(WATCH_MS, options.intervalMs)).catch((thrown: unknown) => {
+          this.#starts.failed(node, thrown);
+          throw thrown;
+        }),
       onStopped: (name) => this.#dropView(name),
     });
   }
@@ -162,15 +167,15 @@ export class ClusterFeed implements BlockFeed {
 
   async #read(node: RunningNode, signal: AbortSignal, watchMs?: number): Promise<void> {
     const name = node.planned.name;
+    const whenAsked = this.#views.get(name);
     const info = await node.client.info({ signal, timeoutMs: REQUEST_TIMEOUT_MS, watchMs });
     this.#poller.answered(node);
-    if (info.mode === "Online" && (this.#onlineStarts.get(name) ?? -1) < node.start) {
-      this.#onlineStarts.set(name, node.start);
-      this.#options.events.emit("node.online", { node: name, start: node.start });
-    }
     if (!this.#knowsRoot) this.#setRoot(await findGenesis(node.client, info, signal));
     const before = this.#views.get(name);
-    if (before?.tip === info.tip && before.lib === info.lib && before.start === node.start) return;
+    if (before?.tip === info.tip && before.lib === info.lib && before.start === node.start) {
+      if (before === whenAsked) this.#starts.answered(node, info);
+      return;
+    }
     try {
       const learn = () => this.#learn(node, info.tip, signal, info.height);
       await (node.client.transport.changed ? this.#inTurn(info.tip, learn, signal) : learn());
@@ -180,6 +185,10 @@ export class ClusterFeed implements BlockFeed {
       throw thrown;
     }
     const { id: tipId, height, slot } = must(this.#tree.get(info.tip), `block ${info.tip}`);
+    // Another request to this node was answered in the meantime. A node must not seem to go back because of that.
+    const other = this.#views.get(name);
+    if (other && other !== whenAsked && (other.start - node.start || other.height - height) >= 0) return;
+    this.#starts.answered(node, info);
     const { lib } = info;
     for (const { about, said, seen } of contradictions(info, this.#tree)) {
       this.#options.events.emit("node.contradiction", { node: name, about, tip: tipId, said, seen });

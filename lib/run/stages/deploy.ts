@@ -36,7 +36,8 @@ export async function deploy(run: Run, reserved: Reserved): Promise<Network> {
   const ownWallets = () => (run.nodeKind.chain?.keptWallets ? [] : walletsOf(plan, genesis));
   const wallets = found?.wallets ?? ownWallets();
   const leftDown = new Set(plan.topology.startedBySteps ? plan.topology.nodes.map(({ name }) => name) : []);
-  return { access: nodes, needs, cluster, dead, leftDown, chainStart, ...followed, health, wallets };
+  const commandFiles = new Set<string>();
+  return { access: nodes, needs, cluster, dead, leftDown, commandFiles, chainStart, ...followed, health, wallets };
 }
 
 /**
@@ -61,6 +62,7 @@ function follow(
     recent: found?.recent,
     clock,
     events: recorder,
+    altering: nodeKind.chain?.protocol && { keys: nodeKind.chain.protocol.alteringKeys, programs: plan.programs },
     leaders: nodeKind.chain?.leaders?.(plan) ?? new Map<string, string>(),
     logged: nodeKind.chain?.proposalIn && { proposalIn: nodeKind.chain.proposalIn, wallAtStart },
     intervalMs: Math.min(most, feedIntervalMs(plan.consensus.slotMs, nodes, isAwaited)),

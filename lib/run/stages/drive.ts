@@ -4,6 +4,7 @@ import { CodedError } from "../../core/errors.ts";
 import type { EventData } from "../../model/events.ts";
 import { hasSteps } from "../../model/steps.ts";
 import type { Workload } from "../../model/workload.ts";
+import { type EarlyEnd, untilEarlyEnd } from "../early-end.ts";
 import { ownErrorPlace, ownErrorText } from "../own-error-text.ts";
 import type { Network, Run } from "../run.ts";
 import { stepsWorkload } from "../steps.ts";
@@ -18,18 +19,24 @@ function driveEnded(): CodedError {
 }
 
 /**
- * Runs all workloads for the planned time, even if they finish early, or until the plan's steps end. A workload that
- * rejects ends the drive, because the run can no longer show what it was meant to show.
+ * Runs all workloads for the planned time, even if they finish early, or until the plan's steps end or its failure is
+ * certain. A workload that rejects ends the drive, because the run can no longer show what it was meant to show.
  * @throws CodedError a workload's coded error, which means that the environment failed, not the network under test
  */
-export async function drive(run: Run, network: Network, window: Window): Promise<void> {
+export async function drive(run: Run, network: Network, window: Window, early: EarlyEnd): Promise<void> {
   const readLoad = run.machine?.measureLoad();
-  await run.stages.run("drive", (signal) => driveWorkloads(run, network, window, signal));
+  await run.stages.run("drive", (signal) => driveWorkloads(run, network, window, early, signal));
   const load = readLoad?.();
   if (load) run.recorder.emit("machine.load", load);
 }
 
-async function driveWorkloads(run: Run, network: Network, window: Window, signal: AbortSignal): Promise<void> {
+async function driveWorkloads(
+  run: Run,
+  network: Network,
+  window: Window,
+  early: EarlyEnd,
+  signal: AbortSignal,
+): Promise<void> {
   const { clock, plan, recorder } = run;
   const { context, driveEnds } = window;
   const steps = hasSteps(plan) ? stepsWorkload(run, network) : undefined;
@@ -66,7 +73,7 @@ async function driveWorkloads(run: Run, network: Network, window: Window, signal
   });
 
   try {
-    await clock.sleep(Math.max(0, driveEnds - clock.now()), driving);
+    await untilEarlyEnd(early, driving, (inner) => clock.sleep(Math.max(0, driveEnds - clock.now()), inner));
   } catch (thrown) {
     if (signal.aborted) throw thrown;
   }

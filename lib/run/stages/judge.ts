@@ -6,8 +6,10 @@ import { talliesOf } from "../../diagnosis/culprits.ts";
 import { foldHistory } from "../../diagnosis/fold-history.ts";
 import type { History } from "../../diagnosis/history.ts";
 import { versionTexts } from "../../diagnosis/versions.ts";
-import { excused, foldMachineTrouble } from "../../evidence/folds/machine-trouble.ts";
+import { foldMachineTrouble } from "../../evidence/folds/machine-trouble.ts";
+import { Excuses } from "../../evidence/judgement/excuses.ts";
 import { counted } from "../../evidence/text.ts";
+import { cutShort } from "../../expectations/cut-short.ts";
 import { listed } from "../../expectations/findings.ts";
 import { type EventSink, JudgementSchema, type RunEvent } from "../../model/events.ts";
 import type { Evidence, Expectation } from "../../model/expectation.ts";
@@ -58,7 +60,8 @@ export function judgeAll(
   events: EventSink,
 ): readonly JudgedExpectation[] {
   const judgements = new Map<string, Judgement | undefined>();
-  const trouble = foldMachineTrouble(recorded.events);
+  const excuses = new Excuses(recorded.events);
+  const cut = recorded.events.find((event) => event.type === "window.cut");
   let history: History | undefined;
   const judgementOf = (name: string): Judgement | undefined => {
     const found = expectations.find(({ expectation }) => expectation.name === name);
@@ -67,7 +70,13 @@ export function judgeAll(
     const evidence = { ...recorded, judgementOf };
     const bare = judgeOne(found.expectation, found.custom ? copyOfEvidence(evidence) : evidence);
     const judged = found.custom ? bare : withCulprits(bare, found.kind, () => (history ??= foldHistory(recorded)));
-    const judgement = found.dependsOnPace ? excused(judged, trouble) : judged;
+    const weighed = excuses.weigh(judged, found.dependsOnPace);
+    // Such a failure doesn't come from a lack of time.
+    const isProof = weighed.outcome === "failed" && !weighed.violations && !found.dependsOnPace;
+    const judgement =
+      cut && cut.expectation !== name && !isProof
+        ? cutShort(weighed, cut, judgementOf(cut.expectation)?.outcome === "failed")
+        : weighed;
     judgements.set(name, judgement);
     return judgement;
   };
@@ -132,6 +141,13 @@ export function passedText(judged: readonly Judgement[]): string {
   ].join(", ");
 }
 
+/** Nothing records how long a workload waited before it failed, so trouble counts from this long before. */
+const WORKLOAD_WAIT_MS = 30_000;
+
+function wasSlowed({ t }: RunEvent, events: readonly RunEvent[]): boolean {
+  return new Excuses(events).explains({ lateSinceMs: t - WORKLOAD_WAIT_MS, atMs: t, lateByMs: 0 });
+}
+
 /**
  * Returns the worst outcome of the expectations and workloads. An abandoned or unsettled workload makes the run
  * inconclusive. For an inconclusive run, any problems on the host are listed first. Whatever a stage gave up on comes
@@ -149,7 +165,7 @@ export function worstOf(
   const blame = (list: readonly { workload: string; why: string }[], what: string, outcome: Verdict) =>
     list.map(({ workload, why }) => ({ outcome, text: `workload ${workload} ${what}: ${why}` }));
   const reasons = [
-    ...blame(failed, "failed", trouble.length > 0 ? "inconclusive" : "failed"),
+    ...failed.flatMap((end) => blame([end], "failed", wasSlowed(end, events) ? "inconclusive" : "failed")),
     ...blame(abandoned, "was abandoned", "inconclusive"),
     ...blame(unsettled, "did not settle", "inconclusive"),
     ...judged.map(({ outcome, expectation, summary }) => ({ outcome, text: `${expectation}: ${summary}` })),

@@ -3,6 +3,7 @@ import { withDeadline } from "../../core/wait.ts";
 import { hasOwnPace } from "../../model/node-kind.ts";
 import { slotsToJudge } from "../../plan/checks/window.ts";
 import { knownExpectations } from "../../plan/pieces.ts";
+import { type EarlyEnd, untilEarlyEnd } from "../early-end.ts";
 import { currentSlot, type Network, type Run } from "../run.ts";
 import type { Window } from "../window.ts";
 import { watchSuspects } from "./watch-suspects.ts";
@@ -11,17 +12,28 @@ import { watchSuspects } from "./watch-suspects.ts";
  * Waits until the drive's blocks are final, and until no workload has anything in flight. Then lets expectations collect evidence
  * from the running nodes, and closes the judged window.
  */
-export async function settle(run: Run, network: Network, window: Window, plannedMs: number): Promise<void> {
+export async function settle(
+  run: Run,
+  network: Network,
+  window: Window,
+  plannedMs: number,
+  early?: EarlyEnd,
+): Promise<void> {
   const { recorder, signal, stages } = run;
   let waitingFor = "the workloads, so no expectation collected its evidence";
   const work = async (inner: AbortSignal, timeoutMs: number) => {
-    await Promise.all([untilFinal(run, network, plannedMs, inner), settleWorkloads(run, window, timeoutMs, inner)]);
+    await window.stopResending();
+    await untilEarlyEnd(early, inner, (waiting) =>
+      Promise.all([untilFinal(run, network, plannedMs, waiting), settleWorkloads(run, window, timeoutMs, waiting)]),
+    );
+    early?.stop();
     waitingFor = "the expectations to collect their evidence";
     await collect(run, window, inner);
   };
   await stages.runForEvidence("settle", work, () => waitingFor);
+  early?.stop();
   // A run that doesn't wait for finality judges only what has happened so far.
-  if (plannedMs > 0) await watchSuspects(run, network);
+  if (plannedMs > 0 && !early?.signal.aborted) await watchSuspects(run, network);
   const slot = currentSlot(run, network) - 1;
   await network.health.catchUp(signal);
   recorder.emit("window.closed", { slot, height: network.feed.head().height });
@@ -54,7 +66,6 @@ async function settleWorkloads(
   signal: AbortSignal,
 ): Promise<void> {
   const { context, workloads } = window;
-  await window.stopResending();
   await Promise.all(
     workloads.map(async (workload) => {
       const { name } = workload;

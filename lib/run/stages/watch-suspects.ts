@@ -1,6 +1,6 @@
 import { names } from "../../evidence/text.ts";
 import type { RunEvent } from "../../model/events.ts";
-import type { Suspicion } from "../../model/expectation.ts";
+import type { Evidence, Suspicion } from "../../model/expectation.ts";
 import { lotteryOf } from "../../model/node-kind.ts";
 import { knownExpectations } from "../../plan/pieces.ts";
 import { currentSlot, type Network, type Run } from "../run.ts";
@@ -35,8 +35,16 @@ export async function watchSuspects(run: Run, network: Network): Promise<void> {
 
 /** Asks the expectations whom they would suspect if the window closed now. */
 function suspicions(run: Run, network: Network): readonly Suspicion[] {
-  const { clock, nodeKind, plan, recorder, registry } = run;
-  if (nodeKind.service) return [];
+  if (run.nodeKind.service) return [];
+  const evidence = evidenceSoFar(run, network);
+  return knownExpectations(run.plan, run.registry).flatMap(
+    ({ kind, options }) => kind.suspects?.(evidence, options) ?? [],
+  );
+}
+
+/** Returns the evidence as it would be if the window closed now. */
+export function evidenceSoFar(run: Run, network: Network): Evidence {
+  const { clock, nodeKind, plan, recorder } = run;
   const closed: RunEvent = {
     v: 1,
     seq: (recorder.events.at(-1)?.seq ?? 0) + 1,
@@ -46,6 +54,5 @@ function suspicions(run: Run, network: Network): readonly Suspicion[] {
     height: network.feed.head().height,
   };
   const events = [...recorder.events, closed];
-  const evidence = { plan, events, occupancy: lotteryOf(nodeKind, plan), judgementOf: () => undefined };
-  return knownExpectations(plan, registry).flatMap(({ kind, options }) => kind.suspects?.(evidence, options) ?? []);
+  return { plan, events, occupancy: lotteryOf(nodeKind, plan), judgementOf: () => undefined };
 }

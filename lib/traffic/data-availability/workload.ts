@@ -54,7 +54,12 @@ export class DataAvailabilityWorkload implements Workload {
         return null;
       },
       miss: (start, why, generator) =>
-        ctx.events.emit("blob.missed", { workload: this.name, ...start, why, ...(generator && { generator }) }),
+        ctx.events.emit("blob.missed", {
+          workload: this.name,
+          ...start,
+          why,
+          ...(generator ? { generator } : { blocked: true }),
+        }),
     });
     const main = () => {
       for (const channel of this.#channels) {

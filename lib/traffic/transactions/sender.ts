@@ -5,6 +5,7 @@ import type { RunContext } from "../../model/run-context.ts";
 import { offerTx, submitTo } from "../offer.ts";
 import type { PlannedStart } from "../open-loop.ts";
 import { WorkloadStage } from "../stage.ts";
+import { traceWaiting } from "../tracing.ts";
 import type { Forgery } from "./content.ts";
 import type { Transfer } from "./lane.ts";
 import type { Lanes } from "./lanes.ts";
@@ -21,7 +22,9 @@ export class Sender extends WorkloadStage {
   /** Follows the chain while `main` runs. Calls `moved` after each change of the canonical chain. */
   during(main: () => Promise<void>, moved?: (change: HeadChange) => void): Promise<void> {
     return this.followChain(main, (change) => {
-      for (const transfer of this.#lanes.follow(change)) this.send(transfer);
+      const orphaned = this.#lanes.follow(change);
+      traceWaiting(this, this.#lanes.underWay());
+      for (const transfer of orphaned) this.send(transfer);
       for (const transfer of this.#lanes.overdue(this.ctx.feed.head().height)) this.send(transfer);
       moved?.(change);
     });
@@ -56,6 +59,7 @@ export class Sender extends WorkloadStage {
       if (taken) {
         this.#recordAccepted(tx, taken.node, taken.answer.duplicate);
         transfer.node = taken.node;
+        transfer.acceptedAt = this.ctx.clock.now();
       } else if (transfer.node === undefined && transfer.height === null) {
         this.#lanes.withdraw(transfer);
         if (asked === 0) events.emit("tx.missed", { workload, n, intended, why: "no node was running to accept it" });

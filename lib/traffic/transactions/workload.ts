@@ -4,6 +4,7 @@ import { blockIntervalMs } from "../../plan/forecast.ts";
 import { type Stretch, steady, transactionLoop } from "../open-loop.ts";
 import { Senders } from "../senders.ts";
 import { allIncluded, untilOver } from "../stage.ts";
+import { recordMempoolRules } from "../tracing.ts";
 import { Content } from "./content.ts";
 import { walletSenders } from "./kept-wallets.ts";
 import { Lanes } from "./lanes.ts";
@@ -36,6 +37,7 @@ export class TransactionsWorkload implements Workload {
       await this.#senders.drive(ctx, staged(loadStages(this.#options), interval), "wallet");
       return;
     }
+    recordMempoolRules(ctx);
     const wallets = ctx.wallets.slice(0, users ?? ctx.wallets.length);
     const ahead = await signingAhead(this.#options, ctx, wallets, interval);
     const lanes = new Lanes(wallets, ctx.plan.consensus.k, ahead);

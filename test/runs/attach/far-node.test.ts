@@ -13,7 +13,7 @@ const K = 1_000;
 const PREFIX = "/public/node";
 const ROUND_TRIP_MS = 10;
 const id = (height: number) => height.toString(16).padStart(64, "0");
-const heightOf = (block: string | null) => Number.parseInt(block ?? "", 16);
+const heightOf = (block: string) => Number.parseInt(block, 16);
 
 /** Answers like a node of an old chain with a block in every slot, of which the last 1,000 aren't final. */
 function answerTo({ pathname, searchParams }: URL, startMs: number, hasLists: boolean): unknown {
@@ -27,7 +27,7 @@ function answerTo({ pathname, searchParams }: URL, startMs: number, hasLists: bo
     return { listen_addresses: [], peer_id: "p", n_peers: 8, n_connections: 8, n_pending_connections: 0 };
   }
   if (path === "/cryptarchia/headers" && hasLists) {
-    const [from, to] = [heightOf(searchParams.get("from")), heightOf(searchParams.get("to"))];
+    const [from, to] = [heightOf(searchParams.get("from") ?? id(tip)), heightOf(searchParams.get("to") ?? id(tip - K))];
     return Array.from({ length: Math.min(512, from - to + 1) }, (_, back) => id(from - back));
   }
   if (!path.startsWith("/cryptarchia/blocks/")) return undefined;

@@ -35,7 +35,7 @@ describe("the leaders of real nodes", { concurrency: 2 }, () => {
     const seen = events.filter((event) => event.type === "block.seen").filter(({ seq }) => seq < (closed?.seq ?? 0));
     assert.ok(seen.length > 0);
     for (const { block } of seen) assert.equal(proposals.filter((one) => one.block === block).length, 1, block);
-    assert.match(summary, /^\d+ of \d+ blocks reached the chain, and no node lost too many; (?!.*unchecked)/);
+    assert.match(summary, /^(all \d+ blocks reached the chain|every leader was heard: [^;]*); (?!.*unchecked)/);
 
     const started = events.find((event) => event.type === "fault.started");
     assert.ok(started);

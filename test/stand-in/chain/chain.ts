@@ -1,4 +1,5 @@
 import { EventEmitter } from "node:events";
+import { type StorageMarket, sizeOf, storageAfter } from "./fees.ts";
 import { bodyRoot, headerId } from "./hashes.ts";
 import { Ledger } from "./ledger.ts";
 import { stakeFor, totalStake } from "./lottery.ts";
@@ -6,7 +7,7 @@ import type { Rules } from "./rules.ts";
 import type { Block, Transaction } from "./types.ts";
 
 /** A block in the tree, with the state derived from it and its ancestors. */
-export interface Entry {
+export interface Entry extends StorageMarket {
   block: Block;
   id: string;
   slot: number;
@@ -14,7 +15,6 @@ export interface Entry {
   height: number;
   ledger: Ledger;
   epoch: number;
-  storagePrice: number;
   /** The notes that may lead in this epoch and their total value, and the notes for the next epoch. */
   aged: Ledger;
   stakeTotal: number;
@@ -44,8 +44,9 @@ export class Chain extends EventEmitter<Events> {
     this.rules = rules;
     const ledger = Ledger.genesis(genesis.transactions[0] as Transaction);
     const { id, slot } = genesis.header;
-    const start = { block: genesis, id, slot, parent: null, height: 0, ledger, epoch: 0, storagePrice: 1 };
-    this.genesis = { ...start, aged: ledger, next: ledger, stakeTotal: totalStake(ledger, rules.faucet) };
+    const start = { block: genesis, id, slot, parent: null, height: 0, ledger, epoch: 0 };
+    const market = { storagePrice: 1, epochBytes: 0, averageBytes: 0 };
+    this.genesis = { ...start, ...market, aged: ledger, next: ledger, stakeTotal: totalStake(ledger, rules.faucet) };
     this.entries.set(id, this.genesis);
     this.tip = this.genesis;
     this.final = this.genesis;
@@ -54,10 +55,11 @@ export class Chain extends EventEmitter<Events> {
   /** Returns the state for a child of `parent` in this slot, before any of its transactions are applied. */
   private after(parent: Entry, slot: number) {
     const epoch = this.rules.epochOf(slot);
-    const { storagePrice, aged, next, stakeTotal } = parent;
-    if (epoch === parent.epoch) return { epoch, storagePrice, aged, next, stakeTotal };
+    const { aged, next, stakeTotal } = parent;
+    const market = storageAfter(parent, epoch - parent.epoch);
+    if (epoch === parent.epoch) return { epoch, ...market, aged, next, stakeTotal };
     const { stake, total } = stakeFor(parent, epoch, this.rules);
-    return { epoch, storagePrice: storagePrice + 1, aged: stake, next: parent.ledger, stakeTotal: total };
+    return { epoch, ...market, aged: stake, next: parent.ledger, stakeTotal: total };
   }
 
   /** Selects the pending transactions that fit into the next block, and those that can never be included. */
@@ -92,6 +94,7 @@ export class Chain extends EventEmitter<Events> {
       const reason = ledger.apply(transaction, header.slot, state.storagePrice);
       if (reason) return reason;
     }
+    for (const transaction of transactions) state.epochBytes += sizeOf(transaction);
     const { id, slot } = header;
     const entry: Entry = { block, id, slot, parent, height: parent.height + 1, ledger, ...state };
     this.entries.set(id, entry);

@@ -28,3 +28,23 @@ export function leastFeeOf(transaction: Transaction, storagePrice: number): numb
   }
   return parts.base + parts.size * storagePrice;
 }
+
+export function sizeOf(transaction: Transaction): number {
+  return leastFeeOf(transaction, 1) - leastFeeOf(transaction, 0);
+}
+
+/** The price of a byte, the bytes of this epoch so far, and the moving average of the earlier epochs. */
+export interface StorageMarket {
+  storagePrice: number;
+  epochBytes: number;
+  averageBytes: number;
+}
+
+/** At the end of each epoch, the price moves by at most an eighth towards its use, and is rounded up. */
+export function storageAfter({ storagePrice, epochBytes, averageBytes }: StorageMarket, epochs: number): StorageMarket {
+  const average = Math.floor((epochBytes + averageBytes) / 2);
+  if (epochs <= 0) return { storagePrice, epochBytes, averageBytes };
+  if (average === 0) return { storagePrice, epochBytes: 0, averageBytes: 0 };
+  const price = Math.ceil(storagePrice * Math.min(9 / 8, Math.max(7 / 8, epochBytes / average)));
+  return storageAfter({ storagePrice: price, epochBytes: 0, averageBytes: average }, epochs - 1);
+}

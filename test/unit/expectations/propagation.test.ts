@@ -102,7 +102,7 @@ test("without proposals in the logs nothing fails, and the summaries say what we
   );
   assert.match(
     judge(record({ logs: ["validator-0"] })).summary,
-    /^4 of 4 .*; 8 blocks of unknown leaders went unchecked/,
+    /^all 4 blocks .*; 8 blocks of unknown leaders went unchecked/,
   );
   assert.match(judge(record({ blocks: 0 })).summary, /^no block was made in the window, so none was checked; no block/);
 });

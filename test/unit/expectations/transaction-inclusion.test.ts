@@ -103,6 +103,22 @@ test("the transaction-inclusion check counts a transaction as refused only if ev
   assert.equal(judge(closed(recording, 14, 40), { maxRefusedPercent: 2 }).outcome, "passed");
 });
 
+test("sends that found no free wallet leave the check decided only if a fault held them up", () => {
+  const outcome = (hasFault: boolean) => {
+    const recording = send(opened(), 0, 97);
+    const fault = { fault: "chaos 1", kind: "restart", target: "validator-0", targets: ["validator-0"] };
+    if (hasFault) recording.at(intendedOf(97), "fault.started", fault);
+    for (const n of [98, 99]) {
+      const start = { workload: "transactions", n, intended: intendedOf(n) };
+      recording.at(start.intended, "tx.planned", start);
+      recording.at(start.intended + 2_000, "tx.missed", { ...start, why: "no wallet is free", blocked: true });
+    }
+    recording.block(8, { parent: "b1", txs: numbered(0, 97) });
+    return judge(closed(recording, 9, 30)).outcome;
+  };
+  assert.deepEqual([true, false].map(outcome), ["passed", "inconclusive"]);
+});
+
 test("the transaction-inclusion check is inconclusive when the generator missed more than 1 % of its sends", () => {
   const recording = send(opened(), 0, 97);
   for (const n of [98, 99]) {

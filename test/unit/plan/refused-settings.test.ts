@@ -31,7 +31,7 @@ const CHAOS = [
 const PLAIN = [".topologyWith((t) => t.validators(2)", "  .slotDuration('1500ms'))"];
 
 const MISBEHAVIOURS =
-  "The kinds are withhold-blocks, stop-leading, drop-transactions, equivocate, serve-old-tip, lie-about-height, accept-double-spends, lose-shares, corrupt-shares, withhold-shares, stall, ban-peers-after-pause, skip-storing-download, leak-import-workers. See docs/background/embedded-node.md for their options.";
+  "The kinds are withhold-blocks, stop-leading, drop-transactions, withhold-transactions, ignore-gossiped-transactions, lose-abandoned-transactions, equivocate, serve-old-tip, lie-about-height, forget-recent-blocks, forget-final-block, misplace-final-block, step-back, keep-first-branch, run-ahead, misdate-block, cut-headers, lose-old-blocks, change-old-blocks, skip-final-blocks, repeat-final-blocks, doze, accept-double-spends, lose-shares, corrupt-shares, withhold-shares, stall, ban-peers-after-pause, skip-storing-download, leak-import-workers. See docs/background/embedded-node.md for their options.";
 
 const cases: readonly Case[] = [
   {
@@ -282,13 +282,13 @@ const cases: readonly Case[] = [
       ".expectThreshold('transaction-inclusion.inclusionP99Ms < 10s')",
     ],
     problems: [
-      ":6 NR-PLAN-EXPECTATION livenes.blocks > 3 can't be checked: the plan has no expectation livenes | Did you mean liveness? Available: agreement, no-contradiction, no-unexpected-exit, propagation, keep-up, leadership, coverage, data-availability, divergence, fault-recovery, liveness, transaction-inclusion, transaction-limit, conservation, convergence, fair-share, logs, resources, sometimes, transaction-throughput, bench, promql, steps, compatibility.",
+      ":6 NR-PLAN-EXPECTATION livenes.blocks > 3 can't be checked: the plan has no expectation livenes | Did you mean liveness? Available: agreement, no-contradiction, no-unexpected-exit, propagation, keep-up, chain-rules, leadership, log-errors, clean-stop, coverage, data-availability, divergence, fault-recovery, liveness, transaction-inclusion, transaction-limit, conservation, convergence, fair-share, logs, resources, sometimes, transaction-throughput, bench, promql, steps, compatibility, ledger.",
       ":7 NR-PLAN-EXPECTATION agreement.highest > 3 can't be checked: agreement has no figure highest | Did you mean highestFinal? Available: naturalConflict, nodes, highestFinal, lowestFinal, firstConflict.",
       `:8 NR-PLAN-EXPECTATION max(mempool_pending) < 3 refers to the metric mempool_pending, which no node exports | Did you mean tx_mempool_pending_items? Available: ${METRIC_NAMES.join(", ")}.`,
       ":9 NR-PLAN-EXPECTATION max(reads.writeMs) < 3s refers to the metric writeMs, which reads doesn't declare | Available: readMs, failures.",
       ":10 NR-PLAN-EXPECTATION count(reeds.failures) == 0 refers to reeds, but the plan has no custom workload or expectation of that name | Did you mean reads? Available: reads, mute.",
       ':11 NR-PLAN-EXPECTATION count(mute.failures) == 0 refers to a metric of mute, which declares no metrics | Add metrics: ["failures"] to mute.',
-      ":12 NR-PLAN-EXPECTATION transaction-inclusion.inclusionP99Ms < 10s can't be checked: the plan has no expectation transaction-inclusion | Add the expectation transaction-inclusion to the scenario. It currently has agreement, no-contradiction, no-unexpected-exit, propagation, keep-up, leadership, coverage.",
+      ":12 NR-PLAN-EXPECTATION transaction-inclusion.inclusionP99Ms < 10s can't be checked: the plan has no expectation transaction-inclusion | Add the expectation transaction-inclusion to the scenario. It currently has agreement, no-contradiction, no-unexpected-exit, propagation, keep-up, chain-rules, leadership, log-errors, clean-stop, coverage.",
     ],
   },
   {

@@ -3,7 +3,9 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import test from "node:test";
 import { promisify } from "node:util";
+import * as v from "valibot";
 import { must } from "../../../lib/core/errors.ts";
+import { BUILT_IN_EXPECTATIONS } from "../../../lib/expectations/built-in.ts";
 import { scenario } from "../../../lib/index.ts";
 import type { Settings } from "../../../lib/plan/choose.ts";
 import { readEnvironment } from "../../../lib/plan/environment.ts";
@@ -73,6 +75,11 @@ const noOtherLimit = {
   minSamples: null,
 };
 
+const STANDING_RULES = ["chain-rules", "leadership", "log-errors", "clean-stop"];
+/** Returns the entries of these expectations with their default options, which their own tests check. */
+const withDefaults = (...names: string[]) =>
+  names.map((name) => [name, v.parse(must(BUILT_IN_EXPECTATIONS.get(name), name).options, {})]);
+
 test("resolving a plan fills in all defaults and adds each workload's expectations", () => {
   const bare = scenario("bare").topologyWith((t) => t.validators(3).executors(1));
   const { plan } = resolved(bare.build());
@@ -80,7 +87,7 @@ test("resolving a plan fills in all defaults and adds each workload's expectatio
   assert.deepEqual(plan.consensus, { slotMs: 2_000, k: 10, f: 0.9, tieBreak: "smaller-id" });
   assert.deepEqual(
     plan.expectations.map(({ name }) => name),
-    ["agreement", "no-contradiction", "no-unexpected-exit", "propagation", "keep-up", "leadership"],
+    ["agreement", "no-contradiction", "no-unexpected-exit", "propagation", "keep-up", ...STANDING_RULES],
   );
   const full = bare
     .wallets(9)
@@ -123,7 +130,7 @@ test("resolving a plan fills in all defaults and adds each workload's expectatio
       ["no-unexpected-exit", { maxSilenceMs: 30_000 }],
       ["propagation", { maxLostPercent: 10, falseAlarm: 1e-6, afterFaultMs: 90_000 }],
       ["keep-up", { blocks: 2, withinMs: 40_000, afterFaultMs: 70_000 }],
-      ["leadership", {}],
+      ...withDefaults(...STANDING_RULES, "ledger"),
       ["coverage", { maxSkippedPercent: 50, maxOutageMs: 3_000 }],
       [
         "transaction-inclusion",
@@ -155,7 +162,7 @@ test("a scenario can reconfigure or disable an expectation by name", () => {
       ["no-unexpected-exit", { maxSilenceMs: 30_000 }],
       ["propagation", { maxLostPercent: 10, falseAlarm: 1e-6, afterFaultMs: 90_000 }],
       ["keep-up", { blocks: 2, withinMs: 40_000, afterFaultMs: 70_000 }],
-      ["leadership", {}],
+      ...withDefaults(...STANDING_RULES, "ledger"),
       [
         "transaction-inclusion",
         { minIncludedPercent: 99, maxRefusedPercent: 1, maxDroppedPercent: 1, ...noOtherLimit },
@@ -379,7 +386,10 @@ test("warns if a plan has no expectations", () => {
     .without("no-unexpected-exit")
     .without("propagation")
     .without("keep-up")
+    .without("chain-rules")
     .without("leadership")
+    .without("log-errors")
+    .without("clean-stop")
     .build();
   assert.deepEqual(
     resolved(unjudged).warnings.map(({ code, message, hint }) => `${code} ${message} | ${hint}`),

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { buildBlock } from "../../stand-in/chain/build.ts";
 import { Chain, type Entry } from "../../stand-in/chain/chain.ts";
-import { leastFee } from "../../stand-in/chain/fees.ts";
+import { leastFee, storageAfter } from "../../stand-in/chain/fees.ts";
 import { transactionHash } from "../../stand-in/chain/hashes.ts";
 import { draw } from "../../stand-in/chain/lottery.ts";
 import { Rules } from "../../stand-in/chain/rules.ts";
@@ -91,14 +91,16 @@ test("a leader skips transactions with too low a fee or the wrong parent", () =>
   assert.deepEqual(removed, [underfunded, unfunded, misplaced]);
 });
 
-test("the storage price rises by 1 with each epoch", () => {
+test("the storage price stays in idle epochs, and rises by 1 with each epoch of growing use", () => {
   const chain = chainWith(1, [1, 2]);
   let tip = chain.genesis;
   const prices = [1, 19, 20, 39, 40].map((slot) => {
     tip = extend(chain, tip, slot);
     return tip.storagePrice;
   });
-  assert.deepEqual(prices, [1, 1, 2, 2, 3]);
+  assert.deepEqual(prices, [1, 1, 1, 1, 1]);
+  const used = storageAfter({ ...tip, epochBytes: 1_000 }, 1);
+  assert.deepEqual([used.storagePrice, storageAfter({ ...used, epochBytes: 1_000 }, 1).storagePrice], [2, 3]);
 });
 
 test("a node with half of the stake wins the expected fraction of slots", () => {

@@ -111,3 +111,27 @@ test("the load generator rejects with the signal's reason when aborted", async (
   await assert.rejects(clock.drive(loop.run(abort.signal), 10_000), /enough/);
   assert.equal(log.begun.length, 3);
 });
+
+test("blocked sends may wait longer than late ones, and all begin once they are free", async () => {
+  const clock = new VirtualClock();
+  const [waited, missed]: [number[], number[]] = [[], []];
+  let isFree = false;
+  const loop = new OpenLoop({
+    clock,
+    from: 0,
+    until: 1_000,
+    schedule: steady(100),
+    patienceMs: 100,
+    blockedPatienceMs: 500,
+    plan: () => undefined,
+    begin: () => (isFree ? null : "nothing is free"),
+    waited: ({ n }) => void waited.push(n),
+    miss: ({ n }) => void missed.push(n),
+  });
+  clock.at(650, () => {
+    isFree = true;
+    loop.dispatch();
+  });
+  await clock.drive(loop.run(new AbortController().signal));
+  assert.deepEqual({ waited, missed }, { waited: [2, 3, 4, 5], missed: [0, 1] });
+});

@@ -43,7 +43,9 @@ export function createHandlers(node: NodeParts): Handlers {
     chainInfo: () => machine.info(),
     headers: ({ from, to }) => machine.headers(from, to),
     libStream: () => (send, signal) =>
-      node.finalBlocks.follow(({ id, height }) => send({ height, header_id: id }), signal),
+      node.finalBlocks.follow(({ id, height }) => {
+        for (let left = machine.timesStreamed?.(id) ?? 1; left > 0; left--) send({ height, header_id: id });
+      }, signal),
     block: (id) => machine.block(id),
     mempool: () => {
       const { pendingItems, lastItemTimestamp } = machine.mempoolMetrics();

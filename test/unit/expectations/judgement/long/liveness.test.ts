@@ -79,8 +79,8 @@ test("liveness is inconclusive in a short window, and the summary names a suffic
   assert.equal(judged.outcome, "inconclusive");
   assert.equal(
     judged.summary,
-    "13 blocks in 15 slots, at least 6 needed; longest gap 1 slot, at most 6 allowed; too short to tell: this window " +
-      "detects a chain at half speed with a probability of 26.1 %, but 95 % is required; a window of 38 slots is long enough",
+    "too short to tell: this window detects a chain at half speed with a probability of 26.1 %, but 95 % is required; a window of 38 slots is long enough; " +
+      "13 blocks in 15 slots, at least 6 needed; longest gap 1 slot, at most 6 allowed",
   );
   const none = judgeLiveness({ window: { fromSlot: 5, toSlot: 4 }, blocks: [], occupancy: () => 0.9 });
   assert.equal(none.outcome, "inconclusive");

@@ -1,0 +1,242 @@
+import type { ChainInfo, HeaderId } from "../../chain/types.ts";
+import { CodedError } from "../../core/errors.ts";
+import type { Random } from "../../core/random.ts";
+import { counted } from "../../evidence/text.ts";
+import type { RunningNode } from "../../model/cluster.ts";
+import type { EventData } from "../../model/events.ts";
+import type { BlockFeed, BlockOutline, SeenBlock } from "../../model/feed.ts";
+import type { CallOptions } from "../../model/node-client.ts";
+import type { RunContext } from "../../model/run-context.ts";
+import { serverErrorOf } from "../../model/status-error.ts";
+import { short } from "./facts.ts";
+
+type Mismatch = Omit<EventData<"chain.mismatch">, "node" | "start">;
+
+/** Requests need a timeout, because a paused process accepts connections but never answers. */
+const REQUEST_TIMEOUT_MS = 2_000;
+/** A node lists at most this many headers in one answer. */
+const MOST_HEADERS = 512;
+/** An audit reads no more blocks once they had this many transactions, because decoding them costs the runner time. */
+const MOST_TRANSACTIONS = 500;
+
+/** Asks nodes about their chains by other routes than the feed does, and records the answers that don't fit. */
+export class Auditor {
+  /** The number of answers that were compared. */
+  answers = 0;
+  readonly #ctx: Pick<RunContext, "events" | "feed" | "nodeKind" | "plan">;
+  readonly #random: Random;
+  /** False if the run didn't start the nodes. They may serve other people too, so each block is fetched only once. */
+  readonly #rereads: boolean;
+  readonly #recorded = new Set<string>();
+  readonly #used = new Set<HeaderId>();
+
+  constructor(ctx: RunContext) {
+    this.#ctx = ctx;
+    this.#rereads = ctx.cluster.starts !== undefined;
+    this.#random = ctx.random("blocks");
+  }
+
+  /**
+   * Audits one node, and returns the number of transactions in the blocks that it read.
+   * @param blocks how many blocks of its chain to read again
+   */
+  async audit(node: RunningNode, blocks: number, signal: AbortSignal): Promise<number> {
+    const call = { signal, timeoutMs: REQUEST_TIMEOUT_MS };
+    const { client } = node;
+    const branches = await this.ask(node, signal, () => client.branches?.(call));
+    const info = await this.ask(node, signal, () => client.info(call));
+    const tip = info && this.#ctx.feed.block(info.tip);
+    // The feed hasn't read this tip yet, or `no-contradiction` has something to say about it.
+    if (!info || tip?.height !== info.height) return 0;
+    const chain = chainOf(this.#ctx.feed, tip);
+    const found = [
+      ...(await this.#headers(node, info, chain, call)),
+      ...(await this.#clock(node, info, call)),
+      ...this.#betterBranch(branches ?? [], tip),
+    ];
+    let transactions = 0;
+    const sample = this.#rereads ? this.#sample(chain, blocks) : [];
+    for (const block of sample) {
+      if (transactions >= MOST_TRANSACTIONS) break;
+      const served = await this.ask(node, signal, () => client.outline(block.id, call).catch(invalidAnswer));
+      if (served === undefined) break;
+      this.answers++;
+      transactions += block.txs.length;
+      found.push(...blockMismatch(block, served));
+    }
+    if (sample[0]) found.push(...(await this.#finalBySlot(node, info, chain, sample[0], call)));
+    await this.#market(node, info, chain, call);
+    // The answers describe one chain only if the node hasn't moved in between.
+    const later = found.length > 0 && (await this.ask(node, signal, () => client.info(call)));
+    if (later && later.tip === info.tip && later.lib === info.lib) {
+      for (const mismatch of found) {
+        if (this.#isNew(node, mismatch.about))
+          this.#ctx.events.emit("chain.mismatch", { ...startOf(node), ...mismatch });
+      }
+    }
+    return transactions;
+  }
+
+  /** Returns undefined if the node gives no valid answer. Other checks report a node that is silent. */
+  async ask<T>(node: RunningNode, signal: AbortSignal, request: () => Promise<T> | undefined): Promise<T | undefined> {
+    try {
+      return await request();
+    } catch (thrown) {
+      if (!(thrown instanceof CodedError) && !signal.aborted) throw thrown;
+      const answer = serverErrorOf(thrown);
+      if (answer && this.#isNew(node, answer.route))
+        this.#ctx.events.emit("node.erred", { ...startOf(node), ...answer });
+      return undefined;
+    }
+  }
+
+  #isNew({ planned, start }: RunningNode, subject: string): boolean {
+    const key = `${planned.name} ${start} ${subject}`;
+    return !this.#recorded.has(key) && this.#recorded.add(key).has(key);
+  }
+
+  /** Asks for the headers from the tip to the last final block, and for a range between them. */
+  async #headers(node: RunningNode, { lib }: ChainInfo, chain: readonly SeenBlock[], call: Call): Promise<Mismatch[]> {
+    const live = chain.slice(0, chain.findIndex(({ id }) => id === lib) + 1).map(({ id }) => id);
+    if (live.length === 0) return [];
+    const first = this.#random.int(0, live.length - 1);
+    const part = live.slice(first, this.#random.int(first, live.length - 1) + 1);
+    const [from = lib, to = lib] = [part[0], part.at(-1)];
+    const questions = [
+      { due: live, range: {} },
+      ...(this.#ctx.nodeKind.protocol?.listsRanges ? [{ due: part, range: { from, to } }] : []),
+    ];
+    for (const { due, range } of questions) {
+      const listed = await this.ask(node, call.signal, () => node.client.headers(range, call));
+      if (!listed) break;
+      this.answers++;
+      const expected = due.slice(0, MOST_HEADERS);
+      const differs = difference(listed, expected);
+      if (differs) return [{ about: "headers", block: due[0] ?? lib, ...differs }];
+    }
+    return [];
+  }
+
+  /** Asks for the final blocks from the slot after a block's parent to its own. That is the block alone, if it is final. */
+  async #finalBySlot(
+    node: RunningNode,
+    { lib }: ChainInfo,
+    chain: readonly SeenBlock[],
+    block: SeenBlock,
+    call: Call,
+  ): Promise<Mismatch[]> {
+    const [final, parent] = [lib, block.parent].map((wanted) => chain.find(({ id }) => id === wanted));
+    if (!final || !parent || parent.slot >= block.slot || block.height > final.height) return [];
+    const listed = await this.ask(node, call.signal, () => node.client.finalIn?.(parent.slot + 1, block.slot, call));
+    if (!listed) return [];
+    this.answers++;
+    const differs = difference(listed, [block.id]);
+    return differs ? [{ about: "final-blocks", block: block.id, ...differs }] : [];
+  }
+
+  async #clock(node: RunningNode, { tip, slot }: ChainInfo, call: Call): Promise<Mismatch[]> {
+    const now = await this.ask(node, call.signal, () => node.client.currentSlot?.(call));
+    if (now === undefined) return [];
+    this.answers++;
+    // A time server may set the clock back over the start of a slot.
+    return slot > now + 1 ? [{ about: "own-clock", block: tip, said: `slot ${now}`, seen: `slot ${slot}` }] : [];
+  }
+
+  /** @param branches the tips that the node knew before it reported `tip` */
+  #betterBranch(branches: readonly HeaderId[], tip: SeenBlock): Mismatch[] {
+    const { feed, plan } = this.#ctx;
+    const winsTie = (id: HeaderId) => plan.consensus.tieBreak === "smaller-id" && id < tip.id;
+    const better = branches
+      .flatMap((id) => feed.block(id) ?? [])
+      .find(({ id, height }) => height > tip.height || (height === tip.height && winsTie(id)));
+    if (!better) return [];
+    const said = `${short(tip.id)} at height ${tip.height}`;
+    return [{ about: "better-branch", block: better.id, said, seen: `height ${better.height}` }];
+  }
+
+  /** Draws blocks of a chain. Its last entry is the root, which may be the genesis: no node serves that. */
+  #sample(chain: readonly SeenBlock[], count: number): readonly SeenBlock[] {
+    const blocks = chain.slice(0, -1);
+    if (blocks.length <= count) return blocks;
+    return [...new Set(Array.from({ length: count }, () => this.#random.pick(blocks)))];
+  }
+
+  /** Records the use and the prices of the blocks that are new, and this node's prices at its tip. */
+  async #market(node: RunningNode, { lib }: ChainInfo, chain: readonly SeenBlock[], call: Call): Promise<void> {
+    const { market } = node.client;
+    if (!market) return;
+    const { events } = this.#ctx;
+    const finalAt = chain.findIndex(({ id }) => id === lib);
+    const fresh = chain.filter(
+      ({ id }, i) => i === 0 || (this.#rereads && i < chain.length - 1 && !this.#used.has(id)),
+    );
+    for (const block of fresh.slice(0, MOST_PRICED)) {
+      const { id } = block;
+      const isLive = chain.indexOf(block) <= finalAt;
+      if (this.#rereads && !this.#used.has(id) && block.height > 0) {
+        const usage = await this.ask(node, call.signal, () => market.usage(id, call));
+        if (!usage) return;
+        if (!this.#used.has(id)) events.emit("block.used", { block: id, ...usage });
+        this.#used.add(id);
+      }
+      // A node keeps no state below its last final block.
+      if (!isLive || !this.#isNew(node, id)) continue;
+      const prices = await this.ask(node, call.signal, () => market.prices(id, call));
+      if (prices) events.emit("block.priced", { node: node.planned.name, block: id, ...prices });
+    }
+  }
+}
+
+type Call = CallOptions & { readonly signal: AbortSignal };
+
+/** One audit reads the use of at most this many blocks. A long chain that the run found is read bit by bit. */
+const MOST_PRICED = 20;
+
+export function startOf({ planned, start }: RunningNode) {
+  return { node: planned.name, start };
+}
+
+/** Returns a block and its ancestors down to the feed's root, newest first. */
+function chainOf(feed: BlockFeed, tip: SeenBlock): readonly SeenBlock[] {
+  const chain: SeenBlock[] = [];
+  for (let block: SeenBlock | undefined = tip; block; block = feed.block(block.parent)) chain.push(block);
+  return chain;
+}
+
+/** Describes the first place in which a list of ids differs from the right one; null if there is none. */
+function difference(listed: readonly HeaderId[], due: readonly HeaderId[]): Pick<Mismatch, "said" | "seen"> | null {
+  const at = [...due, undefined].findIndex((id, i) => id !== listed[i]);
+  const shown = (ids: readonly HeaderId[]) => (ids[at] === undefined ? "nothing" : short(ids[at]));
+  return at < 0 ? null : { said: `${shown(listed)} in place ${at + 1}`, seen: shown(due) };
+}
+
+/** The feed has read the same block, so an answer that can't be read, or that has another id, is the node's fault. */
+function invalidAnswer(thrown: unknown): CodedError {
+  if (thrown instanceof CodedError && thrown.code === "NR-NODE-ANSWER") return thrown;
+  throw thrown;
+}
+
+function blockMismatch(block: SeenBlock, served: BlockOutline | CodedError | null): Mismatch[] {
+  if (served instanceof CodedError) {
+    return [{ about: "changed-block", block: block.id, said: `an error (${served.message})`, seen: "none" }];
+  }
+  if (!served) return [{ about: "missing-block", block: block.id, said: "nothing", seen: `height ${block.height}` }];
+  const part = PARTS.find(({ of }) => of(served) !== of(block));
+  if (!part) return [];
+  const [said, seen] = [part.text(served), part.text(block)];
+  return [
+    { about: "changed-block", block: block.id, said, seen: seen === said ? "others, or in another order" : seen },
+  ];
+}
+
+type Content = Omit<SeenBlock, "height">;
+
+const PARTS: readonly { of(block: Content): unknown; text(block: Content): string }[] = [
+  { of: ({ parent }) => parent, text: ({ parent }) => `the parent ${short(parent)}` },
+  { of: ({ slot }) => slot, text: ({ slot }) => `slot ${slot}` },
+  { of: ({ txs }) => txs.join(), text: ({ txs }) => counted(txs.length, "transaction") },
+  {
+    of: ({ messages }) => messages.map(({ id }) => id).join(),
+    text: ({ messages }) => counted(messages.length, "message"),
+  },
+];

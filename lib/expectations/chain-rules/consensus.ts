@@ -1,0 +1,143 @@
+/** Rules for how one node's tip and last final block may move. */
+
+import { atTime, counted } from "../../evidence/text.ts";
+import type { Finding } from "../../model/verdict.ts";
+import {
+  ancestorAt,
+  breach,
+  cameWithOnline,
+  type Facts,
+  isOnlineAt,
+  type Life,
+  moves,
+  runningMs,
+  short,
+  type View,
+} from "./facts.ts";
+
+/** A final block stays final, also over a restart. */
+export function* finalBlocksStay(facts: Facts): Iterable<Finding> {
+  for (const life of facts.lives) {
+    const [first] = life.views;
+    const stored = storedView(facts, life);
+    if (stored && first) yield* finalMove(facts, stored, first, life.previous);
+    for (const [before, after] of steadyMoves(facts, life)) yield* finalMove(facts, before, after);
+  }
+}
+
+/** @param ended the start that `before` belongs to, if the node has restarted since */
+function* finalMove(facts: Facts, before: View, after: View, ended?: Life): Iterable<Finding> {
+  const overRestart = ended !== undefined;
+  const [from, to] = [before.libHeight, after.libHeight];
+  if (from === null || to === null || before.lib === after.lib) return;
+  const when = `${overRestart ? "over a restart " : ""}${atTime(after.t)}`;
+  if (to < from) {
+    const did = `took back final blocks ${when}: its last one fell from height ${from} to ${to}`;
+    const onGoingOnline =
+      overRestart && cameWithOnline(ended, before) && ended.views[ended.views.indexOf(before) - 1]?.lib === after.lib;
+    const which = onGoingOnline ? "; they had become final when it went online" : "";
+    yield breach("final-block-fell-back", after, did + which, { from, to, overRestart, onGoingOnline });
+  } else if ((ancestorAt(facts, after.lib, from) ?? before.lib) !== before.lib) {
+    const did = `left its final block ${short(before.lib)} at height ${from} for another branch ${when}`;
+    yield breach("final-block-changed-branch", after, did, { block: before.lib, height: from, overRestart });
+  }
+}
+
+/** A block becomes final when k blocks lie on it: never sooner, and no later once the node is online. */
+export function* finalBlocksAreDeep(facts: Facts): Iterable<Finding> {
+  const { k } = facts.plan.consensus;
+  for (const life of facts.lives.filter((one) => keepsPlan(facts, one))) {
+    for (const [i, view] of life.views.entries()) {
+      const { height, lib, libHeight, t } = view;
+      if (libHeight === null) {
+        const did = `named ${short(lib)} as its last final block ${atTime(t)}, which isn't in its chain`;
+        yield breach("final-block-unknown", view, did, { block: lib });
+        continue;
+      }
+      const depth = height - libHeight;
+      // A node that has lost blocks keeps its final one. Another rule reports the loss.
+      const hasMoved = lib !== (life.views[i - 1] ?? view).lib;
+      const isEarly = hasMoved && libHeight > 0 && depth < k;
+      if (!isEarly && !(depth > k && isOnlineAt(life, view))) continue;
+      const did = `had its last final block ${counted(depth, "block")} below its tip ${atTime(t)}, but finality takes ${k}`;
+      yield breach(isEarly ? "final-too-early" : "final-too-late", view, did, { height, depth, k });
+    }
+  }
+}
+
+/** A restarted node goes on with all the blocks that it had stored. */
+export function* restartsKeepBlocks(facts: Facts): Iterable<Finding> {
+  for (const life of facts.lives) {
+    const stored = storedView(facts, life);
+    const [first] = life.views;
+    if (!stored || !first) continue;
+    // A node may get the lost blocks from its peers before it is first asked. Only its log shows the loss then.
+    const { height = first.height, refusedFor = null } = loadOf(facts, life) ?? {};
+    const to = Math.min(first.height, height);
+    if (to >= stored.height) continue;
+    const did = `lost blocks over a restart ${atTime(first.t)}: its height fell from ${stored.height} to ${to}`;
+    const why = refusedFor === null ? "" : `; it refused a stored block with ${refusedFor}`;
+    yield breach("height-fell-over-restart", first, did + why, { from: stored.height, to, refusedFor });
+  }
+}
+
+/** A running node leaves its chain only for a better one. */
+export function* chainsImprove(facts: Facts): Iterable<Finding> {
+  const { k, tieBreak } = facts.plan.consensus;
+  for (const life of facts.lives) {
+    for (const [before, after] of steadyMoves(facts, life)) {
+      if (after.height > before.height || after.tip === before.tip) continue;
+      // While it bootstraps, a node judges forks that are deeper than k by their density, not by their length.
+      const atFork = (view: View) => ancestorAt(facts, view.tip, before.height - k);
+      if (!isOnlineAt(life, before) && (!keepsPlan(facts, life) || atFork(before) !== atFork(after))) continue;
+      const fields = { from: before.height, to: after.height, left: before.tip, block: after.tip };
+      if (after.height < before.height) {
+        const did = `moved to a shorter chain ${atTime(after.t)}: its height fell from ${before.height} to ${after.height}`;
+        yield breach("moved-to-worse-chain", after, did, fields);
+      } else if (keepsPlan(facts, life) && (tieBreak === "first-seen" || after.tip > before.tip)) {
+        const did = `left its tip ${short(before.tip)} for ${short(after.tip)} at the same height ${after.height} ${atTime(after.t)}, but ties go by ${tieBreak}`;
+        yield breach("moved-to-worse-chain", after, did, fields);
+      }
+    }
+  }
+}
+
+/** Each block has a later slot than its parent. */
+export function* slotsRise({ blocks }: Facts): Iterable<Finding> {
+  for (const seen of blocks.values()) {
+    const { block, height, slot } = seen;
+    const parentSlot = blocks.get(seen.parent)?.slot;
+    if (parentSlot === undefined || slot > parentSlot) continue;
+    const did = `accepted block ${short(block)} of slot ${slot} at height ${height}, although its parent has slot ${parentSlot}`;
+    yield breach("slot-did-not-rise", seen, did, { block, slot, parentSlot });
+  }
+}
+
+/** Returns true if this start has the plan's consensus settings and clock. */
+export function keepsPlan({ protocol }: Facts, life: Life): boolean {
+  return protocol.isPlanned && !life.isAltered;
+}
+
+/** An operator may have replaced the state of an attached node while it didn't answer. */
+function* steadyMoves(facts: Facts, life: Life): Iterable<readonly [View, View]> {
+  const silences = facts.isAttached ? facts.all("node.reachable").filter(({ node }) => node === life.node) : [];
+  for (const [before, after] of moves(life)) {
+    if (!silences.some(({ seq }) => before.seq < seq && seq < after.seq)) yield [before, after];
+  }
+}
+
+/** Returns the last view before this start that the node had time to store. */
+function storedView({ protocol: { storesWithinMs } }: Facts, { previous, isAltered }: Life): View | undefined {
+  if (!previous?.ended || isAltered || previous.isAltered) return undefined;
+  const to = previous.ended.t;
+  return previous.views.findLast(({ t }) => runningMs(previous, { from: t, to }) >= storesWithinMs);
+}
+
+/** Returns what a node's log says about this start. Its lines can be matched only if each start has one. */
+function loadOf({ all }: Facts, { node, start }: Life) {
+  const loads = all("chain.logged").find((logged) => logged.node === node)?.loads ?? [];
+  const starts = all("node.started").filter((started) => started.node === node);
+  const answered = all("node.answered").filter((one) => one.node === node);
+  const matching = [starts, answered].find(({ length }) => length === loads.length);
+  return loads[matching?.findIndex((one) => one.start === start) ?? -1];
+}

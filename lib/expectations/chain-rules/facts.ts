@@ -1,0 +1,144 @@
+import type { HeaderId } from "../../chain/types.ts";
+import { getOrMake } from "../../core/get-or-make.ts";
+import type { Span } from "../../evidence/folds/away.ts";
+import { foldChain, type SeenEvent } from "../../evidence/folds/chain.ts";
+import type { SlotClock } from "../../evidence/folds/window.ts";
+import type { EventData, EventOf, EventType, RunEvent } from "../../model/events.ts";
+import type { Evidence } from "../../model/expectation.ts";
+import type { Finding } from "../../model/verdict.ts";
+
+export type View = EventOf<"chain.view">;
+
+/** One start of a node, from its first answer on. */
+export interface Life {
+  readonly node: string;
+  readonly start: number;
+  readonly views: View[];
+  /** The last start before it that showed a chain, if this one must go on from that state. */
+  readonly previous: Life | undefined;
+  readonly pauses: { from: number; to: number }[];
+  online?: EventOf<"node.online">;
+  ended?: EventOf<"node.ended">;
+  isAltered: boolean;
+}
+
+/** What the rules are judged on. */
+export interface Facts extends Evidence {
+  readonly protocol: EventData<"chain.protocol">;
+  readonly slots: SlotClock;
+  /** True if the run started no node. It then doesn't know their settings, or what their operator does. */
+  readonly isAttached: boolean;
+  readonly lives: readonly Life[];
+  readonly blocks: ReadonlyMap<HeaderId, SeenEvent>;
+  /** Returns the events of one type. */
+  all<T extends EventType>(type: T): readonly EventOf<T>[];
+  /** Returns true if another expectation already reports that the chain is too slow. */
+  isPaceReported(): boolean;
+}
+
+/** A rule returns each breach that it finds. Only the first of each kind on each node is shown. */
+export type Rule = (facts: Facts) => Iterable<Finding>;
+
+/** Returns null if the run didn't gather evidence for the rules. */
+export function factsOf(evidence: Evidence, isPaceReported: () => boolean): Facts | null {
+  const byType = Map.groupBy(evidence.events, ({ type }) => type);
+  const all = <T extends EventType>(type: T) => (byType.get(type) ?? []) as EventOf<T>[];
+  const [protocol] = all("chain.protocol");
+  const [slots] = all("chain.scheduled");
+  if (!protocol || !slots) return null;
+  const isAttached = all("node.started").every(({ by }) => by === "foreign");
+  return {
+    ...evidence,
+    protocol: isAttached ? { isPlanned: false, storesWithinMs: protocol.storesWithinMs } : protocol,
+    slots,
+    isAttached,
+    lives: foldLives(evidence.events),
+    blocks: foldChain(evidence.events).blocks,
+    all,
+    isPaceReported,
+  };
+}
+
+function foldLives(events: readonly RunEvent[]): readonly Life[] {
+  const lives: Life[] = [];
+  const current = new Map<string, Life>();
+  const programs = new Map<string, string | undefined>();
+  /** The nodes whose next start needn't go on from their last one. */
+  const renewed = new Set<string>();
+  for (const event of events) {
+    if (!("node" in event) || typeof event.node !== "string") continue;
+    const { node } = event;
+    const life = current.get(node);
+    if (event.type === "node.wiped" || event.type === "node.restored") renewed.add(node);
+    if (event.type === "node.started") {
+      // A pod that the cluster has replaced may have a new disk. `compatibility` judges a change of program.
+      const program = event.program?.name;
+      if (event.by === "foreign" || getOrMake(programs, node, () => program) !== program) renewed.add(node);
+      programs.set(node, program);
+    }
+    if (event.type === "node.answered" && event.start > (life?.start ?? 0)) {
+      const last = life?.views.length === 0 ? life.previous : life;
+      const previous = renewed.delete(node) ? undefined : last;
+      const next = { node, start: event.start, views: [], previous, pauses: [], isAltered: false };
+      lives.push(next);
+      current.set(node, next);
+    } else if (life) note(life, event);
+  }
+  return lives;
+}
+
+function note(life: Life, event: RunEvent): void {
+  if (event.type === "chain.view") life.views.push(event);
+  if (event.type === "node.online") life.online = event;
+  if (event.type === "node.altered") life.isAltered = true;
+  if (event.type === "node.ended") life.ended ??= event;
+  if (event.type !== "node.paused" || life.ended) return;
+  const last = life.pauses.at(-1);
+  if (event.paused) life.pauses.push({ from: event.t, to: Number.POSITIVE_INFINITY });
+  else if (last) last.to = event.t;
+}
+
+export function isOnlineAt({ online }: Life, view: View): boolean {
+  return online !== undefined && online.seq < view.seq;
+}
+
+/** Returns true if this view is from the answer that first showed the node online. Their events follow each other. */
+export function cameWithOnline({ online }: Life, view: View): boolean {
+  return online?.seq === view.seq - 1;
+}
+
+/** Returns for how long a node ran within a period, in ms. */
+export function runningMs({ pauses }: Life, { from, to }: Span): number {
+  const paused = pauses.map((pause) => Math.max(0, Math.min(to, pause.to) - Math.max(from, pause.from)));
+  return paused.reduce((left, ms) => left - ms, to - from);
+}
+
+/** Yields each of a start's views with the one before it. */
+export function* moves({ views }: Life): Generator<readonly [View, View]> {
+  for (const [i, after] of views.entries()) {
+    const before = views[i - 1];
+    if (before) yield [before, after];
+  }
+}
+
+/** Returns the ancestor of a block at a height, or the block itself. Undefined if that one wasn't seen. */
+export function ancestorAt({ blocks }: Facts, id: HeaderId, height: number): HeaderId | undefined {
+  let block = blocks.get(id);
+  while (block && block.height > height) block = blocks.get(block.parent);
+  return block?.height === height ? block.block : undefined;
+}
+
+/** Returns a finding about the node of an event. */
+export function breach(
+  kind: string,
+  { node, t }: { readonly node: string; readonly t: number },
+  did: string,
+  fields: Finding["fields"],
+): Finding {
+  return { kind, text: `${node} ${did}`, node, atMs: t, fields };
+}
+
+/** Shortens an id for a sentence. The fields of a finding have the whole id. */
+export function short(id: HeaderId): string {
+  return id.slice(0, 8);
+}

@@ -1,0 +1,163 @@
+import { CodedError, systemCode } from "../../core/errors.ts";
+import { pause } from "../../core/wait.ts";
+import type { ChainProtocol, Estimate, Load } from "../../model/chain-rules.ts";
+import type { RunningNode } from "../../model/cluster.ts";
+import type { BlockFeed } from "../../model/feed.ts";
+import type { RunContext } from "../../model/run-context.ts";
+import { Auditor, startOf } from "./audit.ts";
+import { STREAMED_WITHIN_MS } from "./routes.ts";
+
+/** The pause between two audits is two slots, but at least this long. It grows with the transactions that were read. */
+const LEAST_PAUSE_MS = 1_000;
+const PAUSE_MS_PER_TRANSACTION = 50;
+/** The blocks that an audit reads again: usually, and after a restart or at the end. */
+const BLOCKS = { usual: 1, thorough: 8 } as const;
+/** In a large network, only so many nodes are streamed from, or audited at the end. */
+const MOST_NODES = 8;
+/** The pause between two looks at whether a stream can be opened, or has caught up. */
+const LOOK_MS = 250;
+/** A stream that broke while its node ran on is opened again after this time. */
+const REOPEN_MS = 5_000;
+
+/** What observing and collecting share. */
+interface Watch {
+  readonly auditor: Auditor;
+  /** The height that each open stream has reached. */
+  readonly streamed: Map<string, number>;
+}
+
+const watches = new WeakMap<BlockFeed, Watch>();
+
+/** Audits the nodes in turn, and follows their streams of final blocks, until the signal aborts. */
+export async function observeAnswers(ctx: RunContext): Promise<void> {
+  const { cluster, events, feed, nodeKind, plan } = ctx;
+  const { protocol } = nodeKind;
+  if (!protocol) return;
+  const isPlanned = protocol.isPlanned(plan);
+  const epochs = isPlanned ? protocol.epochs?.(plan) : undefined;
+  events.emit("chain.protocol", { isPlanned, storesWithinMs: protocol.storesWithinMs, ...(epochs && { epochs }) });
+  const watch = { auditor: new Auditor(ctx), streamed: new Map<string, number>() };
+  watches.set(feed, watch);
+  // Executors have no stream. Nodes that join late come first, because a stream is most at risk while they catch up.
+  const validators = cluster.nodes().flatMap(({ planned }) => (planned.role === "validator" ? planned : []));
+  const followed = validators.toSorted((a, b) => Number(b.joinsLate ?? 0) - Number(a.joinsLate ?? 0));
+  await Promise.all([
+    auditInTurn(ctx, watch),
+    ...followed.slice(0, MOST_NODES).map(({ name }) => followFinals(ctx, watch, name)),
+  ]);
+}
+
+async function auditInTurn(ctx: RunContext, { auditor }: Watch): Promise<void> {
+  const { clock, plan, signal } = ctx;
+  const audited = new Map<string, number>();
+  for (let turn = 0; !signal.aborted; turn++) {
+    const nodes = answering(ctx);
+    const restarted = nodes.find(({ planned, start }) => start > (audited.get(planned.name) ?? 1));
+    const node = restarted ?? nodes[turn % Math.max(1, nodes.length)];
+    if (node) audited.set(node.planned.name, node.start);
+    const read = node ? await auditor.audit(node, restarted ? BLOCKS.thorough : BLOCKS.usual, signal) : 0;
+    // An audit that keeps step with the slots would always come at the same moment of one.
+    const slots = 2 + ((turn * Math.SQRT2) % 1);
+    await pause(
+      clock,
+      Math.max(LEAST_PAUSE_MS, slots * plan.consensus.slotMs) + read * PAUSE_MS_PER_TRANSACTION,
+      signal,
+    );
+  }
+}
+
+/** Returns the running nodes that have shown their chain since they started, and still answer. */
+function answering({ cluster, feed }: RunContext): readonly RunningNode[] {
+  const starts = new Map(feed.views().flatMap(({ node, start, silence }) => (silence ? [] : [[node, start] as const])));
+  return cluster.running().filter(({ planned, start }) => starts.get(planned.name) === start);
+}
+
+async function followFinals(ctx: RunContext, watch: Watch, name: string): Promise<void> {
+  const { clock, cluster, feed, signal } = ctx;
+  while (!signal.aborted) {
+    const node = cluster.node(name);
+    if (node.state === "running") {
+      // A stream through a cluster's API server would cost what watching the node from inside its pod saves.
+      if (!node.client.finalBlocks || node.client.transport.changed) return;
+      if (feed.views().some((view) => view.node === name && view.start === node.start)) {
+        await readFinals(ctx, watch, node);
+        const isSame = () =>
+          cluster.running().some(({ planned, start }) => planned.name === name && start === node.start);
+        for (let ms = 0; ms < REOPEN_MS && !signal.aborted && isSame(); ms += LOOK_MS)
+          await pause(clock, LOOK_MS, signal);
+      }
+    }
+    await pause(clock, LOOK_MS, signal);
+  }
+}
+
+/** Records one connection to a node's stream, until it breaks. */
+async function readFinals({ events, feed, signal: over }: RunContext, { auditor, streamed }: Watch, node: RunningNode) {
+  const closing = new AbortController();
+  const signal = AbortSignal.any([over, closing.signal]);
+  const { name } = node.planned;
+  const lines = await auditor.ask(node, signal, () => node.client.finalBlocks?.(signal));
+  if (!lines) return closing.abort();
+  const reach = (height: number) => streamed.set(name, Math.max(height, streamed.get(name) ?? 0));
+  const read = async () => {
+    try {
+      for await (const line of lines) {
+        reach(line.height);
+        events.emit("finals.streamed", { ...startOf(node), ...line });
+      }
+    } catch {
+      // A stream breaks with its node or its connection, and `finals.closed` records that.
+    } finally {
+      closing.abort();
+    }
+  };
+  const begin = async () => {
+    const info = await auditor.ask(node, signal, () => node.client.info({ signal }));
+    if (!info || signal.aborted) return closing.abort();
+    reach(feed.block(info.lib)?.height ?? 0);
+    events.emit("finals.opened", { ...startOf(node), lib: info.lib });
+  };
+  await Promise.all([read(), begin()]);
+  streamed.delete(name);
+  if (!over.aborted) events.emit("finals.closed", startOf(node));
+}
+
+/** Audits the nodes once more, lets their streams catch up, and reads their logs. */
+export async function collectAnswers(ctx: RunContext): Promise<void> {
+  const { clock, events, feed, nodeKind, signal } = ctx;
+  const watch = watches.get(feed);
+  if (!watch || !nodeKind.protocol) return;
+  const { auditor, streamed } = watch;
+  const nodes = ctx.random("nodes").shuffle(answering(ctx)).slice(0, MOST_NODES);
+  const due = feed.views().map(({ node, lib }) => ({ node, height: feed.block(lib)?.height ?? 0 }));
+  const until = clock.now() + STREAMED_WITHIN_MS;
+  await Promise.all(nodes.map((node) => auditor.audit(node, BLOCKS.thorough, signal)));
+  const isBehind = () => due.some(({ node, height }) => (streamed.get(node) ?? height) < height);
+  while (isBehind() && clock.now() <= until) await clock.sleep(LOOK_MS, signal);
+  events.emit("chain.audited", { answers: auditor.answers });
+  for (const { planned } of ctx.cluster.nodes()) readLog(ctx, nodeKind.protocol, planned.name);
+}
+
+function readLog({ cluster, events }: RunContext, { epochs, readLine }: ChainProtocol, node: string): void {
+  const now = cluster.node(node);
+  const hasNews = epochs !== undefined || now.state === "stopped" || now.start > 1;
+  if (!readLine || !cluster.log || !hasNews) return;
+  const loads: Load[] = [];
+  const estimates = new Map<string, Estimate>();
+  let refusedFor: string | undefined;
+  try {
+    for (const text of cluster.log(node)) {
+      const line = readLine(text);
+      if (line?.type === "loading") refusedFor = undefined;
+      if (line?.type === "refused") refusedFor ??= line.reason;
+      if (line?.type === "loaded") loads.push({ height: line.height, ...(refusedFor && { refusedFor }) });
+      if (line?.type === "estimate") estimates.set(Object.values(line.estimate).join(), line.estimate);
+    }
+  } catch (thrown) {
+    // The feed warns of a log that can't be read.
+    if (thrown instanceof CodedError || systemCode(thrown) !== undefined) return;
+    throw thrown;
+  }
+  if (loads.length > 1 || estimates.size > 0)
+    events.emit("chain.logged", { node, loads, estimates: [...estimates.values()] });
+}

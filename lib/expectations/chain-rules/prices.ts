@@ -1,0 +1,113 @@
+/** Rules for the prices of gas. They rest on the use of earlier blocks, so what isn't known widens a range. */
+
+import type { HeaderId } from "../../chain/types.ts";
+import type { SeenEvent } from "../../evidence/folds/chain.ts";
+import type { EventOf } from "../../model/events.ts";
+import type { Finding } from "../../model/verdict.ts";
+import { breach, type Facts, short } from "./facts.ts";
+
+type Priced = EventOf<"block.priced">;
+type Range = readonly [least: number, most: number];
+
+/** The execution gas that a block should use on average. It may use twice as much. */
+const TARGET_GAS = 1_596_730;
+/** No price moves by more than this share in one step. */
+const MOST_STEP = 1 / 8;
+/** Releases encode transactions a little differently, so their sizes are known only to within this share. */
+const SIZE_DOUBT = 0.05;
+
+const ANY_GAS: Range = [0, 2 * TARGET_GAS];
+const ANY_BYTES: Range = [0, Number.MAX_SAFE_INTEGER];
+
+/** The use that the prices after a block rest on. */
+interface Use {
+  /** The moving average of the gas of a block. */
+  readonly gas: Range;
+  /** The bytes of this epoch so far, and the moving average of the bytes of the earlier epochs. */
+  readonly bytes: Range;
+  readonly averageBytes: Range;
+  /** The range of the factor by which each epoch that ended with this block has changed the price of storage. */
+  readonly factors: readonly Range[];
+}
+
+const UNUSED: Use = { gas: [0, 0], bytes: [0, 0], averageBytes: [0, 0], factors: [] };
+const UNKNOWN: Use = { gas: ANY_GAS, bytes: ANY_BYTES, averageBytes: ANY_BYTES, factors: [] };
+
+/**
+ * The price of execution follows the average use of gas from block to block, and that of storage follows the bytes from
+ * epoch to epoch. Both are rounded up, so neither falls to 0. All nodes have the same prices after the same block.
+ */
+export function* pricesFollowUse(facts: Facts): Iterable<Finding> {
+  const { all, blocks, protocol } = facts;
+  if (all("block.priced").length === 0) return;
+  const uses = usesOf(facts);
+  const byBlock = Map.groupBy(all("block.priced"), ({ block }) => block);
+  for (const priced of all("block.priced")) {
+    const [seen, use] = [blocks.get(priced.block), uses.get(priced.block)];
+    const [first = priced] = byBlock.get(priced.block) ?? [];
+    const [parent] = byBlock.get(seen?.parent ?? "") ?? [];
+    for (const price of ["execution", "storage"] as const) {
+      const said = priced[price];
+      const wrong = (kind: string, why: string) => {
+        const did = `had a price of ${said} for ${price} after block ${short(priced.block)} at height ${seen?.height}, ${why}`;
+        return breach(kind, priced, did, { price, block: priced.block, said });
+      };
+      if (said === 0) yield wrong("price-fell-to-zero", "from which it can never rise; prices must be rounded up");
+      else if (said !== first[price]) yield wrong("prices-differ", `but ${first.node} had ${first[price]}`);
+      else if (parent && use && (price === "execution" || protocol.epochs)) {
+        const [least, most] = PRICES[price](parent, use);
+        const due = least === most ? least : `${least} to ${most}`;
+        if (said < least || said > most) {
+          yield wrong("price-off-rule", `but the price of ${parent[price]} before it and the use since give ${due}`);
+        }
+      }
+    }
+  }
+}
+
+const PRICES = {
+  execution: ({ execution }: Priced, { gas }: Use): Range =>
+    both((end) => Math.ceil((execution * (7 * TARGET_GAS + gas[end])) / (8 * TARGET_GAS))),
+  storage: ({ storage }: Priced, { factors }: Use): Range =>
+    both((end) => factors.reduce((price, factor) => Math.ceil(price * factor[end]), storage)),
+};
+
+function both(at: (end: 0 | 1) => number): Range {
+  return [at(0), at(1)];
+}
+
+/** Follows the use along every branch. A block is always seen after its parent. */
+function usesOf({ all, blocks, protocol }: Facts): ReadonlyMap<HeaderId, Use> {
+  const used = new Map(all("block.used").map((event) => [event.block, event]));
+  const epochOf = (block?: SeenEvent) => Math.floor((block?.slot ?? 0) / (protocol.epochs?.slots ?? Infinity));
+  const uses = new Map<HeaderId, Use>();
+  for (const seen of blocks.values()) {
+    const parent = blocks.get(seen.parent);
+    let use: Use = { ...(uses.get(seen.parent) ?? (seen.height === 1 ? UNUSED : UNKNOWN)), factors: [] };
+    const ended = parent || seen.height === 1 ? epochOf(seen) - epochOf(parent) : 0;
+    for (let i = 0; i < ended; i++) use = endEpoch(use);
+    const { gas = null, bytes = null } = used.get(seen.block) ?? {};
+    const ownGas = gas === null ? ANY_GAS : ([gas, gas] as const);
+    const ownBytes = bytes === null ? ANY_BYTES : ([bytes * (1 - SIZE_DOUBT), bytes * (1 + SIZE_DOUBT)] as const);
+    const before = use;
+    uses.set(seen.block, {
+      ...before,
+      gas: both((end) => Math.floor((9 * before.gas[end] + ownGas[end]) / 10)),
+      bytes: both((end) => before.bytes[end] + ownBytes[end]),
+    });
+  }
+  return uses;
+}
+
+/** The price of storage changes as the epoch's bytes compare to their average. It stays while that is 0. */
+function endEpoch({ gas, bytes, averageBytes, factors }: Use): Use {
+  const average = both((end) => Math.floor((bytes[end] + averageBytes[end]) / 2));
+  const factor = both((end) => {
+    const against = average[end === 0 ? 1 : 0];
+    if (against === 0) return end === 1 && bytes[1] > 0 ? 1 + MOST_STEP : 1;
+    return Math.min(1 + MOST_STEP, Math.max(1 - MOST_STEP, bytes[end] / against));
+  });
+  // Once the average is 0, further empty epochs change nothing, however many there are.
+  const isIdle = average[1] === 0;
+  return { gas, bytes: [0, 0], averageBytes: average, factors: isIdle ? factors : [...factors, factor] };
+}

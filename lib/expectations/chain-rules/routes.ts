@@ -1,0 +1,188 @@
+/** Rules for what a node's routes and streams say about its chain. */
+
+import { atTime } from "../../evidence/text.ts";
+import type { EventOf } from "../../model/events.ts";
+import type { Finding } from "../../model/verdict.ts";
+import { keepsPlan } from "./consensus.ts";
+import { ancestorAt, breach, cameWithOnline, type Facts, type Life, runningMs, short } from "./facts.ts";
+
+type Mismatch = EventOf<"chain.mismatch">;
+
+const MISMATCHES: Readonly<Record<Mismatch["about"], { kind: string; did(found: Mismatch): string }>> = {
+  headers: {
+    kind: "headers-differ",
+    did: ({ block, said, seen }) =>
+      `listed ${said} among the headers from ${short(block)}, but its blocks show ${seen}`,
+  },
+  "final-blocks": {
+    kind: "final-blocks-differ",
+    did: ({ said, seen }) => `listed ${said} among its final blocks by slot, but its chain has ${seen}`,
+  },
+  "missing-block": {
+    kind: "block-vanished",
+    did: ({ block, seen }) => `didn't have block ${short(block)}, which its own chain has at ${seen}`,
+  },
+  "changed-block": {
+    kind: "block-changed",
+    did: ({ block, said, seen }) => `served block ${short(block)} with ${said}, but it was first seen with ${seen}`,
+  },
+  "better-branch": {
+    kind: "better-branch-ignored",
+    did: ({ block, said, seen }) => `knew the better branch ${short(block)} at ${seen}, but stayed on ${said}`,
+  },
+  "own-clock": {
+    kind: "tip-ahead-of-clock",
+    did: ({ block, said, seen }) => `had block ${short(block)} of ${seen} as its tip, but its clock showed ${said}`,
+  },
+};
+
+/** The routes for headers, blocks, branches and the time agree with the node's chain. */
+export function* routesAgree(facts: Facts): Iterable<Finding> {
+  for (const found of facts.all("chain.mismatch")) {
+    const { about, block, said, seen } = found;
+    const life = lifeOf(facts, found);
+    // The plan says which branch is better, and a clock that is set back falls behind the tip.
+    if (about === "better-branch" && !(life && keepsPlan(facts, life))) continue;
+    if (about === "own-clock" && (facts.isAttached || facts.all("machine.clock").length > 0)) continue;
+    // A node that is stopping may have closed its database already.
+    if ((about === "missing-block" || about === "final-blocks") && wasEnding(life, found)) continue;
+    const { kind, did } = MISMATCHES[about];
+    yield breach(kind, found, `${did(found)} (${atTime(found.t)})`, { block, said, seen });
+  }
+}
+
+/** A node doesn't blame itself for a valid request. */
+export function* noServerErrors(facts: Facts): Iterable<Finding> {
+  for (const erred of facts.all("node.erred")) {
+    const { route, status, text, t } = erred;
+    if (wasEnding(lifeOf(facts, erred), erred)) continue;
+    yield breach("server-error", erred, `answered ${route} with status ${status} ${atTime(t)}: ${text}`, {
+      route,
+      status,
+    });
+  }
+}
+
+/** A node keeps its stream of final blocks open for as long as it runs. */
+export function* streamsStayOpen(facts: Facts): Iterable<Finding> {
+  // The way to other nodes may break too.
+  if (facts.isAttached) return;
+  for (const closed of facts.all("finals.closed")) {
+    if (wasEnding(lifeOf(facts, closed), closed)) continue;
+    yield breach("final-stream-broke", closed, `ran on, but its stream of final blocks broke ${atTime(closed.t)}`, {});
+  }
+}
+
+/** A node's services end one after the other, within this time. */
+const ENDING_MS = 5_000;
+
+function wasEnding(life: Life | undefined, { t }: { readonly t: number }): boolean {
+  return life?.ended !== undefined && life.ended.t - t < ENDING_MS;
+}
+
+function lifeOf({ lives }: Facts, { node, start }: { readonly node: string; readonly start: number }) {
+  return lives.find((life) => life.node === node && life.start === start);
+}
+
+/** A block that a node shows as final must be in its stream after this long. */
+export const STREAMED_WITHIN_MS = 3_000;
+
+/** One connection to a stream of final blocks. */
+interface Stream {
+  readonly life: Life;
+  readonly lines: EventOf<"finals.streamed">[];
+  opened?: EventOf<"finals.opened">;
+  closedAt?: number;
+}
+
+/** The stream of final blocks has each block that becomes final: once, in order, and with its height. */
+export function* streamsAreWhole(facts: Facts): Iterable<Finding> {
+  for (const stream of streamsOf(facts)) {
+    yield* wrongLines(facts, stream);
+    yield* gaps(facts, stream);
+  }
+}
+
+function streamsOf(facts: Facts): readonly Stream[] {
+  const { all } = facts;
+  const events = [...all("finals.opened"), ...all("finals.streamed"), ...all("finals.closed")];
+  const streams: Stream[] = [];
+  const open = new Map<string, Stream>();
+  for (const event of events.sort((a, b) => a.seq - b.seq)) {
+    let stream = open.get(event.node);
+    if (!stream) {
+      const life = lifeOf(facts, event);
+      if (!life) continue;
+      stream = { life, lines: [] };
+      streams.push(stream);
+      open.set(event.node, stream);
+    }
+    if (event.type === "finals.opened") stream.opened = event;
+    else if (event.type === "finals.streamed") stream.lines.push(event);
+    else {
+      stream.closedAt = event.t;
+      open.delete(event.node);
+    }
+  }
+  return streams;
+}
+
+function* wrongLines(facts: Facts, { life, lines }: Stream): Iterable<Finding> {
+  const { views } = life;
+  let next = 0;
+  for (const [i, line] of lines.entries()) {
+    const { block, height, t } = line;
+    const after = lines[i - 1]?.height;
+    if (after !== undefined && height <= after) {
+      const did = `streamed the final block at height ${height} after that at height ${after} ${atTime(t)}`;
+      yield breach("final-stream-repeat", line, did, { height, after });
+      continue;
+    }
+    while (next < views.length && (views[next]?.libHeight ?? -1) < height) next++;
+    const final = views[next] && ancestorAt(facts, views[next]?.lib ?? "", height);
+    if (final !== undefined && final !== block) {
+      const did = `streamed ${short(block)} as final at height ${height} ${atTime(t)}, but its chain has ${short(final)} there`;
+      yield breach("final-stream-wrong", line, did, { block, height, final });
+    }
+    const lastBelow = views[next - 1];
+    const finalHeight = lastBelow && lastBelow.t > t + STREAMED_WITHIN_MS ? (lastBelow.libHeight ?? height) : height;
+    if (finalHeight < height && !facts.isAttached) {
+      const did = `streamed height ${height} as final ${atTime(t)}, but its last final block was still at height ${finalHeight} later`;
+      // A report is recorded only after its blocks were read, so a busy machine can make it look late.
+      yield { ...breach("final-stream-early", lastBelow ?? line, did, { block, height }), lateSinceMs: t };
+    }
+  }
+}
+
+function* gaps(facts: Facts, { life, lines, opened, closedAt }: Stream): Iterable<Finding> {
+  if (!opened) return;
+  const base = facts.blocks.get(opened.lib)?.height ?? life.views.find(({ lib }) => lib === opened.lib)?.libHeight;
+  let reached = base ?? lines[0]?.height;
+  if (reached === undefined) return;
+  for (const line of lines) {
+    if (line.height > reached + 1) yield gap(life, line, reached + 1, line.height - 1);
+    reached = Math.max(reached, line.height);
+  }
+  // A gateway in front of an attached node may hold lines back.
+  if (facts.isAttached) return;
+  const to = Math.min(closedAt ?? facts.events.at(-1)?.t ?? 0, life.ended?.t ?? Number.POSITIVE_INFINITY);
+  const due = life.views.filter(({ t }) => runningMs(life, { from: t, to }) >= STREAMED_WITHIN_MS);
+  const streamed = reached;
+  const first = due.find(({ libHeight }) => (libHeight ?? 0) > streamed);
+  const last = due.at(-1)?.libHeight ?? 0;
+  if (!first || last <= streamed) return;
+  yield {
+    ...gap(life, { node: life.node, t: first.t + STREAMED_WITHIN_MS }, streamed + 1, last),
+    lateSinceMs: first.t,
+  };
+}
+
+function gap(life: Life, at: { readonly node: string; readonly t: number }, from: number, to: number): Finding {
+  const online = life.views.findIndex((view) => cameWithOnline(life, view));
+  const [before, after] = [life.views[online - 1], life.views[online]];
+  const onGoingOnline = (before?.libHeight ?? from) < from && to <= (after?.libHeight ?? 0);
+  const blocks = from === to ? `block at height ${from}` : `blocks at heights ${from} to ${to}`;
+  const when = onGoingOnline ? ", which became final when it went online" : "";
+  const did = `left the ${blocks} out of its stream of final blocks ${atTime(at.t)}${when}`;
+  return breach("final-stream-gap", at, did, { from, to, onGoingOnline });
+}

@@ -1,0 +1,81 @@
+import { counted, names } from "../../evidence/text.ts";
+import type { Evidence } from "../../model/expectation.ts";
+import type { Finding, Judgement } from "../../model/verdict.ts";
+import { notJudged } from "../findings.ts";
+import { judgeViolations } from "../violations.ts";
+import { chainsImprove, finalBlocksAreDeep, finalBlocksStay, restartsKeepBlocks, slotsRise } from "./consensus.ts";
+import { type Facts, factsOf, type Rule } from "./facts.ts";
+import { pricesFollowUse } from "./prices.ts";
+import { noServerErrors, routesAgree, streamsAreWhole, streamsStayOpen } from "./routes.ts";
+import { estimatesCarryOver, estimatesFollowBlocks } from "./stake.ts";
+import { chainMoves, tipsAreNotAhead } from "./time.ts";
+
+/** The rules whose breach fails the run, the gravest first. */
+const RULES: readonly Rule[] = [
+  finalBlocksStay,
+  restartsKeepBlocks,
+  chainsImprove,
+  finalBlocksAreDeep,
+  slotsRise,
+  tipsAreNotAhead,
+  pricesFollowUse,
+  estimatesCarryOver,
+  estimatesFollowBlocks,
+  routesAgree,
+  streamsAreWhole,
+  chainMoves,
+];
+
+/** The rules whose breach is a warning. */
+const WARNINGS: readonly Rule[] = [noServerErrors, streamsStayOpen];
+
+/** @param isPaceReported returns true if another expectation already reports that the chain is too slow */
+export function judgeRules(evidence: Evidence, isPaceReported: () => boolean): Judgement {
+  const facts = factsOf(evidence, isPaceReported);
+  if (!facts) return notJudged("the run recorded no evidence for it");
+  const { all } = facts;
+  const figures = {
+    reports: all("chain.view").length,
+    answers: all("chain.audited").reduce((sum, { answers }) => sum + answers, 0),
+    streamed: all("finals.streamed").length,
+    prices: all("block.priced").length,
+    estimates: all("chain.logged").reduce((sum, { estimates }) => sum + estimates.length, 0),
+  };
+  if (figures.reports === 0) return notJudged("no node reported its chain", figures);
+  const examined = [
+    [figures.reports, "status report"],
+    [figures.answers, "other answer"],
+    [figures.streamed, "streamed block"],
+    [figures.prices, "price"],
+    [figures.estimates, "stake estimate"],
+  ] as const;
+  const parts = examined.flatMap(([count, noun]) => (count === 0 ? [] : counted(count, noun)));
+  const unknown = facts.protocol.isPlanned ? "" : "; those that need the nodes' settings are left out";
+  return judgeViolations(evidence, {
+    facts: `${names(parts)} keep the rules${unknown}`,
+    figures,
+    violations: breaches(RULES, facts),
+    warnings: breaches(WARNINGS, facts),
+  });
+}
+
+/**
+ * A sick node breaks a rule with every block, so only the first of like findings is kept. Findings are alike if they
+ * differ only in numbers and ids. One that a known fault explains then can't hide one that it doesn't.
+ */
+function breaches(rules: readonly Rule[], facts: Facts): readonly Finding[] {
+  const likeness = ({ kind, node, fields, lateSinceMs }: Finding) => {
+    const { block: _block, left: _left, final: _final, said: _said, seen: _seen, ...others } = fields;
+    return JSON.stringify([
+      kind,
+      node,
+      lateSinceMs === undefined,
+      Object.values(others).filter((one) => typeof one !== "number"),
+    ]);
+  };
+  const found = rules.flatMap((rule) => [...rule(facts)]);
+  return [...Map.groupBy(found, likeness).values()].flatMap(([first, ...more]) => {
+    if (!first || more.length === 0) return first ?? [];
+    return { ...first, text: `${first.text}; it happened ${more.length + 1} times` };
+  });
+}

@@ -1,0 +1,115 @@
+/** Rules that compare the chain with the time. */
+
+import { awayTimes, NOTICE_MS } from "../../evidence/folds/away.ts";
+import { foldStakeless } from "../../evidence/folds/restores.ts";
+import { foldStakeAlive, stakeOf } from "../../evidence/folds/stake-alive.ts";
+import { findWindow, slotAt, slotStart, slotsOf } from "../../evidence/folds/window.ts";
+import { LIVENESS_PROMISE } from "../../evidence/judgement/liveness-limits.ts";
+import { LATE_SLOTS } from "../../evidence/judgement/natural-conflict.ts";
+import { atTime, seconds } from "../../evidence/text.ts";
+import { blendDelaySlots } from "../../model/chain-definition.ts";
+import { hasSteps } from "../../model/steps.ts";
+import type { Finding } from "../../model/verdict.ts";
+import { keepsPlan } from "./consensus.ts";
+import { breach, type Facts, type Life, moves, short } from "./facts.ts";
+
+/** The clock of a container or a pod may be another machine's, and differ from the runner's by this much. */
+const OTHER_CLOCK_MS = 2_000;
+/** Even on one machine, the runner reads the time of day only once, and a time server corrects the nodes. */
+const SAME_CLOCK_MS = 250;
+/** A change of a node's clock is recorded when the node has confirmed it, which can take this long. */
+const CONFIRMED_MS = 10_000;
+
+/** A node takes no block into its chain before its own clock has reached that block's slot. */
+export function* tipsAreNotAhead(facts: Facts): Iterable<Finding> {
+  const { all, slots } = facts;
+  if (all("machine.clock").length > 0 || all("machine.stalled").some(({ asleep }) => asleep)) return;
+  const isElsewhere = all("node.started").some(({ machine, process }) => machine ?? process?.kind === "container");
+  const allowedMs = Math.max(slots.slotMs / 2, SAME_CLOCK_MS) + (isElsewhere ? OTHER_CLOCK_MS : 0);
+  const clockOf = clocksOf(facts);
+  for (const life of facts.lives.filter((one) => keepsPlan(facts, one))) {
+    const latestAt = clockOf(life.node);
+    for (const [before, view] of moves(life)) {
+      const aheadMs = Math.round(slotStart(slots, view.slot) - latestAt(view.t));
+      if (view.tip === before.tip || aheadMs <= allowedMs) continue;
+      const did = `had block ${short(view.tip)} as its tip ${atTime(view.t)}, ${seconds(aheadMs)} before its clock reached that block's slot ${view.slot}`;
+      yield breach("tip-ahead-of-clock", view, did, { block: view.tip, slot: view.slot, aheadMs });
+    }
+  }
+}
+
+/** Returns, for each node, the latest time that its clock may have shown up to a time on the run's clock. */
+function clocksOf({ all, events, plan }: Facts): (node: string) => (t: number) => number {
+  const changes = Map.groupBy(all("node.clock"), ({ node }) => node);
+  const away = changes.size === 0 ? undefined : awayTimes(events, plan.topology.nodes, Number.POSITIVE_INFINITY);
+  return (node) => {
+    const own = [{ t: Number.NEGATIVE_INFINITY, offsetMs: 0 }, ...(changes.get(node) ?? [])];
+    const absences = away?.get(node)?.filter(({ cause }) => cause !== "clock") ?? [];
+    // A node that is away learns of a change only when it is back.
+    const learnt = (t: number) =>
+      absences.reduce((at, { from, to }) => (from <= at && at < to ? to + NOTICE_MS : at), t);
+    const spans = own.map(({ t, offsetMs }, i) => ({
+      from: t - CONFIRMED_MS,
+      to: learnt(own[i + 1]?.t ?? Number.POSITIVE_INFINITY),
+      offsetMs,
+    }));
+    return (t) =>
+      Math.max(...spans.filter(({ from }) => from <= t).map(({ to, offsetMs }) => Math.min(t, to) + offsetMs));
+  };
+}
+
+/** On a busy machine, a block may take this long to be made and seen. */
+const BUSY_MS = 5_000;
+/** A node that is online may still download blocks or start its services for this long, before it leads. */
+const WARM_UP_MS = 10_000;
+/** Nodes that estimate the total stake win at least this share of their slots while the estimate is too high. */
+const LEAST_PACE = 0.5;
+
+/** While stake is up, some chain grows before chance runs out. */
+export function* chainMoves(facts: Facts): Iterable<Finding> {
+  const { events, lives, plan, slots } = facts;
+  const search = findWindow(events);
+  if (!("window" in search) || !lives.some((life) => keepsPlan(facts, life))) return;
+  const { openedAt, closedAt } = search.window;
+  const growths = lives
+    .flatMap((life) => [...moves(life)].flatMap(([before, after]) => (after.height > before.height ? after.t : [])))
+    .filter((t) => openedAt < t && t < closedAt)
+    .sort((a, b) => a - b);
+  // Without steps, `keep-up` prolongs a run that ends in a standstill, and judges it.
+  const times = [openedAt, ...growths, ...(hasSteps(plan) ? [closedAt] : [])];
+  // A standstill can begin in any slot, so the slots share the chance of a false alarm.
+  const limit = LIVENESS_PROMISE.falseAlarm / Math.max(1, (closedAt - openedAt) / slots.slotMs);
+  let chanceOfNone: ((slot: number) => number) | undefined;
+  for (const [i, to] of times.entries()) {
+    const from = times[i - 1] ?? to;
+    const toSlot = slotAt(slots, to - BUSY_MS) - 1 - blendDelaySlots(plan);
+    const empty = slotsOf({ fromSlot: Math.max(1, slotAt(slots, from) + 2), toSlot });
+    if (LATE_SLOTS ** empty.length > limit) continue;
+    chanceOfNone ??= emptySlotChances(facts, foldStakeAlive(events, plan.topology.nodes, search.window).counts);
+    const chance = empty.map(chanceOfNone).reduce((product, one) => product * one, 1);
+    if (chance > limit || facts.isPaceReported()) continue;
+    const fields = { slots: empty.length, chance: Number(chance.toPrecision(2)) };
+    const text = `no node's chain grew for ${seconds(to - from)}, beginning ${atTime(from)}; with the stake that was up, that has a probability of ${chance.toExponential(1)}`;
+    yield { kind: "chain-stood-still", text, atMs: to, lateSinceMs: from, fields };
+  }
+}
+
+/** Returns the probability that a slot has no block. @param counts shows whether a node was up and connected */
+function emptySlotChances(facts: Facts, counts: (slot: number, node: string) => boolean): (slot: number) => number {
+  const { events, lives, occupancy, plan, protocol, slots } = facts;
+  const { nodes } = plan.topology;
+  const isStakeless = foldStakeless(events);
+  const byNode = Map.groupBy(lives, ({ node }) => node);
+  const leads = (life: Life, t: number) =>
+    keepsPlan(facts, life) &&
+    (life.online?.t ?? t) <= t - WARM_UP_MS &&
+    t < (life.ended?.t ?? Number.POSITIVE_INFINITY);
+  return (slot) => {
+    const t = slotStart(slots, slot);
+    const up = nodes.filter(
+      ({ name }) => counts(slot, name) && !isStakeless(name, t) && byNode.get(name)?.some((life) => leads(life, t)),
+    );
+    const stakes = up.map(({ stake }) => stake * (protocol.epochs ? LEAST_PACE : 1));
+    return Math.max(LATE_SLOTS, 1 - occupancy(stakes, stakeOf(nodes)));
+  };
+}

@@ -1,0 +1,19 @@
+import { CodedError } from "../core/errors.ts";
+
+/** A node has answered with a status other than 2xx. */
+export class StatusError extends CodedError {
+  /** The route is a method and a path with placeholders. The text is the start of the body, in quotes. */
+  readonly answer: { readonly route: string; readonly status: number; readonly text: string };
+
+  constructor(node: string, answer: StatusError["answer"]) {
+    super("NR-NODE-STATUS", `${node} answered ${answer.route} with ${answer.status}: ${answer.text}`, {
+      hint: "See the node's log in the run folder for details.",
+    });
+    this.answer = answer;
+  }
+}
+
+/** Returns the answer in which a node blames itself for a failure; null for all other errors. */
+export function serverErrorOf(thrown: unknown): StatusError["answer"] | null {
+  return thrown instanceof StatusError && thrown.answer.status >= 500 ? thrown.answer : null;
+}

@@ -1,0 +1,51 @@
+import { DEFAULT_EPOCH, epochSlots } from "../../model/chain-definition.ts";
+import type { ChainLine, ChainProtocol } from "../../model/chain-rules.ts";
+import { plainLine } from "../../model/log-text.ts";
+import type { Plan } from "../../model/plan.ts";
+
+/** The share of its error by which nodes correct their estimate of the stake. The public network has 1. */
+export const LEARNING_RATE = 0.5;
+
+const CONSENSUS_KEYS =
+  /"(?:security_param|slot_activation_coeff|epoch_config|slot_duration\w*|genesis_block|faucet_pk)"/;
+const PATCHED_RATE = /"learning_rate":([\d.e-]+)/;
+
+const WORTH_READING = /blocks to replay|Error processing block: |recovery finished|epoch transition|skipped epochs/;
+/** The reason is the last name before the details of an error. */
+const REFUSED = /Error processing block: (?:.*\breason: )?(\w+)/;
+const LOADED = /Chain recovery finished.* tip_height=(\d+)/;
+const ESTIMATE =
+  / old_epoch=Epoch\((\d+)\) new_epoch=Epoch\((\d+)\).* old_total_stake=(\d+) new_total_stake=(\d+) slot=Slot\((\d+)\)/;
+
+const patchOf = ({ chain }: Plan) => JSON.stringify(chain?.deploymentPatch ?? {});
+
+export const logosProtocol: ChainProtocol = {
+  // A task in the background saves the tip, after the node has moved to it.
+  storesWithinMs: 2_000,
+  listsRanges: true,
+  alteringKeys: ["state", "storage", "time", "wallet", "kms"],
+  isPlanned: (plan) => (plan.nodeFiles ?? plan.nodeSource) === undefined && !CONSENSUS_KEYS.test(patchOf(plan)),
+
+  epochs(plan) {
+    const { stakeStabilization, nonceBuffer } = plan.chain?.epoch ?? DEFAULT_EPOCH;
+    return {
+      slots: epochSlots(plan),
+      countedSlots: (stakeStabilization + nonceBuffer) * Math.floor(plan.consensus.k / plan.consensus.f),
+      learningRate: Number(PATCHED_RATE.exec(patchOf(plan))?.[1] ?? LEARNING_RATE),
+    };
+  },
+
+  readLine(line): ChainLine | null {
+    if (!WORTH_READING.test(line)) return null;
+    const plain = plainLine(line);
+    const loaded = LOADED.exec(plain);
+    if (loaded) return { type: "loaded", height: Number(loaded[1]) };
+    if (plain.includes("blocks to replay")) return { type: "loading" };
+    const reason = REFUSED.exec(plain)?.[1];
+    if (reason !== undefined) return { type: "refused", reason };
+    const found = ESTIMATE.exec(plain);
+    if (!found) return null;
+    const [, fromEpoch = 0, toEpoch = 0, before = 0, after = 0, slot = 0] = found.map(Number);
+    return { type: "estimate", estimate: { slot, fromEpoch, toEpoch, before, after } };
+  },
+};

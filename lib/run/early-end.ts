@@ -1,0 +1,73 @@
+import { Excuses } from "../evidence/judgement/excuses.ts";
+import { knownExpectations } from "../plan/pieces.ts";
+import type { Network, Run } from "./run.ts";
+import { evidenceSoFar } from "./stages/watch-suspects.ts";
+
+const LOOK_MS = 1_000;
+/** The run goes on for this long after an alarm, so that the evidence also has what follows from the failure. */
+const GRACE_MS = 15_000;
+const GRACE_SLOTS = 5;
+
+/** Ends the waits of a run whose failure is certain. */
+export interface EarlyEnd {
+  /** Aborts when the failure is certain. */
+  readonly signal: AbortSignal;
+  /** Stops watching, because the run has nothing left to wait for. */
+  stop(): void;
+}
+
+/** Watches the events for the expectations' alarms, and judges an expectation whose alarm went off. */
+export function watchForCertainFailure(run: Run, network: Network): EarlyEnd {
+  const certain = new AbortController();
+  const stopped = new AbortController();
+  run.teardown.background("the watch for a certain failure", async (over) => {
+    const signal = AbortSignal.any([over, run.signal, stopped.signal]);
+    try {
+      const expectation = await certainFailure(run, network, signal);
+      signal.throwIfAborted();
+      run.recorder.emit("window.cut", { expectation });
+      run.recorder.emit("warning", { text: `the run ended early, because ${expectation} had failed`, gaveUp: true });
+      certain.abort();
+    } catch (thrown) {
+      if (!signal.aborted) throw thrown;
+    }
+  });
+  return { signal: certain.signal, stop: () => stopped.abort() };
+}
+
+/** Resolves with the name of the first expectation that has failed for good. */
+async function certainFailure(run: Run, network: Network, signal: AbortSignal): Promise<string> {
+  const { clock, plan, recorder, registry } = run;
+  const watched = knownExpectations(plan, registry).flatMap(({ kind, options }) =>
+    kind.alarm ? [{ kind, options, rings: kind.alarm() }] : [],
+  );
+  for (let read = 0; ; ) {
+    await clock.sleep(LOOK_MS, signal);
+    const fresh = recorder.events.slice(read);
+    read += fresh.length;
+    const alarmed = watched.filter(({ rings }) => fresh.filter(rings).length > 0);
+    // A person who gives commands by hand wants to look at the broken network.
+    if (alarmed.length === 0 || network.commandFiles.size > 0) continue;
+    await clock.sleep(GRACE_MS + GRACE_SLOTS * plan.consensus.slotMs, signal);
+    const evidence = evidenceSoFar(run, network);
+    const excuses = new Excuses(evidence.events);
+    const failed = alarmed.find(
+      ({ kind, options }) => excuses.weigh(kind.judge(evidence, options), kind.dependsOnPace).outcome === "failed",
+    );
+    if (failed) return failed.kind.kind;
+  }
+}
+
+/** Runs work with a signal that also aborts at an early end, which is no error. */
+export async function untilEarlyEnd(
+  early: EarlyEnd | undefined,
+  signal: AbortSignal,
+  work: (signal: AbortSignal) => Promise<unknown>,
+): Promise<void> {
+  if (early?.signal.aborted) return;
+  try {
+    await work(early ? AbortSignal.any([signal, early.signal]) : signal);
+  } catch (thrown) {
+    if (signal.aborted || !early?.signal.aborted) throw thrown;
+  }
+}

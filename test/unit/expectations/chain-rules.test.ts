@@ -1,0 +1,199 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { foldChain } from "../../../lib/evidence/folds/chain.ts";
+import { chainRules } from "../../../lib/expectations/chain-rules.ts";
+import type { Estimate } from "../../../lib/model/chain-rules.ts";
+import type { EventData } from "../../../lib/model/events.ts";
+import { logosProtocol } from "../../../lib/nodes/logos/protocol.ts";
+import { planOf, Recording } from "../../support/recording.ts";
+
+const node = "validator-0";
+const start = 1;
+const consensus = { slotMs: 2_000, k: 2, f: 0.5, tieBreak: "first-seen" } as const;
+const epochs = { slots: 10, countedSlots: 8, learningRate: 0.5 };
+
+/** Returns a recording of two nodes, of which the first is online unless it `bootstraps`. */
+function begun({
+  bootstraps = false,
+  ...protocol
+}: Partial<EventData<"chain.protocol">> & { bootstraps?: boolean } = {}) {
+  const run = new Recording(planOf({ validators: 2, executors: 0 }, { consensus })).boot();
+  run.at(100, "chain.protocol", { isPlanned: true, storesWithinMs: 0, ...protocol });
+  return bootstraps ? run : run.at(100, "node.online", { node, start });
+}
+
+function grown(run: Recording, slots: readonly number[], from = 1): Recording {
+  for (const [i, slot] of slots.entries()) run.block(from + i, { slot, on: [node] });
+  return run;
+}
+
+function view(run: Recording, t: number, height: number, libHeight: number, branch = "b"): Recording {
+  const lib = libHeight === 0 ? "genesis" : `${branch}${libHeight}`;
+  return run.at(t, "chain.view", { node, tip: `${branch}${height}`, height, slot: height, lib, libHeight });
+}
+
+function restarted(run: Recording, t: number, between = () => run): Recording {
+  run.at(t, "node.ended", { node, start, expected: true, why: "asked" });
+  between().at(t + 100, "node.started", { node, start: 2, handle: "pid", by: "fault" });
+  return run.at(t + 200, "node.answered", { node, start: 2 });
+}
+
+const judge = (run: Recording) => chainRules.judge(run.evidence(), {});
+const kinds = (run: Recording) => (judge(run).violations ?? []).map(({ kind }) => kind);
+
+test("a run without the evidence for the rules is not judged", () => {
+  const old = new Recording(planOf({ validators: 2, executors: 0 })).boot().block(1);
+  assert.equal(judge(old).notJudged, true);
+  assert.deepEqual([judge(grown(begun(), [1, 2, 3])).notJudged, kinds(grown(begun(), [1, 2, 3]))], [undefined, []]);
+});
+
+test("a restart must keep blocks and finality, unless the disk was wiped", () => {
+  const lost = (wipes: boolean) => {
+    const run = grown(begun(), [1, 2, 3, 4]);
+    restarted(run, 9_000, () => (wipes ? run.at(9_000, "node.wiped", { node }) : run));
+    return kinds(view(run, 9_300, 1, 0));
+  };
+  assert.deepEqual(lost(false), ["final-block-fell-back", "height-fell-over-restart"]);
+  assert.deepEqual(lost(true), []);
+});
+
+test("a node that stores in the background may lose the blocks of its last running seconds", () => {
+  const after = (endsAt: number, pauses: boolean) => {
+    const run = grown(begun({ storesWithinMs: 2_000 }), [1, 2, 3, 4]);
+    if (pauses) run.at(8_600, "node.paused", { node, paused: true });
+    return kinds(view(restarted(run, endsAt), endsAt + 300, 3, 1));
+  };
+  assert.deepEqual([after(9_000, false), after(20_000, true)], [[], []]);
+  assert.equal(after(20_000, false).length, 2);
+});
+
+test("a node may not leave its final block, nor its tip for an equal one that came later", () => {
+  const run = grown(begun(), [1, 2, 3]);
+  for (const height of [1, 2, 3]) run.block(height, { branch: "c", slot: height, on: ["validator-1"] });
+  assert.deepEqual(kinds(view(run, 7_000, 3, 1, "c")), ["final-block-changed-branch", "moved-to-worse-chain"]);
+});
+
+test("a bootstrapping node may finalise nothing, and prefer a shorter chain that forks deeper than k", () => {
+  const moved = (bootstraps: boolean) => {
+    const run = begun({ bootstraps });
+    for (const height of [1, 2, 3, 4]) run.block(height, { on: ["validator-1"] });
+    for (const height of [1, 2, 3]) run.block(height, { branch: "c", on: ["validator-1"] });
+    return (judge(view(view(run, 9_000, 4, 0), 9_500, 3, 0, "c")).violations ?? []).filter((one) => one.node === node);
+  };
+  assert.deepEqual(moved(true), []);
+  assert.deepEqual(
+    moved(false).map(({ kind }) => kind),
+    ["moved-to-worse-chain", "final-too-late"],
+  );
+});
+
+test("a tip is compared with the node's own clock", () => {
+  const at = (offsetMs: number, t: number) => {
+    const run = grown(begun(), [1]).at(3_000, "node.clock", { node, offsetMs });
+    run.at(t, "block.seen", { node, block: "b2", parent: "b1", height: 2, slot: 10, txs: [], messages: [] });
+    return kinds(run.at(t, "chain.view", { node, tip: "b2", height: 2, slot: 10, lib: "genesis", libHeight: 0 }));
+  };
+  assert.deepEqual([at(6_000, 14_500), at(-6_000, 26_500)], [[], []]);
+  assert.deepEqual([at(2_000, 14_500), at(-6_000, 20_500)], [["tip-ahead-of-clock"], ["tip-ahead-of-clock"]]);
+});
+
+test("a gap in the stream says whether its blocks became final when the node went online", () => {
+  const gapAfter = (streamed: readonly number[]) => {
+    const run = begun({ bootstraps: true });
+    for (const height of [1, 2, 3, 4]) run.block(height, { on: ["validator-1"] });
+    view(run, 9_000, 4, 0).at(9_000, "finals.opened", { node, start, lib: "genesis" });
+    view(run.at(9_500, "node.online", { node, start }), 9_500, 4, 2);
+    grown(run, [5, 6], 5);
+    for (const height of streamed) run.at(12_500, "finals.streamed", { node, start, height, block: `b${height}` });
+    return judge(run.at(20_000, "chain.audited", { answers: 0 })).violations?.map(({ fields }) => fields);
+  };
+  assert.equal(gapAfter([1, 2, 3, 4]), undefined);
+  assert.deepEqual(gapAfter([3, 4]), [{ from: 1, to: 2, onGoingOnline: true }]);
+  assert.deepEqual(gapAfter([4]), [{ from: 1, to: 3, onGoingOnline: false }]);
+  assert.deepEqual(gapAfter([3]), [
+    { from: 1, to: 2, onGoingOnline: true },
+    { from: 4, to: 4, onGoingOnline: false },
+  ]);
+});
+
+test("a stream may not name another block than the node's chain has", () => {
+  const run = grown(begun().at(200, "finals.opened", { node, start, lib: "genesis" }), [1, 2, 3]);
+  assert.deepEqual(kinds(run.at(6_500, "finals.streamed", { node, start, height: 1, block: "b2" })), [
+    "final-stream-wrong",
+  ]);
+});
+
+test("a status of 500 is a warning, unless the node was about to end", () => {
+  const erred = { node, start, route: "GET /cryptarchia/headers", status: 500, text: '"oops"' };
+  const run = grown(begun(), [1]).at(3_000, "node.erred", erred);
+  assert.deepEqual([judge(run).outcome, judge(run).warnings?.[0]?.kind], ["passed", "server-error"]);
+  assert.equal(judge(restarted(run, 3_100)).warnings, undefined);
+});
+
+/** Judges blocks that are given as slot, use, and the prices after them. */
+function priced(
+  ...blocks: readonly (readonly [slot: number, use: number | null, execution: number, storage: number])[]
+) {
+  const run = begun({ epochs });
+  for (const [i, [slot, use, execution, storage]] of blocks.entries()) {
+    const [block, t] = [`b${i + 1}`, slot * 2_000 + 600];
+    grown(run, [slot], i + 1).at(t, "block.used", { block, gas: use, bytes: use, uncleSlots: [] });
+    run.at(t, "block.priced", { node, block, execution, storage });
+  }
+  return kinds(run);
+}
+
+test("the price of execution falls by at most an eighth in an idle block, and is rounded up", () => {
+  assert.deepEqual(priced([1, 0, 100, 1], [2, 0, 88, 1], [3, 0, 77, 1]), []);
+  assert.deepEqual(priced([1, 0, 100, 1], [2, 0, 87, 1]), ["price-off-rule"]);
+  assert.deepEqual(priced([1, 0, 1, 1], [2, 600, 2, 1]), ["price-off-rule"]);
+  assert.deepEqual(priced([1, 0, 0, 1]), ["price-fell-to-zero"]);
+});
+
+test("the price of storage changes only with the epoch, and follows its bytes", () => {
+  assert.deepEqual(priced([1, 900, 1, 80], [11, 0, 1, 90], [21, 0, 1, 79], [41, 0, 1, 62]), []);
+  assert.deepEqual(priced([1, 0, 1, 80], [11, 0, 1, 80]), [], "an unused chain keeps its price");
+  assert.deepEqual(priced([1, null, 1, 80], [11, 0, 1, 75]), [], "an unknown use allows any step");
+  for (const next of [
+    [2, 0, 1, 90],
+    [11, 0, 1, 80],
+    [11, 0, 1, 91],
+  ] as const)
+    assert.deepEqual(priced([1, 900, 1, 80], next), ["price-off-rule"], next.join());
+});
+
+/** Judges a chain with one block and one uncle in the counted slots of epoch 0, where four are expected. */
+function estimated(...estimates: readonly Estimate[]) {
+  const run = grown(begun({ epochs }), [3, 9, 11]);
+  run.at(23_000, "block.used", { block: "b1", gas: 0, bytes: 0, uncleSlots: [2] });
+  return kinds(run.at(23_000, "chain.logged", { node, loads: [], estimates: [...estimates] }));
+}
+
+test("the estimate of the stake follows the filled slots, and holds for its epoch", () => {
+  const first = { slot: 11, fromEpoch: 0, toEpoch: 1, before: 1_000, after: 750 };
+  const second = { slot: 20, fromEpoch: 1, toEpoch: 2, before: 750, after: 600 };
+  assert.deepEqual(estimated(first, second), []);
+  assert.deepEqual(estimated({ ...first, after: 625 }), ["estimate-off-rule"]);
+  assert.deepEqual(estimated(first, { ...second, before: 1_000 }), ["estimate-not-used"]);
+});
+
+test("the lines of a logos node show what it loaded, and its estimates", () => {
+  const read = (line: string) => logosProtocol.readLine?.(`2026-01-01T00:00:00Z \u001b[32m INFO\u001b[0m ${line}`);
+  assert.deepEqual(read("chain::service: 2 blocks replayed. Chain recovery finished tip_height=24 lib_height=9"), {
+    type: "loaded",
+    height: 24,
+  });
+  const fields =
+    "old_epoch=Epoch(0) new_epoch=Epoch(3) epochs_skipped=2 old_total_stake=80 new_total_stake=9 slot=Slot(31)";
+  assert.deepEqual(read(`ledger: skipped epochs ${fields}`), {
+    type: "estimate",
+    estimate: { slot: 31, fromEpoch: 0, toEpoch: 3, before: 80, after: 9 },
+  });
+  assert.equal(read("chain::service: proposed block"), null);
+});
+
+test("the chain is folded once, until further events come", () => {
+  const run = grown(begun(), [1]);
+  assert.equal(foldChain(run.events), foldChain(run.events));
+  assert.equal(foldChain(grown(run, [2], 2).events).canonical.length, 2);
+});

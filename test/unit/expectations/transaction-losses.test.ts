@@ -1,0 +1,85 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { transactionInclusion } from "../../../lib/expectations/transaction-inclusion.ts";
+import { logosChain } from "../../../lib/nodes/logos/chain.ts";
+import { optionsOf, planOf, Recording } from "../../support/recording.ts";
+
+const [HUB, A, B] = ["validator-0", "validator-1", "validator-2"];
+const REAL = logosChain.mempool ?? assert.fail("logos nodes have no rules");
+const EMBEDDED = { ...REAL, evictsWhenLeading: false, reportsIncluded: true };
+
+interface Story {
+  readonly rules?: typeof REAL | null;
+  /** Happens before `A` accepts the transaction at 100 s, or between that and the question at 112 s. */
+  readonly before?: (it: Recording) => unknown;
+  readonly between?: (it: Recording) => unknown;
+  /** The nodes that have it then. */
+  readonly pending: readonly string[];
+  readonly options?: object;
+}
+
+/** Judges a run whose only transaction reaches the chain after it was sent again. */
+function judge({ rules = EMBEDDED, before, between, pending, options }: Story) {
+  const it = new Recording(planOf({ validators: 3, executors: 0 })).boot().block(1).opened(2, 1);
+  const send = (t: number, node: string) =>
+    it
+      .at(t, "tx.submitted", { workload: "w", n: 0, tx: "t", node, intended: 100_000 })
+      .at(t, "tx.accepted", { tx: "t", node });
+  if (rules) it.at(4_000, "mempool.rules", rules);
+  for (const node of [HUB, A, B]) it.at(5_000, "block.proposed", { node, block: "b1" });
+  before?.(it);
+  it.at(100_000, "tx.planned", { workload: "w", n: 0, intended: 100_000 });
+  send(100_000, A);
+  between?.(it);
+  const unknown = [HUB, A, B].filter((node) => !pending.includes(node));
+  if (rules) it.at(112_000, "tx.traced", { tx: "t", askedAt: 112_000, waiting: 1, pending: [...pending], unknown });
+  send(112_010, B);
+  it.block(2, { slot: 60, txs: ["t"] }).closed(70, 2);
+  return transactionInclusion.judge(it.evidence(), optionsOf(transactionInclusion, options));
+}
+
+const restart = (node: string, t: number) => (it: Recording) =>
+  it
+    .at(t, "node.ended", { node, start: 1, expected: true, why: "stopped" })
+    .at(t + 500, "node.started", { node, start: 2, handle: "pid", by: "fault" })
+    .at(t + 1_000, "node.answered", { node, start: 2 });
+const leads = (it: Recording) => it.at(104_000, "block.proposed", { node: A, block: "x2" });
+const includes = (it: Recording) => it.block(2, { slot: 52, branch: "x", parent: "b1", on: [A], txs: ["t"] });
+const cut = (it: Recording) =>
+  it
+    .at(99_000, "links.set", { conditions: [{ from: A, to: HUB, delayMs: 0, jitterMs: 0, loss: 1 }] })
+    .at(99_900, "links.set", { conditions: [] });
+
+const STORIES: readonly (readonly [string, Story, string | null])[] = [
+  ["its node forgets it", { pending: [] }, "transaction-forgotten"],
+  ["its node restarts", { pending: [], between: restart(A, 101_000) }, null],
+  ["the user allows drops", { pending: [], options: { maxDroppedPercent: 100 } }, null],
+  ["a real node forgets it", { pending: [], rules: REAL }, "transaction-forgotten"],
+  ["a real node may have evicted it as a leader", { pending: [], rules: REAL, between: leads }, null],
+  ["a real node has it in its own branch", { pending: [], rules: REAL, between: includes }, null],
+  ["its node abandons its block", { pending: [], between: includes }, "transaction-lost-in-reorganisation"],
+  ["its node keeps it to itself", { pending: [A] }, "transactions-not-passed-on"],
+  ["its node does so after a restart", { pending: [A], before: restart(A, 70_000) }, "mute-after-restart"],
+  ["its node was cut off", { pending: [A], before: cut }, null],
+  ["its node's neighbour had just restarted", { pending: [A], before: restart(HUB, 90_000) }, null],
+  ["all nodes have it", { pending: [HUB, A, B] }, null],
+];
+for (const [what, story, kind] of STORIES) {
+  test(`sending a transaction again ${kind ? "doesn't hide a fault" : "is allowed"} if ${what}`, () => {
+    const { outcome, violations = [], figures } = judge(story);
+    assert.deepEqual(
+      violations.map((one) => [one.kind, one.node]),
+      kind ? [[kind, A]] : [],
+    );
+    assert.deepEqual(
+      [outcome, figures["lossesAllowed"], figures["lossesNotAllowed"]],
+      kind ? ["failed", 0, 1] : ["passed", 1, 0],
+    );
+  });
+}
+
+test("a run without traces counts what was sent again, and says that it didn't judge why", () => {
+  const { outcome, summary } = judge({ rules: null, pending: [] });
+  assert.equal(outcome, "passed");
+  assert.match(summary, /1 sent again, for reasons that were not judged/);
+});
