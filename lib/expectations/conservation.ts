@@ -1,6 +1,7 @@
-import { foldValue, type ReplayedLedger, type ValueEvidence } from "../evidence/folds/ledger.ts";
 import { foldTransactions } from "../evidence/folds/transactions.ts";
-import { counted } from "../evidence/text.ts";
+import { type RecordedLedger, recordedLedgers } from "../evidence/ledger/transfers.ts";
+import { counted, names } from "../evidence/text.ts";
+import type { EventOf } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { namedValues } from "../model/plan-wallets.ts";
 import type { Judgement } from "../model/verdict.ts";
@@ -36,34 +37,44 @@ export const conservation: BuiltInExpectation<typeof noOptions> = {
   },
 
   whyNotAttached: () => "needs every block since genesis, but an attached run only sees new ones",
-  collect: readBalances,
+  collect: (ctx) => readBalances(ctx),
   judge,
 };
 
 function judge({ events }: Evidence): Judgement {
-  const value = foldValue(events);
-  const { funded, balances, mempools } = value;
-  if (!funded || balances.length === 0)
+  const funding = events.find((event) => event.type === "wallets.funded");
+  const balances = events.filter((event) => event.type === "node.balances");
+  if (!funding || balances.length === 0)
     return undecided("no balance was read: the run ended first, or no validator answered");
-  const ledgers = balances.map(({ node, tip }) => ({ node, tip, ledger: value.ledgerAt(tip) }));
-  const unknown = ledgers.find(({ ledger }) => ledger === null);
-  if (unknown)
-    return undecided(`the transfers of the chain of ${unknown.node} up to block ${unknown.tip} were not recorded`);
+  const funded = funding.wallets;
+  // The final readings begin with that event, so mempool sizes that were polled during the drive don't count.
+  const sizes = events.filter((event) => event.type === "node.mempool").filter(({ seq }) => seq > funding.seq);
+  const mempools = [...new Map(sizes.map((size) => [size.node, size])).values()];
+  const ledgerAt = recordedLedgers(events, funded);
+  const readings: Reading[] = [];
+  for (const read of balances) {
+    const ledger = ledgerAt(read.tip);
+    if ("missing" in ledger)
+      return undecided(`the transfers of the chain of ${read.node} up to block ${read.tip} ${ledger.missing}`);
+    readings.push({ read, ledger });
+  }
 
   const start = funded.reduce((sum, one) => sum + BigInt(one.value), 0n);
-  const totals = ledgers.map(({ ledger }) => ledger?.total ?? 0n);
-  const violations = [...new Set(ledgers.flatMap(({ ledger }) => ledger?.violations ?? []))];
+  const ledgers = [...new Set(readings.map(({ ledger }) => ledger))];
+  const violations = [...new Set(ledgers.flatMap((ledger) => ledger.violations))];
   // A named wallet has an entry for each of its notes.
   const owners = [...new Map(funded.map((one) => [one.wallet, one])).values()];
-  const wrong = balances.flatMap((read) => wrongBalances(read, owners, value.ledgerAt(read.tip)));
+  const wrong = readings.flatMap((reading) => wrongBalances(reading, owners));
   const invalid = foldTransactions(events).filter((life) => life.invalid && life.acceptances.length > 0).length;
   const full = mempools.flatMap(({ node, pending }) =>
     pending > invalid ? [{ node, pending: pending - invalid }] : [],
   );
   const unanswered = balances.flatMap((read) => Object.values(read.balances)).filter((one) => one === null).length;
-  const end = totals.find((total) => total !== start) ?? start;
-  const facts = `${owners.length} wallets had ${start} tokens and have ${end}; ${counted(wrong.length, "balance")} of ${owners.length * balances.length} wrong, ${counted(violations.length, "invalid transfer")}, ${counted(full.length, "mempool")} not empty`;
-  const failed = violations.length + wrong.length + full.length > 0 || end !== start;
+  const asked = balances.reduce((sum, read) => sum + Object.keys(read.balances).length, 0);
+  const last = ledgers.find((ledger) => ledger.total() !== start);
+  const end = last?.total() ?? start;
+  const facts = `${owners.length} wallets had ${start} tokens and have ${end}${last ? flowsText(last, start) : ""}; ${counted(wrong.length, "balance")} of ${asked} wrong, ${counted(violations.length, "invalid transfer")}, ${counted(full.length, "mempool")} not empty`;
+  const failed = violations.length + wrong.length + full.length > 0;
   const doubt = unanswered > 0 ? `${counted(unanswered, "balance")} missing from the nodes' answers` : null;
   return {
     ...conclude(failed, doubt, facts),
@@ -85,14 +96,24 @@ function judge({ events }: Evidence): Judgement {
   };
 }
 
+/** Names the lawful ways in which the total has changed. */
+function flowsText({ totals: { fees, deposited, minted } }: RecordedLedger, start: bigint): string {
+  const flows = Object.entries({ fees, deposits: deposited, rewards: minted - start }).filter(([, sum]) => sum > 0n);
+  return flows.length === 0 ? "" : `, after ${names(flows.map(([name, sum]) => `${name} of ${sum}`))}`;
+}
+
+interface Reading {
+  readonly read: EventOf<"node.balances">;
+  readonly ledger: RecordedLedger;
+}
+
 function wrongBalances(
-  { node, tip, balances }: ValueEvidence["balances"][number],
-  funded: NonNullable<ValueEvidence["funded"]>,
-  ledger: ReplayedLedger | null,
+  { read: { node, tip, balances }, ledger }: Reading,
+  funded: EventOf<"wallets.funded">["wallets"],
 ): readonly string[] {
   return funded.flatMap(({ wallet, pk }) => {
     const reported = balances[wallet] ?? null;
-    const expected = ledger?.balances.get(pk) ?? 0n;
+    const expected = ledger.balanceOf(pk);
     if (reported === null || BigInt(reported) === expected) return [];
     return [
       `${node} reports ${reported} tokens for ${wallet} at block ${tip}, but the transfers add up to ${expected}`,

@@ -1,7 +1,26 @@
+import { closeLedger, watchLedger } from "../evidence/ledger/audit.ts";
+import { counted, names } from "../evidence/text.ts";
+import type { EventOf } from "../model/events.ts";
+import type { Evidence } from "../model/expectation.ts";
+import type { Finding, Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
-import { notJudged } from "./findings.ts";
+import { MAX_FINDINGS, notJudged } from "./findings.ts";
+import { judgeViolations } from "./violations.ts";
 
+const FIGURES = [
+  "nodes",
+  "looks",
+  "blocks",
+  "transactions",
+  "balances",
+  "statuses",
+  "channels",
+  "declarations",
+  "fundings",
+] as const;
+
+/** Expects that each node's chain keeps the rules of the ledger, and that the node's answers follow from that chain. */
 export const ledger: BuiltInExpectation<typeof noOptions> = {
   kind: "ledger",
   options: noOptions,
@@ -9,7 +28,56 @@ export const ledger: BuiltInExpectation<typeof noOptions> = {
   isReplaceable: true,
   needsChain: true,
   dependsOnPace: false,
-  figures: () => [],
+  figures: () => FIGURES,
   describe: () => ["each node's notes, balances and transactions follow from its chain"],
-  judge: () => notJudged("the run recorded no evidence for it"),
+  kindsOfFinding: ({ violations = [] }) => [...new Set(violations.map(({ kind }) => kind))],
+  // The wrappers keep the model lazy: a direct reference would load it on every `plan`.
+  observe: (ctx) => watchLedger(ctx),
+  collect: (ctx) => closeLedger(ctx),
+  judge,
 };
+
+function judge(evidence: Evidence): Judgement {
+  const { events } = evidence;
+  const violations = events
+    .filter((event) => event.type === "ledger.violated")
+    .map(({ kind, text, node, fields, t }): Finding => ({ kind, text, node, atMs: t, fields }));
+  const compared = events.findLast((event) => event.type === "ledger.compared");
+  const figures = compared ? Object.fromEntries(FIGURES.map((name) => [name, compared[name]])) : {};
+  if (violations.length === 0 && !compared?.nodes) {
+    const [silent] = compared?.unanswered ?? [];
+    const unread =
+      compared && (silent ? `no node could be read: ${silent.node}: ${silent.why}` : "no node was running");
+    const skipped = events.find((event) => event.type === "ledger.skipped");
+    return notJudged(skipped?.why ?? unread ?? "the run recorded no evidence for it", figures);
+  }
+  const warnings = [
+    ...events.filter((event) => event.type === "ledger.unknown").map(unknownWarning),
+    ...(compared?.unanswered ?? []).map(({ node, why }) => ({
+      kind: "not-compared",
+      text: `${node} was not compared with the model at the end: ${why}`,
+      node,
+      fields: {},
+    })),
+  ].slice(0, MAX_FINDINGS);
+  const facts = compared ? factsOf(compared) : "the run ended before the last look";
+  return judgeViolations(evidence, { facts, figures, violations, warnings });
+}
+
+function factsOf(compared: EventOf<"ledger.compared">): string {
+  const { nodes, blocks, transactions, balances, statuses, channels, declarations, limits } = compared;
+  const answers = balances + statuses + channels + declarations;
+  const replayed = `${counted(blocks, "block")} with ${counted(transactions, "transaction")} replayed`;
+  const asked = `${counted(answers, "answer")} of ${counted(nodes, "node")} compared with the model`;
+  return [`${replayed}, and ${asked}`, ...(limits === undefined ? [] : [limits])].join("; ");
+}
+
+function unknownWarning({ operation, block, height, touches, t }: EventOf<"ledger.unknown">): Finding {
+  const unjudged = touches.length > 0 ? `${names(touches)} are not judged from there on` : "it is not judged";
+  return {
+    kind: "unknown-operation",
+    text: `the model doesn't know ${operation}, which block ${block} at height ${height} has, so ${unjudged}`,
+    atMs: t,
+    fields: { operation, block, height },
+  };
+}

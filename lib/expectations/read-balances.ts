@@ -1,21 +1,16 @@
-import { genesisNotes } from "../chain/genesis.ts";
-import { ledgerHash, noteId, txHash } from "../chain/suite.ts";
-import type { Block, HeaderId } from "../chain/types.ts";
-import { CodedError } from "../core/errors.ts";
+import type { HeaderId } from "../chain/types.ts";
+import { CodedError, must } from "../core/errors.ts";
 import { waitFor } from "../core/wait.ts";
+import { transfersOf } from "../evidence/ledger/transfers.ts";
+import type { Account, ChainBooks, DecodedBlock } from "../model/books.ts";
 import type { RunningNode } from "../model/cluster.ts";
 import type { EventData } from "../model/events.ts";
-import { genesisOf } from "../model/node-kind.ts";
 import type { RunContext } from "../model/run-context.ts";
-import type { Wallet } from "../model/sign-ahead.ts";
 import { blockIntervalMs } from "../plan/forecast.ts";
-import { namedFunds } from "./named-funds.ts";
 
 const CALL_TIMEOUT_MS = 5_000;
 /** Number of parallel balance requests to one node. */
 const READERS = 8;
-/** Maximum number of attempts to read all balances at the same tip. */
-const MAX_ATTEMPTS = 10;
 /** Time limit in slots for mempools to become empty, and for the feed to see a tip. */
 const PATIENCE_SLOTS = 10;
 /** Mempools get the mean time of this many blocks if that is longer. */
@@ -26,81 +21,84 @@ const PATIENCE_BLOCKS = 8;
  * balances at its tip, and the transfers of all blocks up to those tips.
  */
 export async function readBalances(ctx: RunContext): Promise<void> {
-  const wallets = genesisWallets(ctx).map(({ label, pk, note, value }) => ({
-    wallet: label,
-    pk,
-    note,
-    value: String(value),
-  }));
-  wallets.push(...namedFunds(ctx));
+  const books = must(await ctx.nodeKind.books?.(), "the books of the chain");
+  const wallets = fundedWallets(books);
   ctx.events.emit("wallets.funded", { wallets });
-  const owners = [...new Map(wallets.map(({ wallet, pk }) => [wallet, { label: wallet, pk }])).values()];
-  const nodes = ctx.cluster.running();
+  const funded = new Set(wallets.map(({ pk }) => pk));
+  const owners = books.accounts.filter(({ key, keeper }) => funded.has(key) && keeper === undefined);
   const tips = await Promise.all(
-    nodes.map(async (node) => {
-      ctx.events.emit("node.mempool", { node: node.planned.name, pending: await emptied(ctx, node) });
+    ctx.cluster.running().map(async (node) => {
+      const pending = await emptied(ctx, books, node);
+      if (pending !== null) ctx.events.emit("node.mempool", { node: node.planned.name, pending });
       if (node.planned.role !== "validator") return null;
-      const read = await balancesOf(ctx, node, owners);
+      const read = await balancesOf(ctx, books, node, owners);
       ctx.events.emit("node.balances", read);
       return read.tip;
     }),
   );
-  await recordTransfers(ctx, new Set(tips.filter((tip) => tip !== null)));
+  await recordTransfers(ctx, books, new Set(tips.filter((tip) => tip !== null)));
 }
 
-type Funded = Pick<Wallet, "label" | "pk" | "note" | "value">;
-
-/** Returns the wallets with their notes of the genesis. After a snapshot, the run's wallets have later ones. */
-function genesisWallets({ nodeKind, plan, wallets }: RunContext): readonly Funded[] {
-  if (!plan.snapshot) return wallets;
-  const genesis = genesisOf(nodeKind, plan);
-  const notes = genesisNotes(genesis).slice(genesis.leaders.length).slice(0, plan.wallets.count);
-  return notes.map(({ id, note }, index) => ({ label: `wallet-user-${index}`, ...note, note: id }));
+/** Returns the notes of the genesis that can be spent. */
+function fundedWallets({ genesis, accounts }: ChainBooks): EventData<"wallets.funded">["wallets"] {
+  const names = new Map(accounts.map(({ key, name }) => [key, name]));
+  const locked = new Set(genesis.flatMap((operation) => (operation.type === "lock" ? [operation.note] : [])));
+  return genesis
+    .flatMap((operation) => (operation.type === "mint" ? operation.outputs : []))
+    .filter(({ id }) => !locked.has(id))
+    .map(({ id, owner, value }) => ({ wallet: names.get(owner) ?? owner, pk: owner, note: id, value: String(value) }));
 }
 
-/** Waits for an empty mempool. Returns the number of transactions that are left when time is up. */
-async function emptied({ clock, nodeKind, plan, signal }: RunContext, { client }: RunningNode): Promise<number> {
+/**
+ * Waits for an empty mempool. Returns the number of transactions that are left when time is up. A mempool that doesn't
+ * look at the chain drops useless transactions only when its node leads, so the result is null if it hasn't.
+ */
+async function emptied(ctx: RunContext, books: ChainBooks, node: RunningNode): Promise<number | null> {
+  const { clock, feed, nodeKind, plan, signal } = ctx;
+  const { height } = feed.head();
   // Only a block empties it.
   const until =
     clock.now() + Math.max(PATIENCE_SLOTS * plan.consensus.slotMs, PATIENCE_BLOCKS * blockIntervalMs(plan, nodeKind));
+  if (!books.readerOf(node).pending) return null;
+  const hasLed = () => {
+    // The newest block may not have reached the mempool yet.
+    for (let block = feed.block(feed.head().parent); block && block.height > height; block = feed.block(block.parent)) {
+      if (feed.leaderOf(block.id) === node.planned.name) return true;
+    }
+    return false;
+  };
   for (;;) {
-    const { pendingItems } = await client.mempool({ timeoutMs: CALL_TIMEOUT_MS, signal });
-    if (pendingItems === 0 || clock.now() >= until) return pendingItems;
+    const { pendingItems } = await node.client.mempool({ timeoutMs: CALL_TIMEOUT_MS, signal });
+    if (pendingItems === 0) return 0;
+    if (clock.now() >= until) return books.mempoolKnowsChain || hasLed() ? pendingItems : null;
     await clock.sleep(plan.consensus.slotMs / 2, signal);
   }
 }
 
-/**
- * Reads all balances at one tip.
- * @throws CodedError NR-RUN-FEED when the tip keeps changing
- */
+/** Reads all balances at one tip. It leaves out the keys that the node doesn't follow. */
 async function balancesOf(
-  ctx: RunContext,
-  { client, planned }: RunningNode,
-  owners: readonly { label: string; pk: string }[],
+  { signal }: RunContext,
+  books: ChainBooks,
+  node: RunningNode,
+  owners: readonly Account[],
 ): Promise<EventData<"node.balances">> {
-  const options = { timeoutMs: CALL_TIMEOUT_MS, signal: ctx.signal };
-  for (let i = 0; i < MAX_ATTEMPTS; i++) {
-    const { tip } = await client.info(options);
-    const balances: Record<string, string | null> = {};
-    const left = [...owners];
-    const reader = async () => {
-      for (let wallet = left.pop(); wallet; wallet = left.pop()) {
-        const balance = await client.balance(wallet.pk, options);
-        balances[wallet.label] = balance === null ? null : String(balance);
-      }
-    };
-    await Promise.all(Array.from({ length: READERS }, reader));
-    if ((await client.info(options)).tip === tip) return { node: planned.name, tip, balances };
-  }
-  throw new CodedError(
-    "NR-RUN-FEED",
-    `the tip of ${planned.name} changed ${MAX_ATTEMPTS} times while its balances were read`,
-  );
+  const options = { timeoutMs: CALL_TIMEOUT_MS, signal };
+  const reader = books.readerOf(node);
+  const { tip } = await node.client.info(options);
+  const balances: Record<string, string | null> = {};
+  const left = [...owners];
+  const ask = async () => {
+    for (let owner = left.pop(); owner; owner = left.pop()) {
+      const said = await reader.holdings(owner.key, tip, options);
+      if (said) balances[owner.name] = "failure" in said || (said.tip ?? tip) !== tip ? null : String(said.balance);
+    }
+  };
+  await Promise.all(Array.from({ length: READERS }, ask));
+  return { node: node.planned.name, tip, balances };
 }
 
-/** Records the transfers of every non-empty block up to these tips, once per block. */
-async function recordTransfers(ctx: RunContext, tips: ReadonlySet<HeaderId>): Promise<void> {
+/** Records the transfers of every block up to these tips that moves notes, once per block. */
+async function recordTransfers(ctx: RunContext, books: ChainBooks, tips: ReadonlySet<HeaderId>): Promise<void> {
   const { feed, clock, plan, signal } = ctx;
   const known = new Set<HeaderId>();
   for (const tip of tips) {
@@ -112,30 +110,19 @@ async function recordTransfers(ctx: RunContext, tips: ReadonlySet<HeaderId>): Pr
       signal,
       look: () => (feed.block(tip) ? { done: true, value: undefined } : { done: false, seen: "it is not in the feed" }),
     });
-    for (let seen = feed.block(tip); seen && !known.has(seen.id); seen = feed.block(seen.parent)) {
+    for (let seen = feed.block(tip); seen?.height && !known.has(seen.id); seen = feed.block(seen.parent)) {
       known.add(seen.id);
-      if (seen.txs.length === 0) continue;
-      ctx.events.emit("block.transfers", { block: seen.id, transfers: transfersOf(await fetchBlock(ctx, seen.id)) });
+      if (seen.txs.length === 0 && !books.hasRewards) continue;
+      const transfers = transfersOf(await fetchBlock(ctx, books, seen.id));
+      if (transfers) ctx.events.emit("block.transfers", transfers);
     }
   }
 }
 
-async function fetchBlock({ cluster, signal }: RunContext, id: HeaderId): Promise<Block> {
-  for (const { client } of cluster.running()) {
-    const block = await client.block(id, { timeoutMs: CALL_TIMEOUT_MS, signal });
+async function fetchBlock({ cluster, signal }: RunContext, books: ChainBooks, id: HeaderId): Promise<DecodedBlock> {
+  for (const node of cluster.running()) {
+    const block = await books.readerOf(node).block(id, false, { timeoutMs: CALL_TIMEOUT_MS, signal });
     if (block) return block;
   }
   throw new CodedError("NR-RUN-FEED", `no running node has the block ${id}`);
-}
-
-function transfersOf({ txs }: Block): EventData<"block.transfers">["transfers"] {
-  return txs.map(({ tx }) => {
-    const hash = ledgerHash(tx.ledger);
-    const outputs = tx.ledger.outputs.map(({ value, pk }, i) => ({
-      note: noteId(hash, i, value, pk),
-      pk,
-      value: String(value),
-    }));
-    return { tx: txHash(tx), inputs: [...tx.ledger.inputs], outputs };
-  });
 }

@@ -5,6 +5,7 @@
 
 import type { Genesis, HeaderId } from "../chain/types.ts";
 import type { Binding, BoundNode } from "./binding.ts";
+import type { ChainBooks } from "./books.ts";
 import type { Capability } from "./capability.ts";
 import type { NodeConditions } from "./conditions.ts";
 import type { ProgramBuild } from "./events.ts";
@@ -194,6 +195,8 @@ export interface NodeAccess {
   connect(node: BoundNode, transport: Transport): NodeClient;
   /** The erasure code for blobs. Absent if the nodes store none. */
   readonly blobCode?: BlobCode;
+  /** Describes the chain to the model of the ledger. Absent if the run doesn't know the genesis. */
+  readonly books?: () => Promise<ChainBooks>;
 }
 
 /** The nodes of a plan at their addresses. */

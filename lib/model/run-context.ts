@@ -1,7 +1,7 @@
 import type { Clock } from "../core/clock.ts";
 import type { Random } from "../core/random.ts";
 import type { Cluster } from "./cluster.ts";
-import type { EventSink } from "./events.ts";
+import type { EventSink, RunEvent } from "./events.ts";
 import type { BlockFeed } from "./feed.ts";
 import type { Health } from "./health.ts";
 import type { BlobCode, NodeChain } from "./node-chain.ts";
@@ -16,7 +16,7 @@ import type { SignAhead, SigningRow, Wallet } from "./sign-ahead.ts";
 export type RunningKind = NodeKind &
   NodeChain &
   Omit<NodeProgram, "prepare" | "attach"> &
-  Pick<NodeAccess, "connect"> & {
+  Pick<NodeAccess, "connect" | "books"> & {
     /** Returns the erasure code for blobs. Absent if the nodes store none. */
     blobCode?(): BlobCode;
   };
@@ -37,6 +37,8 @@ export interface RunContext {
   readonly health: Pick<Health, "answer" | "recovery">;
   readonly wallets: readonly Wallet[];
   readonly events: EventSink;
+  /** The run's events so far. The list grows. Absent for custom code. */
+  readonly recorded?: readonly RunEvent[];
   /** Aborts when the drive ends or the run is interrupted. */
   readonly signal: AbortSignal;
   /**

@@ -3,6 +3,7 @@ import * as v from "valibot";
 const id = v.string();
 const ms = v.number();
 const int = v.pipe(v.number(), v.integer());
+const notes = v.array(v.object({ note: id, pk: id, value: v.string() }));
 
 /** Result of reading a blob back from its holders. */
 const blobRead = {
@@ -134,11 +135,48 @@ export const TRAFFIC_EVENTS = {
   "block.transfers": v.object({
     block: id,
     transfers: v.array(
-      v.object({ tx: id, inputs: v.array(id), outputs: v.array(v.object({ note: id, pk: id, value: v.string() })) }),
+      v.object({
+        tx: id,
+        inputs: v.array(id),
+        outputs: notes,
+        /** The amount by which the inputs must exceed the outputs. Absent if they must be equal. */
+        fee: v.optional(v.object({ least: v.string(), isExact: v.boolean() })),
+        /** Notes that it moves into a channel. */
+        deposits: v.optional(v.array(id)),
+      }),
     ),
+    rewards: v.optional(notes),
+    /** Names an operation that may move notes in a way that the model doesn't know. */
+    unknown: v.optional(v.string()),
   }),
-  /** Wallet balances as a node reports them at its tip; null for keys that it doesn't watch. */
+  /** Wallet balances as a node reports them at its tip; null where it fails to tell one. */
   "node.balances": v.object({ node: id, tip: id, balances: v.record(v.string(), v.nullable(v.string())) }),
+  /** A node's chain breaks a rule of the ledger, or the node's answer differs from the model. */
+  "ledger.violated": v.object({
+    kind: v.string(),
+    text: v.string(),
+    node: v.optional(id),
+    fields: v.record(v.string(), v.union([v.string(), v.number(), v.boolean(), v.null()])),
+  }),
+  /** The first block with an operation that the model doesn't know, and the parts that it no longer judges. */
+  "ledger.unknown": v.object({ operation: v.string(), block: id, height: int, touches: v.array(v.string()) }),
+  /** How much the model replayed and compared in the whole run. `unanswered` lists the nodes that the last look missed. */
+  "ledger.compared": v.object({
+    nodes: int,
+    looks: int,
+    blocks: int,
+    transactions: int,
+    balances: int,
+    statuses: int,
+    channels: int,
+    declarations: int,
+    fundings: int,
+    unanswered: v.array(v.object({ node: id, why: v.string() })),
+    /** What these nodes can't be asked. */
+    limits: v.optional(v.string()),
+  }),
+  /** The model can't follow this chain. */
+  "ledger.skipped": v.object({ why: v.string() }),
   /** Number of transactions in a node's mempool. */
   "node.mempool": v.object({ node: id, pending: int }),
 } as const;

@@ -35,6 +35,7 @@ export function contextFor(
     // Custom code gets a copy, so that it can't change the plan that expectations are judged against.
     plan: custom ? copyOf(plan) : plan,
     events: custom ? customEvents(piece, recorder) : recorder,
+    ...(!custom && { recorded: recorder.events }),
     nodeKind: runningKind(nodeKind, network.access),
     chainStart,
     driveEnds,

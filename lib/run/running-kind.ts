@@ -14,7 +14,14 @@ const NO_CHAIN: NodeChain = {
 };
 
 /** Returns `ctx.nodeKind`. Scenario files written before kinds had two parts use its flat members. */
-export function runningKind(kind: NodeKind, { connect, blobCode }: NodeAccess): RunningKind {
+export function runningKind(kind: NodeKind, { connect, blobCode, books }: NodeAccess): RunningKind {
   const { prepare: _prepare, attach: _attach, ...program } = kind.program;
-  return { ...program, ...(kind.chain ?? NO_CHAIN), ...kind, connect, ...(blobCode && { blobCode: () => blobCode }) };
+  return {
+    ...program,
+    ...(kind.chain ?? NO_CHAIN),
+    ...kind,
+    connect,
+    ...(blobCode && { blobCode: () => blobCode }),
+    ...(books && { books }),
+  };
 }

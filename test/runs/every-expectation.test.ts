@@ -28,7 +28,7 @@ interface Shown {
 interface Row {
   readonly passes: Shown;
   readonly fails: Shown | string;
-  readonly inconclusive: Shown;
+  readonly inconclusive: Shown | string;
   /**
    * A stricter limit for the run that passes, as `recheck --set expectations.<name>.<option>=<value>` sets it, and the
    * new outcome.
@@ -131,6 +131,12 @@ const ROWS: Readonly<Record<string, Row>> = {
     fails: { run: runs.notRecovered, says: /^(validator-3) stayed at height \d+ while others reached \d+/ },
     inconclusive: { run: runs.cutShort, says: /nothing to judge/ },
     tighter: { set: "withinMs", value: "1s", to: "failed" },
+  },
+  ledger: {
+    passes: { run: runs.healthy, says: /blocks with \d+ transactions replayed, and \d+ answers of 5 nodes/ },
+    fails: { run: runs.spentTwice, says: /(validator-\d) accepted block ([0-9a-f]{64}) .* had already spent/ },
+    inconclusive: "it is not judged instead",
+    tighter: "it has no limit",
   },
   liveness: {
     passes: { run: runs.healthy, says: /blocks in \d+ slots/ },
@@ -297,7 +303,9 @@ test("each built-in expectation is listed under its own kind", () => {
 for (const [kind, { passes, fails, inconclusive, tighter }] of Object.entries(ROWS)) {
   test(`${kind} passes`, () => shows(kind, "passed", passes));
   if (typeof fails !== "string") test(`${kind} fails and names the cause`, () => shows(kind, "failed", fails));
-  test(`${kind} is inconclusive without enough evidence`, () => shows(kind, "inconclusive", inconclusive));
+  if (typeof inconclusive !== "string") {
+    test(`${kind} is inconclusive without enough evidence`, () => shows(kind, "inconclusive", inconclusive));
+  }
   if (tighter !== "it has no limit") {
     test(`a recheck of ${kind} with a stricter limit is ${tighter.to}`, async () => {
       const recorded = await passes.run();

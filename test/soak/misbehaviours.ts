@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import test, { after } from "node:test";
+import { LEDGER_CASES } from "../../lib/cli/selftest/ledger-cases.ts";
 import { RULE_CASES } from "../../lib/cli/selftest/rule-cases.ts";
 import { MISBEHAVIOURS, type Misbehaviour } from "../../lib/devnet/misbehaviour/misbehaviour.ts";
 import { caughtBy, fiveNodes, withCulprit, withFrozen } from "../support/misbehaviours.ts";
@@ -23,6 +24,8 @@ const LATENT: readonly Kind[] = [
 ];
 /** The selftest shows that `chain-rules` catches these. */
 const BY_RULES = RULE_CASES.map(({ misbehaviour }) => misbehaviour?.kind);
+/** `selftest` has a case for each of these, with the traffic and the faults that it needs. */
+const IN_THE_BOOKS = LEDGER_CASES.map(({ misbehaviour }) => misbehaviour?.kind);
 const SETTINGS: Partial<Record<Kind, Readonly<Record<string, number>>>> = {
   "serve-old-tip": { slots: 30 },
   "lie-about-height": { by: 5 },
@@ -60,7 +63,7 @@ async function cell(kind: Kind, fromSlot: number): Promise<string> {
 }
 
 for (const kind of [
-  ...MISBEHAVIOURS.filter((each) => !LATENT.includes(each) && !BY_RULES.includes(each)),
+  ...MISBEHAVIOURS.filter((each) => ![...LATENT, ...BY_RULES, ...IN_THE_BOOKS].includes(each)),
   HANG,
 ] as const) {
   const must = MUST.includes(kind) ? "is caught by name" : "is judged";

@@ -33,7 +33,7 @@ export const LAYERS: readonly Layer[] = [
   {
     name: "evidence",
     content: "what recorded events say about blocks, transactions and faults",
-    packages: ["hdr-histogram-js", "valibot"],
+    packages: ["hdr-histogram-js", "immutable", "valibot"],
     pure: [],
   },
   { name: "telemetry", content: "the formats of metrics: Prometheus and OTLP", packages: ["protobufjs"], pure: [] },

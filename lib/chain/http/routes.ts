@@ -26,7 +26,7 @@ import {
 
 /**
  * The node's HTTP API: every route that the embedded node serves and our client calls, with the real
- * node's paths and JSON. Only the embedded node has `/metrics`, `/test/branches` and `/test/links`.
+ * node's paths and JSON. Only the embedded node has `/metrics`, and the testing routes other than `membership`.
  */
 
 const BOTH: readonly NodeRole[] = ["validator", "executor"];
@@ -102,6 +102,8 @@ const statuses: Codec<readonly TxStatus[]> = codec(v.array(txStatusSchema), (lis
 /** The response of `GET /wallet/{pk}/balance`. */
 const balance = plain(v.object({ tip: hex32Schema, balance: u64Schema, address: hex32Schema }));
 
+const notes = plain(v.object({ tip: hex32Schema, notes: v.record(hex32Schema, u64Schema) }));
+
 const balancerStats = plain(v.record(v.string(), v.object({ inbound: count, outbound: count })));
 
 /** The failure rates of each peer, as decimal strings. */
@@ -141,6 +143,8 @@ const balanceQuery: RequestShape<{ pk: NotePublicKey; tip?: HeaderId | undefined
   in: "url",
   schema: v.object({ pk: hex32Schema, tip: v.optional(hex32Schema) }),
 };
+
+const idInPath: RequestShape<{ id: Hex32 }> = { in: "url", schema: v.object({ id: hex32Schema }) };
 
 export const ROUTES = {
   chainInfo: query("/cryptarchia/info", chainInfo),
@@ -190,6 +194,18 @@ export const ROUTES = {
   membership: { ...call("POST", "/test/da/membership", counter, membership), port: "testing" },
   /** Returns the tips of all branches that the node knows and that can still grow. */
   branches: { ...query("/test/branches", ids), port: "testing" },
+  /** Lists the notes of any key, with their values. */
+  notes: { ...query("/test/notes/{pk}", notes), port: "testing", request: balanceQuery } as Route<
+    { pk: NotePublicKey; tip?: HeaderId | undefined },
+    v.InferOutput<typeof notes.schema>
+  >,
+  /** Returns a channel's last message; the zero id if it has none. */
+  channelTip: { ...query("/test/channels/{id}", headerId), port: "testing", request: idInPath } as Route<
+    { id: Hex32 },
+    Hex32
+  >,
+  /** Lists the transactions in the mempool. */
+  pending: { ...query("/test/mempool", ids), port: "testing" },
   links: { ...query("/test/links", links), port: "testing" },
   /** Replaces all link conditions. They persist across restarts. */
   setLinks: { ...call("POST", "/test/links", links, none), port: "testing" },

@@ -5,6 +5,7 @@ import type { Json } from "../../model/plan.ts";
 import type { WrittenPlan } from "../../plan/written.ts";
 import type { ChaosBuilder } from "../../scenario/chaos.ts";
 import { type ScenarioBuilder, scenario } from "../../scenario/scenario.ts";
+import { LEDGER_CASES } from "./ledger-cases.ts";
 import { RULE_CASES } from "./rule-cases.ts";
 
 /** Every case has this many validators, followed by one executor. */
@@ -228,6 +229,7 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
     drive: LONG_DRIVE,
     extend: withDoubleSpends,
   },
+  ...LEDGER_CASES,
   {
     name: "lose-shares",
     what: "one holder loses the shares that it acknowledged",

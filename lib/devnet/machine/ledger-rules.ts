@@ -12,6 +12,8 @@ export interface LedgerRules {
   apply(state: LedgerState, taken: ChainState["taken"], signed: SignedTx): Applied;
   /** Returns the first of a transaction's inputs or channel positions that a final block has already used. */
   ruledOut(takes: readonly Place[], lib: ChainState): Place | undefined;
+  /** Changes the list of transactions that a leader has chosen for its block. */
+  arrange?(txs: readonly SignedTx[]): readonly SignedTx[];
 }
 
 /** The rules that honest nodes follow. */

@@ -3,13 +3,17 @@ import type {
   BlobId,
   Block,
   ChainInfo,
+  ChannelId,
   HeaderId,
+  MessageId,
+  NoteId,
   NotePublicKey,
   Share,
   SignedTx,
   TxHash,
   TxStatus,
 } from "../../chain/types.ts";
+import { ZERO_ID } from "../../chain/types.ts";
 import { BlockTree } from "./block-tree.ts";
 import { Chain } from "./chain.ts";
 import { Disperser } from "./disperser.ts";
@@ -295,6 +299,21 @@ class NodeMachine implements Machine {
   balance(pk: NotePublicKey, tip: HeaderId = this.#tree.tip.id): bigint | null {
     const state = this.#tree.get(tip)?.state;
     return state ? balanceOf(state.ledger, pk) : null;
+  }
+
+  notes(pk: NotePublicKey, tip: HeaderId = this.#tree.tip.id): ReadonlyMap<NoteId, bigint> | null {
+    const notes = this.#tree.get(tip)?.state?.ledger.notes;
+    if (!notes) return null;
+    const own = notes.toSeq().filter((note) => note.pk === pk);
+    return new Map(own.map(({ value }) => value));
+  }
+
+  channelTip(channel: ChannelId): MessageId {
+    return this.#tree.stateOf(this.#tree.tip).ledger.channels.get(channel)?.tip ?? ZERO_ID;
+  }
+
+  pending(): readonly TxHash[] {
+    return this.#parts.mempool.hashes();
   }
 
   peers(): readonly string[] {

@@ -58,6 +58,10 @@ export class Mempool {
     return this.#pending.has(hash);
   }
 
+  hashes(): readonly TxHash[] {
+    return [...this.#pending.keys()];
+  }
+
   pending(): readonly SignedTx[] {
     return [...this.#pending.values()].flat();
   }
@@ -216,7 +220,7 @@ export class Mempool {
         }
       }
     }
-    return { txs, ledger, removed };
+    return { txs: this.#verifier.rules.arrange?.(txs) ?? txs, ledger, removed };
   }
 }
 

@@ -8,6 +8,7 @@ import type {
   Genesis,
   HeaderId,
   MessageId,
+  NoteId,
   NotePublicKey,
   Share,
   SignedTx,
@@ -143,6 +144,12 @@ export interface Machine {
   mempoolMetrics(): MempoolMetrics;
   /** Returns the sum of a key's notes at a block (default: the tip). Null if the block is unknown or below the LIB. */
   balance(pk: NotePublicKey, tip?: HeaderId): bigint | null;
+  /** Returns the values of a key's notes at a block. The block and null are as in {@link balance}. */
+  notes(pk: NotePublicKey, tip?: HeaderId): ReadonlyMap<NoteId, bigint> | null;
+  /** Returns a channel's last message at the tip; the zero id if it has none. */
+  channelTip(channel: ChannelId): MessageId;
+  /** Returns the transactions in the mempool. */
+  pending(): readonly TxHash[];
   /** Returns the connected neighbours. */
   peers(): readonly string[];
   /** Returns a share if this node holds it. */

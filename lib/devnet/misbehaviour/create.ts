@@ -1,7 +1,18 @@
+import type { LedgerRules } from "../machine/ledger-rules.ts";
 import { createMachine } from "../machine/machine.ts";
 import { createSharedMemo, type SharedMemo } from "../machine/shared-memo.ts";
 import type { Machine, MachineConfig, Snapshot } from "../machine/types.ts";
 import { Equivocates, WithholdsBlocks } from "./blocks.ts";
+import {
+  ForgetsStatuses,
+  HasOtherRules,
+  KeepsIncluded,
+  KeepsSpentNotes,
+  LagsChannelTips,
+  MINTING,
+  MiscountsBalances,
+  REPEATING,
+} from "./books.ts";
 import {
   ChangesOldBlocks,
   CutsHeaders,
@@ -22,7 +33,6 @@ import type { Misbehaviour, MisbehaviourOf } from "./misbehaviour.ts";
 import { CorruptsShares, LosesShares, WithholdsShares } from "./shares.ts";
 import { Stalls } from "./stall.ts";
 import {
-  AcceptsDoubleSpends,
   DOUBLE_SPENDING,
   DropsTransactions,
   IgnoresGossipedTransactions,
@@ -63,7 +73,14 @@ const DISGUISES: {
   "skip-final-blocks": GarblesFinalStream,
   "repeat-final-blocks": GarblesFinalStream,
   doze: Dozes,
-  "accept-double-spends": AcceptsDoubleSpends,
+  "accept-double-spends": HasOtherRules,
+  "include-twice": HasOtherRules,
+  "mint-value": HasOtherRules,
+  "miscount-balances": MiscountsBalances,
+  "keep-spent-notes": KeepsSpentNotes,
+  "keep-included": KeepsIncluded,
+  "forget-statuses": ForgetsStatuses,
+  "lag-channel-tips": LagsChannelTips,
   "lose-shares": LosesShares,
   "corrupt-shares": CorruptsShares,
   "withhold-shares": WithholdsShares,
@@ -71,6 +88,12 @@ const DISGUISES: {
   "ban-peers-after-pause": BansPeersAfterPause,
   "skip-storing-download": SkipsStoringDownload,
   "leak-import-workers": LeaksImportWorkers,
+};
+
+const OTHER_RULES: Partial<Record<Misbehaviour["kind"], LedgerRules>> = {
+  "accept-double-spends": DOUBLE_SPENDING,
+  "include-twice": REPEATING,
+  "mint-value": MINTING,
 };
 
 /** Like `createMachine`, but wraps the state machine if the node is configured to misbehave. */
@@ -84,10 +107,10 @@ export function createNodeMachine(
   const config =
     misbehave?.kind === "lose-abandoned-transactions" ? { ...given, losesAbandoned: true as const } : given;
   // Results computed under different ledger rules must not be shared with honest nodes.
-  const machine =
-    misbehave?.kind === "accept-double-spends"
-      ? createMachine(config, snapshot, now, createSharedMemo(), DOUBLE_SPENDING)
-      : createMachine(configOf(config, misbehave), snapshotOf(snapshot, misbehave), now, memo);
+  const rules = misbehave && OTHER_RULES[misbehave.kind];
+  const machine = rules
+    ? createMachine(config, snapshot, now, createSharedMemo(), rules)
+    : createMachine(configOf(config, misbehave), snapshotOf(snapshot, misbehave), now, memo);
   return misbehave ? disguise({ machine, config }, misbehave.kind, misbehave) : machine;
 }
 

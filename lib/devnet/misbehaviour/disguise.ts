@@ -1,4 +1,4 @@
-import type { BlobId, Block, ChainInfo, HeaderId, NotePublicKey, Share, TxHash } from "../../chain/types.ts";
+import type { BlobId, Block, ChainInfo, ChannelId, HeaderId, NotePublicKey, Share, TxHash } from "../../chain/types.ts";
 import { randomStream } from "../../core/random.ts";
 import type { Input, Machine, MachineConfig, Message, Output, Step } from "../machine/types.ts";
 import { type Misbehaviour, misbehaviourText } from "./misbehaviour.ts";
@@ -115,6 +115,15 @@ export abstract class Disguise<M extends Misbehaviour> implements Machine {
   }
   balance(pk: NotePublicKey, tip?: HeaderId): bigint | null {
     return this.machine.balance(pk, tip);
+  }
+  notes(pk: NotePublicKey, tip?: HeaderId) {
+    return this.machine.notes(pk, tip);
+  }
+  channelTip(channel: ChannelId) {
+    return this.machine.channelTip(channel);
+  }
+  pending() {
+    return this.machine.pending();
   }
   peers(): readonly string[] {
     return this.machine.peers();

@@ -59,6 +59,20 @@ export const MisbehaviourSchema = v.variant("kind", [
   v.strictObject({ kind: v.literal("doze"), slots: whole, fromSlot }),
   /** Accepts, relays and proposes transactions with spent inputs, and accepts blocks that contain them. */
   v.strictObject({ kind: v.literal("accept-double-spends") }),
+  /** Accepts and proposes blocks that have the same payment twice. */
+  v.strictObject({ kind: v.literal("include-twice") }),
+  /** Adds 1 to a leader note with every payment. */
+  v.strictObject({ kind: v.literal("mint-value") }),
+  /** Reports a balance that is 1 too high for every key that has received a note. */
+  v.strictObject({ kind: v.literal("miscount-balances"), fromSlot }),
+  /** Lists and counts notes that are spent. */
+  v.strictObject({ kind: v.literal("keep-spent-notes"), fromSlot }),
+  /** Lists the transactions of its chain as pending until they are final. */
+  v.strictObject({ kind: v.literal("keep-included"), fromSlot }),
+  /** Doesn't know the status of transactions from before its last start. */
+  v.strictObject({ kind: v.literal("forget-statuses") }),
+  /** Reports the last but one message of a channel as its tip. */
+  v.strictObject({ kind: v.literal("lag-channel-tips"), fromSlot }),
   /** Acknowledges shares but doesn't keep them. */
   v.strictObject({ kind: v.literal("lose-shares"), percent, fromSlot }),
   /** Serves shares with one byte changed. */

@@ -40,9 +40,6 @@ export class IgnoresGossipedTransactions extends Disguise<MisbehaviourOf<"ignore
 /** A node that loses transactions in a reorganisation. It needs no overrides: its mempool is configured to do that. */
 export class LosesAbandonedTransactions extends Disguise<MisbehaviourOf<"lose-abandoned-transactions">> {}
 
-/** A node that allows double spending. It needs no overrides: {@link DOUBLE_SPENDING} does all the work. */
-export class AcceptsDoubleSpends extends Disguise<MisbehaviourOf<"accept-double-spends">> {}
-
 /** Ledger rules under which a transaction creates its outputs even if its inputs are already spent. */
 export const DOUBLE_SPENDING: LedgerRules = {
   apply(state, taken, signed) {

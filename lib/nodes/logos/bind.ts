@@ -1,5 +1,6 @@
 import { must } from "../../core/errors.ts";
 import { type Binding, boundNode } from "../../model/binding.ts";
+import type { ChainBooks, Funding } from "../../model/books.ts";
 import type { BindContext, BoundNodes } from "../../model/node-program.ts";
 import type { Json, Plan } from "../../model/plan.ts";
 import { programOf } from "../../model/programs.ts";
@@ -8,10 +9,12 @@ import { peerId } from "../real/keys.ts";
 import { quic } from "../real/network.ts";
 import { timeServerFor } from "../real/time.ts";
 import { type Tracing, tracingOfNode } from "../real/tracing.ts";
+import { logosBooks } from "./books.ts";
 import type { Build } from "./builds.ts";
 import { createLogosClient } from "./client.ts";
 import { machineConfig } from "./config.ts";
 import { START } from "./files.ts";
+import { withFundings } from "./fundings.ts";
 import { nodeKeys } from "./keys.ts";
 import { addressOf, dialConfig, downloadConfig, isConfined, peeringConfig } from "./peering.ts";
 
@@ -37,6 +40,12 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
   const fullAddress = (name: string) => {
     const { host, peerPort } = boundNode(binding, name);
     return `${quic(host, peerPort)}/p2p/${idOf(name)}`;
+  };
+  let books: ChainBooks | undefined;
+  const listeners: ((funding: Funding) => void)[] = [];
+  const onFunded = (listener: (funding: Funding) => void) => void listeners.push(listener);
+  const tell = (funding: Funding) => {
+    for (const listener of listeners) listener(funding);
   };
   return {
     binding: startMs === undefined ? binding : { ...binding, chainStartMs: startMs },
@@ -84,7 +93,9 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
       };
     },
 
-    connect: ({ name }, transport) => createLogosClient(name, transport, idOf(name)),
+    connect: ({ name }, transport) => createLogosClient(name, withFundings(name, transport, tell), idOf(name)),
+
+    books: async () => (books ??= logosBooks({ plan, dialect: first.build.dialect, chain: first.chain, onFunded })),
   };
 }
 

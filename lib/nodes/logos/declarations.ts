@@ -38,13 +38,12 @@ export function encodeDeclaration(declared: Declared): Uint8Array {
 
 /** Returns the id of a node's declaration. The node needs it to prove its activity. */
 export function declarationId(node: KeyedNode): Hex32 {
-  const { blend, blendSigning } = node.keys;
-  return domainHash(
-    BLEND,
-    hexToBytes(blendSigning.public),
-    hexToBytes(blend.public),
-    encodeLocators(declarationOf(node)),
-  );
+  return idOfDeclaration(declarationOf(node));
+}
+
+/** Returns the id of the declaration with these fields. */
+export function idOfDeclaration(provider: Provider): Hex32 {
+  return domainHash(BLEND, hexToBytes(provider.provider_id), hexToBytes(provider.zk_id), encodeLocators(provider));
 }
 
 function encodeLocators({ locators: [locator] }: Provider): Uint8Array {

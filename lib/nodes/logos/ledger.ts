@@ -19,11 +19,11 @@ export const WALLET_TIMEOUT_MS = 15_000;
 const MAX_FEE = 100_000_000;
 
 /** The execution gas of each operation, and its size with the opcode and the proof, but without its lists. */
-const TRANSFER = { gas: 590, bytes: 131 };
-const INSCRIPTION = { gas: 56, bytes: 165 };
-const DEPOSIT = { gas: 590, bytes: 198 };
-const INPUT_BYTES = 32;
-const OUTPUT_BYTES = 40;
+export const TRANSFER = { gas: 590, bytes: 131 };
+export const INSCRIPTION = { gas: 56, bytes: 165 };
+export const DEPOSIT = { gas: 590, bytes: 198 };
+export const INPUT_BYTES = 32;
+export const OUTPUT_BYTES = 40;
 /** An epoch raises the price of storage by at most this factor, rounded up. */
 const STORAGE_RISE = 9 / 8;
 

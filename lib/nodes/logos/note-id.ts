@@ -1,13 +1,31 @@
-import type { NoteId } from "../../chain/types.ts";
+import type { Hex32, NoteId } from "../../chain/types.ts";
 import { must } from "../../core/errors.ts";
+import type { NewNote } from "../../model/books.ts";
 import { elementFromHex, elementHex, elementOf } from "../real/keys.ts";
 import { FIELD, poseidon2 } from "../real/poseidon2.ts";
-import { encodeLedgerTx, type JsonLedgerTx } from "../real/transaction.ts";
+import { encodeLedgerTx, type JsonLedgerTx, type JsonNote } from "../real/transaction.ts";
 import { domainHash } from "./transaction.ts";
+
+function operationId(transfer: JsonLedgerTx): Hex32 {
+  return domainHash("OPERATION_ID_V1", encodeLedgerTx(transfer));
+}
+
+/** Returns the id of a note that the operation with this id creates. */
+export function outputId(operation: Hex32, index: number, { value, pk }: JsonNote): NoteId {
+  const origin = elementFromHex(operation) % FIELD;
+  return elementHex(poseidon2([elementOf("NOTE_ID_V1"), origin, BigInt(index), BigInt(value), elementFromHex(pk)]));
+}
 
 /** Returns the id of one of a transfer's outputs. */
 export function noteId(transfer: JsonLedgerTx, index: number): NoteId {
-  const { value, pk } = must(transfer.outputs[index], `output ${index} of a transfer`);
-  const operation = elementFromHex(domainHash("OPERATION_ID_V1", encodeLedgerTx(transfer))) % FIELD;
-  return elementHex(poseidon2([elementOf("NOTE_ID_V1"), operation, BigInt(index), BigInt(value), elementFromHex(pk)]));
+  return outputId(operationId(transfer), index, must(transfer.outputs[index], `output ${index} of a transfer`));
+}
+
+export function createdNotes(transfer: JsonLedgerTx): NewNote[] {
+  const operation = operationId(transfer);
+  return transfer.outputs.map((note, index) => ({
+    id: outputId(operation, index, note),
+    owner: note.pk,
+    value: BigInt(note.value),
+  }));
 }

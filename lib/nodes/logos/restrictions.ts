@@ -8,14 +8,7 @@ import type { Fit, Objection } from "../../model/workload.ts";
 import { figure } from "../../plan/shown.ts";
 import type { JsonObject } from "../../plan/written.ts";
 import { MAX_INSCRIPTION_BYTES } from "../../traffic/inscriptions/options.ts";
-import {
-  consensusObjections,
-  expectationObjections,
-  MAX_NOTES,
-  UNITS_PER_STAKE,
-  UNITS_PER_TOKEN,
-  unsupported,
-} from "../real/restrictions.ts";
+import { consensusObjections, MAX_NOTES, UNITS_PER_STAKE, UNITS_PER_TOKEN, unsupported } from "../real/restrictions.ts";
 
 /** Selects embedded nodes even if the environment names a real node's program. */
 const EMBEDDED = "--node-kind reference";
@@ -37,7 +30,6 @@ export function logosObjections(plan: Plan): readonly Objection[] {
     ...consensusObjections(plan, "logos", 0.2),
     ...genesisObjections(plan),
     ...workloadObjections(plan),
-    ...expectationObjections(plan, "logos", "their blocks don't record the fees that transfers pay"),
   ];
 }
 

@@ -59,18 +59,19 @@ const headerSchema = v.object({
 const acceptedSchema = v.object({ block: v.object({ header: headerSchema, transactions: transactionsSchema }) });
 const pricesSchema = v.object({ tip: hex32Schema, execution_base_gas_price: u64Schema, storage_gas_price: u64Schema });
 
+export const PRICES = get("/mantle/gas-prices", pricesSchema);
+export const BLOCK_EVENTS = get("/cryptarchia/blocks/{id}/events", v.array(eventSchema));
+
 const ROUTES = {
   fund: post("/wallet/fund", v.object({ ...fundedSchema.entries, tip: hex32Schema })),
   claim: post("/leader/claim", v.object({ tx_hash: hex32Schema })),
   join: post("/blend/join", hex32Schema),
   withdraw: post("/sdp/withdrawal", v.null()),
   disperse: post("/blend/transactions/disperse", hex32Schema),
-  prices: get("/mantle/gas-prices", pricesSchema),
   accepted: get("/cryptarchia/events/blocks/stream", acceptedSchema),
   miner: get("/pow/status", v.object({ is_mining: v.boolean(), auto_claim: v.object({ is_armed: v.boolean() }) })),
   mined: get("/pow/rewards/claimable", v.object({ claimable_tickets: u64Schema })),
   claimMined: post("/pow/claim", v.object({ tx_hash: v.nullable(hex32Schema) })),
-  events: get("/cryptarchia/blocks/{id}/events", v.array(eventSchema)),
 } as const;
 
 export function servicesOf(caller: Caller, signal: AbortSignal): ServiceClient {
@@ -86,7 +87,7 @@ export function servicesOf(caller: Caller, signal: AbortSignal): ServiceClient {
 
   async function fund({ from, alsoFrom, outputs, message, reservePercent }: FundingOrder): Promise<Reply<NodeFunded>> {
     const leastFee = async (draft: TxDraft, at: { tip?: string }) => {
-      const prices = await caller.call(ROUTES.prices, at, { signal });
+      const prices = await caller.call(PRICES, at, { signal });
       const { gas, bytes } = costOf(draft);
       return gas * prices.execution_base_gas_price + bytes * prices.storage_gas_price;
     };
@@ -137,7 +138,7 @@ export function servicesOf(caller: Caller, signal: AbortSignal): ServiceClient {
     },
 
     async gasPrices(tip) {
-      const prices = await caller.find(ROUTES.prices, tip === undefined ? {} : { tip }, { signal });
+      const prices = await caller.find(PRICES, tip === undefined ? {} : { tip }, { signal });
       if (!prices) return null;
       return { block: prices.tip, execution: prices.execution_base_gas_price, storage: prices.storage_gas_price };
     },
@@ -189,7 +190,7 @@ export function servicesOf(caller: Caller, signal: AbortSignal): ServiceClient {
       return tx_hash === null ? { refusal: "it has no mined reward", isEarly: true } : { value: tx_hash };
     },
 
-    events: async (id) => (await caller.find(ROUTES.events, { id }, { signal }))?.flat() ?? null,
+    events: async (id) => (await caller.find(BLOCK_EVENTS, { id }, { signal }))?.flat() ?? null,
   };
 }
 

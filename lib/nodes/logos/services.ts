@@ -14,7 +14,7 @@ const declarationSchema = v.object({
   withdraw_at: v.nullish(u64Schema, null),
   nonce: u64Schema,
 });
-const DECLARATIONS = get("/mantle/sdp/declarations", v.record(hex32Schema, declarationSchema));
+export const DECLARATIONS = get("/mantle/sdp/declarations", v.record(hex32Schema, declarationSchema));
 /** Older releases name no phase. */
 const PHASE = get("/cryptarchia/info", v.object({ phase: v.optional(v.string()) }));
 

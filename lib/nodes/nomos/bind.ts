@@ -1,6 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { must } from "../../core/errors.ts";
 import { type Binding, boundNode } from "../../model/binding.ts";
+import type { ChainBooks } from "../../model/books.ts";
 import type { BindContext, BoundNodes, Executable } from "../../model/node-program.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
 import { runsIn } from "../../model/traits.ts";
@@ -9,6 +10,7 @@ import { peerId } from "../real/keys.ts";
 import { quic } from "../real/network.ts";
 import { timeServerFor } from "../real/time.ts";
 import { type Tracing, tracingOfNode } from "../real/tracing.ts";
+import { nomosBooks } from "./books.ts";
 import { type Common, createNomosClient } from "./client.ts";
 import { machineConfig, samplingDelayConfig } from "./config.ts";
 import { CONFIG_FILE, filesOf } from "./files.ts";
@@ -52,6 +54,7 @@ export async function bindNomos(prepared: Prepared, binding: Binding, context: B
   const sampling = samplingDelayMs === undefined ? undefined : samplingDelayConfig(samplingDelayMs);
   const idOf = (name: string) => peerId(must(nodes.get(name), `the keys of ${name}`).keys.identity.public);
   const addressOf = (name: string) => quic(boundNode(binding, name).host, boundNode(binding, name).peerPort);
+  let books: ChainBooks | undefined;
   return {
     binding,
     genesisId: genesis.id,
@@ -90,5 +93,6 @@ export async function bindNomos(prepared: Prepared, binding: Binding, context: B
     },
 
     connect: ({ name }, transport) => createNomosClient(name, transport, () => common),
+    books: async () => (books ??= nomosBooks(common)),
   };
 }

@@ -18,13 +18,14 @@ const CACHED_BLOCKS = 50;
 /** Tracks the unspent notes after each block. All clients of a network share it, so each block is fetched only once. */
 export class NoteBook {
   readonly #first: HeaderId;
-  readonly #created: Notes;
+  /** The notes of the genesis. */
+  readonly created: Notes;
   readonly #after = new BoundedMap<HeaderId, Notes>(CACHED_BLOCKS);
 
   /** Takes the id of the genesis block, and the transfer that creates its notes. */
   constructor(first: HeaderId, ledger: JsonLedgerTx) {
     this.#first = first;
-    this.#created = moved(new Map(), [ledger]);
+    this.created = moved(new Map(), [ledger]);
   }
 
   /** Returns the unspent notes after a block. Calls `read` for each block that isn't cached. */
@@ -46,7 +47,7 @@ export class NoteBook {
   }
 
   #known(block: HeaderId): Notes | undefined {
-    return block === this.#first ? this.#created : this.#after.get(block);
+    return block === this.#first ? this.created : this.#after.get(block);
   }
 }
 

@@ -2,7 +2,7 @@ import { spaceRestarts } from "../../faults/checks/spacing.ts";
 import type { Plan } from "../../model/plan.ts";
 import { isExpectationThat } from "../../model/traits.ts";
 import type { Objection } from "../../model/workload.ts";
-import { BLEND_FROM, consensusObjections, expectationObjections, unsupported } from "../real/restrictions.ts";
+import { BLEND_FROM, consensusObjections, unsupported } from "../real/restrictions.ts";
 
 /**
  * How long a node must stay down. Peers keep a dead connection for up to 15 seconds. If the node returns sooner, they
@@ -19,12 +19,7 @@ const MAX_WALLETS = 10_000;
 
 /** Finds the parts of a plan that `nomos-node` and `nomos-executor` don't support. */
 export function nomosObjections(plan: Plan): readonly Objection[] {
-  return [
-    ...sizeObjections(plan),
-    ...consensusObjections(plan, "nomos", 0.9),
-    ...walletObjections(plan),
-    ...expectationObjections(plan, "nomos", "they only report the balances of their own keys"),
-  ];
+  return [...sizeObjections(plan), ...consensusObjections(plan, "nomos", 0.9), ...walletObjections(plan)];
 }
 
 /** Finds the parts of a plan that suit these nodes badly. */

@@ -26,19 +26,3 @@ export function* consensusObjections({ consensus }: Plan, kind: string, defaultF
     yield unsupported("consensus.tieBreak", message, 'Remove tieBreak(...), or use tieBreak("first-seen").');
   }
 }
-
-/**
- * Finds expectations that need evidence which real nodes don't provide.
- * @param noConservation the reason why the funds of this kind can't be added up
- */
-export function* expectationObjections(plan: Plan, kind: string, noConservation: string): Iterable<Objection> {
-  const reasons: Readonly<Record<string, string>> = {
-    conservation: noConservation,
-  };
-  for (const expectation of plan.expectations) {
-    const reason = reasons[expectation.kind];
-    if (reason === undefined) continue;
-    const message = `the expectation ${expectation.name} can't be checked on ${kind} nodes: ${reason}`;
-    yield unsupported(`expectations.${expectation.name}`, message, "Remove this expectation.");
-  }
-}

@@ -24,6 +24,7 @@ import { programOf } from "../../model/programs.ts";
 import type { StartSettings } from "../../model/start-settings.ts";
 import { createNodeClient } from "../client/node-client.ts";
 import { walletTokens } from "../wallet-tokens.ts";
+import { bookedAccess } from "./books.ts";
 import { daLayout } from "./da-layout.ts";
 import { embeddedWallets, namedNotes } from "./named-wallets.ts";
 import { findEmbedded, programObjections } from "./programs.ts";
@@ -89,6 +90,7 @@ function prepared(plan: Plan, programs: readonly PreparedProgram[] | undefined):
     executableOf: (node) => named(node)?.executable ?? "self",
     bind: async (binding, { genesis }) => ({
       ...access(false),
+      ...bookedAccess(plan, genesis),
       binding,
       startSettings: ["peers", "downloadFrom", "patch", ...(programs ? (["program"] as const) : [])],
       identityOf(name) {

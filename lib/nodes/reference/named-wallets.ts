@@ -3,7 +3,7 @@ import { genesisNotes } from "../../chain/genesis.ts";
 import { outputNotes } from "../../chain/ledger.ts";
 import { messageId, txHash } from "../../chain/suite.ts";
 import type { Block, Genesis, HeaderId, Note, NoteId, NotePublicKey, Op, SignedTx } from "../../chain/types.ts";
-import { channelSigner, signTx, type Wallet, walletOf } from "../../chain/wallet.ts";
+import { channelSigner, signTx, type Wallet } from "../../chain/wallet.ts";
 import { bytesToHex } from "../../core/bytes.ts";
 import { CodedError, must } from "../../core/errors.ts";
 import { deriveBytes } from "../../core/random.ts";
@@ -11,10 +11,8 @@ import type { OwnedNote, SealedTx, TxDraft } from "../../model/ledger.ts";
 import type { NamedWallets } from "../../model/node-chain.ts";
 import type { NodeClient } from "../../model/node-client.ts";
 import type { Plan } from "../../model/plan.ts";
-
-function walletNamed(seed: string, name: string): Wallet {
-  return walletOf(deriveBytes(seed, "named-wallet", name));
-}
+import { embeddedReader } from "./books.ts";
+import { walletNamed } from "./named-keys.ts";
 
 /** Returns the notes that the named wallets have in the genesis. */
 export function namedNotes({ seed, wallets }: Plan): Note[] {
@@ -37,7 +35,18 @@ export function embeddedWallets({ seed, wallets }: Plan, genesis: Genesis): Name
     keyOf: (name) => must(byName.get(name), `the wallet ${name}`).pk,
     secretOf: (name) => bytesToHex(deriveBytes(seed, "named-wallet", name)),
     at: (client) => ({
-      notes: async (owner, signal) => (await history.atTip(client, signal)).filter(({ pk }) => pk === owner),
+      async notes(owner, signal) {
+        const { tip } = await client.info({ signal });
+        const [all, said] = await Promise.all([
+          history.at(tip, client, signal),
+          embeddedReader("the node", client).holdings(owner, tip, { signal }),
+        ]);
+        const notes = all.filter(({ pk }) => pk === owner);
+        const sum = notes.reduce((total, { value }) => total + BigInt(value), 0n);
+        if (said === null || "failure" in said || said.balance === sum) return notes;
+        const message = `the node reports a balance of ${said.balance} at block ${tip}, but its chain gives ${sum}`;
+        throw new CodedError("NR-NODE-ANSWER", message);
+      },
       inscriptions: async (id, signal) => (await client.block(id, { signal }))?.txs.flatMap(inscriptionsOf) ?? null,
       prices: async () => () => ({ least: 0, safe: 0 }),
       sign: async (draft, author) => seal(draft, must(byKey.get(author), `the wallet of ${author}`)),
@@ -66,7 +75,7 @@ function seal({ inputs, outputs, message }: TxDraft, { signer }: Wallet): Sealed
   return { id: txHash(body.tx), body, lastOutputId, ...(op && { message: messageId(op) }) };
 }
 
-/** The node has no route that lists notes, so this follows those of some keys through its blocks. */
+/** Follows the notes of some keys through a node's blocks, because its main API has no route that lists them. */
 class NoteHistory {
   readonly #owners: ReadonlySet<NotePublicKey>;
   readonly #after = new Map<HeaderId, readonly OwnedNote[]>();
@@ -76,9 +85,9 @@ class NoteHistory {
     this.#after.set(genesis.id, this.#owned(genesisNotes(genesis)));
   }
 
-  async atTip(client: NodeClient, signal: AbortSignal): Promise<readonly OwnedNote[]> {
+  async at(tip: HeaderId, client: NodeClient, signal: AbortSignal): Promise<readonly OwnedNote[]> {
     const unread: Block[] = [];
-    let { tip: id } = await client.info({ signal });
+    let id = tip;
     while (!this.#after.has(id)) {
       const block = await client.block(id, { signal });
       if (!block) throw new CodedError("NR-NODE-ANSWER", `the node lacks block ${id} of its own chain`);

@@ -106,6 +106,13 @@ export function createHandlers(node: NodeParts): Handlers {
     },
     roundTrips: ({ timeout_ms }) => node.roundTrips(timeout_ms),
     branches: () => machine.branchTips(),
+    notes: ({ pk, tip = machine.info().tip }) => {
+      const notes = machine.notes(pk, tip);
+      if (notes === null) throw refuse("failed", `Ledger state of block ${tip} not found`);
+      return { tip, notes: Object.fromEntries([...notes].map(([id, value]) => [id, Number(value)])) };
+    },
+    channelTip: ({ id }) => machine.channelTip(id),
+    pending: () => machine.pending(),
     links: () => node.links(),
     setLinks: (links) => {
       for (const peer of Object.keys(links)) checkKnown(peer);

@@ -53,10 +53,6 @@ const REFUSED: Readonly<Record<string, readonly [Write, ...texts: string[]]>> = 
     (r) => r.initializeWallet(1e11, 10),
     "NR-PLAN-NODE-KIND the wallets hold 100000000000 tokens in total, but the limit for logos nodes is 30000000000 | Use at most 30000000000 tokens.",
   ],
-  "an expectation about fees": [
-    (r) => r.expectConservation(),
-    "NR-PLAN-NODE-KIND the expectation conservation can't be checked on logos nodes: their blocks don't record the fees that transfers pay | Remove this expectation.",
-  ],
   blobs: [
     (r) => r.topologyWith((t) => t.validators(2).executors(1)).daWith((blobs) => blobs.blobRate(1)),
     "NR-PLAN-NODE-KIND the plan has 1 executor, but logos nodes can only be validators | Use validators(3) without executors and inscriptionsWith(...) for the blobs, or --node-kind reference.",

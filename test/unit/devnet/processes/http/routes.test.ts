@@ -159,6 +159,13 @@ test("the embedded node serves every route of the HTTP API", async (t) => {
     assert.ok(Array.isArray(await json(validator, "/test/branches")));
   });
 
+  await t.test("the embedded node lists a key's notes, a channel's tip and its mempool", async () => {
+    const nobody = "0".repeat(64);
+    assert.deepEqual((await call(validator, ROUTES.notes, { pk: nobody })).notes, {});
+    assert.equal(await call(validator, ROUTES.channelTip, { id: "ee".repeat(32) }), nobody);
+    assert.ok((await call(validator, ROUTES.pending, null)).every((id) => /^[0-9a-f]{64}$/.test(id)));
+  });
+
   await t.test("the embedded node measures the round trip to its peers", async () => {
     const trips = await call(validator, ROUTES.roundTrips, { timeout_ms: 20_000 });
     assert.deepEqual(Object.keys(trips), ["executor-0"]);

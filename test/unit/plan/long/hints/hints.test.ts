@@ -53,7 +53,6 @@ const ADVICE: readonly (readonly [RegExp, Change])[] = [
   [/(?:or rate\(|or at most |Use at most )([\d.]+)(?:\)| per block)/, (now, rate) => txs(now, { rate: Number(rate) })],
   [/maxBadSharesPercent: (\d+)/, (_, percent) => ({ maxBadSharesPercent: Number(percent) })],
   [/Remove invalid/, (now) => txs(now, { invalid: false })],
-  [/Remove this expectation/, () => ({ conservation: false })],
   [/channelRate\((\d+)\)/, (now, channels) => blobs(now, { channels: Number(channels) })],
   [/blobRate\(([\d.]+)\)/, (now, rate) => blobs(now, { rate: Number(rate) })],
   [/blobSize\((\d+)\)/, (now, size) => blobs(now, { size: Number(size) })],

@@ -1,0 +1,281 @@
+/**
+ * Compares the nodes with the model while they run. Only then can a node be asked twice, and about older blocks. So the
+ * events hold no chain, only the differences and the numbers of what was compared.
+ *
+ * A look visits some nodes. A visit reads a node's tip, replays its chain up to there, and asks about a sample of keys,
+ * transactions and channels. An answer that names its tip is proof at once. Any other difference is a doubt, which a
+ * second visit must find again.
+ */
+
+import type { HeaderId, NotePublicKey } from "../../chain/types.ts";
+import { CodedError, errorText } from "../../core/errors.ts";
+import { getOrMake } from "../../core/get-or-make.ts";
+import type { Random } from "../../core/random.ts";
+import { pause } from "../../core/wait.ts";
+import type { Account, ChainBooks } from "../../model/books.ts";
+import type { RunningNode } from "../../model/cluster.ts";
+import type { BlockFeed } from "../../model/feed.ts";
+import type { RunContext } from "../../model/run-context.ts";
+import { Circumstances } from "./circumstances.ts";
+import { type Funded, leftOut, unusableNote } from "./fundings.ts";
+import { inspect, type Scope } from "./inspect.ts";
+import { AuditRecord } from "./record.ts";
+import { Replay } from "./replay.ts";
+import { genesisState } from "./rules.ts";
+import type { Doubt, Visit } from "./visit.ts";
+
+const TIMEOUT_MS = 5_000;
+/** The last look begins no more requests for balances after this time. */
+const LAST_LOOK_MS = 8_000;
+/** A node gets this many slots to correct a doubtful answer. */
+const SECOND_VISIT_SLOTS = 2;
+/** A node is visited again if its tip moves during a visit, at most this often. */
+const ATTEMPTS = 3;
+/** Between faults, there is a look after this many blocks. With a small k, it is sooner. */
+const BLOCKS_PER_LOOK = 5;
+/** A look during the run visits at most this many nodes in turn, and as many that a fault has hit. */
+const NODES_PER_LOOK = 8;
+/** The model keeps the states of this many blocks beyond k. */
+const SPARE_STATES = 64;
+/** The samples of a visit during the run. */
+const GLANCE = { accounts: 12, txs: 32, channels: 2 };
+/** The samples of the last look, for all nodes together. */
+const SURVEY = { accounts: 1_300, txs: 2_000, channels: 100 };
+/** The embedded node reads every note for a balance, so a large genesis allows fewer requests. */
+const NOTES_READ = 10_000_000;
+
+const audits = new WeakMap<BlockFeed, Audit>();
+
+function auditOf(ctx: RunContext, books: ChainBooks): Audit {
+  return getOrMake(audits, ctx.feed, () => new Audit(ctx, books));
+}
+
+/** Looks at the nodes in turn and after each fault, until the last look begins. */
+export async function watchLedger(ctx: RunContext): Promise<void> {
+  const books = await ctx.nodeKind.books?.();
+  if (books) await auditOf(ctx, books).watch(ctx.signal);
+}
+
+/** Takes the last look, at every running node. */
+export async function closeLedger(ctx: RunContext): Promise<void> {
+  const books = await ctx.nodeKind.books?.();
+  if (books) return await auditOf(ctx, books).close(ctx.signal);
+  ctx.events.emit("ledger.skipped", { why: "the model needs the genesis, which only the run that made it knows" });
+}
+
+class Audit {
+  readonly #ctx: RunContext;
+  readonly #books: ChainBooks;
+  readonly #replay: Replay;
+  readonly #record: AuditRecord;
+  readonly #random: Random;
+  readonly #accounts: ReadonlyMap<NotePublicKey, Account>;
+  readonly #circumstances = new Circumstances();
+  readonly #closing = new AbortController();
+  /** The nodes that were compared, with the height of their last visit. */
+  readonly #visited = new Map<string, number>();
+  readonly #unanswered = new Map<string, string>();
+  readonly #fundings = new Set<Funded>();
+  #foreign: string | null | undefined;
+  #watching: Promise<void> = Promise.resolve();
+
+  constructor(ctx: RunContext, books: ChainBooks) {
+    const { feed, plan, clock, chainStart } = ctx;
+    this.#ctx = ctx;
+    this.#books = books;
+    this.#record = new AuditRecord(ctx.events);
+    this.#random = ctx.random("samples");
+    this.#accounts = new Map(books.accounts.map((account) => [account.key, account]));
+    let root = feed.head();
+    for (let parent = feed.block(root.parent); parent && root.height > 0; parent = feed.block(root.parent))
+      root = parent;
+    this.#replay = new Replay(genesisState(root.id, books.genesis), plan.consensus.k + SPARE_STATES);
+    books.onFunded?.((funding) => {
+      const t = clock.now();
+      const shownTip = feed.views().find(({ node }) => node === funding.node)?.tip;
+      const slot = Math.ceil((t - chainStart) / plan.consensus.slotMs);
+      if (shownTip && !this.#closing.signal.aborted) this.#fundings.add({ ...funding, t, slot, shownTip });
+    });
+  }
+
+  watch(signal: AbortSignal): Promise<void> {
+    const over = AbortSignal.any([signal, this.#closing.signal]);
+    this.#watching = this.#watch(over).catch((thrown: unknown) => {
+      if (!over.aborted) throw thrown;
+    });
+    return this.#watching;
+  }
+
+  async #watch(signal: AbortSignal): Promise<void> {
+    const { clock, feed, plan } = this.#ctx;
+    const every = Math.max(1, Math.min(BLOCKS_PER_LOOK, plan.consensus.k >> 1));
+    let lastHeight = feed.head().height;
+    for (let turn = 0; !this.#foreign; ) {
+      await pause(clock, plan.consensus.slotMs, signal);
+      if (signal.aborted) return;
+      this.#circumstances.update(this.#ctx.recorded ?? []);
+      const recovered = this.#circumstances.takeRecovered();
+      const { height } = feed.head();
+      if (!recovered && Math.abs(height - lastHeight) < every) continue;
+      lastHeight = height;
+      // A node that is far behind would make the model start again from the genesis.
+      const nodes = this.#answering(height - this.#replay.depth / 2);
+      // A node that is visited within k blocks still has the ledger of the block at which it went wrong.
+      const count = Math.min(NODES_PER_LOOK, Math.ceil((nodes.length * every) / plan.consensus.k));
+      const inTurn = Array.from({ length: count }, () => nodes[turn++ % nodes.length] ?? []).flat();
+      const hit = nodes.filter(({ planned }) => recovered?.has(planned.name));
+      await this.#look([...new Set([...hit.slice(0, NODES_PER_LOOK), ...inTurn])], () => GLANCE, signal);
+    }
+  }
+
+  async close(signal: AbortSignal): Promise<void> {
+    const { clock, cluster, events } = this.#ctx;
+    this.#closing.abort();
+    await Promise.allSettled([this.#watching]);
+    const nodes = this.#answering(0);
+    const accounts = Math.min(SURVEY.accounts, Math.ceil(NOTES_READ / this.#replay.genesis.notes.size));
+    const until = clock.now() + LAST_LOOK_MS;
+    const share = (total: number, index: number) => Math.floor((total + nodes.length - 1 - index) / nodes.length);
+    this.#unanswered.clear();
+    for (const { planned } of cluster.running()) this.#unanswered.set(planned.name, "it doesn't answer");
+    const sizes = (index: number) => ({
+      accounts: share(accounts, index),
+      txs: Math.max(4, share(SURVEY.txs, index)),
+      channels: Math.max(1, share(SURVEY.channels, index)),
+      isLate: () => clock.now() > until,
+    });
+    await this.#look(nodes, sizes, signal);
+    if (this.#foreign) return events.emit("ledger.skipped", { why: this.#foreign });
+    const { limits } = this.#books;
+    events.emit("ledger.compared", {
+      nodes: this.#visited.size,
+      ...this.#record.counts,
+      unanswered: [...this.#unanswered].map(([node, why]) => ({ node, why })),
+      ...(limits !== undefined && { limits }),
+    });
+  }
+
+  /** Returns the running nodes that answer the feed, and have reached this height. */
+  #answering(height: number): RunningNode[] {
+    const views = new Map(this.#ctx.feed.views().map((view) => [view.node, view]));
+    return this.#ctx.cluster.running().filter(({ planned }) => {
+      const view = views.get(planned.name);
+      return view?.silence === undefined && (view?.height ?? 0) >= height;
+    });
+  }
+
+  async #look(nodes: readonly RunningNode[], sizes: (index: number) => Sizes, signal: AbortSignal): Promise<void> {
+    if (nodes.length > 0) this.#record.counts.looks++;
+    await Promise.all(
+      nodes.map(async (node, index) => {
+        const { name } = node.planned;
+        try {
+          await this.#examine(node, sizes(index), signal);
+          this.#unanswered.delete(name);
+        } catch (thrown) {
+          // Faults stop nodes in the middle of a visit, and other expectations judge a node that doesn't answer.
+          const now = this.#ctx.cluster.node(name);
+          const hasEnded = now.state !== "running" || now.start !== node.start;
+          if (signal.aborted || !(thrown instanceof CodedError || hasEnded)) throw thrown;
+          this.#unanswered.set(name, errorText(thrown));
+        }
+      }),
+    );
+  }
+
+  async #examine(node: RunningNode, sizes: Sizes, signal: AbortSignal): Promise<void> {
+    const { clock, plan } = this.#ctx;
+    if (this.#foreign === undefined) {
+      this.#foreign = await this.#books.readerOf(node).whyForeign?.({ signal, timeoutMs: TIMEOUT_MS });
+    }
+    if (this.#foreign) return;
+    const first = await this.#doubtsOf(node, (visit) => this.#sample(visit, sizes), signal);
+    if (first.length === 0) return;
+    await clock.sleep(SECOND_VISIT_SLOTS * plan.consensus.slotMs, signal);
+    const subjects = new Set(first.map(({ subject }) => subject));
+    const second = await this.#doubtsOf(node, () => ({ subjects, accounts: this.#accountsAmong(subjects) }), signal);
+    const identity = ({ subject, finding }: Doubt) => `${finding.kind} ${subject} ${finding.fields["said"]}`;
+    const before = new Set(first.map(identity));
+    for (const doubt of second) if (before.has(identity(doubt))) this.#record.violation(doubt.finding);
+  }
+
+  /** Visits a node. Its doubts are void if its tip has moved meanwhile. */
+  async #doubtsOf(node: RunningNode, scopeOf: (visit: Visit) => Scope, signal: AbortSignal): Promise<readonly Doubt[]> {
+    let scope: Scope | undefined;
+    for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+      const visit = await this.#visit(node, signal);
+      const doubts = await inspect(visit, scope ?? scopeOf(visit), this.#record);
+      this.#visited.set(visit.name, visit.state.block.height);
+      this.#checkFundings(visit);
+      if (doubts.length === 0 || (await node.client.info(visit.options)).tip === visit.info.tip) return doubts;
+      const subjects = new Set(doubts.map(({ subject }) => subject));
+      scope = { subjects, accounts: this.#accountsAmong(subjects) };
+    }
+    return [];
+  }
+
+  async #visit(node: RunningNode, signal: AbortSignal): Promise<Visit> {
+    const { feed, recorded = [] } = this.#ctx;
+    const { name } = node.planned;
+    const books = this.#books;
+    const reader = books.readerOf(node);
+    const options = { signal, timeoutMs: TIMEOUT_MS };
+    const info = await node.client.info(options);
+    const finalHeight = feed.block(info.lib)?.height ?? info.height;
+    const read = async (id: HeaderId) => {
+      // A block may become final while it is read.
+      const isLive = (feed.block(id)?.height ?? info.height) > (finalHeight === 0 ? 0 : finalHeight + 2);
+      const block = await reader.block(id, isLive, options);
+      // A damaged copy would make the model accuse the nodes that have the right one.
+      const txs = new Set(block?.txs.map((tx) => tx.id));
+      if (block && (feed.block(id)?.txs ?? []).every((tx) => txs.has(tx))) return block;
+      throw new CodedError("NR-NODE-ANSWER", `${name} doesn't serve block ${id} of its own chain as it was first seen`);
+    };
+    const state = await this.#replay.at(info.tip, {
+      read,
+      parentOf: (id) => feed.block(id)?.parent,
+      replayed: (result) => this.#record.replayed(name, feed.leaderOf(result.state.block.id), result),
+    });
+    const circumstances = this.#circumstances;
+    circumstances.update(recorded);
+    const line = this.#replay.lineOf(state);
+    return { name, node, info, state, line, finalHeight, books, reader, options, feed, circumstances };
+  }
+
+  /** Chooses what to ask. Most keys are those that changed since the node's last visit, and the rest are drawn. */
+  #sample({ name, line }: Visit, { accounts: count, ...sizes }: Sizes): Scope {
+    const all = this.#books.accounts;
+    const knowsOwn = !this.#circumstances.withForeignWallet.has(name);
+    const since = this.#visited.get(name) ?? 0;
+    const changed = new Set(line.flatMap(({ block, last }) => (block.height > since ? last.owners : [])));
+    const start = this.#random.int(0, Math.max(0, all.length - 1));
+    const chosen = new Set<Account>();
+    const add = (account: Account | undefined) => {
+      if (account && (account.keeper === undefined || (account.keeper === name && knowsOwn))) chosen.add(account);
+    };
+    for (const key of changed) if (chosen.size < 0.75 * count) add(this.#accounts.get(key));
+    for (let step = 0; step < all.length && chosen.size < count; step++) add(all[(start + step) % all.length]);
+    return { ...sizes, accounts: [...chosen] };
+  }
+
+  #accountsAmong(subjects: ReadonlySet<string>): Account[] {
+    return [...subjects].flatMap((key) => this.#accounts.get(key) ?? []).slice(0, GLANCE.accounts);
+  }
+
+  #checkFundings(visit: Visit): void {
+    for (const funded of this.#fundings) {
+      if (funded.node !== visit.name) continue;
+      const state = funded.type === "chosen" ? this.#replay.known(funded.tip) : undefined;
+      const result = funded.type === "chosen" ? state && unusableNote(visit, funded, state) : leftOut(visit, funded);
+      // The tip of a funding may be newer than that of this visit.
+      const tip = this.#ctx.feed.block(funded.type === "chosen" ? funded.tip : funded.shownTip);
+      if (result === "open" || (tip?.height ?? 0) > visit.state.block.height) continue;
+      this.#fundings.delete(funded);
+      if (result !== undefined) this.#record.counts.fundings++;
+      if (result) this.#record.violation(result);
+    }
+  }
+}
+
+/** How much one visit asks. */
+type Sizes = typeof GLANCE & { readonly isLate?: () => boolean };

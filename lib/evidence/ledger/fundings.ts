@@ -1,0 +1,66 @@
+/** What a node's wallet funds must get in. */
+
+import type { HeaderId } from "../../chain/types.ts";
+import type { Funding } from "../../model/books.ts";
+import type { Finding } from "../../model/verdict.ts";
+import { blockText, type ModelState, notesOf } from "./state.ts";
+import { findingOn, type Visit } from "./visit.ts";
+
+/** A leader may build its block up to this many slots before the runner's clock reaches the block's slot. */
+const SPARE_SLOTS = 2;
+
+/** A funding, with its time and the last tip that its node had shown. */
+export type Funded = Funding & { readonly t: number; readonly slot: number; readonly shownTip: HeaderId };
+
+/** Checks that the notes which a wallet chose could be spent at the tip that it named. */
+export function unusableNote(
+  visit: Visit,
+  { inputs }: Extract<Funding, { type: "chosen" }>,
+  state: ModelState,
+): Finding | null {
+  if (state.unknown.has("notes")) return null;
+  const note = inputs.find((id) => !state.notes.has(id) || state.locked.has(id));
+  if (note === undefined) return null;
+  const lock = state.locked.get(note);
+  const spent = state.spent.get(note)?.by;
+  const [problem, which] = lock
+    ? ["locked", `${blockText(lock)} locked`]
+    : spent
+      ? ["spent", `transaction ${spent.tx} spent in ${blockText(spent.block)}`]
+      : ["unknown", "its chain lacks"];
+  const text = `funded a transaction at ${blockText(state.block)} with note ${note}, which ${which}`;
+  return findingOn(visit, "funded-with-unusable-note", text, state.block, { note, problem });
+}
+
+/**
+ * Checks that a payment which a node built and submitted is in the node's own next block at the latest. The node doesn't
+ * tell its notes, so the model excuses whatever could have spoilt it: another use of the payer's notes, a fork, a fault,
+ * a new price or a full block.
+ * @returns `open` if the node hasn't made that block yet
+ */
+export function leftOut(visit: Visit, funded: Extract<Funded, { type: "submitted" }>): Finding | "open" | null {
+  const { line, feed, circumstances, name } = visit;
+  const { tx, payers, shownTip, slot, t } = funded;
+  const from = line.findIndex(({ block }) => block.id === shownTip);
+  const start = line[from];
+  if (!start || visit.state.included.get(tx) || !circumstances.isCalmSince(t)) return null;
+  const { prices } = start.last;
+  for (const state of line.slice(0, from).reverse()) {
+    const { block, last } = state;
+    const isUnspoilt =
+      prices !== undefined &&
+      last.prices?.execution === prices.execution &&
+      last.prices.storage === prices.storage &&
+      !last.mayBeFull &&
+      !state.unknown.has("notes") &&
+      circumstances.rivalsOf(block).length === 0 &&
+      payers.every((key) => notesOf(state, key) === notesOf(start, key));
+    if (!isUnspoilt) return null;
+    if (feed.leaderOf(block.id) !== name || (feed.block(block.id)?.slot ?? 0) < slot + SPARE_SLOTS) continue;
+    const locked = payers.flatMap((key) => notesOf(state, key)).find(({ id }) => state.locked.has(id));
+    const hint = locked ? `; the payer's note ${locked.id} is locked` : "";
+    const text = `funded and accepted transaction ${tx}, but left it out of its own ${blockText(block)}, although the payer's notes and the prices had not changed${hint}`;
+    return findingOn(visit, "funded-but-left-out", text, block, { tx, hasLockedNote: locked !== undefined });
+  }
+  return "open";
+}

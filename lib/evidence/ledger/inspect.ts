@@ -1,0 +1,70 @@
+import type { Account } from "../../model/books.ts";
+import type { Finding } from "../../model/verdict.ts";
+import { compareHoldings, explainHoldings } from "./holdings.ts";
+import type { AuditRecord } from "./record.ts";
+import { chooseChannels, compareChannel, compareDeclarations } from "./services.ts";
+import { chooseTxs, compareTxs } from "./transactions.ts";
+import type { Doubt, Visit } from "./visit.ts";
+
+/** The number of parallel requests for balances to one node. */
+const READERS = 8;
+/** The search for the first wrong block follows this many of the wrong keys. */
+const MOST_EXPLAINED = 8;
+/** A second visit asks about at most this many of the first one's doubts. */
+const MOST_DOUBTS = 200;
+
+/** What a visit asks: a sample, or the subjects of earlier doubts. */
+export type Scope = { readonly accounts: readonly Account[] } & (
+  | { readonly txs: number; readonly channels: number; readonly isLate?: () => boolean }
+  | { readonly subjects: ReadonlySet<string> }
+);
+
+/** Asks a node, records the differences that are proven, and returns the others. */
+export async function inspect(visit: Visit, scope: Scope, record: AuditRecord): Promise<Doubt[]> {
+  const { txs, channels } = questionsOf(visit, scope);
+  const [statuses, declarations, tips] = await Promise.all([
+    compareTxs(visit, txs),
+    compareDeclarations(visit),
+    Promise.all(channels.map((channel) => compareChannel(visit, channel))),
+  ]);
+  record.counts.statuses += statuses.asked;
+  record.counts.declarations += declarations.asked;
+  record.counts.channels += tips.filter((doubts) => doubts !== null).length;
+  const balances = await inspectAccounts(visit, scope, record);
+  return [statuses.doubts, declarations.doubts, ...tips, balances].flatMap((doubts) => doubts ?? []);
+}
+
+function questionsOf(visit: Visit, scope: Scope) {
+  if ("txs" in scope) return { txs: chooseTxs(visit, scope.txs), channels: chooseChannels(visit, scope.channels) };
+  const subjects = [...scope.subjects].slice(0, MOST_DOUBTS);
+  return { txs: subjects, channels: subjects.filter((id) => visit.state.channels.has(id)) };
+}
+
+async function inspectAccounts(visit: Visit, scope: Scope, record: AuditRecord): Promise<Doubt[]> {
+  if (visit.state.unknown.has("notes")) return [];
+  const isLate = ("isLate" in scope && scope.isLate) || (() => false);
+  const left = scope.accounts.toReversed();
+  const wrong = new Set<Account>();
+  const doubts: Doubt[] = [];
+  const ask = async () => {
+    for (let account = left.pop(); account && !isLate(); account = left.pop()) {
+      const result = await compareHoldings(visit, account);
+      if (result === null) continue;
+      if (typeof result === "object") {
+        // A node that starts may answer before its wallet does.
+        if (visit.info.mode === "Online") doubts.push(result);
+        continue;
+      }
+      record.counts.balances++;
+      if (result === "differs") wrong.add(account);
+    }
+  };
+  await Promise.all(Array.from({ length: Math.min(READERS, left.length) }, ask));
+  if (wrong.size === 0 || record.hasWrongWallet(visit.name)) return doubts;
+  const suspects = scope.accounts.filter((account) => wrong.has(account)).slice(0, MOST_EXPLAINED);
+  const explained = await Promise.all(suspects.map((account) => explainHoldings(visit, account, wrong.size - 1)));
+  const heightOf = ({ fields }: Finding) => Number(fields["height"]);
+  const [earliest] = explained.filter((one) => one !== null).sort((a, b) => heightOf(a) - heightOf(b));
+  if (earliest) record.wrongWallet(visit.name, earliest);
+  return doubts;
+}

@@ -1,0 +1,233 @@
+/**
+ * The rules of the ledger, written for the judge alone. They share no code with the embedded node, because a shared
+ * mistake would agree with itself. A block that breaks a rule is still applied, as the node that took it has done.
+ */
+
+import { type HeaderId, type NoteId, type NotePublicKey, type TxHash, ZERO_ID } from "../../chain/types.ts";
+import type { DecodedBlock, DecodedTx, LedgerPart, NewNote, Operation } from "../../model/books.ts";
+import {
+  type BlockPlace,
+  blockText,
+  emptyState,
+  type Inclusion,
+  type ModelNote,
+  type ModelState,
+  type Spending,
+} from "./state.ts";
+
+/** A rule that a block breaks. */
+export interface Breach {
+  readonly kind: string;
+  /** Null if the block's own effects break it. */
+  readonly tx: TxHash | null;
+  /** Completes "the transaction ...". */
+  readonly does: string;
+}
+
+export interface Replayed {
+  readonly state: ModelState;
+  readonly breaches: readonly Breach[];
+  readonly unknown: readonly Extract<Operation, { type: "unknown" }>[];
+}
+
+export function genesisState(id: HeaderId, effects: readonly Operation[]): ModelState {
+  const { state } = replayBlock(emptyState(), { id, parent: ZERO_ID, effects, txs: [] });
+  return { ...state, parent: null, last: { txs: [], owners: [] } };
+}
+
+export function replayBlock(parent: ModelState, block: DecodedBlock): Replayed {
+  const draft = new Draft(parent, block);
+  for (const effect of block.effects) draft.apply(effect);
+  for (const tx of block.txs) draft.include(tx);
+  return draft.finish();
+}
+
+type Of<T extends Operation["type"]> = Operation & { readonly type: T };
+
+/** A state while a block changes it. */
+class Draft {
+  readonly #parent: ModelState;
+  readonly #block: DecodedBlock;
+  readonly #place: BlockPlace;
+  readonly #notes: ModelState["notes"];
+  /** The new notes of each key that the block touches. */
+  readonly #gains = new Map<NotePublicKey, ModelNote[]>();
+  readonly #spent = new Map<NoteId, Spending>();
+  readonly #included = new Map<TxHash, Inclusion>();
+  readonly #totals: { fees: bigint; deposited: bigint; minted: bigint };
+  readonly #breaches: Breach[] = [];
+  readonly #unknownOperations: Of<"unknown">[] = [];
+  #locked: ModelState["locked"];
+  #channels: ModelState["channels"];
+  #declarations: ModelState["declarations"];
+  #unknown: ReadonlySet<LedgerPart>;
+  /** The transaction that is being applied, and the sums of its transfers. */
+  #tx: Inclusion | null = null;
+  #incoming = 0n;
+  #outgoing = 0n;
+
+  constructor(parent: ModelState, block: DecodedBlock) {
+    this.#parent = parent;
+    this.#block = block;
+    this.#place = { id: block.id, height: parent.block.height + 1 };
+    this.#notes = parent.notes.asMutable();
+    this.#totals = { ...parent.totals };
+    this.#locked = parent.locked;
+    this.#channels = parent.channels;
+    this.#declarations = parent.declarations;
+    this.#unknown = parent.unknown;
+  }
+
+  include({ id, operations, fee }: DecodedTx): void {
+    this.#tx = { tx: id, block: this.#place };
+    this.#incoming = 0n;
+    this.#outgoing = 0n;
+    const before = this.#included.get(id) ?? this.#parent.included.get(id);
+    if (before) this.#breach(null, "included-twice", `was already included in ${blockText(before.block)}`);
+    this.#included.set(id, this.#tx);
+    for (const operation of operations) this.apply(operation);
+
+    const paid = this.#incoming - this.#outgoing;
+    const sums = `has inputs of ${this.#incoming} but outputs of ${this.#outgoing}`;
+    if (paid < 0n) this.#breach("notes", "value-created", sums);
+    else if (paid < fee.least) this.#breach("notes", "fee-too-low", `pays a fee of ${paid}, but owes ${fee.least}`);
+    else if (fee.isExact && paid > fee.least) {
+      this.#breach("notes", "value-destroyed", fee.least > 0n ? `${sums} and a fee of ${fee.least}` : sums);
+    } else this.#totals.fees += paid;
+  }
+
+  apply(operation: Operation): void {
+    switch (operation.type) {
+      case "transfer":
+        for (const id of operation.inputs) this.#incoming += this.#spend(id, operation.signer);
+        for (const note of operation.outputs) this.#outgoing += this.#create(note);
+        return;
+      case "deposit":
+        for (const id of operation.inputs) this.#totals.deposited += this.#spend(id);
+        return;
+      case "mint":
+        for (const note of operation.outputs) this.#totals.minted += this.#create(note);
+        return;
+      case "lock":
+        this.#locked = this.#locked.set(operation.note, this.#place);
+        return;
+      case "message":
+        return this.#write(operation);
+      case "configure":
+        this.#channels = this.#channels.set(operation.channel, { tip: null, signer: null, changedIn: this.#place });
+        return;
+      case "declare":
+        return this.#declare(operation);
+      case "activity":
+      case "withdraw":
+        return this.#renew(operation);
+      case "unknown":
+        this.#unknownOperations.push(operation);
+        this.#unknown = new Set([...this.#unknown, ...operation.touches]);
+        // It may be the one that frees a note.
+        if (operation.touches.includes("declarations")) this.#locked = this.#locked.clear();
+    }
+  }
+
+  /** Returns the note's value. */
+  #spend(id: NoteId, signer?: NotePublicKey): bigint {
+    const note = this.#notes.get(id);
+    if (!note) {
+      const before = this.#spent.get(id) ?? this.#parent.spent.get(id);
+      const never = this.#parent.spent.hasForgotten ? "doesn't exist" : "never existed";
+      if (before) this.#breach("notes", "spent-twice", `spends note ${id}, which ${before.by.tx} had already spent`);
+      else this.#breach("notes", "spent-unknown-note", `spends note ${id}, which ${never}`);
+      return 0n;
+    }
+    const lock = this.#locked.get(id);
+    if (lock) this.#breach("notes", "spent-locked-note", `spends note ${id}, which ${blockText(lock)} locked`);
+    if (signer !== undefined && signer !== note.owner) {
+      this.#breach("notes", "spent-foreign-note", `is signed by ${signer}, but spends note ${id} of ${note.owner}`);
+    }
+    this.#notes.delete(id);
+    if (this.#tx) this.#spent.set(id, { by: this.#tx, madeIn: note.madeIn });
+    if (!this.#gains.has(note.owner)) this.#gains.set(note.owner, []);
+    return note.value;
+  }
+
+  /** Returns the note's value. */
+  #create({ id, owner, value }: NewNote): bigint {
+    if (this.#notes.has(id)) this.#breach("notes", "note-created-twice", `creates note ${id}, which exists already`);
+    const note = { id, owner, value, madeIn: this.#place };
+    this.#notes.set(id, note);
+    const gains = this.#gains.get(owner);
+    if (gains) gains.push(note);
+    else this.#gains.set(owner, [note]);
+    return value;
+  }
+
+  #write({ channel, id, parent, signer }: Of<"message">): void {
+    const { tip, signer: author } = this.#channels.get(channel) ?? { tip: ZERO_ID, signer };
+    if (tip !== null && tip !== parent) {
+      this.#breach("channels", "channel-forked", `continues channel ${channel} at ${parent}, but its tip is ${tip}`);
+    }
+    if (author !== null && author !== signer) {
+      const does = `writes to channel ${channel} as ${signer}, but it belongs to ${author}`;
+      this.#breach("channels", "channel-of-another", does);
+    }
+    this.#channels = this.#channels.set(channel, { tip: id, signer: author, changedIn: this.#place });
+  }
+
+  #declare({ declaration: id, note }: Of<"declare">): void {
+    if (this.#declarations.get(id)?.isWithdrawn === false) {
+      this.#breach("declarations", "declared-twice", `makes declaration ${id}, which exists already`);
+    }
+    if (!this.#notes.has(note)) this.#breach("notes", "locked-unknown-note", `locks note ${note}, which doesn't exist`);
+    this.#locked = this.#locked.set(note, this.#place);
+    this.#declarations = this.#declarations.set(id, { note, nonce: null, isWithdrawn: false, changedIn: this.#place });
+  }
+
+  #renew({ type, declaration: id, nonce }: Of<"activity" | "withdraw">): void {
+    const before = this.#declarations.get(id);
+    if (!before) {
+      return this.#breach("declarations", "unknown-declaration", `names declaration ${id}, which nobody made`);
+    }
+    if (before.nonce !== null && nonce <= before.nonce) {
+      const does = `has nonce ${nonce}, but declaration ${id} has already reached ${before.nonce}`;
+      this.#breach("declarations", "nonce-reused", does);
+    }
+    const isWithdrawn = before.isWithdrawn || type === "withdraw";
+    // The note is free only some epochs later. The model knows no epochs, so it no longer objects.
+    if (isWithdrawn) this.#locked = this.#locked.delete(before.note);
+    this.#declarations = this.#declarations.set(id, { ...before, nonce, isWithdrawn, changedIn: this.#place });
+  }
+
+  /** @param part the part of the ledger that the rule relies on */
+  #breach(part: LedgerPart | null, kind: string, does: string): void {
+    if (part === null || !this.#unknown.has(part)) this.#breaches.push({ kind, tx: this.#tx?.tx ?? null, does });
+  }
+
+  finish(): Replayed {
+    const parent = this.#parent;
+    const { prices, mayBeFull } = this.#block;
+    const notes = this.#notes.asImmutable();
+    const wallets = parent.wallets.withMutations((all) => {
+      for (const [owner, gains] of this.#gains) {
+        const kept = [...(all.get(owner) ?? []), ...gains].filter((note) => notes.get(note.id) === note);
+        if (kept.length > 0) all.set(owner, kept);
+        else all.delete(owner);
+      }
+    });
+    const last = { txs: [...this.#included.keys()], owners: [...this.#gains.keys()] };
+    const state: ModelState = {
+      block: this.#place,
+      parent: this.#block.parent,
+      last: { ...last, ...(prices && { prices }), ...(mayBeFull && { mayBeFull }) },
+      notes,
+      wallets,
+      locked: this.#locked,
+      spent: parent.spent.with(this.#spent),
+      included: parent.included.with(this.#included),
+      channels: this.#channels,
+      declarations: this.#declarations,
+      totals: this.#totals,
+      unknown: this.#unknown,
+    };
+    return { state, breaches: this.#breaches, unknown: this.#unknownOperations };
+  }
+}

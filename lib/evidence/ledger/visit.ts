@@ -1,0 +1,46 @@
+import type { ChainInfo } from "../../chain/types.ts";
+import type { BookReader, ChainBooks } from "../../model/books.ts";
+import type { RunningNode } from "../../model/cluster.ts";
+import type { BlockFeed } from "../../model/feed.ts";
+import type { CallOptions } from "../../model/node-client.ts";
+import type { Figure, Finding } from "../../model/verdict.ts";
+import type { Circumstances } from "./circumstances.ts";
+import type { BlockPlace, ModelState } from "./state.ts";
+
+/** One node at one tip, and the model's ledger at that tip. */
+export interface Visit {
+  readonly name: string;
+  readonly node: RunningNode;
+  readonly info: ChainInfo;
+  readonly state: ModelState;
+  /** That state and those before it, newest first, as far as they are kept. */
+  readonly line: readonly ModelState[];
+  /** The height of the node's last final block. It has no ledger below that. */
+  readonly finalHeight: number;
+  readonly books: ChainBooks;
+  readonly reader: BookReader;
+  readonly options: CallOptions;
+  readonly feed: BlockFeed;
+  readonly circumstances: Circumstances;
+}
+
+/**
+ * A difference in an answer that names no tip, or that a node may correct a moment after a new block. It counts only if
+ * a later visit finds it again.
+ */
+export interface Doubt {
+  /** The transaction, key, channel or declaration that it is about. */
+  readonly subject: string;
+  readonly finding: Finding;
+}
+
+/** @param block the first block at which model and node part */
+export function findingOn(
+  { name }: Pick<Visit, "name">,
+  kind: string,
+  text: string,
+  block: BlockPlace,
+  fields: Readonly<Record<string, Figure>> = {},
+): Finding {
+  return { kind, text: `${name} ${text}`, node: name, fields: { block: block.id, height: block.height, ...fields } };
+}

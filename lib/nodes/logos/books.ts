@@ -1,0 +1,154 @@
+import * as v from "valibot";
+import { hex32Schema, u64Schema } from "../../chain/json.ts";
+import { type HeaderId, ZERO_ID } from "../../chain/types.ts";
+import { BoundedMap } from "../../core/bounded-map.ts";
+import type { Account, BookReader, ChainBooks, Funding, NewNote } from "../../model/books.ts";
+import type { RunningNode } from "../../model/cluster.ts";
+import type { CallOptions } from "../../model/node-client.ts";
+import type { Json, Plan } from "../../model/plan.ts";
+import { Caller } from "../client/node-client.ts";
+import { get } from "../real/client.ts";
+import { decodeBlock, decodeGenesis, WHOLE_BLOCK } from "./decode.ts";
+import type { ChainFiles } from "./definition.ts";
+import type { Dialect, KeyRule, NodeDialect } from "./dialect.ts";
+import { nodeKeys, underRule } from "./keys.ts";
+import { reasonOf } from "./ledger.ts";
+import { LOGOS_ROUTES } from "./routes.ts";
+import { BLOCK_EVENTS, PRICES } from "./service-client.ts";
+import { DECLARATIONS } from "./services.ts";
+import { parseYaml } from "./unknown/document.ts";
+import { walletKeys } from "./wallets.ts";
+
+const HOLDINGS = get(
+  "/wallet/{pk}/balance",
+  v.object({ tip: hex32Schema, balance: u64Schema, notes: v.optional(v.record(hex32Schema, u64Schema)) }),
+);
+const PENDING = get("/mempool/view", v.array(hex32Schema));
+const genesisSchema = v.object({
+  mantle_tx: v.object({ ops: v.array(v.object({ opcode: v.number(), payload: v.unknown() })) }),
+});
+
+/** A block's prices are asked once, although its children need them too. */
+const PRICED_BLOCKS = 64;
+
+interface Network {
+  readonly plan: Plan;
+  readonly dialect: Dialect | NodeDialect;
+  readonly chain: ChainFiles;
+  readonly onFunded: (listener: (funding: Funding) => void) => void;
+}
+
+/** Describes a chain of `logos-blockchain-node` to the model of the ledger. */
+export function logosBooks({ plan, dialect, chain, onFunded }: Network): ChainBooks {
+  const genesis = decodeGenesis(genesisOps(parseYaml(chain.deployment, "the deployment file")));
+  const minted = genesis.flatMap((operation) => (operation.type === "mint" ? operation.outputs : []));
+  const accounts = accountsOf(plan, dialect.keyRule);
+  const prices: Prices = new BoundedMap(PRICED_BLOCKS);
+  const isKnownBuild = chain.genesisId !== null;
+  return {
+    genesis,
+    accounts,
+    mempoolKnowsChain: false,
+    hasRewards: true,
+    declarationsLapse: !("deployment" in dialect) || dialect.deployment === "retention",
+    ...(!isKnownBuild && { limits: "fees are not judged, because this build may count gas differently" }),
+    onFunded,
+    readerOf(node) {
+      const reader = readerOf(node, isKnownBuild ? prices : null);
+      const own = accounts.filter(({ keeper }) => keeper === node.planned.name);
+      return isKnownBuild ? reader : { ...reader, whyForeign: (options) => whyForeign(reader, own, minted, options) };
+    },
+  };
+}
+
+/** Finds the genesis transaction, whose place in the file differs between builds. */
+function genesisOps(part: Json): v.InferOutput<typeof genesisSchema>["mantle_tx"]["ops"] {
+  if (typeof part !== "object" || part === null) return [];
+  const parsed = v.safeParse(genesisSchema, part);
+  return parsed.success ? parsed.output.mantle_tx.ops : Object.values(part).flatMap(genesisOps);
+}
+
+function accountsOf(plan: Plan, rule: KeyRule): Account[] {
+  const { count, named = [] } = plan.wallets;
+  const wallets = underRule(walletKeys(plan), rule).map((key, index) => ({
+    name: named[index - count]?.name ?? `wallet-user-${index}`,
+    key: key.public,
+  }));
+  const own = plan.topology.nodes.flatMap(({ name: keeper }) => {
+    const { stake, fees, blend } = nodeKeys(plan.seed, keeper, rule);
+    const keys = { "the stake": stake, "the fee key": fees, "the Blend key": blend };
+    return Object.entries(keys).map(([use, key]) => ({ name: `${use} of ${keeper}`, key: key.public, keeper }));
+  });
+  return [...wallets, ...own];
+}
+
+/** An unknown build may derive the ids of notes differently. Then it lists none of the genesis that we compute. */
+async function whyForeign(
+  reader: BookReader,
+  own: readonly Account[],
+  minted: readonly NewNote[],
+  options: CallOptions,
+) {
+  for (const { key } of own) {
+    const said = await reader.holdings(key, null, options);
+    if (said && "notes" in said && minted.some(({ id }) => said.notes?.has(id))) return null;
+  }
+  return "the nodes list none of their notes of the genesis, so this build may derive the ids of notes differently";
+}
+
+type Prices = Map<HeaderId, Promise<{ execution_base_gas_price: number; storage_gas_price: number } | null>>;
+
+function readerOf({ planned, client }: RunningNode, known: Prices | null): BookReader {
+  const caller = new Caller(planned.name, client.transport);
+  const pricesAfter = (tip: HeaderId, options: CallOptions) => {
+    const ask = async () => {
+      // Without prices, a block is still replayed. A node that is gone fails the request for the block too.
+      const answer = await caller.tryCall(PRICES, { tip }, options).catch(() => null);
+      return answer && "value" in answer && answer.value.tip === tip ? answer.value : null;
+    };
+    const prices = known && (known.get(tip) ?? ask());
+    if (prices) known?.set(tip, prices);
+    return prices;
+  };
+  return {
+    async block(id, isLive, options) {
+      const [block, events] = await Promise.all([
+        caller.find(WHOLE_BLOCK, { id }, options),
+        caller.find(BLOCK_EVENTS, { id }, options),
+      ]);
+      if (!block) return null;
+      const tips = isLive ? [block.header.parent_block, id] : [];
+      const [before, after] = await Promise.all(tips.map(async (tip) => pricesAfter(tip, options)));
+      // The price of execution changes after a block's transactions, and that of storage before them.
+      const prices = before &&
+        after && { execution: before.execution_base_gas_price, storage: after.storage_gas_price };
+      return decodeBlock(block, events?.flat() ?? [], prices ?? undefined);
+    },
+
+    async holdings(pk, tip, options) {
+      const answer = await caller.tryCall(HOLDINGS, tip ? { pk, tip } : { pk }, options);
+      if ("refused" in answer) {
+        const { status } = answer.refused;
+        // The node answers 404 for a key without notes.
+        if (status === 404) return { tip: null, balance: 0n, notes: new Map() };
+        return status >= 500 ? { failure: reasonOf(answer.refused) } : null;
+      }
+      const { notes, balance } = answer.value;
+      const listed = notes && new Map(Object.entries(notes).map(([id, value]) => [id, BigInt(value)]));
+      return { tip: answer.value.tip, balance: BigInt(balance), ...(listed && { notes: listed }) };
+    },
+
+    pending: (options) => caller.find(PENDING, {}, options),
+    statuses: (txs, options) => client.txStatus(txs, options),
+    channelTip: async (id, options) =>
+      (await caller.find(LOGOS_ROUTES.channel, { id }, options))?.tip_message ?? ZERO_ID,
+
+    async declarations(options) {
+      const listed = await caller.find(DECLARATIONS, {}, options);
+      const standing = Object.entries(listed ?? {}).map(
+        ([id, { nonce, withdraw_at }]) => [id, { nonce, isWithdrawn: withdraw_at !== null }] as const,
+      );
+      return listed && new Map(standing);
+    },
+  };
+}

@@ -1,0 +1,176 @@
+/** Decodes the blocks of `logos-blockchain-node` into the operations that the model of the ledger knows. */
+
+import * as v from "valibot";
+import { bytesSchema, hex32Schema, u64Schema } from "../../chain/json.ts";
+import type { TxHash } from "../../chain/types.ts";
+import { bytesToHex } from "../../core/bytes.ts";
+import { type DecodedBlock, type DecodedTx, LEDGER_PARTS, type NewNote, type Operation } from "../../model/books.ts";
+import type { LedgerEvent } from "../../model/node-services.ts";
+import { get } from "../real/client.ts";
+import { idOfDeclaration } from "./declarations.ts";
+import { DEPOSIT, INPUT_BYTES, INSCRIPTION, OUTPUT_BYTES, TRANSFER } from "./ledger.ts";
+import { createdNotes, outputId } from "./note-id.ts";
+import { transactionsSchema } from "./operations.ts";
+import { inscriptionId } from "./transaction.ts";
+
+/** Below these sums, a block has room for one more payment. They are about half of the node's limits. */
+const ROOMY = { gas: 1_500_000, bytes: 1_000_000, txs: 500 };
+
+/** A genesis file may have amounts that a number can't hold. Its reader gives them as text under one key. */
+const amount = v.union([
+  u64Schema,
+  v.pipe(
+    v.record(v.string(), v.pipe(v.string(), v.digits())),
+    v.transform((large) => BigInt(Object.values(large).join(""))),
+  ),
+]);
+const ids = v.array(hex32Schema);
+const noteSchema = v.object({ value: amount, pk: hex32Schema });
+const transferSchema = v.object({ inputs: ids, outputs: v.array(noteSchema) });
+const inscribeSchema = v.object({
+  channel_id: hex32Schema,
+  inscription: v.string(),
+  parent: hex32Schema,
+  signer: hex32Schema,
+});
+const declareSchema = v.object({
+  service_type: v.literal("BN"),
+  locators: v.strictTuple([v.pipe(v.string(), v.regex(/^\/ip4\/[\d.]+\/udp\/\d+\/quic-v1$/))]),
+  provider_id: hex32Schema,
+  zk_id: hex32Schema,
+  locked_note_id: v.optional(hex32Schema),
+  service_note_id: v.optional(hex32Schema),
+});
+const renewSchema = v.object({ declaration_id: hex32Schema, nonce: u64Schema });
+const rewardSchema = v.object({
+  utxo: v.object({
+    op_id: v.union([
+      hex32Schema,
+      v.pipe(
+        bytesSchema(32),
+        v.transform((bytes) => bytesToHex(bytes)),
+      ),
+    ]),
+    output_index: u64Schema,
+    note: noteSchema,
+  }),
+});
+
+interface RawOp {
+  readonly opcode: number;
+  readonly payload?: unknown;
+}
+
+/** An operation with the gas and the bytes that it costs at least. */
+type Priced = { readonly operation: Operation; readonly gas?: number; readonly bytes?: number };
+
+function reading<T>(schema: v.GenericSchema<unknown, T>, read: (payload: T) => Priced | null) {
+  return (payload: unknown): Priced | null => {
+    const parsed = v.safeParse(schema, payload);
+    return parsed.success ? read(parsed.output) : null;
+  };
+}
+
+const renewal = (type: "activity" | "withdraw") =>
+  reading(renewSchema, ({ declaration_id: declaration, nonce }) => ({ operation: { type, declaration, nonce } }));
+
+const READERS: Readonly<Record<number, (payload: unknown) => Priced | null>> = {
+  0: reading(transferSchema, (transfer) => ({
+    operation: { type: "transfer", inputs: transfer.inputs, outputs: createdNotes(transfer) },
+    gas: TRANSFER.gas,
+    bytes: TRANSFER.bytes + INPUT_BYTES * transfer.inputs.length + OUTPUT_BYTES * transfer.outputs.length,
+  })),
+  16: reading(v.object({ channel: hex32Schema }), ({ channel }) => ({ operation: { type: "configure", channel } })),
+  17: reading(inscribeSchema, (payload) => {
+    const { channel_id: channel, parent, signer, inscription } = payload;
+    return {
+      operation: { type: "message", channel, id: inscriptionId({ opcode: 17, payload }), parent, signer },
+      gas: INSCRIPTION.gas,
+      bytes: INSCRIPTION.bytes + inscription.length / 2,
+    };
+  }),
+  18: reading(v.object({ inputs: ids }), ({ inputs }) => ({ operation: { type: "deposit", inputs }, ...DEPOSIT })),
+  // The model doesn't follow notes inside channels. One that leaves a channel is new to it.
+  19: () => ({ operation: { type: "unknown", name: "a withdrawal from a channel", touches: ["notes"] } }),
+  20: () => ({ operation: { type: "unknown", name: "a transfer inside a channel", touches: [] } }),
+  32: reading(declareSchema, (declared) => {
+    const note = declared.locked_note_id ?? declared.service_note_id;
+    return note === undefined ? null : { operation: { type: "declare", declaration: idOfDeclaration(declared), note } };
+  }),
+  33: renewal("withdraw"),
+  34: renewal("activity"),
+};
+
+/** The operations that claim a reward. Only an event tells the note that they create. */
+const CLAIMS = new Set([48, 64]);
+/** Events that repeat what an operation says. */
+const REDUNDANT_EVENTS = new Set(["Deposit", "SdpNoteUnlocked"]);
+
+function decodeOp({ opcode, payload }: RawOp): Priced {
+  const touches = [32, 33, 34].includes(opcode) ? (["declarations"] as const) : LEDGER_PARTS;
+  const name = `${opcode in READERS ? "this form of " : ""}opcode ${opcode}`;
+  return READERS[opcode]?.(payload) ?? { operation: { type: "unknown", name, touches } };
+}
+
+/** Returns what the genesis transaction does. Its transfer has no inputs. */
+export function decodeGenesis(ops: readonly RawOp[]): Operation[] {
+  return ops.map((op) => {
+    const { operation } = decodeOp(op);
+    return operation.type === "transfer" ? { type: "mint", outputs: operation.outputs } : operation;
+  });
+}
+
+/** Returns the rewards of a transaction, or of the header if `tx` is null. Their amounts are the node's word. */
+function rewardsOf(events: readonly LedgerEvent[], tx: TxHash | null): Operation[] {
+  return events
+    .filter((event) => event.tx === tx && !REDUNDANT_EVENTS.has(event.type))
+    .map(({ type, fields }): Operation => {
+      const parsed = v.safeParse(rewardSchema, fields);
+      if (!parsed.success) return { type: "unknown", name: `the event ${type}`, touches: ["notes", "declarations"] };
+      const { op_id, output_index, note } = parsed.output.utxo;
+      const reward: NewNote = { id: outputId(op_id, output_index, note), owner: note.pk, value: BigInt(note.value) };
+      return { type: "mint", outputs: [reward] };
+    });
+}
+
+const blockSchema = v.object({
+  header: v.object({ id: hex32Schema, parent_block: hex32Schema }),
+  transactions: transactionsSchema,
+});
+export const WHOLE_BLOCK = get("/cryptarchia/blocks/{id}", blockSchema);
+
+/** @param prices absent if unknown; a transaction then only has to cover its outputs */
+export function decodeBlock(
+  { header, transactions }: v.InferOutput<typeof blockSchema>,
+  events: readonly LedgerEvent[],
+  prices: DecodedBlock["prices"],
+): DecodedBlock {
+  const used = { gas: 0, bytes: 0 };
+  const txs = transactions.map(({ mantle_tx: { hash, ops } }): DecodedTx => {
+    const rewards = rewardsOf(events, hash);
+    const priced = ops.map((op): Priced => {
+      if (!CLAIMS.has(op.opcode)) return decodeOp(op);
+      return {
+        operation: rewards.shift() ?? { type: "unknown", name: "a claim without an event", touches: ["notes"] },
+      };
+    });
+    const gas = priced.reduce((sum, one) => sum + (one.gas ?? 0), 0);
+    // The first byte counts the operations.
+    const bytes = priced.reduce((sum, one) => sum + (one.bytes ?? 0), 1);
+    used.gas += gas;
+    used.bytes += bytes;
+    const least = BigInt(gas) * BigInt(prices?.execution ?? 0) + BigInt(bytes) * BigInt(prices?.storage ?? 0);
+    const operations = [...priced.map(({ operation }) => operation), ...rewards];
+    return { id: hash, operations, fee: { least, isExact: false } };
+  });
+  const mayBeFull = used.gas > ROOMY.gas || used.bytes > ROOMY.bytes || txs.length > ROOMY.txs;
+  const { id, parent_block: parent } = header;
+  return {
+    id,
+    parent,
+    effects: rewardsOf(events, null),
+    txs,
+    ...(prices && { prices }),
+    ...(mayBeFull && { mayBeFull }),
+  };
+}
