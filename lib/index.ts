@@ -43,6 +43,7 @@ export type { DataAvailabilityBuilder } from "./scenario/data-availability.ts";
 export type { ConvergenceLimit, LogPatterns, SometimesState } from "./scenario/expectations.ts";
 export type { ExploreOptions } from "./scenario/explore.ts";
 export type { InscriptionsBuilder } from "./scenario/inscriptions.ts";
+export type { KnownFaultOptions } from "./scenario/known-faults.ts";
 export type { KubernetesOptions } from "./scenario/kubernetes.ts";
 export type { Limits, MemorySize } from "./scenario/limits.ts";
 export type { ProgramOptions } from "./scenario/programs.ts";

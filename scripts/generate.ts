@@ -13,6 +13,7 @@ import { environmentPage } from "./generate/environment-page.ts";
 import { errorsPage } from "./generate/errors-page.ts";
 import { expectationsPage } from "./generate/expectations-page.ts";
 import { faultsPage } from "./generate/faults-page.ts";
+import { knownFaultsPage } from "./generate/known-faults-page.ts";
 import { schemaFiles } from "./generate/schemas.ts";
 import { selftestPage } from "./generate/selftest-page.ts";
 import { tasksPage } from "./generate/tasks-page.ts";
@@ -29,6 +30,7 @@ for (const [path, content] of [
   ["docs/reference/errors.md", errorsPage()] as const,
   expectationsPage(),
   faultsPage(),
+  knownFaultsPage(),
   selftestPage(),
   tasksPage(),
 ]) {

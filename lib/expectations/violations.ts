@@ -1,21 +1,36 @@
 import type { Evidence } from "../model/expectation.ts";
 import type { Finding, Judgement } from "../model/verdict.ts";
 import { listed, MAX_FINDINGS } from "./findings.ts";
+import { KnownFaults } from "./known-faults.ts";
 
 /** What a check of rules has examined and found. */
 export interface Examined {
   /** Says what was examined, such as `86 blocks on 5 nodes were replayed`. It is the summary if no rule is broken. */
   readonly facts: string;
   readonly figures: Judgement["figures"];
-  /** The worst first. */
+  /** The worst first. List every kind that a node shows, or a known fault would hide a new one behind it. */
   readonly violations: readonly Finding[];
   readonly warnings?: readonly Finding[];
 }
 
-/** Returns the judgement of a check that fails exactly if a rule is broken. */
-export function judgeViolations(_evidence: Evidence, examined: Examined): Judgement {
-  const { facts, figures, violations, warnings = [] } = examined;
-  const rest = { figures, limits: {}, ...(warnings.length > 0 && { warnings }) };
+/**
+ * Returns the judgement of a check that fails exactly if a rule is broken. Findings of known faults are only counted,
+ * unless the plan fails on them.
+ */
+export function judgeViolations(evidence: Evidence, examined: Examined): Judgement {
+  const { facts, figures } = examined;
+  const faults = new KnownFaults(evidence);
+  const ofKnown: Finding[] = [];
+  const isNew = (finding: Finding) => {
+    const fault = faults.take(finding);
+    if (fault) ofKnown.push({ ...finding, text: `known fault ${fault.id}: ${finding.text}` });
+    return !fault;
+  };
+  const fresh = examined.violations.filter(isNew);
+  const warnings = examined.warnings?.filter(isNew) ?? [];
+  const violations = evidence.plan.failOnKnownFaults ? [...fresh, ...ofKnown] : fresh;
+  const known = faults.occurred;
+  const rest = { figures, limits: {}, ...(warnings.length > 0 && { warnings }), ...(known.length > 0 && { known }) };
   const [worst] = violations;
   if (!worst) return { outcome: "passed", summary: facts, findings: [], ...rest };
   return {

@@ -1,7 +1,7 @@
 import * as v from "valibot";
 import { CHAIN_RULE_EVENTS } from "./chain-rules.ts";
 import { TRAFFIC_EVENTS } from "./traffic-events.ts";
-import type { Finding } from "./verdict.ts";
+import type { Finding, KnownOccurrence } from "./verdict.ts";
 
 const id = v.string();
 const ms = v.number();
@@ -15,9 +15,18 @@ const finding = v.object({
   atMs: v.optional(ms),
   lateSinceMs: v.optional(ms),
   lateByMs: v.optional(ms),
+  count: v.optional(int),
   fields: figures,
 });
+const knownOccurrence = v.object({
+  id,
+  title: v.string(),
+  upstream: v.optional(v.string()),
+  count: int,
+  unconfirmed: v.optional(v.literal(true)),
+});
 const findings: v.GenericSchema<readonly Finding[]> = v.array(finding);
+const occurrences: v.GenericSchema<readonly KnownOccurrence[]> = v.array(knownOccurrence);
 const judgement = {
   outcome: v.picklist(["passed", "failed", "inconclusive"]),
   summary: v.string(),
@@ -27,6 +36,7 @@ const judgement = {
   notJudged: v.optional(v.literal(true)),
   violations: v.optional(findings),
   warnings: v.optional(findings),
+  known: v.optional(occurrences),
 };
 
 /** Schema of the value that an expectation's `judge` returns. */
@@ -73,6 +83,8 @@ export const EVENT_SCHEMAS = {
     why: v.string(),
     ms,
   }),
+  /** The version of real nodes, with `+` and the commit if they name one. Known faults are looked up by it. */
+  "build.found": v.object({ version: v.string() }),
   /** The time at which slot 0 starts, on the run's clock. */
   "chain.scheduled": v.object({ chainStart: ms, slotMs: ms }),
   /** A node's process started. `by` shows whether the deployment, a fault or something outside the run started it. */

@@ -1,5 +1,6 @@
 import type * as v from "valibot";
 import type { RunEvent } from "./events.ts";
+import type { KnownFault } from "./known-fault.ts";
 import type { NodeKind } from "./node-kind.ts";
 import type { Json, Plan, PlannedPiece } from "./plan.ts";
 import type { RunContext } from "./run-context.ts";
@@ -10,6 +11,8 @@ import type { AttachMeans, Forecast, Objection } from "./workload.ts";
 export interface Evidence {
   readonly plan: Plan;
   readonly events: readonly RunEvent[];
+  /** The faults of the nodes that are already known. */
+  readonly knownFaults?: readonly KnownFault[] | undefined;
   /** Returns the probability that a slot extends the chain when nodes with these stakes are alive and connected. */
   occupancy(alive: readonly number[], total: number): number;
   /**

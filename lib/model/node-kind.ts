@@ -2,6 +2,7 @@ import { NO_GENESIS } from "../chain/genesis.ts";
 import type { Genesis } from "../chain/types.ts";
 import { blendDelaySlots } from "./chain-definition.ts";
 import type { RunningNode } from "./cluster.ts";
+import type { BuildFault } from "./known-fault.ts";
 import type { NodeChain } from "./node-chain.ts";
 import type { NodeProgram } from "./node-program.ts";
 import type { Plan } from "./plan.ts";
@@ -16,6 +17,8 @@ export interface ServiceCheck {
 interface NamedProgram {
   readonly name: string;
   readonly program: NodeProgram;
+  /** The faults that builds of these nodes are known to have. */
+  readonly knownFaults?: readonly BuildFault[];
   /** Finds settings that nodes of this kind don't support. Paths start at the plan's root. */
   objections?(plan: Plan): readonly Objection[];
   /** Finds settings that suit these nodes badly. Each is fitted if that is allowed, and otherwise left alone. */

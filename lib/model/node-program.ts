@@ -173,6 +173,8 @@ export interface NodeProgram {
 export interface PreparedNodes {
   /** Absent if the nodes are of a custom kind. */
   readonly found?: FoundProgram;
+  /** The version by which known faults are looked up, with `+` and the commit if the program names one. */
+  readonly build?: string;
   /** The plan's named programs, in its order. Any node may come to run any of them. */
   readonly programs?: readonly PreparedProgram[];
   /** Problems of the plan that only the program can show. Paths start at the plan's root. */

@@ -1,6 +1,7 @@
 import * as v from "valibot";
 import { CAPABILITIES } from "./capability.ts";
 import { ChainDefinitionSchema } from "./chain-definition.ts";
+import { KnownFaultSchema } from "./known-fault.ts";
 import { KubernetesSchema } from "./kubernetes.ts";
 
 export const wholeFromOne = v.pipe(v.number(), v.integer(), v.minValue(1));
@@ -204,6 +205,10 @@ export const PlanSchema = v.object({
   services: v.optional(v.array(plannedService)),
   workloads: v.array(piece),
   expectations: v.array(piece),
+  /** The faults that the scenario lists with `knownFault`. Those of the nodes' kind are no part of a plan. */
+  knownFaults: v.optional(v.array(KnownFaultSchema)),
+  /** Set if known faults fail the run like new ones. */
+  failOnKnownFaults: v.optional(v.literal(true)),
   /** The capabilities that the faults of `allowFaults` need. */
   allowed: v.optional(v.array(v.picklist(CAPABILITIES))),
   /** The snapshot that the run starts from: its folder, the digest of its description, and its nodes' version. */

@@ -55,6 +55,8 @@ export interface Settings {
   readonly lengthens?: boolean;
   /** `--strict`: refuse a plan instead of fitting it to its nodes. */
   readonly strict?: boolean | undefined;
+  /** `--fail-on-known-faults` */
+  readonly failOnKnownFaults?: boolean | undefined;
   readonly sets?: readonly SetField[];
   readonly environment?: Environment;
 }

@@ -205,6 +205,8 @@ function draftPlan(
     ...(document.services && { services: document.services }),
     workloads,
     expectations,
+    ...(document.knownFaults && { knownFaults: document.knownFaults }),
+    ...((settings.failOnKnownFaults || document.failOnKnownFaults) && { failOnKnownFaults: true as const }),
     ...(document.allowed && { allowed: [...document.allowed] }),
     ...(Object.keys(observability).length > 0 && { observability }),
     ...(deployer.hasPods && { kubernetes: kubernetesSettings(document.kubernetes, environment, sources) }),

@@ -107,6 +107,8 @@ export interface WrittenDocument {
   readonly setup: readonly { readonly task: string; readonly options: Readonly<Record<string, string>> }[];
   /** Expectations switched off, by name. */
   readonly without: readonly string[];
+  readonly knownFaults?: Plan["knownFaults"];
+  readonly failOnKnownFaults?: true;
   readonly explore?: SearchBounds;
 }
 

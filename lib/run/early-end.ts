@@ -1,4 +1,5 @@
 import { Excuses } from "../evidence/judgement/excuses.ts";
+import { knownFaultsFor } from "../expectations/known-faults.ts";
 import { knownExpectations } from "../plan/pieces.ts";
 import type { Network, Run } from "./run.ts";
 import { evidenceSoFar } from "./stages/watch-suspects.ts";
@@ -51,9 +52,10 @@ async function certainFailure(run: Run, network: Network, signal: AbortSignal): 
     await clock.sleep(GRACE_MS + GRACE_SLOTS * plan.consensus.slotMs, signal);
     const evidence = evidenceSoFar(run, network);
     const excuses = new Excuses(evidence.events);
-    const failed = alarmed.find(
-      ({ kind, options }) => excuses.weigh(kind.judge(evidence, options), kind.dependsOnPace).outcome === "failed",
-    );
+    const failed = alarmed.find(({ kind, options }) => {
+      const judgement = kind.judge({ ...evidence, knownFaults: knownFaultsFor(evidence, kind.kind) }, options);
+      return excuses.weigh(judgement, kind.dependsOnPace).outcome === "failed";
+    });
     if (failed) return failed.kind.kind;
   }
 }

@@ -55,5 +55,5 @@ export function evidenceOf(plan: Plan, events: readonly RunEvent[], registry: Re
       hint: "Use the version that recorded it.",
     });
   }
-  return { plan, events, occupancy: lotteryOf(nodeKind, plan) };
+  return { plan, events, occupancy: lotteryOf(nodeKind, plan), knownFaults: nodeKind.knownFaults };
 }

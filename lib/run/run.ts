@@ -133,6 +133,7 @@ export function beginRun(options: RunOptions): Run {
   const prepare = async (request: PrepareRequest) => {
     const prepared = await (options.prepared ?? program.prepare(request));
     found = prepared.found;
+    if (prepared.build !== undefined) recorder.emit("build.found", { version: prepared.build });
     for (const warning of checkPrepared(options, prepared)) recorder.emit("warning", { text: problemLine(warning) });
     return prepared;
   };

@@ -19,6 +19,7 @@ import {
   setExpectation,
   switchOff,
 } from "./expectations.ts";
+import { addKnownFault, type KnownFaultOptions } from "./known-faults.ts";
 
 /** The builder methods that determine how a scenario's runs are judged. */
 export class ExpectationCalls {
@@ -130,6 +131,23 @@ export class ExpectationCalls {
    */
   expectLog(patterns: LogPatterns): this {
     addLogRules(this.draft, patterns, callSite(this.expectLog));
+    return this;
+  }
+
+  /**
+   * Lists a fault of your nodes that you already know. It becomes one line of the verdict, and doesn't fail the run. The
+   * verdict warns if it doesn't occur.
+   * @example .knownFault("slow-stop", { title: "it hangs at SIGTERM", expectation: "clean-stop", kind: "stop-late", where: { node: "validator-0" } })
+   */
+  knownFault(name: string, options: KnownFaultOptions): this {
+    addKnownFault(this.draft, name, options, callSite(this.knownFault));
+    return this;
+  }
+
+  /** Lets known faults fail the run like new ones, as `--fail-on-known-faults` does. */
+  failOnKnownFaults(): this {
+    this.draft.part("failOnKnownFaults", callSite(this.failOnKnownFaults)).wrote();
+    this.draft.document.failOnKnownFaults = true;
     return this;
   }
 

@@ -21,6 +21,7 @@ const OWN: readonly string[] = [
   "workloads",
   "expectations",
   "without",
+  "failOnKnownFaults",
   "explore",
 ] satisfies (keyof WrittenDocument)[];
 

@@ -35,6 +35,7 @@ export function documentOf(plan: Plan, original: WrittenDocument | undefined, re
     consensus: changed(plan.consensus, nodeKind ? defaultConsensus(nodeKind) : {}),
     ...(plan.chain && { chain: plan.chain }),
     ...(plan.snapshot && { snapshot: plan.snapshot.path }),
+    ...(plan.failOnKnownFaults && { failOnKnownFaults: true }),
     wallets: plan.wallets,
     nodeControl: original?.nodeControl || plan.workloads.some(isChaos),
     workloads: customLast(plan.workloads),

@@ -30,6 +30,7 @@ export function scenarioSource(document: WrittenDocument, heading: readonly stri
     ...workloads.filter(({ custom }) => !custom).map(workloadCall),
     ...expectations.filter(({ custom }) => !custom).flatMap(expectationCalls),
     ...without.map((expectation) => call("without", expectation)),
+    ...(document.failOnKnownFaults ? [call("failOnKnownFaults")] : []),
     ...(lender ? [borrowCall(document, lender.document)] : []),
     ...(durationMs === null || hasUsualLimit ? [] : [call("withRunDuration", durationText(durationMs))]),
     ...(seed === null ? [] : [call("seed", seed)]),

@@ -17,7 +17,7 @@ import { viewOf } from "../../report/verdict-block.ts";
 import { recheck } from "../../run/recheck.ts";
 import { type CommandDetail, JSON_OPTION, VERBOSE_OPTION } from "../command.ts";
 import { verdictExit } from "../exit-codes.ts";
-import { readSet } from "../planning/plan-flags.ts";
+import { FAIL_ON_KNOWN_OPTION, readSet } from "../planning/plan-flags.ts";
 import { readRecordedRun } from "../recorded/recorded-run.ts";
 import { recordedScenario, SCENARIO_OPTION } from "../recorded/recorded-scenario.ts";
 import { findRunFolder, OUT_OPTION } from "../recorded/run-places.ts";
@@ -31,6 +31,7 @@ export const recheckCommand: CommandDetail = {
       summary: "Judge with a different limit: expectations.<name>.<option>=value",
       repeatable: true,
     },
+    FAIL_ON_KNOWN_OPTION,
     SCENARIO_OPTION,
     VERBOSE_OPTION,
     JSON_OPTION,
@@ -47,7 +48,8 @@ export const recheckCommand: CommandDetail = {
     keepYoungGenerationSmall();
     const { lock, report, events } = readRecordedRun(folder);
     const { registry } = builtIn();
-    const plan = withOtherLimits(withLaterOptions(lock.plan, registry), sets, registry);
+    const asked = args.has("fail-on-known-faults") ? { ...lock.plan, failOnKnownFaults: true as const } : lock.plan;
+    const plan = withOtherLimits(withLaterOptions(asked, registry), sets, registry);
     const subject = customExpectations(lock.plan);
     const place = args.value("scenario");
     const own = subject ? await recordedScenario({ folder, lock, subject, place, allowsChanges: true }, world) : null;

@@ -8,6 +8,11 @@ import { invalidFlag, valueError } from "../refusals.ts";
 import type { World } from "../world.ts";
 import { filledProgramsOf, nodeBinaryOf, nodeFoldersOf, PROGRAM_OPTIONS } from "./program-flags.ts";
 
+export const FAIL_ON_KNOWN_OPTION: OptionSpec = {
+  flags: "--fail-on-known-faults",
+  summary: "Let known faults of the nodes fail the run, like new ones",
+};
+
 /** Flags that change the plan. */
 export const PLAN_OPTIONS: readonly OptionSpec[] = [
   { flags: "--duration <time>", summary: "How long to drive the network: 90s, 2m; not scaled by the profile" },
@@ -22,6 +27,7 @@ export const PLAN_OPTIONS: readonly OptionSpec[] = [
   { flags: "--snapshot <folder>", summary: "Start the network from a snapshot, with its chain, keys and wallets" },
   { flags: "--set <path=value>", summary: "Replace a field of the plan, by its path in plan --json", repeatable: true },
   { flags: "--strict", summary: "Refuse a scenario that its nodes can't carry, instead of fitting it to them" },
+  FAIL_ON_KNOWN_OPTION,
 ];
 
 export function planSettings(args: Arguments, { env }: Pick<World, "env">): Settings {
@@ -40,6 +46,7 @@ export function planSettings(args: Arguments, { env }: Pick<World, "env">): Sett
     ...nodeFoldersOf(args),
     snapshot: args.value("snapshot"),
     strict: args.has("strict"),
+    failOnKnownFaults: args.has("fail-on-known-faults"),
     durationMs: readDuration(args.value("duration")),
     sets: args.values("set").map((written) => readSet(written)),
     environment,

@@ -5,6 +5,7 @@ import { keptWallets, logosChain } from "./chain.ts";
 import { createLogosClient } from "./client.ts";
 import type { KeyRule } from "./dialect.ts";
 import { LOGOS_FAULTS } from "./faults.ts";
+import { LOGOS_KNOWN_FAULTS } from "./known-faults.ts";
 import { plannedKeyObjections } from "./planned-keys.ts";
 import { logosTasks, prepareLogos } from "./prepare.ts";
 import { logosObjections, logosSuggestions } from "./restrictions.ts";
@@ -22,6 +23,7 @@ export function createLogosKind(env: Variables, path?: string): ChainKind {
     name: "logos",
     chain: { ...logosChain, keptWallets: (plan) => keptWallets(plan, keyRules.get(plan)) },
     chainSettings: ["blend", "epoch", "mining", "deploymentPatch"],
+    knownFaults: LOGOS_KNOWN_FAULTS,
     objections: (plan) => [...logosObjections(plan), ...plannedKeyObjections(plan)],
     suggestions: logosSuggestions,
     // Imported on demand, because the YAML parser is slow to load.

@@ -36,6 +36,7 @@ export async function prepareLogos(
   const version = first.sample.genesisId === null ? first.fullVersion : first.version;
   return {
     found: { program: first.executable.image ?? first.path, version },
+    build: first.fullVersion,
     ...(plan.programs && { programs }),
     keyRule: first.dialect.keyRule,
     objections: distinct([...chainObjections(builds), ...limits.flatMap(({ objections }) => objections)]),

@@ -11,6 +11,7 @@ import { Excuses } from "../../evidence/judgement/excuses.ts";
 import { counted } from "../../evidence/text.ts";
 import { cutShort } from "../../expectations/cut-short.ts";
 import { listed } from "../../expectations/findings.ts";
+import { knownFaultsFor, withAbsentFaults } from "../../expectations/known-faults.ts";
 import { type EventSink, JudgementSchema, type RunEvent } from "../../model/events.ts";
 import type { Evidence, Expectation } from "../../model/expectation.ts";
 import { lotteryOf } from "../../model/node-kind.ts";
@@ -44,8 +45,9 @@ export interface Conducted {
 export async function judge(run: Run, { expectations }: Window): Promise<Conducted> {
   const { nodeKind, plan, recorder, stages } = run;
   const occupancy = lotteryOf(nodeKind, plan);
+  const { knownFaults } = nodeKind;
   const judged = await stages.run("judge", async () =>
-    judgeAll(expectations, { plan, events: recorder.events.slice(), occupancy }, recorder),
+    judgeAll(expectations, { plan, events: recorder.events.slice(), occupancy, knownFaults }, recorder),
   );
   return { ...verdictOf(judged, recorder.events), expectations: judged };
 }
@@ -67,7 +69,7 @@ export function judgeAll(
     const found = expectations.find(({ expectation }) => expectation.name === name);
     if (!found || judgements.has(name)) return judgements.get(name);
     judgements.set(name, undefined);
-    const evidence = { ...recorded, judgementOf };
+    const evidence = { ...recorded, knownFaults: knownFaultsFor(recorded, name), judgementOf };
     const bare = judgeOne(found.expectation, found.custom ? copyOfEvidence(evidence) : evidence);
     const judged = found.custom ? bare : withCulprits(bare, found.kind, () => (history ??= foldHistory(recorded)));
     const weighed = excuses.weigh(judged, found.dependsOnPace);
@@ -77,8 +79,8 @@ export function judgeAll(
       cut && cut.expectation !== name && !isProof
         ? cutShort(weighed, cut, judgementOf(cut.expectation)?.outcome === "failed")
         : weighed;
-    judgements.set(name, judgement);
-    return judgement;
+    judgements.set(name, cut ? judgement : withAbsentFaults(judgement, recorded, name));
+    return judgements.get(name);
   };
   return expectations.map(({ kind, expectation: { name } }) => {
     const judged = { expectation: name, kind, ...must(judgementOf(name), `the judgement of ${name}`) };

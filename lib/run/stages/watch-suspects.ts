@@ -54,5 +54,6 @@ export function evidenceSoFar(run: Run, network: Network): Evidence {
     height: network.feed.head().height,
   };
   const events = [...recorder.events, closed];
-  return { plan, events, occupancy: lotteryOf(nodeKind, plan), judgementOf: () => undefined };
+  const { knownFaults } = nodeKind;
+  return { plan, events, occupancy: lotteryOf(nodeKind, plan), knownFaults, judgementOf: () => undefined };
 }

@@ -1,0 +1,37 @@
+import { builtIn } from "../../lib/cli/registry.ts";
+import type { BuildFault, FieldCondition } from "../../lib/model/known-fault.ts";
+import { pageWithTables, table } from "./marked-tables.ts";
+
+/** Returns `docs/real-nodes.md` with the known faults of each kind of node. */
+export function knownFaultsPage() {
+  const rows = [...builtIn().registry.nodeKinds.values()].flatMap(({ name, knownFaults = [] }) =>
+    knownFaults.map((fault) => [
+      `\`${fault.id}\``,
+      fault.title,
+      recognition(fault),
+      builds(name, fault),
+      fault.upstream ?? "",
+    ]),
+  );
+  return pageWithTables("docs/real-nodes.md", {
+    "known-faults": () => table(["Name", "Fault", "Finding", "Confirmed in", "Upstream"], rows),
+  });
+}
+
+function recognition({ expectation, kind, where }: BuildFault): string {
+  const conditions = Object.entries(where).map(([field, condition]) => `\`${field}\` ${conditionText(condition)}`);
+  return `\`${kind}\` of [\`${expectation}\`](expectations.md#${expectation}): ${conditions.join(", ")}`;
+}
+
+function conditionText(condition: FieldCondition): string {
+  const code = (text: unknown) => `\`${String(text).replaceAll("|", "\\|")}\``;
+  if (condition === null || typeof condition !== "object") return `is ${code(condition)}`;
+  if ("pattern" in condition) return `matches ${code(condition.pattern)}`;
+  const { atLeast, atMost } = condition;
+  const bounds = [atLeast !== undefined && `at least ${atLeast}`, atMost !== undefined && `at most ${atMost}`];
+  return `is ${bounds.filter(Boolean).join(" and ")}`;
+}
+
+function builds(nodeKind: string, { confirmedIn, fixedIn }: BuildFault): string {
+  return `\`${nodeKind}\` ${confirmedIn.join(", ")}${fixedIn === undefined ? "" : `; fixed in ${fixedIn}`}`;
+}

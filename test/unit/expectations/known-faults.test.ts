@@ -1,0 +1,154 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { builtIn } from "../../../lib/cli/registry.ts";
+import { notJudged } from "../../../lib/expectations/findings.ts";
+import { knownFaultsFor, withAbsentFaults } from "../../../lib/expectations/known-faults.ts";
+import { judgeViolations } from "../../../lib/expectations/violations.ts";
+import type { KnownFault } from "../../../lib/model/known-fault.ts";
+import type { Plan } from "../../../lib/model/plan.ts";
+import type { Finding } from "../../../lib/model/verdict.ts";
+import { resolve } from "../../../lib/plan/resolve.ts";
+import type { KnownFaultOptions } from "../../../lib/scenario/known-faults.ts";
+import { planOf, Recording } from "../../support/recording.ts";
+import { mesh } from "../../support/steps.ts";
+
+const FAULT: KnownFault = {
+  id: "short-fall",
+  title: "the height falls a little at a restart",
+  expectation: "chain-rules",
+  kind: "height-fell",
+  where: { after: "restart", blocks: { atLeast: 1, atMost: 3 }, said: { pattern: "^uncle" } },
+  upstream: "acme/node#1",
+};
+const { id, title, upstream } = FAULT;
+
+function fall(fields: Finding["fields"] = {}, rest: Partial<Finding> = {}): Finding {
+  const usual = { after: "restart", blocks: 2, said: "uncle refused" };
+  return { kind: "height-fell", text: "it fell", node: "validator-0", fields: { ...usual, ...fields }, ...rest };
+}
+
+function recorded(changes: Partial<Plan> = {}): Recording {
+  return new Recording(planOf({ validators: 2, executors: 0 }, changes));
+}
+
+function judged(violations: readonly Finding[], fault = FAULT, recording = recorded(), warnings: Finding[] = []) {
+  const evidence = { ...recording.evidence(), knownFaults: [fault] };
+  return judgeViolations(evidence, { facts: "all was read", figures: {}, violations, warnings });
+}
+
+test("findings of a known fault are counted, and neither fail nor warn", () => {
+  const judgement = judged([fall(), fall()], FAULT, recorded(), [fall({}, { count: 5 })]);
+  assert.equal(judgement.outcome, "passed");
+  assert.deepEqual(judgement.known, [{ id, title, upstream, count: 7 }]);
+  assert.equal(judgement.warnings, undefined);
+});
+
+test("a finding that misses one condition is new, however many known ones come before it", () => {
+  const others = [
+    fall({ after: "pause" }),
+    fall({ blocks: 4 }),
+    fall({ blocks: 0 }),
+    fall({ blocks: "2" }),
+    fall({ said: "no uncle" }),
+    fall({}, { kind: "final-block-fell" }),
+    fall({}, { fields: { after: "restart", blocks: 2 } }),
+  ];
+  for (const other of others) {
+    const judgement = judged([...Array.from({ length: 30 }, () => fall()), other]);
+    assert.deepEqual([judgement.outcome, judgement.violations, judgement.known?.[0]?.count], ["failed", [other], 30]);
+  }
+});
+
+test("a plan can fail on known faults, and new ones then come first", () => {
+  const strict = recorded({ failOnKnownFaults: true });
+  assert.equal(judged([], FAULT, strict, [fall()]).summary, "known fault short-fall: it fell");
+  assert.equal(judged([fall(), fall({ blocks: 9 })], FAULT, strict).summary, "it fell, and 1 more");
+});
+
+test("a table's fault is unconfirmed in other builds, and new from the release that fixes it on", () => {
+  const fault = { ...FAULT, confirmedIn: ["0.3.1", "abcdef012"], fixedIn: "0.3.4" };
+  const on = (version?: string) => {
+    const recording = version === undefined ? recorded() : recorded().at(0, "build.found", { version });
+    const [known] = judged([fall()], fault, recording).known ?? [];
+    return known === undefined ? "new" : known.unconfirmed ? "unconfirmed" : "known";
+  };
+  for (const version of ["0.3.1", "0.0.0+abcdef0", "0.0.0+abcdef012345"]) assert.equal(on(version), "known", version);
+  for (const version of ["0.3.3", "0.3.4-rc.1", "0.0.0", "0.0.0+1234567", undefined]) {
+    assert.equal(on(version), "unconfirmed", version);
+  }
+  for (const version of ["0.3.4", "0.3.10", "1.0.0+abcdef0"]) assert.equal(on(version), "new", version);
+});
+
+test("after an upgrade, a finding belongs to the build that its node ran at that time", () => {
+  const recording = recorded().at(0, "build.found", { version: "0.3.1" });
+  for (const [i, version] of ["0.3.1", "0.3.4"].entries()) {
+    const program = { name: version, version };
+    recording.at(i * 9_000, "node.started", { node: "validator-0", start: i + 1, handle: "", by: "run", program });
+  }
+  const fault = { ...FAULT, confirmedIn: ["0.3.1"], fixedIn: "0.3.4" };
+  const outcome = (atMs?: number) => judged([fall({}, { atMs })], fault, recording).outcome;
+  assert.deepEqual([outcome(5_000), outcome(10_000), outcome()], ["passed", "failed", "failed"]);
+});
+
+test("a scenario's fault reaches only its expectation, which warns if it looked and didn't find it", () => {
+  const evidence = recorded({ knownFaults: [FAULT] }).evidence();
+  assert.deepEqual([knownFaultsFor(evidence, "chain-rules"), knownFaultsFor(evidence, "ledger")], [[FAULT], []]);
+  const warned = (judgement = judged([]), name = "chain-rules") => withAbsentFaults(judgement, evidence, name).warnings;
+  assert.match(warned()?.[0]?.text ?? "", /^the known fault short-fall didn't occur/);
+  assert.equal(warned(judged([fall()])), undefined);
+  assert.equal(warned(notJudged("no evidence")), undefined);
+  assert.equal(warned(judged([]), "ledger"), undefined);
+});
+
+const WRITTEN: KnownFaultOptions = {
+  title,
+  expectation: "chain-rules",
+  kind: "height-fell",
+  where: { said: /^uncle/gi },
+};
+
+test("a plan has fields for known faults only if the scenario or a flag sets them", () => {
+  const planned = (builder = mesh(), failOnKnownFaults = false) =>
+    resolve(builder.build(), { drawnSeed: "1", failOnKnownFaults }, builtIn().registry).plan;
+  assert.deepEqual(
+    Object.keys(planned()).filter((key) => /known/i.test(key)),
+    [],
+  );
+  assert.deepEqual(planned(mesh().knownFault(id, WRITTEN)).knownFaults, [
+    { ...WRITTEN, id, where: { said: { pattern: "^uncle", flags: "i" } } },
+  ]);
+  assert.equal(planned(mesh().failOnKnownFaults()).failOnKnownFaults, true);
+  assert.equal(planned(mesh(), true).failOnKnownFaults, true);
+});
+
+test("a known fault that is malformed, or could cover any finding of its kind, is refused", () => {
+  const wrong: [object, RegExp][] = [
+    [{ where: {} }, /where has no condition/],
+    [{ where: undefined }, /not an object with conditions/],
+    [{ where: { said: /.*/ } }, /matches nearly any text/],
+    [{ where: { blocks: {} } }, /where\.blocks.* is not a condition/],
+    [{ where: { blocks: { atLeast: 3, atMost: 1 } } }, /no number is at least 3 and at most 1/],
+    [{ expectation: "chain-rule" }, /Did you mean.*chain-rules/],
+    [{ title: "two\nlines" }, /not one line of text/],
+    [{ kinds: "x" }, /has no option "kinds"/],
+  ];
+  for (const [change, message] of wrong) {
+    assert.throws(
+      () =>
+        mesh()
+          .knownFault(id, { ...WRITTEN, ...change })
+          .build(),
+      message,
+    );
+  }
+  assert.throws(() => mesh().knownFault(id, WRITTEN).knownFault(id, WRITTEN).build(), /has the same name/);
+});
+
+test("each row of a node kind's table has a condition, a build and an expectation that exists", () => {
+  const { nodeKinds, expectations } = builtIn().registry;
+  const rows = [...nodeKinds.values()].flatMap(({ knownFaults = [] }) => knownFaults);
+  assert.ok(rows.length > 0);
+  for (const { id, where, confirmedIn, expectation } of rows) {
+    assert.ok(Object.keys(where).length > 0 && confirmedIn.length > 0 && expectations.has(expectation), id);
+  }
+});
