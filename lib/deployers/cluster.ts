@@ -85,7 +85,7 @@ export abstract class BackendCluster<Member extends { view(): Node }> implements
     // No node chooses to be killed by its backend, or to lose its port.
     const expected = this.#mayExit.has(exit.node) && exit.cause === undefined;
     const end = exit.expected ? exit : { ...exit, expected, why: exit.why + this.#panicText(exit.node, this) };
-    this.#events.emit("node.ended", { ...end });
+    this.#events.emit("node.ended", { ...end, ...(!exit.expected && expected && { allowed: true }) });
     for (const listener of this.#listeners) listener(end);
   }
 

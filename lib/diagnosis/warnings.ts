@@ -1,4 +1,5 @@
 import type { Span } from "../evidence/folds/away.ts";
+import { addToGroup, complaintIn, type LineGroup, linesIn } from "../evidence/log-groups.ts";
 import { shortIds } from "./words.ts";
 
 /** A line of a node's log. `t` is on the run's clock. */
@@ -32,27 +33,11 @@ export interface Warning {
   readonly firstAt?: number;
 }
 
-/** The level, and the module that may follow it. */
-const LEVEL = /\b(?:WARN(?:ING)?|ERROR|FATAL)\b\]?:?\s+(?:[\w:]+:\s+)?/;
-/** Messages can quote a level, so it must be near the start of the line. */
-const LEVEL_WITHIN = 60;
-/** A list of bytes, or a word with a digit. The group makes `split` keep them. */
-const VARIABLE = /(\[[\d, ]+\]|(?<![\w.-])[\w.-]*\d[\w.-]*)/;
 const MAX_LENGTH = 200;
-/** Logs in which every line differs must not fill the memory. */
-const MAX_KINDS = 10_000;
 /** A node's own warning is about its trouble only if it logs it this many times as often as the others do. */
 const UNUSUAL = 3;
 /** A warning is near the start of the trouble if it first appears at most this long before or after it. */
 const NEAR_MS = 20_000;
-
-/** Lines that differ only in numbers and ids. */
-interface Kind {
-  /** The message in pieces. Those that differ between lines are empty. */
-  readonly pieces: string[];
-  readonly counts: Map<string, number>;
-  readonly firstAt: number;
-}
 
 /**
  * Finds each suspect's most frequent warning or error: one of another node that names it, or one of its own that the
@@ -66,41 +51,35 @@ export function commonestWarnings(
 ): readonly Warning[] {
   const all = suspects.map((suspect) => ({
     ...suspect,
-    named: new Map<string, Kind>(),
-    own: new Map<string, Kind>(),
-    others: new Map<string, Kind>(),
+    named: new Map<string, LineGroup>(),
+    own: new Map<string, LineGroup>(),
+    others: new Map<string, LineGroup>(),
   }));
   for (const { node, t, text } of lines) {
-    const level = LEVEL.exec(text);
-    if (!level || level.index > LEVEL_WITHIN) continue;
-    const message = text
-      .slice(level.index + level[0].length)
-      .slice(0, 5 * MAX_LENGTH)
-      .trim();
-    const pieces = message.split(VARIABLE);
-    const key = pieces.filter((_, i) => i % 2 === 0).join("#");
+    const line = complaintIn(text);
+    if (!line) continue;
     for (const { node: name, aliases, during, named, own, others } of all) {
       if (during && (t < during.from || t > during.to)) continue;
-      if (node === name) note(own, key, pieces, node, t);
-      else note([name, ...aliases].some((word) => mentions(message, word)) ? named : others, key, pieces, node, t);
+      const isNamed = () => [name, ...aliases].some((word) => mentions(line.message, word));
+      addToGroup(node === name ? own : isNamed() ? named : others, line, { node, t });
     }
   }
   return all.flatMap(({ node, since, named, own, others }) => {
-    const usual = (key: string) => total(others.get(key)) / Math.max(1, nodes - 1);
-    const unusual = [...own].filter(([key, kind]) => total(kind) > UNUSUAL * usual(key));
+    const usual = (key: string) => linesIn(others.get(key)) / Math.max(1, nodes - 1);
+    const unusual = [...own].filter(([key, kind]) => linesIn(kind) > UNUSUAL * usual(key));
     // Of equally frequent warnings, the later one is more likely about the trouble than about the node's start.
     const [first] = [...unusual, ...named]
       .map(([, kind]) => kind)
       .toReversed()
-      .sort((a, b) => total(b) - total(a));
+      .sort((a, b) => linesIn(b) - linesIn(a));
     const [earliest] = unusual
       .map(([, kind]) => kind)
       .filter(({ firstAt }) => since !== undefined && Math.abs(firstAt - since) <= NEAR_MS)
       .sort((a, b) => a.firstAt - b.firstAt);
-    const warning = (kind: Kind) => ({
+    const warning = (kind: LineGroup) => ({
       about: node,
       text: quoted(kind),
-      count: total(kind),
+      count: linesIn(kind),
       by: [...kind.counts.keys()],
     });
     return [
@@ -118,18 +97,7 @@ function mentions(text: string, word: string): boolean {
   return false;
 }
 
-function note(kinds: Map<string, Kind>, key: string, pieces: readonly string[], node: string, t: number): void {
-  const kind = kinds.get(key) ?? { pieces: [...pieces], counts: new Map<string, number>(), firstAt: t };
-  if (kinds.size < MAX_KINDS) kinds.set(key, kind);
-  for (const [i, piece] of pieces.entries()) if (kind.pieces[i] !== piece) kind.pieces[i] = "";
-  kind.counts.set(node, (kind.counts.get(node) ?? 0) + 1);
-}
-
-function total(kind: Kind | undefined): number {
-  return [...(kind?.counts.values() ?? [])].reduce((sum, count) => sum + count, 0);
-}
-
-function quoted({ pieces }: Kind): string {
+function quoted({ pieces }: LineGroup): string {
   const text = shortIds(pieces.join(""))
     .replaceAll(/ {2,}/g, " ")
     .replaceAll(/ (?=[:,] )/g, "")

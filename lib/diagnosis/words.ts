@@ -1,10 +1,10 @@
-import { names } from "../evidence/text.ts";
+import { few } from "../evidence/text.ts";
 import type { BlockHistory, FaultHistory, Scheduled } from "./history.ts";
+
+export { few };
 
 /** Length of an abbreviated id: enough to be unique within a run. `why` accepts abbreviated ids too. */
 const SHORT_ID = 10;
-/** Maximum number of names to list in a sentence. */
-const MAX_NAMES = 4;
 
 export function shortId(id: string): string {
   return id.slice(0, SHORT_ID);
@@ -13,12 +13,6 @@ export function shortId(id: string): string {
 /** Abbreviates the ids of transactions, blobs and blocks in a text. */
 export function shortIds(text: string): string {
   return text.replaceAll(/(?<=\b|\b0x)[\da-f]{64}\b/g, shortId);
-}
-
-/** Lists the first few names, and counts the others. */
-export function few(list: readonly string[]): string {
-  const all = [...new Set(list)];
-  return names(all.length <= MAX_NAMES + 1 ? all : [...all.slice(0, MAX_NAMES), `${all.length - MAX_NAMES} more`]);
 }
 
 export function scheduledName(noun: string, { id, name }: Scheduled): string {

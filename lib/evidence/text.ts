@@ -26,6 +26,15 @@ export function names(list: readonly string[]): string {
   return each.length < 2 ? each.join("") : `${each.slice(0, -1).join(", ")} and ${each.at(-1)}`;
 }
 
+/** Maximum number of names to list in a sentence. */
+const MAX_NAMES = 4;
+
+/** Lists the first few names, and counts the others. */
+export function few(list: readonly string[]): string {
+  const all = [...new Set(list)];
+  return names(all.length <= MAX_NAMES + 1 ? all : [...all.slice(0, MAX_NAMES), `${all.length - MAX_NAMES} more`]);
+}
+
 /** Returns the first line of a foreign message without its numbers and ids, so that its repeats are equal. */
 export function fingerprint(message: string): string {
   return message

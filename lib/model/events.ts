@@ -1,5 +1,6 @@
 import * as v from "valibot";
 import { CHAIN_RULE_EVENTS } from "./chain-rules.ts";
+import { LOG_EVENTS } from "./log-events.ts";
 import { TRAFFIC_EVENTS } from "./traffic-events.ts";
 import type { Finding, KnownOccurrence } from "./verdict.ts";
 
@@ -129,6 +130,8 @@ export const EVENT_SCHEMAS = {
     code: v.optional(v.nullable(int)),
     /** `memory` if the node exceeded its own memory limit, `backend` if the backend knows another cause. */
     cause: v.optional(v.picklist(["memory", "backend"])),
+    /** Set if the node ended by itself while a step expected that. */
+    allowed: v.optional(v.literal(true)),
   }),
   /** The node stopped answering, or answers again. */
   "node.reachable": v.object({ node: id, reachable: v.boolean(), why: v.string() }),
@@ -185,19 +188,7 @@ export const EVENT_SCHEMAS = {
    * metric's samples.
    */
   "node.metrics": v.object({ node: id, values: v.record(v.string(), v.number()) }),
-  /**
-   * Result of searching a node's log at the end of the settle stage. `rule` is the rule's position in the plan; `first`
-   * has the first matching lines.
-   */
-  "log.searched": v.object({
-    node: id,
-    rule: int,
-    lines: int,
-    matches: int,
-    first: v.array(v.object({ line: int, text: v.string() })),
-    /** Set when the log had already lost its oldest lines. */
-    cut: v.optional(v.literal(true)),
-  }),
+  ...LOG_EVENTS,
   /** An observer saw a block for the first time, on any node and any branch. */
   "block.seen": v.object({
     node: id,

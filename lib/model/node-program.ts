@@ -121,6 +121,14 @@ export interface FastProfile {
   readonly leastScale: number;
 }
 
+/** An error that healthy nodes log too. */
+export interface UsualError {
+  /** A few words for the verdict. Entries with the same name form one group. */
+  readonly name: string;
+  /** Matches the message, which follows the time, the level and the module. */
+  readonly pattern: RegExp;
+}
+
 /** How to configure and start the nodes of a kind, and which faults they survive. */
 export interface NodeProgram {
   /** The faults that nodes of this kind are expected to survive. */
@@ -135,6 +143,8 @@ export interface NodeProgram {
   readonly storesBlobs?: false;
   /** The names of the metrics that its nodes export. Absent if they are only known at run time. */
   readonly metrics?: readonly string[];
+  /** The errors that its healthy nodes log. `log-errors` warns about all others. */
+  readonly usualErrors?: readonly UsualError[];
   /** Set if its nodes can push metrics by OTLP. */
   readonly pushesMetrics?: true;
   /** Longest pause or cut that its nodes' connections survive, in ms. Absent if the nodes connect again by themselves. */

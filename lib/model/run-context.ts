@@ -27,6 +27,8 @@ export interface RunContext {
   readonly nodeKind: RunningKind;
   /** The run's clock: 0 at the start of the run. */
   readonly clock: Clock;
+  /** The time at which the run's clock was 0, in ms since 1970. Nodes date their logs by that time. */
+  readonly wallAtStart: number;
   /** The time at which slot 0 starts, on the run's clock. */
   readonly chainStart: number;
   /** End of the drive on the run's clock. */

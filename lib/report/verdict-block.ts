@@ -126,9 +126,13 @@ function overview(rows: readonly Row[], { quiet, most }: Layout, view: View): st
   return rowLines([...shown, ...shared], view);
 }
 
-/** Readers look first for the checks that their scenario asked for, and last for those that examined nothing. */
+/**
+ * Readers look first for the checks that found something although they passed, then for those that their scenario asked
+ * for, and last for those that examined nothing.
+ */
 function interestOf({ outcome, judged }: Row): number {
   const comes = BUILT_IN_EXPECTATIONS.get(judged?.kind ?? "")?.comes ?? "on-request";
+  if (judged?.findings.length) return 3;
   return comes === "on-request" || comes === "with-workload" ? 2 : Number(outcome === "passed");
 }
 

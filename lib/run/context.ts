@@ -37,6 +37,7 @@ export function contextFor(
     events: custom ? customEvents(piece, recorder) : recorder,
     ...(!custom && { recorded: recorder.events }),
     nodeKind: runningKind(nodeKind, network.access),
+    wallAtStart: run.wallAtStart,
     chainStart,
     driveEnds,
     cluster,

@@ -144,6 +144,12 @@ const ROWS: Readonly<Record<string, Row>> = {
     inconclusive: { run: runs.quiet, says: /too short to tell/ },
     tighter: { set: "falseAlarm", value: "0.999999", to: "failed" },
   },
+  "log-errors": {
+    passes: { run: runs.complaining, says: /^\d+ errors of (validator-1), first at \S+: could not compact/ },
+    fails: { run: runs.complaining, options: { failOnUnusual: true }, says: /^\d+ errors of (validator-1)/ },
+    inconclusive: "it is not judged instead",
+    tighter: { set: "failOnUnusual", value: "true", to: "failed" },
+  },
   logs: {
     passes: { run: runs.healthy, says: /all satisfied/ },
     fails: {

@@ -210,6 +210,12 @@ export const dead = simulated(
   { begin: (cluster, clock) => clock.at(40_000, () => cluster.end("validator-3", false, "SIGSEGV, not by us")) },
 );
 
+/** validator-1 keeps logging an error. */
+export const complaining = simulated("complaining", (written) => {
+  misbehave(1, { kind: "keep-logging-errors" })(written);
+  written.withRunDuration("30s");
+});
+
 /** validator-3 withholds its blocks. */
 export const withheld = simulated("withheld", (written) => {
   misbehave(3, { kind: "withhold-blocks" })(written);

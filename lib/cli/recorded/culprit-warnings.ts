@@ -7,9 +7,10 @@ import type { History } from "../../diagnosis/history.ts";
 import { commonestWarnings, type Logged, type Suspect, type Warning } from "../../diagnosis/warnings.ts";
 import { attempt, jsonOrNull } from "../../host/files/attempt.ts";
 import { logLines } from "../../host/run-folder/log-lines.ts";
-import { logNames, timeOfLine } from "../../host/run-folder/node-logs.ts";
+import { logNames } from "../../host/run-folder/node-logs.ts";
 import { readRegular } from "../../host/run-folder/regular-file.ts";
 import type { RunEvent } from "../../model/events.ts";
+import { timeOfLine } from "../../model/log-text.ts";
 
 /** The logs are searched for this many culprits. */
 const MAX_SUSPECTS = 2;

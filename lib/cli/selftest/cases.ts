@@ -5,6 +5,7 @@ import type { Json } from "../../model/plan.ts";
 import type { WrittenPlan } from "../../plan/written.ts";
 import type { ChaosBuilder } from "../../scenario/chaos.ts";
 import { type ScenarioBuilder, scenario } from "../../scenario/scenario.ts";
+import { HEALTH_CASES } from "./health-cases.ts";
 import { LEDGER_CASES } from "./ledger-cases.ts";
 import { RULE_CASES } from "./rule-cases.ts";
 
@@ -309,6 +310,7 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
       )(pastConflicts(it)),
   },
   ...RULE_CASES,
+  ...HEALTH_CASES,
   ...["a", "b", "c"].map((round) => ({
     name: `healthy-${round}`,
     what: "honest nodes under all kinds of traffic, judged by every expectation",

@@ -29,6 +29,7 @@ import {
 import { LiesAboutHeight, ServesOldTip } from "./chain.ts";
 import type { Disguised } from "./disguise.ts";
 import { BansPeersAfterPause, LeaksImportWorkers, SkipsStoringDownload } from "./latent-bugs.ts";
+import { LogsErrors, PanicsInTask } from "./log-lines.ts";
 import type { Misbehaviour, MisbehaviourOf } from "./misbehaviour.ts";
 import { CorruptsShares, LosesShares, WithholdsShares } from "./shares.ts";
 import { Stalls } from "./stall.ts";
@@ -85,6 +86,8 @@ const DISGUISES: {
   "corrupt-shares": CorruptsShares,
   "withhold-shares": WithholdsShares,
   stall: Stalls,
+  "panic-in-task": PanicsInTask,
+  "keep-logging-errors": LogsErrors,
   "ban-peers-after-pause": BansPeersAfterPause,
   "skip-storing-download": SkipsStoringDownload,
   "leak-import-workers": LeaksImportWorkers,

@@ -81,6 +81,10 @@ export const MisbehaviourSchema = v.variant("kind", [
   v.strictObject({ kind: v.literal("withhold-shares"), percent, fromSlot }),
   /** Stops working, but still responds to chain queries. */
   v.strictObject({ kind: v.literal("stall"), fromSlot }),
+  /** Logs the panic of a task, and works on. */
+  v.strictObject({ kind: v.literal("panic-in-task"), fromSlot }),
+  /** Logs an error in every tenth slot, and works on. */
+  v.strictObject({ kind: v.literal("keep-logging-errors"), fromSlot }),
   /** Ignores its peers after a pause. */
   v.strictObject({ kind: v.literal("ban-peers-after-pause"), percent }),
   /** Doesn't store the chain that it downloads after a wipe, and so can't start again. */

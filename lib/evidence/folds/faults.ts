@@ -43,6 +43,18 @@ export function foldFaults(events: readonly RunEvent[]): readonly FaultLife[] {
   return [...faults.values()];
 }
 
+/** Returns a function that lists the faults that had begun at a time, and from which the nodes had not yet recovered. */
+export function faultsAt(events: readonly RunEvent[]): (t: number) => readonly FaultLife[] {
+  const faults = foldFaults(events);
+  const ends = new Map<string, number>();
+  for (const event of events) {
+    if (event.type === "fault.ended" || event.type === "fault.healed" || event.type === "fault.unhealed")
+      ends.set(event.fault, event.t);
+  }
+  return (t) =>
+    faults.filter(({ fault, startedAt }) => startedAt !== null && startedAt <= t && t <= (ends.get(fault) ?? t));
+}
+
 export function isFaultEvent(event: RunEvent): event is Extract<RunEvent, { type: `fault.${string}` }> {
   return event.type.startsWith("fault.");
 }

@@ -1,26 +1,17 @@
 import { fstatSync, readdirSync, readSync } from "node:fs";
 import { join } from "node:path";
 import { StringDecoder } from "node:string_decoder";
+import { timeOfLine } from "../../model/log-text.ts";
 import { attempt } from "../files/attempt.ts";
 import { withRegular } from "./regular-file.ts";
 
 const CHUNK_BYTES = 1 << 16;
-/** An RFC 3339 timestamp. Loggers put it near the start of a line. */
-const TIME = /(\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d)(\.\d+)?(Z|[+-]\d\d:?\d\d)?/;
-const TIME_WITHIN = 100;
 
 export interface LogLine {
   readonly node: string;
   /** In ms since 1970. A line without a timestamp inherits the previous line's time, or 0. */
   readonly time: number;
   readonly text: string;
-}
-
-/** Returns the timestamp of a line in ms since 1970; null if it has none. */
-export function timeOfLine(text: string): number | null {
-  const [, seconds, fraction = "0", zone = "Z"] = TIME.exec(text.slice(0, TIME_WITHIN)) ?? [];
-  const time = seconds === undefined ? Number.NaN : Date.parse(seconds + zone) + 1_000 * Number(fraction);
-  return Number.isNaN(time) ? null : time;
 }
 
 /** Returns the names of the nodes that have a log file. */

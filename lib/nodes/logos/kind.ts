@@ -10,6 +10,7 @@ import { plannedKeyObjections } from "./planned-keys.ts";
 import { logosTasks, prepareLogos } from "./prepare.ts";
 import { logosObjections, logosSuggestions } from "./restrictions.ts";
 import { logosSource } from "./source.ts";
+import { LOGOS_USUAL_ERRORS } from "./usual-errors.ts";
 
 /**
  * Creates the node kind for `logos-blockchain-node`, the real node since 2026.
@@ -34,6 +35,7 @@ export function createLogosKind(env: Variables, path?: string): ChainKind {
       snapshots: { holdsWallet: true, infersStake: true },
       hasTestingApi: false,
       pushesMetrics: true,
+      usualErrors: LOGOS_USUAL_ERRORS,
       storesBlobs: false,
       // Their clocks stay as they are: with a faster one, a restarted node refuses its own blocks and splits off.
       fast: { consensus: { k: 20, f: 0.5 }, driveMs: 120_000, leastScale: 0.25 },

@@ -3,9 +3,9 @@ import type { Clock } from "../../core/clock.ts";
 import { errorText } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import { pause } from "../../core/wait.ts";
-import { timeOfLine } from "../../host/run-folder/node-logs.ts";
 import type { Cluster } from "../../model/cluster.ts";
 import type { EventSink } from "../../model/events.ts";
+import { timeOfLine } from "../../model/log-text.ts";
 import type { NodeChain } from "../../model/node-chain.ts";
 
 export interface ProposalOptions {

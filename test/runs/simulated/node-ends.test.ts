@@ -46,7 +46,7 @@ test("the verdict quotes the panic of a node that crashed", async (t) => {
   });
   assert.equal(
     run.report.why,
-    "no-unexpected-exit: validator-2 ended unexpectedly: exit code 101, not by us; it panicked at src/a.rs:1:2: no funds; the run ended early, because no-unexpected-exit had failed",
+    "no-unexpected-exit: validator-2 ended unexpectedly: exit code 101, not by us; it panicked at src/a.rs:1:2: no funds; log-errors: validator-2 panicked in src/a.rs:1:2: no funds; the run ended early, because no-unexpected-exit had failed",
   );
 });
 

@@ -1,0 +1,28 @@
+import type { Output } from "../machine/types.ts";
+import { Disguise } from "./disguise.ts";
+import type { MisbehaviourOf } from "./misbehaviour.ts";
+
+const error = (target: string, text: string): Output => ({ type: "log", level: "ERROR", target, text });
+
+/** A node in which a task panics once, while the rest works on. */
+export class PanicsInTask extends Disguise<MisbehaviourOf<"panic-in-task">> {
+  #hasPanicked = false;
+
+  protected override filterOutputs(outputs: readonly Output[]): readonly Output[] {
+    if (this.#hasPanicked) return outputs;
+    this.#hasPanicked = true;
+    const fields = 'panic_payload="the queue of metrics is closed" panic_location="metrics/src/lib.rs:41:9"';
+    return [...outputs, error("nomos_node", `A panic occurred ${fields}`)];
+  }
+}
+
+/** A node that works, but logs an error in every tenth slot. */
+export class LogsErrors extends Disguise<MisbehaviourOf<"keep-logging-errors">> {
+  #nextSlot = 0;
+
+  protected override filterOutputs(outputs: readonly Output[]): readonly Output[] {
+    if (this.slot < this.#nextSlot) return outputs;
+    this.#nextSlot = this.slot + 10;
+    return [...outputs, error("nomos_node::storage", `could not compact the store in slot ${this.slot}`)];
+  }
+}

@@ -1,0 +1,61 @@
+/** A line's level, and the module that may follow it. Only the first counts, because messages can quote a level. */
+const LEVEL = /\b(TRACE|DEBUG|INFO|WARN(?:ING)?|ERROR|FATAL)\b\]?:?\s+(?:([\w:]+):\s+)?/;
+const LEVEL_WITHIN = 60;
+/** A list of bytes, or a word with a digit. The group makes `split` keep them. */
+const VARIABLE = /(\[[\d, ]+\]|(?<![\w.-])[\w.-]*\d[\w.-]*)/;
+const MOST_CHARACTERS = 1_000;
+/** Logs in which every line differs must not fill the memory. */
+const MOST_GROUPS = 10_000;
+
+/** A warning or an error in a log. */
+export interface Complaint {
+  readonly isError: boolean;
+  /** The part of the node that logged it; empty if the line names none. */
+  readonly module: string;
+  readonly message: string;
+  /** The message in pieces. Every second one is a number or an id. */
+  readonly pieces: readonly string[];
+  /** The message with `#` for each number and id. */
+  readonly template: string;
+}
+
+/** Reads a line without escape sequences. Returns null unless it is a warning or an error. */
+export function complaintIn(line: string): Complaint | null {
+  const found = LEVEL.exec(line);
+  const [start = "", level = "", module = ""] = found ?? [];
+  if (!found || found.index > LEVEL_WITHIN || !/^[WEF]/.test(level)) return null;
+  const from = found.index + start.length;
+  const message = line.slice(from, from + MOST_CHARACTERS).trim();
+  const pieces = message.split(VARIABLE);
+  const template = pieces.filter((_, i) => i % 2 === 0).join("#");
+  return { isError: !level.startsWith("W"), module, message, pieces, template };
+}
+
+/** Lines that differ only in numbers and ids. */
+export interface LineGroup {
+  /** The message in pieces. Those that differ between lines are empty. */
+  readonly pieces: string[];
+  /** The number of lines by node. */
+  readonly counts: Map<string, number>;
+  /** The earliest line, and its time. */
+  first: Complaint;
+  firstAt: number;
+}
+
+/** Adds a line to the group with this key, by default to that of its template. */
+export function addToGroup(
+  groups: Map<string, LineGroup>,
+  line: Complaint,
+  { node, t }: { readonly node: string; readonly t: number },
+  key = line.template,
+): void {
+  const group = groups.get(key) ?? { pieces: [...line.pieces], counts: new Map(), first: line, firstAt: t };
+  if (groups.size < MOST_GROUPS) groups.set(key, group);
+  for (const [i, piece] of group.pieces.entries()) if (line.pieces[i] !== piece) group.pieces[i] = "";
+  group.counts.set(node, (group.counts.get(node) ?? 0) + 1);
+  if (t < group.firstAt) Object.assign(group, { first: line, firstAt: t });
+}
+
+export function linesIn(group: LineGroup | undefined): number {
+  return [...(group?.counts.values() ?? [])].reduce((sum, count) => sum + count, 0);
+}

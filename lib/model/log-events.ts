@@ -1,0 +1,50 @@
+import * as v from "valibot";
+
+const id = v.string();
+const ms = v.number();
+const int = v.pipe(v.number(), v.integer());
+
+/** What the run found in the nodes' logs. */
+export const LOG_EVENTS = {
+  /**
+   * Result of searching a node's log at the end of the settle stage. `rule` is the rule's position in the plan; `first`
+   * has the first matching lines.
+   */
+  "log.searched": v.object({
+    node: id,
+    rule: int,
+    lines: int,
+    matches: int,
+    first: v.array(v.object({ line: int, text: v.string() })),
+    /** Set when the log had already lost its oldest lines. */
+    cut: v.optional(v.literal(true)),
+  }),
+  /** The logs of all nodes were searched for errors. `logs` counts those that have any line. */
+  "log.read": v.object({
+    logs: int,
+    lines: int,
+    errors: int,
+    /** Errors that differ only in numbers and ids, with the first of them. At most 100 groups are not `usual`. */
+    groups: v.array(
+      v.object({
+        module: v.string(),
+        template: v.string(),
+        message: v.string(),
+        at: ms,
+        counts: v.record(id, int),
+        usual: v.optional(v.string()),
+      }),
+    ),
+    /** The nodes whose logs had already lost their oldest lines. */
+    cut: v.array(id),
+  }),
+  /** A node's log has this panic `count` times. `at` and `lastAt` are its first and last time, if its line has one. */
+  "log.panicked": v.object({
+    node: id,
+    location: v.optional(v.string()),
+    message: v.string(),
+    at: v.optional(ms),
+    lastAt: v.optional(ms),
+    count: int,
+  }),
+} as const;

@@ -1,0 +1,36 @@
+import type { UsualError } from "../../model/node-program.ts";
+
+/** The ways in which a stream ends when its peer stops, is cut off or cancels the request. */
+const BROKEN =
+  "(?:sending stopped by peer|connection lost|timed out|oneshot canceled|Failed to negotiate transport protocol|Connection is closed|channel closed)";
+
+/**
+ * The errors that healthy nodes log when blocks race, or when peers come and go. Each pattern names the cause too, so
+ * that the same message with another cause stands out.
+ */
+export const LOGOS_USUAL_ERRORS: readonly UsualError[] = [
+  { name: "missing parent", pattern: /^(?:Failed to process|Error processing) block: ParentMissing\b/ },
+  { name: "repeated block", pattern: /^(?:Failed to process|Error processing) block: AlreadyApplied\b/ },
+  {
+    name: "unavailable block",
+    pattern:
+      /^Failed to create a block stream: requested target block is unavailable|^Error while starting download: .*Block not found/,
+  },
+  {
+    name: "broken stream",
+    pattern: new RegExp(
+      `^(?:Sending response failed|Failed to send blocks to peer|failed to send a (?:tip|block download) request|Error while starting download)\\b.*${BROKEN}`,
+    ),
+  },
+  { name: "broken stream", pattern: /^Failed to receive message from inbound stream .*ConnectionLost/ },
+  { name: "failed dial", pattern: /^Failed to connect to peer\b/ },
+  { name: "address not added", pattern: /^Failed to add address \S+ to peer\b/ },
+  {
+    name: "no peers",
+    pattern: /^failed to broadcast message to topic: \S+ NoPeersSubscribedToTopic|^Failed to publish .*: NoPeers$/,
+  },
+  // The node answers refusals with this status too. The line names neither the route nor the reason.
+  { name: "status 500", pattern: /^response failed classification=Status code: 500\b/ },
+  // The runner has given up a request that the node answers only after its download.
+  { name: "late answer", pattern: /^Could not send consensus info through channel: .*InitialBlockDownload/ },
+];
