@@ -1,21 +1,21 @@
 import { binomialAtLeast } from "../core/statistics/binomial.ts";
-import { largest } from "../core/statistics/extremes.ts";
 import { type Traced, tracedFromMs } from "../evidence/folds/traces.ts";
 import { foldUndisturbed } from "../evidence/folds/undisturbed.ts";
 import { slotAt } from "../evidence/folds/window.ts";
 import { Excuses } from "../evidence/judgement/excuses.ts";
 import { atTime, counted, seconds } from "../evidence/text.ts";
+import type { RunEvent } from "../model/events.ts";
 import { lateIn } from "./lateness.ts";
 import type { Loss, Tracing } from "./transaction-losses.ts";
 
 /** A node that has started again gets this long to connect, in ms. */
 const CONNECT_MS = 10_000;
-/** A node that is mute this soon after its restart is reported as such, in ms. */
-const AFTER_RESTART_MS = 120_000;
 /** With a longer backlog, the network is overloaded, and gossip may queue. */
 const MOST_WAITING = 200;
 /** Shorter delays count only if they hit far more than this share of the slots, and at least `LEAST_SLOTS`. */
 const USUAL_SHARE = 0.05;
+/** The share where leaders remove transactions that don't apply to their blocks, which looks like a delay. */
+const USUAL_SHARE_WITH_EVICTION = 0.1;
 const LEAST_SLOTS = 5;
 const FALSE_ALARM = 1e-9;
 
@@ -27,6 +27,8 @@ interface Stuck {
   readonly isDeaf: boolean;
   /** The other end of the link. */
   readonly peer: string;
+  /** False if the other end has led since, and so may have had the transaction and removed it. */
+  readonly isCertain: boolean;
   readonly acceptedAt: number;
   /** The period in which it was stuck. */
   readonly from: number;
@@ -36,41 +38,50 @@ interface Stuck {
 /** Finds the nodes that keep transactions to themselves, or take none from their neighbours. */
 export function unspread(tracing: Tracing): Loss[] {
   const { evidence, window, rules, accepted } = tracing;
-  const restarts = evidence.events.filter((event) => event.type === "node.started").filter(({ start }) => start > 1);
-  const sinceRestart = (node: string, t: number) => {
-    const ms = t - (restarts.findLast((one) => one.node === node && one.t <= t)?.t ?? Number.NEGATIVE_INFINITY);
-    return ms <= AFTER_RESTART_MS ? ms : null;
-  };
-  const all = tracing.traced.flatMap(stuckFinder(tracing, (node, t) => sinceRestart(node, t) !== null));
-  const kindOf = ({ node, isDeaf, acceptedAt }: Stuck) => {
-    if (isDeaf) return "transactions-not-received";
-    return sinceRestart(node, acceptedAt) === null ? "transactions-not-passed-on" : "mute-after-restart";
-  };
+  const restartBefore = restartFinder(evidence.events);
+  const all = tracing.traced.flatMap(stuckFinder(tracing, (node, t) => restartBefore(node, t) !== undefined));
   const excuses = new Excuses(evidence.events);
-  return [...Map.groupBy(all, (one) => `${one.node} ${kindOf(one)}`).values()].flatMap((cases) => {
-    const long = cases.filter(({ from, to }) => to - from >= rules.spreadMs);
+  const lifeOf = ({ node, to }: Pick<Stuck, "node" | "to">) => restartBefore(node, to);
+  return [...Map.groupBy(all, (one) => `${one.node} ${one.isDeaf} ${lifeOf(one)?.t}`).values()].flatMap((cases) => {
+    const long = cases.filter(({ from, to, isCertain }) => isCertain && to - from >= rules.spreadMs);
     const dated = (long.length > 0 ? long : cases).map((one) => ({ ...one, ...lateIn(one) }));
     const worst = excuses.decisive(dated, long.length > 0 ? 0 : cases.length / 2);
     if (!worst) return [];
     const { tx, node, isDeaf, peer, from, to } = worst;
+    const restart = lifeOf(worst);
+    const own = accepted
+      .flatMap(({ acceptances }) => acceptances)
+      .filter((one) => (isDeaf || one.node === node) && restartBefore(node, one.t)?.t === restart?.t);
     // Transactions of one slot are delayed together, so slots are counted.
     const slots = new Set(cases.map(({ acceptedAt }) => slotAt(window, acceptedAt))).size;
-    const own = accepted.flatMap(({ acceptances }) => acceptances.filter((one) => isDeaf || one.node === node));
     const allSlots = Math.max(slots, new Set(own.map(({ t }) => slotAt(window, t))).size);
-    const isFrequent = slots >= LEAST_SLOTS && binomialAtLeast(allSlots, USUAL_SHARE, slots) <= FALSE_ALARM;
+    const share = rules.evictsWhenLeading ? USUAL_SHARE_WITH_EVICTION : USUAL_SHARE;
+    const isFrequent = slots >= LEAST_SLOTS && binomialAtLeast(allSlots, share, slots) <= FALSE_ALARM;
     if (long.length === 0 && !isFrequent) return [];
     const txs = [...new Set(cases.map((one) => one.tx))];
-    const kind = kindOf(worst);
-    const sinceRestartMs = Math.round(largest(cases.map((one) => sinceRestart(node, one.acceptedAt) ?? 0)));
-    const isAfterRestart = kind === "mute-after-restart";
+    const mute = restart ? "mute-after-restart" : "transactions-not-passed-on";
+    const kind = isDeaf ? "transactions-not-received" : mute;
     const what = counted(txs.length, "transaction");
     const when = `${atTime(from)}, and ${seconds(to - from)} later`;
     const text = isDeaf
       ? `${node} didn't take ${what} from its neighbours: ${peer} had ${tx} ${when} it didn't know it`
-      : `${node} didn't pass on ${what}${isAfterRestart ? `, up to ${seconds(sinceRestartMs)} after its restart` : ""}: it had ${tx} ${when} its neighbour ${peer} didn't know it`;
-    const fields = { transactions: txs.length, ...(isAfterRestart && { sinceRestartMs }) };
+      : `${node} didn't pass on ${what}${restart ? ` after its restart ${atTime(restart.t)}` : ""}: it had ${tx} ${when} its neighbour ${peer} didn't know it`;
+    const fields = { transactions: txs.length, ...(restart && { downMs: restart.downMs }) };
     return [{ finding: { kind, text, node, ...lateIn(worst), fields }, txs }];
   });
+}
+
+/** Returns a function that finds a node's last restart before a time, and how long the node had been down. */
+function restartFinder(events: readonly RunEvent[]) {
+  const ends = events.filter((event) => event.type === "node.ended");
+  const restarts = events
+    .filter((event) => event.type === "node.started")
+    .filter(({ start }) => start > 1)
+    .map(({ node, t }) => {
+      const end = ends.findLast((one) => one.node === node && one.t <= t);
+      return { node, t, downMs: end ? Math.round(t - end.t) : null };
+    });
+  return (node: string, t: number) => restarts.findLast((one) => one.node === node && one.t <= t);
 }
 
 /** Returns a function that finds the working links which a transaction hasn't crossed. */
@@ -94,9 +105,7 @@ function stuckFinder(
       !resumed.some((one) => one.node === node && one.t >= calmFrom && one.t <= to);
     // A node that refuses clients, such as with a full mempool, refuses its neighbours too.
     const couldTake = (node: string, to: number) =>
-      undisturbed(node, calmFrom, to) &&
-      !forgetting.mayHaveEvicted(node, first.t, to) &&
-      !refusals.get(node)?.some(({ t }) => Math.abs(t - to) <= rules.reconnectMs);
+      undisturbed(node, calmFrom, to) && !refusals.get(node)?.some(({ t }) => Math.abs(t - to) <= rules.reconnectMs);
     const heldSince = new Map([[first.node, first.t]]);
     return traces.flatMap(({ t, askedAt, waiting, pending, unknown }): Stuck[] => {
       for (const node of pending) if (!heldSince.has(node)) heldSince.set(node, t);
@@ -111,7 +120,7 @@ function stuckFinder(
         const near = holders.filter((node) => neighbours.get(peer)?.includes(node));
         const [holder] = near;
         if (holder === undefined || heldSince.has(peer) || !couldTake(peer, t)) return [];
-        const base = { tx, acceptedAt: first.t, to: askedAt };
+        const base = { tx, acceptedAt: first.t, to: askedAt, isCertain: !forgetting.mayHaveEvicted(peer, first.t, t) };
         const node = near.find((one) => !wasRestarted(one, first.t)) ?? holder;
         const trusted = pending.filter((one) => neighbours.get(peer)?.includes(one) && !wasRestarted(one, first.t));
         if (trusted.length > 1 && trusted.includes(node))

@@ -28,6 +28,16 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     confirmedIn: AUGUST_2026,
   },
   {
+    id: "mute-after-restart",
+    title: "after a quick restart, a node believes that no peer wants its transactions and blocks, and publishes none",
+    expectation: "transaction-inclusion",
+    kind: "mute-after-restart",
+    // Its peers must still have the old connection, which QUIC keeps for 10 s.
+    where: { downMs: { atMost: 10_000 } },
+    upstream: "libp2p/rust-libp2p#5097",
+    confirmedIn: AUGUST_2026,
+  },
+  {
     id: "included-but-pending",
     title: "after a change of branch, a transaction is both in the chain and in the mempool",
     expectation: "ledger",

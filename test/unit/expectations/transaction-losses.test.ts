@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { transactionInclusion } from "../../../lib/expectations/transaction-inclusion.ts";
 import { logosChain } from "../../../lib/nodes/logos/chain.ts";
+import { LOGOS_KNOWN_FAULTS } from "../../../lib/nodes/logos/known-faults.ts";
 import { optionsOf, planOf, Recording } from "../../support/recording.ts";
 
 const [HUB, A, B] = ["validator-0", "validator-1", "validator-2"];
@@ -82,4 +83,32 @@ test("a run without traces counts what was sent again, and says that it didn't j
   const { outcome, summary } = judge({ rules: null, pending: [] });
   assert.equal(outcome, "passed");
   assert.match(summary, /1 sent again, for reasons that were not judged/);
+});
+
+/** Judges a run of real nodes that lead all the time, in which some of 40 transactions of `A` reach no neighbour. */
+function amongLeaders(stuck: number, downMs = 500) {
+  const it = new Recording(planOf({ validators: 3, executors: 0 })).boot().block(1).opened(2, 1);
+  it.at(4_000, "mempool.rules", REAL)
+    .at(10_000, "node.ended", { node: A, start: 1, expected: true, why: "stopped" })
+    .at(10_000 + downMs, "node.started", { node: A, start: 2, handle: "pid", by: "fault" })
+    .at(11_000 + downMs, "node.answered", { node: A, start: 2 });
+  const txs = Array.from({ length: 40 }, (_, n) => `t${n}`);
+  for (const [n, tx] of txs.entries()) {
+    const t = 200_000 + n * 4_000;
+    it.at(t, "tx.planned", { workload: "w", n, intended: t })
+      .at(t, "tx.submitted", { workload: "w", n, tx, node: A, intended: t })
+      .at(t, "tx.accepted", { tx, node: A });
+    for (const node of [HUB, A, B]) it.at(t + 500, "block.proposed", { node, block: `x${n}` });
+    if (n < stuck) it.at(t + 1_000, "tx.traced", { tx, askedAt: t + 1_000, waiting: 1, pending: [A], unknown: [HUB] });
+  }
+  it.block(2, { slot: 190, txs }).closed(200, 2);
+  const evidence = { ...it.evidence(), knownFaults: LOGOS_KNOWN_FAULTS };
+  const { outcome, known = [] } = transactionInclusion.judge(evidence, optionsOf(transactionInclusion));
+  return [outcome, ...known.map(({ id }) => id)];
+}
+
+test("neighbours that lead often don't hide a mute node, which is a known fault only after a quick restart", () => {
+  assert.deepEqual(amongLeaders(6), ["passed"]);
+  assert.deepEqual(amongLeaders(25), ["passed", "mute-after-restart"]);
+  assert.deepEqual(amongLeaders(25, 30_000), ["failed"]);
 });
