@@ -10,7 +10,8 @@ import type {
   RunningNode,
 } from "../model/cluster.ts";
 import type { EventSink } from "../model/events.ts";
-import { finalPanic } from "../model/log-text.ts";
+import { finalPanic, type Panic } from "../model/log-text.ts";
+import type { NodeStop } from "../model/node-stop.ts";
 import type { StartSettings } from "../model/start-settings.ts";
 
 /**
@@ -81,19 +82,29 @@ export abstract class BackendCluster<Member extends { view(): Node }> implements
   }
 
   /** Records that a node has exited and notifies the listeners. */
-  protected ended(exit: NodeEnd): void {
+  protected ended(exit: NodeEnd, stop?: NodeStop): void {
+    if (stop) {
+      const panic = stop.code ? this.#finalPanic(exit.node, this) : undefined;
+      this.#events.emit("node.stopped", { node: exit.node, start: exit.start, ...stop, ...(panic && { panic }) });
+    }
     // No node chooses to be killed by its backend, or to lose its port.
     const expected = this.#mayExit.has(exit.node) && exit.cause === undefined;
-    const end = exit.expected ? exit : { ...exit, expected, why: exit.why + this.#panicText(exit.node, this) };
+    const end = exit.expected
+      ? exit
+      : { ...exit, expected, why: exit.why + panicText(this.#finalPanic(exit.node, this)) };
     this.#events.emit("node.ended", { ...end, ...(!exit.expected && expected && { allowed: true }) });
     for (const listener of this.#listeners) listener(end);
   }
 
-  #panicText(node: string, { log }: Cluster): string {
+  #finalPanic(node: string, { log }: Cluster): Panic | undefined {
     const { panic, lines } = finalPanic(log?.(node) ?? [], this.#linesAtCrash.get(node));
     this.#linesAtCrash.set(node, lines);
-    return panic ? `; it panicked${panic.location ? ` at ${panic.location}` : ""}: ${panic.message}` : "";
+    return panic;
   }
+}
+
+function panicText(panic: Panic | undefined): string {
+  return panic ? `; it panicked${panic.location ? ` at ${panic.location}` : ""}: ${panic.message}` : "";
 }
 
 /** An action on one node. {@link NodeControl} describes each of them. */

@@ -1,15 +1,84 @@
-import { noOptions } from "../plan/bounds.ts";
+import * as v from "valibot";
+import { formatDuration } from "../core/duration.ts";
+import { largest } from "../core/statistics/extremes.ts";
+import { atTime, counted, duration, seconds } from "../evidence/text.ts";
+import type { EventOf } from "../model/events.ts";
+import type { Finding } from "../model/verdict.ts";
+import { positive } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { notJudged } from "./findings.ts";
+import { judgeViolations } from "./violations.ts";
 
-export const cleanStop: BuiltInExpectation<typeof noOptions> = {
+/** The limit on the time of a stop. */
+const schema = v.strictObject({
+  /** Longest time that a node may take to stop. By default, it only has to end before it is killed. No profile scales it. */
+  withinMs: v.optional(v.nullable(positive), null),
+});
+
+type Stop = EventOf<"node.stopped">;
+
+/** Expects that each node that is asked to stop ends by itself, in time, and as a healthy node of its kind does. */
+export const cleanStop: BuiltInExpectation<typeof schema> = {
   kind: "clean-stop",
-  options: noOptions,
+  options: schema,
   comes: "always",
   isReplaceable: true,
   needsChain: true,
+  // A wrong end is a proof. The other findings say since when the node was late.
   dependsOnPace: false,
-  figures: () => [],
-  describe: () => ["each node stops cleanly and in time when it is asked to"],
-  judge: () => notJudged("the run recorded no evidence for it"),
+  judgesStops: true,
+  isMachineTime: () => true,
+  figures: () => ["stops", "slowestMs"],
+  kindsOfFinding: ({ violations = [] }) => [...new Set(violations.map(({ kind }) => kind))],
+  describe: ({ withinMs }) => [
+    `each node stops cleanly and ${withinMs === null ? "in time" : `within ${formatDuration(withinMs)}`} when it is asked to`,
+  ],
+
+  judge(evidence, { withinMs }) {
+    const { events } = evidence;
+    const answered = new Set(events.flatMap((one) => (one.type === "node.answered" ? `${one.node} ${one.start}` : [])));
+    // A node that is still starting may not yet handle the signal.
+    const stops = events
+      .filter((event) => event.type === "node.stopped")
+      .filter(({ node, start }) => answered.has(`${node} ${start}`));
+    if (stops.length === 0) return notJudged("the run saw no node stop at its request");
+    const judgedAt = events.find((event) => event.type === "stage.started" && event.stage === "judge")?.seq ?? Infinity;
+    const atEnd = stops.filter(({ seq }) => seq > judgedAt).length;
+    const slowestMs = largest(stops.map(({ ms }) => ms));
+    const violations = stops.flatMap((stop) => findingOf(stop, stop.seq > judgedAt, withinMs) ?? []);
+    const all = counted(stops.length, violations.length === 0 ? "clean stop" : "stop");
+    const when = atEnd === stops.length ? "all" : atEnd || "none";
+    return judgeViolations(evidence, {
+      facts: `${all}, ${when} at the end; the slowest took ${duration(slowestMs)}`,
+      figures: { stops: stops.length, slowestMs },
+      violations: violations.toSorted((a, b) => Number("lateSinceMs" in a) - Number("lateSinceMs" in b)),
+    });
+  },
 };
+
+function findingOf(stop: Stop, atEnd: boolean, withinMs: number | null): Finding | undefined {
+  const { node, t, ms, asked, outcome, code, signal, panic } = stop;
+  const request = `${asked} ${atEnd ? "at the end of the run" : atTime(t - ms)}`;
+  const found = (kind: string, text: string, fields: Finding["fields"] = {}) => ({
+    kind,
+    text: `${node} ${text}`,
+    node,
+    atMs: t,
+    fields: { atEnd, ...fields },
+  });
+  if (panic) {
+    const { location = null, message } = panic;
+    const text = `panicked after ${request}${location === null ? "" : `, in ${location}`}: ${message}`;
+    return found("panic-at-stop", text, { location, message });
+  }
+  if (outcome === "crashed") {
+    return found("crash-at-stop", `ended with ${signal ?? `exit code ${code}`} after ${request}`, { code, signal });
+  }
+  const late = { lateSinceMs: t - ms };
+  if (outcome === "killed") {
+    return { ...found("no-stop", `was still running ${seconds(ms)} after ${request}, and was killed`), ...late };
+  }
+  if (withinMs === null || ms <= withinMs) return undefined;
+  const text = `took ${duration(ms)} to stop after ${request}; at most ${formatDuration(withinMs)} allowed`;
+  return { ...found("slow-stop", text, { ms }), ...late, lateByMs: ms - withinMs };
+}

@@ -1,6 +1,7 @@
 import * as v from "valibot";
 import { CHAIN_RULE_EVENTS } from "./chain-rules.ts";
 import { LOG_EVENTS } from "./log-events.ts";
+import { nodeStop } from "./node-stop.ts";
 import { TRAFFIC_EVENTS } from "./traffic-events.ts";
 import type { Finding, KnownOccurrence } from "./verdict.ts";
 
@@ -133,6 +134,8 @@ export const EVENT_SCHEMAS = {
     /** Set if the node ended by itself while a step expected that. */
     allowed: v.optional(v.literal(true)),
   }),
+  /** A node that was asked to stop has ended after `ms`, or was killed then. Absent if the backend can't tell how. */
+  "node.stopped": nodeStop,
   /** The node stopped answering, or answers again. */
   "node.reachable": v.object({ node: id, reachable: v.boolean(), why: v.string() }),
   /** A control call paused or resumed the node. */

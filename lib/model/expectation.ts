@@ -70,6 +70,8 @@ export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, O
   readonly dependsOnPace: boolean;
   /** Set if it judges final blocks, so that the run has to wait until the drive's last blocks are final. */
   readonly awaitsFinality?: true;
+  /** Set if it judges how nodes stop, so that the run stops them before it is judged. */
+  readonly judgesStops?: true;
   /** Returns true if it judges how much the network carries. The plan's load is then never fitted to the nodes. */
   judgesThroughput?(options: Options): boolean;
   /** Set if it needs every slot that the plan foresees, so that the settle stage must not end early. */

@@ -11,6 +11,7 @@ import type { NodeConditions } from "./conditions.ts";
 import type { ProgramBuild } from "./events.ts";
 import type { BlobCode } from "./node-chain.ts";
 import type { NodeClient, Transport } from "./node-client.ts";
+import type { Stopping } from "./node-stop.ts";
 import type { Json, Plan, PlannedNode, PlannedProgram } from "./plan.ts";
 import type { SnapshotSupport } from "./snapshot.ts";
 import type { NodeIdentity, StartSettings } from "./start-settings.ts";
@@ -149,6 +150,8 @@ export interface NodeProgram {
   readonly pushesMetrics?: true;
   /** Longest pause or cut that its nodes' connections survive, in ms. Absent if the nodes connect again by themselves. */
   readonly longestSilenceMs?: number;
+  /** How its nodes stop. By default they get SIGTERM and 5 s, and exit with code 0. */
+  readonly stopping?: Stopping;
   /** How long a stopped node must stay down, in ms. Absent if it can start again at once. */
   readonly restMs?: number;
   /** The settings of the profile `fast` for this program. Absent if it copes with slots of any length. */

@@ -38,7 +38,7 @@ export interface SpawnListener {
   logCut?(): void;
 }
 
-export type ProcessSignal = "SIGTERM" | "SIGKILL" | "SIGSTOP" | "SIGCONT";
+export type ProcessSignal = "SIGTERM" | "SIGINT" | "SIGKILL" | "SIGSTOP" | "SIGCONT";
 
 /** Starts and signals processes. They are removed with the run, even if the runner dies. */
 export interface Spawner {

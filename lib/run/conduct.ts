@@ -42,7 +42,7 @@ export async function conduct(run: Run): Promise<Conducted> {
   await drive(run, network, window, early);
   if (hasLoad(plan) || !hasSteps(plan)) await heal(run, network, early);
   await settle(run, network, window, forecast.settleSlots * plan.consensus.slotMs, early);
-  return await judge(run, window);
+  return await judge(run, network, window);
 }
 
 /**

@@ -6,11 +6,11 @@ import type { Plan } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import { worstVerdict } from "../model/verdict.ts";
 import { type CustomPieces, makeExpectations } from "./pieces.ts";
-import { type Conducted, judgeAll, verdictOf } from "./stages/judge.ts";
+import { type Conducted, eventsToJudge, judgeAll, verdictOf } from "./stages/judge.ts";
 
 /**
  * Judges a recorded run again from its event stream alone. Like the run itself, it uses only the events from before the
- * judge stage, and judges nothing if the run never got that far. Errors and interruptions keep their verdict, because
+ * judgements, and judges nothing if the run never got that far. Errors and interruptions keep their verdict, because
  * different limits wouldn't have prevented them.
  * @param plan the recorded plan, or one with other options for its expectations
  */
@@ -25,12 +25,15 @@ export function recheck(options: {
     events.findLast((event) => event.type === "run.verdict"),
     "the recorded verdict",
   );
-  const judging = events.findIndex((event) => event.type === "stage.started" && event.stage === "judge");
-  if (judging < 0) return { verdict: recorded.verdict, why: recorded.why, expectations: [] };
+  // The stage is cancelled if the run is interrupted while it stops its nodes.
+  const wasJudged = events.some(
+    (event) => event.type === "stage.ended" && event.stage === "judge" && event.outcome === "done",
+  );
+  if (!wasJudged) return { verdict: recorded.verdict, why: recorded.why, expectations: [] };
 
   const expectations = judgeAll(
     makeExpectations(plan, options.registry, options.customs),
-    evidenceOf(plan, events.slice(0, judging + 1), options.registry),
+    evidenceOf(plan, eventsToJudge(events), options.registry),
     { emit: () => undefined },
   );
   const found = verdictOf(expectations, events);

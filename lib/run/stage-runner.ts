@@ -148,7 +148,8 @@ export function stageDeadlines(plan: Plan, forecast: Forecast, nodeKind: NodeKin
     drive: plan.durationMs + 60_000,
     heal: (replacesPods ? podsMs : 0) + 60_000 + genesisDelayMs(plan) + nextBlockMs + slownessMs(plan, nodeKind),
     settle: 2 * forecast.settleSlots * slot + 60_000,
-    judge: 60_000,
+    // The stage first stops the nodes.
+    judge: 150_000,
     "tear down": 60_000 + nodes * 200 + 2 * podsMs,
   };
 }

@@ -1,5 +1,5 @@
 import type { Clock } from "../core/clock.ts";
-import type { CodedError } from "../core/errors.ts";
+import { type CodedError, must } from "../core/errors.ts";
 import { withDeadline } from "../core/wait.ts";
 import { asCoded } from "./coded.ts";
 
@@ -17,6 +17,7 @@ interface Step {
 export class TeardownStack {
   readonly #clock: Clock;
   readonly #steps: Step[] = [];
+  readonly #errors: CodedError[] = [];
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -53,20 +54,26 @@ export class TeardownStack {
     this.#steps.push(...steps.filter(({ isWork }) => isWork));
   }
 
+  /** Runs the steps that stop work, down to the first that removes a resource. {@link run} returns their errors. */
+  async endWork(timeoutMs: number): Promise<void> {
+    while (this.#steps.at(-1)?.isWork) await this.#runLast(timeoutMs);
+  }
+
   /**
    * Runs every step, each with its own time limit, even if others fail.
    * @returns the errors of the steps that failed or timed out
    */
   async run(timeoutMs: number): Promise<CodedError[]> {
-    const errors: CodedError[] = [];
-    for (let step = this.#steps.pop(); step; step = this.#steps.pop()) {
-      const { title, undo } = step;
-      try {
-        await withDeadline({ clock: this.#clock, what: title, timeoutMs, code: "NR-RUN-TEARDOWN" }, undo);
-      } catch (thrown) {
-        errors.push(asCoded(thrown, "NR-RUN-TEARDOWN", `${title} failed`));
-      }
+    while (this.#steps.length > 0) await this.#runLast(timeoutMs);
+    return this.#errors.splice(0);
+  }
+
+  async #runLast(timeoutMs: number): Promise<void> {
+    const { title, undo } = must(this.#steps.pop(), "a step of the teardown");
+    try {
+      await withDeadline({ clock: this.#clock, what: title, timeoutMs, code: "NR-RUN-TEARDOWN" }, undo);
+    } catch (thrown) {
+      this.#errors.push(asCoded(thrown, "NR-RUN-TEARDOWN", `${title} failed`));
     }
-    return errors;
   }
 }

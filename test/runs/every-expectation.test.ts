@@ -71,6 +71,12 @@ const ROWS: Readonly<Record<string, Row>> = {
     inconclusive: { run: runs.quiet, says: /no second program was seen running/ },
     tighter: { set: "minAccepted", value: "1000", to: "inconclusive" },
   },
+  "clean-stop": {
+    passes: { run: runs.healthy, says: /^\d+ clean stops, 5 at the end/ },
+    fails: { run: runs.healthy, options: { withinMs: 100 }, says: /^(\w+-\d) took 150ms to stop after SIGTERM at \d/ },
+    inconclusive: "it is not judged instead",
+    tighter: { set: "withinMs", value: "100ms", to: "failed" },
+  },
   conservation: {
     passes: { run: runs.healthy, says: /balances/ },
     fails: { run: runs.spentTwice, says: /transaction ([0-9a-f]{64}) in block ([0-9a-f]{64})/ },

@@ -1,3 +1,4 @@
+import { cleanStop } from "../../expectations/clean-stop.ts";
 import { logErrors } from "../../expectations/log-errors.ts";
 import type { SelftestCase } from "./cases.ts";
 
@@ -17,5 +18,20 @@ export const HEALTH_CASES: readonly SelftestCase[] = [
     misbehaviour: { kind: "keep-logging-errors" },
     nodes: [2],
     extend: (it) => it.expect("log-errors", { failOnUnusual: true }),
+  },
+  {
+    name: "hang-at-stop",
+    what: "one node runs on when it is asked to stop at the end",
+    caught: { expectation: cleanStop.kind, names: [/validator-2 was still running \S+ after SIGTERM at the end/] },
+    misbehaviour: { kind: "hang-at-stop" },
+    nodes: [2],
+  },
+  {
+    name: "crash-at-stop",
+    what: "one node exits with an error when it is stopped for a restart",
+    caught: { expectation: cleanStop.kind, names: [/validator-2 ended with exit code 70 after SIGTERM at \d/] },
+    misbehaviour: { kind: "crash-at-stop" },
+    nodes: [2],
+    extend: (it) => it.enableNodeControl().chaosWith((chaos) => chaos.restart({ at: "20s", targets: "validator-2" })),
   },
 ];

@@ -8,6 +8,7 @@ import { plainLines } from "../../model/log-text.ts";
 import { type Transport } from "../../model/node-client.ts";
 import type { BoundNodes, RenderedNode } from "../../model/node-program.ts";
 import type { PlannedNode } from "../../model/plan.ts";
+import { isService } from "../../model/service.ts";
 import { BackendCluster, type NodeAct } from "../cluster.ts";
 import type { NodeDriver } from "./driver.ts";
 import { ManagedNode } from "./managed-node.ts";
@@ -53,7 +54,7 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
   #links: readonly LinkCondition[] = [];
 
   constructor(
-    { plan, folder, events, clock, states }: DeployContext,
+    { plan, folder, events, clock, nodeKind, states }: DeployContext,
     { nodes, access, openTransport, ownLinks, relays }: ManagedClusterOptions,
   ) {
     super(events);
@@ -70,12 +71,13 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
         bound,
         driver,
         restMs: rendered.later?.restMs ?? 0,
+        stopping: isService(planned) ? undefined : nodeKind.program.stopping,
         events,
         clock,
         links: () => ownLinks?.(this.#links) ?? this.#links,
         buildOf: (settings) => plan.programs && access.render(planned, undefined, settings).build,
         connect: () => access.connect(bound, openTransport(bound)),
-        onEnd: (end) => this.ended(end),
+        onEnd: (end, stop) => this.ended(end, stop),
       });
       this.add(planned.name, node);
     }

@@ -1,11 +1,12 @@
 import type { FilteredPeer, LinkCondition, ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
 import type { NodeConditions } from "../../model/conditions.ts";
 import type { NodeProcess } from "../../model/events.ts";
+import { USUAL_STOPPING } from "../../model/node-stop.ts";
 import type { ProcessSignal } from "../../model/spawner.ts";
 import type { StartSettings } from "../../model/start-settings.ts";
 
 /** Time that a node gets to shut down between SIGTERM and SIGKILL. */
-export const GRACE_MS = 5_000;
+export const GRACE_MS = USUAL_STOPPING.graceMs;
 /** Default memory limit of a node's container: ten times what an embedded node normally uses. */
 export const DEFAULT_MEMORY_MIB = 1_024;
 

@@ -5,6 +5,7 @@ import type { LinkCondition, NodeEnd } from "../../model/cluster.ts";
 import { CLEAR_CONDITIONS, conditionsOf, type NodeConditions } from "../../model/conditions.ts";
 import type { EventSink, ProgramBuild } from "../../model/events.ts";
 import type { NodeClient } from "../../model/node-client.ts";
+import { type NodeStop, type Stopping, USUAL_STOPPING } from "../../model/node-stop.ts";
 import type { PlannedNode } from "../../model/plan.ts";
 import { isService } from "../../model/service.ts";
 import type { StartSettings } from "../../model/start-settings.ts";
@@ -19,6 +20,8 @@ export interface ManagedNodeOptions {
   readonly driver: NodeDriver;
   /** Minimum downtime between the node's exit and its next start. */
   readonly restMs: number;
+  /** By default, the node stops as most programs do. */
+  readonly stopping?: Stopping | undefined;
   readonly events: EventSink;
   readonly clock: Clock;
   /** Returns the current link conditions that the nodes must apply themselves. */
@@ -26,7 +29,7 @@ export interface ManagedNodeOptions {
   /** Returns the program that these settings choose; undefined if the plan names no programs. */
   buildOf(settings: StartSettings): ProgramBuild | undefined;
   connect(): NodeClient;
-  onEnd(end: NodeEnd): void;
+  onEnd(end: NodeEnd, stop?: NodeStop): void;
 }
 
 /** A node that the run starts and stops through the backend's driver. */
@@ -141,6 +144,7 @@ export class ManagedNode extends BackendNode<NodeLife> {
       started,
       client,
       conditions: this.#rendered.conditions,
+      stopping: this.#options.stopping ?? USUAL_STOPPING,
       clock,
       onExit: (life, exit) => this.#ended(life, exit),
     });
@@ -157,7 +161,8 @@ export class ManagedNode extends BackendNode<NodeLife> {
     this.why = why;
     const { signal, code, isOverLimit } = exit;
     const cause = !expected && exit.why !== undefined && ({ cause: isOverLimit ? "memory" : "backend" } as const);
-    this.#options.onEnd({ node: this.planned.name, start: life.start, expected, why, signal, code, ...cause });
+    const stop = expected && !isService(this.planned) ? life.stopOf(exit, this.#endedAt) : undefined;
+    this.#options.onEnd({ node: this.planned.name, start: life.start, expected, why, signal, code, ...cause }, stop);
     await life.client.close();
   }
 }

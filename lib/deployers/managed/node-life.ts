@@ -1,12 +1,14 @@
+import { constants } from "node:os";
 import { isDeepStrictEqual } from "node:util";
 import type { Clock } from "../../core/clock.ts";
 import { CodedError, errorText } from "../../core/errors.ts";
 import { waitFor } from "../../core/wait.ts";
 import type { NodeConditions } from "../../model/conditions.ts";
 import type { NodeClient } from "../../model/node-client.ts";
+import type { NodeStop, Stopping } from "../../model/node-stop.ts";
 import type { ProcessSignal } from "../../model/spawner.ts";
 import { wrongState } from "../cluster.ts";
-import { GRACE_MS, type NodeExit, type StartedNode } from "./driver.ts";
+import type { NodeExit, StartedNode } from "./driver.ts";
 
 /** A process that is still alive this long after SIGKILL is stuck in uninterruptible I/O. */
 const KILL_TIMEOUT_MS = 5_000;
@@ -23,6 +25,7 @@ export interface NodeLifeOptions {
   readonly client: NodeClient;
   /** The conditions in the node's files at this start. */
   readonly conditions: NodeConditions;
+  readonly stopping: Stopping;
   readonly clock: Clock;
   /** Handles the node's exit. `endsWithin` also waits for this promise. */
   onExit(life: NodeLife, exit: NodeExit): Promise<void>;
@@ -40,6 +43,8 @@ export class NodeLife {
   /** Resolves when the node has ended and all listeners have been called. */
   readonly #over: Promise<void>;
   #isOver = false;
+  /** Set once the node was asked to stop. `isOverdue` says that its grace period has run out. */
+  #request: { readonly at: number; isOverdue: boolean } | undefined;
 
   constructor(options: NodeLifeOptions) {
     this.start = options.start;
@@ -75,15 +80,32 @@ export class NodeLife {
   }
 
   /**
-   * Sends SIGTERM, followed by SIGKILL after the grace period.
+   * Sends the signal that stops the node, followed by SIGKILL after the grace period.
    * @throws CodedError NR-NODE-UNKILLABLE; NR-NODE-STATE if it had just ended
    */
   async stop(signal?: AbortSignal): Promise<void> {
-    await this.#signal("SIGTERM", "stop");
-    // A paused process receives SIGTERM only after it resumes.
+    const { clock, stopping } = this.#options;
+    const request = { at: clock.now(), isOverdue: false };
+    this.#request = request;
+    await this.#signal(stopping.signal, "stop");
+    // A paused process receives the signal only after it resumes.
     if (await this.isPaused()) await this.#options.started.signal("SIGCONT");
-    if (await this.endsWithin(GRACE_MS, signal)) return;
+    if (await this.endsWithin(stopping.graceMs, signal)) return;
+    request.isOverdue = true;
     await this.kill();
+  }
+
+  /** Says how the node took the request to stop. Undefined without a request, or if something else ended the node. */
+  stopOf({ code, signal, why }: NodeExit, endedAt: number): NodeStop | undefined {
+    if (!this.#request || why !== undefined || (code === null && signal === null)) return undefined;
+    const { at, isOverdue } = this.#request;
+    const { signal: asked, code: cleanCode } = this.#options.stopping;
+    const seen = { asked, ms: Math.round(endedAt - at), code, signal };
+    // Some containers get SIGKILL at once, because their program can't be asked.
+    if (signal === "SIGKILL" || code === shellCode("SIGKILL"))
+      return isOverdue ? { ...seen, outcome: "killed" } : undefined;
+    const isClean = signal === asked || code === 0 || code === cleanCode || code === shellCode(asked);
+    return { ...seen, outcome: isClean ? "clean" : "crashed" };
   }
 
   /** @throws CodedError NR-NODE-UNKILLABLE; NR-NODE-STATE if it had just ended */
@@ -173,4 +195,9 @@ export class NodeLife {
     await this.endsWithin(KILL_TIMEOUT_MS);
     if (before === null) throw wrongState(act, this.#options.name, "it had just ended");
   }
+}
+
+/** Returns the exit code by which shells and container engines report an end by a signal. */
+function shellCode(signal: ProcessSignal): number {
+  return 128 + constants.signals[signal];
 }

@@ -53,7 +53,7 @@ export class SimulatedCluster extends BackendCluster<SimulatedNode> {
         events,
         connect: (transport) => connect(one.bound, transport),
         print: (line) => logs.append(name, line),
-        onEnd: (end) => this.ended(end),
+        onEnd: (end, stop) => this.ended(end, stop),
       });
       this.add(name, node);
     }

@@ -7,10 +7,12 @@ import { Dispatch } from "../../devnet/io/http/dispatch.ts";
 import { createHandlers } from "../../devnet/io/http/handlers.ts";
 import { createLog, type Log } from "../../devnet/io/log.ts";
 import type { Output } from "../../devnet/machine/types.ts";
+import { atStop } from "../../devnet/misbehaviour/misbehaviour.ts";
 import { VERSION } from "../../host/runtime/build-stamp.ts";
 import type { NodeEnd, ProcessObservation } from "../../model/cluster.ts";
 import type { EventSink } from "../../model/events.ts";
 import type { NodeClient, NodeRequest, Transport } from "../../model/node-client.ts";
+import { type NodeStop, USUAL_STOPPING } from "../../model/node-stop.ts";
 import type { StartSettings } from "../../model/start-settings.ts";
 import { observationOf } from "../cluster.ts";
 import { BackendNode } from "../node.ts";
@@ -34,7 +36,7 @@ export interface SimulatedNodeOptions {
   connect(transport: Transport): NodeClient;
   /** Receives the lines of the node's log. */
   print(line: string): void;
-  onEnd(end: NodeEnd): void;
+  onEnd(end: NodeEnd, stop?: NodeStop): void;
 }
 
 /** The state of a node's simulated process, from its start until it exits. */
@@ -96,10 +98,18 @@ export class SimulatedNode extends BackendNode<Life> {
 
   protected async stop(life: Life, signal?: AbortSignal): Promise<void> {
     this.#thaw();
-    await this.#options.clock.sleep(STOP_MS, signal);
+    const does = atStop(this.#config.misbehave);
+    const seen = { asked: USUAL_STOPPING.signal, ms: does === "hangs" ? USUAL_STOPPING.graceMs : STOP_MS };
+    await this.#options.clock.sleep(seen.ms, signal);
     if (this.life !== life) return;
+    if (does === "hangs") {
+      return this.#end(life, true, "SIGKILL, as asked", { ...seen, outcome: "killed", code: null, signal: "SIGKILL" });
+    }
     this.#log("INFO", "nomos_node", "stopping");
-    this.#end(life, true, "SIGTERM, as asked");
+    if (does === "crashes") {
+      return this.#end(life, true, "exit code 70, as asked", { ...seen, outcome: "crashed", code: 70, signal: null });
+    }
+    this.#end(life, true, "SIGTERM, as asked", { ...seen, outcome: "clean", code: 0, signal: null });
   }
 
   protected async kill(life: Life): Promise<void> {
@@ -184,14 +194,14 @@ export class SimulatedNode extends BackendNode<Life> {
     return createLog(this.#config.logLevel, () => clock.now() + this.#clockOffsetMs, print);
   }
 
-  #end(life: Life, expected: boolean, why: string): void {
+  #end(life: Life, expected: boolean, why: string, stop?: NodeStop): void {
     this.#thaw();
     this.#options.network.kill(this.#name);
     this.life = null;
     this.why = why;
     this.#options.clock.wake();
     life.died.abort(new CodedError("NR-NODE-UNREACHABLE", `${this.#name} closed the connection: it ended`));
-    this.#options.onEnd({ node: this.#name, start: life.start, expected, why });
+    this.#options.onEnd({ node: this.#name, start: life.start, expected, why }, stop);
   }
 
   #thaw(): void {

@@ -7,6 +7,7 @@ import { randomStream } from "../../core/random.ts";
 import { systemClock as clock, wallNow } from "../../host/machine/system-clock.ts";
 import type { Machine, Message } from "../machine/types.ts";
 import { createNodeMachine } from "../misbehaviour/create.ts";
+import { atStop } from "../misbehaviour/misbehaviour.ts";
 import { genesisOfConfig, machineConfig, type NodeConfig } from "./config.ts";
 import { DaTraffic } from "./da-traffic.ts";
 import { FinalBlocks } from "./final-blocks.ts";
@@ -122,10 +123,14 @@ export async function serveNode(
   await serve("api", http.port, "HTTP API");
   log("INFO", "nomos_node", startupLine(config, genesis, machine));
 
-  terminate.addEventListener("abort", () => ended.resolve(), { once: true });
-  if (terminate.aborted) ended.resolve();
+  const does = atStop(config.misbehave);
+  if (does !== "hangs") {
+    terminate.addEventListener("abort", () => ended.resolve(), { once: true });
+    if (terminate.aborted) ended.resolve();
+  }
   await ended.promise;
   log("INFO", "nomos_node", "stopping");
+  if (does === "crashes") throw new Error("the node crashes at its stop on purpose, as configured");
 }
 
 /** Caches the last result. A step often sends one message to many peers, and it only needs to be encoded once. */

@@ -86,6 +86,8 @@ const DISGUISES: {
   "corrupt-shares": CorruptsShares,
   "withhold-shares": WithholdsShares,
   stall: Stalls,
+  "hang-at-stop": StartsWrong,
+  "crash-at-stop": StartsWrong,
   "panic-in-task": PanicsInTask,
   "keep-logging-errors": LogsErrors,
   "ban-peers-after-pause": BansPeersAfterPause,

@@ -85,6 +85,10 @@ export const MisbehaviourSchema = v.variant("kind", [
   v.strictObject({ kind: v.literal("panic-in-task"), fromSlot }),
   /** Logs an error in every tenth slot, and works on. */
   v.strictObject({ kind: v.literal("keep-logging-errors"), fromSlot }),
+  /** Runs on when it is asked to stop. */
+  v.strictObject({ kind: v.literal("hang-at-stop") }),
+  /** Exits with an error when it is asked to stop. */
+  v.strictObject({ kind: v.literal("crash-at-stop") }),
   /** Ignores its peers after a pause. */
   v.strictObject({ kind: v.literal("ban-peers-after-pause"), percent }),
   /** Doesn't store the chain that it downloads after a wipe, and so can't start again. */
@@ -107,6 +111,11 @@ export function misbehaviourDefect(value: unknown): { readonly field: string; re
   const [issue] = result.issues;
   const field = v.getDotPath(issue) ?? "";
   return { field, message: field === "kind" ? `unknown misbehaviour ${issue.received}` : issue.message };
+}
+
+/** Returns what a node does when it is asked to stop. That is up to the host of its state machine. */
+export function atStop(misbehave: Misbehaviour | undefined): "ends" | "hangs" | "crashes" {
+  return misbehave?.kind === "hang-at-stop" ? "hangs" : misbehave?.kind === "crash-at-stop" ? "crashes" : "ends";
 }
 
 /** Formats a misbehaviour for display, for example `withhold-blocks (percent 100, fromSlot 8)`. */

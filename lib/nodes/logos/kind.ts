@@ -35,6 +35,8 @@ export function createLogosKind(env: Variables, path?: string): ChainKind {
       snapshots: { holdsWallet: true, infersStake: true },
       hasTestingApi: false,
       pushesMetrics: true,
+      // Only SIGINT shuts its services down. Its makers' tests give a loaded node 30 s for that.
+      stopping: { signal: "SIGINT", graceMs: 30_000, code: 1 },
       usualErrors: LOGOS_USUAL_ERRORS,
       storesBlobs: false,
       // Their clocks stay as they are: with a faster one, a restarted node refuses its own blocks and splits off.

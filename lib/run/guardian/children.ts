@@ -67,7 +67,10 @@ export class Children {
   signal(pid: number, signal: ProcessSignal): boolean {
     // Freeze the workers too, as in a container: those of a database would go on answering.
     if ((signal === "SIGSTOP" || signal === "SIGCONT") && this.#living.has(pid)) signalGroup(pid, signal);
-    return this.#living.get(pid)?.process.kill(signal) ?? false;
+    if (signal !== "SIGINT") return this.#living.get(pid)?.process.kill(signal) ?? false;
+    // A shell that wraps the program ignores SIGINT while it waits, so the whole group gets it, as from a terminal.
+    if (this.#living.has(pid)) signalGroup(pid, signal);
+    return this.#living.has(pid);
   }
 
   /** Returns whether the process still existed. */

@@ -88,7 +88,7 @@ async function handOver(run: Run, over: AbortSignal, onOpen: (network: Network) 
   };
   await run.stages.run("drive", drive, { deadlineMs: DRIVE_MS });
   await settle(run, network, window, 0);
-  return await judge(run, window);
+  return await judge(run, network, window);
 }
 
 /** Returns the plan without its workloads and the expectations that come with them. */

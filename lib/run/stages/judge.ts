@@ -20,8 +20,9 @@ import { type Judgement, type Verdict, worstVerdict } from "../../model/verdict.
 import type { Place } from "../../plan/call-site.ts";
 import { ownErrorPlace, ownErrorText } from "../own-error-text.ts";
 import type { PlannedExpectation } from "../pieces.ts";
-import type { Run } from "../run.ts";
+import type { Network, Run } from "../run.ts";
 import type { Window } from "../window.ts";
+import { stopNodes, stopsNodes } from "./stop-nodes.ts";
 
 /** An expectation's judgement, as `run.json` holds it. */
 export interface JudgedExpectation extends Judgement {
@@ -42,14 +43,35 @@ export interface Conducted {
  * Judges a snapshot of the events so far, so that no expectation sees the events of earlier judgements. A recheck sees
  * the same snapshot.
  */
-export async function judge(run: Run, { expectations }: Window): Promise<Conducted> {
+export async function judge(run: Run, { cluster }: Network, { expectations }: Window): Promise<Conducted> {
   const { nodeKind, plan, recorder, stages } = run;
   const occupancy = lotteryOf(nodeKind, plan);
   const { knownFaults } = nodeKind;
-  const judged = await stages.run("judge", async () =>
-    judgeAll(expectations, { plan, events: recorder.events.slice(), occupancy, knownFaults }, recorder),
-  );
+  const judged = await stages.run("judge", async (signal) => {
+    if (stopsNodes(run, cluster)) await stopNodes(run, cluster, signal);
+    signal.throwIfAborted();
+    return judgeAll(expectations, { plan, events: eventsToJudge(recorder.events), occupancy, knownFaults }, recorder);
+  });
   return { ...verdictOf(judged, recorder.events), expectations: judged };
+}
+
+const AFTER_THE_RUN: readonly RunEvent["type"][] = ["node.stopped", "machine.stalled", "machine.waits", "backend.away"];
+
+/**
+ * Returns the events up to the judge stage. Of the last stops, it adds only how they went and what may have slowed them,
+ * so that no expectation takes them for an outage.
+ */
+export function eventsToJudge(events: readonly RunEvent[]): readonly RunEvent[] {
+  const start = judgeStart(events);
+  const later = events.slice(start);
+  const end = later.findIndex(({ type }) => type === "expectation.judged" || type === "stage.ended");
+  const stops = later.slice(0, end < 0 ? undefined : end).filter(({ type }) => AFTER_THE_RUN.includes(type));
+  return [...events.slice(0, start), ...stops];
+}
+
+/** Returns the number of events up to and including the start of the judge stage; 0 if it never started. */
+function judgeStart(events: readonly RunEvent[]): number {
+  return events.findIndex((event) => event.type === "stage.started" && event.stage === "judge") + 1;
 }
 
 /**
@@ -103,7 +125,9 @@ function withCulprits(judgement: Judgement, kind: string, history: () => History
 
 /** Copies the evidence for custom code, which may sort and change it without affecting other judgements. */
 function copyOfEvidence({ plan, events, occupancy, judgementOf }: Evidence): Evidence {
-  return { plan: copyOf(plan), events: copyOf(events), occupancy, judgementOf: (name) => copyOf(judgementOf(name)) };
+  // For custom code, the events end where the stage begins.
+  const before = events.slice(0, judgeStart(events) || undefined);
+  return { plan: copyOf(plan), events: copyOf(before), occupancy, judgementOf: (name) => copyOf(judgementOf(name)) };
 }
 
 function judgeOne(expectation: Expectation, evidence: Evidence): Judgement {

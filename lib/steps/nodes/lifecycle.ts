@@ -19,7 +19,7 @@ import { nodesText, runningNode } from "./views.ts";
 export interface Lifecycle {
   /** Starts the node, and waits until it answers and has shown its chain. */
   start(options?: StartOptions): Promise<void>;
-  /** Shuts the node down: SIGTERM, or SIGINT for a `logos` node, and SIGKILL after 5 s. */
+  /** Shuts the node down: SIGTERM, and SIGKILL after 5 s. A `logos` node gets SIGINT and 30 s. */
   stop(): Promise<void>;
   /** Kills the node with SIGKILL. */
   kill(): Promise<void>;

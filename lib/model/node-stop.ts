@@ -1,0 +1,31 @@
+import * as v from "valibot";
+
+/** How to stop a kind's nodes, and how a healthy one then ends. */
+export interface Stopping {
+  readonly signal: "SIGTERM" | "SIGINT";
+  /** The time between the signal and SIGKILL, in ms. */
+  readonly graceMs: number;
+  /** The exit code of a clean stop. Code 0 and an end by the signal itself are always clean. */
+  readonly code: number;
+}
+
+export const USUAL_STOPPING: Stopping = { signal: "SIGTERM", graceMs: 5_000, code: 0 };
+
+const int = v.pipe(v.number(), v.integer());
+
+export const nodeStop = v.object({
+  node: v.string(),
+  start: int,
+  /** The signal that asked it. */
+  asked: v.string(),
+  ms: v.number(),
+  /** `crashed` if it ended by itself, but not as a healthy node of its kind does. */
+  outcome: v.picklist(["clean", "crashed", "killed"]),
+  code: v.nullable(int),
+  signal: v.nullable(v.string()),
+  /** Set if its log ends with a panic. A `logos` node has the same exit code with and without one. */
+  panic: v.optional(v.object({ location: v.optional(v.string()), message: v.string() })),
+});
+
+/** What a backend saw of a stop. */
+export type NodeStop = Omit<v.InferOutput<typeof nodeStop>, "node" | "start" | "panic">;

@@ -1,0 +1,77 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import type { NodeExit } from "../../../lib/deployers/managed/driver.ts";
+import { NodeLife } from "../../../lib/deployers/managed/node-life.ts";
+import { Excuses } from "../../../lib/evidence/judgement/excuses.ts";
+import { cleanStop } from "../../../lib/expectations/clean-stop.ts";
+import { CLEAR_CONDITIONS } from "../../../lib/model/conditions.ts";
+import type { EventData } from "../../../lib/model/events.ts";
+import type { NodeClient } from "../../../lib/model/node-client.ts";
+import { optionsOf, planOf, Recording } from "../../support/recording.ts";
+
+const CLEAN = {
+  node: "validator-1",
+  start: 1,
+  asked: "SIGINT",
+  ms: 80,
+  outcome: "clean",
+  code: 1,
+  signal: null,
+} as const;
+const KILLED = { outcome: "killed", ms: 5_000, code: null, signal: "SIGKILL" } as const;
+
+function judge(stop: Partial<EventData<"node.stopped">>, stalledAt?: number) {
+  const recording = new Recording(planOf({ validators: 2, executors: 0 })).boot().opened(1, 0);
+  if (stalledAt !== undefined) recording.at(stalledAt, "machine.stalled", { ms: 4_000, asleep: false });
+  recording.at(60_000, "node.stopped", { ...CLEAN, ...stop }).closed(40, 30);
+  return new Excuses(recording.events).weigh(cleanStop.judge(recording.evidence(), optionsOf(cleanStop)), false);
+}
+
+test("each way to stop badly has its own kind of finding", () => {
+  const kindOf = (stop: Parameters<typeof judge>[0]) => judge(stop).violations?.[0]?.kind;
+  assert.equal(judge({}).summary, "1 clean stop, none at the end; the slowest took 80ms");
+  assert.equal(kindOf(KILLED), "no-stop");
+  assert.equal(kindOf({ outcome: "crashed", code: null, signal: "SIGSEGV" }), "crash-at-stop");
+  assert.equal(kindOf({ panic: { message: "closed" } }), "panic-at-stop");
+});
+
+test("a node that had not yet answered is not judged", () => {
+  assert.equal(judge({ ...KILLED, start: 2 }).notJudged, true);
+});
+
+test("a stalled machine excuses only a late stop that it overlaps", () => {
+  assert.equal(judge(KILLED, 59_000).outcome, "inconclusive");
+  assert.equal(judge(KILLED, 20_000).outcome, "failed");
+  assert.equal(judge({ outcome: "crashed", code: 70 }, 59_000).outcome, "failed");
+});
+
+/** Asks a program to stop that ends in this way, at once or only when it is killed. Returns the outcome. */
+async function outcomeOf(exit: NodeExit, endsOn = "SIGINT") {
+  const { promise: exited, resolve } = Promise.withResolvers<NodeExit>();
+  const signal = async (sent: string) => {
+    if (sent === endsOn) resolve(exit);
+    return true;
+  };
+  const life = new NodeLife({
+    name: "validator-0",
+    start: 1,
+    started: { handle: "pid 1", exited, signal, look: async () => ({ paused: false }) },
+    client: {} as NodeClient,
+    conditions: CLEAR_CONDITIONS,
+    stopping: { signal: "SIGINT", graceMs: 30_000, code: 1 },
+    clock: { now: () => 0, sleep: () => new Promise((done) => setImmediate(done)) },
+    onExit: async () => undefined,
+  });
+  await life.stop();
+  return life.stopOf(exit, 0)?.outcome;
+}
+
+test("a backend tells clean stops from crashes and kills, and says nothing if it can't tell", async () => {
+  for (const code of [0, 1, 130]) assert.equal(await outcomeOf({ code, signal: null }), "clean");
+  assert.equal(await outcomeOf({ code: null, signal: "SIGINT" }), "clean");
+  assert.equal(await outcomeOf({ code: 101, signal: null }), "crashed");
+  assert.equal(await outcomeOf({ code: null, signal: "SIGABRT" }), "crashed");
+  assert.equal(await outcomeOf({ code: null, signal: "SIGKILL" }, "SIGKILL"), "killed");
+  assert.equal(await outcomeOf({ code: 137, signal: null }), undefined);
+  assert.equal(await outcomeOf({ code: null, signal: null, why: "the engine is gone" }), undefined);
+});
