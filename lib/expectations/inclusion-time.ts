@@ -5,6 +5,7 @@ import type { Window } from "../evidence/folds/window.ts";
 import { names } from "../evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Plan } from "../model/plan.ts";
+import { isExpectationThat } from "../model/traits.ts";
 import type { Figure, Outcome } from "../model/verdict.ts";
 import type { Forecast, Objection } from "../model/workload.ts";
 import { hopelessLimit } from "./healthy-latency.ts";
@@ -62,7 +63,7 @@ export function slowness(included: readonly TxLife[], latencies: Readonly<Record
 
 /** Warns about the limits that a healthy network can't keep. */
 export function hopelessLimits(limits: Limits, plan: Plan, forecast: Forecast): readonly Objection[] {
-  const place = plan.expectations.findIndex(({ kind }) => kind === "transaction-inclusion");
+  const place = plan.expectations.findIndex(isExpectationThat("timesInclusion"));
   return limited(limits).flatMap(({ limit, figure, ms }) =>
     hopelessLimit(figure, ms, `expectations.${place}.options.${limit}`, plan, forecast),
   );

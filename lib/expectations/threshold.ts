@@ -3,6 +3,7 @@ import { parseDuration } from "../core/duration.ts";
 import { aggregate, USAGE_MEASURES, type UsageMeasure } from "../evidence/folds/samples.ts";
 import type { ExpectationKind } from "../model/expectation.ts";
 import type { Plan } from "../model/plan.ts";
+import { isExpectationThat } from "../model/traits.ts";
 import { available } from "../plan/nearest.ts";
 import { parseSelector } from "../telemetry/parse-exposition.ts";
 
@@ -79,12 +80,13 @@ export function readSubject(written: string): ThresholdSubject | ThresholdRefusa
   }
   const [, piece = "", member = ""] = MEMBER.exec(argument) ?? [];
   if (piece === "" && !METRIC.test(argument)) return MALFORMED;
-  const functions = piece === "" || piece === "resources" ? NODE_FUNCTIONS : SAMPLE_FUNCTIONS;
+  const isOfNodes = isExpectationThat("measuresNodes")({ kind: piece });
+  const functions = piece === "" || isOfNodes ? NODE_FUNCTIONS : SAMPLE_FUNCTIONS;
   if (!functions.includes(over) && percentOf(over) === null) {
     return notFound(`uses the unknown function ${over}`, over, functions);
   }
   if (piece === "") return { kind: "metric", over, metric: argument };
-  if (piece !== "resources") return { kind: "sample", over, piece, metric: member };
+  if (!isOfNodes) return { kind: "sample", over, piece, metric: member };
   const measure = USAGE_MEASURES.find((one) => one === member);
   if (!measure) return notFound(`uses the unknown measure resources.${member}`, member, USAGE_MEASURES);
   return { kind: "usage", over, measure };
@@ -177,7 +179,7 @@ function whyNoFigure(
   plan: Plan,
   factories: Known,
 ): ThresholdRefusal | undefined {
-  const others = plan.expectations.filter(({ kind }) => kind !== "thresholds");
+  const others = plan.expectations.filter(({ kind }) => !isExpectationThat("limitsFigures")({ kind }));
   const piece = others.find(({ name }) => name === expectation);
   if (!piece) {
     const names = others.map(({ name }) => name);

@@ -4,6 +4,7 @@ import type { Window } from "../evidence/folds/window.ts";
 import { atTime, counted, names } from "../evidence/text.ts";
 import type { EventOf, RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
+import { isWorkloadThat } from "../model/traits.ts";
 import type { Figure } from "../model/verdict.ts";
 import { TransactionsOptionsSchema } from "../traffic/transactions/options.ts";
 
@@ -24,7 +25,8 @@ export interface InvalidJudgement {
  */
 export function judgeInvalid({ plan, events }: Evidence, lives: readonly TxLife[], window: Window): InvalidJudgement {
   const planned = plan.workloads.some(
-    ({ kind, options }) => kind === "transactions" && v.parse(TransactionsOptionsSchema, options).invalid.percent > 0,
+    ({ kind, options }) =>
+      isWorkloadThat("pays")({ kind }) && v.parse(TransactionsOptionsSchema, options).invalid.percent > 0,
   );
   const sent = lives.filter(({ invalid }) => invalid !== null);
   if (!planned && sent.length === 0) return { failed: false, undecided: null, facts: [], figures: {}, findings: [] };

@@ -1,5 +1,6 @@
 import * as v from "valibot";
 import type { Plan } from "../model/plan.ts";
+import { isWorkloadThat } from "../model/traits.ts";
 import { kindOf } from "./kinds.ts";
 import { ChaosOptionsSchema, type FaultOptions } from "./options.ts";
 
@@ -14,7 +15,7 @@ interface Aftermath {
 /** Returns the worst that the plan's faults leave behind. It ignores invalid options, which other checks report. */
 export function aftermathOf({ workloads }: Plan): Aftermath {
   const faults = workloads.flatMap(({ kind, options }) => {
-    const chaos = kind === "chaos" ? v.safeParse(ChaosOptionsSchema, options) : null;
+    const chaos = isWorkloadThat("injectsFaults")({ kind }) ? v.safeParse(ChaosOptionsSchema, options) : null;
     return chaos?.success ? chaos.output.faults : [];
   });
   return {

@@ -1,12 +1,11 @@
 /** Faults of services. A service has no stake and no links, so the rules of the quorum don't apply to it. */
 
 import type { PlannedService } from "../model/plan.ts";
-import { faultHas } from "../model/traits.ts";
+import { faultHas, faultsThat } from "../model/traits.ts";
 import type { Objection, RosterEntry } from "../model/workload.ts";
-import type { FaultName } from "./kinds.ts";
 import type { FaultOptions } from "./options.ts";
 
-const KINDS: readonly FaultName[] = ["restart", "rolling-restart", "stop", "kill", "pause", "wipe"];
+const KINDS = faultsThat("hitsProcesses");
 
 /** Returns true if a checked fault hits services. Its targets are then all services. */
 export function hitsServices(

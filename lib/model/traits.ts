@@ -12,6 +12,11 @@ const EXPECTATIONS = {
   sometimes: ["namesStates", "hasSeveralStates"],
   resources: ["measuresNodes"],
   thresholds: ["limitsFigures"],
+  promql: ["runsQueries"],
+  logs: ["matchesLogs"],
+  "keep-up": ["limitsLag"],
+  "transaction-inclusion": ["timesInclusion"],
+  "transaction-throughput": ["limitsRate"],
 } as const;
 
 const WORKLOADS = {
@@ -22,19 +27,29 @@ const WORKLOADS = {
 } as const;
 
 const NODE_KINDS = {
-  logos: ["isReal", "lacksIPv6"],
+  reference: ["isEmbedded"],
+  logos: ["isReal", "lacksIPv6", "nestsChainInfo"],
   nomos: ["isReal", "lacksIPv6", "needsProver", "samplesBlobs"],
 } as const;
 
 const FAULTS = {
-  restart: ["restartsAtOnce"],
-  pause: ["freezes"],
-  wipe: ["erasesState"],
+  restart: ["hitsProcesses", "restartsAtOnce"],
+  "rolling-restart": ["hitsProcesses"],
+  stop: ["hitsProcesses"],
+  kill: ["hitsProcesses"],
+  pause: ["hitsProcesses", "freezes"],
+  wipe: ["hitsProcesses", "erasesState"],
   flap: ["endsByItself"],
 } as const;
 
 /** How each backend runs its nodes. */
-const BACKENDS = { local: "processes", compose: "containers", k8s: "pods", sim: "virtual time" } as const;
+const BACKENDS = {
+  local: "processes",
+  compose: "containers",
+  k8s: "pods",
+  sim: "virtual time",
+  attached: "a foreign network",
+} as const;
 
 type Table = Readonly<Record<string, readonly string[]>>;
 type TraitOf<T extends Table> = T[keyof T][number];
@@ -57,12 +72,16 @@ export function isWorkloadThat(trait: TraitOf<typeof WORKLOADS>): (piece: Piece)
   return ({ kind, custom }) => !custom && has(WORKLOADS, kind, trait);
 }
 
-export function nodeKindHas(name: string, trait: TraitOf<typeof NODE_KINDS>): boolean {
-  return has(NODE_KINDS, name, trait);
+export function nodeKindHas(name: string | undefined, trait: TraitOf<typeof NODE_KINDS>): boolean {
+  return name !== undefined && has(NODE_KINDS, name, trait);
 }
 
 export function faultHas(name: string | undefined, trait: TraitOf<typeof FAULTS>): boolean {
   return name !== undefined && has(FAULTS, name, trait);
+}
+
+export function faultsThat(trait: TraitOf<typeof FAULTS>): string[] {
+  return Object.keys(FAULTS).filter((name) => faultHas(name, trait));
 }
 
 /** Returns true if the backend of this name runs its nodes in that way. */

@@ -4,6 +4,7 @@ import type { NodeKind } from "../model/node-kind.ts";
 import type { FastProfile } from "../model/node-program.ts";
 import { type Plan, PROFILES } from "../model/plan.ts";
 import type { Backend, Registry } from "../model/registry.ts";
+import { nodeKindHas, runsIn } from "../model/traits.ts";
 import type { Objection } from "../model/workload.ts";
 import { DEFAULT_RUN_MS } from "./bounds.ts";
 import type { Environment } from "./environment.ts";
@@ -126,7 +127,7 @@ export function choose(inputs: Inputs): Choice & { readonly objections: readonly
     profile: profile ?? "default",
     seed,
     objections,
-    warnings: kindName === DEFAULT_NODE_KIND && !settings.nodeKind ? unusedPrograms(inputs, deployerName) : [],
+    warnings: nodeKindHas(kindName, "isEmbedded") && !settings.nodeKind ? unusedPrograms(inputs, deployerName) : [],
   };
 }
 
@@ -146,7 +147,7 @@ function kindOfProgram({ settings, environment, registry, sources }: Inputs, bac
     return "logos";
   }
   if (registry.deployers.get(backendName)?.nodeKinds) return DEFAULT_NODE_KIND;
-  const usesImages = backendName !== DEFAULT_DEPLOYER;
+  const usesImages = !runsIn(backendName, "processes");
   const [kind, variable] = namedPrograms(environment).find(([, , isImage]) => usesImages || !isImage) ?? [];
   if (kind === undefined || variable === undefined) return DEFAULT_NODE_KIND;
   sources.override("nodeKind", variable);
@@ -179,7 +180,7 @@ function namedPrograms({ from, values }: Environment): readonly NamedProgram[] {
 /** Warns that local processes are embedded nodes although a variable names an image of real ones. */
 function unusedPrograms({ environment }: Inputs, backendName: string): Objection[] {
   const [, variable] = namedPrograms(environment)[0] ?? [];
-  if (variable === undefined || backendName !== DEFAULT_DEPLOYER) return [];
+  if (variable === undefined || !runsIn(backendName, "processes")) return [];
   const message = `${variable} names an image, which local processes can't use, so this run tests the embedded node`;
   const hint = "Use --deployer compose, or name a program with --node-bin.";
   return [{ code: "NR-PLAN-NODE-KIND", path: "nodeKind", message, hint }];

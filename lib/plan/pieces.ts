@@ -2,7 +2,7 @@ import * as v from "valibot";
 import type { NodeKind } from "../model/node-kind.ts";
 import type { Json, Plan, PlannedPiece } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
-import { hasSteps, STEPS } from "../model/steps.ts";
+import { hasSteps, isSteps, STEPS } from "../model/steps.ts";
 import type { Objection } from "../model/workload.ts";
 import { available } from "./nearest.ts";
 import { optionObjections } from "./option-objections.ts";
@@ -92,7 +92,7 @@ function defaultExpectations(
   kinds: Kinds,
 ): Map<string, PlannedPiece> {
   // A custom workload can stop nodes, whatever capabilities it declares.
-  const others = workloads.filter(({ kind }) => kind !== STEPS);
+  const others = workloads.filter((piece) => !isSteps(piece));
   const control = nodeControl || others.some(({ kind, custom }) => custom || kinds.workloads.get(kind)?.controlsNodes);
   const occasions = [
     ...(programs.length > 1 ? ["with-programs"] : []),

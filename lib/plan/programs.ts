@@ -1,6 +1,7 @@
 /** Resolves the programs that a scenario names: where each comes from, and which nodes start with it. */
 
 import type { PlannedProgram, PlannedTask } from "../model/plan.ts";
+import { nodeKindHas } from "../model/traits.ts";
 import type { Objection, RosterEntry } from "../model/workload.ts";
 import type { Inputs } from "./choose.ts";
 import { available } from "./nearest.ts";
@@ -33,7 +34,6 @@ export interface FilledProgram {
   readonly at: string;
 }
 
-const EMBEDDED_KIND = "reference";
 /** Only this kind has images and releases that can run side by side. It is also assumed for an unknown file. */
 const RELEASED_KIND = "logos";
 
@@ -41,7 +41,7 @@ const RELEASED_KIND = "logos";
 function filledPrograms({ document, settings }: Inputs): readonly WrittenProgram[] {
   const { nodeBinary, nodeBinaryKind, nodeKind = nodeBinaryKind, programs: filled = [] } = settings;
   // The embedded kind runs another executable only as a named program.
-  const isOwn = nodeBinary !== undefined && nodeKind === EMBEDDED_KIND && nodeBinaryKind === EMBEDDED_KIND;
+  const isOwn = nodeBinary !== undefined && [nodeKind, nodeBinaryKind].every((kind) => nodeKindHas(kind, "isEmbedded"));
   const usual = isOwn ? ({ type: "file", name: nodeBinary } as const) : undefined;
   const written: readonly WrittenProgram[] = document.programs ?? (usual ? [{ name: "nomos-run", nodes: [] }] : []);
   return written.map((program) => ({
@@ -66,7 +66,7 @@ export function planPrograms(inputs: Inputs, nodeKind: string, roster: readonly 
   for (const { name, at } of inputs.settings.programs ?? []) inputs.sources.override(`programs.${name}`, at);
   const written = filledPrograms(inputs);
   const programs = written.map(({ name, source, patch, embeddedPatch = patch }): PlannedProgram => {
-    const configPatch = nodeKind === EMBEDDED_KIND && !source ? embeddedPatch : patch;
+    const configPatch = nodeKindHas(nodeKind, "isEmbedded") && !source ? embeddedPatch : patch;
     return { name, ...(source && { source }), ...(configPatch && { configPatch }) };
   });
   const nodes = roster.map((node): RosterEntry => {

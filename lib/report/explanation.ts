@@ -9,6 +9,7 @@ import { versionsIn } from "../diagnosis/versions.ts";
 import type { Warning } from "../diagnosis/warnings.ts";
 import { few, shortIds } from "../diagnosis/words.ts";
 import { atTime } from "../evidence/text.ts";
+import { isSteps } from "../model/steps.ts";
 import type { RunReport } from "../run/run-report.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
 import { isUnfinished } from "../run/unfinished.ts";
@@ -36,7 +37,7 @@ export function reasonsFor(
   const hasFailed = step !== null || report.expectations.some(({ outcome }) => outcome === "failed");
   const judged = ["failed", "inconclusive", ...(hasFailed ? [] : ["passed"])]
     .flatMap((wanted) => report.expectations.filter(({ outcome }) => outcome === wanted))
-    .filter(({ kind }) => step === null || kind !== "steps");
+    .filter(({ kind }) => step === null || !isSteps({ kind }));
   const versions = hasFailed || report.errors.length > 0 ? versionsIn(history) : [];
   const reasons = [
     ...(step ? [{ title: step.title, culprits: step.lines }] : []),

@@ -5,6 +5,7 @@ import { findWindow } from "../evidence/folds/window.ts";
 import { latencyFigures } from "../evidence/latency.ts";
 import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
 import type { RunEvent } from "../model/events.ts";
+import { isExpectationThat } from "../model/traits.ts";
 import type { Figure, Margin } from "../model/verdict.ts";
 import type { RunReport } from "../run/run-report.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
@@ -66,10 +67,11 @@ const SUFFIXES = [
 
 /** Returns the name and the unit of a figure or a limit. An unknown identifier is split into words. */
 export function labelOf(id: string, owner?: Owner): Pick<ShownFigure, "name" | "unit"> {
-  if (owner?.kind === "thresholds") return thresholdLabel(id);
+  if (owner && isExpectationThat("limitsFigures")(owner)) return thresholdLabel(id);
   // These identifiers are queries and patterns that the user wrote.
-  if (!/^[a-z][A-Za-z0-9]*$/.test(id) || owner?.kind === "promql") return { name: id, unit: "" };
-  if (owner?.kind === "transaction-throughput" && (id === "rate" || id === "atLeast")) {
+  if (!/^[a-z][A-Za-z0-9]*$/.test(id) || (owner && isExpectationThat("runsQueries")(owner)))
+    return { name: id, unit: "" };
+  if (owner && isExpectationThat("limitsRate")(owner) && (id === "rate" || id === "atLeast")) {
     const unit = owner.figures["per"] === "block" ? "tx/block" : "tx/s";
     return { name: id === "rate" ? "throughput" : "minimum throughput", unit };
   }
@@ -78,7 +80,7 @@ export function labelOf(id: string, owner?: Owner): Pick<ShownFigure, "name" | "
   if (typeof known === "object") return { name: known[0], unit: known[1] };
   const [, measure, rank = ""] = /^(inclusion|arrival)(P\d+|Max)Ms$/.exec(id) ?? [];
   if (measure === undefined) return { name: known ?? wordsOf(id.slice(0, id.length - suffix.length)), unit };
-  const latency = owner?.kind === "data-availability" ? "blob latency" : "latency";
+  const latency = owner && isExpectationThat("judgesBlobs")(owner) ? "blob latency" : "latency";
   return { name: `${wordsOf(rank)} ${measure === "arrival" ? "block propagation" : latency}`, unit };
 }
 

@@ -1,6 +1,6 @@
 import { counted } from "../evidence/text.ts";
 import { standingOf } from "../model/standing.ts";
-import { STEPS } from "../model/steps.ts";
+import { isSteps } from "../model/steps.ts";
 import type { Verdict } from "../model/verdict.ts";
 import type { RunReport } from "../run/run-report.ts";
 import { type Comparison, outcomeOf } from "./comparison.ts";
@@ -115,7 +115,7 @@ function annotations(report: WatchedRun, { siteOf }: Pick<RunHeader, "siteOf">):
     .filter(({ outcome }) => outcome !== "passed")
     .map(({ expectation, kind, outcome, summary, findings }) => {
       const level = outcome === "failed" ? "error" : "warning";
-      if (step && kind === STEPS) {
+      if (step && isSteps({ kind })) {
         const site = lineAt(step.source) ?? siteOf?.(expectation);
         return command(level, `${report.name}: ${step.title}`, site, step.lines.join("\n"));
       }

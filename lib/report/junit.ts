@@ -1,5 +1,5 @@
 import { standingOf } from "../model/standing.ts";
-import { STEPS } from "../model/steps.ts";
+import { isSteps } from "../model/steps.ts";
 import type { RunReport } from "../run/run-report.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
 import { type Comparison, newlyFails, outcomeOf } from "./comparison.ts";
@@ -118,7 +118,7 @@ function totalsOf(suites: readonly Suite[]) {
 function casesOf({ verdict, why, errors, expectations, step, workloads = [] }: WatchedRun): readonly TestCase[] {
   const judgedCases = expectations.map((judged): TestCase => {
     const plain = expectationCase(judged);
-    if (!step || judged.kind !== STEPS || judged.outcome === "passed") return plain;
+    if (!step || !isSteps(judged) || judged.outcome === "passed") return plain;
     const [message, ...seen] = step.lines;
     return { ...plain, message, details: [...seen, plain.details].join("\n"), source: step.source };
   });

@@ -2,6 +2,7 @@ import { formatDuration } from "../core/duration.ts";
 import { duration, seconds } from "../evidence/text.ts";
 import type { EventData, EventOf, RunEvent } from "../model/events.ts";
 import { standingOf } from "../model/standing.ts";
+import { faultHas } from "../model/traits.ts";
 import { printable } from "./printable.ts";
 import { shortIds } from "./shorten.ts";
 
@@ -66,7 +67,7 @@ export class Narrator {
     if (event.type === "node.answered") this.#excused.delete(event.node);
     if (event.type !== "node.reachable") return false;
     if (event.reachable) return this.#unreported.delete(event.node);
-    const isPaused = this.#detail !== "all" && this.#faultOn(event.node)?.kind === "pause";
+    const isPaused = this.#detail !== "all" && faultHas(this.#faultOn(event.node)?.kind, "freezes");
     if (isPaused || this.#excused.has(event.node)) this.#unreported.add(event.node);
     return this.#unreported.has(event.node);
   }
@@ -107,7 +108,7 @@ export class Narrator {
         if (event.by !== "fault") return eventLine(event);
         return this.steps.size > 0 || this.#faultOn(event.node) ? null : plain(`${event.node} started again`);
       case "fault.started":
-        return event.kind === "restart" || event.program || this.steps.size > 0 ? null : eventLine(event);
+        return faultHas(event.kind, "restartsAtOnce") || event.program || this.steps.size > 0 ? null : eventLine(event);
       case "fault.effective":
         return null;
       case "fault.healed":

@@ -4,7 +4,8 @@ import { foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
 import { failedStep } from "../evidence/folds/steps.ts";
 import type { RunEvent } from "../model/events.ts";
 import { type Standing, standingOf } from "../model/standing.ts";
-import { STEPS } from "../model/steps.ts";
+import { isSteps } from "../model/steps.ts";
+import { isExpectationThat } from "../model/traits.ts";
 import type { Place } from "../plan/call-site.ts";
 import { sourceSuffix } from "../run/own-error-text.ts";
 import type { ReportedError, RunReport } from "../run/run-report.ts";
@@ -57,7 +58,7 @@ export function resultsOf(
   // A step that is written wrongly is an error of the run, which gets the step's code.
   const stepError = errors.find(({ message }) => message === failedStep(events)?.ended?.failure?.seen);
   const workloads = workloadProblems(report, events).map(workloadResult);
-  const bad = expectations.filter(({ outcome, kind }) => outcome !== "passed" && !(step && kind === STEPS));
+  const bad = expectations.filter(({ outcome, kind }) => outcome !== "passed" && !(step && isSteps({ kind })));
   const machine = { outcome: "inconclusive", title: "the machine had problems", findings: trouble } as const;
   const failures = [
     ...(verdict === "inconclusive" && trouble.length > 0 ? [machine] : []),
@@ -66,7 +67,7 @@ export function resultsOf(
     ...bad.map((judged) => judgementFailure(judged, trouble)),
     ...errors.map((error) => ({ ...errorFailure(error), source: error === stepError ? step?.source : undefined })),
   ];
-  const withStep = (row: Row) => (step && row.judged?.kind === STEPS ? { ...row, text: step.title } : row);
+  const withStep = (row: Row) => (step && row.judged && isSteps(row.judged) ? { ...row, text: step.title } : row);
   const rank = ({ outcome }: Failure) => (outcome === verdict ? 0 : outcome === "inconclusive" ? 2 : 1);
   return {
     rows: [...expectations.map(rowOf).map(withStep), ...workloads.map(({ row }) => row)],
@@ -82,7 +83,7 @@ function rowOf(judged: JudgedExpectation): Row {
   const [near] = tight(limits).flatMap((margin) => limits.filter((limit) => limit === margin));
   if (near) return { name, outcome, judged, text: `near its limit: ${limitSentence(near)}`, isNear: true };
   // The summary of thresholds repeats their identifiers.
-  const isRaw = judged.kind === "thresholds" && limits.length === Object.keys(judged.limits).length;
+  const isRaw = isExpectationThat("limitsFigures")(judged) && limits.length === Object.keys(judged.limits).length;
   return {
     name,
     outcome,
@@ -112,7 +113,7 @@ function judgementFailure(judged: JudgedExpectation, trouble: readonly string[])
 
 /** Replaces the subjects of thresholds by their names. */
 function inWords(text: string, judged: JudgedExpectation): string {
-  if (judged.kind !== "thresholds") return text;
+  if (!isExpectationThat("limitsFigures")(judged)) return text;
   const subjects = Object.keys(judged.figures).toSorted((a, b) => b.length - a.length);
   return subjects.reduce((worded, id) => worded.replaceAll(id, () => labelOf(id, judged).name), text);
 }
@@ -147,7 +148,7 @@ function stepFailure(
 ): Failure | undefined {
   const step = failedStep(events);
   if (!step) return undefined;
-  const judged = expectations.find(({ kind }) => kind === STEPS);
+  const judged = expectations.find(isSteps);
   const { nodes = step.nodes, expected = "", seen = "" } = step.ended?.failure ?? {};
   const { first, quoted } = splitMessage(seen, undefined);
   // A step that threw an error expects nothing but its title.

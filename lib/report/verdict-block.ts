@@ -6,7 +6,7 @@ import { counted, names, seconds } from "../evidence/text.ts";
 import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
 import { quoteWord } from "../host/programs/command-words.ts";
 import type { RunEvent } from "../model/events.ts";
-import { STEPS } from "../model/steps.ts";
+import { isSteps } from "../model/steps.ts";
 import { nodesText } from "../plan/check-program.ts";
 import { fittedTexts } from "../plan/fit.ts";
 import type { RunReport } from "../run/run-report.ts";
@@ -214,7 +214,7 @@ function reasonOf({ verdict, why, errors }: RunReport, { rows }: Results, events
   const step = failedStep(events);
   const deciding = rows
     .filter(({ outcome }) => outcome === verdict)
-    .map(({ name, judged }) => (step && judged?.kind === STEPS ? `step ${step.step}` : name));
+    .map(({ name, judged }) => (step && judged && isSteps(judged) ? `step ${step.step}` : name));
   const givenUp = events.flatMap((event) => (event.type === "warning" && event.gaveUp ? [event.text] : []));
   if (verdict === "error" && error) return [`${error.code} in ${error.stage}`, ...givenUp].join("; ");
   if (verdict === "passed" || deciding.length === 0) return why;

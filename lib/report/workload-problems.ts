@@ -1,6 +1,6 @@
 import { failedStep } from "../evidence/folds/steps.ts";
 import type { RunEvent } from "../model/events.ts";
-import { STEPS } from "../model/steps.ts";
+import { isSteps } from "../model/steps.ts";
 import type { Place } from "../plan/call-site.ts";
 import type { RunReport } from "../run/run-report.ts";
 
@@ -23,7 +23,7 @@ export function workloadProblems(
   const hasFailedStep = failedStep(events) !== undefined;
   const thrown = events
     .filter((event) => event.type === "workload.ended")
-    .filter(({ outcome, workload }) => outcome === "failed" && !(hasFailedStep && workload === STEPS))
+    .filter(({ outcome, workload }) => outcome === "failed" && !(hasFailedStep && isSteps({ kind: workload })))
     // A coded error of a workload is also an error of the run.
     .filter(({ why }) => errors.every(({ message }) => message !== why));
   // The run is inconclusive despite such an error only if the machine may have caused it.

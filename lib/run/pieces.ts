@@ -3,7 +3,7 @@ import { must } from "../core/errors.ts";
 import type { Expectation } from "../model/expectation.ts";
 import type { Plan, PlannedPiece } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
-import { STEPS } from "../model/steps.ts";
+import { isSteps } from "../model/steps.ts";
 import type { Workload } from "../model/workload.ts";
 import type { Customs } from "../plan/written.ts";
 
@@ -27,7 +27,7 @@ export interface PlannedExpectation {
 /** Creates the plan's workloads in the plan's order, except for its steps. */
 export function makeWorkloads(plan: Plan, registry: Registry, customs: CustomPieces): readonly Workload[] {
   return plan.workloads
-    .filter(({ kind }) => kind !== STEPS)
+    .filter((piece) => !isSteps(piece))
     .map((piece) =>
       piece.custom
         ? must(customs.workloads.get(piece.name), `custom workload ${piece.name}`)

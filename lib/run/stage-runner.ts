@@ -1,12 +1,12 @@
 import type { Clock } from "../core/clock.ts";
 import { errorText } from "../core/errors.ts";
 import { orAbort, withDeadline } from "../core/wait.ts";
-import { ATTACHED } from "../deployers/attached/attached.ts";
 import { slownessMs } from "../faults/slowness.ts";
 import { genesisDelayMs } from "../model/chain-definition.ts";
 import type { EventSink } from "../model/events.ts";
 import type { NodeKind } from "../model/node-kind.ts";
 import type { Plan } from "../model/plan.ts";
+import { runsIn } from "../model/traits.ts";
 import type { Forecast } from "../model/workload.ts";
 import { asCoded, hasCode } from "./coded.ts";
 
@@ -132,7 +132,7 @@ export function stageDeadlines(plan: Plan, forecast: Forecast, nodeKind: NodeKin
   // Otherwise a node restarts inside its pod, and a hung node needn't hold up the verdict for that long.
   const replacesPods = plan.kubernetes?.outages === "pod" || plan.programs !== undefined;
   // An attached run first reads the k blocks that aren't final.
-  const recentMs = plan.deployer === ATTACHED ? plan.consensus.k * FAR_BLOCK_MS : 0;
+  const recentMs = runsIn(plan.deployer, "a foreign network") ? plan.consensus.k * FAR_BLOCK_MS : 0;
   // Each service may need an image that is built first.
   const imagesMs = 60_000 * (plan.services?.length ?? 0);
   const nextBlockMs = Math.max(60 * slot, 1_000 * Math.floor((LONGEST_GAP * forecast.blockIntervalMs) / 1_000));

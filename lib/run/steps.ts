@@ -1,6 +1,7 @@
 import { must } from "../core/errors.ts";
 import { nodeFolder } from "../deployers/managed/node-files.ts";
-import { STEPS } from "../model/steps.ts";
+import { isSteps, STEPS } from "../model/steps.ts";
+import { runsIn } from "../model/traits.ts";
 import type { Workload } from "../model/workload.ts";
 import { StepFailure } from "../steps/failure.ts";
 import { StepRunner, type StepsFunction } from "../steps/steps.ts";
@@ -38,7 +39,7 @@ export function stepRunner(run: Run, network: Network, driveEnds: number, signal
     ...(ownsNodes && !deployer.simulate && { watchOwnWork }),
     lookMs: deployer.simulate ? plan.consensus.slotMs / SIMULATED_LOOKS : LOOK_MS,
     outside: outside ?? ((work) => work()),
-    folderOf: (node) => (deployer.name === "local" ? nodeFolder(folder.path, node) : undefined),
+    folderOf: (node) => (runsIn(deployer.name, "processes") ? nodeFolder(folder.path, node) : undefined),
     ...(!deployer.simulate && {
       openCommands(name: string) {
         network.commandFiles.add(name);
@@ -53,7 +54,7 @@ export function stepRunner(run: Run, network: Network, driveEnds: number, signal
 
 /** Returns true if a workload beside the steps may start and stop nodes. */
 function mayControl({ plan, registry }: Run): boolean {
-  const others = plan.workloads.filter(({ kind }) => kind !== STEPS);
+  const others = plan.workloads.filter((piece) => !isSteps(piece));
   return others.some(({ custom, kind }) => custom || registry.workloads.get(kind)?.controlsNodes !== undefined);
 }
 

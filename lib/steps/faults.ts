@@ -25,6 +25,7 @@ import { occurrence, type PlannedFault } from "../faults/schedule.ts";
 import { checkServiceTargets } from "../faults/services.ts";
 import { programsIn } from "../model/programs.ts";
 import { STEPS } from "../model/steps.ts";
+import { faultHas, isExpectationThat } from "../model/traits.ts";
 import type { Objection } from "../model/workload.ts";
 import { checkKeys } from "./check.ts";
 import { argument, StepFailure, wrongUse } from "./failure.ts";
@@ -79,7 +80,7 @@ export function stepFaults(tools: StepTools): StepFaults {
       const options = readFault(tools, kind, written);
       const faults = drawFaults(tools, id, options);
       // Without `for`, only the steps decide how long the fault lasts.
-      const isOpen = meanwhile !== undefined && !("for" in written) && kind !== "flap";
+      const isOpen = meanwhile !== undefined && !("for" in written) && !faultHas(kind, "endsByItself");
       if (!isOpen) refuse(tooLong(tools, faults));
       const nodes = [...new Set(faults.flatMap(({ targets }) => targets))];
       const time = !isOpen && "forMs" in options ? ` for ${formatDuration(options.forMs)}` : "";
@@ -144,7 +145,7 @@ function drawFaults({ ctx }: StepTools, id: string, options: FaultOptions): read
 }
 
 function tooLong({ ctx: { nodeKind, plan } }: StepTools, faults: readonly PlannedFault[]): readonly Objection[] {
-  if (plan.expectations.some(({ kind }) => kind === "divergence")) return [];
+  if (plan.expectations.some(isExpectationThat("expectsForks"))) return [];
   return [...checkSilence(faults, plan, nodeKind), ...checkCuts(faults, plan, nodeKind)];
 }
 

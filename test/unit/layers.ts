@@ -67,7 +67,7 @@ export const LAYERS: readonly Layer[] = [
   {
     name: "host",
     content: "this machine: processes and their guardian, files, run folders",
-    packages: ["tar", "zx"],
+    packages: ["tar", "valibot", "zx"],
   },
   { name: "loader", content: "finds, compiles and loads scenario files", packages: ["get-tsconfig"] },
   { name: "docker", content: "the Docker Engine: containers, images, logs", packages: ["dockerode", "tar"] },

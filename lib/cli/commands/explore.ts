@@ -3,7 +3,8 @@ import { resolve as absolute } from "node:path";
 import { attempt } from "../../host/files/attempt.ts";
 import { readTarget } from "../../loader/loader.ts";
 import type { Registry } from "../../model/registry.ts";
-import { DEFAULT_NODE_KIND, type Settings } from "../../plan/choose.ts";
+import { nodeKindHas } from "../../model/traits.ts";
+import { type Settings } from "../../plan/choose.ts";
 import { problemLine, RefusedPlan } from "../../plan/problem.ts";
 import { type ResolvedPlan, resolve } from "../../plan/resolve.ts";
 import type { WrittenPlan } from "../../plan/written.ts";
@@ -107,7 +108,7 @@ export const exploreCommand: CommandDetail = {
 
 function simulatedIfPossible(written: WrittenPlan, settings: Settings, registry: Registry): ResolvedPlan {
   const usual = resolve(written, settings, registry);
-  if (usual.sources.overrideOf("deployer") || usual.plan.nodeKind !== DEFAULT_NODE_KIND) return usual;
+  if (usual.sources.overrideOf("deployer") || !nodeKindHas(usual.plan.nodeKind, "isEmbedded")) return usual;
   try {
     return resolve(written, { ...settings, deployer: "sim" }, registry);
   } catch (thrown) {

@@ -7,6 +7,7 @@ import { attempt, codedErrorOf } from "../../host/files/attempt.ts";
 import { wallNow } from "../../host/machine/system-clock.ts";
 import { listRuns } from "../../host/processes/runs.ts";
 import { dropLatest } from "../../host/run-folder/latest.ts";
+import { runsIn } from "../../model/traits.ts";
 import { printable } from "../../report/printable.ts";
 import { type RunReport, readReport } from "../../run/run-report.ts";
 import type { Arguments } from "../arguments.ts";
@@ -39,7 +40,7 @@ export const pruneCommand: CommandDetail = {
     const { keep, olderThanMs } = readRule(args);
     const out = outFolder(args, world);
     const isDry = args.has("dry-run");
-    const runs = runsIn(join(out, "runs"));
+    const runs = runFolders(join(out, "runs"));
     const alive = new Set(listRuns().map(({ runId }) => runId));
     const now = wallNow();
     const deleted: string[] = [];
@@ -84,7 +85,7 @@ function readRule(args: Arguments): { readonly keep: number; readonly olderThanM
 }
 
 /** Lists the run folders, newest first. Links and other folders aren't ours to delete. */
-function runsIn(runs: string): readonly { readonly folder: string; readonly at: number }[] {
+function runFolders(runs: string): readonly { readonly folder: string; readonly at: number }[] {
   return (attempt(() => readdirSync(runs, { withFileTypes: true }), ["ENOENT", "ENOTDIR"]) ?? [])
     .filter((entry) => entry.isDirectory() && isProvenRun(join(runs, entry.name)))
     .map(({ name }) => ({ folder: join(runs, name), at: madeAt(join(runs, name)) }))
@@ -109,7 +110,7 @@ function reasonToKeep(report: RunReport | null, isAlive: boolean, silentMs: numb
   if (isAlive) return "it still has processes";
   if (report === null) return silentMs < SILENT_MS ? "it has no verdict yet, and may still be running" : undefined;
   // `down` and `attach` need the folder, and containers and pods aren't among this machine's processes.
-  const mayBeUp = report.kept && report.takenDownAt === undefined && report.deployer !== "local";
+  const mayBeUp = report.kept && report.takenDownAt === undefined && !runsIn(report.deployer, "processes");
   return mayBeUp ? "its network was left up, so take it down first" : undefined;
 }
 

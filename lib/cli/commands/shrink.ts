@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { isAbsolute, resolve } from "node:path";
 import { CodedError } from "../../core/errors.ts";
 import { counted, duration } from "../../evidence/text.ts";
-import { DEFAULT_NODE_KIND } from "../../plan/choose.ts";
+import { nodeKindHas } from "../../model/traits.ts";
 import { withLaterOptions } from "../../plan/later-options.ts";
 import { printable, printableJson } from "../../report/printable.ts";
 import { documentOf, fixedSchedule, withFaults } from "../../search/document.ts";
@@ -114,7 +114,7 @@ function chosenFailure({ lock: { plan }, report, events }: RecordedRun, wanted: 
 function recordedProgram({ lock: { plan }, report: { nodeKind, nodeProgram } }: RecordedRun): string | undefined {
   if (plan.programs) return isUnnamed(plan) ? plan.programs[0]?.source?.name : undefined;
   const path = nodeProgram?.program ?? "";
-  return nodeKind !== DEFAULT_NODE_KIND && isAbsolute(path) && existsSync(path) ? path : undefined;
+  return !nodeKindHas(nodeKind, "isEmbedded") && isAbsolute(path) && existsSync(path) ? path : undefined;
 }
 
 /** @throws CodedError NR-CLI-VALUE */

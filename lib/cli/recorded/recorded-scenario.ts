@@ -4,7 +4,7 @@ import { CodedError } from "../../core/errors.ts";
 import { Secrets } from "../../core/secrets.ts";
 import { type KeptSources, sourcesOf } from "../../loader/kept-sources.ts";
 import { readTarget } from "../../loader/loader.ts";
-import { STEPS } from "../../model/steps.ts";
+import { isSteps } from "../../model/steps.ts";
 import type { PlanLock } from "../../plan/lock.ts";
 import type { Customs } from "../../plan/written.ts";
 import { printable } from "../../report/printable.ts";
@@ -65,7 +65,7 @@ export async function recordedScenario(wanted: Wanted, world: World): Promise<Re
   const { customs } = loaded.plan;
   const missing = (["expectations", "workloads"] as const)
     .flatMap((list) => plan[list].filter(({ custom, name }) => custom && !customs[list].has(name)))
-    .find(({ kind }) => kind !== STEPS || !customs.steps);
+    .find(({ kind }) => !isSteps({ kind }) || !customs.steps);
   if (missing) {
     throw new CodedError(
       "NR-EVIDENCE-SCENARIO",

@@ -12,6 +12,7 @@ import { packScenario } from "../../loader/bundle.ts";
 import { readTarget } from "../../loader/loader.ts";
 import type { EventSink, RunEvent } from "../../model/events.ts";
 import type { Plan } from "../../model/plan.ts";
+import { nodeKindHas } from "../../model/traits.ts";
 import { ENVIRONMENT, readEnvironment } from "../../plan/environment.ts";
 import { printable } from "../../report/printable.ts";
 import { InventoryBook } from "../../run/inventory.ts";
@@ -59,7 +60,7 @@ export function checkInCluster(
 }
 
 function checkNodes({ nodeKind, nodeSource, nodeFiles, programs = [] }: Plan, env: World["env"]): void {
-  if (nodeKind === "nomos") {
+  if (nodeKindHas(nodeKind, "needsProver")) {
     const message = "--in-cluster can't run nomos nodes, which need this machine's prover";
     throw optionError(message, "Leave out --in-cluster.");
   }
@@ -72,7 +73,7 @@ function checkNodes({ nodeKind, nodeSource, nodeFiles, programs = [] }: Plan, en
     throw optionError(message, "Give it as an image, or leave out --in-cluster.");
   }
   const hasImages = programs.length > 0 && programs.every(({ source }) => source);
-  if (nodeKind === "logos" && !hasImages && readEnvironment(env).values.nodeImage === undefined) {
+  if (nodeKindHas(nodeKind, "isReal") && !hasImages && readEnvironment(env).values.nodeImage === undefined) {
     const message = "--in-cluster can't use a node binary from this machine";
     throw optionError(message, "Set LOGOS_BLOCKCHAIN_NODE_IMAGE instead.");
   }

@@ -4,7 +4,7 @@ import { formatDuration, parseDuration } from "../../core/duration.ts";
 import { pause } from "../../core/wait.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import type { Plan } from "../../model/plan.ts";
-import { DEFAULT_NODE_KIND } from "../../plan/choose.ts";
+import { nodeKindHas } from "../../model/traits.ts";
 import { printable } from "../../report/printable.ts";
 import { every, fit } from "../../report/screen.ts";
 import type { Arguments } from "../arguments.ts";
@@ -91,7 +91,7 @@ export const JOBS_OPTION: OptionSpec = {
 /** Real nodes miss their slots if they have to share processors. */
 export function readJobs(args: Arguments, { nodeKind, topology }: Plan): number {
   const processors = availableParallelism();
-  const usual = nodeKind === DEFAULT_NODE_KIND ? processors : Math.floor(processors / topology.nodes.length);
+  const usual = nodeKindHas(nodeKind, "isEmbedded") ? processors : Math.floor(processors / topology.nodes.length);
   return Math.max(1, Math.min(processors, readCount(args, "jobs") ?? usual));
 }
 

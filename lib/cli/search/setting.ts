@@ -1,6 +1,7 @@
 import { must } from "../../core/errors.ts";
 import type { Plan } from "../../model/plan.ts";
-import { DEFAULT_DEPLOYER, DEFAULT_NODE_KIND } from "../../plan/choose.ts";
+import { nodeKindHas } from "../../model/traits.ts";
+import { DEFAULT_DEPLOYER } from "../../plan/choose.ts";
 import { withCustomNodeKind } from "../../plan/custom-node-kind.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import { SOURCE_FLAGS } from "../../plan/programs.ts";
@@ -63,7 +64,7 @@ export function flagsFor(
   const namesRealNodes = values.nodeBinary ?? values.validatorBinary ?? values.nodeImage ?? values.binariesTar;
   const { nodeSource = plan.nodeSource, nodeFiles = plan.nodeFiles } = nodeFoldersOf(args);
   const paths = Object.entries({ "node-bin": nodeBinary, "node-source": nodeSource, "node-files": nodeFiles });
-  const isKindClear = plan.customNodeKind || (plan.nodeKind === DEFAULT_NODE_KIND && !namesRealNodes);
+  const isKindClear = plan.customNodeKind || (nodeKindHas(plan.nodeKind, "isEmbedded") && !namesRealNodes);
   const sets = args.values("set").filter((set) => BORROWED.includes(set.replace(/^plan\./, "").split(".")[0] ?? ""));
   return [
     ...(plan.deployer === (values.deployer ?? DEFAULT_DEPLOYER) ? [] : ["--deployer", plan.deployer]),

@@ -17,7 +17,7 @@ import { type Autostart, type Boot, SECRET, SUPERVISOR_PORT } from "../../kubern
 import type { BoundNode } from "../../model/binding.ts";
 import type { PlannedNode, Role } from "../../model/plan.ts";
 import { isService } from "../../model/service.ts";
-import { DEFAULT_NODE_KIND } from "../../plan/choose.ts";
+import { nodeKindHas } from "../../model/traits.ts";
 import { DEFAULT_MEMORY_MIB } from "../managed/driver.ts";
 import type { PodImage } from "./node-images.ts";
 import { adaptTemplate } from "./pod-template.ts";
@@ -87,7 +87,7 @@ export function serviceOf(release: Release, node: PlannedNode, nodeKind: string)
   const named = Object.entries({ http: POD_PORTS.apiPort, testing: POD_PORTS.testingPort, peers: POD_PORTS.peerPort });
   const tcp = [...named, ["supervisor", SUPERVISOR_PORT]].map(([name, port]) => ({ name, port, protocol: "TCP" }));
   const udp = named.map(([name, port]) => ({ name: `${name}-udp`, port, protocol: "UDP" }));
-  const ports = nodeKind === DEFAULT_NODE_KIND && !isService(node) ? tcp : [...tcp, ...udp];
+  const ports = nodeKindHas(nodeKind, "isEmbedded") && !isService(node) ? tcp : [...tcp, ...udp];
   return kubeObject("Service", metadata, {
     spec: { selector: { [POD_LABEL]: metadata.name }, publishNotReadyAddresses: true, ports },
   });

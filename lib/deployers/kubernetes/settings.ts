@@ -7,7 +7,6 @@ import { KUBERNETES_DEFAULTS, type KubernetesSettings } from "../../model/kubern
 import type { NodeLimits, Plan } from "../../model/plan.ts";
 import { nodeKindHas } from "../../model/traits.ts";
 import { IN_IMAGES, KZG_FILE } from "../../nodes/nomos/places.ts";
-import { DEFAULT_NODE_KIND } from "../../plan/choose.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import { shown } from "../../plan/shown.ts";
 import { ownImage, type PodImage } from "./node-images.ts";
@@ -43,7 +42,7 @@ export async function podSettings(plan: PodPlan, env: Variables, clock: Clock): 
   return {
     ...settings,
     // Third-party node images usually run as root, and write outside their folder.
-    security: settings.security ?? (plan.nodeKind === DEFAULT_NODE_KIND ? "restricted" : "baseline"),
+    security: settings.security ?? (nodeKindHas(plan.nodeKind, "isEmbedded") ? "restricted" : "baseline"),
     // Large networks get more time, because a cluster creates only about four pods a second by default.
     timeoutMs: settings.timeoutMs + 250 * Math.max(0, plan.topology.nodes.length - 100),
     limits: plan.topology.limits ?? {},

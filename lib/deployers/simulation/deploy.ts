@@ -4,6 +4,7 @@ import type { Binding, BoundNode } from "../../model/binding.ts";
 import type { DeployContext } from "../../model/deployer.ts";
 import type { PlannedNode } from "../../model/plan.ts";
 import type { StartSettings } from "../../model/start-settings.ts";
+import { nodeKindHas } from "../../model/traits.ts";
 import { daLayout } from "../../nodes/reference/da-layout.ts";
 import { referenceKind } from "../../nodes/reference/kind.ts";
 import { patchedConfig, withSettings } from "../../nodes/reference/render.ts";
@@ -24,7 +25,7 @@ export interface SimulatedConfig {
  *   configuration invalid
  */
 export function configure({ plan, nodeKind, genesis }: DeployContext, binding: Binding): SimulatedConfig[] {
-  if (nodeKind.name !== referenceKind.name) {
+  if (!nodeKindHas(nodeKind.name, "isEmbedded")) {
     throw new CodedError("NR-SIM-NODE-KIND", `${nodeKind.name} nodes can't be simulated`, {
       hint: `Only ${referenceKind.name} nodes are part of this program. Run other kinds with --deployer local.`,
     });

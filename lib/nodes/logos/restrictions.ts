@@ -4,6 +4,7 @@ import { transactionInclusion } from "../../expectations/transaction-inclusion.t
 import { spaceRestarts } from "../../faults/checks/spacing.ts";
 import type { Plan, PlannedPiece } from "../../model/plan.ts";
 import { namedValues } from "../../model/plan-wallets.ts";
+import { isExpectationThat, isWorkloadThat } from "../../model/traits.ts";
 import type { Fit, Objection } from "../../model/workload.ts";
 import { figure } from "../../plan/shown.ts";
 import type { JsonObject } from "../../plan/written.ts";
@@ -50,9 +51,7 @@ function* roleObjections({ topology: { nodes }, workloads }: Plan): Iterable<Obj
   if (executors === 0) return;
   const message = `the plan has ${counted(executors, "executor")}, but logos nodes can only be validators`;
   // Blobs need an executor, so they must go too.
-  const blobs = workloads.some(({ kind }) => kind === "data-availability")
-    ? " and inscriptionsWith(...) for the blobs"
-    : "";
+  const blobs = workloads.some(isWorkloadThat("sendsBlobs")) ? " and inscriptionsWith(...) for the blobs" : "";
   const hint = `Use validators(${nodes.length}) without executors${blobs}, or ${EMBEDDED}.`;
   const rewrite = { from: executors, apply: withoutExecutors };
   const fits = [{ path: "topology.executors", to: 0, rewrite }];
@@ -109,11 +108,11 @@ function* genesisObjections(plan: Plan): Iterable<Objection> {
 function fewerWallets(plan: Plan): Fit[] {
   const { topology, wallets, workloads } = plan;
   const { length } = topology.nodes;
-  const inscribes = workloads.some(({ kind }) => kind === "inscriptions" || kind === "data-availability");
+  const inscribes = workloads.some(isWorkloadThat("inscribes"));
   const room = MAX_NOTES - 2 * length;
   const count = inscribes ? Math.ceil((room * 3) / 4) : room;
   const users = workloads
-    .filter(({ kind, custom, options }) => kind === "transactions" && !custom && Number(options["users"]) > count)
+    .filter((piece) => isWorkloadThat("pays")(piece) && Number(piece.options["users"]) > count)
     .map(({ name }) => ({ path: `workloads.${name}.options.users`, to: count, changesLoad: true }) as const);
   return [
     { path: "wallets.count", to: count, changesLoad: true },
@@ -124,14 +123,12 @@ function fewerWallets(plan: Plan): Fit[] {
 
 function workloadObjections({ workloads }: Plan): Objection[] {
   const hint = `Use inscriptionsWith(...) to write data to channels, or ${EMBEDDED}.`;
-  return workloads
-    .filter(({ kind, custom }) => kind === "data-availability" && !custom)
-    .map((workload) => {
-      const path = `workloads.${workload.name}`;
-      const rewrite = { from: "blobs", apply: (plan: Plan) => withInscriptions(plan, workload.name) };
-      const fits = [{ path, to: "inscriptions", changesLoad: true, rewrite } as const];
-      return { ...unsupported(path, "logos nodes don't store blobs", hint), fits };
-    });
+  return workloads.filter(isWorkloadThat("sendsBlobs")).map((workload) => {
+    const path = `workloads.${workload.name}`;
+    const rewrite = { from: "blobs", apply: (plan: Plan) => withInscriptions(plan, workload.name) };
+    const fits = [{ path, to: "inscriptions", changesLoad: true, rewrite } as const];
+    return { ...unsupported(path, "logos nodes don't store blobs", hint), fits };
+  });
 }
 
 /** Replaces a workload of blobs with one of inscriptions of the same rate and size, and judges those instead. */
@@ -144,7 +141,7 @@ function withInscriptions(plan: Plan, name: string): Plan {
   });
   const judges = (kind: string) => plan.expectations.some((one) => one.kind === kind && !one.custom);
   const expectations = plan.expectations.flatMap((expectation): PlannedPiece[] => {
-    if (expectation.kind !== "data-availability" || expectation.custom) return [expectation];
+    if (!isExpectationThat("judgesBlobs")(expectation)) return [expectation];
     const { kind, options } = transactionInclusion;
     return judges(kind) ? [] : [{ kind, name: kind, options: v.parse(options, {}) as JsonObject, custom: false }];
   });

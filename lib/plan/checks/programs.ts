@@ -1,6 +1,7 @@
 import { digestOf } from "../../core/canonical-json.ts";
 import type { PreparedProgram } from "../../model/node-program.ts";
 import type { Plan, PlannedProgram } from "../../model/plan.ts";
+import { runsIn } from "../../model/traits.ts";
 import type { Objection } from "../../model/workload.ts";
 import { DEFAULT_DEPLOYER } from "../choose.ts";
 import { unknownProgram } from "../programs.ts";
@@ -69,7 +70,7 @@ function checkSource(program: PlannedProgram, { deployer, nodeKind }: CheckConte
   if (!nodeKind.program.programSources?.includes(source.type)) {
     return refuse(`${nodeKind.name} nodes can't come from one`, `Name ${giveFile}`);
   }
-  if (source.type !== "image" || deployer.name !== DEFAULT_DEPLOYER) return [];
+  if (source.type !== "image" || !runsIn(deployer.name, "processes")) return [];
   return refuse("local processes can't use an image", `Use --deployer compose, or name ${giveFile}`);
 }
 

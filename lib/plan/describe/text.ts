@@ -5,7 +5,7 @@ import type { FoundProgram } from "../../model/node-program.ts";
 import type { Plan, PlannedNode, PlannedPiece } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import { startsWithRun } from "../../model/service.ts";
-import { FALSE_ALARM, hasLoad, hasSteps, STEPS } from "../../model/steps.ts";
+import { FALSE_ALARM, hasLoad, hasSteps, isSteps } from "../../model/steps.ts";
 import { type CapabilityRow, limitsText } from "../checks/capabilities.ts";
 import { fieldLabel, fittedTexts } from "../fit.ts";
 import { shortestRunMs } from "../forecast.ts";
@@ -231,7 +231,7 @@ function workloadEntries({ plan, forecast, customs }: ResolvedPlan, registry: Re
     known.map(({ piece, kind, options }) => [piece, kind.describe(options, plan, forecast, nodeKind)]),
   );
   return plan.workloads.map((piece) => {
-    if (piece.kind === STEPS) return [piece.name, STEPS_TEXT];
+    if (isSteps(piece)) return [piece.name, STEPS_TEXT];
     const needs = customs.workloads.get(piece.name)?.needs ?? [];
     const custom = [customText(piece), ...(needs.length > 0 ? [`needs ${needs.join(", ")}`] : [])];
     return [piece.name, described.get(piece) ?? custom];

@@ -1,7 +1,8 @@
 import type { History } from "../../diagnosis/history.ts";
 import { counted, names, seconds } from "../../evidence/text.ts";
 import type { Plan } from "../../model/plan.ts";
-import { hasSteps, STEPS } from "../../model/steps.ts";
+import { hasSteps, isSteps } from "../../model/steps.ts";
+import { isWorkloadThat } from "../../model/traits.ts";
 import type { RunRecord } from "../../run/start.ts";
 import { loadStages } from "../../traffic/transactions/load.ts";
 import { transactionsIn } from "../../traffic/transactions/options.ts";
@@ -49,7 +50,9 @@ function loadOf(plan: Plan, { transactions, blobs }: History): Words {
   const detail = sent.length > 0 ? `${sent.join(", ")} sent` : "";
   const options = transactionsIn(plan);
   if (!options) {
-    const others = plan.workloads.filter(({ kind }) => kind !== "chaos" && kind !== STEPS).map(({ name }) => name);
+    const others = plan.workloads
+      .filter(({ kind }) => !isWorkloadThat("injectsFaults")({ kind }) && !isSteps({ kind }))
+      .map(({ name }) => name);
     return { text: names(others) || (hasSteps(plan) ? "only steps" : "none"), detail };
   }
   const rates = loadStages(options).flatMap(({ rate, to }) => [rate, to]);

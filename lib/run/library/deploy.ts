@@ -2,7 +2,7 @@ import { digestOf } from "../../core/canonical-json.ts";
 import { ERROR_CODES, type ErrorCode } from "../../core/error-codes.ts";
 import { CodedError } from "../../core/errors.ts";
 import type { Registry } from "../../model/registry.ts";
-import { STEPS } from "../../model/steps.ts";
+import { isSteps } from "../../model/steps.ts";
 import type { ResolvedPlan } from "../../plan/resolve.ts";
 import type { WrittenPlan } from "../../plan/written.ts";
 import { boot } from "../conduct.ts";
@@ -100,7 +100,7 @@ function undriven(resolved: ResolvedPlan, registry: Registry): ResolvedPlan {
       ...[...customs.workloads.values()].flatMap((workload) => workload.expectations?.() ?? []),
     ].map(({ name }) => name),
   );
-  const expectations = plan.expectations.filter(({ kind, name }) => !brought.has(name) && kind !== STEPS);
+  const expectations = plan.expectations.filter(({ kind, name }) => !brought.has(name) && !isSteps({ kind }));
   const left = { ...plan, workloads: [], expectations };
   return { ...resolved, plan: left, digest: digestOf(left) };
 }

@@ -16,6 +16,7 @@ import { type EventSink, JudgementSchema, type RunEvent } from "../../model/even
 import type { Evidence, Expectation } from "../../model/expectation.ts";
 import { lotteryOf } from "../../model/node-kind.ts";
 import { standingOf } from "../../model/standing.ts";
+import { isExpectationThat } from "../../model/traits.ts";
 import { type Judgement, type Verdict, worstVerdict } from "../../model/verdict.ts";
 import type { Place } from "../../plan/call-site.ts";
 import { ownErrorPlace, ownErrorText } from "../own-error-text.ts";
@@ -200,7 +201,8 @@ export function worstOf(
   const givenUp = events.flatMap((event) => (event.type === "warning" && event.gaveUp ? [event.text] : []));
   if (verdict === "passed") {
     const untested = judged.filter(
-      ({ kind, figures }) => kind === "coverage" && (figures["skipped"] || figures["outages"]),
+      ({ kind, figures }) =>
+        isExpectationThat("countsSkippedFaults")({ kind }) && (figures["skipped"] || figures["outages"]),
     );
     const why = [passedText(judged), ...untested.map(({ summary }) => summary), ...givenUp].join("; ");
     return { verdict, why };

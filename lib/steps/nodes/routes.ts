@@ -2,6 +2,7 @@ import { REFUSALS } from "../../chain/http/refusal.ts";
 import { type Duration } from "../../core/duration.ts";
 import { CodedError, errorText } from "../../core/errors.ts";
 import type { NodeRequest, NodeResponse, Transport } from "../../model/node-client.ts";
+import { nodeKindHas } from "../../model/traits.ts";
 import { DEFAULT_NODE_KIND } from "../../plan/choose.ts";
 import { isPlainObject, readDuration } from "../../plan/read.ts";
 import { shown } from "../../plan/shown.ts";
@@ -61,7 +62,7 @@ export function nodeRoutes(tools: StepTools, name: string): NodeRoutes {
     new StepFailure({ nodes: [name], expected: `${name} to answer ${method} ${path} with success`, seen });
   const refused = (request: NodeRequest, { status, text }: NodeResponse) => {
     const [route = ""] = request.path.split("?");
-    if (tools.ctx.nodeKind.name === DEFAULT_NODE_KIND && text === REFUSALS.noRoute.text(route)) {
+    if (nodeKindHas(tools.ctx.nodeKind.name, "isEmbedded") && text === REFUSALS.noRoute.text(route)) {
       const hint =
         "Correct the path, or run real nodes with --node-bin. docs/background/embedded-node.md lists the routes.";
       return wrongUse(`${DEFAULT_NODE_KIND} nodes such as ${name} have no route ${route}`, hint);

@@ -1,5 +1,6 @@
 import type { Clock } from "../../core/clock.ts";
 import { askTool } from "../../host/programs/ask-tool.ts";
+import { runsIn } from "../../model/traits.ts";
 
 /** The backends that doctor can check. */
 export const BACKENDS = ["local", "compose", "kubernetes"] as const;
@@ -57,5 +58,5 @@ export function optional(finding: CheckResult): CheckResult {
 
 /** Normalises a backend's name: `--deployer` says `k8s` where doctor says `kubernetes`. */
 export function doctorName(backend: string | undefined): string {
-  return backend === "k8s" ? "kubernetes" : (backend ?? "local");
+  return runsIn(backend, "pods") ? "kubernetes" : (backend ?? "local");
 }

@@ -2,6 +2,7 @@ import type { NotePublicKey } from "../../chain/types.ts";
 import { must } from "../../core/errors.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { RunContext } from "../../model/run-context.ts";
+import { isWorkloadThat } from "../../model/traits.ts";
 import type { Objection } from "../../model/workload.ts";
 import { figure } from "../../plan/shown.ts";
 import { type TxSender } from "../senders.ts";
@@ -57,7 +58,7 @@ export function keptTxRate(users: number): number {
 export function checkKeptWallets(options: TransactionsOptions, plan: Plan, blockIntervalMs: number): Objection[] {
   const { nodeKind: kind, workloads } = plan;
   const wallets = plan.wallets.count;
-  const spare = workloads.some((workload) => workload.kind === "chaos") ? FAULT_FACTOR : 1;
+  const spare = workloads.some(isWorkloadThat("injectsFaults")) ? FAULT_FACTOR : 1;
   const found: Objection[] = [];
   const refuse = (path: string, message: string, hint: string) =>
     found.push({ code: "NR-PLAN-NODE-KIND", path, message, hint });
