@@ -141,6 +141,7 @@ export const ERROR_CODES = {
   "NR-NODE-ANSWER": { class: "error", title: "A node's response doesn't match its HTTP API" },
   "NR-NODE-CIRCUITS": { class: "error", title: "The nodes' proving circuits are missing or broken" },
   "NR-NODE-CONFIG": { class: "refused", title: "A node's configuration file is invalid" },
+  "NR-NODE-FORM": { class: "error", title: "A node answers in a form that nomos-run doesn't know" },
   "NR-NODE-KIND": { class: "refused", title: "Nodes of this kind don't support a request" },
   "NR-NODE-MISSING": { class: "error", title: "The node binary was not found on this machine" },
   "NR-NODE-PORT": { class: "error", title: "A node can't listen at its address" },

@@ -57,8 +57,16 @@ export interface Transport {
    * Absent if the backend can't watch nodes.
    */
   changed?(): Promise<void> | null;
+  /** Is told of an answer that lacks a field, or has it with another type. Set if the node's version may explain that. */
+  onUnknownForm?(route: string, difference: string): void;
   close(): Promise<void>;
 }
+
+/** When slot 0 began, in ms since 1970, and the length of slots. If that can't be read, the current slot hints at it. */
+export type ReportedSlots = { readonly chainStartMs: number } & (
+  | { readonly slotMs: number }
+  | { readonly slotMs: null; readonly slot: number }
+);
 
 /** Options of one call: the time limit for the answer (5 s by default) and a signal that cancels it. */
 export interface CallOptions {
@@ -170,7 +178,7 @@ export interface NodeClient {
   /** Lists notes and signs for the wallets of steps, for kinds whose nodes hold their keys. */
   readonly ledger?: LedgerClient;
   /** Returns the length of slots, and when slot 0 began in ms since 1970. Absent when the node kind can't tell. */
-  slots?(options?: CallOptions): Promise<{ readonly slotMs: number; readonly chainStartMs: number }>;
+  slots?(options?: CallOptions): Promise<ReportedSlots>;
   /** Returns the current slot by the node's own clock. Absent when only its metrics tell. */
   currentSlot?(options?: CallOptions): Promise<number>;
   /** Returns whether the node says that it waits for the genesis. Absent or null when the node can't tell. */

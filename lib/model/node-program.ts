@@ -4,6 +4,7 @@
  */
 
 import type { Genesis, HeaderId } from "../chain/types.ts";
+import type { CodedError } from "../core/errors.ts";
 import type { Binding, BoundNode } from "./binding.ts";
 import type { ChainBooks } from "./books.ts";
 import type { Capability } from "./capability.ts";
@@ -56,6 +57,8 @@ export interface BindContext {
   readonly needs: readonly Capability[];
   /** Starts to record metrics that nodes push. Resolves with null if they can't reach this process. */
   receiveMetrics(): Promise<MetricsUrlOf | null>;
+  /** Ends the run with an error, because it can't understand the nodes. Absent if there is no run. */
+  giveUp?(error: CodedError): void;
 }
 
 /** Files and command of a node's process. */
@@ -105,6 +108,8 @@ export interface FoundProgram {
   /** The path on this machine, or the name of the image. */
   readonly program: string;
   readonly version: string;
+  /** Set if nomos-run doesn't know this version, and has only probed it. */
+  readonly isUntried?: boolean | undefined;
 }
 
 /** One of the plan's named programs, as it was found. */

@@ -54,5 +54,6 @@ function refusal({ name }: Plan, problems: readonly Problem[]): RefusedPlan {
 
 /** Names the nodes of a run, such as `logos nodes, /usr/bin/logos-blockchain-node 0.3.6`. */
 export function nodesText(kind: string, found: FoundProgram | undefined): string {
-  return found ? `${kind} nodes, ${found.program} ${found.version}` : `${kind} nodes`;
+  if (!found) return `${kind} nodes`;
+  return `${kind} nodes, ${found.program} ${found.version}${found.isUntried ? " (an untried version)" : ""}`;
 }

@@ -100,7 +100,7 @@ export const RunReportSchema = v.object({
   seed: text,
   deployer: text,
   nodeKind: text,
-  nodeProgram: v.optional(v.object({ program: text, version: text })),
+  nodeProgram: v.optional(v.object({ program: text, version: text, isUntried: v.optional(v.boolean()) })),
   fitted: v.optional(v.array(FittedSchema)),
   profile: text,
   planDigest: text,

@@ -17,8 +17,12 @@ export type Build = keyof typeof BUILDS;
 
 /** Writes a build as a program of its own, and returns its path. */
 export function writeBuild(folder: string, build: Build): string {
-  const path = join(folder, `logos-blockchain-node-${build}`);
-  const variables = Object.entries(BUILDS[build]).map(([name, value]) => `${name}=${value}`);
+  return writeStandIn(join(folder, `logos-blockchain-node-${build}`), BUILDS[build]);
+}
+
+/** Writes a program that runs the stand-in with these variables, and returns its path. */
+export function writeStandIn(path: string, env: Readonly<Record<string, string>>): string {
+  const variables = Object.entries(env).map(([name, value]) => `${name}='${value}'`);
   writeFileSync(path, `#!/bin/sh\nexport ${variables.join(" ")}\nexec "${STAND_IN}" "$@"\n`, { mode: 0o755 });
   return path;
 }

@@ -84,6 +84,8 @@ const MIN_SLOTS = 4;
 const GROWTH_TIMEOUT_SLOTS = 40;
 /** The measured slot duration may differ from the planned one by up to this factor. */
 const TOLERANCE = 1.5;
+/** The clocks of this machine and of a node may differ by this much. */
+const CLOCKS_APART_MS = 5_000;
 
 /**
  * Finds out when slot 0 began. If the node doesn't report it, estimates it from the arrival of new blocks: none can
@@ -99,6 +101,12 @@ export async function findChainStart(
   signal: AbortSignal,
 ): Promise<number> {
   const reported = await client.slots?.({ signal });
+  if (reported?.slotMs === null) {
+    const elapsed = wallNow() - reported.chainStartMs;
+    const isFar = Math.abs(Math.max(0, elapsed) - reported.slot * slotMs) > slotMs + CLOCKS_APART_MS;
+    if (isFar) throw otherSlots(`about ${formatDuration(Math.round(elapsed / (reported.slot + 0.5)))}`, slotMs);
+    return reported.chainStartMs;
+  }
   if (reported) {
     if (reported.slotMs !== slotMs) throw otherSlots(formatDuration(reported.slotMs), slotMs);
     return reported.chainStartMs;

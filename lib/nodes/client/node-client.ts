@@ -8,6 +8,7 @@ import { StatusError } from "../../model/status-error.ts";
 import { finalStreamOf } from "./final-stream.ts";
 import { FOREIGN_BLOCK } from "./foreign-block.ts";
 import { outlineOf, wholeTx } from "./outline.ts";
+import { unknownForm } from "./unknown-form.ts";
 
 const DEFAULT_TIMEOUT_MS = 5_000;
 /** A node responds once every subnetwork has its share. With the default slot length, it gives up after 20 s. */
@@ -159,6 +160,8 @@ export class Caller {
     try {
       return { value: readAnswer(route, response.text) };
     } catch (error) {
+      const difference = this.transport.onUnknownForm && unknownForm(route, response.text);
+      if (difference) this.transport.onUnknownForm?.(`${method} ${route.path}`, difference);
       throw this.malformed(route, `${errorText(error)}; received ${quote(response.text)}`);
     }
   }

@@ -1,4 +1,4 @@
-import { must } from "../../core/errors.ts";
+import { CodedError, must } from "../../core/errors.ts";
 import { type Binding, boundNode } from "../../model/binding.ts";
 import type { ChainBooks, Funding } from "../../model/books.ts";
 import type { BindContext, BoundNodes } from "../../model/node-program.ts";
@@ -10,12 +10,13 @@ import { quic } from "../real/network.ts";
 import { timeServerFor } from "../real/time.ts";
 import { type Tracing, tracingOfNode } from "../real/tracing.ts";
 import { logosBooks } from "./books.ts";
-import type { Build } from "./builds.ts";
+import { type Build, labelOf } from "./builds.ts";
 import { createLogosClient } from "./client.ts";
 import { machineConfig } from "./config.ts";
 import { START } from "./files.ts";
 import { withFundings } from "./fundings.ts";
 import { nodeKeys } from "./keys.ts";
+import { overlaid } from "./overlaid.ts";
 import { addressOf, dialConfig, downloadConfig, isConfined, peeringConfig } from "./peering.ts";
 
 /** A plan, and the programs that were found for it. */
@@ -47,6 +48,14 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
   const tell = (funding: Funding) => {
     for (const listener of listeners) listener(funding);
   };
+  /** The build with which each node was last started. */
+  const running = new Map<string, Build>();
+  const unknownFormOf = (node: string) => (route: string, difference: string) => {
+    const build = labelOf(running.get(node) ?? first.build);
+    const message = `${build} answers ${route} in an unknown form: ${difference} (asked of ${node})`;
+    const hint = "This says nothing about the node: nomos-run must learn the form. Please report it with this message.";
+    context.giveUp?.(new CodedError("NR-NODE-FORM", message, { hint }));
+  };
   return {
     binding: startMs === undefined ? binding : { ...binding, chainStartMs: startMs },
     genesisId,
@@ -70,6 +79,7 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
       const { peers, downloadFrom, args = [], patch } = settings;
       const program = programOf(plan, node, settings);
       const { build, chain } = defined.find((one) => one.build.named?.name === program?.name) ?? first;
+      running.set(name, build);
       const bound = boundNode(binding, name);
       const pushed = tracingOfNode(tracing, name, binding.runId, receiver);
       const server = bound.timeServer ?? timeServer;
@@ -93,7 +103,10 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
       };
     },
 
-    connect: ({ name }, transport) => createLogosClient(name, withFundings(name, transport, tell), idOf(name)),
+    connect({ name }, transport) {
+      const watched = overlaid(withFundings(name, transport, tell), { onUnknownForm: unknownFormOf(name) });
+      return createLogosClient(name, watched, idOf(name));
+    },
 
     books: async () => (books ??= logosBooks({ plan, dialect: first.build.dialect, chain: first.chain, onFunded })),
   };

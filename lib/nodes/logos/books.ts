@@ -8,6 +8,7 @@ import type { CallOptions } from "../../model/node-client.ts";
 import type { Json, Plan } from "../../model/plan.ts";
 import { Caller } from "../client/node-client.ts";
 import { get } from "../real/client.ts";
+import { withOwnIds } from "./declaration-ids.ts";
 import { decodeBlock, decodeGenesis, WHOLE_BLOCK } from "./decode.ts";
 import type { ChainFiles } from "./definition.ts";
 import type { Dialect, KeyRule, NodeDialect } from "./dialect.ts";
@@ -45,16 +46,19 @@ export function logosBooks({ plan, dialect, chain, onFunded }: Network): ChainBo
   const accounts = accountsOf(plan, dialect.keyRule);
   const prices: Prices = new BoundedMap(PRICED_BLOCKS);
   const isKnownBuild = chain.genesisId !== null;
+  // The sources of releases with eras don't show how they derive the id of a declaration.
+  const aliases = "layout" in dialect && !dialect.layout.hasEras ? null : new Map<string, string>();
   return {
     genesis,
     accounts,
     mempoolKnowsChain: false,
     hasRewards: true,
-    declarationsLapse: !("deployment" in dialect) || dialect.deployment === "retention",
+    declarationsLapse: !("layout" in dialect) || dialect.layout.hasRetention === true,
     ...(!isKnownBuild && { limits: "fees are not judged, because this build may count gas differently" }),
     onFunded,
     readerOf(node) {
-      const reader = readerOf(node, isKnownBuild ? prices : null);
+      const asked = readerOf(node, isKnownBuild ? prices : null);
+      const reader = aliases ? withOwnIds(asked, new Caller(node.planned.name, node.client.transport), aliases) : asked;
       const own = accounts.filter(({ keeper }) => keeper === node.planned.name);
       return isKnownBuild ? reader : { ...reader, whyForeign: (options) => whyForeign(reader, own, minted, options) };
     },

@@ -60,11 +60,7 @@ export function createLogosClient(node: string, transport: Transport, peer?: str
       return wallet && BigInt(wallet.balance);
     },
 
-    async slots(options) {
-      const time = await caller.call(LOGOS_ROUTES.time, {}, options);
-      return { slotMs: time.slot_duration_ms, chainStartMs: time.genesis_time_unix_ms };
-    },
-
+    slots: (options) => caller.call(LOGOS_ROUTES.time, {}, options),
     currentSlot: async (options) => (await caller.call(LOGOS_ROUTES.slot, {}, options)).current_slot,
     peerIds: async (options) => (await caller.call(LOGOS_ROUTES.peers, {}, options)).connected_peers,
     dial: async (addr, options) => void (await caller.call(LOGOS_ROUTES.dial, { addr }, options)),
@@ -102,7 +98,7 @@ function walletOf(caller: Caller): NodeWallet {
       const funded = await caller.tryCall(LOGOS_ROUTES.fund, fund, { timeoutMs: WALLET_TIMEOUT_MS, ...options });
       if ("refused" in funded) return refused(funded.refused);
       const { funded_tx, transfer_proof } = funded.value;
-      const tx = transactionHash(funded_tx.ops);
+      const tx = transactionHash(funded_tx);
       const signature = bytesToHex(channelSigner().sign(hexToBytes(tx)));
       const signed = { mantle_tx: funded_tx, ops_proofs: [{ Ed25519Sig: signature }, transfer_proof] };
       const answer = await caller.tryCall(LOGOS_ROUTES.submit, signed, options);

@@ -1,6 +1,7 @@
 import { Writer } from "../../chain/encoding.ts";
 import type { Hex32 } from "../../chain/types.ts";
 import { hexToBytes } from "../../core/bytes.ts";
+import type { Json } from "../../model/plan.ts";
 import { quic } from "../real/network.ts";
 import type { KeyedNode } from "./config.ts";
 import { domainHash } from "./transaction.ts";
@@ -36,9 +37,12 @@ export function encodeDeclaration(declared: Declared): Uint8Array {
   return out.id(declared.provider_id).id(declared.zk_id).id(declared.note).finish();
 }
 
-/** Returns the id of a node's declaration. The node needs it to prove its activity. */
-export function declarationId(node: KeyedNode): Hex32 {
-  return idOfDeclaration(declarationOf(node));
+/** The settings that tell a node its declaration, which it needs to prove its activity. Older nodes take the id. */
+export type ProviderSetting = "declaration" | "declaration_id";
+
+export function providerConfig(setting: ProviderSetting, node: KeyedNode): Json {
+  const declaration = declarationOf(node);
+  return { sdp: { [setting]: setting === "declaration" ? declaration : idOfDeclaration(declaration) } };
 }
 
 /** Returns the id of the declaration with these fields. */

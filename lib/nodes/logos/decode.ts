@@ -11,7 +11,7 @@ import { idOfDeclaration } from "./declarations.ts";
 import { DEPOSIT, INPUT_BYTES, INSCRIPTION, OUTPUT_BYTES, TRANSFER } from "./ledger.ts";
 import { createdNotes, outputId } from "./note-id.ts";
 import { transactionsSchema } from "./operations.ts";
-import { inscriptionId } from "./transaction.ts";
+import { headBytes, inscriptionId } from "./transaction.ts";
 
 /** Below these sums, a block has room for one more payment. They are about half of the node's limits. */
 const ROOMY = { gas: 1_500_000, bytes: 1_000_000, txs: 500 };
@@ -146,7 +146,7 @@ export function decodeBlock(
   prices: DecodedBlock["prices"],
 ): DecodedBlock {
   const used = { gas: 0, bytes: 0 };
-  const txs = transactions.map(({ mantle_tx: { hash, ops } }): DecodedTx => {
+  const txs = transactions.map(({ mantle_tx: { hash, ops, ...fork } }): DecodedTx => {
     const rewards = rewardsOf(events, hash);
     const priced = ops.map((op): Priced => {
       if (!CLAIMS.has(op.opcode)) return decodeOp(op);
@@ -155,8 +155,7 @@ export function decodeBlock(
       };
     });
     const gas = priced.reduce((sum, one) => sum + (one.gas ?? 0), 0);
-    // The first byte counts the operations.
-    const bytes = priced.reduce((sum, one) => sum + (one.bytes ?? 0), 1);
+    const bytes = priced.reduce((sum, one) => sum + (one.bytes ?? 0), headBytes(fork));
     used.gas += gas;
     used.bytes += bytes;
     const least = BigInt(gas) * BigInt(prices?.execution ?? 0) + BigInt(bytes) * BigInt(prices?.storage ?? 0);

@@ -4,9 +4,11 @@ import type { Json } from "../../model/plan.ts";
 import { isObject, merge } from "../merge.ts";
 import { epochConfig, type NetworkPlan } from "../real/network.ts";
 import { BLEND_FROM } from "../real/restrictions.ts";
+import { tagged } from "../real/yaml.ts";
 import type { Dialect } from "./dialect.ts";
+import { ECONOMY } from "./economy.ts";
 import type { GenesisBlock } from "./genesis.ts";
-import { hasRewards, rewardSettings } from "./mining.ts";
+import { POOL, rewardRates, rewardSettings } from "./mining.ts";
 import { LEARNING_RATE } from "./protocol.ts";
 
 /**
@@ -28,19 +30,17 @@ const BLEND_WORK = {
 export const EASY_BLEND_WORK = { ...BLEND_WORK, base_difficulty: 8 };
 /** Disables proof-of-work rewards, so that only stake produces blocks and income. */
 const NO_REWARD = {
-  reward_pool_genesis: 1_000_000_000,
-  epoch_reward_genesis: 1_000_000,
   minimum_difficulty: 19,
   ema_smoothing_factor: 9,
   ema_smoothing_precision: 10,
   target_claims_per_block: 100,
   rate_num: 0,
   rate_den: 1,
-  target_claim_per_block: 1,
   pow_share: 0,
   share_den: 100,
   slot_window: 100,
 };
+const FIRST_REWARD = { reward_pool_genesis: POOL, epoch_reward_genesis: 1_000_000, target_claim_per_block: 1 };
 
 /**
  * Returns the file that defines a chain. All nodes must get the same file: nodes with different parameters connect at
@@ -52,15 +52,24 @@ export function deploymentFile(dialect: Dialect, plan: NetworkPlan, chain: strin
   const eras = isObject(file) ? (file["eras"] ?? null) : null;
   if (!isObject(eras)) return file as object;
   // The keys of eras are numbers, which JSON can't express.
-  const numbered = Object.entries(eras).map(([key, era]) => [/^\d+$/.test(key) ? Number(key) : key, era] as const);
+  const numbered = Object.entries(eras).map(
+    ([key, era]) => [/^\d+$/.test(key) ? Number(key) : key, withTag(era, dialect.layout.eraTag)] as const,
+  );
   return { ...(file as object), eras: new Map(numbered) };
+}
+
+/** A patch may spell an era's tag, or leave it out so that it suits releases without one too. */
+function withTag(era: Json, tag: string | undefined): Json {
+  if (tag === undefined || !isObject(era)) return era;
+  const { [`!${tag}`]: inside, ...rest } = era;
+  return Object.keys(rest).some((key) => key.startsWith("!")) ? era : tagged(tag, merge(rest, inside));
 }
 
 function unpatched(dialect: Dialect, plan: NetworkPlan, chain: string, genesis: GenesisBlock): object {
   const blend = blendOf(dialect, plan.chain?.blend ?? NO_BLEND);
   const cryptarchia = consensusOf(dialect, plan);
-  const time = { slot_duration: slotOf(dialect, plan.consensus) };
-  if (dialect.deployment === "eras") {
+  const time = timeOf(dialect, plan.consensus);
+  if (dialect.layout.hasEras) {
     return { eras: { 0: { blend, cryptarchia, time } }, genesis_block: genesis.document };
   }
   const protocol = (name: string) => `/${chain}/${name}/1.0.0`;
@@ -77,14 +86,16 @@ function unpatched(dialect: Dialect, plan: NetworkPlan, chain: string, genesis: 
   };
 }
 
-function blendOf(dialect: Dialect, settings: BlendSettings): { readonly common: object; readonly core: object } {
+function blendOf({ layout }: Dialect, settings: BlendSettings): { readonly common: object; readonly core: object } {
   const common = { num_blend_layers: settings.layers, minimum_network_size: settings.minProviders };
   const scheduler = {
-    cover: { message_frequency_per_round: 1 },
+    cover: layout.statesEconomy
+      ? { message_frequency_per_round: fraction(1), replication_factor: 0 }
+      : { message_frequency_per_round: 1 },
     delayer: { maximum_release_delay_in_rounds: settings.maxDelaySlots },
   };
   const core = { scheduler, activity_threshold_sensitivity: 1 };
-  if (!hasRewards(dialect)) {
+  if (!layout.hasRewards) {
     return {
       common: { ...common, data_replication_factor: 0 },
       core: { ...core, minimum_messages_coefficient: 1, normalization_constant: 1.03 },
@@ -98,37 +109,40 @@ function blendOf(dialect: Dialect, settings: BlendSettings): { readonly common: 
       verification_rate_per_second: 156,
       edge_node_send_deadline_in_rounds: 1,
       core_handshake_deadline_in_rounds: 2,
+      ...(layout.statesEconomy && { expected_deliveries_per_observation_window: 60 }),
     },
   };
 }
 
-function consensusOf(dialect: Dialect, { consensus: { k, f }, chain }: NetworkPlan): object {
-  const { inactivityEpochs } = chain?.blend ?? NO_BLEND;
-  const { deployment } = dialect;
-  const service = {
-    inactivity_period: inactivityEpochs,
-    ...(deployment === "retention" && { retention_period: 1 }),
-    epoch: 0,
-  };
+function consensusOf({ layout }: Dialect, plan: NetworkPlan): object {
+  const { consensus, chain } = plan;
+  const service = { inactivity_period: (chain?.blend ?? NO_BLEND).inactivityEpochs };
+  const reward = layout.statesEconomy
+    ? { ...NO_REWARD, ...(chain?.mining && rewardRates(chain.mining, plan, NO_REWARD.target_claims_per_block)) }
+    : { ...NO_REWARD, ...FIRST_REWARD, ...(chain?.mining && rewardSettings(chain.mining)) };
   return {
     epoch_config: epochConfig(chain?.epoch),
-    security_param: k,
-    slot_activation_coeff: fraction(f),
+    security_param: consensus.k,
+    slot_activation_coeff: fraction(consensus.f),
     learning_rate: LEARNING_RATE,
-    sdp_config: { service_params: { BN: service }, min_stake: { threshold: 1, timestamp: 0 } },
-    ...((deployment === "uncles" || hasRewards(dialect)) && {
+    sdp_config: layout.statesEconomy
+      ? { service_params: [service], min_stake: { threshold: 1 } }
+      : {
+          service_params: { BN: { ...service, ...(layout.hasRetention && { retention_period: 1 }), epoch: 0 } },
+          min_stake: { threshold: 1, timestamp: 0 },
+        },
+    ...(layout.hasUncles && {
       uncle_reference_window_in_block: UNCLE_WINDOW,
-      pow_config: {
-        blend: chain?.blend ? EASY_BLEND_WORK : BLEND_WORK,
-        ...(hasRewards(dialect) && { reward: { ...NO_REWARD, ...(chain?.mining && rewardSettings(chain.mining)) } }),
-      },
+      pow_config: { blend: chain?.blend ? EASY_BLEND_WORK : BLEND_WORK, ...(layout.hasRewards && { reward }) },
     }),
+    ...(layout.statesEconomy && ECONOMY),
   };
 }
 
-/** Formats the slot length, which is always a whole number of seconds. */
-function slotOf({ second }: Dialect, { slotMs }: Consensus): string {
-  return second.replace("1", String(slotMs / 1_000));
+/** States the slot length, which is always a whole number of seconds. */
+function timeOf({ layout: { slot } }: Dialect, { slotMs }: Consensus): object {
+  const seconds = slotMs / 1_000;
+  return slot === 1 ? { slot_duration_in_seconds: seconds } : { slot_duration: slot.replace("1", String(seconds)) };
 }
 
 /** Converts a decimal to a fraction in lowest terms. */

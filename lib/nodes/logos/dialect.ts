@@ -10,16 +10,33 @@ export interface GenesisForm {
   readonly isVersioned: boolean;
   /** The field in which a declaration names the note that it locks. */
   readonly noteField: "locked_note_id" | "service_note_id";
+  /** Set if its transaction has a fork digest, which is all zeros. The chain's transactions then have one too. */
+  readonly hasForkDigest?: true;
+  /** Set if its inscription also has the pool of mining rewards, and the keys whose notes are no stake. */
+  readonly inscribesPool?: true;
+}
+
+/** The layout of the deployment file. */
+interface Layout {
+  /** Services have a retention period. */
+  readonly hasRetention?: true;
+  readonly hasUncles?: true;
+  /** Work can be rewarded. Other settings of Blend came with that. */
+  readonly hasRewards?: true;
+  /** Each era has its own parameters. */
+  readonly hasEras?: true;
+  /** The YAML tag that names the rules of an era. */
+  readonly eraTag?: "V1" | "V2";
+  /** The file states what were constants before: gas, the markets, the limits of blocks and their rewards. */
+  readonly statesEconomy?: true;
+  /** How the file spells a slot of one second. A number has a key of its own. */
+  readonly slot: "1.000000000" | "1s" | 1;
 }
 
 /** The configuration format that a node release expects. */
 export interface Dialect extends NodeDialect {
   readonly genesis: GenesisForm;
-  /**
-   * The layout of the deployment file, oldest first. Services lost their retention period. Then came uncle blocks, then
-   * rewards for work with other Blend settings, and then one set of parameters per era.
-   */
-  readonly deployment: "retention" | "plain" | "uncles" | "rewards" | "eras";
+  readonly layout: Layout;
 }
 
 /** A public key is the hash of its secret. Since November 2026, a nullifier key stands between the two. */
@@ -29,7 +46,7 @@ export type KeyRule = (typeof KEY_RULES)[number];
 /** The part of a dialect that concerns a node's own file and its API. It seldom changes. */
 export interface NodeDialect {
   readonly keyRule: KeyRule;
-  /** How the configuration files spell a duration of one second. */
+  /** How a node's own file spells a duration of one second. */
   readonly second: "1.000000000" | "1s";
   /** False if the node knows only gRPC for OTLP, and so has no setting for the protocol. */
   readonly choosesProtocol: boolean;
@@ -52,27 +69,48 @@ const USUAL: NodeDialect = { keyRule: "direct", second: "1.000000000", choosesPr
 /** The forms to try on a build whose genesis and deployment file come from elsewhere. */
 export const NODE_DIALECTS: readonly NodeDialect[] = [USUAL, { ...USUAL, second: "1s" }];
 
-const PLAIN: Dialect = { ...USUAL, genesis: V0_2_1, deployment: "plain" };
-const FIRST: Dialect = { ...PLAIN, genesis: V0_2_0, deployment: "retention", choosesProtocol: false, funds: false };
-/** No release has this form: it is that of the sources in August 2026. */
-const UNCLES: Dialect = { ...PLAIN, genesis: V0_3_0, deployment: "uncles" };
-const REWARDS: Dialect = { ...UNCLES, deployment: "rewards" };
-/** The duration format changed between two releases. The node's `--check-config` shows which one it accepts. */
-const ERAS: readonly Dialect[] = [
-  { ...PLAIN, genesis: V0_3_1, deployment: "eras" },
-  { ...PLAIN, genesis: V0_3_1, deployment: "eras", second: "1s" },
-];
+const PLAIN: Dialect = { ...USUAL, genesis: V0_2_1, layout: { slot: "1.000000000" } };
+const changed = (base: Dialect, layout: Partial<Layout>, rest: Partial<Dialect> = {}): Dialect => ({
+  ...base,
+  ...rest,
+  layout: { ...base.layout, ...layout },
+});
 
-/** The supported versions and their possible dialects, most likely first. */
-export const VERSIONS: ReadonlyMap<string, readonly Dialect[]> = new Map([
+const FIRST = changed(PLAIN, { hasRetention: true }, { genesis: V0_2_0, choosesProtocol: false, funds: false });
+/** No release has this form: it is that of the sources in August 2026. */
+const UNCLES = changed(PLAIN, { hasUncles: true }, { genesis: V0_3_0 });
+const REWARDS = changed(UNCLES, { hasRewards: true });
+const ERA = changed(REWARDS, { hasEras: true }, { genesis: V0_3_1 });
+/** The format of durations changed between two releases. The node's `--check-config` shows which one each file has. */
+const ERAS = [ERA, changed(ERA, { slot: "1s" }, { second: "1s" }), changed(ERA, { slot: "1s" })];
+const WITH_DIGEST: GenesisForm = { ...V0_3_1, hasForkDigest: true };
+const FORKS = ERAS.map((era) => changed(era, { eraTag: "V1" }, { genesis: WITH_DIGEST }));
+const ECONOMY = NODE_DIALECTS.map(({ second }) =>
+  changed(
+    ERA,
+    { eraTag: "V2", statesEconomy: true, slot: 1 },
+    { second, genesis: { ...WITH_DIGEST, inscribesPool: true } },
+  ),
+);
+
+/** The releases whose sources were read, oldest first, and their possible dialects, most likely first. */
+const RELEASES = new Map<string, readonly Dialect[]>([
   ["0.2.0", [FIRST]],
   ...["0.2.1", "0.2.2", "0.2.3", "0.2.4"].map((version) => [version, [PLAIN]] as const),
   // Early candidates of this release may still have the older form.
   ["0.3.0", [REWARDS, UNCLES]],
-  ...["0.3.1", "0.3.2", "0.3.3", "0.3.4", "0.3.5", "0.3.6"].map((version) => [version, ERAS] as const),
-  // Builds from source report this version.
-  ["0.0.0", [UNCLES, REWARDS, ...ERAS]],
+  ...["0.3.1", "0.3.2", "0.3.3", "0.3.4"].map((version) => [version, ERAS] as const),
+  // The release took back what this candidate had changed.
+  ["0.3.5-rc.1", FORKS],
+  ...["0.3.5", "0.3.6"].map((version) => [version, ERAS] as const),
+  ["0.4.0-rc.2", ECONOMY],
 ]);
+
+/** Builds from source report this version. */
+export const FROM_SOURCE = "0.0.0";
+
+/** Names the known releases in messages. */
+export const KNOWN_RELEASES = `${[...RELEASES.keys()][0]} to ${[...RELEASES.keys()].at(-1)}`;
 
 /**
  * The forms of the setting that makes a node push metrics: a mapping since 0.3.2, and a tagged variant before. The
@@ -81,7 +119,23 @@ export const VERSIONS: ReadonlyMap<string, readonly Dialect[]> = new Map([
 export const METRICS_FORMS = ["mapping", "variant"] as const;
 export type MetricsForm = (typeof METRICS_FORMS)[number];
 
-/** Returns the dialects of a version, ignoring a suffix such as `-rc.1`; undefined if it isn't supported. */
+const withoutSuffix = (version: string) => version.replace(/[-+].*$/, "");
+
+/** Returns the dialects of a version; undefined if it is unknown. A candidate counts as its release, if that is known. */
 export function dialectsOf(version: string): readonly Dialect[] | undefined {
-  return VERSIONS.get(version.replace(/[-+].*$/, ""));
+  if (withoutSuffix(version) === FROM_SOURCE) return [UNCLES, REWARDS, ...ERAS, ...ECONOMY, ...FORKS];
+  return RELEASES.get(version.replace(/\+.*$/, "")) ?? RELEASES.get(withoutSuffix(version));
+}
+
+/** Returns all dialects with a release that has them: first those up to this version, the nearest first, then the later. */
+export function dialectsNear(version: string): ReadonlyMap<Dialect, string> {
+  const isLater = (release: string) =>
+    withoutSuffix(release).localeCompare(withoutSuffix(version), "en", { numeric: true }) > 0;
+  const all = [...RELEASES];
+  const ordered = [...all.filter(([one]) => !isLater(one)).reverse(), ...all.filter(([one]) => isLater(one))];
+  const near = new Map<Dialect, string>();
+  for (const [release, dialects] of ordered) {
+    for (const dialect of dialects) near.set(dialect, near.get(dialect) ?? release);
+  }
+  return near;
 }

@@ -1,13 +1,11 @@
 import { must } from "../../core/errors.ts";
 import type { Binding } from "../../model/binding.ts";
-import { providersOf } from "../../model/chain-definition.ts";
 import type { RenderedFile } from "../../model/node-program.ts";
 import type { Json } from "../../model/plan.ts";
 import { merge } from "../merge.ts";
 import type { NetworkPlan } from "../real/network.ts";
 import { toYaml } from "../real/yaml.ts";
 import { keysConfig, placeConfig } from "./config.ts";
-import { declarationId } from "./declarations.ts";
 import type { Definition } from "./definition.ts";
 import type { Dialect, NodeDialect } from "./dialect.ts";
 import { underRule } from "./keys.ts";
@@ -60,9 +58,8 @@ export function nodeFiles(
     `the keys of ${name}`,
   );
   const others = nodes.filter((node) => node !== own);
-  const declared = providersOf(plan).includes(name) ? { sdp: { declaration_id: declarationId(own) } } : undefined;
   const keys = keysConfig(own.keys, underRule(walletKeys(plan), dialect.keyRule));
-  const config = [keys, declared, patch].reduce(merge, placeConfig(dialect, own, others)) as object;
+  const config = merge(merge(placeConfig(dialect, own, others), keys), patch) as object;
   return [
     { path: USER_FILE, content: toYaml(config) },
     { path: DEPLOYMENT_FILE, content: deployment },

@@ -2,6 +2,7 @@ import * as v from "valibot";
 import { hex32Schema } from "../../chain/json.ts";
 import type { Funding } from "../../model/books.ts";
 import type { NodeRequest, NodeResponse, Transport } from "../../model/node-client.ts";
+import { overlaid } from "./overlaid.ts";
 import { LOGOS_ROUTES } from "./routes.ts";
 
 const json = <T>(schema: v.GenericSchema<unknown, T>) => v.pipe(v.string(), v.parseJson(), schema);
@@ -19,12 +20,7 @@ export function withFundings(node: string, transport: Transport, tell: (funding:
     if (funding) tell(funding);
     return response;
   };
-  return new Proxy(transport, {
-    get(target, key) {
-      const member: unknown = key === "request" ? request : Reflect.get(target, key);
-      return typeof member === "function" ? member.bind(target) : member;
-    },
-  });
+  return overlaid(transport, { request });
 }
 
 function fundingIn(node: string, { path, body = "" }: NodeRequest, { text }: NodeResponse): Funding | null {

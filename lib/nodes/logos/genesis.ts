@@ -6,6 +6,7 @@ import { tagged } from "../real/yaml.ts";
 import type { KeyedNode } from "./config.ts";
 import { DECLARE_OPCODE, type Declared, declarationOf, encodeDeclaration } from "./declarations.ts";
 import type { GenesisForm } from "./dialect.ts";
+import { POOL } from "./mining.ts";
 import { noteId } from "./note-id.ts";
 import { domainHash } from "./transaction.ts";
 
@@ -27,6 +28,7 @@ const noProof = () => ({ pi_a: zeros(32), pi_b: zeros(64), pi_c: zeros(32) });
  * @param startS the time of slot 0, in seconds since 1970
  * @param notes at most 255, including the nodes' stakes
  * @param providers the nodes to declare for Blend. Each locks the note at its own position, which is its stake.
+ * @param pool the units for the rewards of miners, if the form has them
  */
 export function genesisBlock(
   form: GenesisForm,
@@ -34,9 +36,10 @@ export function genesisBlock(
   startS: number,
   notes: readonly JsonNote[],
   providers: readonly KeyedNode[] = [],
+  pool = POOL,
 ): GenesisBlock {
   const transfer = { inputs: [], outputs: notes };
-  const inscription = bytesToHex(parametersOf(form, chain, startS));
+  const inscription = bytesToHex(parametersOf(form, chain, startS, pool));
   const declared = providers.map((node, index) => ({ node, note: noteId({ inputs: [], outputs: notes }, index) }));
   const ops = [
     { opcode: 0, payload: transfer },
@@ -46,10 +49,12 @@ export function genesisBlock(
       payload: { ...declarationOf(node), [form.noteField]: note },
     })),
   ];
+  const fork = form.hasForkDigest && ZERO_ID;
   const roots = genesisRoots(
     notes,
     inscription,
     declared.map(({ node, note }) => ({ ...declarationOf(node), note })),
+    fork,
   );
   const isList = form.root === "body_root";
   const root = roots[form.root];
@@ -74,7 +79,7 @@ export function genesisBlock(
       ...(isList && { uncle_headers: [] }),
       transactions: [
         {
-          mantle_tx: { ops },
+          mantle_tx: { ...(fork && { fork_digest: fork }), ops },
           ops_proofs: [
             tagged("ZkSig", noProof()),
             tagged("Ed25519Sig", zeros(64)),
@@ -95,6 +100,7 @@ export function genesisRoots(
   notes: readonly JsonNote[],
   inscription: string,
   declared: readonly Declared[],
+  fork?: Hex32,
 ): Record<GenesisForm["root"], Hex32> {
   const encoded = new Writer()
     .u8(2 + declared.length)
@@ -103,7 +109,7 @@ export function genesisRoots(
     .u8(17)
     .bytes(encodeInscription(messageOf(hexToBytes(inscription))));
   for (const one of declared) encoded.bytes(encodeDeclaration(one));
-  const tx = domainHash("MANTLE_TXHASH_V1", encoded.finish());
+  const tx = domainHash("MANTLE_TXHASH_V1", hexToBytes(fork ?? ""), encoded.finish());
   return { block_root: tx, body_root: domainHash("BODY_ROOT_V1", Uint8Array.of(0), hexToBytes(tx)) };
 }
 
@@ -115,7 +121,8 @@ export function genesisId({ isVersioned }: Pick<GenesisForm, "isVersioned">, roo
   return domainHash("BLOCK_ID_V1", version, parentAndSlot, hexToBytes(root), leadership);
 }
 
-function parametersOf({ lengthBytes, timeBytes }: GenesisForm, chain: string, startS: number): Uint8Array {
+function parametersOf(form: GenesisForm, chain: string, startS: number, pool: number): Uint8Array {
+  const { lengthBytes, timeBytes, inscribesPool } = form;
   const name = new TextEncoder().encode(chain);
   const out = new Writer();
   if (lengthBytes === 1) out.u8(name.length);
@@ -123,5 +130,8 @@ function parametersOf({ lengthBytes, timeBytes }: GenesisForm, chain: string, st
   out.bytes(name);
   if (timeBytes === 4) out.u32(startS);
   else out.u64(BigInt(startS));
-  return out.bytes(new Uint8Array(32)).finish();
+  out.bytes(new Uint8Array(32));
+  // The list of keys whose notes are no stake is empty.
+  if (inscribesPool) out.u64(BigInt(pool)).u32(0);
+  return out.finish();
 }

@@ -9,7 +9,14 @@ import type { Caller } from "../client/node-client.ts";
 import { noteId } from "./note-id.ts";
 import { BLOCK_OPERATIONS, inscriptionsOf } from "./operations.ts";
 import { LOGOS_ROUTES } from "./routes.ts";
-import { type InscribeOp, inscriptionId, type LogosOp, transactionHash } from "./transaction.ts";
+import {
+  headBytes,
+  type InscribeOp,
+  inscriptionId,
+  type LogosOp,
+  type MantleTx,
+  transactionHash,
+} from "./transaction.ts";
 import { INPUTS_PER_TRANSFER } from "./wallets.ts";
 
 /** The node proves that it owns the notes before it responds, which takes up to a second. */
@@ -27,11 +34,21 @@ export const OUTPUT_BYTES = 40;
 /** An epoch raises the price of storage by at most this factor, rounded up. */
 const STORAGE_RISE = 9 / 8;
 
+type Fork = Pick<MantleTx, "fork_digest">;
+
 /**
  * Builds transactions here and lets the node only sign them. Its own funding would choose and reserve notes where no
  * other node and no step can see it.
  */
 export function ledgerOf(caller: Caller): LedgerClient {
+  let hasForks = true;
+  /** The digest covers the binary form of all parameters, and changes with each era. So only the node knows it. */
+  async function fork(signal: AbortSignal): Promise<Fork> {
+    const answer = hasForks ? await caller.find(LOGOS_ROUTES.fork, {}, { signal, timeoutMs: WALLET_TIMEOUT_MS }) : null;
+    hasForks = answer !== null;
+    return answer?.fork_digest ? { fork_digest: answer.fork_digest } : {};
+  }
+
   return {
     async notes(pk, signal) {
       // The node answers 404 for a wallet without notes.
@@ -51,8 +68,9 @@ export function ledgerOf(caller: Caller): LedgerClient {
           hint: "Use release 0.2.2 or later.",
         });
       }
+      const head = await fork(signal);
       return (draft) => {
-        const { gas, bytes } = costOf(draft);
+        const { gas, bytes } = costOf(draft, head);
         const at = (storage: number) => gas * prices.execution_base_gas_price + bytes * storage;
         const fees = {
           least: at(prices.storage_gas_price),
@@ -68,7 +86,8 @@ export function ledgerOf(caller: Caller): LedgerClient {
     async sign(draft, author, signal) {
       const parts = partsOf(draft, author);
       const ops = parts.map(({ op }) => op);
-      const id = transactionHash(ops);
+      const mantle_tx = { ...(await fork(signal)), ops };
+      const id = transactionHash(mantle_tx);
       const proofs: object[] = [];
       for (const { owners } of parts) {
         if (owners) {
@@ -77,7 +96,7 @@ export function ledgerOf(caller: Caller): LedgerClient {
         } else proofs.push({ Ed25519Sig: bytesToHex(channelSigner().sign(hexToBytes(id))) });
       }
       const message = ops.find((op) => op.opcode === 17);
-      const body = { mantle_tx: { ops }, ops_proofs: proofs };
+      const body = { mantle_tx, ops_proofs: proofs };
       const lastOutputId = () => {
         // The last transfer has all outputs.
         const { payload } = must(
@@ -103,7 +122,7 @@ function transferCount({ inputs }: TxDraft): number {
   return Math.max(1, Math.ceil(inputs.length / INPUTS_PER_TRANSFER));
 }
 
-export function costOf(draft: TxDraft): { readonly gas: number; readonly bytes: number } {
+export function costOf(draft: TxDraft, fork: Fork): { readonly gas: number; readonly bytes: number } {
   const { inputs, outputs, message, deposit } = draft;
   const ops = [
     ...Array.from({ length: transferCount(draft) }, () => TRANSFER),
@@ -113,8 +132,7 @@ export function costOf(draft: TxDraft): { readonly gas: number; readonly bytes: 
   const lists = INPUT_BYTES * inputs.length + OUTPUT_BYTES * outputs.length + (message?.inscription.length ?? 0);
   return {
     gas: ops.reduce((sum, { gas }) => sum + gas, 0),
-    // The first byte counts the operations.
-    bytes: ops.reduce((sum, { bytes }) => sum + bytes, 1 + lists),
+    bytes: ops.reduce((sum, { bytes }) => sum + bytes, headBytes(fork) + lists),
   };
 }
 

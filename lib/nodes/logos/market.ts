@@ -4,6 +4,7 @@ import type { BlockUsage } from "../../model/chain-rules.ts";
 import type { NodeClient } from "../../model/node-client.ts";
 import type { Caller } from "../client/node-client.ts";
 import { get } from "../real/client.ts";
+import { headBytes } from "./transaction.ts";
 
 interface Cost {
   readonly gas: number;
@@ -37,15 +38,17 @@ const USAGE = get<BlockUsage>(
   v.pipe(
     v.object({
       uncle_headers: v.optional(v.array(v.object({ header: v.object({ slot: u64Schema }) })), []),
-      transactions: v.array(v.object({ mantle_tx: v.object({ ops: v.array(costSchema) }) })),
+      transactions: v.array(
+        v.object({ mantle_tx: v.object({ fork_digest: v.optional(v.string()), ops: v.array(costSchema) }) }),
+      ),
     }),
     v.transform(({ uncle_headers, transactions }) => {
       const costs = transactions.flatMap(({ mantle_tx }) => mantle_tx.ops);
       const uncleSlots = uncle_headers.map(({ header }) => header.slot);
       if (!costs.every((cost) => cost !== null)) return { gas: null, bytes: null, uncleSlots };
       const sum = (part: keyof Cost) => costs.reduce((total, cost) => total + cost[part], 0);
-      // Each transaction begins with the number of its operations.
-      return { gas: sum("gas"), bytes: transactions.length + Math.ceil(sum("bytes")), uncleSlots };
+      const heads = transactions.reduce((total, { mantle_tx }) => total + headBytes(mantle_tx), 0);
+      return { gas: sum("gas"), bytes: heads + Math.ceil(sum("bytes")), uncleSlots };
     }),
   ),
 );

@@ -1,13 +1,17 @@
-import type { MiningSettings } from "../../model/chain-definition.ts";
+import { epochSlots, type MiningSettings } from "../../model/chain-definition.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Objection } from "../../model/workload.ts";
+import type { NetworkPlan } from "../real/network.ts";
 import { unsupported } from "../real/restrictions.ts";
 import type { Dialect } from "./dialect.ts";
 
 /** No block reaches this number of claims, so the difficulty never rises. */
 const OUT_OF_REACH = 1e15;
 
-export const hasRewards = ({ deployment }: Dialect) => deployment === "rewards" || deployment === "eras";
+/** The pool of rewards on a chain without mining. */
+export const POOL = 1_000_000_000;
+
+export const poolOf = (mining: MiningSettings | undefined) => (mining ? mining.reward * mining.rewards : POOL);
 
 /** Returns the settings of the deployment file that turn the rewards for proofs of work on. */
 export function rewardSettings({ reward, rewards, difficulty }: MiningSettings): object {
@@ -22,8 +26,27 @@ export function rewardSettings({ reward, rewards, difficulty }: MiningSettings):
   };
 }
 
+/**
+ * Like {@link rewardSettings}, for releases whose file can't state the reward. They pay the pool times the rate, divided
+ * by the claims that they aim at in an epoch.
+ */
+export function rewardRates(
+  { rewards, difficulty }: MiningSettings,
+  plan: NetworkPlan,
+  claimsPerBlock: number,
+): object {
+  const blocks = Math.max(1, Math.round(epochSlots(plan) * plan.consensus.f));
+  return { minimum_difficulty: difficulty, rate_num: claimsPerBlock * blocks, rate_den: rewards };
+}
+
+export function miningWarnings({ chain }: Plan, { layout }: Dialect, release: string): Objection[] {
+  if (!chain?.mining || !layout.statesEconomy) return [];
+  const message = `${release} derives the reward and the difficulty of mining itself, so they may differ from the plan's`;
+  return [unsupported("chain.mining", message, "Don't let steps expect an exact reward.")];
+}
+
 export function miningObjections({ chain }: Plan, dialect: Dialect, release: string): Objection[] {
-  if (!chain?.mining || hasRewards(dialect)) return [];
+  if (!chain?.mining || dialect.layout.hasRewards) return [];
   const hint = "Remove mining from chainWith, or use release 0.3.0 or later.";
   return [unsupported("chain.mining", `chainWith sets mining, but ${release} can't mine rewards`, hint)];
 }

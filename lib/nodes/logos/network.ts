@@ -11,6 +11,7 @@ import { deploymentFile } from "./deployment.ts";
 import type { Dialect, KeyRule } from "./dialect.ts";
 import { type GenesisBlock, genesisBlock } from "./genesis.ts";
 import { nodeKeys, underRule } from "./keys.ts";
+import { poolOf } from "./mining.ts";
 import { FEE_NOTE_UNITS, feeNotes, walletKeys } from "./wallets.ts";
 
 /** The parts that all nodes of a network have in common. */
@@ -31,7 +32,8 @@ export function networkOf(plan: NetworkPlan, binding: Binding, dialect: Dialect)
     const providers = nodes.slice(0, providersOf(plan).length);
     const { chainId = binding.runId } = binding;
     const startS = binding.chainStartMs / 1_000;
-    const genesis = genesisBlock(dialect.genesis, chainId, startS, notesOf(plan, nodes), providers);
+    const pool = poolOf(plan.chain?.mining);
+    const genesis = genesisBlock(dialect.genesis, chainId, startS, notesOf(plan, nodes), providers, pool);
     return { nodes, genesis, deployment: toYaml(deploymentFile(dialect, plan, chainId, genesis)) };
   });
 }

@@ -13,6 +13,7 @@ interface Operation {
 
 const mantleSchema = v.object({
   hash: hex32Schema,
+  fork_digest: v.optional(hex32Schema),
   ops: v.array(v.object({ opcode: v.number(), payload: v.optional(v.unknown()) })),
 });
 export const transactionsSchema = v.array(v.object({ mantle_tx: mantleSchema }));

@@ -59,6 +59,16 @@ export async function logosChainObjections({ chain }: Plan, build: Build): Promi
   return [{ code: "NR-PLAN-VALUE", path: "chain.deploymentPatch", message: `deploymentPatch: ${defect}`, hint }];
 }
 
+/** Asks a release that limits k and f whether it accepts those of the plan. */
+export async function consensusRefusals({ consensus }: Plan, build: Build): Promise<readonly Objection[]> {
+  if (!("layout" in build.dialect && build.dialect.layout.statesEconomy)) return [];
+  const chain = await build.define({ ...SAMPLE.plan, consensus }, { ...SAMPLE.binding });
+  const refusal = await refusalOf(build.ask, START, chain.filesOf(NAME));
+  if (refusal === null) return [];
+  const message = `${labelOf(build)} refuses k = ${consensus.k} with f = ${consensus.f}: ${refusal}`;
+  return [unsupported("consensus.k", message, "Use a k of 4 or more, and an f of 0.001 or more.")];
+}
+
 /** Asks a program whether it accepts the finished file of each node. The search for it has checked the first. */
 export async function finishedFileObjections(plan: Plan, build: Build): Promise<readonly Objection[]> {
   if (plan.nodeFiles === undefined) return [];

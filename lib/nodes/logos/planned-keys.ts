@@ -7,6 +7,8 @@ const PLANNED_KEYS: Readonly<Record<string, string>> = {
   security_param: "Call securityParam(...) in topologyWith.",
   slot_activation_coeff: "Call activeSlotCoeff(...) in topologyWith.",
   slot_duration: "Call slotDuration(...) in topologyWith.",
+  slot_duration_in_seconds: "Call slotDuration(...) in topologyWith.",
+  gas_profile: "Leave it out: wallets and the model of the ledger count gas by the usual profile.",
   epoch_config: "Use the option epoch of chainWith.",
   num_blend_layers: "Use the option blend.layers of chainWith.",
   maximum_release_delay_in_rounds: "Use the option blend.maxDelaySlots of chainWith.",

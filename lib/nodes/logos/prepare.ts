@@ -10,7 +10,7 @@ import { bindLogos } from "./bind.ts";
 import { type Build, findBuilds, labelOf } from "./builds.ts";
 import type { KeyRule } from "./dialect.ts";
 import { chainObjections } from "./one-chain.ts";
-import { finishedFileObjections, logosChainObjections, logosPatchObjections } from "./patches.ts";
+import { consensusRefusals, finishedFileObjections, logosChainObjections, logosPatchObjections } from "./patches.ts";
 import { findProgram } from "./program.ts";
 import { type ReleaseLimits, releaseLimits } from "./release-limits.ts";
 import { logosSource, usualPlace } from "./source.ts";
@@ -35,7 +35,7 @@ export async function prepareLogos(
   // Snapshots compare the plain version, but no run with an unknown genesis starts from one.
   const version = first.sample.genesisId === null ? first.fullVersion : first.version;
   return {
-    found: { program: first.executable.image ?? first.path, version },
+    found: { program: first.executable.image ?? first.path, version, ...(first.treatedAs && { isUntried: true }) },
     build: first.fullVersion,
     ...(plan.programs && { programs }),
     keyRule: first.dialect.keyRule,
@@ -50,7 +50,7 @@ async function limitsOf(plan: Plan, build: Build, tracing: Tracing): Promise<Rel
   const { objections, warnings } = releaseLimits(plan, build, tracing);
   const unknown = build.sample.genesisId === null ? unknownBuildObjections(plan, build.sample, labelOf(build)) : [];
   const patches = await logosPatchObjections(plan, build, tracing);
-  const chain = await logosChainObjections(plan, build);
+  const chain = [...(await consensusRefusals(plan, build)), ...(await logosChainObjections(plan, build))];
   const files = await finishedFileObjections(plan, build);
   return { objections: [...objections, ...unknown, ...patches, ...chain, ...files], warnings };
 }

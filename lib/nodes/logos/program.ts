@@ -11,8 +11,9 @@ import { sampleNetwork } from "../real/network.ts";
 import { buildOf, refusalOf } from "../real/program.ts";
 import { metricsConfig, type ProgramForms } from "./config.ts";
 import type { ChainFiles, ChainSource, Definition } from "./definition.ts";
-import { dialectsOf, METRICS_FORMS, type MetricsForm, VERSIONS } from "./dialect.ts";
+import { dialectsNear, dialectsOf, FROM_SOURCE, KNOWN_RELEASES, METRICS_FORMS, type MetricsForm } from "./dialect.ts";
 import { ownDefinition, START } from "./files.ts";
+import { withProviders } from "./providers.ts";
 
 export const PROGRAM = "logos-blockchain-node";
 const GIVE_PATH = `Set the path to ${PROGRAM} with --node-bin or LOGOS_BLOCKCHAIN_NODE_BIN.`;
@@ -36,6 +37,8 @@ export interface LogosProgram extends Definition, Pick<ProgramForms, "metricsFor
   readonly version: string;
   /** The version with the commit, if the program names one. All builds from source have the same version. */
   readonly fullVersion: string;
+  /** The release whose files it accepts, if its own version is unknown. */
+  readonly treatedAs?: string;
   readonly ask: AskProgram;
   /** The files of {@link SAMPLE}, which the program accepts. */
   readonly sample: ChainFiles;
@@ -64,29 +67,49 @@ export async function findProgram(
   const { version, commit } = await buildOf(path, ask, { name: PROGRAM, givePath: GIVE_PATH });
   const fullVersion = commit === undefined ? version : `${version}+${commit}`;
   const refusals = new Set<string>();
-  for (const definition of source?.definitions ?? knownDefinitions(path, version, settings)) {
+  const guesses: readonly Guess[] =
+    source?.definitions.map((definition) => ({ definition })) ?? guessesFor(version, settings);
+  for (const { definition, ...untried } of guesses) {
     const sample = await definition.define(SAMPLE.plan, SAMPLE.binding);
     const check = (patch?: Json) => refusalOf(ask, START, sample.filesOf("validator-0", patch));
     const refusal = await check();
     if (refusal === null) {
-      return { ...definition, path, version, fullVersion, ask, sample, metricsForm: await metricsFormOf(check) };
+      const metricsForm = await metricsFormOf(check);
+      return { ...withProviders(definition, check), ...untried, path, version, fullVersion, ask, sample, metricsForm };
     }
-    refusals.add(refusal);
+    // What a program says about the files of distant releases tells nothing.
+    if (untried.treatedAs === guesses[0]?.treatedAs) refusals.add(refusal);
   }
-  const files = source?.label ?? "the generated configuration";
+  const nearest = settings.version === undefined && guesses[0]?.treatedAs;
+  const files =
+    source?.label ??
+    (nearest ? `the files of all known releases, and says of those of ${nearest}` : "the generated configuration");
   const message = `${path} (${fullVersion}) rejects ${files}: ${[...refusals].join("; in another form: ")}`;
   throw new CodedError("NR-NODE-VERSION", message, {
     hint: source
       ? "Use files that were made for this build. A named program can have its own --node-source NAME=FOLDER."
-      : `The supported releases are ${releases()}. ${OTHER_BUILDS}`,
+      : `The supported releases are ${KNOWN_RELEASES}. ${OTHER_BUILDS}`,
   });
 }
 
-function knownDefinitions(path: string, reported: string, { version, keepsKnown }: ProgramSettings): Definition[] {
-  const own = keepsKnown && reported !== "0.0.0" ? dialectsOf(reported) : undefined;
-  const dialects = own ?? dialectsOf(version ?? reported);
-  if (!dialects) throw unknownVersion(path, version, reported);
-  return dialects.map(ownDefinition);
+interface Guess extends Pick<LogosProgram, "treatedAs"> {
+  readonly definition: Definition;
+}
+
+function guessesFor(reported: string, { version, keepsKnown }: ProgramSettings): Guess[] {
+  const own = dialectsOf(reported);
+  if (version === undefined || (own && keepsKnown && reported !== FROM_SOURCE)) {
+    if (own) return own.map((dialect) => ({ definition: ownDefinition(dialect) }));
+    return [...dialectsNear(reported)].map(([dialect, treatedAs]) => ({
+      definition: ownDefinition(dialect),
+      treatedAs,
+    }));
+  }
+  const named = dialectsOf(version);
+  if (named)
+    return named.map((dialect) => ({ definition: ownDefinition(dialect), ...(!own && { treatedAs: version }) }));
+  const message = `LOGOS_BLOCKCHAIN_NODE_VERSION is ${version}, but only ${KNOWN_RELEASES} are known`;
+  throw new CodedError("NR-NODE-VERSION", message, { hint: "Unset it, so that the nearest release is tried." });
 }
 
 /** @param check returns the program's refusal of a patch, or null */
@@ -120,16 +143,4 @@ function missing(given: string | undefined): CodedError {
     return refuse(`${name} can't be read: ${errorText(error)}`, GIVE_PATH);
   }
   return refuse(`${name} is not executable`, `Run chmod +x ${quoteWord(name)}.`);
-}
-
-function unknownVersion(path: string, given: string | undefined, version: string): CodedError {
-  const what = given === undefined ? `${path} is version ${version}` : `LOGOS_BLOCKCHAIN_NODE_VERSION is ${given}`;
-  return new CodedError("NR-NODE-VERSION", `${what}, but only ${releases()} are supported`, {
-    hint: `${OTHER_BUILDS} Or set LOGOS_BLOCKCHAIN_NODE_VERSION to the closest release.`,
-  });
-}
-
-function releases(): string {
-  const known = [...VERSIONS.keys()].filter((version) => version !== "0.0.0");
-  return `${known[0]} to ${known.at(-1)}`;
 }

@@ -7,7 +7,7 @@ import type { Plan } from "../../model/plan.ts";
 export const LEARNING_RATE = 0.5;
 
 const CONSENSUS_KEYS =
-  /"(?:security_param|slot_activation_coeff|epoch_config|slot_duration\w*|genesis_block|faucet_pk)"/;
+  /"(?:security_param|slot_activation_coeff|epoch_config|slot_duration\w*|genesis_block|faucet_pk|execution_market|storage_market)"/;
 const PATCHED_RATE = /"learning_rate":([\d.e-]+)/;
 
 const WORTH_READING = /blocks to replay|Error processing block: |recovery finished|epoch transition|skipped epochs/;

@@ -5,7 +5,7 @@ import { isExpectationThat, isWorkloadThat } from "../../model/traits.ts";
 import type { Objection } from "../../model/workload.ts";
 import { unsupported } from "../real/restrictions.ts";
 import type { Tracing } from "../real/tracing.ts";
-import { miningObjections } from "./mining.ts";
+import { miningObjections, miningWarnings } from "./mining.ts";
 import { type LogosProgram, PROGRAM } from "./program.ts";
 
 /** The features that a plan needs and this release lacks. */
@@ -14,24 +14,32 @@ export interface ReleaseLimits {
   readonly warnings: readonly Objection[];
 }
 
-const NEWER = "use a release from 0.2.1 to 0.3.6";
+const NEWER = "use release 0.2.1 or later";
 
 /** Finds the parts of a plan that this release of the program can't run, and warns of evidence that will be missing. */
 export function releaseLimits(
   plan: Plan,
-  program: Pick<LogosProgram, "version" | "dialect" | "metricsForm">,
+  program: Pick<LogosProgram, "version" | "dialect" | "metricsForm" | "treatedAs">,
   { metricsUrl }: Tracing,
 ): ReleaseLimits {
   const release = `${PROGRAM} ${program.version}`;
   const unpaid = program.dialect.funds ? [] : inscriptionObjections(plan, release);
   // For a build from a checkout, its template shows whether it can mine.
-  const unmined = "deployment" in program.dialect ? miningObjections(plan, program.dialect, release) : [];
+  const own = "layout" in program.dialect && program.dialect;
+  const unmined = own ? miningObjections(plan, own, release) : [];
+  const warnings = [...untriedWarnings(program, release), ...(own ? miningWarnings(plan, own, release) : [])];
   const lacking = [...unpaid, ...unmined];
-  if (program.metricsForm !== null) return { objections: lacking, warnings: [] };
+  if (program.metricsForm !== null) return { objections: lacking, warnings };
   const lack = `${release} accepts no known setting for pushing metrics over HTTP`;
   const needs = [...thresholdObjections(plan, lack), ...urlObjections(plan, metricsUrl, lack)];
   const warning = unsupported("nodeKind", `${lack}, so the run records none`, `To get the nodes' metrics, ${NEWER}.`);
-  return { objections: [...lacking, ...needs], warnings: needs.length === 0 ? [warning] : [] };
+  return { objections: [...lacking, ...needs], warnings: needs.length === 0 ? [...warnings, warning] : warnings };
+}
+
+function untriedWarnings({ treatedAs }: Pick<LogosProgram, "treatedAs">, release: string): Objection[] {
+  if (treatedAs === undefined) return [];
+  const message = `${release} is untried: it accepts the files of ${treatedAs}, so the run treats it like that release`;
+  return [unsupported("nodeKind", message, "If the run fails, first check whether the release has changed its rules.")];
 }
 
 function inscriptionObjections({ workloads }: Plan, release: string): Objection[] {

@@ -4,6 +4,7 @@ import { hex32Schema, u64Schema } from "../../chain/json.ts";
 import type { ChainInfo } from "../../chain/types.ts";
 import type { BlockOutline } from "../../model/feed.ts";
 import { get, post } from "../real/client.ts";
+import { slotsSchema } from "./slots.ts";
 import { type InscribeOp, inscriptionId, type LogosOp } from "./transaction.ts";
 
 const tipSchema = v.object({ lib: hex32Schema, tip: hex32Schema, slot: u64Schema, height: u64Schema });
@@ -70,7 +71,10 @@ const blockSchema: v.GenericSchema<unknown, BlockOutline> = v.pipe(
 
 /** A transaction to which the node has added a transfer that pays the fee, and the proof for that transfer. */
 export const fundedSchema = v.object({
-  funded_tx: v.object({ ops: v.array(v.any() as v.GenericSchema<unknown, LogosOp>) }),
+  funded_tx: v.looseObject({
+    fork_digest: v.optional(hex32Schema),
+    ops: v.array(v.any() as v.GenericSchema<unknown, LogosOp>),
+  }),
   transfer_proof: v.unknown(),
 });
 
@@ -78,7 +82,9 @@ export const fundedSchema = v.object({
 export const LOGOS_ROUTES = {
   info: get("/cryptarchia/info", infoSchema),
   networkInfo: get("/network/info", networkSchema),
-  time: get("/time/info", v.object({ slot_duration_ms: u64Schema, genesis_time_unix_ms: u64Schema })),
+  time: get("/time/info", slotsSchema),
+  /** Returns 404 if transactions have no fork digest. */
+  fork: get("/chain/fork", v.object({ fork_digest: v.nullable(hex32Schema) })),
   slot: get("/time/info", v.object({ current_slot: u64Schema })),
   peers: get("/network/info", v.object({ connected_peers: v.array(v.string()) })),
   /** Responds with the peer's id once it is connected. */

@@ -59,14 +59,23 @@ const headerSchema = v.object({
 const acceptedSchema = v.object({ block: v.object({ header: headerSchema, transactions: transactionsSchema }) });
 const pricesSchema = v.object({ tip: hex32Schema, execution_base_gas_price: u64Schema, storage_gas_price: u64Schema });
 
+/** Newer releases answer with an object that also names the transaction. */
+const declaredSchema = v.union([
+  hex32Schema,
+  v.pipe(
+    v.object({ declaration_id: hex32Schema }),
+    v.transform(({ declaration_id }) => declaration_id),
+  ),
+]);
+
 export const PRICES = get("/mantle/gas-prices", pricesSchema);
 export const BLOCK_EVENTS = get("/cryptarchia/blocks/{id}/events", v.array(eventSchema));
 
 const ROUTES = {
   fund: post("/wallet/fund", v.object({ ...fundedSchema.entries, tip: hex32Schema })),
   claim: post("/leader/claim", v.object({ tx_hash: hex32Schema })),
-  join: post("/blend/join", hex32Schema),
-  withdraw: post("/sdp/withdrawal", v.null()),
+  join: post("/blend/join", v.nullable(declaredSchema)),
+  withdraw: post("/sdp/withdrawal", v.nullable(declaredSchema)),
   disperse: post("/blend/transactions/disperse", hex32Schema),
   accepted: get("/cryptarchia/events/blocks/stream", acceptedSchema),
   miner: get("/pow/status", v.object({ is_mining: v.boolean(), auto_claim: v.object({ is_armed: v.boolean() }) })),
@@ -86,9 +95,9 @@ export function servicesOf(caller: Caller, signal: AbortSignal): ServiceClient {
   }
 
   async function fund({ from, alsoFrom, outputs, message, reservePercent }: FundingOrder): Promise<Reply<NodeFunded>> {
-    const leastFee = async (draft: TxDraft, at: { tip?: string }) => {
+    const leastFee = async (draft: TxDraft, at: { tip?: string }, funded = {}) => {
       const prices = await caller.call(PRICES, at, { signal });
-      const { gas, bytes } = costOf(draft);
+      const { gas, bytes } = costOf(draft, funded);
       return gas * prices.execution_base_gas_price + bytes * prices.storage_gas_price;
     };
     const op = message && inscribeOp(message);
@@ -111,11 +120,11 @@ export function servicesOf(caller: Caller, signal: AbortSignal): ServiceClient {
     });
     const made = transfer.outputs.map(({ value, pk }) => ({ value: Number(value), pk }));
     const draft = { inputs, outputs: made, ...(message && { message }) };
-    const id = transactionHash(funded_tx.ops);
+    const id = transactionHash(funded_tx);
     const signatures = op ? [{ Ed25519Sig: bytesToHex(channelSigner().sign(hexToBytes(id))) }] : [];
     const body = { mantle_tx: funded_tx, ops_proofs: [...signatures, transfer_proof] };
     const sealed = { id, body, ...(op && { message: inscriptionId(op) }) };
-    return { value: { sealed, draft, minFee: await leastFee(draft, { tip }) } };
+    return { value: { sealed, draft, minFee: await leastFee(draft, { tip }, funded_tx) } };
   }
 
   return {
@@ -127,10 +136,20 @@ export function servicesOf(caller: Caller, signal: AbortSignal): ServiceClient {
     },
 
     // Each release reads one of the two names of the note, and ignores the other.
-    declare: ({ host, testingPort }, note) =>
-      ask(ROUTES.join, { locator: quic(host, testingPort), locked_note_id: note, service_note_id: note }),
+    async declare({ host, testingPort }, note) {
+      const reply = await ask(ROUTES.join, {
+        locator: quic(host, testingPort),
+        locked_note_id: note,
+        service_note_id: note,
+      });
+      if ("refusal" in reply) return reply;
+      return reply.value === null ? { refusal: "it is already declared", isEarly: false } : { value: reply.value };
+    },
 
-    withdraw: (declaration) => ask(ROUTES.withdraw, declaration),
+    async withdraw(declaration) {
+      const reply = await ask(ROUTES.withdraw, declaration);
+      return "refusal" in reply ? reply : { value: null };
+    },
 
     async disperse({ body }) {
       const reply = await ask(ROUTES.disperse, body);

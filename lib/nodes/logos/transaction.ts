@@ -44,10 +44,22 @@ function encodePayload({ opcode, payload }: LogosOp): Uint8Array {
   return encodeInscription({ ...payload, inscription: hexToBytes(payload.inscription) });
 }
 
+/** A transaction without its proofs, in the node's JSON format. */
+export interface MantleTx {
+  /** Binds the transaction to the rules of one era. Releases up to 0.3.6 have none. */
+  readonly fork_digest?: Hex32 | undefined;
+  readonly ops: readonly LogosOp[];
+}
+
+/** Returns the size of what stands before a transaction's operations: its fork digest, and their count. */
+export function headBytes({ fork_digest }: Pick<MantleTx, "fork_digest">): number {
+  return fork_digest === undefined ? 1 : 33;
+}
+
 /** Returns a transaction's id, which is also the message that its signatures sign. */
-export function transactionHash(ops: readonly LogosOp[]): TxHash {
+export function transactionHash({ fork_digest = "", ops }: MantleTx): TxHash {
   const encoded = ops.flatMap((op) => [Uint8Array.of(op.opcode), encodePayload(op)]);
-  return domainHash("MANTLE_TXHASH_V1", Uint8Array.of(ops.length), ...encoded);
+  return domainHash("MANTLE_TXHASH_V1", hexToBytes(fork_digest), Uint8Array.of(ops.length), ...encoded);
 }
 
 /** Returns the id of a message. The channel's next message uses it as its parent. */

@@ -106,7 +106,8 @@ export async function reserve(run: Run, preparedHere: PreparedNodes | null): Pro
     const reserved = origin?.bind(addresses) ?? addresses;
     const gateway = deployment.gateway?.() ?? "127.0.0.1";
     const receiveMetrics = () => receiverOf(run, gateway);
-    return await prepared.bind(reserved, { genesis, gateway, needs, receiveMetrics, ...deployment.services });
+    const giveUp = (error: CodedError) => run.broken.abort(error);
+    return await prepared.bind(reserved, { genesis, gateway, needs, receiveMetrics, giveUp, ...deployment.services });
   });
   origin?.confirm(nodes.genesisId ?? genesis.id);
   const { binding } = nodes;

@@ -1,7 +1,8 @@
-import { isSince } from "../command/version.ts";
+import { hasForks, isSince, noteField } from "../command/version.ts";
 import { fromHex, hash, text, u8, u32, u64, ZERO } from "../crypto/bytes.ts";
 import { fromLittleEndian, toLittleEndianHex } from "../crypto/keys.ts";
 import { absorb, EMPTY, FIELD } from "../crypto/poseidon2.ts";
+import { fork } from "./fork.ts";
 import { multiaddrBytes } from "./multiaddr.ts";
 import type { Declaration, Header, Operation, Output } from "./types.ts";
 
@@ -29,16 +30,21 @@ export function payloadBytes({ opcode, payload }: Operation): Buffer {
       return Buffer.concat([fromHex(channel_id), u32(content.length), content, fromHex(parent), fromHex(signer)]);
     }
     case 32: {
-      const { locators, provider_id, zk_id, locked_note_id } = payload;
-      return Buffer.concat([u8(0), locatorBytes(locators), fromHex(provider_id + zk_id + locked_note_id)]);
+      const { locators, provider_id, zk_id } = payload;
+      return Buffer.concat([u8(0), locatorBytes(locators), fromHex(provider_id + zk_id + payload[noteField()])]);
     }
   }
 }
 
-export const transactionBytes = (ops: Operation[]): Buffer =>
-  Buffer.concat([u8(ops.length), ...ops.flatMap((op) => [u8(op.opcode), payloadBytes(op)])]);
+export const transactionBytes = (ops: Operation[], digest = fork.digest): Buffer =>
+  Buffer.concat([
+    fromHex(hasForks() ? digest : ""),
+    u8(ops.length),
+    ...ops.flatMap((op) => [u8(op.opcode), payloadBytes(op)]),
+  ]);
 
-export const transactionHash = (ops: Operation[]): string => hash(text("MANTLE_TXHASH_V1"), transactionBytes(ops));
+export const transactionHash = (ops: Operation[], digest?: string): string =>
+  hash(text("MANTLE_TXHASH_V1"), transactionBytes(ops, digest));
 
 /** Returns the Merkle root of the transactions, padded with zeros to a power of two. */
 function transactionRoot(hashes: string[]): string {
@@ -53,8 +59,13 @@ function transactionRoot(hashes: string[]): string {
 export const bodyRoot = (transactions: { hash: string }[]): string =>
   hash(text("BODY_ROOT_V1"), u8(0), fromHex(transactionRoot(transactions.map((transaction) => transaction.hash))));
 
+/** The sources don't show how releases with eras derive this id. So it differs there, and no client can rely on it. */
 export const declarationId = ({ payload }: Declaration): string =>
-  hash(text("BN"), fromHex(payload.provider_id + payload.zk_id), locatorBytes(payload.locators));
+  hash(
+    text(isSince("0.3.1") ? "unknown" : "BN"),
+    fromHex(payload.provider_id + payload.zk_id),
+    locatorBytes(payload.locators),
+  );
 
 /** Up to release 0.3.0, headers have a version field, which is part of their id. */
 export function headerId(header: Omit<Header, "id">): string {

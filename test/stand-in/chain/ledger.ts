@@ -1,5 +1,6 @@
 import { hash, ZERO } from "../crypto/bytes.ts";
 import { leastFeeOf } from "./fees.ts";
+import { fork } from "./fork.ts";
 import { noteIds, payloadBytes } from "./hashes.ts";
 import type { Operation, Output, Transaction } from "./types.ts";
 
@@ -44,6 +45,7 @@ export class Ledger {
 
   /** Applies a transaction. If it is invalid, returns the reason and leaves the ledger unchanged. */
   apply(transaction: Transaction, slot: number, storagePrice: number): string | null {
+    if ((transaction.digest ?? fork.digest) !== fork.digest) return "ForkDigestMismatch";
     const spent = new Set<string>();
     const made: [string, Output][] = [];
     const channels = new Map<string, Channel>();

@@ -12,7 +12,14 @@ interface Inscription {
 
 export interface Declaration {
   opcode: 32;
-  payload: { service_type: "BN"; locators: string[]; provider_id: string; zk_id: string; locked_note_id: string };
+  payload: {
+    service_type: "BN";
+    locators: string[];
+    provider_id: string;
+    zk_id: string;
+    locked_note_id?: string;
+    service_note_id?: string;
+  };
 }
 
 export interface Output {
@@ -35,6 +42,8 @@ export type Proof =
 
 export interface Transaction {
   hash: string;
+  /** The fork that it was submitted for. Absent if the node made it for its own. */
+  digest?: string;
   ops: Operation[];
   proofs: Proof[];
 }

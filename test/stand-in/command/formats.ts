@@ -4,3 +4,17 @@ export const STATE_FORMAT = process.env["STAND_IN_STATE_FORMAT"] || "0";
 
 /** One hexadecimal digit, which fills the proofs of its blocks. */
 export const BLOCK_FORMAT = process.env["STAND_IN_BLOCK_FORMAT"] || "0";
+
+/**
+ * One way in which this stand-in differs from its release: `field PATH NAME` renames a field in the answers of a route,
+ * `route PATH` removes a route, and other words are asked for where they apply.
+ */
+const CHANGE = process.env["STAND_IN_CHANGE"] ?? "";
+
+export const isChanged = (change: string): boolean => CHANGE === change;
+
+/** Returns the text of an answer, with the field renamed if this is its route. */
+export function renamedIn(path: string, body: string): string {
+  const [kind, route, field] = CHANGE.split(" ");
+  return kind === "field" && route === path ? body.replaceAll(`"${field}":`, `"new_${field}":`) : body;
+}

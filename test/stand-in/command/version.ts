@@ -11,6 +11,12 @@ export const RECORDED = "0.2.99";
 export const isSince = (release: string): boolean =>
   (version() === FROM_SOURCE ? RECORDED : version()).localeCompare(release, "en", { numeric: true }) >= 0;
 
+/** Returns true if transactions have a fork digest. One candidate had it before 0.4. */
+export const hasForks = (): boolean => isSince("0.4.0") || version() === "0.3.5-rc.1";
+
+/** The field in which a declaration names its note. */
+export const noteField = () => (isSince("0.3.1") ? "service_note_id" : "locked_note_id");
+
 export const versionText = (): string => `logos-blockchain-node ${version()}
 commit:  unknown
 target:  x86_64-unknown-linux-gnu

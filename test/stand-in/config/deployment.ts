@@ -1,6 +1,6 @@
 import { bodyRoot, headerId } from "../chain/hashes.ts";
 import type { Block, Header } from "../chain/types.ts";
-import { isSince, RECORDED } from "../command/version.ts";
+import { hasForks, isSince, RECORDED } from "../command/version.ts";
 import { hex, nanoseconds, nanosecondsWithUnit } from "./common.ts";
 import {
   any,
@@ -18,8 +18,10 @@ import {
   record,
   string,
   struct,
+  Tagged,
   u32,
   u64,
+  wrongType,
 } from "./decode.ts";
 import { transaction } from "./transaction.ts";
 
@@ -116,19 +118,22 @@ const scheduler = struct({
   delayer: struct({ maximum_release_delay_in_rounds: u64 }),
 });
 
-const reward = struct({
-  reward_pool_genesis: u64,
-  epoch_reward_genesis: u64,
+const rewardRates = {
   minimum_difficulty: u64,
   ema_smoothing_factor: u64,
   ema_smoothing_precision: nonzero64,
   target_claims_per_block: nonzero64,
   rate_num: u64,
   rate_den: nonzero64,
-  target_claim_per_block: nonzero64,
   pow_share: u64,
   share_den: nonzero64,
   slot_window: nonzero64,
+};
+const reward = struct({
+  ...rewardRates,
+  reward_pool_genesis: u64,
+  epoch_reward_genesis: u64,
+  target_claim_per_block: nonzero64,
 });
 const time = struct({ slot_duration: slotDuration });
 
@@ -139,14 +144,15 @@ const newCommon = {
   network_absorption_in_rounds: nonzero64,
   data_replication_factor: u64,
 };
-const newCore = struct({
+const coreFields = {
   scheduler,
   target_peering_degree: nonzero32,
   verification_rate_per_second: nonzero32,
   edge_node_send_deadline_in_rounds: nonzero64,
   core_handshake_deadline_in_rounds: nonzero64,
   activity_threshold_sensitivity: u64,
-});
+};
+const newCore = struct(coreFields);
 const withRewards = { uncle_reference_window_in_block: nonzero32, pow_config: struct({ blend: blendWork, reward }) };
 
 const oldBlend = struct({
@@ -191,11 +197,74 @@ const flat = (value: unknown, place: Place) => {
   })(value, place);
 };
 
-const era = struct({
+const firstRules = struct({
   blend: struct({ common: struct(newCommon), core: newCore }),
   cryptarchia: struct({ ...consensus, ...withRewards }),
   time,
 });
+
+const ratio = struct({ numerator: u64, denominator: nonzero64 }, "NonNegativeRatio");
+const numbers = (names: string) => Object.fromEntries(names.split(/\s+/).map((name) => [name, u64]));
+const { faucet_pk: _, ...withoutFaucet } = consensus;
+
+/** The parameters of an era since 0.4. */
+const secondRules = struct({
+  blend: struct({
+    common: struct(newCommon),
+    core: struct({
+      ...coreFields,
+      target_peering_degree: integer("a peering degree from 3 to 5", 5, 3),
+      expected_deliveries_per_observation_window: nonzero64,
+      scheduler: struct({
+        cover: struct({ message_frequency_per_round: ratio, replication_factor: u64 }),
+        delayer: struct({ maximum_release_delay_in_rounds: u64 }),
+      }),
+    }),
+  }),
+  cryptarchia: struct({
+    ...withoutFaucet,
+    ...numbers("max_uncles max_transactions max_transactions_size"),
+    uncle_reference_window_in_block: nonzero32,
+    pow_config: struct({ blend: blendWork, reward: struct(rewardRates) }),
+    sdp_config: struct({
+      service_params: list(struct({ inactivity_period: u64 })),
+      min_stake: struct({ threshold: u64 }),
+    }),
+    execution_market: struct({ max_gas_per_block: u64, fee_adjustment_rate: ratio, ema_smoothing_factor: ratio }),
+    storage_market: struct({ max_adjustment_factor: ratio, ema_smoothing_factor: ratio }),
+    block_rewards: struct({
+      ...numbers("stake_target emission_factor_scale fee_average_numerator"),
+      max_emission_per_block: ratio,
+      blend_share: ratio,
+    }),
+    gas_profile: struct(
+      numbers(`transfer channel_config channel_inscribe channel_deposit channel_withdraw channel_transfer sdp_declare
+        sdp_withdraw sdp_active leader_claim claim_pow_reward`),
+    ),
+  }),
+  time: struct({ slot_duration_in_seconds: nonzero64 }),
+});
+
+/** Checks the limits of an era since 0.4, and converts it to the older layout. */
+function checkedRules(value: unknown, place: Place) {
+  const { blend, cryptarchia, time } = secondRules(value, place);
+  const { security_param: k, slot_activation_coeff: ratio, uncle_reference_window_in_block: window } = cryptarchia;
+  const f = ratio.numerator / ratio.denominator;
+  if (cryptarchia.sdp_config.service_params.length !== 1) throw new DecodeError("expected an array of length 1");
+  if (window > Math.floor(0.6 * k)) throw new DecodeError("the uncle window must not exceed 0.6 k");
+  if (f < 0.001 || k < 4 * f) throw new DecodeError("f must be at least 1/1000, and k at least 4 f");
+  const slot_duration = 1_000 * time.slot_duration_in_seconds;
+  return { blend, cryptarchia: { ...cryptarchia, faucet_pk: null }, time: { slot_duration } };
+}
+
+/** With fork digests came a tag that names the rules of an era. */
+function era(value: unknown, place: Place) {
+  if (!hasForks()) return firstRules(value, place);
+  if (!(value instanceof Tagged)) return wrongType(value, "a Value::Tagged enum", place);
+  const [tag, rules] = isSince("0.4.0") ? ["V2", checkedRules] : ["V1", firstRules];
+  if (value.tag !== tag) throw new DecodeError(`unknown variant \`${value.tag}\`, expected \`${tag}\``, place.path);
+  return rules(value.value, place);
+}
 
 /** Decodes the map of eras, keyed by their first epoch. So far, releases support only one era. */
 const onlyEra: Decoder<Decoded<typeof era>> = (value, place) => {
@@ -212,12 +281,22 @@ const inEras = struct({ eras: onlyEra, genesis_block: genesisWith(struct({ body_
 /** Decodes the deployment file of releases since 0.3.1, and converts it to the older layout. */
 const sinceEras = (value: unknown, place: Place) => {
   const { eras, genesis_block } = inEras(value, place);
+  if (isSince("0.4.0")) checkParameters(genesis_block);
   return { ...eras, cryptarchia: { ...eras.cryptarchia, genesis_block } };
 };
 
 export type Deployment = Decoded<typeof flat> | Decoded<typeof sinceEras>;
 export const decodeDeployment = (value: unknown): Deployment =>
   isSince("0.3.1") ? decodeFile(sinceEras, value) : decodeFile(flat, value);
+
+/** Since 0.4, the pool of rewards and a list of keys follow the name, the time and the nonce. */
+function checkParameters({ transactions: [first] }: Block): void {
+  if (!/^0+$/.test(first?.digest ?? "")) throw new DecodeError("the fork digest of the genesis must be zero");
+  const bytes = Buffer.from(first?.ops.find((op) => op.opcode === 17)?.payload.inscription ?? "", "hex");
+  const list = 1 + (bytes[0] ?? 0) + 4 + 32 + 8;
+  if (bytes.length >= list + 4 && bytes.length === list + 4 + 32 * bytes.readUInt32LE(list)) return;
+  throw new DecodeError("invalid genesis parameters");
+}
 
 /** Reads the genesis time from the chain parameters in the first inscription. */
 export function genesisTime(block: Block): number {

@@ -1,5 +1,6 @@
 import { transactionHash } from "../chain/hashes.ts";
 import type { Operation, Proof, Transaction } from "../chain/types.ts";
+import { hasForks, noteField } from "../command/version.ts";
 import { fieldElement, hex, multiaddr } from "./common.ts";
 import { choice, DecodeError, type Decoder, inside, list, parsed, string, struct, Tagged, u8, u64 } from "./decode.ts";
 
@@ -10,16 +11,16 @@ const bytes = parsed((text) => {
 });
 
 export const output = struct({ value: u64, pk: fieldElement });
+export const provider = {
+  service_type: choice("BN", "BN"),
+  locators: list(multiaddr),
+  provider_id: hex(),
+  zk_id: fieldElement,
+};
 const PAYLOADS: Record<number, Decoder<unknown>> = {
   0: struct({ inputs: list(fieldElement), outputs: list(output) }),
   17: struct({ channel_id: hex(), inscription: bytes, parent: hex(), signer: hex() }),
-  32: struct({
-    service_type: choice("BN", "BN"),
-    locators: list(multiaddr),
-    provider_id: hex(),
-    zk_id: fieldElement,
-    locked_note_id: fieldElement,
-  }),
+  32: (value, place) => struct({ ...provider, [noteField()]: fieldElement })(value, place),
 };
 
 const operation: Decoder<Operation> = (value, place) => {
@@ -45,9 +46,15 @@ export const proof: Decoder<Proof> = (value, place) => {
   return { [kind as string]: decode(content, inside(place, kind as string)) } as Proof;
 };
 
-const fields = struct({ mantle_tx: struct({ ops: operations }), ops_proofs: list(proof) });
+const unbound = struct({ mantle_tx: struct({ ops: operations }), ops_proofs: list(proof) });
+const bound = struct({ mantle_tx: struct({ fork_digest: hex(), ops: operations }), ops_proofs: list(proof) });
 
 export const transaction: Decoder<Transaction> = (value, place) => {
-  const { mantle_tx, ops_proofs } = fields(value, place);
-  return { hash: transactionHash(mantle_tx.ops), ops: mantle_tx.ops, proofs: ops_proofs };
+  if (!hasForks()) {
+    const { mantle_tx, ops_proofs } = unbound(value, place);
+    return { hash: transactionHash(mantle_tx.ops), ops: mantle_tx.ops, proofs: ops_proofs };
+  }
+  const { mantle_tx, ops_proofs } = bound(value, place);
+  const { fork_digest: digest, ops } = mantle_tx;
+  return { hash: transactionHash(ops, digest), digest, ops, proofs: ops_proofs };
 };

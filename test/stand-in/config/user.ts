@@ -1,4 +1,5 @@
 import { isIPv4, isIPv6 } from "node:net";
+import { isSince } from "../command/version.ts";
 import { fieldElement, hex, ignored, milliseconds, multiaddr } from "./common.ts";
 import {
   any,
@@ -10,6 +11,7 @@ import {
   list,
   optional,
   or,
+  type Place,
   parsed,
   record,
   string,
@@ -20,6 +22,7 @@ import {
   wrongType,
 } from "./decode.ts";
 import { metrics, traces } from "./telemetry.ts";
+import { provider } from "./transaction.ts";
 
 const ed25519Secret = parsed((text) => {
   if (/^[0-9a-fA-F]{64}$/.test(text)) return text.toLowerCase();
@@ -156,13 +159,22 @@ const cryptarchia = struct({
   leader: struct({ wallet: struct({ max_tx_fee: or(u64, 2 ** 64), funding_pk: fieldElement }) }),
 });
 
-const api = struct({
+const hostName = parsed((text) => {
+  if (isIPv4(text) || isIPv6(text)) throw new Error("an IP address is always allowed, and is no host name");
+  return text;
+});
+
+const apiFields = {
   listen_address: or(socketAddress, "127.0.0.1:8080"),
   cors_origins: or(list(string), []),
   timeout: or(u64, 30),
   max_body_size: or(u64, 10_485_760),
   max_concurrent_requests: or(u64, 500),
-});
+};
+const api = (value: unknown, place: Place) =>
+  isSince("0.4.0")
+    ? struct({ ...apiFields, allowed_hosts: or(list(hostName), []) })(value, place)
+    : { ...struct(apiFields)(value, place), allowed_hosts: null };
 
 const logger = struct({
   file: or(
@@ -176,15 +188,22 @@ const logger = struct({
   stderr: boolean,
 });
 
+const sdp = (value: unknown, place: Place) => {
+  const declared: object = isSince("0.3.2")
+    ? { declaration: or(optional(struct(provider)), null) }
+    : { declaration_id: or(optional(hex()), null) };
+  return struct({ ...declared, wallet: struct({ max_tx_fee: or(u64, 2 ** 64), funding_pk: fieldElement }) })(
+    value,
+    place,
+  );
+};
+
 const user = struct({
   network: or(network, {}),
   blend,
   cryptarchia,
   time: ignored("backend"),
-  sdp: struct({
-    declaration_id: or(optional(hex()), null),
-    wallet: struct({ max_tx_fee: or(u64, 2 ** 64), funding_pk: fieldElement }),
-  }),
+  sdp,
   api: or(struct({ backend: or(api, {}) }), {}),
   storage: or(
     struct({

@@ -1,5 +1,7 @@
 import type { Chain, Entry } from "../chain/chain.ts";
+import { forkField } from "../chain/fork.ts";
 import type { Block, Transaction } from "../chain/types.ts";
+import { hasForks, isSince } from "../command/version.ts";
 import { hex } from "../config/common.ts";
 import { choice, DecodeError, type Decoder, or, parsed, struct } from "../config/decode.ts";
 import type { Node } from "../node/node.ts";
@@ -33,7 +35,10 @@ const MOST_HEADERS = 512;
 /** A stream that opens within this time of a new tip still receives that tip. */
 const REPEAT_MS = 1_000;
 
-const showTransaction = ({ hash, ops, proofs }: Transaction) => ({ mantle_tx: { hash, ops }, ops_proofs: proofs });
+const showTransaction = ({ hash, ops, proofs }: Transaction) => ({
+  mantle_tx: { hash, ...forkField(), ops },
+  ops_proofs: proofs,
+});
 const showBlock = ({ header, transactions }: Block) => ({
   header,
   uncle_headers: [],
@@ -122,9 +127,14 @@ export const chainRoutes: Routes = {
   "GET /cryptarchia/info": info,
   "GET /time/info": ({ chain: { rules } }) => {
     const slot = rules.slotAt(Date.now());
-    const time = { slot_duration_ms: rules.slotMs, genesis_time_unix_ms: rules.startMs };
+    // The sources don't show the form of this duration. A bare number is the one that tells a client least.
+    const era_timings = { 0: { slot_duration: rules.slotMs / 1_000, slots_per_epoch: rules.epochSlots } };
+    const time = isSince("0.4.0")
+      ? { genesis_time: new Date(rules.startMs).toISOString().replace(".000", ""), era_timings }
+      : { slot_duration_ms: rules.slotMs, genesis_time_unix_ms: rules.startMs };
     return json({ ...time, current_slot: slot, current_epoch: rules.epochOf(slot) });
   },
+  ...(hasForks() && { "GET /chain/fork": () => json(forkField()) }),
   "GET /cryptarchia/headers": headers,
   "GET /cryptarchia/blocks": finalBlocks,
   "GET /cryptarchia/blocks_range": range,

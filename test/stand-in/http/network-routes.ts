@@ -1,6 +1,6 @@
 import { declarationId } from "../chain/hashes.ts";
 import type { Declaration } from "../chain/types.ts";
-import { version } from "../command/version.ts";
+import { noteField, version } from "../command/version.ts";
 import { hex, multiaddr } from "../config/common.ts";
 import { any, string, struct, wrongType } from "../config/decode.ts";
 import { fromHex } from "../crypto/bytes.ts";
@@ -18,9 +18,10 @@ function declarations({ chain }: Node) {
 
 function showDeclarations(node: Node) {
   const shown = declarations(node).map((op) => {
-    const { service_type, provider_id, locked_note_id, locators, zk_id } = op.payload;
+    const { service_type, provider_id, locators, zk_id } = op.payload;
+    const note = { [noteField()]: op.payload[noteField()] };
     const times = { created: 0, active: 2, withdraw_at: null, nonce: 0 };
-    return [declarationId(op), { service_type, provider_id, locked_note_id, locators, zk_id, ...times }] as const;
+    return [declarationId(op), { service_type, provider_id, ...note, locators, zk_id, ...times }] as const;
   });
   return json(Object.fromEntries(shown));
 }
@@ -65,7 +66,7 @@ export const networkRoutes: Routes = {
   "GET /blend/info": blendInfo,
   "GET /blend/transactions/pending": () => json([]),
   "POST /blend/join": (_, request) => {
-    readBody(request, struct({ locator: multiaddr, locked_note_id: hex() }));
+    readBody(request, struct({ locator: multiaddr, [noteField()]: hex() }));
     throw failure(500, "Failed to receive a message from the SDP service: channel closed");
   },
   "GET /mantle/sdp/declarations": showDeclarations,

@@ -1,7 +1,9 @@
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import { isIP } from "node:net";
+import { isChanged, renamedIn } from "../command/formats.ts";
 import { isSince } from "../command/version.ts";
 import type { Node } from "../node/node.ts";
-import { type Answer, description, empty, Refusal } from "./answer.ts";
+import { type Answer, description, empty, Refusal, text } from "./answer.ts";
 import { chainRoutes } from "./chain-routes.ts";
 import type { Request } from "./input.ts";
 import { miningRoutes } from "./mining-routes.ts";
@@ -70,9 +72,13 @@ async function respond(node: Node, incoming: IncomingMessage, response: ServerRe
 
 /** Returns null if the body is too long. The real node then closes the connection. */
 async function find(node: Node, incoming: IncomingMessage): Promise<Answer | null> {
+  const allowed = node.user.api.backend.allowed_hosts;
+  const host = (incoming.headers.host ?? "").replace(/:\d+$/, "").replace(/^\[|\]$/g, "");
+  if (allowed && !isIP(host) && !["localhost", ...allowed].includes(host))
+    return text(403, `Host not allowed: ${host}`);
   const url = new URL(incoming.url ?? "/", "http://node");
   const method = incoming.method === "HEAD" ? "GET" : incoming.method;
-  const matching = TABLE.filter(({ pattern }) => pattern.test(url.pathname));
+  const matching = TABLE.filter(({ path, pattern }) => pattern.test(url.pathname) && !isChanged(`route ${path}`));
   // An exact path takes precedence over one with an id.
   const exact = matching.filter(({ path }) => path === url.pathname);
   const candidates = exact.length ? exact : matching;
@@ -89,12 +95,13 @@ async function find(node: Node, incoming: IncomingMessage): Promise<Answer | nul
     if (length > node.user.api.backend.max_body_size) return null;
     chunks.push(chunk);
   }
-  return route.handle(node, {
+  const answer = await route.handle(node, {
     id: decodeURIComponent(route.pattern.exec(url.pathname)?.[1] ?? ""),
     query: Object.fromEntries(url.searchParams),
     body: Buffer.concat(chunks).toString(),
     type: incoming.headers["content-type"],
   });
+  return typeof answer.body === "string" ? { ...answer, body: renamedIn(route.path, answer.body) } : answer;
 }
 
 function write({ status, type, headers, body }: Answer, response: ServerResponse): void {

@@ -1,4 +1,5 @@
 import type { Entry } from "../chain/chain.ts";
+import { forkField } from "../chain/fork.ts";
 import { type Operation, ZERO_PROOF } from "../chain/types.ts";
 import { isSince, RECORDED } from "../command/version.ts";
 import { fieldElement, hex } from "../config/common.ts";
@@ -74,7 +75,7 @@ function fund(node: Node, request: Request) {
     },
     at,
   );
-  return json({ tip: at.id, funded_tx: { ops }, transfer_proof: { ZkSig: ZERO_PROOF } });
+  return json({ tip: at.id, funded_tx: { ...forkField(), ops }, transfer_proof: { ZkSig: ZERO_PROOF } });
 }
 
 function balance(node: Node, request: Request) {

@@ -1,4 +1,5 @@
 import { randomBytes } from "node:crypto";
+import { enterFork } from "../chain/fork.ts";
 import { Rules } from "../chain/rules.ts";
 import type { Deployment } from "../config/deployment.ts";
 import type { UserConfig } from "../config/user.ts";
@@ -15,6 +16,7 @@ import { Storage, StorageError } from "./storage.ts";
 
 /** Runs the node until it receives a signal. */
 export async function run(user: UserConfig, deployment: Deployment): Promise<void> {
+  enterFork(deployment);
   const rules = new Rules(deployment);
   if (rules.chance >= 1) {
     const place =

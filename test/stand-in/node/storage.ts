@@ -5,6 +5,7 @@ import {
   mkdirSync,
   readFileSync,
   realpathSync,
+  rmSync,
   statSync,
   truncateSync,
   writeFileSync,
@@ -12,9 +13,11 @@ import {
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { Chain } from "../chain/chain.ts";
+import { fork } from "../chain/fork.ts";
 import type { Rules } from "../chain/rules.ts";
 import type { Block } from "../chain/types.ts";
-import { STATE_FORMAT } from "../command/formats.ts";
+import { isChanged, STATE_FORMAT } from "../command/formats.ts";
+import { hasForks } from "../command/version.ts";
 import type { UserConfig } from "../config/user.ts";
 
 /** Thrown if the node can't use its state folder. */
@@ -38,11 +41,17 @@ export class Storage {
       const reason = '`Os { code: 17, kind: AlreadyExists, message: "File exists" }`';
       throw new StorageError(`Failed to create RocksDB directory: ${reason}.`);
     }
+    if (isChanged("forgets-state")) rmSync(this.folder, { recursive: true, force: true });
     mkdirSync(this.folder, { recursive: true });
     const mark = join(this.folder, "FORMAT");
     const format = existsSync(mark) && readFileSync(mark, "utf8");
     if (!format) writeFileSync(mark, STATE_FORMAT);
     else if (format !== STATE_FORMAT) throw new StorageError(`the state has format ${format}, not ${STATE_FORMAT}`);
+    const applied = join(this.folder, "FORK");
+    if (hasForks() && !existsSync(applied)) writeFileSync(applied, fork.digest);
+    if (hasForks() && readFileSync(applied, "utf8") !== fork.digest) {
+      throw new StorageError(`the tip was applied under fork ${readFileSync(applied, "utf8")}, not ${fork.digest}`);
+    }
     this.lastWrite = existsSync(this.file) ? statSync(this.file).mtimeMs : 0;
   }
 

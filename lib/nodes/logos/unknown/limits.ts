@@ -28,7 +28,8 @@ const declarationsSchema = v.array(
 
 /** Returns true if this program hashes transactions as the build does. The transaction of the genesis shows that. */
 function hashesAlike(deployment: string): boolean {
-  const ops = valueAt(parseYaml(deployment, "the deployment file"), "ops");
+  const tx = valueAt(parseYaml(deployment, "the deployment file"), "mantle_tx") ?? null;
+  const [ops, fork] = [valueAt(tx, "ops"), valueAt(tx, "fork_digest")];
   const declarations: unknown = Array.isArray(ops) && ops.slice(2);
   if (!v.is(startSchema, ops) || !v.is(declarationsSchema, declarations)) return false;
   const [transfer, message] = ops;
@@ -36,7 +37,12 @@ function hashesAlike(deployment: string): boolean {
     ...payload,
     note: payload.locked_note_id ?? payload.service_note_id ?? payload.zk_id,
   }));
-  const roots = genesisRoots(transfer.payload.outputs, message.payload.inscription, declared);
+  const roots = genesisRoots(
+    transfer.payload.outputs,
+    message.payload.inscription,
+    declared,
+    v.is(hex32Schema, fork) ? fork : undefined,
+  );
   return Object.values(roots).some((root) => deployment.includes(root));
 }
 

@@ -3,6 +3,7 @@ import test from "node:test";
 import { parse } from "yaml";
 import { must } from "../../../../lib/core/errors.ts";
 import { lotteryOf } from "../../../../lib/model/node-kind.ts";
+import { idOfDeclaration } from "../../../../lib/nodes/logos/declarations.ts";
 import { dialectsOf } from "../../../../lib/nodes/logos/dialect.ts";
 import { filesOf } from "../../../../lib/nodes/logos/files.ts";
 import { createLogosKind } from "../../../../lib/nodes/logos/kind.ts";
@@ -60,10 +61,9 @@ test("the genesis declares the first nodes, and each of them knows the id of its
       zk_id: user.blend.core.zk.secret_key_kms_id,
       locked_note_id: noteIds(transfer)[i],
     });
-    assert.equal(user.sdp.declaration_id, declarationId(op));
+    assert.equal(idOfDeclaration(op.payload), declarationId(op));
     assert.ok(op.payload.zk_id in user.wallet.known_keys);
   }
-  assert.equal(filesFor(options, "validator-2").user.sdp.declaration_id, undefined);
 });
 
 test("the settings of Blend and epochs, and the patch, reach the deployment file", () => {

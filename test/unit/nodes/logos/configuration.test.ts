@@ -27,7 +27,16 @@ function bindingOf(plan: Plan): Binding {
 }
 
 /** The index of the dialect that each release accepts. */
-const RELEASES = { "0.2.0": 0, "0.2.2": 0, "0.0.0": 0, "0.3.0": 0, "0.3.1": 0, "0.3.6": 1 };
+const RELEASES = {
+  "0.2.0": 0,
+  "0.2.2": 0,
+  "0.0.0": 0,
+  "0.3.0": 0,
+  "0.3.1": 0,
+  "0.3.5-rc.1": 1,
+  "0.3.6": 1,
+  "0.4.0-rc.2": 0,
+};
 
 /** Runs the stand-in's `--check-config` on a folder, as the given release. */
 function check(folder: string, release: string): unknown {

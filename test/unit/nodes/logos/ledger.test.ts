@@ -24,6 +24,7 @@ async function facing(t: TestContext, json: unknown, status = 200) {
   const bodies: string[] = [];
   const server = createServer((request, response) => {
     void text(request).then((body) => {
+      if (request.url === "/chain/fork") return response.writeHead(404).end();
       bodies.push(body);
       return response.writeHead(status).end(JSON.stringify(json));
     });

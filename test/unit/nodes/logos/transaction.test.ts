@@ -11,7 +11,7 @@ const BLOCKS = JSON.parse(readFileSync(join(import.meta.dirname, "recorded/block
 test("nomos-run hashes recorded transactions as the real node does", () => {
   const transactions = BLOCKS.flatMap((block: { transactions: unknown[] }) => block.transactions);
   assert.ok(transactions.length >= 5);
-  for (const { mantle_tx } of transactions) assert.equal(transactionHash(mantle_tx.ops), mantle_tx.hash);
+  for (const { mantle_tx } of transactions) assert.equal(transactionHash(mantle_tx), mantle_tx.hash);
 });
 
 test("nomos-run hashes recorded headers as the real node does", () => {

@@ -3,10 +3,14 @@ import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
 import { delimiter, isAbsolute, join, relative } from "node:path";
 import process from "node:process";
 import { describe, it, type TestContext } from "node:test";
+import { parse } from "yaml";
 import type { Clock } from "../../../../../lib/core/clock.ts";
 import { CodedError } from "../../../../../lib/core/errors.ts";
 import { systemClock } from "../../../../../lib/host/machine/system-clock.ts";
-import { findProgram, type LogosProgram } from "../../../../../lib/nodes/logos/program.ts";
+import { DEFAULT_BLEND } from "../../../../../lib/model/chain-definition.ts";
+import { START } from "../../../../../lib/nodes/logos/files.ts";
+import { findProgram, type LogosProgram, SAMPLE } from "../../../../../lib/nodes/logos/program.ts";
+import { refusalOf } from "../../../../../lib/nodes/real/program.ts";
 import { scratch } from "../../../../support/program.ts";
 import { STAND_IN } from "../../../stand-in/support/running.ts";
 
@@ -65,7 +69,6 @@ const MACHINES: Readonly<Record<string, number>> = { x86_64: 62, aarch64: 183 };
 const GIVE = "Set the path to logos-blockchain-node with --node-bin or LOGOS_BLOCKCHAIN_NODE_BIN.";
 const NEWER = "Use a newer system, such as Debian 13 or Ubuntu 24.04, or build the node on this machine.";
 const OTHER_BUILDS = "For another build, name its checkout with --node-source, or its files with --node-files.";
-const RESEMBLES = `${OTHER_BUILDS} Or set LOGOS_BLOCKCHAIN_NODE_VERSION to the closest release.`;
 
 describe("findProgram", { concurrency: 2 }, () => {
   it("findProgram finds the node program in the PATH or at the given path", async (t) => {
@@ -147,17 +150,43 @@ describe("findProgram", { concurrency: 2 }, () => {
     );
   });
 
-  it("findProgram rejects an unknown version unless a known one is set explicitly", async (t) => {
-    const path = program(t, reporting("0.4.0"));
+  it("findProgram treats an unknown version like the nearest release whose files it accepts", async (t) => {
+    const like = (version: string, release: string) =>
+      program(t, script(`[ "$1" = --version ] && exec echo logos-blockchain-node ${version}`, reporting(release)));
+    assert.equal((await find(program(t, reporting("0.4.0-rc.2")))).treatedAs, undefined);
+    assert.equal((await find(program(t, reporting("0.4.7")))).treatedAs, "0.4.0-rc.2");
+    assert.equal((await find(like("0.4.1", "0.3.6"))).treatedAs, "0.3.6");
+    assert.equal((await find(like("0.4.1", "0.3.1"), { version: "0.3.1" })).treatedAs, "0.3.1");
+  });
+
+  it("findProgram rejects an unknown version that accepts no known files", async (t) => {
+    const path = program(
+      t,
+      script('[ "$1" = --version ] && exec echo logos-blockchain-node 1.0.0', "echo no >&2; exit 1"),
+    );
     await refuses(
       find(path),
-      `NR-NODE-VERSION ${path} is version 0.4.0, but only 0.2.0 to 0.3.6 are supported | ${RESEMBLES}`,
+      `NR-NODE-VERSION ${path} (1.0.0) rejects the files of all known releases, and says of those of 0.4.0-rc.2: no | The supported releases are 0.2.0 to 0.4.0-rc.2. ${OTHER_BUILDS}`,
     );
     await refuses(
       find(path, { version: "0.5" }),
-      `NR-NODE-VERSION LOGOS_BLOCKCHAIN_NODE_VERSION is 0.5, but only 0.2.0 to 0.3.6 are supported | ${RESEMBLES}`,
+      "NR-NODE-VERSION LOGOS_BLOCKCHAIN_NODE_VERSION is 0.5, but only 0.2.0 to 0.4.0-rc.2 are known | Unset it, so that the nearest release is tried.",
     );
-    assert.equal((await find(path, { version: "0.3.6" })).version, "0.4.0");
+  });
+
+  it("only a provider gets its declaration, in the setting that the program accepts", async (t) => {
+    const plan = { ...SAMPLE.plan, chain: { blend: { ...DEFAULT_BLEND, providers: 1 } } };
+    for (const [version, setting] of [
+      ["0.3.1", "declaration_id"],
+      ["0.3.6", "declaration"],
+    ] as const) {
+      const found = await find(program(t, reporting(version)));
+      const chain = await found.define(plan, { ...SAMPLE.binding });
+      const keysOf = (name: string) =>
+        Object.keys(parse(`${chain.filesOf(name)[0]?.content}`, { logLevel: "silent" }).sdp);
+      assert.deepEqual([keysOf("validator-0"), keysOf("validator-1")], [["wallet", setting], ["wallet"]]);
+      assert.equal(await refusalOf(found.ask, START, chain.filesOf("validator-0")), null);
+    }
   });
 
   it("findProgram detects which duration format the program accepts", async (t) => {
@@ -176,7 +205,7 @@ describe("findProgram", { concurrency: 2 }, () => {
     const path = program(t, reporting("0.3.6"));
     await refuses(
       find(path, { version: "0.2.2" }),
-      `NR-NODE-VERSION ${path} (0.3.6) rejects the generated configuration: Error: missing field \`eras\` | The supported releases are 0.2.0 to 0.3.6. ${OTHER_BUILDS}`,
+      `NR-NODE-VERSION ${path} (0.3.6) rejects the generated configuration: Error: missing field \`eras\` | The supported releases are 0.2.0 to 0.4.0-rc.2. ${OTHER_BUILDS}`,
     );
   });
 });

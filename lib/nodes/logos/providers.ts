@@ -1,0 +1,36 @@
+import { boundNode } from "../../model/binding.ts";
+import { providersOf } from "../../model/chain-definition.ts";
+import type { Json } from "../../model/plan.ts";
+import { merge } from "../merge.ts";
+import { type ProviderSetting, providerConfig } from "./declarations.ts";
+import type { Definition } from "./definition.ts";
+import { nodeKeys } from "./keys.ts";
+
+/**
+ * Adds its declaration to the file of each Blend provider. Only a plan with providers makes the program choose the setting.
+ * @param check returns the program's refusal of a patch, or null
+ */
+export function withProviders(
+  { dialect, define }: Definition,
+  check: (patch: Json) => Promise<string | null>,
+): Definition {
+  let chosen: Promise<ProviderSetting> | undefined;
+  return {
+    dialect,
+    async define(plan, binding) {
+      const chain = await define(plan, binding);
+      const providers = providersOf(plan);
+      const [first] = providers;
+      if (first === undefined) return chain;
+      const configOf = (setting: ProviderSetting, name: string) =>
+        providerConfig(setting, { bound: boundNode(binding, name), keys: nodeKeys(plan.seed, name, dialect.keyRule) });
+      chosen ??= check(configOf("declaration", first)).then((refusal) => (refusal ? "declaration_id" : "declaration"));
+      const setting = await chosen;
+      return {
+        ...chain,
+        filesOf: (name, patch) =>
+          chain.filesOf(name, providers.includes(name) ? merge(configOf(setting, name), patch) : patch),
+      };
+    },
+  };
+}

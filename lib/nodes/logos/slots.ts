@@ -1,0 +1,59 @@
+import * as v from "valibot";
+import { u64Schema } from "../../chain/json.ts";
+import type { ReportedSlots } from "../../model/node-client.ts";
+
+const seconds = (form: RegExp) =>
+  v.pipe(
+    v.string(),
+    v.regex(form),
+    v.transform((text) => 1_000 * Number.parseFloat(text)),
+  );
+
+/** A duration in ms. The sources don't show its form, so it is null for any that could have another unit. */
+const durationSchema = v.fallback(
+  v.nullable(
+    v.union([
+      seconds(/^\d+s$|^\d+\.\d{9}$/),
+      v.pipe(
+        v.object({ secs: u64Schema, nanos: u64Schema }),
+        v.transform(({ secs, nanos }) => 1_000 * secs + nanos / 1e6),
+      ),
+    ]),
+  ),
+  null,
+);
+
+const inErasSchema = v.object({
+  genesis_time: v.pipe(v.string(), v.transform(Date.parse), v.finite()),
+  current_slot: u64Schema,
+  current_epoch: u64Schema,
+  /** By the first epoch of each era. */
+  era_timings: v.record(
+    v.pipe(v.string(), v.digits()),
+    v.object({ slot_duration: durationSchema, slots_per_epoch: u64Schema }),
+  ),
+});
+
+/** If eras differ in their slots, slot 0 is placed as if all slots had been as long as the present ones. */
+function ofEras(time: v.InferOutput<typeof inErasSchema>): ReportedSlots {
+  const eras = Object.entries(time.era_timings).filter(([first]) => Number(first) <= time.current_epoch);
+  const slotMs = eras.at(-1)?.[1].slot_duration ?? null;
+  if (slotMs === null) return { slotMs, chainStartMs: time.genesis_time, slot: time.current_slot };
+  const shifts = eras.map(([first, { slot_duration, slots_per_epoch }], index) => {
+    const epochs = Number(eras[index + 1]?.[0] ?? first) - Number(first);
+    return epochs * slots_per_epoch * ((slot_duration ?? slotMs) - slotMs);
+  });
+  return { slotMs, chainStartMs: shifts.reduce((sum, shift) => sum + shift, time.genesis_time) };
+}
+
+/** Reads both forms of `/time/info`. */
+export const slotsSchema: v.GenericSchema<unknown, ReportedSlots> = v.lazy((answer) =>
+  v.is(v.object({ era_timings: v.unknown() }), answer)
+    ? v.pipe(inErasSchema, v.transform(ofEras))
+    : v.pipe(
+        v.object({ slot_duration_ms: u64Schema, genesis_time_unix_ms: u64Schema }),
+        v.transform(
+          (time): ReportedSlots => ({ slotMs: time.slot_duration_ms, chainStartMs: time.genesis_time_unix_ms }),
+        ),
+      ),
+);

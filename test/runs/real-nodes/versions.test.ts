@@ -1,0 +1,51 @@
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, it } from "node:test";
+import { writeStandIn } from "../../support/planted-builds.ts";
+import { latestRun, nomosRun, readReport, scratch } from "../../support/program.ts";
+import { undisturbed } from "../../support/undisturbed.ts";
+
+const SCENARIO = `import { scenario } from "nomos-run";
+export default scenario("versions")
+  .topologyWith((t) => t.networkFull().validators(2).activeSlotCoeff(0.9).securityParam(30))
+  .chainWith({ blend: {} })
+  .wallet("alice", { notes: [10_000] })
+  .steps(async ({ nodes, wallets: { alice }, expect }) => {
+    await expect(await alice.pay(alice, 500, { fee: "exact" })).toBeIncluded();
+    await expect(nodes).toAdvance(1);
+  })
+  .build();
+`;
+
+function prepared(cwd: string, env: Readonly<Record<string, string>>): string[] {
+  writeFileSync(join(cwd, "versions.scenario.ts"), SCENARIO);
+  return ["versions.scenario.ts", "--node-bin", writeStandIn(join(cwd, "node"), env)];
+}
+
+describe("versions of real nodes", { concurrency: 2 }, () => {
+  it("an unknown version that behaves like a known one runs, and is called untried", (t) =>
+    undisturbed(t, async (cwd) => {
+      const { code, stdout, stderr } = await nomosRun(t, prepared(cwd, { STAND_IN_VERSION: "0.4.7" }), { cwd });
+      assert.equal(code, 0, stdout + stderr);
+      assert.match(stdout, /tested +logos nodes,\s+\S+\s+0\.4\.7\s+\(an\s+untried\s+version\)/);
+      assert.equal(readReport(latestRun(cwd)).nodeProgram?.isUntried, true);
+    }));
+
+  it("an answer of an unknown form is an error that names route, field and version", async (t) => {
+    const cwd = scratch(t);
+    const env = { STAND_IN_VERSION: "0.4.7", STAND_IN_CHANGE: "field /mantle/gas-prices storage_gas_price" };
+    const { code, stdout } = await nomosRun(t, prepared(cwd, env), { cwd });
+    assert.equal(code, 3, stdout);
+    const { verdict, errors, expectations } = readReport(latestRun(cwd));
+    assert.deepEqual([verdict, errors[0]?.code], ["error", "NR-NODE-FORM"]);
+    assert.match(
+      errors[0]?.message ?? "",
+      /0\.4\.7 answers GET \/mantle\/gas-prices in an unknown form: the field storage_gas_price is missing/,
+    );
+    assert.deepEqual(
+      expectations.filter(({ outcome }) => outcome === "failed"),
+      [],
+    );
+  });
+});

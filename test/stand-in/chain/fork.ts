@@ -1,0 +1,12 @@
+import { hasForks } from "../command/version.ts";
+import { hash, text, ZERO } from "../crypto/bytes.ts";
+
+/** The digest of this node's chain. The real one covers the genesis and the binary form of all parameters. */
+export const fork = { digest: ZERO };
+
+export function enterFork(deployment: object): void {
+  fork.digest = hash(text(JSON.stringify(deployment)));
+}
+
+/** Returns the field that a transaction has in JSON. */
+export const forkField = () => (hasForks() ? { fork_digest: fork.digest } : {});
