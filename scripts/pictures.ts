@@ -14,7 +14,7 @@ import { chromium } from "playwright-core";
 const REPOSITORY = resolve(import.meta.dirname, "..");
 const PICTURES = join(REPOSITORY, "docs/pictures");
 const COLUMNS = 100;
-const ARGS = ["run", "outage.scenario.ts", "--deployer", "sim", "--seed", "7"];
+const ARGS = ["run", "outage.scenario.ts", "--backend", "sim", "--seed", "7"];
 const SCENARIO = `import { scenario } from "nomos-run";
 
 export default scenario("outage")

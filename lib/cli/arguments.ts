@@ -41,10 +41,13 @@ export function readArguments(command: Command, argv: readonly string[]): Argume
   const { tokens } = parseArgs({
     args: [...argv],
     options: Object.fromEntries(
-      flags.map(({ long, short, takes }) => [
-        long,
-        { type: takes === undefined ? "boolean" : "string", ...(short === undefined ? {} : { short }) },
-      ]),
+      flags.flatMap(({ long, short, takes, formerName = long }) => {
+        const type = takes === undefined ? "boolean" : "string";
+        return [
+          [formerName, { type }],
+          [long, { type, ...(short === undefined ? {} : { short }) }],
+        ] as const;
+      }),
     ),
     strict: false,
     allowPositionals: true,
@@ -57,7 +60,7 @@ export function readArguments(command: Command, argv: readonly string[]): Argume
   for (const token of tokens) {
     if (token.kind === "positional") positionals.push(token.value);
     if (token.kind !== "option") continue;
-    const flag = flags.find(({ long }) => long === token.name);
+    const flag = flags.find(({ long, formerName }) => long === token.name || formerName === token.name);
     if (!flag) {
       const unknown = (more: readonly string[]) => unknownOption(command, token.rawName, flags, more);
       if (!command.takesOthers || !token.rawName.startsWith("--")) throw unknown([]);

@@ -7,6 +7,8 @@ export interface OptionSpec {
   readonly summary: string;
   /** True if the flag may be repeated. */
   readonly repeatable?: boolean;
+  /** The long name in earlier versions, without dashes. It still works, but only the reference shows it. */
+  readonly formerName?: string;
 }
 
 /** A command as the program's help lists it. */

@@ -1,26 +1,46 @@
 import { cac } from "cac";
 import { wrapped } from "../plan/shown.ts";
-import { COMMON_OPTIONS, type Command, type ListedCommand } from "./command.ts";
+import { readFlag } from "./arguments.ts";
+import { COMMON_OPTIONS, type Command, type ListedCommand, type OptionSpec } from "./command.ts";
 import type { Output } from "./output.ts";
 
-/** The commands by the task that they serve. The last group takes those that no other names. */
-const GROUPS: readonly (readonly [title: string, names: readonly string[]])[] = [
-  ["Get started", ["demo", "init", "doctor"]],
-  ["Write and run scenarios", ["run", "plan", "check", "types", "bundle", "task"]],
-  ["Understand a run", ["why", "report", "logs", "list", "explain", "export"]],
-  ["Repeat and compare runs", ["replay", "recheck", "diff", "summary"]],
-  ["Find and narrow failures", ["explore", "shrink", "bisect"]],
-  ["Keep a network up, and clean up", ["up", "attach", "follow", "down", "ps", "clean", "prune"]],
+/** The commands that most people need, in the order in which they need them. */
+const FIRST_COMMANDS = ["init", "demo", "doctor", "run", "plan", "why", "report", "replay", "explore", "clean"];
+
+type Groups = readonly (readonly [title: string, names: readonly string[]])[];
+
+/** The other commands by the task that they serve. The last group takes those that no other names. */
+const GROUPS: Groups = [
+  ["Write scenarios", ["check", "types", "bundle", "task"]],
+  ["Understand a run", ["logs", "list", "explain", "export"]],
+  ["Compare runs", ["recheck", "diff", "summary"]],
+  ["Narrow a failure", ["shrink", "bisect"]],
+  ["Keep a network up", ["up", "attach", "follow", "down", "ps", "prune"]],
   ["This program", []],
 ];
 
+/** Flags by what they are about. Those in no group are their command's own, and come first. */
+const FLAG_GROUPS: Groups = [
+  ["Scenario", ["seed", "duration", "profile", "set", "snapshot", "strict"]],
+  [
+    "Nodes",
+    ["backend", "in-cluster", "node-kind", "node-bin", "node-image", "node-release", "node-source", "node-files"],
+  ],
+  ["Many runs", ["repeat", "until-failure", "matrix", "jobs", "last-failed", "shard", "baseline", "tolerance"]],
+  ["Output", ["out", "to", "json", "reporter", "verbose", "no-report", "ui", "metrics-port"]],
+  ["Afterwards", ["keep", "keep-on-failure"]],
+  ["Help", ["help", "debug"]],
+];
+
+/** A list of at most this many flags needs no headings. */
+const MOST_UNGROUPED = 10;
+
 /** Examples for new users; each command's own help has more. */
 const FIRST_EXAMPLES: Command["examples"] = [
-  ["demo", "boot two nodes, send traffic, judge them, take them down"],
-  ["scenarios/chaos.scenario.ts", "run a scenario; exits with 0 if it passes"],
-  ["plan scenarios/chaos.scenario.ts", "show what it would do, without starting anything"],
-  ["run chaos.scenario.ts --profile fast --seed 7", "run eight times as fast, with seed 7"],
-  ["run --help", "show a command's flags and more examples"],
+  ["demo", "boot two nodes, send traffic, judge them"],
+  ["first.scenario.ts", "run a scenario; exits with 0 if it passes"],
+  ["why latest", "explain the verdict of the last run"],
+  ["run --help", "show a command's flags and examples"],
 ];
 
 /** Width of the help in a pipe, and at most on a terminal. */
@@ -32,20 +52,24 @@ interface Section {
 }
 type Row = readonly [term: string, meaning: string];
 
-/** Prints the program's help on standard output. */
+/** Prints the program's help on standard output. It fits one screen, so it only names the rarer commands. */
 export function printHelp(commands: readonly ListedCommand[], output: Output): void {
   const columns = columnsOf(output);
-  const grouped = GROUPS.flatMap(([, names]) => names);
-  const rest = commands.map(({ name }) => name).filter((name) => !grouped.includes(name));
-  const width = Math.max(...commands.map((command) => usageOf(command).length));
-  const groups = GROUPS.map(([title, names]) => {
-    const own = (names.length > 0 ? names : rest).flatMap((name) => commands.filter((one) => one.name === name));
-    const rows = own.map((command): Row => [usageOf(command).padEnd(width), command.summary]);
-    return { title, body: table(rows, columns) };
-  });
+  const first = FIRST_COMMANDS.flatMap((name) => commands.filter((command) => command.name === name));
+  const named = [...FIRST_COMMANDS, ...GROUPS.flatMap(([, names]) => names)];
+  const rest = commands.map(({ name }) => name).filter((name) => !named.includes(name));
+  const usual = first.map((command): Row => [usageOf(command), command.summary]);
+  const more = GROUPS.map(([title, names]): Row => [title, (names.length > 0 ? names : rest).join(", ")]);
   const options = [...COMMON_OPTIONS, { flags: "--version", summary: "Show the version" }];
   const program = cac("nomos-run").usage("<scenario.ts> [options], or a command:");
-  program.help(withSections([...groups, ...reference({ options, examples: FIRST_EXAMPLES }, columns)]));
+  program.help(
+    withSections([
+      { title: "Commands", body: table(usual, columns) },
+      { title: "More commands", body: table(more, columns) },
+      ...flagSections(options, columns),
+      exampleSection(FIRST_EXAMPLES, columns),
+    ]),
+  );
   program.outputHelp();
 }
 
@@ -54,8 +78,9 @@ export function printCommandHelp(command: Command, output: Output): void {
   const columns = columnsOf(output);
   const { summary, options, examples } = command;
   const about = { body: wrapped(`${summary}.`, columns).join("\n") };
+  const flags = flagSections([...options, ...COMMON_OPTIONS], columns);
   const program = cac("nomos-run");
-  program.help(withSections([about, ...reference({ options: [...options, ...COMMON_OPTIONS], examples }, columns)]));
+  program.help(withSections([about, ...flags, exampleSection(examples, columns)]));
   program.command(usageOf(command), summary).outputHelp();
 }
 
@@ -64,13 +89,25 @@ function withSections(own: readonly Section[]): (made: Section[]) => Section[] {
   return (made) => [...made.filter(({ title }) => title === "Usage"), ...own];
 }
 
-function reference({ options, examples }: Pick<Command, "options" | "examples">, columns: number): Section[] {
-  const flags = options.map(({ flags: written, summary }): Row => [written, summary]);
-  const lines = examples.map(([line, what]): Row => [`nomos-run ${line}`, what]);
-  return [
-    { title: "Options", body: table(flags, columns) },
-    { title: "Examples", body: table(lines, columns) },
-  ];
+function flagSections(options: readonly OptionSpec[], columns: number): Section[] {
+  const flags = options.map(readFlag);
+  const groups = (flags.length > MOST_UNGROUPED ? FLAG_GROUPS : []).map(([title, names]) => ({
+    title,
+    members: names.flatMap((name) => flags.filter(({ long }) => long === name)),
+  }));
+  const own = flags.filter((flag) => !groups.some(({ members }) => members.includes(flag)));
+  const width = Math.max(...flags.map((flag) => flag.flags.length));
+  return [{ title: "Options", members: own }, ...groups]
+    .filter(({ members }) => members.length > 0)
+    .map(({ title, members }) => {
+      const rows = members.map((flag): Row => [flag.flags.padEnd(width), flag.summary]);
+      return { title, body: table(rows, columns) };
+    });
+}
+
+function exampleSection(examples: Command["examples"], columns: number): Section {
+  const rows = examples.map(([line, what]): Row => [`nomos-run ${line}`, what]);
+  return { title: "Examples", body: table(rows, columns) };
 }
 
 /** Aligns the meanings, and wraps them at words. If the terms leave them too little room, each goes below its term. */

@@ -41,6 +41,6 @@ export function refuseNarrowLinks(links: readonly LinkCondition[]): void {
   if (!narrow) return;
   const { from, to, bandwidthKbit } = narrow;
   const message = `can't limit the bandwidth from ${from} to ${to} to ${bandwidthKbit} kbit/s: this backend doesn't support it`;
-  const hint = 'Use --deployer compose, and add "link.bandwidth" to the needs of your workload.';
+  const hint = 'Use --backend compose, and add "link.bandwidth" to the needs of your workload.';
   throw new CodedError("NR-NODE-STATE", message, { hint });
 }

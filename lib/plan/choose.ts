@@ -32,7 +32,7 @@ export interface Settings {
   readonly drawnSeed: string;
   /** `--profile`: `default` or `fast`. */
   readonly profile?: string | undefined;
-  /** `--deployer`: the backend; `local` by default. */
+  /** `--backend`: the backend; `local` by default. */
   readonly deployer?: string | undefined;
   /** `--node-kind`; by default the kind of the program that is named, else `reference`. */
   readonly nodeKind?: string | undefined;
@@ -92,7 +92,7 @@ export function choose(inputs: Inputs): Choice & { readonly objections: readonly
   const { values, from } = inputs.environment;
   const objections: Objection[] = [];
   const pick = (path: "seed" | "profile" | "deployer"): string | undefined => {
-    if (settings[path] !== undefined) sources.override(path, `--${path}`);
+    if (settings[path] !== undefined) sources.override(path, `--${NOUNS[path]}`);
     else if (values[path] !== undefined) sources.override(path, from[path] ?? "the environment");
     return settings[path] ?? values[path];
   };
@@ -115,10 +115,12 @@ export function choose(inputs: Inputs): Choice & { readonly objections: readonly
   if (settings.nodeKind !== undefined) sources.override("nodeKind", "--node-kind");
   const kindName =
     settings.nodeKind ?? customs.nodeKind?.name ?? kindOfPrograms(inputs) ?? kindOfProgram(inputs, deployerName);
-  const nodeKind = lookUp("nodeKind", kindName, registry.nodeKinds);
+  // Stored plans know the embedded node by its former name, so that stays the kind's key.
+  const isEmbedded = kindName === "embedded" && !registry.nodeKinds.has(kindName);
+  const nodeKind = lookUp("nodeKind", isEmbedded ? DEFAULT_NODE_KIND : kindName, registry.nodeKinds);
   if (deployer?.nodeKinds && nodeKind && !deployer.nodeKinds.includes(nodeKind.name)) {
     const message = `${nodeKind.name} nodes can't run on the backend ${deployer.name}, which only runs embedded nodes`;
-    const hint = `It runs ${deployer.nodeKinds.join(", ")} nodes only; use --deployer ${DEFAULT_DEPLOYER}.`;
+    const hint = `It runs ${deployer.nodeKinds.join(", ")} nodes only; use --backend ${DEFAULT_DEPLOYER}.`;
     objections.push({ code: "NR-SIM-NODE-KIND", path: "deployer", message, hint });
   }
   return {
@@ -131,7 +133,7 @@ export function choose(inputs: Inputs): Choice & { readonly objections: readonly
   };
 }
 
-const NOUNS = { profile: "profile", deployer: "backend", nodeKind: "node kind" } as const;
+const NOUNS = { seed: "seed", profile: "profile", deployer: "backend", nodeKind: "node kind" } as const;
 
 /**
  * Returns the node kind that a node binary or image implies, or the default kind. `--node-bin` always counts. Variables
@@ -182,7 +184,7 @@ function unusedPrograms({ environment }: Inputs, backendName: string): Objection
   const [, variable] = namedPrograms(environment)[0] ?? [];
   if (variable === undefined || !runsIn(backendName, "processes")) return [];
   const message = `${variable} names an image, which local processes can't use, so this run tests the embedded node`;
-  const hint = "Use --deployer compose, or name a program with --node-bin.";
+  const hint = "Use --backend compose, or name a program with --node-bin.";
   return [{ code: "NR-PLAN-NODE-KIND", path: "nodeKind", message, hint }];
 }
 

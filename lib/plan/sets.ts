@@ -16,7 +16,7 @@ const FIXED: readonly (readonly [pattern: string, instead: string])[] = [
   ["seed", "Use --seed."],
   ["profile", "Use --profile."],
   ["timeScale", "The profile determines it: use --profile."],
-  ["deployer", "Use --deployer."],
+  ["deployer", "Use --backend."],
   ["nodeKind", "Use --node-kind."],
   ["topology.nodes.*.name", "The role and position of a node determine its name."],
   ["topology.nodes.*.role", "Set the numbers of nodes instead: validators=N, executors=N."],

@@ -75,7 +75,7 @@ function realWaitHook(caller: Caller, outside: AbortController) {
     const what = OUTSIDE[type];
     if (!who || what === undefined || outside.signal.aborted) return;
     const hint =
-      "In a simulation only ctx.clock makes time pass. Wait with ctx.clock.sleep, or sleep in steps, and read files while the scenario loads, or run it with --deployer local.";
+      "In a simulation only ctx.clock makes time pass. Wait with ctx.clock.sleep, or sleep in steps, and read files while the scenario loads, or run it with --backend local.";
     outside.abort(new CodedError("NR-SIM-OUTSIDE", `${who} waits for ${what}`, { hint }));
   };
   // Tracking every promise would halve the simulation's speed, and promises themselves do no I/O.
@@ -94,7 +94,7 @@ const STANDSTILLS: Readonly<Record<Standstill, { readonly does: string; readonly
   },
   events: {
     does: "keeps scheduling work for the present moment",
-    hint: "This is a bug in the simulation. Report it with the scenario and the seed, and use --deployer local meanwhile.",
+    hint: "This is a bug in the simulation. Report it with the scenario and the seed, and use --backend local meanwhile.",
   },
 };
 

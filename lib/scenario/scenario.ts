@@ -315,7 +315,7 @@ export class ScenarioBuilder<Wallets extends object = object> extends Expectatio
   }
 
   /**
-   * Configures the nodes' pods for `--deployer k8s`. Other backends ignore it.
+   * Configures the nodes' pods for `--backend k8s`. Other backends ignore it.
    * @example .withKubernetes({ nodeSelector: { pool: "tests" }, outages: "pod" })
    */
   withKubernetes(options: KubernetesOptions): this {

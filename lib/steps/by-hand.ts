@@ -36,7 +36,7 @@ export function byHand(tools: StepTools, namesOf: () => object): ByHand {
     const { openCommands } = tools;
     if (!openCommands) {
       const message = "byHand can't run in the simulation, because its time doesn't wait for a person";
-      throw wrongUse(message, "Use another backend, such as --deployer local.");
+      throw wrongUse(message, "Use another backend, such as --backend local.");
     }
     // The person can also use other tools on the network.
     tools.branches.share();

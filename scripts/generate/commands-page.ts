@@ -1,5 +1,14 @@
+import { readFlag } from "../../lib/cli/arguments.ts";
 import { COMMON_OPTIONS, type Command, loadCommand, type OptionSpec } from "../../lib/cli/command.ts";
 import { COMMANDS } from "../../lib/cli/commands.ts";
+import { table } from "./marked-tables.ts";
+
+const FORMER_VALUES = [
+  ["`--node-kind reference`", "`--node-kind embedded`"],
+  ["`demo host`", "`demo local`"],
+  ["`doctor kubernetes`", "`doctor k8s`"],
+  ["`mapTopology`, `nodes`, `initializeWallet`", "`topologyWith`, `validators`, `withWalletConfig`"],
+];
 
 /** Flags used by at least this many commands are listed once, in a shared table. */
 const SHARED_FROM = 3;
@@ -32,7 +41,28 @@ export async function commandsPage(): Promise<string> {
     ...flagTable([...COMMON_OPTIONS, ...shared]),
     "",
     ...commands.flatMap((command) => sectionOf(command, isShared)),
+    "## Former names",
+    "",
+    "These still work. Stored plans and events keep their values, such as `deployer` and `reference`.",
+    "",
+    table(["Former name", "Name"], [...formerNames(commands), ...FORMER_VALUES]),
+    "",
   ].join("\n");
+}
+
+function formerNames(commands: readonly Command[]): (readonly string[])[] {
+  const flags = Map.groupBy(
+    commands.flatMap(({ name, options }) => options.map((option) => ({ ...readFlag(option), command: name }))),
+    ({ formerName }) => formerName,
+  );
+  return [
+    ...COMMANDS.flatMap(({ name, formerName }) => (formerName ? [[`\`${formerName}\``, `\`${name}\``]] : [])),
+    ...[...flags].flatMap(([former, uses]) =>
+      former
+        ? [[`\`--${former}\``, `\`--${uses[0]?.long}\`, in ${uses.map(({ command }) => command).join(", ")}`]]
+        : [],
+    ),
+  ];
 }
 
 function usage({ name, parameters }: Command): string {

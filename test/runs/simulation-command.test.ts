@@ -79,7 +79,7 @@ test("refuses to keep simulated nodes before it starts anything", async (t) => {
   const cwd = folderWithScenario(t);
   const { code, stderr } = await nomosRun(t, ["quick.scenario.ts", "--deployer", "sim", "--keep"], { cwd });
   assert.equal(code, 64);
-  assert.match(stderr, /error NR-CLI-OPTION: the simulated nodes of quick can't be kept\n.*--deployer local/);
+  assert.match(stderr, /error NR-CLI-OPTION: the simulated nodes of quick can't be kept\n.*--backend local/);
   assert.deepEqual(readdirSync(cwd), ["quick.scenario.ts"]);
 });
 

@@ -3,7 +3,7 @@ import { ERROR_CODES } from "../../core/error-codes.ts";
 import { BUILD } from "../../host/runtime/build-stamp.ts";
 import { RUNTIME } from "../../host/runtime/runtime.ts";
 import { readFlag } from "../arguments.ts";
-import { type CommandDetail, type ListedCommand, loadCommand } from "../command.ts";
+import { type CommandDetail, type ListedCommand, loadCommand, type OptionSpec } from "../command.ts";
 import { SCENARIO_API } from "../scenario-api.ts";
 
 /** Shows the version of this build. With `--json`, also lists its commands, scenario API and error codes. */
@@ -49,12 +49,16 @@ export async function aboutThis(commands: readonly ListedCommand[]): Promise<Abo
     build: BUILD,
     system: `${process.platform}-${process.arch}`,
     node: process.versions.node,
-    commands: Object.fromEntries(
-      loaded.map(({ name, options }) => [name, options.map((option) => `--${readFlag(option).long}`)]),
-    ),
+    commands: Object.fromEntries(loaded.map(({ name, options }) => [name, options.flatMap(longNames)])),
     api: Object.keys(SCENARIO_API).toSorted(),
     errorCodes: Object.keys(ERROR_CODES).toSorted(),
   };
+}
+
+/** Former names still work, so `verify-build` must not report them as removed. */
+function longNames(option: OptionSpec): string[] {
+  const { long, formerName } = readFlag(option);
+  return (formerName === undefined ? [long] : [long, formerName]).map((name) => `--${name}`);
 }
 
 /** Lists the differences between two builds, one per line. */

@@ -49,7 +49,7 @@ export const attachCommand: CommandDetail = {
     },
     ...without(
       PLAN_OPTIONS,
-      "deployer",
+      "backend",
       "node-bin",
       "node-image",
       "node-release",

@@ -27,19 +27,21 @@ const DEFAULT_NODES = 1;
 export const demoCommand: CommandDetail = {
   options: [
     {
-      flags: "-t, --run-seconds <n>",
-      summary: "Seconds to drive the network (60 by default); extended if that is too short to judge",
+      flags: "-t, --duration <time>",
+      formerName: "run-seconds",
+      summary:
+        "How long to drive the network: 90s, 2m, or a number of seconds; 60s by default, more if too short to judge",
     },
     { flags: "-v, --validators <n>", summary: "Number of validators; 1 by default" },
     { flags: "-e, --executors <n>", summary: "Number of executors; 1 by default. With 0, no blobs are sent" },
     { flags: "--bundle <file>", summary: "Bundle of nomos nodes to run, as in NOMOS_BINARIES_TAR" },
-    ...without(PLAN_OPTIONS, "duration", "deployer", "snapshot"),
+    ...without(PLAN_OPTIONS, "duration", "backend", "snapshot"),
     ...RUN_OPTIONS,
   ],
   examples: [
     ["demo", "run one validator and one executor on this machine"],
     ["demo -t 60 -v 3 -e 2 local", "run five nodes for 60 seconds"],
-    ["demo -t 120 --bundle nomos-binaries.tar.gz host", "run real nodes from a bundle"],
+    ["demo -t 120 --bundle nomos-binaries.tar.gz local", "run real nodes from a bundle"],
     ["demo -v 3 -e 2 --profile fast", "run five nodes, eight times as fast"],
   ],
   async run(args, world) {
@@ -50,7 +52,7 @@ export const demoCommand: CommandDetail = {
     const env: World["env"] = { ...withBundle, ...(image !== null && { NOMOS_TESTNET_IMAGE: image }) };
     const parts = builtIn(nodeBinaryOf(args), env);
     const { registry } = parts;
-    const given = planSettings(args, { env });
+    const given = planSettings(withDurationUnit(args), { env });
     const { values, from } = readEnvironment(env);
     const validators = count(args, "validators") ?? values.demoValidators ?? DEFAULT_NODES;
     const executors = count(args, "executors") ?? values.demoExecutors ?? DEFAULT_NODES;
@@ -61,7 +63,7 @@ export const demoCommand: CommandDetail = {
       ...given,
       nodeKind: given.nodeKind ?? (isNomos && given.nodeBinary === undefined ? "nomos" : undefined),
       deployer: backendOf(args, parts),
-      durationMs: secondsMs(args) ?? values.demoRunMs ?? DEFAULT_RUN_MS,
+      durationMs: given.durationMs ?? values.demoRunMs ?? DEFAULT_RUN_MS,
       lengthens: true,
     };
     const plain = resolve(demoPlan(validators, executors, [], null), settings, registry);
@@ -90,7 +92,7 @@ function imageToLoad(args: Arguments, env: World["env"]): string | null {
 function backendOf({ positionals: [name] }: Arguments, { deployers }: Parts): string | undefined {
   if (name === "host") return "local";
   if (name === undefined || deployers.has(name)) return name;
-  const hint = `The backends are ${[...deployers.keys()].join(", ")}. host means local.`;
+  const hint = `The backends are ${[...deployers.keys()].join(", ")}.`;
   throw valueError(`there is no backend ${JSON.stringify(name)}`, hint);
 }
 
@@ -116,11 +118,14 @@ function demoPlan(validators: number, executors: number, tasks: readonly string[
   }
 }
 
-function secondsMs(args: Arguments): number | undefined {
-  const written = args.value("run-seconds");
-  if (written === undefined) return undefined;
-  if (/^\d{1,7}$/.test(written) && Number(written) > 0) return Number(written) * 1_000;
-  throw invalidFlag("-t", written, "It must be a whole number of seconds, at least 1.");
+/** Reads a bare number as seconds, as the Rust framework's `-t` does. */
+function withDurationUnit(args: Arguments): Arguments {
+  const written = args.value("duration");
+  if (written === undefined || /^\d.*[hms]$/.test(written)) return args;
+  if (!/^\d{1,7}$/.test(written) || Number(written) === 0) {
+    throw invalidFlag("-t", written, "It must be a whole number of seconds, at least 1, or have a unit: 90s, 2m.");
+  }
+  return { ...args, value: (name) => (name === "duration" ? `${written}s` : args.value(name)) };
 }
 
 function count(args: Arguments, flag: "validators" | "executors"): number | undefined {

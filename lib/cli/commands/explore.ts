@@ -39,14 +39,19 @@ export const exploreCommand: CommandDetail = {
       flags: "--shrink-budget <time>",
       summary: "How long to shrink each failure; by default 5m or 1h too, and 0s skips it",
     },
-    { flags: "--save <folder>", summary: "Folder of the failing scenarios; by default NAME.failures beside the file" },
+    {
+      flags: "--to <folder>",
+      formerName: "save",
+      summary: "Folder of the failing scenarios; by default NAME.failures beside the file",
+    },
     { flags: "--shard <i/n>", summary: "Make only part i of n of the trials" },
     JOBS_OPTION,
     {
-      flags: "--deployer <name>",
+      flags: "--backend <name>",
+      formerName: "deployer",
       summary: "Backend that the nodes run on; by default sim for embedded nodes, else local",
     },
-    ...without(PLAN_OPTIONS, "deployer", "strict"),
+    ...without(PLAN_OPTIONS, "backend", "strict"),
     JSON_OPTION,
     OUT_OPTION,
   ],
@@ -121,7 +126,7 @@ function simulatedIfPossible(written: WrittenPlan, settings: Settings, registry:
 function savedFolder(args: Arguments, { folder }: World): string {
   const { path, name } = readTarget(args.positionals[0] ?? "", folder);
   const usual = `${path.replace(/(\.scenario)?\.\w+$/, "")}${name ? `.${name}` : ""}.failures`;
-  const saved = absolute(folder, args.value("save") ?? usual);
+  const saved = absolute(folder, args.value("to") ?? usual);
   if (attempt(() => statSync(saved))?.isDirectory() ?? true) return saved;
-  throw valueError(`${saved} is not a folder`, "Name a folder for the failing scenarios with --save.");
+  throw valueError(`${saved} is not a folder`, "Name a folder for the failing scenarios with --to.");
 }

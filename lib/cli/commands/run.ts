@@ -28,7 +28,7 @@ export const runCommand: CommandDetail = {
     ...PLAN_OPTIONS,
     ...RUN_OPTIONS,
     ...BATCH_OPTIONS,
-    { flags: "--in-cluster", summary: "With --deployer k8s, run this program as a Job next to the nodes" },
+    { flags: "--in-cluster", summary: "With --backend k8s, run this program as a Job next to the nodes" },
   ],
   examples: [
     ["scenarios/chaos.scenario.ts", "run it; exits with 0 if it passes"],

@@ -24,7 +24,11 @@ const DEFAULT_SEED = "selftest";
 /** Runs networks with misbehaving nodes and checks that the expectations catch them. */
 export const selftestCommand: CommandDetail = {
   options: [
-    { flags: "--deployer <name>", summary: "Backend that the nodes run on; by default sim, which uses virtual time" },
+    {
+      flags: "--backend <name>",
+      formerName: "deployer",
+      summary: "Backend that the nodes run on; by default sim, which uses virtual time",
+    },
     {
       flags: "--profile <name>",
       summary: "`default` or `fast`; if omitted, simulations use `default` and other backends `fast`",
@@ -36,7 +40,7 @@ export const selftestCommand: CommandDetail = {
   ],
   examples: [
     ["selftest", "run all cases in virtual time (under two minutes); exits with 0 if all end as expected"],
-    ["selftest equivocate serve-old-tip --deployer local", "run two cases on real processes"],
+    ["selftest equivocate serve-old-tip --backend local", "run two cases on real processes"],
   ],
   async run(args, world) {
     const cases = chosen(args.positionals);
@@ -101,7 +105,7 @@ function chosen(names: readonly string[]): readonly SelftestCase[] {
 
 /** @throws RefusedPlan, CodedError NR-CLI-VALUE */
 function settingsOf(args: Arguments, parts: Parts, world: World): Settings {
-  const name = args.value("deployer") ?? "sim";
+  const name = args.value("backend") ?? "sim";
   const deployer = parts.deployers.get(name);
   if (!deployer) {
     throw valueError(

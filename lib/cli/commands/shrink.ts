@@ -27,7 +27,7 @@ import type { World } from "../world.ts";
 export const shrinkCommand: CommandDetail = {
   options: [
     { flags: "--budget <time>", summary: "How long to shrink; by default 5m in the simulation, else 1h" },
-    { flags: "--save <file>", summary: "The new scenario file; by default NAME-shrunk.scenario.ts" },
+    { flags: "--to <file>", formerName: "save", summary: "The new scenario file; by default NAME-shrunk.scenario.ts" },
     { flags: "--expectation <name>", summary: "Keep the failure of this expectation, if several have failed" },
     JOBS_OPTION,
     ...PROGRAM_OPTIONS,
@@ -37,7 +37,7 @@ export const shrinkCommand: CommandDetail = {
   ],
   examples: [
     ["shrink latest", "write the smallest scenario that fails as the newest run did"],
-    ["shrink ./copied/run --budget 4h --save bug.scenario.ts", "shrink a run from CI, for up to four hours"],
+    ["shrink ./copied/run --budget 4h --to bug.scenario.ts", "shrink a run from CI, for up to four hours"],
   ],
   async run(args, world) {
     const budgetMs = readBudget(args, "budget");
@@ -119,11 +119,11 @@ function recordedProgram({ lock: { plan }, report: { nodeKind, nodeProgram } }: 
 
 /** @throws CodedError NR-CLI-VALUE */
 function savedPath(args: Arguments, name: string, { folder }: World): string {
-  const written = args.value("save");
+  const written = args.value("to");
   if (written === undefined) return freePath(folder, `${name}-shrunk`);
   const path = resolve(folder, written);
-  if (!path.endsWith(".ts")) throw invalidFlag("--save", written, "Name a file such as bug.scenario.ts.");
-  if (existsSync(path)) throw invalidFlag("--save", written, "That file exists. Remove it, or choose another name.");
+  if (!path.endsWith(".ts")) throw invalidFlag("--to", written, "Name a file such as bug.scenario.ts.");
+  if (existsSync(path)) throw invalidFlag("--to", written, "That file exists. Remove it, or choose another name.");
   return path;
 }
 

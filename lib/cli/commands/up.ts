@@ -44,7 +44,7 @@ export const upCommand: CommandDetail = {
     if (parts.deployers.get(plan.deployer)?.simulate) {
       throw optionError(
         `the simulated nodes of ${plan.name} can't stay up`,
-        "They exist only within a run. Use --deployer local.",
+        "They exist only within a run. Use --backend local.",
       );
     }
 

@@ -63,7 +63,7 @@ export async function exportNetwork(format: keyof typeof FORMATS, args: Argument
   if (runsIn(deployer, "pods") && (nodeKind.program.genesisHasAddresses || providersOf(plan).length > 0)) {
     throw optionError(
       `${nodeKind.name} nodes can't be exported for Kubernetes: their genesis needs their addresses`,
-      "Use nomos-run up with --deployer k8s.",
+      "Use nomos-run up with --backend k8s.",
     );
   }
   const prepared = await nodeKind.program.prepare({ plan, runId: `export-${process.pid}` });

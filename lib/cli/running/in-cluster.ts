@@ -55,7 +55,7 @@ export function checkInCluster(
   if (other)
     throw optionError(
       `--in-cluster needs the backend k8s, but ${other.name} uses ${other.deployer}`,
-      "Add --deployer k8s.",
+      "Add --backend k8s.",
     );
 }
 

@@ -45,7 +45,7 @@ export function checkSimulated(prepared: readonly PreparedRun[], { keep }: RunSe
     if (keep === "never" || !deployers.get(deployer)?.simulate) continue;
     throw optionError(
       `the simulated nodes of ${name} can't be kept`,
-      "They exist only within the run. Omit --keep, or use --deployer local.",
+      "They exist only within the run. Omit --keep, or use --backend local.",
     );
   }
 }

@@ -67,7 +67,7 @@ export function flagsFor(
   const isKindClear = plan.customNodeKind || (nodeKindHas(plan.nodeKind, "isEmbedded") && !namesRealNodes);
   const sets = args.values("set").filter((set) => BORROWED.includes(set.replace(/^plan\./, "").split(".")[0] ?? ""));
   return [
-    ...(plan.deployer === (values.deployer ?? DEFAULT_DEPLOYER) ? [] : ["--deployer", plan.deployer]),
+    ...(plan.deployer === (values.deployer ?? DEFAULT_DEPLOYER) ? [] : ["--backend", plan.deployer]),
     // The written durations are already scaled.
     ...(values.profile === undefined ? [] : ["--profile", "default"]),
     ...(isKindClear ? [] : ["--node-kind", plan.nodeKind]),

@@ -64,7 +64,7 @@ export function openCompose(context: DeployContext, { env, host, openTransport }
   const reserve = async (prepared: PreparedNodes, signal: AbortSignal): Promise<Binding> => {
     if (isRelayed && plan.services) {
       const message = `delays of ${nodeKind.name} nodes keep all containers apart, so no service could reach a node`;
-      throw new CodedError("NR-PLAN-SERVICE", message, { hint: "Remove the delay, or use --deployer local or k8s." });
+      throw new CodedError("NR-PLAN-SERVICE", message, { hint: "Remove the delay, or use --backend local or k8s." });
     }
     engine = await connectEngine(engineAddress(env), clock);
     signal.throwIfAborted();

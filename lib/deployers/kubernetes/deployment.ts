@@ -214,6 +214,6 @@ function partitionMethod(enforcement: Enforcement, cutsItself: boolean, kind: st
   const why = enforcement === "new" ? "don't apply to open connections" : "have no effect";
   const message = `${kind} nodes can't be partitioned: NetworkPolicies ${why} in this namespace`;
   throw new CodedError("NR-K8S-PARTITION", message, {
-    hint: "Use --deployer compose, or a cluster whose network plugin applies policies to open connections.",
+    hint: "Use --backend compose, or a cluster whose network plugin applies policies to open connections.",
   });
 }

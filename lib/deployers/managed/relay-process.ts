@@ -142,7 +142,7 @@ export class RelayProcess implements Relays {
 function refusal(code: string, host: string): CodedError {
   if (code === "EADDRNOTAVAIL") {
     const message = `delays and clock offsets of these nodes need a relay at ${host}, which is no address of this machine`;
-    const hint = "Use --deployer local, or a Docker Engine that runs as root on this machine.";
+    const hint = "Use --backend local, or a Docker Engine that runs as root on this machine.";
     return new CodedError("NR-HOST-RELAY", message, { hint });
   }
   return new CodedError("NR-HOST-RELAY", `the relay between the nodes can't open its sockets: ${code}`, {

@@ -27,7 +27,7 @@ export interface SimulatedConfig {
 export function configure({ plan, nodeKind, genesis }: DeployContext, binding: Binding): SimulatedConfig[] {
   if (!nodeKindHas(nodeKind.name, "isEmbedded")) {
     throw new CodedError("NR-SIM-NODE-KIND", `${nodeKind.name} nodes can't be simulated`, {
-      hint: `Only ${referenceKind.name} nodes are part of this program. Run other kinds with --deployer local.`,
+      hint: `Only ${referenceKind.name} nodes are part of this program. Run other kinds with --backend local.`,
     });
   }
   const places = new Map(binding.nodes.map((node) => [node.name, node]));

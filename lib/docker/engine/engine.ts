@@ -110,7 +110,7 @@ function refuseOthers({ url }: EngineAddress, info: Partial<Docker.DockerVersion
   if (!first || components.some(({ Name }) => Name === "Engine")) return;
   const message = `the engine at ${url} is ${first.Name} ${first.Version}, not the Docker Engine`;
   throw new CodedError("NR-DOCKER-OTHER", message, {
-    hint: "Install Docker 20.10 or newer and point DOCKER_HOST at it, or use --deployer local, which needs no engine.",
+    hint: "Install Docker 20.10 or newer and point DOCKER_HOST at it, or use --backend local, which needs no engine.",
   });
 }
 

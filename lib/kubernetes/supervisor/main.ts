@@ -36,7 +36,7 @@ export async function runSupervisor(
   });
   if (typeof values.install === "string") return install(values.install);
   if (!existsSync(SECRET.folder)) {
-    world.output.write("nomos-run supervise runs only in the pods that --deployer k8s creates\n");
+    world.output.write("nomos-run supervise runs only in the pods that --backend k8s creates\n");
     return 64;
   }
   const autostart = values.start as Autostart;

@@ -15,6 +15,6 @@ export async function timeServerFor(
   const message =
     "real nodes need a time server after a pause, but these containers can't reach the one on this machine";
   throw new CodedError("NR-NODE-KIND", message, {
-    hint: "Remove the pause, or use --deployer local or a Docker Engine that runs as root on this machine.",
+    hint: "Remove the pause, or use --backend local or a Docker Engine that runs as root on this machine.",
   });
 }

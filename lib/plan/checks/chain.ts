@@ -51,6 +51,6 @@ export function blendAroundRelays({ plan, deployer }: CheckContext, rows: readon
     neededBy.length > 0 && capability.startsWith("link.") && deployer.relayed?.includes(capability);
   if (!plan.chain?.blend || !rows.some(isRelayed)) return [];
   const message = `on ${plan.deployer}, relays make this plan's faults of links, but Blend's connections go around them, so blocks can cross a cut or slow link`;
-  const hint = "Remove blend from chainWith, or use --deployer compose without a delay.";
+  const hint = "Remove blend from chainWith, or use --backend compose without a delay.";
   return [{ code: "NR-PLAN-CAPABILITY", path: "chain.blend", message, hint }];
 }

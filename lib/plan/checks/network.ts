@@ -33,7 +33,7 @@ export function checkBackendSize({ plan, deployer: { name, mostNodes } }: CheckC
   const count = plan.topology.nodes.length + (plan.services?.length ?? 0);
   if (mostNodes === undefined || count <= mostNodes) return [];
   const message = `the network has ${count} nodes${plan.services ? " and services" : ""}, but the backend ${name} has only ${mostNodes} addresses on this machine`;
-  const hint = `Remove ${count - mostNodes} of them, or use --deployer sim.`;
+  const hint = `Remove ${count - mostNodes} of them, or use --backend sim.`;
   return [{ code: "NR-PLAN-TOO-MANY-NODES", path: "topology.validators", message, hint }];
 }
 

@@ -63,7 +63,7 @@ function checkSource(program: PlannedProgram, { deployer, nodeKind }: CheckConte
     objection(program, `the program ${name} is the ${source.type} ${source.name}, but ${why}`, hint),
   ];
   if (deployer.nodeKinds) {
-    const hint = `Use --deployer ${DEFAULT_DEPLOYER}, or let the programs differ only by a patch.`;
+    const hint = `Use --backend ${DEFAULT_DEPLOYER}, or let the programs differ only by a patch.`;
     return refuse(`the backend ${deployer.name} only runs the node in this executable`, hint);
   }
   const giveFile = `a file with --node-bin ${name}=FILE.`;
@@ -71,7 +71,7 @@ function checkSource(program: PlannedProgram, { deployer, nodeKind }: CheckConte
     return refuse(`${nodeKind.name} nodes can't come from one`, `Name ${giveFile}`);
   }
   if (source.type !== "image" || !runsIn(deployer.name, "processes")) return [];
-  return refuse("local processes can't use an image", `Use --deployer compose, or name ${giveFile}`);
+  return refuse("local processes can't use an image", `Use --backend compose, or name ${giveFile}`);
 }
 
 function objection({ name }: PlannedProgram, message: string, hint: string): Objection {

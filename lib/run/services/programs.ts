@@ -22,7 +22,7 @@ export async function findProgram(run: Run, { name, program, image }: PlannedSer
   const path = findTool(wanted, env);
   if (path === null) {
     const message = `${titleOf(run, name)} needs ${wanted}, which is ${isPath ? "no executable file" : "not on the PATH"}`;
-    const other = image === undefined ? `name it with --set services.${name}.program=FILE` : "use --deployer compose";
+    const other = image === undefined ? `name it with --set services.${name}.program=FILE` : "use --backend compose";
     throw new CodedError("NR-SERVICE-PROGRAM", message, { hint: `Install it, or ${other}.` });
   }
   if (!needsImage || (await linuxProgram(path))) return { path: resolve(path) };

@@ -13,7 +13,7 @@ export function withFolder<Node extends { readonly name: string }>(tools: StepTo
     const folder = tools.folderOf(node.name);
     if (folder !== undefined) return folder;
     const message = `${node.name} has no folder on this machine with the backend ${tools.ctx.plan.deployer}`;
-    throw wrongUse(message, "Run the nodes as local processes, with --deployer local.");
+    throw wrongUse(message, "Run the nodes as local processes, with --backend local.");
   };
   return Object.defineProperty(node, "folder", { get }) as Node & NodeFolder;
 }

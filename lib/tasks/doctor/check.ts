@@ -56,7 +56,7 @@ export function optional(finding: CheckResult): CheckResult {
   return { ...finding, needed: false };
 }
 
-/** Normalises a backend's name: `--deployer` says `k8s` where doctor says `kubernetes`. */
+/** Normalises a backend's name: `--backend` says `k8s` where doctor says `kubernetes`. */
 export function doctorName(backend: string | undefined): string {
   return runsIn(backend, "pods") ? "kubernetes" : (backend ?? "local");
 }

@@ -53,7 +53,7 @@ export async function reachOf(
   if (unreached) {
     const message = `${unreached.name} listens at ${unreached.host}, which containers of the engine at ${engine.address.url} can't reach`;
     throw new CodedError("NR-TASK-INPUT", message, {
-      hint: "That engine is rootless or in a virtual machine. Run the nodes in it too, with --deployer compose.",
+      hint: "That engine is rootless or in a virtual machine. Run the nodes in it too, with --backend compose.",
     });
   }
   const targets = nodes.map(({ name, host: own, apiPort }) => ({

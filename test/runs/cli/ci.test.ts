@@ -66,7 +66,7 @@ test("a slower run exits with 1 against its baseline, and diff does so only with
     ["load.scenario.ts --tolerance 5", /--tolerance needs --baseline/],
     ...["0/2", "3/2", "2", "1/0"].map((shard) => [`load.scenario.ts --shard ${shard}`, /--shard can't be/] as const),
   ] as const) {
-    const { code, stderr } = await say(`${line} --deployer sim`);
+    const { code, stderr } = await say(`${line} --backend sim`);
     assert.match(stderr, said);
     assert.equal(code, 64);
   }

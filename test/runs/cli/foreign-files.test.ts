@@ -21,7 +21,7 @@ import { latestRun, nomosRun, scratch } from "../../support/program.ts";
 const SCENARIO = `import { scenario } from "nomos-run";
 export default scenario("a").topologyWith((t) => t.validators(2))
   .steps(({ snapshots }) => snapshots.save("early")).build();`;
-const SIM = "a.scenario.ts --deployer sim";
+const SIM = "a.scenario.ts --backend sim";
 
 /** Returns a folder with two runs, and their names, the older one first. */
 async function recorded(t: TestContext) {

@@ -99,7 +99,7 @@ test("a dumb terminal gets neither panel nor colours, and FORCE_COLOR=0 turns co
 }, (t) => {
   const cwd = folder(t);
   const onTerminal = (variables: Record<string, string>) =>
-    spawnSync(SCRIPT, ["-qec", `${EXECUTABLE} told.scenario.ts --deployer sim`, "/dev/null"], {
+    spawnSync(SCRIPT, ["-qec", `${EXECUTABLE} told.scenario.ts --backend sim`, "/dev/null"], {
       cwd,
       env: { ...process.env, NO_COLOR: "", FORCE_COLOR: "", TERM: "xterm", ...variables },
       encoding: "utf8",

@@ -161,7 +161,7 @@ describe("up and down", { concurrency: 2 }, () => {
     mkdirSync(join(cwd, "empty"));
     const refusals: [string, RegExp][] = [
       ["up impossible.scenario.ts --strict", /NR-PLAN-TX-RATE/],
-      ["up net.scenario.ts --deployer sim", /NR-CLI-OPTION: the simulated nodes of net can't stay/],
+      ["up net.scenario.ts --backend sim", /NR-CLI-OPTION: the simulated nodes of net can't stay/],
       ["up net.scenario.ts --keep", /NR-CLI-OPTION: `nomos-run up` has no option --keep/],
       ["up", /NR-CLI-ARGUMENT: <file> is missing/],
       ["down", /NR-CLI-ARGUMENT: <run> is missing/],

@@ -330,9 +330,9 @@ const REFUSALS: readonly Refusal[] = [
   },
   {
     what: "an unknown backend",
-    line: "ok.scenario.ts --deployer lokal",
+    line: "ok.scenario.ts --backend lokal",
     says: `error NR-PLAN-REFUSED: the plan "ok" was refused: 1 problem
-  --deployer  NR-PLAN-UNKNOWN
+  --backend  NR-PLAN-UNKNOWN
     there is no backend "lokal"
     Did you mean local? Available: local, compose, k8s, sim.`,
   },
@@ -362,13 +362,13 @@ const REFUSALS: readonly Refusal[] = [
     what: "a demo of 0 seconds",
     line: "demo -t 0 local",
     says: `error NR-CLI-VALUE: -t can't be "0"
-  It must be a whole number of seconds, at least 1.`,
+  It must be a whole number of seconds, at least 1, or have a unit: 90s, 2m.`,
   },
   {
     what: "a demo on an unknown backend",
     line: "demo -t 60 -v 3 -e 2 hots",
     says: `error NR-CLI-VALUE: there is no backend "hots"
-  The backends are local, compose, k8s, sim. host means local.`,
+  The backends are local, compose, k8s, sim.`,
   },
   {
     what: "a demo with a bundle that doesn't exist",
@@ -394,7 +394,7 @@ const REFUSALS: readonly Refusal[] = [
   },
   {
     what: "a selftest on an unknown backend",
-    line: "selftest --deployer simulation",
+    line: "selftest --backend simulation",
     says: `error NR-CLI-VALUE: there is no backend "simulation"
   The backends are local, compose, k8s, sim.`,
   },
@@ -468,9 +468,9 @@ const REFUSALS: readonly Refusal[] = [
   // Invalid uses of up, attach, task and doctor.
   {
     what: "up with the simulated backend",
-    line: "up ok.scenario.ts --deployer sim",
+    line: "up ok.scenario.ts --backend sim",
     says: `error NR-CLI-OPTION: the simulated nodes of ok can't stay up
-  They exist only within a run. Use --deployer local.`,
+  They exist only within a run. Use --backend local.`,
   },
   {
     what: "up with --duration, which it doesn't accept",

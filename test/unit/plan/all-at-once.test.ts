@@ -35,7 +35,7 @@ const cases: readonly Case[] = [
     problems: [
       ":5 NR-PLAN-VALUE",
       ":7 NR-PLAN-NODE-CONTROL",
-      "--deployer NR-PLAN-UNKNOWN",
+      "--backend NR-PLAN-UNKNOWN",
       "--set walets.count=4 NR-PLAN-SET-PATH",
       ":9 NR-PLAN-RUN-SHORT",
       ":6 NR-PLAN-BLOB-RATE",
@@ -113,7 +113,7 @@ test("an unknown backend doesn't hide the plan's other problems", async (t) => {
   const settings = { drawnSeed: "drawn", deployer: "lokal", sets: [SET] };
   assert.deepEqual(
     (await problemsOf(file.path, () => resolve(written, settings, registry))).map((each) => each.slice(0, 12)),
-    ["--deployer N", "--set walets", ":4 NR-PLAN-R"],
+    ["--backend NR", "--set walets", ":4 NR-PLAN-R"],
   );
 });
 

@@ -82,7 +82,7 @@ const cases: readonly Case[] = [
     settings: { deployer: "lokal", nodeKind: "referense", profile: "quick" },
     problems: [
       '--profile NR-PLAN-PROFILE there is no profile "quick" | Available: default, fast.',
-      '--deployer NR-PLAN-UNKNOWN there is no backend "lokal" | Did you mean local? Available: local, rigid.',
+      '--backend NR-PLAN-UNKNOWN there is no backend "lokal" | Did you mean local? Available: local, rigid.',
       '--node-kind NR-PLAN-UNKNOWN there is no node kind "referense" | Did you mean reference? Available: reference, strict.',
     ],
   },

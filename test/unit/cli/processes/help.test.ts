@@ -21,13 +21,23 @@ describe("help and version", { concurrency: 4 }, () => {
     assert.match(stdout, /^Usage:\n {2}\$ nomos-run <scenario\.ts>/);
   });
 
-  it("lists every command once, in groups, and wraps at words", async (t) => {
+  it("shows the flags of run under headings, and not their former names", async (t) => {
+    const { stdout } = await nomosRun(t, ["run", "--help"], { cwd });
+    assert.match(stdout, /^Scenario:\n {2}--seed [^]*^Nodes:\n {2}--backend [^]*^Many runs:\n[^]*^Output:\n/m);
+    assert.doesNotMatch(stdout, /--deployer/);
+  });
+
+  it("explains ten commands and names all others once, in at most 40 lines that wrap at words", async (t) => {
     const { stdout } = await nomosRun(t, ["--help"], { cwd });
-    assert.match(stdout, /^Understand a run:\n {2}why /m);
-    for (const { name, summary } of COMMANDS) {
-      assert.equal(stdout.match(new RegExp(`^ {2}${name} `, "gm"))?.length, 1, name);
-      assert.ok(stdout.replaceAll(/\s+/g, " ").includes(summary), summary);
-    }
+    assert.ok(stdout.split("\n").length <= 40, stdout);
+    const [, first = "", more = ""] = /^Commands:\n([^]*)^More commands:\n([^]*)^Options:/m.exec(stdout) ?? [];
+    const explained = COMMANDS.filter(({ summary }) => first.replaceAll(/\s+/g, " ").includes(summary));
+    assert.equal(explained.length, 10);
+    const named = [...more.matchAll(/(?: {2}|, )([a-z-]+)(?=,|$)/gm)].map(([, name = ""]) => name);
+    assert.deepEqual(
+      [...explained.map(({ name }) => name), ...named].toSorted(),
+      COMMANDS.map(({ name }) => name).toSorted(),
+    );
     const all = stdout + (await nomosRun(t, ["run", "--help"], { cwd })).stdout;
     // An example can't be wrapped, because it is copied.
     for (const line of all.split("\n")) assert.ok(line.length <= 100 || line.startsWith("  nomos-run "), line);

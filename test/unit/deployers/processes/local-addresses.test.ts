@@ -109,7 +109,7 @@ test("refuses to plan a network with more nodes than the machine has addresses f
       assert.equal(problem?.code, "NR-PLAN-TOO-MANY-NODES");
       assert.equal(
         `${problem.message} | ${problem.hint}`,
-        "the network has 5000 nodes, but the backend local has only 4093 addresses on this machine | Remove 907 of them, or use --deployer sim.",
+        "the network has 5000 nodes, but the backend local has only 4093 addresses on this machine | Remove 907 of them, or use --backend sim.",
       );
       return true;
     },

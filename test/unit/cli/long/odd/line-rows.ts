@@ -132,9 +132,9 @@ export const LINE_ROWS: readonly OddInput[] = [
   },
   {
     what: "a backend named constructor",
-    line: "ok.scenario.ts --deployer constructor",
+    line: "ok.scenario.ts --backend constructor",
     says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 1 problem
-  --deployer  NR-PLAN-UNKNOWN
+  --backend  NR-PLAN-UNKNOWN
     there is no backend "constructor"
     Available: local, compose, k8s, sim.`,
   },
