@@ -31,7 +31,7 @@ const CHAOS = [
 const PLAIN = [".topologyWith((t) => t.validators(2)", "  .slotDuration('1500ms'))"];
 
 const MISBEHAVIOURS =
-  "The kinds are withhold-blocks, stop-leading, drop-transactions, withhold-transactions, ignore-gossiped-transactions, lose-abandoned-transactions, equivocate, serve-old-tip, lie-about-height, forget-recent-blocks, forget-final-block, misplace-final-block, step-back, keep-first-branch, run-ahead, misdate-block, cut-headers, lose-old-blocks, change-old-blocks, skip-final-blocks, repeat-final-blocks, doze, accept-double-spends, include-twice, mint-value, miscount-balances, keep-spent-notes, keep-included, forget-statuses, lag-channel-tips, lose-shares, corrupt-shares, withhold-shares, stall, ban-peers-after-pause, skip-storing-download, leak-import-workers. See docs/background/embedded-node.md for their options.";
+  "The kinds are withhold-blocks, stop-leading, drop-transactions, withhold-transactions, ignore-gossiped-transactions, lose-abandoned-transactions, equivocate, serve-old-tip, lie-about-height, forget-recent-blocks, forget-final-block, misplace-final-block, step-back, keep-first-branch, run-ahead, misdate-block, cut-headers, lose-old-blocks, change-old-blocks, skip-final-blocks, repeat-final-blocks, doze, accept-double-spends, include-twice, mint-value, miscount-balances, keep-spent-notes, keep-included, forget-statuses, lag-channel-tips, lose-shares, corrupt-shares, withhold-shares, stall, panic-in-task, keep-logging-errors, hang-at-stop, crash-at-stop, ban-peers-after-pause, skip-storing-download, leak-import-workers. See docs/background/embedded-node.md for their options.";
 
 const cases: readonly Case[] = [
   {
