@@ -77,10 +77,11 @@ function renaming(events: EventSink, services: readonly string[]): EventSink {
   return {
     emit(type, data) {
       const renamed = SERVICE_EVENTS[type];
-      if (!renamed) return events.emit(type, data);
+      if (!renamed && type !== "node.wiped") return events.emit(type, data);
       const { node, ...rest } = data as { readonly node: string };
       if (!services.includes(node)) return events.emit(type, data);
-      events.emit(renamed, { service: node, ...rest } as EventData<EventType>);
+      // Only the rules of the chain ask whether a disk was wiped.
+      if (renamed) events.emit(renamed, { service: node, ...rest } as EventData<EventType>);
     },
   };
 }
