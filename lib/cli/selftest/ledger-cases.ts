@@ -73,4 +73,20 @@ export const LEDGER_CASES: readonly SelftestCase[] = [
     /validator-2 says that the tip of channel \w+ is \w+, but block/,
     { extend: (it) => withPayments(it).inscriptionsWith((inscriptions) => inscriptions.rate(1)) },
   ),
+  caughtByLedger(
+    { kind: "hide-pending" },
+    "one node doesn't know the status of the transactions in its mempool",
+    /validator-2 lists transaction \w+ in its mempool, but gives its status as unknown/,
+    { drive: "90s", extend: (it) => it.wallets(60).transactionsWith((txs) => txs.rate(6).users(60)) },
+  ),
+  caughtByLedger(
+    { kind: "miscount-pending" },
+    "one node counts one more transaction than its mempool has",
+    /validator-2 counts \d+ transactions? in its mempool, but lists \d+/,
+  ),
+  caughtByLedger(
+    { kind: "ignore-named-block" },
+    "one node tells notes and balances at its tip, whichever block is asked for",
+    /validator-2 is right about wallet-user-\d+ at its tip, but not at block/,
+  ),
 ];

@@ -96,6 +96,33 @@ export class LagsChannelTips extends ReadsItsChain<MisbehaviourOf<"lag-channel-t
   }
 }
 
+/** A node that gives the status `unknown` for the transactions in its mempool. */
+export class HidesPending extends Disguise<MisbehaviourOf<"hide-pending">> {
+  override txStatus(hashes: readonly TxHash[]): readonly TxStatus[] {
+    const statuses = this.machine.txStatus(hashes);
+    return statuses.map((status) => (this.active && status.type === "pending" ? { type: "unknown" } : status));
+  }
+}
+
+/** A node that counts one more transaction than its mempool has. */
+export class MiscountsPending extends Disguise<MisbehaviourOf<"miscount-pending">> {
+  override mempoolMetrics() {
+    const metrics = this.machine.mempoolMetrics();
+    return this.active ? { ...metrics, pendingItems: metrics.pendingItems + 1 } : metrics;
+  }
+}
+
+/** A node that answers from the ledger of its tip, whichever block is asked for. */
+export class IgnoresNamedBlock extends Disguise<MisbehaviourOf<"ignore-named-block">> {
+  override notes(pk: NotePublicKey, tip?: HeaderId): ReadonlyMap<NoteId, bigint> | null {
+    return this.machine.notes(pk, this.active ? undefined : tip);
+  }
+
+  override balance(pk: NotePublicKey, tip?: HeaderId): bigint | null {
+    return this.machine.balance(pk, this.active ? undefined : tip);
+  }
+}
+
 /** A node that needs no overrides, because its ledger rules do all the work. */
 export class HasOtherRules extends Disguise<Misbehaviour> {}
 

@@ -6,11 +6,14 @@ import { Equivocates, WithholdsBlocks } from "./blocks.ts";
 import {
   ForgetsStatuses,
   HasOtherRules,
+  HidesPending,
+  IgnoresNamedBlock,
   KeepsIncluded,
   KeepsSpentNotes,
   LagsChannelTips,
   MINTING,
   MiscountsBalances,
+  MiscountsPending,
   REPEATING,
 } from "./books.ts";
 import {
@@ -82,6 +85,9 @@ const DISGUISES: {
   "keep-included": KeepsIncluded,
   "forget-statuses": ForgetsStatuses,
   "lag-channel-tips": LagsChannelTips,
+  "hide-pending": HidesPending,
+  "miscount-pending": MiscountsPending,
+  "ignore-named-block": IgnoresNamedBlock,
   "lose-shares": LosesShares,
   "corrupt-shares": CorruptsShares,
   "withhold-shares": WithholdsShares,

@@ -73,6 +73,12 @@ export const MisbehaviourSchema = v.variant("kind", [
   v.strictObject({ kind: v.literal("forget-statuses") }),
   /** Reports the last but one message of a channel as its tip. */
   v.strictObject({ kind: v.literal("lag-channel-tips"), fromSlot }),
+  /** Doesn't know the status of the transactions in its mempool. */
+  v.strictObject({ kind: v.literal("hide-pending"), fromSlot }),
+  /** Counts one more transaction than its mempool has. */
+  v.strictObject({ kind: v.literal("miscount-pending"), fromSlot }),
+  /** Tells notes and balances at its tip, whichever block is asked for. */
+  v.strictObject({ kind: v.literal("ignore-named-block"), fromSlot }),
   /** Acknowledges shares but doesn't keep them. */
   v.strictObject({ kind: v.literal("lose-shares"), percent, fromSlot }),
   /** Serves shares with one byte changed. */

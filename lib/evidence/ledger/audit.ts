@@ -111,7 +111,8 @@ class Audit {
     const every = Math.max(1, Math.min(BLOCKS_PER_LOOK, plan.consensus.k >> 1));
     let lastHeight = feed.head().height;
     for (let turn = 0; !this.#foreign; ) {
-      await pause(clock, plan.consensus.slotMs, signal);
+      // Looks that always came just after a block would only see empty mempools.
+      await pause(clock, Math.round(plan.consensus.slotMs * (0.5 + this.#random.float())), signal);
       if (signal.aborted) return;
       this.#circumstances.update(this.#ctx.recorded ?? []);
       const recovered = this.#circumstances.takeRecovered();

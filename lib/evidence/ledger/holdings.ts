@@ -5,6 +5,9 @@ import type { Finding } from "../../model/verdict.ts";
 import { type BlockPlace, balanceOf, blockText, type ModelState, notesOf } from "./state.ts";
 import { type Doubt, findingOn, type Visit } from "./visit.ts";
 
+/** A question about an older block goes back at most this many blocks. */
+const OLDER_BLOCKS = 8;
+
 /** The result of asking for one key. Null means that the node can't tell. */
 type Compared = "equal" | "differs" | Doubt | null;
 
@@ -33,6 +36,32 @@ export async function compareHoldings(visit: Visit, account: Account): Promise<C
   const text = `reports a balance of ${said.balance} for ${account.name} at its tip, but ${again.balance} when asked for that block by name, ${blockText(state.block)}`;
   const fields = { account: account.name, model: String(again.balance) };
   return { subject: account.key, finding: findingOn(visit, "balance-inconsistent", text, state.block, fields) };
+}
+
+/**
+ * Asks about the newest block at which one of these keys had other notes than now. The node must be right about them at
+ * its tip.
+ */
+export async function compareOlderHoldings(visit: Visit, accounts: readonly Account[]): Promise<Finding | null> {
+  const { reader, options, state, line, finalHeight } = visit;
+  for (const older of line.slice(1, OLDER_BLOCKS + 1)) {
+    // A block may become final, and lose its ledger, during the visit.
+    if (finalHeight > 0 && older.block.height <= finalHeight + 2) return null;
+    const account = accounts.find(({ key }) => notesOf(older, key) !== notesOf(state, key));
+    if (!account) continue;
+    const { id } = older.block;
+    const told = await holdingsAt(visit, account, older);
+    const said =
+      told && !told.notes && agrees(told, older, account) ? await reader.notes?.(account.key, id, options) : told;
+    if (said?.tip !== id || agrees(said, older, account)) return null;
+    const model = balanceOf(older, account.key);
+    const cause = said.notes && causeIn(said.notes, older, account);
+    const what = cause?.text ?? `reports a balance of ${said.balance}, but its chain gives ${model}`;
+    const text = `is right about ${account.name} at its tip, but not at ${blockText(older.block)}: there it ${what}`;
+    const fields = { account: account.name, said: String(said.balance), model: String(model) };
+    return findingOn(visit, "wrong-older-holdings", text, older.block, fields);
+  }
+  return null;
 }
 
 async function holdingsAt({ reader, options }: Visit, { key }: Account, { block }: ModelState) {

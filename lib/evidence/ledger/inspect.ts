@@ -1,6 +1,7 @@
 import type { Account } from "../../model/books.ts";
 import type { Finding } from "../../model/verdict.ts";
-import { compareHoldings, explainHoldings } from "./holdings.ts";
+import { compareHoldings, compareOlderHoldings, explainHoldings } from "./holdings.ts";
+import { pendingButUnknown, readMempool } from "./mempool.ts";
 import type { AuditRecord } from "./record.ts";
 import { chooseChannels, compareChannel, compareDeclarations } from "./services.ts";
 import { chooseTxs, compareTxs } from "./transactions.ts";
@@ -22,16 +23,19 @@ export type Scope = { readonly accounts: readonly Account[] } & (
 /** Asks a node, records the differences that are proven, and returns the others. */
 export async function inspect(visit: Visit, scope: Scope, record: AuditRecord): Promise<Doubt[]> {
   const { txs, channels } = questionsOf(visit, scope);
-  const [statuses, declarations, tips] = await Promise.all([
-    compareTxs(visit, txs),
+  const mempool = await readMempool(visit);
+  const [hidden, statuses, declarations, tips] = await Promise.all([
+    pendingButUnknown(visit, mempool.listed),
+    compareTxs(visit, txs, mempool.listed),
     compareDeclarations(visit),
     Promise.all(channels.map((channel) => compareChannel(visit, channel))),
   ]);
+  if (hidden) record.violation(hidden);
   record.counts.statuses += statuses.asked;
   record.counts.declarations += declarations.asked;
   record.counts.channels += tips.filter((doubts) => doubts !== null).length;
   const balances = await inspectAccounts(visit, scope, record);
-  return [statuses.doubts, declarations.doubts, ...tips, balances].flatMap((doubts) => doubts ?? []);
+  return [mempool.doubts, statuses.doubts, declarations.doubts, ...tips, balances].flatMap((doubts) => doubts ?? []);
 }
 
 function questionsOf(visit: Visit, scope: Scope) {
@@ -45,6 +49,7 @@ async function inspectAccounts(visit: Visit, scope: Scope, record: AuditRecord):
   const isLate = ("isLate" in scope && scope.isLate) || (() => false);
   const left = scope.accounts.toReversed();
   const wrong = new Set<Account>();
+  const right = new Set<Account>();
   const doubts: Doubt[] = [];
   const ask = async () => {
     for (let account = left.pop(); account && !isLate(); account = left.pop()) {
@@ -56,11 +61,21 @@ async function inspectAccounts(visit: Visit, scope: Scope, record: AuditRecord):
         continue;
       }
       record.counts.balances++;
-      if (result === "differs") wrong.add(account);
+      (result === "differs" ? wrong : right).add(account);
     }
   };
   await Promise.all(Array.from({ length: Math.min(READERS, left.length) }, ask));
-  if (wrong.size === 0 || record.hasWrongWallet(visit.name)) return doubts;
+  if (record.hasWrongWallet(visit.name)) return doubts;
+  if (wrong.size === 0) {
+    const older = isLate()
+      ? null
+      : await compareOlderHoldings(
+          visit,
+          scope.accounts.filter((one) => right.has(one)),
+        );
+    if (older) record.violation(older);
+    return doubts;
+  }
   const suspects = scope.accounts.filter((account) => wrong.has(account)).slice(0, MOST_EXPLAINED);
   const explained = await Promise.all(suspects.map((account) => explainHoldings(visit, account, wrong.size - 1)));
   const heightOf = ({ fields }: Finding) => Number(fields["height"]);

@@ -23,13 +23,14 @@ export function chooseTxs({ state, line, circumstances }: Visit, count: number):
 }
 
 /** Compares a node's mempool and the statuses of these transactions with its chain. */
-export async function compareTxs(visit: Visit, txs: readonly TxHash[]): Promise<{ asked: number; doubts: Doubt[] }> {
+export async function compareTxs(
+  visit: Visit,
+  txs: readonly TxHash[],
+  listed: readonly TxHash[],
+): Promise<{ asked: number; doubts: Doubt[] }> {
   const { reader, options } = visit;
-  const [listed, statuses = []] = await Promise.all([
-    reader.pending?.(options),
-    txs.length > 0 ? reader.statuses?.(txs, options) : [],
-  ]);
-  const pending = new Set([...(listed ?? []), ...txs.filter((_, index) => statuses[index]?.type === "pending")]);
+  const statuses = (txs.length > 0 ? await reader.statuses?.(txs, options) : undefined) ?? [];
+  const pending = new Set([...listed, ...txs.filter((_, index) => statuses[index]?.type === "pending")]);
   const doubts = [
     ...[...pending].flatMap((tx) => stillPending(visit, visit.state.included.get(tx))),
     ...txs.flatMap((tx, index) => wrongStatus(visit, tx, statuses[index])),

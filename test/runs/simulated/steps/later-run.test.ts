@@ -81,6 +81,9 @@ test("workloads go on after a snapshot without steps, and only the new slots are
   assertPassed(run);
   const opened = run.events.find((event) => event.type === "window.opened");
   assert.ok(opened && opened.height >= 20 && opened.slot > 20);
+  const compared = run.events.find((event) => event.type === "ledger.compared");
+  assert.ok(compared && compared.blocks > opened.height && compared.balances > 0, "the model replays the saved chain");
+  assert.deepEqual(compared.unanswered, []);
 });
 
 test("a node without a saved state gets the chain from the others", async () => {
