@@ -110,6 +110,8 @@ export const EVENT_SCHEMAS = {
     snapshot: v.string(),
     of: id,
     height: int,
+    /** What the state is sure to have: a chain of this height, and this final block. */
+    stored: v.optional(v.object({ height: int, lib: id, libHeight: v.nullable(int) })),
     /** Set if the state has only the notes of this other node. The node then makes no blocks. */
     walletOf: v.optional(id),
   }),

@@ -195,6 +195,8 @@ export interface PreparedNodes {
   readonly build?: string;
   /** The plan's named programs, in its order. Any node may come to run any of them. */
   readonly programs?: readonly PreparedProgram[];
+  /** Set if a node refuses its state once the time of slot 0 has changed. */
+  readonly keepsChainStart?: boolean;
   /** Problems of the plan that only the program can show. Paths start at the plan's root. */
   readonly objections?: readonly Objection[];
   readonly warnings?: readonly Objection[];

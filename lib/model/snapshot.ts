@@ -17,6 +17,8 @@ const state = v.object({
   node: nodeName,
   /** The last height that the run saw. */
   height: count,
+  /** What the state is sure to have: a chain of this height, and this final block. Absent if the run couldn't tell. */
+  stored: v.optional(v.object({ height: count, lib: v.string(), libHeight: v.nullable(count) })),
   /** Set if the node itself was restored to a state that has the notes of this other node. */
   walletOf: v.optional(nodeName),
   /** The digest of the node's archive. */

@@ -9,8 +9,8 @@ import {
   type Facts,
   isOnlineAt,
   type Life,
+  lastStored,
   moves,
-  runningMs,
   short,
   type View,
 } from "./facts.ts";
@@ -81,6 +81,30 @@ export function* restartsKeepBlocks(facts: Facts): Iterable<Finding> {
   }
 }
 
+/** A node that is given a saved state goes on with its blocks. */
+export function* restoredStatesLoad(facts: Facts): Iterable<Finding> {
+  const renewals = [...facts.all("node.restored"), ...facts.all("node.wiped")];
+  for (const { node, seq, snapshot, stored } of facts.all("node.restored")) {
+    const life = facts.lives.find((one) => one.node === node && (one.views[0]?.seq ?? 0) > seq);
+    const first = life?.views[0];
+    if (!stored || !life || !first || life.isAltered) continue;
+    if (renewals.some((later) => later.node === node && seq < later.seq && later.seq < first.seq)) continue;
+    // Beside running peers, only the log may show that the node began with less.
+    const { height = first.height, refusedFor = null } = loadOf(facts, life) ?? {};
+    const to = Math.min(first.height, height);
+    const when = `from the snapshot ${snapshot} ${atTime(first.t)}`;
+    if (to < stored.height) {
+      const did = `lost its state when it started ${when}: it loaded height ${to}, but at least ${stored.height} was saved`;
+      const why = refusedFor === null ? "" : `; it refused a stored block with ${refusedFor}`;
+      yield breach("height-fell-over-restart", first, did + why, { from: stored.height, to, refusedFor, snapshot });
+    } else if (stored.libHeight && (ancestorAt(facts, first.tip, stored.libHeight) ?? stored.lib) !== stored.lib) {
+      const did = `lacked the saved final block ${short(stored.lib)} at height ${stored.libHeight} when it started ${when}`;
+      const fields = { block: stored.lib, height: stored.libHeight, overRestart: true, snapshot };
+      yield breach("final-block-changed-branch", first, did, fields);
+    }
+  }
+}
+
 /** A running node leaves its chain only for a better one. */
 export function* chainsImprove(facts: Facts): Iterable<Finding> {
   const { k, tieBreak } = facts.plan.consensus;
@@ -128,9 +152,7 @@ function* steadyMoves(facts: Facts, life: Life): Iterable<readonly [View, View]>
 
 /** Returns the last view before this start that the node had time to store. */
 function storedView({ protocol: { storesWithinMs } }: Facts, { previous, isAltered }: Life): View | undefined {
-  if (!previous?.ended || isAltered || previous.isAltered) return undefined;
-  const to = previous.ended.t;
-  return previous.views.findLast(({ t }) => runningMs(previous, { from: t, to }) >= storesWithinMs);
+  return previous && !isAltered ? lastStored(previous, storesWithinMs) : undefined;
 }
 
 /** Returns what a node's log says about this start. Its lines can be matched only if each start has one. */

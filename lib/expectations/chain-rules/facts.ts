@@ -59,7 +59,7 @@ export function factsOf(evidence: Evidence, isPaceReported: () => boolean): Fact
   };
 }
 
-function foldLives(events: readonly RunEvent[]): readonly Life[] {
+export function foldLives(events: readonly RunEvent[]): readonly Life[] {
   const lives: Life[] = [];
   const current = new Map<string, Life>();
   const programs = new Map<string, string | undefined>();
@@ -111,6 +111,13 @@ export function cameWithOnline({ online }: Life, view: View): boolean {
 export function runningMs({ pauses }: Life, { from, to }: Span): number {
   const paused = pauses.map((pause) => Math.max(0, Math.min(to, pause.to) - Math.max(from, pause.from)));
   return paused.reduce((left, ms) => left - ms, to - from);
+}
+
+/** Returns the last view of an ended start that the node had time to store. */
+export function lastStored(life: Life, storesWithinMs: number): View | undefined {
+  if (!life.ended || life.isAltered) return undefined;
+  const to = life.ended.t;
+  return life.views.findLast(({ t }) => runningMs(life, { from: t, to }) >= storesWithinMs);
 }
 
 /** Yields each of a start's views with the one before it. */

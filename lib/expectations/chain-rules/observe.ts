@@ -138,9 +138,10 @@ export async function collectAnswers(ctx: RunContext): Promise<void> {
   for (const { planned } of ctx.cluster.nodes()) readLog(ctx, nodeKind.protocol, planned.name);
 }
 
-function readLog({ cluster, events }: RunContext, { epochs, readLine }: ChainProtocol, node: string): void {
+function readLog({ cluster, events, plan }: RunContext, { epochs, readLine }: ChainProtocol, node: string): void {
   const now = cluster.node(node);
-  const hasNews = epochs !== undefined || now.state === "stopped" || now.start > 1;
+  const isRestored = plan.snapshot !== undefined;
+  const hasNews = isRestored || epochs !== undefined || now.state === "stopped" || now.start > 1;
   if (!readLine || !cluster.log || !hasNews) return;
   const loads: Load[] = [];
   const estimates = new Map<string, Estimate>();
@@ -158,6 +159,6 @@ function readLog({ cluster, events }: RunContext, { epochs, readLine }: ChainPro
     if (thrown instanceof CodedError || systemCode(thrown) !== undefined) return;
     throw thrown;
   }
-  if (loads.length > 1 || estimates.size > 0)
+  if (loads.length > (isRestored ? 0 : 1) || estimates.size > 0)
     events.emit("chain.logged", { node, loads, estimates: [...estimates.values()] });
 }

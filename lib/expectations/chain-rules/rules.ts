@@ -3,7 +3,14 @@ import type { Evidence } from "../../model/expectation.ts";
 import type { Finding, Judgement } from "../../model/verdict.ts";
 import { notJudged } from "../findings.ts";
 import { judgeViolations } from "../violations.ts";
-import { chainsImprove, finalBlocksAreDeep, finalBlocksStay, restartsKeepBlocks, slotsRise } from "./consensus.ts";
+import {
+  chainsImprove,
+  finalBlocksAreDeep,
+  finalBlocksStay,
+  restartsKeepBlocks,
+  restoredStatesLoad,
+  slotsRise,
+} from "./consensus.ts";
 import { type Facts, factsOf, type Rule } from "./facts.ts";
 import { pricesFollowUse } from "./prices.ts";
 import { noServerErrors, routesAgree, streamsAreWhole, streamsStayOpen } from "./routes.ts";
@@ -14,6 +21,7 @@ import { chainMoves, tipsAreNotAhead } from "./time.ts";
 const RULES: readonly Rule[] = [
   finalBlocksStay,
   restartsKeepBlocks,
+  restoredStatesLoad,
   chainsImprove,
   finalBlocksAreDeep,
   slotsRise,

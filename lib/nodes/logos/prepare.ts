@@ -38,6 +38,8 @@ export async function prepareLogos(
     found: { program: first.executable.image ?? first.path, version, ...(first.treatedAs && { isUntried: true }) },
     build: first.fullVersion,
     ...(plan.programs && { programs }),
+    // A fork digest covers the genesis, and so its time.
+    keepsChainStart: builds.some(({ sample }) => sample.deployment.includes("fork_digest")),
     keyRule: first.dialect.keyRule,
     objections: distinct([...chainObjections(builds), ...limits.flatMap(({ objections }) => objections)]),
     warnings: distinct(limits.flatMap(({ warnings }) => warnings)),

@@ -3,10 +3,16 @@ import { counted } from "../../evidence/text.ts";
 import type { Binding } from "../../model/binding.ts";
 import { epochSlots } from "../../model/chain-definition.ts";
 import type { NodeKind } from "../../model/node-kind.ts";
+import type { PreparedNodes } from "../../model/node-program.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Manifest } from "../../model/snapshot.ts";
 
 type Start = Pick<Binding, "chainStartMs" | "firstStartMs"> & { readonly warning?: string };
+
+interface Circumstances extends Pick<PreparedNodes, "keepsChainStart"> {
+  readonly nowMs: number;
+  readonly isSimulated: boolean;
+}
 
 /**
  * Chooses the time of slot 0 for a run that starts from a snapshot. It is the saved one wherever that works.
@@ -16,7 +22,7 @@ export function startAfter(
   { chain: { startMs, firstStartMs, slot }, states }: Manifest,
   plan: Plan,
   { chain, program }: NodeKind,
-  { nowMs, isSimulated }: { readonly nowMs: number; readonly isSimulated: boolean },
+  { nowMs, isSimulated, keepsChainStart }: Circumstances,
 ): Start {
   const { slotMs } = plan.consensus;
   const stepMs = chain?.slotStepMs ?? 1;
@@ -34,6 +40,13 @@ export function startAfter(
   const epochs = Math.floor((withoutGap - startMs) / slotMs / epochSlots(plan));
   if (epochs < 1 || !program.snapshots?.infersStake) return saved;
   const gap = `the snapshot's chain has had no block for ${counted(epochs, "epoch")}`;
+  if (keepsChainStart) {
+    const advice = "save it with a deployment patch that sets learning_rate to 0";
+    return {
+      ...saved,
+      warning: `${gap}, and these nodes can't skip that, so they may finalise different chains; ${advice}`,
+    };
+  }
   if (stateless || !plan.snapshot?.skipsGap) {
     return { ...saved, warning: `${gap}, so the nodes may win far more slots and finalise different chains` };
   }

@@ -5,6 +5,7 @@ import { temporaryFolder } from "../../host/files/temporary-folder.ts";
 import { readSnapshot } from "../../host/snapshots/read-snapshot.ts";
 import type { Binding } from "../../model/binding.ts";
 import { genesisOf } from "../../model/node-kind.ts";
+import type { PreparedNodes } from "../../model/node-program.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Network, Run } from "../run.ts";
 import { unpackState } from "./archives.ts";
@@ -16,7 +17,7 @@ export interface Origin {
   /** The unpacked state of each node that the snapshot has. */
   readonly states: ReadonlyMap<string, string>;
   /** Gives the run's new addresses the saved chain. */
-  bind(reserved: Binding): Binding;
+  bind(reserved: Binding, nodes: PreparedNodes): Binding;
   /** Checks that the nodes will get the saved genesis, and records which state each gets. */
   confirm(genesis: string): void;
 }
@@ -40,9 +41,10 @@ export async function openOrigin(run: Run, planned: NonNullable<Plan["snapshot"]
   }
   return {
     states,
-    bind(reserved) {
+    bind(reserved, { keepsChainStart = false }) {
       const { warning, ...start } = startAfter(manifest, plan, nodeKind, {
         nowMs: run.wallAtStart + run.clock.now(),
+        keepsChainStart,
         isSimulated: deployer.simulate !== undefined,
       });
       if (warning) run.recorder.emit("warning", { text: warning });

@@ -1,5 +1,6 @@
 import { join, resolve } from "node:path";
 import { CodedError, must } from "../../core/errors.ts";
+import { foldLives, lastStored } from "../../expectations/chain-rules/facts.ts";
 import { temporaryFolder } from "../../host/files/temporary-folder.ts";
 import { readSnapshot } from "../../host/snapshots/read-snapshot.ts";
 import { genesisOf } from "../../model/node-kind.ts";
@@ -33,13 +34,28 @@ function plainStore(run: Run, network: Network): SnapshotStore {
   const genesis = genesisId ?? genesisOf(nodeKind, plan).id;
   const version = must(run.program(), "the nodes' program").version;
 
+  const storedBy = (node: string) => {
+    const storesWithinMs = nodeKind.chain?.protocol?.storesWithinMs;
+    const life = foldLives(recorder.events).findLast((one) => one.node === node);
+    const view = life && storesWithinMs !== undefined && lastStored(life, storesWithinMs);
+    return view && { height: view.height, lib: view.lib, libHeight: view.libHeight };
+  };
+
   const sourceOf = (node: string): StateSource => {
     const own = recorder.events
       .filter((event) => event.type === "chain.view" || event.type === "node.restored")
       .filter((event) => event.node === node);
     const walletOf = own.findLast((event) => event.type === "node.restored")?.walletOf;
     const height = own.at(-1)?.height ?? 0;
-    return { node, height, ...(walletOf && { walletOf }), copyTo: (copy) => states.save(node, copy) };
+    const last = own.at(-1);
+    const stored = last?.type === "node.restored" ? last.stored : storedBy(node);
+    return {
+      node,
+      height,
+      ...(stored && { stored }),
+      ...(walletOf && { walletOf }),
+      copyTo: (copy) => states.save(node, copy),
+    };
   };
 
   return {
@@ -83,12 +99,23 @@ export function recordRestored(
   { manifest }: StoredSnapshot,
   of: string,
 ): void {
-  const { height, walletOf = of } = must(
+  const {
+    height,
+    stored,
+    walletOf = of,
+  } = must(
     manifest.states.find((state) => state.node === of),
     `the state of ${of}`,
   );
   const isForeign = nodeKind.program.snapshots?.holdsWallet && walletOf !== node;
-  recorder.emit("node.restored", { node, snapshot: manifest.name, of, height, ...(isForeign && { walletOf }) });
+  recorder.emit("node.restored", {
+    node,
+    snapshot: manifest.name,
+    of,
+    height,
+    ...(stored && { stored }),
+    ...(isForeign && { walletOf }),
+  });
   if (!isForeign) return;
   const text = `${node} will follow the chain but make no blocks, because its state has the notes of ${walletOf} and not its own stake`;
   recorder.emit("warning", { text });

@@ -103,7 +103,7 @@ export async function reserve(run: Run, preparedHere: PreparedNodes | null): Pro
   const nodes = await stages.run("reserve", async (inner) => {
     const prepared = preparedHere ?? must(await deployment.prepare?.(inner), "the nodes' program");
     const addresses = await deployment.reserve(prepared, inner);
-    const reserved = origin?.bind(addresses) ?? addresses;
+    const reserved = origin?.bind(addresses, prepared) ?? addresses;
     const gateway = deployment.gateway?.() ?? "127.0.0.1";
     const receiveMetrics = () => receiverOf(run, gateway);
     const giveUp = (error: CodedError) => run.broken.abort(error);

@@ -18,12 +18,37 @@ export default scenario("versions")
   .build();
 `;
 
-function prepared(cwd: string, env: Readonly<Record<string, string>>): string[] {
-  writeFileSync(join(cwd, "versions.scenario.ts"), SCENARIO);
+const RESTORE = `import { scenario } from "nomos-run";
+export default scenario("restore")
+  .topologyWith((t) => t.networkFull().validators(2).activeSlotCoeff(0.9).securityParam(100))
+  .steps(async ({ nodes: [, b], expect, snapshots }) => {
+    await expect(b).toReachHeight(5);
+    await b.stop();
+    await b.restore((await snapshots.save("early", { nodes: [b] })).of(b));
+    await b.start();
+    await expect(b).toReachHeight(5);
+  })
+  .build();
+`;
+
+function prepared(cwd: string, env: Readonly<Record<string, string>>, source = SCENARIO): string[] {
+  writeFileSync(join(cwd, "versions.scenario.ts"), source);
   return ["versions.scenario.ts", "--node-bin", writeStandIn(join(cwd, "node"), env)];
 }
 
-describe("versions of real nodes", { concurrency: 2 }, () => {
+describe("versions of real nodes", { concurrency: 3 }, () => {
+  it("a node that drops a restored state fails by name", async (t) => {
+    const cwd = scratch(t);
+    const args = prepared(cwd, { STAND_IN_VERSION: "0.3.6", STAND_IN_CHANGE: "forgets-state" }, RESTORE);
+    const { code, stdout } = await nomosRun(t, args, { cwd });
+    assert.equal(code, 1, stdout);
+    const judged = readReport(latestRun(cwd)).expectations.find(({ kind }) => kind === "chain-rules");
+    assert.match(
+      judged?.summary ?? "",
+      /^validator-1 lost its state when it started from the snapshot early .* height 0,/,
+    );
+  });
+
   it("an unknown version that behaves like a known one runs, and is called untried", (t) =>
     undisturbed(t, async (cwd) => {
       const { code, stdout, stderr } = await nomosRun(t, prepared(cwd, { STAND_IN_VERSION: "0.4.7" }), { cwd });

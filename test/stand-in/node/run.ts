@@ -37,6 +37,8 @@ export async function run(user: UserConfig, deployment: Deployment): Promise<voi
   const peers = new Peers(name, log, () => ({ id: chain.tip.id, height: chain.tip.height }), discovery);
   const storage = await openStorage(user);
   const chain = storage.load(deployment.cryptarchia.genesis_block, rules);
+  const replayed = chain.tip.height - chain.final.height;
+  const heights = `tip_height=${chain.tip.height} lib_height=${chain.final.height}`;
   const node = new Node({ user, deployment, chain, peers, log, name });
   warnOfSkippedEpochs(node);
   // The real node logs nothing if the port is taken.
@@ -48,6 +50,7 @@ export async function run(user: UserConfig, deployment: Deployment): Promise<voi
     "chain::service",
     `recovering Cryptarchia tip=HeaderId(${chain.tip.id}) lib=HeaderId(${chain.final.id}) lib_height=${chain.final.height} genesis=HeaderId(${chain.genesis.id})`,
   );
+  log.info("chain::service", `${replayed} blocks replayed. Chain recovery finished ${heights}`);
   for (const address of initial_peers) void peers.dialAtStart(address);
   await passPhases(node, storage.lastWrite ? Date.now() - storage.lastWrite : 0);
 }

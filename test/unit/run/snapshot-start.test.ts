@@ -12,7 +12,11 @@ const START_MS = 1_800_000_000_000;
 const SLOT = 20;
 
 /** Returns the start of a run that begins so many epochs after a snapshot of two nodes. */
-function startOf(nodeKind: string, epochs: number, { saved = 2, skipsGap = true, chain = {} } = {}) {
+function startOf(
+  nodeKind: string,
+  epochs: number,
+  { saved = 2, skipsGap = true, chain = {}, keepsChainStart = false } = {},
+) {
   const { registry } = builtIn();
   const written = scenario("later").topologyWith((t) => t.validators(2));
   const { plan } = resolve(written.build(), { drawnSeed: "1", nodeKind }, registry);
@@ -29,7 +33,7 @@ function startOf(nodeKind: string, epochs: number, { saved = 2, skipsGap = true,
   const nowMs = START_MS + (SLOT + 1 + epochs * epochSlots(plan)) * slotMs + 400;
   const later = { ...plan, snapshot: { path: "", digest: "", version: "1", skipsGap } };
   const kind = must(registry.nodeKinds.get(nodeKind), "the kind");
-  const start = startAfter(manifest, later, kind, { nowMs, isSimulated: false });
+  const start = startAfter(manifest, later, kind, { nowMs, isSimulated: false, keepsChainStart });
   return { ...start, slot: Math.floor((nowMs - start.chainStartMs) / slotMs) };
 }
 
@@ -53,4 +57,10 @@ test("the gap stays, with a warning, if the user wants it or a node has no state
     assert.match(warning, /may win far more slots/);
   }
   assert.throws(() => startOf("logos", 0, { saved: 1, chain: { firstStartMs: 7_000 } }), /no state of validator-1/);
+});
+
+test("slot 0 stays for nodes that would refuse their state with another", () => {
+  const { chainStartMs, firstStartMs, warning = "" } = startOf("logos", 5, { keepsChainStart: true });
+  assert.deepEqual([chainStartMs, firstStartMs], [START_MS, undefined]);
+  assert.match(warning, /sets learning_rate to 0/);
 });
