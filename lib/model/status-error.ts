@@ -1,5 +1,10 @@
 import { CodedError } from "../core/errors.ts";
 
+/** Returns true if a node refuses the host name by which it was asked. Nodes take any IP address, and `localhost`. */
+export function refusesHost({ status, text }: { readonly status: number; readonly text: string }): boolean {
+  return status === 403 && text.includes("Host not allowed");
+}
+
 /** A node has answered with a status other than 2xx. */
 export class StatusError extends CodedError {
   /** The route is a method and a path with placeholders. The text is the start of the body, in quotes. */

@@ -6,7 +6,9 @@ import { bodyRoot, noteIds, transactionHash } from "./chain/hashes.ts";
 import { type Declaration, type Operation, ZERO_PROOF } from "./chain/types.ts";
 import { text, u8, u32, ZERO } from "./crypto/bytes.ts";
 
-const REQUIRED = ["inscription-params", "stake-holders", "providers", "faucet"];
+/** Later builds have another name for the faucet. */
+const FAUCET = process.env["STAND_IN_FAUCET_FLAG"] ?? "faucet";
+const REQUIRED = ["inscription-params", "stake-holders", "providers", FAUCET];
 
 function fail(message: string): never {
   console.error(`Error: ${message}`);
@@ -22,7 +24,7 @@ const options = Object.fromEntries([...REQUIRED, "deployment"].map((flag) => [fl
 const { values } = parseArgs({ options, allowPositionals: true });
 const read = (flag: string) => parse(readFileSync(String(values[flag]), "utf8"), { logLevel: "silent" });
 
-const faucet = read("faucet");
+const faucet = read(FAUCET);
 const holders: { zk_id: string; stake: number }[] = read("stake-holders");
 const outputs = [...holders, { ...faucet, stake: faucet.funds }].map(({ zk_id, stake }) => ({
   value: stake,

@@ -14,11 +14,14 @@ interface Changes {
   readonly publicKey?: string;
   /** The content of `inscribe.yaml`. */
   readonly parameters?: string;
+  /** The flag of the tool for the note that is no stake. */
+  readonly faucet?: string;
 }
 
 /** Creates a built checkout of the stand-in, with a version that no release has. Returns its folder. */
 export function standInCheckout(t: TestContext, changes: Changes = {}): string {
   const { publicKey = zkPublicKey(ZERO), parameters = `entropy_sources: ["${ZERO}"]` } = changes;
+  const { faucet = "faucet" } = changes;
   const folder = scratch(t);
   const inputs = "deployment/ceremony/genesis/standalone";
   const files = {
@@ -29,12 +32,12 @@ case "$1" in
   *) exec ${STAND_IN} "$@";;
 esac
 `,
-    "target/debug/logos-blockchain-tools-genesis": `#!/bin/sh\nexec ${process.execPath} ${TOOL} "$@"\n`,
+    "target/debug/logos-blockchain-tools-genesis": `#!/bin/sh\nSTAND_IN_FAUCET_FLAG=${faucet} exec ${process.execPath} ${TOOL} "$@"\n`,
     [`${inputs}/deployment-template.yaml`]: readFileSync(RECORDED, "utf8"),
     [`${inputs}/inscribe.yaml`]: parameters,
     [`${inputs}/stakeholders.yaml`]: "[]",
     [`${inputs}/providers.yaml`]: "[]",
-    [`${inputs}/faucet.yaml`]: "funds: 18446744073709551615",
+    [`${inputs}/${faucet.replaceAll("-", "_")}.yaml`]: "funds: 18446744073709551615",
   };
   for (const [path, content] of Object.entries(files)) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });

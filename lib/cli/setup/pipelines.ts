@@ -64,6 +64,7 @@ permissions:
   contents: read
 
 env:
+  # Pull requests from forks get no variables. To test them too, write the address itself here.
   NOMOS_RUN_URL: \${{ vars.NOMOS_RUN_URL }}
 
 jobs:
@@ -85,7 +86,7 @@ ${GITHUB_INSTALL}
           nomos-run run ${folderWord(scenarios)} --shard "$SHARD/$SHARDS" --out "${RESULTS}/shard-$SHARD" --reporter github
       - name: Keep the run folders
         if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: shard-\${{ matrix.shard }}
           path: |
@@ -101,7 +102,7 @@ ${GITHUB_INSTALL}
     timeout-minutes: 15
     steps:
 ${GITHUB_INSTALL}
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           pattern: shard-*
           path: ${RESULTS}
@@ -109,7 +110,7 @@ ${GITHUB_INSTALL}
         run: nomos-run summary ${RESULTS} --reporter junit=${RESULTS}/junit.xml
       - name: Show the JUnit report
         if: always()
-        uses: mikepenz/action-junit-report@v5
+        uses: mikepenz/action-junit-report@v6
         with:
           report_paths: ${RESULTS}/junit.xml
           annotate_only: true # needs no permission to write
@@ -117,7 +118,7 @@ ${GITHUB_INSTALL}
           include_passed: true
       - name: Keep the summary
         if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: ${RESULTS}
           path: ${RESULTS}
@@ -129,7 +130,7 @@ ${GITHUB_INSTALL}
 function gitlab(scenarios: string): string {
   return `${HEAD}
 .nomos-run:
-  image: node:24
+  image: node:24-trixie # released nodes need the C library of Debian 13
   before_script:
     - |
 ${indented(INSTALL, 6)}

@@ -4,6 +4,7 @@ import type { BoundNode } from "../../model/binding.ts";
 import type { DeployContext, Deployer, Deployment, FoundChain } from "../../model/deployer.ts";
 import type { NodeClient, NodeRequest, Transport } from "../../model/node-client.ts";
 import type { Wallet } from "../../model/sign-ahead.ts";
+import { refusesHost } from "../../model/status-error.ts";
 import { otherKind } from "../../nodes/other-kind.ts";
 import { AttachedCluster, type AttachedNode, type OwnRun } from "./cluster.ts";
 import { type FoundNode, findChainStart, findRoot, unspentOf } from "./found-chain.ts";
@@ -102,17 +103,19 @@ type ConnectedNode = AttachedNode & { readonly transport: Transport };
 /** Queries every node, and throws one error for all addresses that don't respond like a node of the plan's kind. */
 async function checkNodes(nodes: readonly ConnectedNode[], kind: string, signal: AbortSignal): Promise<void> {
   const others = new Set<string>();
+  let refusesName = false;
   const answers = await Promise.all(
     nodes.map(async ({ bound, transport, client }) => {
       try {
-        const { text } = await transport.request({
+        const response = await transport.request({
           server: "api",
           method: "GET",
           path: "/cryptarchia/info",
           timeoutMs: FIRST_RESPONSE_MS,
           signal,
         });
-        const other = otherKind(kind, text);
+        refusesName ||= refusesHost(response);
+        const other = otherKind(kind, response.text);
         if (other !== null) {
           others.add(other);
           return `${bound.name} is a ${other} node`;
@@ -131,8 +134,9 @@ async function checkNodes(nodes: readonly ConnectedNode[], kind: string, signal:
   const [other] = others;
   const expected = other === undefined ? "a node" : `a ${kind} node`;
   const message = `${wrong.length} of ${nodes.length} addresses ${verb} respond like ${expected}: ${wrong.join("; ")}`;
-  const hint =
-    other === undefined
+  const hint = refusesName
+    ? "Use the node's IP address, or add its host name to api.backend.allowed_hosts in the node's own file."
+    : other === undefined
       ? "Use the address of each node's HTTP API, as printed by `nomos-run up`."
       : `Add --node-kind ${other}.`;
   throw new CodedError("NR-ATTACH-NODE", message, { hint });

@@ -67,7 +67,7 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
     const { api, place } = tenancy;
     const machines = new Machines(api, events, AbortSignal.any([tenancy.signal, tenancy.left]));
     reserved = { tenancy, machines, forwards: new Forwards(api, place.namespace) };
-    const text = "the API server can't reach the pods, so the run uses port-forwards";
+    const text = "the API server's proxy doesn't get through to the nodes, so the run uses port-forwards";
     podRoute(api).forwarded.addEventListener(
       "abort",
       () => tenancy.left.aborted || events.emit("task.note", { task: "kubernetes", text }),

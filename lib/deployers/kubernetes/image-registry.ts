@@ -23,7 +23,11 @@ export class ImageRegistry {
   }
 
   async has(image: LocalImage): Promise<boolean> {
-    return await hasTag(...this.#locate(image));
+    const [repository, tag] = this.#locate(image);
+    const isThere = await hasTag(repository, tag);
+    // If the user may neither read nor push, the image may still be there for the cluster. So that is an error here.
+    if (repository.wasDenied) await repository.ask("blobs/uploads/", { method: "POST" }, [202]);
+    return isThere;
   }
 
   async push(image: LocalImage, progress: (text: string) => void): Promise<void> {

@@ -6,6 +6,7 @@ import { API_BACK_MS, type KubeApi } from "../../kubernetes/api.ts";
 import { statusMessage } from "../../kubernetes/errors.ts";
 import type { ApiRequest, ApiResponse } from "../../kubernetes/request.ts";
 import type { NodeRequest, NodeResponse, OpenResponse, Transport } from "../../model/node-client.ts";
+import { refusesHost } from "../../model/status-error.ts";
 import { POD_PORTS } from "./objects.ts";
 import { podRoute } from "./pod-route.ts";
 
@@ -45,12 +46,17 @@ export class NodeProxy {
     const length = Buffer.byteLength(body ?? "");
     const headers = { ...request.headers, ...(body !== undefined && { "content-length": String(length) }) };
     const address = { namespace: this.#namespace, pod };
-    const answer = await this.#sendWithRetries(
-      podRoute(this.#api).to(address, port, { ...request, headers, duplex: length > 0 }),
-    );
+    const route = podRoute(this.#api);
+    const wasForwarded = route.isForwarded;
+    const answer = await this.#sendWithRetries(route.to(address, port, { ...request, headers, duplex: length > 0 }));
     const head = { status: answer.status, type: answer.headers["content-type"] };
     if (head.status < 400) return { ...head, body: answer.body };
     const bytes = await buffer(answer.body);
+    // The proxy shows the node the API server's host name, whereas a port-forward comes as localhost.
+    if (!wasForwarded && refusesHost({ status: head.status, text: bytes.toString() })) {
+      route.useForwards();
+      return await this.#send(pod, port, request);
+    }
     const isShed = head.status === 429 && bytes.includes("Too many requests, please try again later");
     const refusal = isShed ? "the API server is overloaded" : statusMessage(bytes.toString());
     if (refusal !== null) throw new Error(refusal);

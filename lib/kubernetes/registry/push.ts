@@ -26,8 +26,7 @@ const GZIP_MAGIC = "1f8b";
 
 /** @throws CodedError NR-HOST-REGISTRY */
 export async function hasTag(repository: Repository, tag: string): Promise<boolean> {
-  const request = { method: "HEAD", headers: { accept: ACCEPTED.join(", ") } } as const;
-  return (await repository.ask(`manifests/${tag}`, request, [200, 404])).status === 200;
+  return await repository.has(`manifests/${tag}`, { accept: ACCEPTED.join(", ") });
 }
 
 /**
@@ -76,7 +75,7 @@ function descriptorOf(mediaType: string, bytes: Uint8Array) {
 async function putBlob(repository: Repository, mediaType: string, body: Buffer<ArrayBuffer>) {
   const descriptor = descriptorOf(mediaType, body);
   const { digest } = descriptor;
-  if ((await repository.ask(`blobs/${digest}`, { method: "HEAD" }, [200, 404])).status === 200) return descriptor;
+  if (await repository.has(`blobs/${digest}`)) return descriptor;
   const location = (await repository.ask("blobs/uploads/", { method: "POST" }, [202])).headers.get("location") ?? "";
   const target = `${location}${location.includes("?") ? "&" : "?"}digest=${digest}`;
   await repository.ask(target, { method: "PUT", headers: { "content-type": "application/octet-stream" }, body }, [201]);

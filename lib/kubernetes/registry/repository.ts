@@ -33,6 +33,8 @@ interface Answer {
 /** A client for one repository, by the distribution specification of the Open Container Initiative. */
 export class Repository {
   readonly host: string;
+  /** True if the registry has refused to say whether it has something. */
+  wasDenied = false;
   readonly #name: string;
   readonly #access: RegistryAccess;
   #base: URL;
@@ -63,6 +65,17 @@ export class Repository {
     }
     if (!expected.includes(answer.status)) throw this.#refusal(answer);
     return answer;
+  }
+
+  /** Returns true if the repository has this manifest or blob. @throws CodedError NR-HOST-REGISTRY */
+  async has(target: string, headers: Request["headers"] = {}): Promise<boolean> {
+    const answer = await this.ask(target, { method: "HEAD", headers }, [200, 401, 403, 404]);
+    if (answer.status === 200 || answer.status === 404) return answer.status === 200;
+    // Quay and Artifactory deny what doesn't exist yet, although they took the login. Only an upload tells then.
+    const wasTaken = this.#login && (answer.status === 403 || this.#authorization?.startsWith("Bearer "));
+    if (!wasTaken) throw this.#refusal(answer);
+    this.wasDenied = true;
+    return false;
   }
 
   /** An upload may go to another server, which must not get the login. */
@@ -100,7 +113,7 @@ export class Repository {
     return await this.#exchange(url, request, tries + 1);
   }
 
-  async #logIn(challenge: string, actions: string): Promise<void> {
+  async #logIn(challenge: string, wanted: string): Promise<void> {
     const login = (this.#login ??= await this.#access.login(this.host));
     const basic = login ? `Basic ${encodedLogin(login)}` : undefined;
     if (!/^bearer /i.test(challenge)) {
@@ -112,6 +125,8 @@ export class Repository {
     if (!realm || !["https:", this.#base.protocol].includes(realm.protocol)) {
       throw new CodedError("NR-HOST-REGISTRY", `the registry ${this.host} names no HTTPS server to log in to`);
     }
+    // Quay makes a repository when it gives out a token for pushing.
+    const actions = login ? "pull,push" : wanted;
     const query = { service: field("service"), scope: `repository:${this.#name}:${actions}` };
     for (const [name, value] of Object.entries(query)) realm.searchParams.set(name, value);
     const answer = await this.#exchange(

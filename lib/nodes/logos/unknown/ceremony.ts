@@ -1,5 +1,6 @@
 /** Lets a checkout's genesis tool make the genesis and the deployment file. */
 
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { CodedError, must } from "../../../core/errors.ts";
 import type { Binding } from "../../../model/binding.ts";
@@ -29,6 +30,8 @@ const FILES: Readonly<Record<string, string>> = {
   template: TEMPLATE,
   deployment: TEMPLATE,
 };
+/** Each of these inputs adds a note that is no stake. The second has replaced the first. */
+const FAUCET_FLAGS = ["faucet", "consensus-excluded-keys"];
 const fileOf = (flag: string) => FILES[flag] ?? `${flag}.yaml`;
 
 /** The content of the tool's input files, by their flags. */
@@ -66,7 +69,9 @@ async function readSamples(checkout: Checkout): Promise<Inputs> {
   const required = /^Usage:.*/m.exec(help)?.[0].match(/(?<= --)[\w-]+/g) ?? [];
   const samples: Record<string, Json> = {};
   for (const flag of [...required, help.includes("--template ") ? "template" : "deployment"]) {
-    const path = join(checkout.inputs, fileOf(flag));
+    const named = join(checkout.inputs, fileOf(flag));
+    const underscored = join(checkout.inputs, fileOf(flag).replaceAll("-", "_"));
+    const path = !existsSync(named) && existsSync(underscored) ? underscored : named;
     samples[flag] = parseYaml(await readText(path, `Add this file: ${TOOL} needs it for --${flag}.`), path);
   }
   return samples;
@@ -84,13 +89,19 @@ function distribution(samples: Inputs, plan: NetworkPlan, nodes: readonly KeyedN
     zk_id: declared[index]?.keys.blend.public ?? pk,
     stake: Number(value),
   }));
-  const faucet = "faucet" in samples ? holders.pop() : undefined;
+  const faucets = FAUCET_FLAGS.filter((flag) => flag in samples).map((flag) => {
+    const { zk_id, stake } = must(holders.pop(), "a note");
+    return [flag, Array.isArray(samples[flag]) ? [{ zk_id, funds: stake }] : { zk_id, funds: stake }] as const;
+  });
   const sample: Json = Array.isArray(samples["providers"]) ? samples["providers"][0] : null;
   const providers = declared.length > 0 ? declared : [idleProvider(plan, nodes)];
   return {
     "stake-holders": holders,
     providers: providers.map((node) => merge(sample, declarationOf(node))),
-    ...(faucet && { faucet: { zk_id: faucet.zk_id, funds: faucet.stake } }),
+    ...Object.fromEntries(faucets),
+    ...("stake-keys" in samples && {
+      "stake-keys": Object.fromEntries(providers.map(({ keys }) => [keys.blend.public, keys.blend.secret])),
+    }),
   };
 }
 
