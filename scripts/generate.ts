@@ -7,6 +7,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { apiPages } from "./generate/api-pages.ts";
 import { commandsPage } from "./generate/commands-page.ts";
 import { contributingPage } from "./generate/contributing-page.ts";
 import { environmentPage } from "./generate/environment-page.ts";
@@ -25,6 +26,7 @@ const stale: string[] = [];
 for (const [path, content] of [
   ...schemaFiles(),
   contributingPage(),
+  ...apiPages(),
   ["docs/reference/commands.md", await commandsPage()] as const,
   ["docs/reference/environment.md", environmentPage()] as const,
   ["docs/reference/errors.md", errorsPage()] as const,

@@ -140,6 +140,7 @@ export interface FaultTimes {
   readonly every?: Duration;
   /** Shortest time to the next start. The seed draws the time uniformly, up to `maxDelay`. */
   readonly minDelay?: Duration;
+  /** Longest time to the next start. */
   readonly maxDelay?: Duration;
 }
 

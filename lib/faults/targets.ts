@@ -13,7 +13,9 @@ export type TargetRole = "validator" | "executor";
 
 /** Selects target nodes, either from the seed or at run time. */
 export interface TargetChoice {
+  /** How the nodes are chosen. */
   readonly pick: (typeof PICKS)[number] | "share";
+  /** Only nodes of this role are chosen; null means any. */
   readonly role: TargetRole | null;
   /** Only for `share`: the largest part of the stake, above 0 and at most 1. */
   readonly share?: number;

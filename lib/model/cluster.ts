@@ -7,9 +7,13 @@ import type { StartSettings } from "./start-settings.ts";
 
 /** A node that was started and, as far as the runner knows, is still running. Only running nodes have a client. */
 export interface RunningNode {
+  /** Tells a running node from a stopped one. */
   readonly state: "running";
+  /** Its name, role and stake in the plan. */
   readonly planned: PlannedNode;
+  /** Its addresses in this run. */
   readonly bound: BoundNode;
+  /** Calls its HTTP API. */
   readonly client: NodeClient;
   /** How many times the node has been started, including this time. */
   readonly start: number;
@@ -21,8 +25,11 @@ export interface RunningNode {
 
 /** A node that isn't running: not started yet, stopped by the run, or dead. */
 export interface StoppedNode {
+  /** Tells a stopped node from a running one. */
   readonly state: "stopped";
+  /** Its name, role and stake in the plan. */
   readonly planned: PlannedNode;
+  /** Its addresses in this run. */
   readonly bound: BoundNode;
   /** Why the node stopped. Absent if it was never started. */
   readonly why?: string;
@@ -44,7 +51,9 @@ export interface NodeEnd extends Pick<EventData<"node.ended">, "signal" | "code"
  * direction still arrive.
  */
 export interface LinkCondition {
+  /** The name of the node that sends. */
   readonly from: string;
+  /** The name of the node that receives. */
   readonly to: string;
   /** Minimum delay added to each message, in ms. */
   readonly delayMs: number;
@@ -63,7 +72,9 @@ export interface LinkCondition {
 export interface NodeControl {
   /** Sends SIGTERM, then SIGKILL after 5 s, then starts the node with the same files and addresses. */
   restart(name: string, signal?: AbortSignal): Promise<void>;
+  /** Shuts a node down. It keeps its files and addresses. */
   stop(name: string, signal?: AbortSignal): Promise<void>;
+  /** Starts a node that isn't running. */
   start(name: string, signal?: AbortSignal): Promise<void>;
   /** Sends SIGKILL and doesn't restart the node. */
   kill(name: string, signal?: AbortSignal): Promise<void>;
@@ -111,9 +122,11 @@ export interface Cluster {
   nodes(): readonly Node[];
   /** @throws CodedError NR-NODE-UNKNOWN for a name that the plan doesn't have. */
   node(name: string): Node;
+  /** Returns the nodes that run now. */
   running(): readonly RunningNode[];
   /** Returns one of the plan's services. `nodes` and `running` don't list them. @throws CodedError NR-SERVICE-USE */
   service(name: string): Service;
+  /** Stops and starts nodes, and sets the conditions of links. */
   readonly control: NodeControl;
   /** Appends text to a service's standard input. Returns false if it isn't running. */
   write?(name: string, text: string): Promise<boolean>;

@@ -385,5 +385,6 @@ export type EventOf<T extends EventType> = Extract<RunEvent, { type: T }>;
 
 /** Records events, and adds sequence number and time. */
 export interface EventSink {
+  /** Appends an event to `events.ndjson`. */
   emit<T extends EventType>(type: T, data: EventData<T>): void;
 }

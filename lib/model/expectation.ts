@@ -9,7 +9,9 @@ import type { AttachMeans, Forecast, Objection } from "./workload.ts";
 
 /** The only input that a judgement may use: the plan and the recorded events, never the live network. */
 export interface Evidence {
+  /** The plan that was run. */
   readonly plan: Plan;
+  /** All recorded events, in order. */
   readonly events: readonly RunEvent[];
   /** The faults of the nodes that are already known. */
   readonly knownFaults?: readonly KnownFault[] | undefined;
@@ -24,6 +26,7 @@ export interface Evidence {
 
 /** A check of the run. It may record events while the run is live. Judging is pure, so it can be repeated offline. */
 export interface Expectation {
+  /** Its name in the plan and the verdict. */
   readonly name: string;
   /**
    * Set to `false` if an overloaded or stalled machine can't make this expectation fail. Failures then always count.
@@ -34,6 +37,7 @@ export interface Expectation {
   observe?(ctx: RunContext): Promise<void>;
   /** Runs at the end of the settle stage, while the nodes are still up, to record data that requires querying them. */
   collect?(ctx: RunContext): Promise<void>;
+  /** Returns the judgement. It must use only the evidence, so that `recheck` can judge again. */
   judge(evidence: Evidence): Judgement;
 }
 

@@ -2,11 +2,17 @@ import type { BlobId, ChannelId, HeaderId, MessageId, TxHash } from "../chain/ty
 
 /** A block without the bodies of its transactions, as the feed keeps it for workloads and judgements. */
 export interface SeenBlock {
+  /** The id of its header. */
   readonly id: HeaderId;
+  /** The id of the block before it. */
   readonly parent: HeaderId;
+  /** The genesis has height 0. */
   readonly height: number;
+  /** The slot in which it was made. */
   readonly slot: number;
+  /** The hashes of its transactions. */
   readonly txs: readonly TxHash[];
+  /** The messages that its transactions write to channels. */
   readonly messages: readonly { readonly channel: ChannelId; readonly id: MessageId; readonly blob: BlobId | null }[];
 }
 
@@ -20,7 +26,9 @@ export interface BlockOutline extends Omit<SeenBlock, "height"> {
 
 /** A change of the canonical chain: the blocks that left it (newest first) and those that joined it (oldest first). */
 export interface HeadChange {
+  /** The blocks that left the chain, newest first. */
   readonly removed: readonly SeenBlock[];
+  /** The blocks that joined the chain, oldest first. */
   readonly added: readonly SeenBlock[];
 }
 
@@ -32,7 +40,9 @@ export interface HeadChange {
 export interface BlockFeed {
   /** Returns the canonical tip, or genesis (height 0) before the first block. */
   head(): SeenBlock;
+  /** Returns a block of any branch, or undefined if no node has shown it. */
   block(id: HeaderId): SeenBlock | undefined;
+  /** Checks whether the canonical chain contains this block. */
   isCanonical(id: HeaderId): boolean;
   /** Returns the node that made a block; null if neither its header nor a node's log has shown that so far. */
   leaderOf(id: HeaderId): string | null;
@@ -43,6 +53,7 @@ export interface BlockFeed {
    * when no canonical block has it.
    */
   txDepth(tx: TxHash): number | undefined;
+  /** Returns the number of blocks on top of the canonical block with this message; undefined if there is none. */
   messageDepth(message: MessageId): number | undefined;
   /** Returns each node's last report about its chain. */
   views(): readonly NodeView[];

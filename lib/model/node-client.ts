@@ -33,7 +33,9 @@ export interface NodeRequest {
 }
 
 export interface NodeResponse {
+  /** The HTTP status. */
   readonly status: number;
+  /** The body. */
   readonly text: string;
 }
 
@@ -59,6 +61,7 @@ export interface Transport {
   changed?(): Promise<void> | null;
   /** Is told of an answer that lacks a field, or has it with another type. Set if the node's version may explain that. */
   onUnknownForm?(route: string, difference: string): void;
+  /** Closes the connections to the node. */
   close(): Promise<void>;
 }
 
@@ -70,7 +73,9 @@ export type ReportedSlots = { readonly chainStartMs: number } & (
 
 /** Options of one call: the time limit for the answer (5 s by default) and a signal that cancels it. */
 export interface CallOptions {
+  /** Time limit for the answer; 5 s by default. */
   readonly timeoutMs?: number;
+  /** Cancels the call. */
   readonly signal?: AbortSignal;
   /** Lets the backend repeat this request next to the node at this interval, and return the latest answer. */
   readonly watchMs?: number | undefined;
@@ -147,6 +152,7 @@ export interface NodeWallet {
 export interface NodeClient {
   /** Carries requests to routes that have no method here. */
   readonly transport: Transport;
+  /** Returns the node's tip, height and last final block. */
   info(options?: CallOptions): Promise<ChainInfo>;
   /** Returns up to 512 header ids, newest first, including both ends. The range defaults to tip through LIB. */
   headers(range?: { from?: HeaderId; to?: HeaderId }, options?: CallOptions): Promise<readonly HeaderId[]>;
@@ -157,9 +163,13 @@ export interface NodeClient {
   block(id: HeaderId, options?: CallOptions): Promise<Block | null>;
   /** Returns the outline of a block of any branch, or null when the node doesn't have it. */
   outline(id: HeaderId, options?: CallOptions): Promise<BlockOutline | null>;
+  /** Returns what the node says about its peers. */
   networkInfo(options?: CallOptions): Promise<NetworkInfo>;
+  /** Offers a transaction, and returns whether the node accepted it. */
   submit(tx: SignedTx, options?: CallOptions): Promise<Submission>;
+  /** Returns the number of pending transactions, and the time of the last one. */
   mempool(options?: CallOptions): Promise<{ readonly pendingItems: number; readonly lastItemTimestamp: number }>;
+  /** Returns the status of each transaction, in the order of `hashes`. */
   txStatus(hashes: readonly TxHash[], options?: CallOptions): Promise<readonly TxStatus[]>;
   /** Disperses a blob. Only executors can do this. They answer when each subnetwork holds its share, so allow 25 s. */
   disperse(
@@ -168,6 +178,7 @@ export interface NodeClient {
   ): Promise<{ readonly blob: BlobId }>;
   /** Returns one of the node's shares, or null when it doesn't hold the share with that index. */
   share(blob: BlobId, index: number, options?: CallOptions): Promise<Share | null>;
+  /** Returns which nodes hold which shares in a session. */
   daMembership(session: number, options?: CallOptions): Promise<DaMembership>;
   /** Returns a balance, or null when the node doesn't watch that key. Only validators can do this. */
   balance(pk: NotePublicKey, options?: CallOptions): Promise<bigint | null>;

@@ -1,8 +1,10 @@
 /** One sample of a Prometheus time series. */
 export interface PrometheusSample {
+  /** The labels of its time series. */
   readonly labels: Readonly<Record<string, string>>;
   /** The sample's Unix timestamp, in ms. */
   readonly time: number;
+  /** The measured value. */
   readonly value: number;
 }
 
@@ -17,6 +19,7 @@ export interface PrometheusAnswer {
 
 /** A server with the query API of Prometheus. In a query, `$RUN_ID` stands for the id of the run. */
 export interface Prometheus {
+  /** The server's URL. */
   readonly baseUrl: string;
   /**
    * Evaluates a PromQL expression for the present moment.

@@ -23,7 +23,9 @@ export type RunningKind = NodeKind &
 
 /** The interface through which workloads and expectations access the run. */
 export interface RunContext {
+  /** The plan of this run, with flags, variables and the profile applied. */
   readonly plan: Plan;
+  /** The kind of the nodes. */
   readonly nodeKind: RunningKind;
   /** The run's clock: 0 at the start of the run. */
   readonly clock: Clock;
@@ -33,11 +35,15 @@ export interface RunContext {
   readonly chainStart: number;
   /** End of the drive on the run's clock. */
   readonly driveEnds: number;
+  /** The nodes, their clients and their control. */
   readonly cluster: Cluster;
+  /** The blocks that the nodes show, and the canonical chain. */
   readonly feed: BlockFeed;
   /** Checks whether nodes are healthy, with or without a blockchain. */
   readonly health: Pick<Health, "answer" | "recovery">;
+  /** The unnamed wallets of the genesis. */
   readonly wallets: readonly Wallet[];
+  /** Records events for the judgement. */
   readonly events: EventSink;
   /** The run's events so far. The list grows. Absent for custom code. */
   readonly recorded?: readonly RunEvent[];

@@ -26,11 +26,13 @@ export interface ServiceContext<Port extends string = string> {
   readonly ports: Readonly<Record<Port, number>>;
   /** All nodes, validators first. */
   readonly nodes: readonly [NodeEndpoint, ...NodeEndpoint[]];
+  /** Returns the addresses of one node. */
   readonly node: (name: string) => NodeEndpoint;
   /** Returns a port of another service; its first by default. */
   readonly service: (name: string, port?: string) => Endpoint;
   /** Returns the keys, in hex, of a wallet that `.wallet` named and funded. */
   readonly wallet: (name: string) => { readonly publicKey: string; readonly secretKey: string };
+  /** The plan of this run. */
   readonly plan: Plan;
   /** The time of slot 0, in ms since 1970. */
   readonly chainStartMs: number;
@@ -89,7 +91,9 @@ export interface ServiceRequest extends CallOptions {
 
 /** A service of a deployed network, whether it runs or not. `control`, `observe` and `log` also take its name. */
 export interface Service {
+  /** Its name in the scenario. */
   readonly name: string;
+  /** True while its process runs. */
   readonly isRunning: boolean;
   /** True if it is down because the run stopped or killed it. */
   readonly wasStopped: boolean;

@@ -4,12 +4,15 @@ import type { WalletKeys } from "../chain/wallet.ts";
 
 /** A genesis wallet. Its key is derived from the public seed, so it is only secret if it was passed to `attach`. */
 export interface Wallet extends WalletKeys {
+  /** Its position among the wallets, from 0. */
   readonly index: number;
   /** A display name, such as `wallet-user-0`. */
   readonly label: string;
+  /** Its public key. */
   readonly pk: NotePublicKey;
   /** The wallet's note in the genesis block. */
   readonly note: NoteId;
+  /** The value of its note in the genesis block. */
   readonly value: bigint;
 }
 

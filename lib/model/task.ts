@@ -21,6 +21,7 @@ export interface TaskOption {
 
 /** Options of a task and its working folder. */
 export interface TaskGiven<Option extends string = string> {
+  /** The value of each option; undefined if it has none. */
   readonly options: Readonly<Record<Option, string | undefined>>;
   /** Absolute path of the folder that relative paths start from. */
   readonly folder: string;
@@ -48,9 +49,11 @@ export interface TaskContext<Option extends string = string, Output extends stri
   readonly out: Readonly<Record<Output, string>>;
   /** An empty folder on the outputs' disk, removed when the task ends. */
   readonly scratch: string;
+  /** The environment variables. */
   readonly env: Readonly<Record<string, string | undefined>>;
   /** True if the task must run even if its outputs exist. */
   readonly forced: boolean;
+  /** The clock for waits and deadlines. */
   readonly clock: Clock;
   /** Aborts on interrupt and at the task's deadline. */
   readonly signal: AbortSignal;
@@ -76,9 +79,11 @@ export interface TaskContext<Option extends string = string, Output extends stri
 
 /** A build step that creates outputs. It is skipped if they exist and none of its inputs has changed. */
 export interface Task {
+  /** Its name for `nomos-run task` and `setup`. */
   readonly name: string;
   /** A one-line description, shown in listings. */
   readonly description: string;
+  /** The options that it takes, by name. */
   readonly options: Readonly<Record<string, TaskOption>>;
   /** The secret values that a scenario passed, keyed by option name and their placeholder in the plan. */
   readonly handed: Map<string, string>;
@@ -92,11 +97,13 @@ export interface Task {
   readonly prints?: true;
   /** Returns the programs that the task needs on the PATH. */
   tools(given: TaskGiven): readonly string[];
+  /** Returns what its outputs depend on. */
   inputs(given: TaskGiven): TaskInputs;
   /** Returns the paths of its outputs by name. A task without outputs runs every time. */
   outputs(given: TaskGiven): Readonly<Record<string, string>>;
   /** Returns a line for each step, for `--dry-run`. */
   steps(given: TaskGiven): readonly string[];
+  /** Creates the outputs. */
   run(context: TaskContext): Promise<void>;
 }
 

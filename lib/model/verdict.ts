@@ -16,10 +16,13 @@ export type Figure = string | number | boolean | null;
 
 /** An expectation's judgement, with everything that a reader needs to check it. */
 export interface Judgement {
+  /** The worst outcome of all expectations decides the run's verdict. */
   readonly outcome: Outcome;
   /** One sentence with the findings and their limits. */
   readonly summary: string;
+  /** The numbers that were judged. Thresholds can limit them. */
   readonly figures: Readonly<Record<string, Figure>>;
+  /** What the figures were compared with. */
   readonly limits: Readonly<Record<string, Figure>>;
   /** Details that name nodes, blocks and transactions, the worst first, at most 20. */
   readonly findings: readonly string[];

@@ -57,6 +57,7 @@ export interface Forecast {
 
 /** The interface through which a run starts and settles a workload. */
 export interface Workload {
+  /** Its name in the plan. */
   readonly name: string;
   /** Runs until it is done or `ctx.signal` aborts. If it rejects, the run fails with that error as evidence. */
   start(ctx: RunContext): Promise<void>;

@@ -123,11 +123,13 @@ export interface WrittenPlan<Wallets extends object = object> {
   /** Only a type, which gives `deploy` the names of the plan's wallets. */
   readonly wallets?: Wallets;
   readonly [WRITTEN]: 1;
+  /** The scenario as plain data. */
   readonly document: WrittenDocument;
   /** The source line (`file:line`) of each part, by dotted path in the plan. The empty path is the scenario itself. */
   readonly sites: ReadonlyMap<string, string>;
   /** Warnings about the way a value was written, by dotted path in the plan. */
   readonly warnings?: ReadonlyMap<string, Problem>;
+  /** The scenario's own code, such as custom workloads and expectations. */
   readonly customs: Customs;
   readonly [REFUSED]?: RefusedPlan;
 }

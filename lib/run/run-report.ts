@@ -28,9 +28,13 @@ export function describeError(thrown: unknown, stage: string): ReportedError {
 
 /** The document `run.json`. */
 export interface RunReport {
+  /** The version of this format. */
   readonly v: 1;
+  /** The id of the run, which commands such as `why` take. */
   readonly runId: string;
+  /** The scenario's name. */
   readonly name: string;
+  /** The result of the whole run. */
   readonly verdict: Verdict;
   /** Reason for the verdict, in one sentence. */
   readonly why: string;
@@ -38,25 +42,37 @@ export interface RunReport {
   readonly decidedBy?: readonly string[] | undefined;
   /** Start time, in ISO 8601. */
   readonly startedAt: string;
+  /** End time, in ISO 8601. */
   readonly endedAt: string;
+  /** The seed of all random choices. */
   readonly seed: string;
+  /** The backend that the nodes ran on. */
   readonly deployer: string;
+  /** The kind of the nodes. The embedded node is stored as `reference`. */
   readonly nodeKind: string;
   /** The nodes' program. Absent if they are custom or attached, or if it wasn't found. */
   readonly nodeProgram?: FoundProgram | undefined;
   /** The changes that fitted the scenario to its nodes. Absent if there are none. */
   readonly fitted?: readonly Fitted[] | undefined;
+  /** `default` or `fast`. */
   readonly profile: string;
+  /** Runs of the same plan have the same digest. */
   readonly planDigest: string;
+  /** The build of nomos-run that made the run. */
   readonly build: string;
+  /** What the plan predicted for a healthy network. */
   readonly forecast: Forecast;
+  /** The judgement of each expectation. */
   readonly expectations: readonly JudgedExpectation[];
+  /** The stages that the run went through, with their times. */
   readonly stages: readonly StageTiming[];
+  /** What the run created, and what is left of it. */
   readonly inventory: InventorySummary;
   /** True if the nodes were left up on request. */
   readonly kept: boolean;
   /** Time at which `down` removed nodes that were left up, in ISO 8601. `inventory` then counts them as removed. */
   readonly takenDownAt?: string | undefined;
+  /** The errors that the run met. */
   readonly errors: readonly ReportedError[];
   /** Number of lines and SHA-256 of `events.ndjson`. */
   readonly events: EventData<"run.ended">;

@@ -52,6 +52,7 @@ export interface MiningOptions {
 export interface ChainOptions {
   /** Sends blocks through Blend. With `{}`, every node is a provider. */
   readonly blend?: BlendOptions;
+  /** Sets the lengths of an epoch's phases. */
   readonly epoch?: EpochOptions;
   /** Turns the rewards for mining on. */
   readonly mining?: MiningOptions;

@@ -97,7 +97,9 @@ export function switchOff(draft: Draft, name: string, at: Site): void {
 
 /** Patterns that lines of nodes' logs must or must not match. */
 export interface LogPatterns {
+  /** A pattern that a line must match. */
   readonly must?: RegExp;
+  /** A pattern that no line may match. */
   readonly mustNot?: RegExp;
   /** The nodes whose logs are searched; all by default. */
   readonly nodes?: readonly string[];

@@ -22,6 +22,7 @@ export interface KubernetesOptions {
   readonly spread?: string | null;
   /** Labels that a machine must have. */
   readonly nodeSelector?: Readonly<Record<string, string>>;
+  /** Taints of machines that the pods tolerate, in the format of Kubernetes. */
   readonly tolerations?: Readonly<KubernetesSettings["tolerations"]>;
   /** Pod Security level: `"restricted"` for embedded nodes, `"baseline"` for others, whose images may run as root. */
   readonly security?: "restricted" | "baseline";

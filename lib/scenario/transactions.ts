@@ -32,7 +32,9 @@ export interface Stage {
 
 /** The destinations of transfers, in percent. */
 export interface TransferShares {
+  /** The share that goes back to the sender. */
   readonly self?: number;
+  /** The share that goes to another wallet. */
   readonly others?: number;
 }
 
@@ -44,7 +46,9 @@ export interface GroupShares extends TransferShares {
 
 /** The share of invalid transactions, and their kinds. */
 export interface InvalidShare {
+  /** The share of all transactions that are invalid. */
   readonly percent: number;
+  /** What is wrong with them; all kinds by default. */
   readonly kinds?: readonly InvalidKind[];
 }
 

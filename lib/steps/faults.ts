@@ -55,19 +55,33 @@ type Hold<Options> = (options?: InStep<Options>, meanwhile?: () => Promise<unkno
 
 /** The faults of `chaosWith`, with the same options except for their times. */
 export interface StepFaults extends Record<FaultMethod, unknown> {
+  /** Restarts nodes with the same files and addresses. */
   readonly restart: Inject<NodeFault>;
+  /** Restarts nodes one by one, each after the previous one has recovered. */
   readonly rollingRestart: Inject<RollingRestart>;
+  /** Starts nodes with an empty disk. */
   readonly join: Inject<Join & Pick<StartOptions, "peers">>;
+  /** Restarts nodes with another program, on the state that the old one left. */
   readonly upgrade: Inject<Upgrade>;
+  /** Shuts nodes down, and starts them again. */
   readonly stop: Hold<LastingFault>;
+  /** Kills nodes, and starts them again. */
   readonly kill: Hold<LastingFault>;
+  /** Freezes nodes: they still accept connections but don't respond. */
   readonly pause: Hold<LastingFault>;
+  /** Stops nodes, deletes their state, and starts them again. */
   readonly wipe: Hold<LastingFault>;
+  /** Splits the network into sides that can't communicate. Needs `allowFaults`. */
   readonly partition: Hold<Partition>;
+  /** Delays messages. Needs `allowFaults`. */
   readonly delay: Hold<Delay>;
+  /** Loses a share of the messages. Needs `allowFaults`. */
   readonly loss: Hold<Loss>;
+  /** Cuts and restores links repeatedly. Needs `allowFaults`. */
   readonly flap: Hold<Flap>;
+  /** Limits the bits per second of links. Needs `allowFaults`. */
   readonly bandwidth: Hold<Bandwidth>;
+  /** Sets clocks ahead or behind. Needs `allowFaults`. */
   readonly clockOffset: Hold<ClockOffset>;
 }
 

@@ -33,6 +33,7 @@ export interface StepService extends Pick<Service, "name" | "isRunning" | "addre
   restart(options?: ServiceStart): Promise<void>;
   /** Shuts the service down: SIGTERM, and SIGKILL after 5 s. */
   stop(): Promise<void>;
+  /** Kills the service with SIGKILL. */
   kill(): Promise<void>;
   /** Deletes the state of the stopped service. */
   wipe(): Promise<void>;

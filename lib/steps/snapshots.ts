@@ -10,6 +10,7 @@ import type { StepTools } from "./tools.ts";
 
 /** The saved states of nodes, with all that a later run needs to go on with their chain. */
 export interface Snapshot {
+  /** The name under which it was saved. */
   readonly name: string;
   /** The absolute path of its folder, for `fromSnapshot` and `--snapshot`. */
   readonly path: string;

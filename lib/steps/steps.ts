@@ -24,6 +24,7 @@ export interface Steps<Wallets extends object = object> {
   readonly wallets: Wallets;
   /** Returns a service that `.service` declared. */
   readonly service: (name: string) => StepService;
+  /** Waits for nodes, transactions and wallets, or checks a value. */
   readonly expect: Expect;
   /** Injects the faults of `chaosWith`, one call at a time. */
   readonly faults: StepFaults;

@@ -17,11 +17,17 @@ export interface ValueChecks<T, Rest extends readonly unknown[], Result> {
   toBe(expected: T extends Amount ? Amount : T, ...rest: Rest): Result;
   /** Compares only the members that `expected` has, at any depth. */
   toMatchObject(expected: object, ...rest: Rest): Result;
+  /** The value counts as true in a condition. */
   toBeTruthy(...rest: Rest): Result;
+  /** The value is above the limit. */
   toBeGreaterThan(limit: Amount, ...rest: Rest): Result;
+  /** The value is at least the limit. */
   toBeGreaterThanOrEqual(limit: Amount, ...rest: Rest): Result;
+  /** The value is below the limit. */
   toBeLessThan(limit: Amount, ...rest: Rest): Result;
+  /** The value is at most the limit. */
   toBeLessThanOrEqual(limit: Amount, ...rest: Rest): Result;
+  /** The text or list has this length. */
   toHaveLength(length: number, ...rest: Rest): Result;
   /** Looks for an equal item in a list or another collection, or for a part of a text. */
   toContain(item: unknown, ...rest: Rest): Result;

@@ -21,6 +21,7 @@ import { VerdictGuard, withFolder } from "./verdict-guard.ts";
 
 /** The timeout of a wait. The profile doesn't scale it. */
 export interface Within {
+  /** The wait fails after this time. */
   readonly within: Duration;
 }
 
@@ -29,6 +30,7 @@ export interface Within {
  * throws NR-LIB-VERDICT there if the run failed and the program hasn't read that from `close()`.
  */
 export interface DeployedCluster<Wallets extends object = object> extends AsyncDisposable {
+  /** The id of the run, which commands such as `why` take. */
   readonly runId: string;
   /** The plan as deployed, including its seed. */
   readonly plan: Plan;

@@ -17,11 +17,13 @@ import { finalHeight, nodesText, viewOf } from "./views.ts";
 export interface ChannelMessage {
   /** Its bytes, read as UTF-8. */
   readonly text: string;
+  /** Its content. */
   readonly bytes: Uint8Array;
   /** The hash of its transaction. */
   readonly tx: string;
   /** The height of its block. */
   readonly height: number;
+  /** True if its block is final. */
   readonly isFinal: boolean;
 }
 

@@ -13,6 +13,7 @@ import { nodesText } from "./views.ts";
 
 /** Lets a `logos` node mine rewards by proofs of work. It needs `chainWith({ mining })`. */
 export interface Miner {
+  /** Makes the node search for proofs of work. */
   startMining(): Promise<void>;
   /** The node keeps the rewards that it has mined. */
   stopMining(): Promise<void>;

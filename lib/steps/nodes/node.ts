@@ -26,8 +26,11 @@ import { finalHeight } from "./views.ts";
 
 /** A node's chain at one moment. */
 export interface NodeChainState {
+  /** The height of its newest block. */
   readonly height: number;
+  /** The id of its newest block. */
   readonly tip: string;
+  /** The height of its last final block. */
   readonly finalHeight: number;
   /** The id of the last final block. */
   readonly lib: string;
@@ -53,6 +56,7 @@ export interface StepNode
     ServiceReads {
   /** A name such as `validator-0`. */
   readonly name: string;
+  /** True while its process runs. */
   readonly isRunning: boolean;
   /** The wallet from which the node pays its own fees. Only `logos` nodes have one. */
   readonly wallet: StepWallet;

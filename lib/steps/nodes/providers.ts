@@ -16,6 +16,7 @@ import { nodesText, runningNode } from "./views.ts";
 export interface DeclareOptions {
   /** Names no note to lock. Only newer nodes then choose one; the others refuse. */
   readonly nodeChoosesNote?: boolean;
+  /** The deadline of the call. */
   readonly within?: Duration;
 }
 

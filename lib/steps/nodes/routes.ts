@@ -19,6 +19,7 @@ export type Query = Readonly<Record<string, string | number | bigint | boolean |
 export interface RequestOptions {
   /** By default POST if there is a body, and otherwise GET. */
   readonly method?: "GET" | "POST";
+  /** The parameters of the URL. */
   readonly query?: Query;
   /** Is sent as JSON, with bigints as numbers. */
   readonly body?: unknown;

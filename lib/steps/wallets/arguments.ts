@@ -8,7 +8,9 @@ import { walletChain } from "./reading.ts";
 
 /** One of the steps' nodes. */
 export interface NodeRef {
+  /** A name such as `validator-0`. */
   readonly name: string;
+  /** True while its process runs. */
   readonly isRunning: boolean;
 }
 

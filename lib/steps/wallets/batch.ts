@@ -13,7 +13,10 @@ import { checkSize, type Request, shortageText } from "./issue.ts";
 import { blocksToInclude, ledgerOn, NotYet, notesOn, patiently } from "./reading.ts";
 import { type Issued, StepTransaction, submit } from "./transaction.ts";
 
-type Via = { readonly via?: NodeRef | readonly NodeRef[] };
+type Via = {
+  /** The node or nodes that get the transactions. */
+  readonly via?: NodeRef | readonly NodeRef[];
+};
 
 /** The transactions of one step, in their order. `expect` takes them as any list of transactions. */
 export interface StepTransactions extends ReadonlyArray<StepTransaction> {

@@ -27,7 +27,9 @@ import {
 
 /** A note of a wallet. Its value is in the chain's smallest units. */
 export interface WalletNote {
+  /** The note's id, in hex. */
   readonly id: string;
+  /** Its amount. */
   readonly value: number;
 }
 
@@ -168,6 +170,7 @@ const accounts = new WeakMap<object, () => Account>();
 
 /** A wallet of the steps. Its transactions are submitted at once, and its notes are read from a node's chain. */
 export class StepWallet extends Spender {
+  /** Its name in messages and reports. */
   readonly name: string;
   /** Makes the same transactions, but doesn't submit them. */
   readonly prepare: Spender;

@@ -1,0 +1,37 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { publicDeclarations, withoutComment } from "../../../scripts/generate/api-pages.ts";
+import { readModule } from "../../../scripts/generate/declarations.ts";
+
+test("every public function, method and option has a comment", () => {
+  const all = publicDeclarations();
+  const names = all.flatMap(({ name, members }) => members.map((member) => `${name}.${member.name}`));
+  // These are reached through a base class, an options type, a wait and a function's result.
+  for (const name of ["ExpectationCalls.without", "Flap.period", "ValueChecks.toBe", "DeployedCluster.runId"]) {
+    assert.ok(names.includes(name), `the reference lacks ${name}`);
+  }
+  assert.deepEqual(withoutComment(all), []);
+});
+
+test("a missing comment is found, unless callers can't see the member", () => {
+  const code = `
+    export class Builder {
+      /** One comment serves all overloads. */
+      rate(n: number): this;
+      rate(n: string): this;
+      rate(n: unknown): this { return this; }
+      // This is no doc comment.
+      users(n: number): this { return this; }
+      #own = 1;
+      protected shared = 2;
+    }
+    export interface Options {
+      /** Belongs to the first option only. */
+      readonly from: number;
+      readonly to: number;
+    }
+    export function start(): void {}`;
+  const declarations = [...readModule("a.ts", code).declarations.values()];
+  assert.deepEqual(withoutComment(declarations), ["a.ts: Builder.users", "a.ts: Options.to", "a.ts: start"]);
+  assert.deepEqual(declarations[0]?.members[0]?.signatures, ["rate(n: number): this", "rate(n: string): this"]);
+});
