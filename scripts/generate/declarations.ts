@@ -135,7 +135,8 @@ class Source {
   /** Joins the overloads of a method. The body of an overloaded method has a signature that callers can't use. */
   #members(nodes: readonly Node[]): Member[] {
     const named = nodes.flatMap((node) => {
-      if ("accessibility" in node && (node.accessibility === "private" || node.accessibility === "protected")) return [];
+      if ("accessibility" in node && (node.accessibility === "private" || node.accessibility === "protected"))
+        return [];
       const name = "key" in node ? this.of(node.key) : node.type === "TSCallSignatureDeclaration" ? "()" : "#";
       const comment = this.commentOn(node);
       const isHidden = name.startsWith("#") || name === "constructor" || ("computed" in node && node.computed);

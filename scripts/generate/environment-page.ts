@@ -25,7 +25,7 @@ export function environmentPage(): string {
       ({ name, meaning, form }) => `| \`${name}\` | ${meaning} | ${form} |`,
     ),
     "",
-    "Options of [tasks](../tasks.md) have variables too.",
+    "Options of [tasks](tasks.md) have variables too.",
     "",
     "Each name that begins with `NOMOS_` has a twin that begins with `LOGOS_BLOCKCHAIN_`, the node's prefix since 2026. Different",
     "values for both are refused.",

@@ -4,9 +4,9 @@ import { FAULT_KINDS } from "../../lib/faults/kinds.ts";
 import { pageWithTables, table } from "./marked-tables.ts";
 import { defaultText } from "./options.ts";
 
-/** Returns `docs/faults.md` with its table of faults. */
+/** Returns `docs/reference/faults.md` with its table of faults. */
 export function faultsPage() {
-  return pageWithTables("docs/faults.md", {
+  return pageWithTables("docs/reference/faults.md", {
     faults: () =>
       table(
         ["Fault", "Options and defaults", "Capability"],

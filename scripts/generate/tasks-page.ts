@@ -14,9 +14,12 @@ const SHOWN = [
   "write-dashboards",
 ];
 
-/** Returns `docs/tasks.md` with the options of the built-in tasks. */
+/** Returns `docs/reference/tasks.md` with the options of the built-in tasks. */
 export function tasksPage() {
-  return pageWithTables("docs/tasks.md", Object.fromEntries(SHOWN.map((name) => [name, () => optionTable(name)])));
+  return pageWithTables(
+    "docs/reference/tasks.md",
+    Object.fromEntries(SHOWN.map((name) => [name, () => optionTable(name)])),
+  );
 }
 
 /** Returns the environment variables that the page names. */

@@ -33,7 +33,10 @@ export function withIdentity<Node extends { readonly name: string }>(tools: Step
     const identity = bound.identityOf?.(name);
     const value = identity && pick(identity);
     if (value !== undefined) return value;
-    throw wrongUse(`${ctx.nodeKind.name} nodes have no ${property}`, "See docs/steps-nodes.md for what each kind has.");
+    throw wrongUse(
+      `${ctx.nodeKind.name} nodes have no ${property}`,
+      "See docs/reference/steps-nodes.md for what each kind has.",
+    );
   };
   const getters: Record<keyof Identity, () => string> = {
     peerId: () => lookUp("peerId", ({ peerId }) => peerId),

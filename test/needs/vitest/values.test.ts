@@ -140,7 +140,7 @@ for (const [name, rows] of Object.entries(TABLES)) {
   });
 }
 
-/** The differences that docs/steps.md lists. */
+/** The differences that docs/reference/steps.md lists. */
 const DIFFERENCES: readonly (readonly [Row, ours: Answer, theirs: Answer])[] = [
   [[{ a: new Set([5n]) }, "toEqual", { a: new Set([5]) }], "yes", "no"],
   [[{ a: 1 }, "toBe", { a: 1 }], "yes", "no"],

@@ -5,7 +5,7 @@ const ROOT = join(import.meta.dirname, "../../..");
 
 /** A piece of TypeScript in a page. */
 export interface Code {
-  /** `docs/faults.md:7`, its first line. */
+  /** `docs/reference/faults.md:7`, its first line. */
   readonly at: string;
   readonly text: string;
 }

@@ -5,6 +5,7 @@ import test from "node:test";
 import { pages } from "./extract.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
+const REFERENCE = "docs/reference/README.md";
 
 /** Returns the anchors that GitHub gives a page's headings. */
 function anchorsOf(page: string): readonly string[] {
@@ -29,10 +30,12 @@ test("links between README and docs lead to files and headings that exist", () =
   assert.deepEqual(broken, []);
 });
 
-test("README has a link to every page of docs", () => {
-  const readme = readFileSync(join(ROOT, "README.md"), "utf8");
+test("README links to every page, or to the index of the reference, which does", () => {
+  const isLinked = (page: string, index: string) =>
+    page === index || readFileSync(join(ROOT, index), "utf8").includes(`](${relative(dirname(index), page)})`);
+  const isListed = (page: string) => page !== REFERENCE && page.startsWith(dirname(REFERENCE));
   assert.deepEqual(
-    pages().filter((page) => page !== "README.md" && !readme.includes(`](${page})`)),
+    pages().filter((page) => !isLinked(page, isListed(page) ? REFERENCE : "README.md")),
     [],
   );
 });

@@ -44,7 +44,7 @@ function call(receiver: unknown, example: string): unknown {
 }
 
 for (const [page, kinds] of [
-  ["workloads.md", BUILT_IN_WORKLOADS],
+  ["reference/workloads.md", BUILT_IN_WORKLOADS],
   ["expectations.md", BUILT_IN_EXPECTATIONS],
 ] as const) {
   test(`docs/${page} has a section with an example for everything that is built in`, () => {
@@ -57,8 +57,8 @@ for (const [page, kinds] of [
   });
 }
 
-test("docs/faults.md has a section with an example for every kind of fault", () => {
-  const found = sections("faults.md", "###");
+test("docs/reference/faults.md has a section with an example for every kind of fault", () => {
+  const found = sections("reference/faults.md", "###");
   const others = ["constructor", "apply", "maxUnavailable"];
   const faults = Object.getOwnPropertyNames(ChaosBuilder.prototype).filter((name) => !others.includes(name));
   assert.deepEqual([...found.keys()].toSorted(), faults.toSorted());
@@ -72,8 +72,10 @@ test("docs/faults.md has a section with an example for every kind of fault", () 
   }
 });
 
-test("docs/workloads.md lists every traffic option with its default", () => {
-  const { transactions = "", "data-availability": blobs = "" } = Object.fromEntries(sections("workloads.md", "##"));
+test("docs/reference/workloads.md lists every traffic option with its default", () => {
+  const { transactions = "", "data-availability": blobs = "" } = Object.fromEntries(
+    sections("reference/workloads.md", "##"),
+  );
   for (const [text, { entries }] of [
     [transactions, TransactionsOptionsSchema],
     [transactions, LimitOptionsSchema],

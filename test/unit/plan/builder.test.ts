@@ -189,8 +189,8 @@ test("only the result of build() counts as a plan", () => {
   for (const value of [null, undefined, {}, [], "plan", scenario("open")]) assert.equal(isWrittenPlan(value), false);
 });
 
-test("docs/scenarios.md mentions every builder method", async () => {
-  const page = await readFile(join(import.meta.dirname, "../../../docs/scenarios.md"), "utf8");
+test("docs/reference/scenarios.md mentions every builder method", async () => {
+  const page = await readFile(join(import.meta.dirname, "../../../docs/reference/scenarios.md"), "utf8");
   const classes = [
     ScenarioBuilder,
     TopologyBuilder,
