@@ -1,5 +1,6 @@
+import { few } from "../diagnosis/words.ts";
 import { counted } from "../evidence/text.ts";
-import { type Change, type Comparison, FEWEST_RUNS, newlyFails, outcomeOf } from "./comparison.ts";
+import { type Change, type Comparison, FEWEST_RUNS, isOneSided, newlyFails, outcomeOf } from "./comparison.ts";
 import { cellOf } from "./differences.ts";
 import { valueText } from "./figures.ts";
 import { printable } from "./printable.ts";
@@ -19,6 +20,7 @@ function noteOf({ outcome, tolerance }: Change): string {
   if (outcome === "regressed") return `regressed: tolerance ${tolerance} %`;
   if (outcome === "tolerated") return `within ${tolerance} %`;
   if (outcome === "noise") return "may be noise";
+  if (outcome === "neutral") return "follows the run's length";
   return outcome === "same" ? "" : outcome;
 }
 
@@ -52,11 +54,16 @@ export function regressionsOf(comparison: Comparison): string[] {
   return [...(newlyFails(comparison) ? [failures] : []), ...ordered.map(changeSentence)];
 }
 
+/** Says which side lacks a plan. */
+export function oneSidedText({ title, runs }: Comparison): string {
+  return `${title} is ${runs.before.length === 0 ? "not" : "only"} in the baseline`;
+}
+
 /** Renders the table of each plan. */
 export function comparisonTables(comparisons: readonly Comparison[]): string {
   const tables = comparisons.map((comparison) => {
     const { title, runs, plan } = comparison;
-    if (runs.before.length === 0) return `${printable(title)} is not in the baseline\n`;
+    if (isOneSided(comparison)) return `${printable(oneSidedText(comparison))}\n`;
     const side = (word: string, { length }: readonly string[]) => (length > 1 ? `${word} (mean of ${length})` : word);
     const head = [title, side("baseline", runs.before), side("now", runs.after), "change"];
     const fields = plan.map(({ path, before, after }) => `${path} from ${cellOf(before)} to ${cellOf(after)}`);
@@ -80,7 +87,8 @@ export function comparisonVerdict(comparisons: readonly Comparison[], screen: Om
   if (outcome === "passed") {
     const isNoisy = changes.some(({ outcome, tolerance }) => outcome === "noise" && tolerance !== null);
     const text = isNoisy ? "that stands out from the noise; more seeds would tell more" : "beyond the tolerance";
-    return line("green", "NO REGRESSION", text);
+    const open = comparisons.filter(isOneSided).map(({ title }) => title);
+    return line("green", "NO REGRESSION", open.length === 0 ? text : `${text}; not compared: ${few(open)}`);
   }
   const isUntested = changes.some((one) => one.outcome === "regressed" && one.chance === null && one.after !== null);
   const advice = `Fewer than ${FEWEST_RUNS} runs can't tell a regression from noise; use --repeat 5 on both sides.\n`;

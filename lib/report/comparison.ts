@@ -2,6 +2,7 @@
 
 import { meanOf, squaresOf, studentTail } from "../core/statistics/student.ts";
 import type { Plan } from "../model/plan.ts";
+import { hasSteps } from "../model/steps.ts";
 import type { Verdict } from "../model/verdict.ts";
 import { type Difference, documentDifferences } from "./differences.ts";
 import type { KeyFigure } from "./figures.ts";
@@ -26,14 +27,14 @@ export interface Change extends Pick<KeyFigure, "id" | "name" | "unit" | "better
   readonly tolerance: number | null;
   /** The probability that chance alone makes a change this large. Null if there are too few runs to tell. */
   readonly chance: number | null;
-  /** `noise` is a change that chance can explain. `worse` is one that has no tolerance to break. */
-  readonly outcome: "regressed" | "worse" | "noise" | "tolerated" | "same" | "better" | "new";
+  /** `noise` is a change that chance can explain. `worse` is one that has no tolerance to break. `neutral` is neither better nor worse. */
+  readonly outcome: "regressed" | "worse" | "noise" | "tolerated" | "same" | "better" | "new" | "neutral";
 }
 
 /** The runs of one plan, with different seeds, beside their baseline. */
 export interface Comparison {
   readonly title: string;
-  /** The ids of the runs on each side. `before` is empty if the baseline lacks the scenario. */
+  /** The ids of the runs on each side. A side is empty if it lacks the plan. */
   readonly runs: { readonly before: readonly string[]; readonly after: readonly string[] };
   /** The differences between the plans, apart from their seeds. */
   readonly plan: readonly Difference[];
@@ -47,22 +48,52 @@ export const NOISE_CHANCE = 0.001;
 /** Fewer runs, on both sides together, say so little about the noise that it would excuse any change. */
 export const FEWEST_RUNS = 6;
 
-/** Compares the runs of each plan with the baseline's runs of the same scenario. */
+/** Compares the runs of each plan with the baseline's runs of the same scenario. Plans that only it has come last. */
 export function compareRuns(before: readonly Sample[], after: readonly Sample[], tolerances: Tolerances): Comparison[] {
   const [baselines, groups] = [byPlan(before), byPlan(after)];
-  return groups.map((group) => {
-    const baseline = baselines.length === 1 && groups.length === 1 ? baselines[0] : matchOf(group, baselines, groups);
+  const matches = groups.map((group) =>
+    baselines.length === 1 && groups.length === 1 ? baselines[0] : matchOf(group, baselines, groups),
+  );
+  const gone = baselines
+    .filter((baseline) => !matches.includes(baseline))
+    .map((baseline) => ({
+      title: titleOf(baseline, baselines),
+      runs: { before: baseline.runs.map(({ runId }) => runId), after: [] },
+      plan: [],
+      failed: { before: failed(baseline.runs), after: 0 },
+      changes: [],
+    }));
+  const compared = groups.map((group, i) => {
+    const baseline = matches[i];
     const [old, runs] = [baseline?.runs ?? [], group.runs];
-    const failed = (side: readonly Sample[]) => side.filter(({ verdict }) => verdict === "failed").length;
     const figures = new Map([...old, ...runs].flatMap((run) => run.figures.map((figure) => [figure.id, figure])));
     return {
       title: titleOf(group, groups),
       runs: { before: old.map(({ runId }) => runId), after: runs.map(({ runId }) => runId) },
       plan: baseline ? documentDifferences(baseline.plan, group.plan) : [],
       failed: { before: failed(old), after: failed(runs) },
-      changes: baseline ? [...figures.values()].map((one) => changeOf(one, old, runs, tolerances[one.id] ?? null)) : [],
+      changes: [...(baseline ? figures.values() : [])].map((one) => {
+        const change = changeOf(one, old, runs, tolerances[one.id] ?? null);
+        const isNeutral = baseline && !hasDirection(one.id, baseline.plan, group.plan);
+        return isNeutral ? { ...change, tolerance: null, chance: null, outcome: "neutral" as const } : change;
+      }),
     };
   });
+  return [...compared, ...gone];
+}
+
+function failed(side: readonly Sample[]): number {
+  return side.filter(({ verdict }) => verdict === "failed").length;
+}
+
+/** Returns false if a figure says nothing about which run is better: a longer run has more blocks, whatever its pace. */
+export function hasDirection(figure: string, before: Plan, after: Plan): boolean {
+  return figure !== "blocks" || (!hasSteps(before) && !hasSteps(after) && before.durationMs === after.durationMs);
+}
+
+/** Returns true if only one side has runs of the plan. */
+export function isOneSided({ runs }: Comparison): boolean {
+  return runs.before.length === 0 || runs.after.length === 0;
 }
 
 /** Returns true if runs failed, although none of their baseline did. */
@@ -166,7 +197,7 @@ function changeOf(
  * The least standard deviation between seeds that the tests assume, as a share of the figure. The slowest transactions
  * and recoveries take whole slots, so five seeds often agree closely although a sixth would differ by a quarter.
  */
-const LEAST_NOISE = { blocks: 0.01, throughput: 0.01, p50: 0.02, p95: 0.12, p99: 0.12, recovery: 0.12 };
+const LEAST_NOISE = { blocks: 0.01, throughput: 0.01, p50: 0.02, p95: 0.12, p99: 0.12, recovery: 0.12, steps: 0.02 };
 
 /**
  * Returns the smallest probability of three one-sided t-tests, which estimate the noise in different ways. They use

@@ -135,7 +135,7 @@ export function showFigure(id: string, value: Figure, owner?: Owner): ShownFigur
 
 /** One of the few figures that sum up a run. */
 export interface KeyFigure extends ShownFigure {
-  readonly id: "blocks" | "throughput" | "p50" | "p95" | "p99" | "recovery";
+  readonly id: "blocks" | "throughput" | "p50" | "p95" | "p99" | "recovery" | "steps";
   readonly value: number;
   readonly better: "higher" | "lower";
 }
@@ -177,6 +177,14 @@ export function keyFigures(
     const value = values[id];
     return value === undefined ? [] : [{ id, name, unit, value, text: valueText(value, unit), better }];
   });
+}
+
+/** Returns the time that a run's steps took. Steps that didn't pass have ended early, so their time says nothing. */
+export function stepsTime({ expectations, stages }: Pick<RunReport, "expectations" | "stages">): readonly KeyFigure[] {
+  const value = stages.find(({ stage }) => stage === "drive")?.ms;
+  if (value === undefined || !expectations.some(({ kind, outcome }) => kind === STEPS && outcome === "passed"))
+    return [];
+  return [{ id: "steps", name: "time of the steps", unit: "ms", value, text: valueText(value, "ms"), better: "lower" }];
 }
 
 function blocksIn(events: readonly RunEvent[]): number | undefined {

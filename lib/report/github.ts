@@ -3,11 +3,12 @@ import { standingOf } from "../model/standing.ts";
 import { isSteps } from "../model/steps.ts";
 import type { Verdict } from "../model/verdict.ts";
 import type { RunReport } from "../run/run-report.ts";
-import { type Comparison, outcomeOf } from "./comparison.ts";
-import { changeRows, NOTHING_COMPARED, regressionsOf } from "./comparison-text.ts";
+import { type CommandResult, countRuns, type Unfinished } from "./command-result.ts";
+import { type Comparison, isOneSided, outcomeOf } from "./comparison.ts";
+import { changeRows, NOTHING_COMPARED, oneSidedText, regressionsOf } from "./comparison-text.ts";
 import { printable, printableLines } from "./printable.ts";
 import { remarksOf, remarkText } from "./remarks.ts";
-import { type CallReporter, countRuns, type Reporter, type RunHeader, SILENT, type Unfinished } from "./reporter.ts";
+import { type CallReporter, type Reporter, type RunHeader, SILENT } from "./reporter.ts";
 import { type Site, type WatchedRun, watchRun } from "./watched-run.ts";
 
 /** Maximum number of findings in an annotation; the rest are in run.json. */
@@ -65,15 +66,16 @@ export function createGithubReporter(
       };
       return { ...SILENT, event, end };
     },
-    compared(comparisons) {
-      if (outcomeOf(comparisons) === "inconclusive")
-        annotate([command("warning", "baseline", undefined, NOTHING_COMPARED)]);
-      for (const comparison of comparisons.filter(({ changes }) => changes.length > 0)) {
-        const regressions = regressionsOf(comparison).join("\n");
-        if (regressions !== "") annotate([command("error", `${comparison.title}: regressed`, undefined, regressions)]);
-        const text = comparisonSection(comparison);
+    finish(result) {
+      unfinished = result.unfinished;
+      const findings = commandFindings(result);
+      annotate(findings.flatMap(({ kind, title, text }) => (kind ? command(kind, title, undefined, text) : [])));
+      const sections = [
+        ...findings.map(({ title, text }) => `\n### ${cell(title)}\n\n${cell(text)}\n`),
+        ...result.comparisons.filter(({ changes }) => changes.length > 0).map(comparisonSection),
+      ];
+      for (const text of sections)
         if (summary && summary.size() + Buffer.byteLength(text) <= MOST_BYTES) summary.append(text);
-      }
     },
     progress(runs) {
       unfinished = runs;
@@ -91,6 +93,33 @@ export function createGithubReporter(
       }
     },
   };
+}
+
+/** Returns what a command found besides its runs. A finding without a `kind` gets no annotation. */
+function commandFindings({ absent, error, comparisons, searches, leftOut }: CommandResult) {
+  const finding = (kind: Annotation["kind"] | null, title: string, lines: readonly string[]) =>
+    lines.length === 0 ? [] : [{ kind, title, text: lines.join("\n") }];
+  const isOpen = comparisons.length > 0 && outcomeOf(comparisons) === "inconclusive";
+  return [
+    ...finding(
+      "error",
+      "Missing shards",
+      absent.map((shard) => `${shard} is missing`),
+    ),
+    ...finding("error", "The command broke off", error ? [`${error.code}: ${error.message}`] : []),
+    ...finding("warning", "baseline", isOpen ? [NOTHING_COMPARED] : []),
+    ...comparisons.flatMap((one) => finding("error", `${one.title}: regressed`, regressionsOf(one))),
+    ...searches.flatMap(({ name, verdict, why, failures }) => {
+      const kind = verdict === "passed" ? null : verdict === "inconclusive" ? "warning" : "error";
+      return finding(kind, `search ${name}: ${verdict}`, [why, ...failures]);
+    }),
+    ...finding("notice", "Not compared", comparisons.filter(isOneSided).map(oneSidedText)),
+    ...finding(
+      "notice",
+      "Left out",
+      leftOut.map(({ path, why }) => `${path}: ${why}`),
+    ),
+  ];
 }
 
 /** Says what the summary lacks; empty if it is complete. */

@@ -2,10 +2,11 @@ import { standingOf } from "../model/standing.ts";
 import { isSteps } from "../model/steps.ts";
 import type { RunReport } from "../run/run-report.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
-import { type Comparison, newlyFails, outcomeOf } from "./comparison.ts";
-import { changeSentence, NOTHING_COMPARED, regressionsOf } from "./comparison-text.ts";
+import type { CommandResult, Unfinished } from "./command-result.ts";
+import { type Comparison, isOneSided, newlyFails, outcomeOf } from "./comparison.ts";
+import { changeSentence, NOTHING_COMPARED, oneSidedText, regressionsOf } from "./comparison-text.ts";
 import { remarksOf, remarkText } from "./remarks.ts";
-import { type CallReporter, type RunHeader, SILENT, type Unfinished } from "./reporter.ts";
+import { type CallReporter, type RunHeader, SILENT } from "./reporter.ts";
 import { type Site, type WatchedRun, watchRun } from "./watched-run.ts";
 
 interface TestCase {
@@ -34,18 +35,14 @@ interface Suite {
  */
 export function createJunitReporter(write: (document: string) => void, now: () => number): Omit<CallReporter, "close"> {
   const reports: WatchedRun[] = [];
-  let owed: readonly Unfinished[] = [];
   return {
     open(header) {
       const { event, completed } = watchRun(header);
       const end = (report: RunReport) => void reports.push(completed(forHistory(report, header, now())));
       return { ...SILENT, event, end };
     },
-    progress(unfinished) {
-      owed = unfinished;
-      write(junitDocument(reports, owed));
-    },
-    compared: (comparisons) => write(junitDocument(reports, owed, comparisons)),
+    progress: (unfinished) => write(junitDocument(reports, unfinished)),
+    finish: (result) => write(junitDocument(reports, result.unfinished, result)),
   };
 }
 
@@ -65,9 +62,13 @@ function forHistory(report: RunReport, { title = report.name, begunAt }: RunHead
 export function junitDocument(
   reports: readonly WatchedRun[],
   unfinished: readonly Unfinished[] = [],
-  comparisons: readonly Comparison[] = [],
+  result?: CommandResult,
 ): string {
-  const suites = [...reports.map(suiteOf), ...unfinished.map(unfinishedSuite), ...baselineSuites(comparisons)];
+  const suites = [
+    ...reports.map(suiteOf),
+    ...unfinished.map(unfinishedSuite),
+    ...(result ? commandSuites(result) : []),
+  ];
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
     `<testsuites${attributes({ name: "nomos-run", ...totalsOf(suites) })}>`,
@@ -89,20 +90,50 @@ function unfinishedSuite({ title, runs }: Unfinished): Suite {
   return { name: title, ms: 0, properties: {}, cases: [{ name: "run", type: "unfinished", message, details: "" }] };
 }
 
+function plainCase(name: string, type: string, message = "", details = ""): TestCase {
+  return { name, type, message, details };
+}
+
+function plainSuite(name: string, cases: readonly TestCase[]): Suite[] {
+  return cases.length === 0 ? [] : [{ name, ms: 0, properties: {}, cases }];
+}
+
+/** Returns suites for the parts of a command's result that aren't runs. */
+function commandSuites({ absent, error, unfinished, comparisons, searches, leftOut }: CommandResult): Suite[] {
+  // An error that leaves a run without a verdict is already that run's error.
+  const errors = error && unfinished.length === 0 ? [plainCase("command", error.code, error.message)] : [];
+  return [
+    ...absent.flatMap((shard) => plainSuite(shard, [plainCase("run", "unfinished", `${shard} is missing`)])),
+    ...plainSuite("nomos-run", errors),
+    ...baselineSuites(comparisons),
+    ...searches.flatMap(({ name, verdict, why, failures }) =>
+      plainSuite(`search ${name}`, [plainCase("search", verdict, why, failures.join("\n"))]),
+    ),
+    ...plainSuite(
+      "left out",
+      leftOut.map(({ path, why }) => plainCase(path, "not judged", why)),
+    ),
+  ];
+}
+
 /** Returns a suite for each plan that was compared, with a case for each figure that has a tolerance. */
 function baselineSuites(comparisons: readonly Comparison[]): Suite[] {
-  const one = (name: string, type: string, message = "") => ({ name, type, message, details: "" });
-  const suite = (name: string, cases: readonly TestCase[]) => ({ name, ms: 0, properties: {}, cases });
-  if (comparisons.length > 0 && outcomeOf(comparisons) === "inconclusive") {
-    return [suite("baseline", [one("comparison", "inconclusive", NOTHING_COMPARED)])];
-  }
-  return comparisons.flatMap((comparison) => {
+  const isOpen = comparisons.length > 0 && outcomeOf(comparisons) === "inconclusive";
+  const suites = comparisons.flatMap((comparison) => {
     const cases = comparison.changes
       .filter(({ tolerance }) => tolerance !== null)
-      .map((change) => one(change.name, change.outcome === "regressed" ? "failed" : "passed", changeSentence(change)));
-    if (newlyFails(comparison)) cases.push(one("verdicts", "failed", regressionsOf(comparison)[0]));
-    return cases.length === 0 ? [] : [suite(`${comparison.title} against the baseline`, cases)];
+      .map((change) => {
+        const type = change.outcome === "regressed" ? "failed" : change.outcome === "new" ? "not judged" : "passed";
+        return plainCase(change.name, type, changeSentence(change));
+      });
+    if (newlyFails(comparison)) cases.push(plainCase("verdicts", "failed", regressionsOf(comparison)[0]));
+    if (isOneSided(comparison)) cases.push(plainCase("comparison", "not judged", oneSidedText(comparison)));
+    return plainSuite(`${comparison.title} against the baseline`, cases);
   });
+  return [
+    ...plainSuite("baseline", isOpen ? [plainCase("comparison", "inconclusive", NOTHING_COMPARED)] : []),
+    ...suites,
+  ];
 }
 
 function totalsOf(suites: readonly Suite[]) {

@@ -3,7 +3,7 @@ import type { FoundProgram } from "../model/node-program.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Forecast } from "../model/workload.ts";
 import type { RunReport } from "../run/run-report.ts";
-import type { Comparison } from "./comparison.ts";
+import type { CommandResult, Unfinished } from "./command-result.ts";
 
 /** File name of the HTML report in a run folder. */
 export const PAGE_FILE = "report.html";
@@ -45,25 +45,15 @@ export interface Reporter {
   abandon(): void;
 }
 
-/** Runs of one plan that have no verdict. */
-export interface Unfinished {
-  readonly title: string;
-  readonly runs: number;
-}
-
 /** Reports all runs of one command. It can be killed at any time, so its output must always show what is missing. */
 export interface CallReporter {
   open(header: RunHeader): Reporter;
   /** Called before the first run and after the end of each. */
   progress(unfinished: readonly Unfinished[]): void;
-  /** Called after the last run, if the command has a baseline. */
-  compared?(comparisons: readonly Comparison[]): void;
+  /** Called after the last run, with the result that the exit code comes from. */
+  finish(result: CommandResult): void;
   /** Called once, last. @throws CodedError if the output couldn't be written */
   close(): void;
-}
-
-export function countRuns(unfinished: readonly Unfinished[]): number {
-  return unfinished.reduce((sum, { runs }) => sum + runs, 0);
 }
 
 /** Publishes the runs of one command to other programs, for example as metrics, traces or a live page. */

@@ -1,20 +1,22 @@
 import { basename, relative, sep } from "node:path";
-import { VERDICTS_WORST_FIRST } from "../model/verdict.ts";
+import { counted } from "../evidence/text.ts";
+import { VERDICTS_WORST_FIRST, type Verdict } from "../model/verdict.ts";
 import type { RunReport } from "../run/run-report.ts";
+import { type CommandResult, countRuns, type Ended, type Fields, verdictOfRuns } from "./command-result.ts";
+import { type Comparison, isOneSided, outcomeOf } from "./comparison.ts";
+import {
+  changeRows,
+  comparisonTables,
+  comparisonVerdict,
+  NOTHING_COMPARED,
+  oneSidedText,
+  regressionsOf,
+} from "./comparison-text.ts";
 import { escapeHtml, htmlDocument } from "./page/html.ts";
+import { printable } from "./printable.ts";
 import { PAGE_FILE } from "./reporter.ts";
-import { tableText } from "./screen.ts";
-
-/** The settings that distinguish a run from the other runs of the same command. */
-export type Fields = readonly (readonly [name: string, value: string])[];
-
-/** A finished run, as the command's summary lists it. */
-export interface Ended extends Pick<RunReport, "name" | "verdict" | "why" | "seed"> {
-  readonly folder: string;
-  readonly fields: Fields;
-  readonly command: string;
-  readonly headlines: Fields;
-}
+import { STYLES } from "./result-lines.ts";
+import { paintFor, type Screen, tableText } from "./screen.ts";
 
 /** The key figures that the summary shows for each run: title, expectation kind, figure name and unit. */
 const HEADLINES = [
@@ -41,9 +43,34 @@ function fieldsText(fields: Fields): string {
   return fields.map((field) => field.join("=")).join(" ");
 }
 
-/** Formats a line for each run, and the number of runs per verdict. @param absent shards that are missing */
-export function summaryText(ended: readonly Ended[], planned: number, absent: readonly string[] = []): string {
-  const rows = ended.map(({ verdict, name, fields, seed, folder, headlines }) => [
+/**
+ * Formats the end of a command for the terminal. Its last line never says anything but the command's verdict.
+ * @param shown `lists` is true if each run gets a line; `searches` has the text of each search, which ends with its verdict
+ */
+export function resultText(
+  result: CommandResult,
+  screen: Omit<Screen, "write">,
+  shown: { readonly lists: boolean; readonly searches?: readonly string[] },
+): string {
+  const { verdict, comparisons, searches, leftOut } = result;
+  const compared = () => `\n${comparisonTables(comparisons)}\n${comparisonVerdict(comparisons, screen)}`;
+  const parts: { readonly text: string; readonly verdict: Verdict }[] = [
+    ...(shown.lists ? [{ text: runsText(result), verdict: verdictOfRuns(result) }] : []),
+    ...(comparisons.length > 0 ? [{ text: compared(), verdict: outcomeOf(comparisons) }] : []),
+    ...searches.map((search, i) => ({ text: shown.searches?.[i] ?? "", verdict: search.verdict })),
+  ];
+  const word = paintFor(screen)(["bold", STYLES[verdict]], verdict.toUpperCase());
+  const isSaid = (parts.at(-1)?.verdict ?? verdict) === verdict;
+  return [
+    ...printable(leftOut).map(({ path, why }) => `left out: ${path}: ${why}\n`),
+    ...parts.map(({ text }) => text),
+    isSaid ? "" : `\n${word}  ${tally(result)}\n`,
+  ].join("");
+}
+
+/** Formats a line for each run, and the number of runs per verdict. */
+function runsText(result: CommandResult): string {
+  const rows = result.ended.map(({ verdict, name, fields, seed, folder, headlines }) => [
     verdict,
     name,
     fieldsText(fields.filter(([field]) => field !== "seed")),
@@ -51,47 +78,105 @@ export function summaryText(ended: readonly Ended[], planned: number, absent: re
     basename(folder),
     headlines.map((headline) => headline.join(" ")).join(", "),
   ]);
-  return `${tableText(rows.some((row) => row[2] !== "") ? rows : rows.map((row) => row.toSpliced(2, 1)))}${tally(ended, planned, absent)}\n`;
+  const table = tableText(rows.some((row) => row[2] !== "") ? rows : rows.map((row) => row.toSpliced(2, 1)));
+  return `${table}${runCounts(result).join(", ")}\n`;
 }
 
-function tally(ended: readonly Ended[], planned: number, absent: readonly string[]): string {
+function runCounts({ ended, planned, absent, unfinished, stoppedBy }: CommandResult): string[] {
   const counts = VERDICTS_WORST_FIRST.map(
     (each) => [ended.filter(({ verdict }) => verdict === each).length, each] as const,
   );
-  const notRun = Number.isFinite(planned) ? planned - ended.length : 0;
+  // An endless command plans no number of runs, but it can lose some.
+  const lost = stoppedBy === undefined ? countRuns(unfinished) : 0;
+  const notRun = Number.isFinite(planned) ? planned - ended.length : lost;
   return [...counts, [notRun, "not run"] as const]
     .filter(([count]) => count > 0)
     .map((each) => each.join(" "))
-    .concat(absent.map((shard) => `${shard} is missing`))
-    .join(", ");
+    .concat(absent.map((shard) => `${shard} is missing`));
 }
 
-/** Renders a page with a row for each run. @param page the folder of the page, and the shards that are missing */
-export function summaryHtml(
-  ended: readonly Ended[],
-  planned: number,
-  page: { readonly folder: string; readonly absent?: readonly string[] },
-): string {
-  const pathTo = (folder: string) => relative(page.folder, folder).split(sep).map(encodeURIComponent).join("/") || ".";
+/** Counts all that decides a command's verdict. */
+function tally(result: CommandResult): string {
+  const { comparisons, searches } = result;
+  const regressed = comparisons.filter((comparison) => regressionsOf(comparison).length > 0).length;
+  const isOpen = comparisons.length > 0 && outcomeOf(comparisons) === "inconclusive";
+  return [
+    ...runCounts(result),
+    ...(regressed > 0 ? [`${counted(regressed, "plan")} regressed`] : []),
+    ...(isOpen ? ["nothing compared with the baseline"] : []),
+    ...searches.map(({ name, verdict }) => `search ${printable(name)}: ${verdict}`),
+  ].join(", ");
+}
+
+/** Renders a page with a row for each run, and all else that decides the verdict. @param folder the page's folder */
+export function summaryHtml(result: CommandResult, folder: string): string {
+  const { verdict, ended, unfinished, error, comparisons, searches, leftOut } = result;
+  const pathTo = (run: string) => relative(folder, run).split(sep).map(encodeURIComponent).join("/") || ".";
   const columns = (["fields", "headlines"] as const).flatMap((part) =>
     [...new Set(ended.flatMap((run) => run[part].map(([name]) => name)))].map((name) => ({ part, name })),
   );
-  const link = ({ folder, verdict }: Ended) =>
-    `<a class="${verdict}" href="${pathTo(folder)}/${PAGE_FILE}">${verdict}</a>`;
-  const head = ["verdict", "scenario", ...columns.map(({ name }) => name)].map(
-    (name) => `<th scope="col">${escapeHtml(name)}</th>`,
-  );
-  const rows = ended.map((run) => {
-    const cells = [run.name, ...columns.map(({ part, name }) => new Map(run[part]).get(name) ?? "-")];
-    return `<tr><td>${link(run)}</td>${cells.map((cell) => `<td>${escapeHtml(cell)}</td>`).join("")}</tr>`;
-  });
+  const link = (run: Ended) => `<a class="${run.verdict}" href="${pathTo(run.folder)}/${PAGE_FILE}">${run.verdict}</a>`;
+  const rows = ended.map((run) => [
+    link(run),
+    ...[run.name, ...columns.map(({ part, name }) => new Map(run[part]).get(name) ?? "-")].map(escapeHtml),
+  ]);
   const reasons = ended
-    .filter(({ verdict }) => verdict !== "passed")
+    .filter((run) => run.verdict !== "passed")
     .map(
       (run) =>
         `<h2>${link(run)} ${escapeHtml(`${run.name} ${fieldsText(run.fields)}`)}</h2><p>${escapeHtml(run.why)}</p><pre>${escapeHtml(run.command)}</pre>`,
     );
-  const title = tally(ended, planned, page.absent ?? []);
-  const grid = `<div class="scroll" tabindex="0"><table><thead><tr>${head.join("")}</tr></thead><tbody>${rows.join("\n")}</tbody></table></div>`;
-  return htmlDocument(title, `<main><h1>${title}</h1>\n${grid}\n${reasons.join("\n")}</main>`);
+  const title = tally(result);
+  const parts = [
+    `<h1>${escapeHtml(title)}</h1>`,
+    `<p>The verdict is ${stateHtml(verdict)}.</p>`,
+    ended.length === 0 ? "" : tableHtml(["verdict", "scenario", ...columns.map(({ name }) => name)], rows),
+    ...reasons,
+    listHtml("The command broke off", error ? [`${error.code}: ${error.message}`] : []),
+    listHtml(
+      "No verdict",
+      unfinished.map((one) => one.title),
+    ),
+    ...comparisons.filter((comparison) => !isOneSided(comparison)).map(comparisonHtml),
+    listHtml("Not compared", [
+      ...(comparisons.length > 0 && outcomeOf(comparisons) === "inconclusive" ? [NOTHING_COMPARED] : []),
+      ...comparisons.filter(isOneSided).map(oneSidedText),
+    ]),
+    ...searches.map(
+      (one) =>
+        `<h2>${stateHtml(one.verdict)} search ${escapeHtml(one.name)}</h2>${itemsHtml([one.why, ...one.failures])}`,
+    ),
+    listHtml(
+      "Left out",
+      leftOut.map(({ path, why }) => `${path}: ${why}`),
+    ),
+  ];
+  return htmlDocument(title, `<main>${parts.filter((part) => part !== "").join("\n")}</main>`);
+}
+
+function comparisonHtml(comparison: Comparison): string {
+  const regressions = regressionsOf(comparison);
+  const state = regressions.length > 0 ? `${stateHtml("failed", "regressed")} ` : "";
+  const rows = changeRows(comparison).map((row) => row.map(escapeHtml));
+  const table = tableHtml(["figure", "baseline", "now", "change", "outcome"], rows);
+  return `<h2>${state}${escapeHtml(comparison.title)} against the baseline</h2>${itemsHtml(regressions)}${table}`;
+}
+
+function stateHtml(verdict: Verdict, word: string = verdict): string {
+  return `<strong class="${verdict}">${word}</strong>`;
+}
+
+/** @param rows cells that are HTML already */
+function tableHtml(head: readonly string[], rows: readonly (readonly string[])[]): string {
+  const top = head.map((name) => `<th scope="col">${escapeHtml(name)}</th>`).join("");
+  const body = rows.map((row) => `<tr>${row.map((cell) => `<td>${cell}</td>`).join("")}</tr>`).join("\n");
+  return `<div class="scroll" tabindex="0"><table><thead><tr>${top}</tr></thead><tbody>${body}</tbody></table></div>`;
+}
+
+function listHtml(title: string, items: readonly string[]): string {
+  return items.length === 0 ? "" : `<h2>${title}</h2>${itemsHtml(items)}`;
+}
+
+function itemsHtml(items: readonly string[]): string {
+  return items.length === 0 ? "" : `<ul>${items.map((item) => `<li>${escapeHtml(item)}</li>`).join("")}</ul>`;
 }

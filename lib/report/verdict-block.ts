@@ -11,6 +11,7 @@ import { nodesText } from "../plan/check-program.ts";
 import { fittedTexts } from "../plan/fit.ts";
 import type { RunReport } from "../run/run-report.ts";
 import { keyFigures, labelOf } from "./figures.ts";
+import { keptAddresses } from "./kept-addresses.ts";
 import { printable } from "./printable.ts";
 import { PAGE_FILE, type RunHeader } from "./reporter.ts";
 import {
@@ -28,7 +29,7 @@ import { type Results, type Row, resultsOf } from "./results.ts";
 import { paintFor, type Screen } from "./screen.ts";
 import { clamp, heightOf, shortIds } from "./shorten.ts";
 
-/** The most rows of a terminal that the block may fill, for a run that passed without a remark and for any other. */
+/** The most rows of a terminal that the block may fill, for a run that passed without a remark or kept nodes, and for any other. */
 const PASSED_ROWS = 20;
 const OTHER_ROWS = 32;
 
@@ -83,7 +84,9 @@ export function verdictBlock(
   const figures = figureLines(keyFigures(report, events), view);
   const verdict = verdictLines(report, results, events, view);
   const versions = versionTexts(events);
-  const mostRows = report.verdict === "passed" && results.remarks.length === 0 ? PASSED_ROWS : OTHER_ROWS;
+  const addresses = report.kept ? keptAddresses(header.folder, header.plan) : [];
+  const mostRows =
+    report.verdict === "passed" && results.remarks.length + addresses.length === 0 ? PASSED_ROWS : OTHER_ROWS;
   let lines: readonly string[] = [];
   for (const layout of view.verbose ? [WHOLE] : LAYOUTS) {
     const failures = explanations(results, layout, view);
@@ -91,7 +94,7 @@ export function verdictBlock(
       [...overview(results.rows, layout, view), ...remarkLines(results.remarks, mostRemarks(layout), view)],
       figures,
       ...failures,
-      factLines(report, versions, header, layout, view),
+      factLines(report, { versions, addresses }, header, layout, view),
       verdict,
     ].filter((part) => part.length > 0);
     const spare = view.verbose ? ALL : mostRows - heightOf(parts.flat(), view.columns);
@@ -150,7 +153,7 @@ function explanations({ failures }: Results, { room, most }: Layout, view: View)
 /** Says what was tested, what is left of the run, and how to repeat it. */
 function factLines(
   report: RunReport,
-  versions: readonly string[],
+  { versions, addresses }: { readonly versions: readonly string[]; readonly addresses: readonly string[][] },
   { folder, command }: RunHeader,
   { room }: Layout,
   view: View,
@@ -179,10 +182,24 @@ function factLines(
       ? [line("cleanup", `${counted(created, "resource")} created, ${removed} removed`)]
       : []),
     ...(report.kept ? [line("kept", `the nodes are up; take them down with: nomos-run down ${report.runId}`)] : []),
+    ...addressRows(addresses, Math.min(room, verbose ? ALL : 5), columns - 10).map((text) => line("", text)),
     // The report is in the run folder, so one path names both.
     ...(verbose || !hasPage ? [line("folder", path(folder))] : []),
     ...(hasPage ? [line("report", path(page))] : []),
     line("again", printable(command) ?? `--seed ${quoteWord(printable(report.seed))}`),
+  ];
+}
+
+/** Lays out addresses in as many columns as fit. If they need more than `most` rows, the last says where the rest is. */
+function addressRows(addresses: readonly string[][], most: number, columns: number): string[] {
+  const texts = printable(addresses).map((pair) => pair.join(" "));
+  const width = texts.reduce((widest, { length }) => Math.max(widest, length), 0) + 3;
+  const perRow = Math.max(1, Math.floor((columns + 3) / width));
+  const shown = texts.length > most * perRow ? texts.slice(0, Math.max(1, most - 1) * perRow) : texts;
+  const rows = [...Map.groupBy(shown, (_, i) => Math.floor(i / perRow)).values()];
+  return [
+    ...rows.map((row) => row.reduce((line, text, i) => line.padEnd(i * width) + text, "")),
+    ...(shown.length < texts.length ? [`… ${texts.length - shown.length} more in the run folder's binding.json`] : []),
   ];
 }
 

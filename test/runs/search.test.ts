@@ -63,6 +63,8 @@ test("sometimes is judged over the whole search, also across shards, and a pass 
   await explore("2", "--shard", "1/2");
   assert.deepEqual(await summary(), [2, "INCONCLUSIVE  no trial reached third"]);
   assert.deepEqual(await explore("3", "--shard", "1/2"), [0, { passed: 2 }, { third: 1 }]);
+  assert.equal((await summary())[0], 64, "shard 2 belongs to a search with other trials");
+  await explore("3", "--shard", "2/2");
   assert.deepEqual(await summary(), [0, "PASSED  no failure in 3 trials"]);
   assert.deepEqual(readdirSync(join(cwd, ".nomos-run/runs")), []);
 });

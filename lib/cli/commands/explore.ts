@@ -1,5 +1,6 @@
 import { statSync } from "node:fs";
 import { resolve as absolute } from "node:path";
+import { digestOf } from "../../core/canonical-json.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { readTarget } from "../../loader/loader.ts";
 import type { Registry } from "../../model/registry.ts";
@@ -21,7 +22,7 @@ import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
 import { valueError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
 import { readCount } from "../running/batch.ts";
-import { readShard } from "../running/shard.ts";
+import { readShard, SHARED_SEED, sharedDigest } from "../running/shard.ts";
 import { Exploration } from "../search/exploring.ts";
 import { exploreResult, exploreText } from "../search/results.ts";
 import { JOBS_OPTION, readBudget, readJobs, Session, usualBudgetMs } from "../search/session.ts";
@@ -106,7 +107,13 @@ export const exploreCommand: CommandDetail = {
     await search.shrink(shrinkMs ?? usualBudgetMs(isSimulated));
     const result = exploreResult(search);
     session.finish(args.has("json") ? `${printableJson(result, 2)}\n` : exploreText(result, world.output));
-    if (args.has("shard")) writeShardResult(out, result);
+    if (args.has("shard")) {
+      const shared = simulatedIfPossible(loaded.plan, { ...settings, drawnSeed: SHARED_SEED }, registry).plan;
+      writeShardResult(out, {
+        ...result,
+        of: digestOf([loaded.digest, String(trials), sharedDigest(shared, world.folder)]),
+      });
+    }
     return verdictExit(result.verdict, session.interrupts.signal);
   },
 };

@@ -17,7 +17,9 @@ import { decidingWords, flagWords } from "../running/again.ts";
 import type { Baseline } from "../running/baseline.ts";
 import { BATCH_OPTIONS, type Batch, readBatch } from "../running/batch.ts";
 import { forgetLastSuccess, type OwedRun, readLastFailed } from "../running/last-call.ts";
-import { type PreparedRun, runAll } from "../running/run-all.ts";
+import type { PreparedRun } from "../running/prepared-run.ts";
+import { forgetReports } from "../running/reporting.ts";
+import { runAll } from "../running/run-all.ts";
 import { RUN_OPTIONS, runSettings } from "../running/run-flags.ts";
 import { readShard, takeShard } from "../running/shard.ts";
 import { forgetShardRecord } from "../running/shard-record.ts";
@@ -56,14 +58,20 @@ export const runCommand: CommandDetail = {
     if (first.args.positionals.length === 0) {
       throw argumentError("<...files> is missing", "Usage: nomos-run run <...files>");
     }
+    forgetReports(how.reporters);
     const parts = builtIn(nodeBinaryOf(first.args));
     const baseline = await baselineOf(args, world);
     // With one run on each side, another seed would add noise that nothing can measure.
     const drawnSeed = batch.times === 1 ? baseline?.seed : undefined;
     // Plan everything before the first run starts, so that invalid plans are refused before anything happens.
     const prepared = (await allOrRefused(calls, (call) => prepare(call, { ...batch, drawnSeed }, parts, world))).flat();
-    baseline?.check(prepared.map(({ resolved }) => resolved.plan.name));
-    const { runs, shard } = part ? takeShard(prepared, batch.times, part) : { runs: prepared, shard: undefined };
+    baseline?.check(
+      prepared.map(({ resolved }) => resolved.plan.name),
+      part !== undefined,
+    );
+    const { runs, shard } = part
+      ? takeShard(prepared, batch.times, part, world.folder)
+      : { runs: prepared, shard: undefined };
     if (runs.length === 0) notes.info(`shard ${args.value("shard")} has no runs: the other shards make them all`);
     return runAll(runs, how, parts, world, isChild ? undefined : { ...batch, shard, baseline });
   },
@@ -115,7 +123,18 @@ async function prepare(
       };
       const seed = cell.find(({ path }) => path === "seed")?.value ?? settings.seed;
       const cellFields = cell.map(({ path, value }) => [path, value] as const);
-      return { ...common, ...withSeed(seed), withSeed, target, title, rounds, fields: [...fields, ...cellFields] };
+      const withDrawnSeed = (drawn: string) =>
+        resolve(loaded.plan, { ...settings, seed, sets, drawnSeed: drawn }, registry).plan;
+      return {
+        ...common,
+        ...withSeed(seed),
+        withSeed,
+        withDrawnSeed,
+        target,
+        title,
+        rounds,
+        fields: [...fields, ...cellFields],
+      };
     });
   };
   const files = args.positionals.flatMap((written) => targetsOf(written, world));

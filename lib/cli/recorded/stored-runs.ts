@@ -19,7 +19,7 @@ export interface Stored {
 const SEARCH_FILE = /^search-.+-\d+-of-\d+\.json$/;
 
 /** Artifacts add a few levels above `runs`. The limit keeps a mistaken `/` from searching the whole disk. */
-const MOST_LEVELS = 5;
+export const MOST_LEVELS = 5;
 
 /** Finds the runs and the shards in a folder and below it. It follows no links. */
 export function storedIn(folder: string, levels = MOST_LEVELS): Stored {

@@ -1,15 +1,12 @@
 import { existsSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { basename, join, resolve } from "node:path";
+import { few } from "../../diagnosis/words.ts";
 import { counted } from "../../evidence/text.ts";
 import { readEventsSoFar } from "../../host/run-folder/event-file.ts";
-import type { Outcome } from "../../model/verdict.ts";
 import { nearestOrAll } from "../../plan/nearest.ts";
-import { compareRuns, outcomeOf, type Sample, type Tolerances } from "../../report/comparison.ts";
-import { comparisonTables, comparisonVerdict } from "../../report/comparison-text.ts";
-import { type KeyFigure, keyFigures } from "../../report/figures.ts";
+import { type Comparison, compareRuns, type Sample, type Tolerances } from "../../report/comparison.ts";
+import { type KeyFigure, keyFigures, stepsTime } from "../../report/figures.ts";
 import { printable } from "../../report/printable.ts";
-import type { CallReporter } from "../../report/reporter.ts";
-import type { Screen } from "../../report/screen.ts";
 import { readReport } from "../../run/run-report.ts";
 import type { Arguments } from "../arguments.ts";
 import { notes } from "../notes.ts";
@@ -19,7 +16,7 @@ import { madeAt, storedIn } from "../recorded/stored-runs.ts";
 import { invalidFlag, valueError } from "../refusals.ts";
 import type { World } from "../world.ts";
 
-const FIGURES: readonly KeyFigure["id"][] = ["blocks", "throughput", "p50", "p95", "p99", "recovery"];
+const FIGURES: readonly KeyFigure["id"][] = ["blocks", "throughput", "p50", "p95", "p99", "recovery", "steps"];
 /** The tolerance of `--baseline` without `--tolerance`, in per cent. */
 const DEFAULT_TOLERANCE = 10;
 
@@ -66,18 +63,24 @@ export function findSide(written: string, args: Arguments, world: World): Side {
  * @throws CodedError NR-EVIDENCE-*, NR-PLAN-LOCK-*
  */
 export function samplesOf({ folders, isRun }: Side): Sample[] {
+  const left: string[] = [];
+  const leave = (folder: string): Sample[] => {
+    left.push(basename(folder));
+    return [];
+  };
   const samples = folders.flatMap((folder): Sample[] => {
-    if (!isRun && readReport(folder) === null) return [];
+    if (!isRun && readReport(folder) === null) return leave(folder);
     const { lock, report } = readRunDocuments(folder);
     const { runId, verdict } = report;
-    if (verdict === "error" || verdict === "interrupted") return [];
+    if (verdict === "error" || verdict === "interrupted") return leave(folder);
     // A baseline in a repository can do without its large event stream, and then has fewer figures.
     const stream = join(folder, "events.ndjson");
     const events = existsSync(stream) ? readEventsSoFar(stream).events : [];
-    return [{ runId, verdict, plan: lock.plan, figures: keyFigures(report, events) }];
+    return [{ runId, verdict, plan: lock.plan, figures: [...keyFigures(report, events), ...stepsTime(report)] }];
   });
-  const left = folders.length - samples.length;
-  if (left > 0 && !isRun) notes.warn(`the comparison leaves out ${counted(left, "run")} that broke off`);
+  if (left.length > 0 && !isRun) {
+    notes.warn(printable(`the comparison leaves out ${counted(left.length, "run")} that broke off: ${few(left)}`));
+  }
   return samples;
 }
 
@@ -85,15 +88,13 @@ export function samplesOf({ folders, isRun }: Side): Sample[] {
 export interface Baseline {
   /** The seed of all its runs, if they have only one. */
   readonly seed: string | undefined;
-  /** @throws CodedError NR-CLI-VALUE if the baseline has none of these scenarios */
-  check(names: readonly string[]): void;
-  /** Compares the runs of the command, and tells its reporters. Returns undefined if the baseline has none of them. */
-  compare(runs: readonly { readonly folder: string }[], reporter: CallReporter): Compared | undefined;
-}
-
-interface Compared {
-  readonly outcome: Outcome;
-  print(screen: Screen): void;
+  /**
+   * @param isShared true if other shards make some of the runs of these scenarios
+   * @throws CodedError NR-CLI-VALUE if the baseline has none of them
+   */
+  check(names: readonly string[], isShared: boolean): void;
+  /** Compares the runs of the command. Returns nothing if the baseline has none of them. */
+  compare(runs: readonly { readonly folder: string }[]): readonly Comparison[];
 }
 
 /** Reads the baseline before any run starts, so `latest` is the run before this command. @throws CodedError */
@@ -112,27 +113,27 @@ export function readBaseline(args: Arguments, world: World): Baseline {
   }
   const seeds = new Set(samples.map(({ plan }) => plan.seed));
   const known = new Set(samples.map(({ plan }) => plan.name));
+  let elsewhere = new Set<string>();
   return {
     seed: seeds.size === 1 ? [...seeds][0] : undefined,
-    check(names) {
+    check(names, isShared) {
+      if (isShared) elsewhere = new Set(names);
       if (names.some((name) => known.has(name))) return;
       const message = `the baseline has runs of ${[...known].join(", ")}, but none of ${[...new Set(names)].join(", ")}`;
       throw valueError(printable(message), "Name runs of the same scenario. nomos-run diff compares any two runs.");
     },
-    compare(ended, reporter) {
+    compare(ended) {
       const runs = samplesOf({ folders: ended.map(({ folder }) => folder), isRun: false });
       // A shard may have only scenarios that are newer than the baseline.
       if (!runs.some(({ plan }) => known.has(plan.name))) {
         if (runs.length > 0) notes.warn("the baseline has none of these scenarios, so nothing was compared");
-        return undefined;
+        return [];
       }
-      const comparisons = compareRuns(samples, runs, tolerances);
-      reporter.compared?.(comparisons);
-      return {
-        outcome: outcomeOf(comparisons),
-        print: (screen) =>
-          screen.write(`\n${comparisonTables(comparisons)}\n${comparisonVerdict(comparisons, screen)}`),
-      };
+      // A scenario that another shard runs isn't gone.
+      const shared = new Set(samples.filter(({ plan }) => elsewhere.has(plan.name)).map(({ runId }) => runId));
+      return compareRuns(samples, runs, tolerances).filter(
+        ({ runs: { before, after } }) => after.length > 0 || !before.some((runId) => shared.has(runId)),
+      );
     },
   };
 }

@@ -5,9 +5,11 @@ import { writeFileAtomically } from "../../host/files/atomic-files.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { isSummaryPage, removeOwnFile, replaceable } from "../../host/files/own-files.ts";
 import { makeFolderSync } from "../../host/files/paths.ts";
-import { type Ended, summaryHtml } from "../../report/summary.ts";
+import type { CommandResult, Ended } from "../../report/command-result.ts";
+import { summaryHtml } from "../../report/summary.ts";
 import { notes } from "../notes.ts";
 import { ownSecrets } from "../own-secrets.ts";
+import { type JobRecord, saveJobRecord } from "./job-record.ts";
 import { forgetLastFailed, SUMMARY_FILE, writeLastFailed } from "./last-call.ts";
 import type { RunSettings } from "./run-flags.ts";
 import type { Schedule } from "./schedule.ts";
@@ -18,26 +20,33 @@ import { type ShardRecord, writeShardRecord } from "./shard-record.ts";
 export interface CallRecord {
   /** Saves the runs that haven't passed so far, for `--last-failed`, and adds a run to the shard's record. */
   save(ended?: Ended & { readonly title: string }): void;
-  /** Writes the summary page of several runs, and resolves with its path. */
-  writeSummary(ended: readonly Ended[]): Promise<string | undefined>;
+  /** Saves the result. Resolves with the path of the summary page, if there is more to show than one run. */
+  finish(result: CommandResult): Promise<string | undefined>;
 }
 
-/**
- * Replaces the previous command's record with one in which no run has passed yet.
- * @param hasJobs true if other processes make the run folders
- */
+interface Circumstances {
+  /** True if other processes make the run folders. */
+  readonly hasJobs: boolean;
+  readonly hasBaseline: boolean;
+  readonly shard: ChosenShard | undefined;
+}
+
+/** Replaces the previous command's record with one in which no run has passed yet. */
 export function openCallRecord(
   { out, page }: RunSettings,
   schedule: Schedule,
-  hasJobs: boolean,
-  shard?: ChosenShard,
+  { hasJobs, hasBaseline, shard }: Circumstances,
 ): CallRecord {
   const summary = join(out, SUMMARY_FILE);
   const runs: ShardRecord["runs"] = [];
+  let comparisons: JobRecord["comparisons"] = hasBaseline ? null : undefined;
   const write = () => {
     try {
-      if (shard) writeShardRecord(out, { v: 1, ...shard, runs, unfinished: [...schedule.unfinished()] });
+      // The folder of a single run shows by itself whether the run has finished.
+      const unfinished = shard || schedule.planned > 1 ? schedule.unfinished() : [];
+      if (shard) writeShardRecord(out, { v: 1, ...shard, runs, unfinished, comparisons });
       writeLastFailed(out, schedule.owed());
+      saveJobRecord(out, shard ? { v: 1, unfinished: [] } : { v: 1, unfinished, comparisons });
       return null;
     } catch (thrown) {
       // An outdated list would leave out runs.
@@ -51,24 +60,29 @@ export function openCallRecord(
   // A command that is refused leaves no folder behind. If the folder can't be written, the first run says so.
   if (existsSync(out)) write();
   let hasWarned = false;
+  const writeOrWarn = () => {
+    const failure = write();
+    if (failure === null || hasWarned) return;
+    hasWarned = true;
+    notes.warn(failure);
+  };
   return {
     save(ended) {
       if (ended && shard) {
         const { folder, title, fields, command } = ended;
         runs.push({ run: basename(folder), title, fields: fields.map((field) => [...field]), command });
       }
-      const failure = write();
-      if (failure === null || hasWarned) return;
-      hasWarned = true;
-      notes.warn(failure);
+      writeOrWarn();
     },
-    async writeSummary(ended) {
-      if (schedule.planned === 1 || ended.length === 0 || !page) return undefined;
+    async finish(result) {
+      if (hasBaseline && existsSync(out)) {
+        comparisons = result.comparisons;
+        writeOrWarn();
+      }
+      const isOneRun = schedule.planned === 1 && result.comparisons.length === 0;
+      if (isOneRun || result.ended.length === 0 || !page) return undefined;
       try {
-        await writeFileAtomically(
-          replaceable(summary, isSummaryPage),
-          summaryHtml(ownSecrets().hide(ended), schedule.planned, { folder: out }),
-        );
+        await writeFileAtomically(replaceable(summary, isSummaryPage), summaryHtml(ownSecrets().hide(result), out));
         return summary;
       } catch (thrown) {
         notes.warn(errorText(thrown));

@@ -23,8 +23,9 @@ import { ARCHIVE, loadPlan } from "../planning/load-plans.ts";
 import { optionError } from "../refusals.ts";
 import { cacheFolder } from "../setup/cache-folder.ts";
 import type { World } from "../world.ts";
+import type { Call } from "./call.ts";
 import { checkRemoved, followJob } from "./follow-job.ts";
-import type { Call, Outcome, PreparedRun } from "./run-all.ts";
+import type { Outcome, PreparedRun } from "./prepared-run.ts";
 import type { RunSettings } from "./run-flags.ts";
 
 const BUNDLE = "packed.scenario.tgz";

@@ -5,7 +5,7 @@ import { withoutUrlPasswords } from "../../core/redaction.ts";
 import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
 import { jsonOrNull } from "../../host/files/attempt.ts";
 import { isSummaryPage, type Proof, removeOwnFile, replaceable } from "../../host/files/own-files.ts";
-import type { Fields } from "../../report/summary.ts";
+import type { Fields } from "../../report/command-result.ts";
 import { ownSecrets } from "../own-secrets.ts";
 import { unknownRunError } from "../refusals.ts";
 

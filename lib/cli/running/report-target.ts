@@ -4,9 +4,11 @@ import { CodedError, systemCode } from "../../core/errors.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { writeError } from "../../host/files/disk-errors.ts";
 import { foldersAbove, makeFolderSync } from "../../host/files/paths.ts";
+import type { ReporterName } from "../../report/create.ts";
 import type { Output } from "../output.ts";
 import { valueError } from "../refusals.ts";
 import type { World } from "../world.ts";
+import { isEarlierReport } from "./earlier-report.ts";
 
 /** The destination of a reporter that writes to a file. */
 export interface ReportTarget {
@@ -27,11 +29,12 @@ export function ownOutput(path: string): "output" | "errors" | null {
 const DESCRIPTOR = /^\/(?:dev|proc\/self)\/fd\/(\d+)$/;
 
 /**
- * Checks that a report can be written to a path: a new file, a pipe, a device or a file that the caller opened.
+ * Checks that a report can be written to a path: a new file, an earlier report of the same kind, a pipe, a device or a
+ * file that the caller opened.
  * @param shown the flag, for messages
  * @throws CodedError NR-CLI-VALUE
  */
-export function checkTarget(path: string, shown: string): void {
+export function checkTarget(path: string, name: ReporterName, shown: string): void {
   if (ownOutput(path)) return;
   const blocker = foldersAbove(path).find((folder) => attempt(() => statSync(folder))?.isFile());
   if (blocker !== undefined) throw valueError(`${shown}: ${blocker} is a file`, "Choose a path in a folder.");
@@ -43,7 +46,19 @@ export function checkTarget(path: string, shown: string): void {
   }
   if (!stats || isStream(stats) || descriptor !== undefined) return;
   if (stats.isDirectory()) throw refuse("it is a folder", "Name a file in it.");
-  throw refuse("the file already exists", "Reports don't overwrite files: delete it, or choose a different name.");
+  if (isReplaced(path, name)) return;
+  const hint = "A report replaces only an earlier one of its kind: delete the file, or choose a different name.";
+  throw refuse("the file already exists", hint);
+}
+
+/** Returns true if a report is all that this path will hold: it is a plain file, or will be. */
+export function isOwnTarget(path: string): boolean {
+  return !ownOutput(path) && !DESCRIPTOR.test(path) && (attempt(() => statSync(path))?.isFile() ?? true);
+}
+
+/** Returns true if this reporter would replace an earlier report. */
+export function isReplaced(path: string, name: ReporterName): boolean {
+  return isOwnTarget(path) && isEarlierReport(path, name);
 }
 
 function isStream(stats: Stats): boolean {
@@ -59,10 +74,11 @@ export function openTarget(path: string | null, world: World): ReportTarget {
   if (path === null) return ofOutput(world.output);
   const own = ownOutput(path);
   if (own) return ofOutput(world[own]);
-  return statSync(path, { throwIfNoEntry: false }) ? lastDocument(new StreamTarget(path)) : openNewFile(path);
+  const exists = statSync(path, { throwIfNoEntry: false }) !== undefined;
+  return exists && !isOwnTarget(path) ? lastDocument(new StreamTarget(path)) : openFile(path, exists ? "w" : "wx");
 }
 
-function openNewFile(path: string): ReportTarget {
+function openFile(path: string, flags: "w" | "wx"): ReportTarget {
   let failure: CodedError | undefined;
   const tryTo = (write: () => void) => {
     try {
@@ -74,7 +90,7 @@ function openNewFile(path: string): ReportTarget {
   let file: number;
   try {
     makeFolderSync(dirname(path));
-    file = openSync(path, "wx");
+    file = openSync(path, flags);
   } catch (error) {
     throw writeError(path, error, "file");
   }

@@ -1,13 +1,19 @@
+import { truncateSync } from "node:fs";
 import { relative } from "node:path";
+import { attempt } from "../../host/files/attempt.ts";
 import { systemClock, wallNow } from "../../host/machine/system-clock.ts";
+import type { Verdict } from "../../model/verdict.ts";
+import { type CommandResult, countRuns, type Unfinished } from "../../report/command-result.ts";
 import { createReporter, type ReporterName } from "../../report/create.ts";
 import { createGithubReporter } from "../../report/github.ts";
 import { createJunitReporter } from "../../report/junit.ts";
-import { type CallReporter, countRuns, type Reporter, type RunHeader } from "../../report/reporter.ts";
+import { printableJson } from "../../report/printable.ts";
+import type { CallReporter, Reporter, RunHeader } from "../../report/reporter.ts";
 import { isDumb } from "../../report/screen.ts";
+import { valueError } from "../refusals.ts";
 import type { World } from "../world.ts";
 import { openJobSummary } from "./job-summary.ts";
-import { checkTarget, openTarget, ownOutput } from "./report-target.ts";
+import { checkTarget, isOwnTarget, isReplaced, openTarget, ownOutput } from "./report-target.ts";
 
 /** One `--reporter NAME` or `--reporter NAME=FILE`. */
 export interface ReporterRequest {
@@ -27,19 +33,24 @@ const FILE_COLUMNS = 120;
 
 /**
  * Opens the outputs of the reporters.
- * @throws CodedError NR-CLI-VALUE if a file exists, NR-HOST-WRITE if one can't be created
+ * @throws CodedError NR-CLI-VALUE if a file exists that is not an earlier report, NR-HOST-WRITE if one can't be created
  */
 export function openReporting(asked: readonly ReporterRequest[], world: World): Reporting {
   const requests = withNamedOutput(asked);
   for (const { name, file } of requests) {
-    if (file !== null) checkTarget(file, `--reporter ${name}=${relativeTo(world.folder, file)}`);
+    if (file === null) continue;
+    const shown = `--reporter ${name}=${relativeTo(world.folder, file)}`;
+    checkTarget(file, name, shown);
+    if (isOwnTarget(file) && requests.filter((other) => other.file === file).length > 1) {
+      throw valueError(`${shown}: another reporter has the same file`, "Give each reporter a file of its own.");
+    }
   }
   const channels = requests.map((request) => openChannel(request, world));
   return {
     isDocument: requests.some(({ name, file }) => file === null && (name === "json" || name === "junit")),
     open: (header) => together(channels.map((channel) => channel.open(header))),
-    compared(comparisons) {
-      for (const channel of channels) channel.compared?.(comparisons);
+    finish(result) {
+      for (const channel of channels) channel.finish(result);
     },
     progress(unfinished) {
       for (const channel of channels) channel.progress(unfinished);
@@ -48,6 +59,11 @@ export function openReporting(asked: readonly ReporterRequest[], world: World): 
       for (const channel of channels) channel.close();
     },
   };
+}
+
+/** Empties the reports of an earlier command, which would stand in for one that is refused before it writes its own. */
+export function forgetReports(requests: readonly ReporterRequest[]): void {
+  for (const { name, file } of requests) if (file !== null && isReplaced(file, name)) attempt(() => truncateSync(file));
 }
 
 /** Treats `json=/dev/stdout` as `json`, so that no other reporter writes to standard output. */
@@ -86,18 +102,38 @@ function openChannel({ name, file }: ReporterRequest, world: World): CallReporte
   const screen = file === null ? world.output : { write: append, columns: () => FILE_COLUMNS, color: false };
   // The panel needs a terminal that can move its cursor.
   const drawn = name === "tty" && isDumb(world.env) ? "plain" : name;
+  const open = (header: RunHeader) => createReporter(drawn, header, screen, systemClock);
+  if (name === "json") return { ...jsonChannel(open, (text) => screen.write(text)), close };
+  return { open, progress: () => undefined, finish: () => undefined, close };
+}
+
+/** Programs take the last line for the end of the command, so it must not be a result that says something else. */
+function jsonChannel(open: CallReporter["open"], write: (text: string) => void): Omit<CallReporter, "close"> {
   let hasBegun = false;
+  let last: Verdict | undefined;
+  const progress = (unfinished: readonly Unfinished[]) => {
+    if (hasBegun && unfinished.length > 0)
+      write(`${JSON.stringify({ type: "unfinished", runs: countRuns(unfinished) })}\n`);
+  };
   return {
     open(header) {
       hasBegun = true;
-      return createReporter(drawn, header, screen, systemClock);
+      const reporter = open(header);
+      return {
+        ...reporter,
+        end(report) {
+          last = report.verdict;
+          reporter.end(report);
+        },
+      };
     },
-    progress(unfinished) {
-      // Programs take a result in the last line for the end of the command.
-      if (name !== "json" || !hasBegun || unfinished.length === 0) return;
-      screen.write(`${JSON.stringify({ type: "unfinished", runs: countRuns(unfinished) })}\n`);
+    progress,
+    finish({ verdict, ended, unfinished, error, comparisons }: CommandResult) {
+      if (last === undefined || last === verdict) return;
+      const runs = ended.map((run) => ({ name: run.name, seed: run.seed, verdict: run.verdict, folder: run.folder }));
+      write(`${printableJson({ type: "command", verdict, runs, unfinished, error, comparisons })}\n`);
+      progress(unfinished);
     },
-    close,
   };
 }
 

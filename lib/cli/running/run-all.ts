@@ -5,13 +5,13 @@ import { systemClock, wallNow } from "../../host/machine/system-clock.ts";
 import { cleanRun } from "../../host/processes/runs.ts";
 import { logLines } from "../../host/run-folder/log-lines.ts";
 import { JOB_RUN_ID } from "../../host/run-folder/run-id.ts";
-import { type Verdict, worstVerdict } from "../../model/verdict.ts";
 import { readEnvironment } from "../../plan/environment.ts";
+import { commandResult, type Ended, type Work } from "../../report/command-result.ts";
 import { renderError } from "../../report/error-text.ts";
 import type { PageServer } from "../../report/page/server.ts";
 import { printable } from "../../report/printable.ts";
-import type { Outlet, Reporter } from "../../report/reporter.ts";
-import { type Ended, type Fields, headlinesOf, labelled, summaryText } from "../../report/summary.ts";
+import type { Reporter } from "../../report/reporter.ts";
+import { headlinesOf, labelled, resultText } from "../../report/summary.ts";
 import type { RunReport } from "../../run/run-report.ts";
 import { type Parts, type RunPlace, type StartedRun, type StartOptions, startRun } from "../../run/start.ts";
 import { isCi } from "../ci.ts";
@@ -24,24 +24,16 @@ import type { World } from "../world.ts";
 import { commandLine } from "./again.ts";
 import type { Baseline } from "./baseline.ts";
 import type { Batch } from "./batch.ts";
-import { type CallRecord, openCallRecord } from "./call-record.ts";
+import type { Call } from "./call.ts";
+import { openCallRecord } from "./call-record.ts";
 import { runAsJob } from "./job.ts";
-import type { OwedRun } from "./last-call.ts";
 import { openOutlets } from "./outlets.ts";
-import { openReporting, type Reporting, together } from "./reporting.ts";
+import type { PreparedRun } from "./prepared-run.ts";
+import { openReporting, together } from "./reporting.ts";
 import { askPrometheus, checkSimulated, jobsFor } from "./run-checks.ts";
 import type { RunSettings } from "./run-flags.ts";
 import { Schedule, titleOf } from "./schedule.ts";
 import type { ChosenShard } from "./shard.ts";
-
-/** A plan that is ready to run. */
-export interface PreparedRun
-  extends Pick<StartOptions, "resolved" | "scenarioDigest" | "scenario" | "secrets" | "sources">,
-    Pick<OwedRun, "again" | "title" | "rounds"> {
-  readonly fields?: Fields;
-  /** Resolves the same plan with another seed, for repeats. */
-  withSeed?(seed: string): Pick<PreparedRun, "resolved" | "again">;
-}
 
 /** How often to run the plans, and how many to run concurrently. */
 interface Rounds extends Omit<Batch, "cells"> {
@@ -49,26 +41,6 @@ interface Rounds extends Omit<Batch, "cells"> {
   readonly baseline?: Baseline | undefined;
 }
 const ONCE: Rounds = { times: 1, untilFailure: false, jobs: 1 };
-
-/** State that all runs of one command share. */
-export interface Call {
-  readonly settings: RunSettings;
-  readonly parts: Parts;
-  readonly world: World;
-  readonly interrupts: Interrupts;
-  readonly reporting: Reporting;
-  readonly outlets: readonly Outlet[];
-  /** Null for commands that make a single run. */
-  readonly record: CallRecord | null;
-  /** The reporter of the run in progress in this process. */
-  watched: Reporter | null;
-}
-
-/** The report of a run that has ended, and the folder with its evidence. */
-export interface Outcome {
-  readonly report: RunReport;
-  readonly folder: string;
-}
 
 /**
  * Grace period for writing the report after a second signal. Writing takes a second or two on an idle machine.
@@ -100,7 +72,9 @@ export async function runAll(
   await askPrometheus(prepared, settings, world);
   const reporting = openReporting(settings.reporters, world);
   reporting.progress(schedule.unfinished());
-  const record = batch ? openCallRecord(settings, schedule, jobs > 1, batch.shard) : null;
+  const record = batch
+    ? openCallRecord(settings, schedule, { hasJobs: jobs > 1, hasBaseline: !!batch.baseline, shard: batch.shard })
+    : null;
   // With --jobs, each child process sends its traces itself.
   const others = jobs > 1 ? [] : await openOutlets(settings, world, reporting.isDocument ? world.errors : world.output);
   const server = settings.ui ? await serve(parts, world) : null;
@@ -112,9 +86,13 @@ export async function runAll(
     else notes.warn(text);
   });
   const call: Call = { settings, parts, world, interrupts, reporting, outlets, record, watched: null };
-  const { ended, verdict, failure } = await runRounds(schedule, { ...rounds, jobs }, call).finally(interrupts.release);
-  const page = await record?.writeSummary(ended);
-  const compared = verdict === "interrupted" ? undefined : rounds.baseline?.compare(ended, reporting);
+  const { failure, ...work } = await runRounds(schedule, { ...rounds, jobs }, call).finally(interrupts.release);
+  const { ended } = work;
+  const isInterrupted = commandResult(work).verdict === "interrupted";
+  const comparisons = (isInterrupted ? undefined : rounds.baseline?.compare(ended)) ?? [];
+  const result = commandResult({ ...work, comparisons });
+  const page = await record?.finish(result);
+  reporting.finish(ownSecrets().hide(result));
   try {
     reporting.close();
   } catch (thrown) {
@@ -122,14 +100,17 @@ export async function runAll(
     notes.warn(errorText(thrown));
   }
   if (page && !reporting.isDocument) world.output.write(`\nsummary: ${printable(page)}\n`);
-  if (planned > 1 && ended.length > 0 && !reporting.isDocument) world.output.write(summaryText(ended, planned));
-  compared?.print(reporting.isDocument ? world.errors : world.output);
-  if (failure) throw failure.reason;
+  const screen = reporting.isDocument ? world.errors : world.output;
+  const text = resultText(result, screen, { lists: planned > 1 && ended.length > 0 && !reporting.isDocument });
+  if (text !== "") screen.write(text);
+  // An error has its own exit code, but a failure is worse.
+  if (failure && result.verdict !== "failed") throw failure.reason;
+  if (failure) world.errors.write(renderError(failure.reason, { debug: settings.debug }));
   server?.finish();
-  if (server && !interrupts.first.aborted && !isCi(world.env))
+  if (server && !failure && !interrupts.first.aborted && !isCi(world.env))
     await untilSignal(`the report is available at ${server.url} until Ctrl-C`, world);
   for (const outlet of outlets) await outlet.close();
-  return verdictExit(worstVerdict([verdict, compared?.outcome ?? "passed"]), interrupts.signal);
+  return verdictExit(result.verdict, interrupts.signal);
 }
 
 async function serve({ registry }: Parts, { errors }: World): Promise<PageServer> {
@@ -150,13 +131,12 @@ async function runRounds(
   schedule: Schedule,
   rounds: Rounds,
   call: Call,
-): Promise<{
-  readonly ended: Ended[];
-  readonly verdict: Verdict;
-  readonly failure?: PromiseRejectedResult | undefined;
-}> {
+): Promise<
+  Pick<Work, "ended" | "planned" | "unfinished" | "stoppedBy" | "error"> & {
+    readonly failure?: PromiseRejectedResult | undefined;
+  }
+> {
   const { interrupts, record, reporting, world } = call;
-  const verdicts: Verdict[] = [];
   const started: Promise<Ended>[] = [];
   let isStopped = false;
   const work = async () => {
@@ -167,7 +147,6 @@ async function runRounds(
       started.push(running);
       const ended = await running;
       const { verdict } = ended;
-      verdicts.push(verdict);
       schedule.end(run, verdict);
       isStopped ||= rounds.untilFailure && verdict !== "passed";
       if (rounds.untilFailure && verdict !== "passed" && verdict !== "interrupted") schedule.dropLaterRounds();
@@ -182,10 +161,14 @@ async function runRounds(
   const errors = workers.filter((worker) => worker.status === "rejected");
   const failure = interrupts.signal ? undefined : errors.shift();
   for (const { reason } of errors) world.errors.write(renderError(reason, { debug: false }));
-  if (interrupts.first.aborted && schedule.unfinished().length > 0)
-    verdicts.push(interrupts.signal ? "interrupted" : "error");
+  const isOnPurpose = rounds.untilFailure && !failure && !interrupts.first.aborted;
+  const stoppedBy = interrupts.signal ? "signal" : isOnPurpose ? "verdict" : undefined;
+  const error = failure && {
+    code: failure.reason instanceof CodedError ? failure.reason.code : "NR-CORE-INTERNAL",
+    message: errorText(failure.reason),
+  };
   const ended = (await Promise.allSettled(started)).flatMap((run) => (run.status === "fulfilled" ? [run.value] : []));
-  return { ended, verdict: worstVerdict(verdicts), failure };
+  return { ended, planned: schedule.planned, unfinished: schedule.unfinished(), stoppedBy, error, failure };
 }
 
 /** Opens the reporters of a run, and labels its name with the settings that distinguish it from the other runs. */

@@ -7,7 +7,7 @@ import { notes } from "../notes.ts";
 import { IS_CHILD } from "../planning/idle-variables.ts";
 import { optionError } from "../refusals.ts";
 import type { World } from "../world.ts";
-import type { PreparedRun } from "./run-all.ts";
+import type { PreparedRun } from "./prepared-run.ts";
 import type { RunSettings } from "./run-flags.ts";
 
 /** @throws RefusedPlan if Prometheus refuses a query or the login */

@@ -1,9 +1,9 @@
 import type { Verdict } from "../../model/verdict.ts";
-import type { Unfinished } from "../../report/reporter.ts";
-import { type Fields, labelled } from "../../report/summary.ts";
+import type { Fields, Unfinished } from "../../report/command-result.ts";
+import { labelled } from "../../report/summary.ts";
 import { ownSecrets } from "../own-secrets.ts";
 import type { OwedRun } from "./last-call.ts";
-import type { PreparedRun } from "./run-all.ts";
+import type { PreparedRun } from "./prepared-run.ts";
 
 /** A plan and its rounds that haven't begun. */
 interface Waiting {

@@ -7,13 +7,14 @@ import { type Proof, removeOwnFile, replaceable } from "../../host/files/own-fil
 import { readRunFile } from "../../run/run-report.ts";
 import { ownSecrets } from "../own-secrets.ts";
 import { valueError } from "../refusals.ts";
+import { JOB_ENTRIES } from "./job-record.ts";
 import type { Shard } from "./shard.ts";
 
 export const SHARD_FILE = /^shard-\d+-of-\d+\.json$/;
 
 export const smallCount = v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(100_000));
 const schema = v.object({
-  v: v.literal(1),
+  ...JOB_ENTRIES,
   index: smallCount,
   count: smallCount,
   of: v.string(),
@@ -26,7 +27,6 @@ const schema = v.object({
       command: v.string(),
     }),
   ),
-  unfinished: v.array(v.object({ title: v.string(), runs: smallCount })),
 });
 
 /** Lists what a shard has done and what it still owes, so that `summary` can tell if work is missing. */
@@ -67,7 +67,8 @@ export function absentShards(
   const [first] = shards;
   for (const [i, { path, index, count, of }] of shards.entries()) {
     if (first && (of !== first.of || count !== first.count)) {
-      const hint = "Give all shards the same scenarios and flags, and remove the records of earlier commands.";
+      const hint =
+        "Give all shards the same scenarios, flags and variables, and remove the records of earlier commands.";
       throw valueError(`${first.path} and ${path} are shards of different commands`, hint);
     }
     const twin = shards[i - 1];

@@ -1,7 +1,9 @@
 import { digestOf } from "../../core/canonical-json.ts";
+import type { Plan } from "../../model/plan.ts";
 import type { Arguments } from "../arguments.ts";
+import { ownSecrets } from "../own-secrets.ts";
 import { invalidFlag } from "../refusals.ts";
-import type { PreparedRun } from "./run-all.ts";
+import type { PreparedRun } from "./prepared-run.ts";
 import { titleOf } from "./schedule.ts";
 
 /** One of several parts of a command, each for its own machine. */
@@ -36,11 +38,13 @@ export function readShard(args: Arguments): Shard | undefined {
  * Returns a shard's part of the runs. Each run belongs to exactly one shard, and the shards' numbers of runs differ by
  * at most one.
  * @param times the number of rounds of each plan
+ * @param folder the folder that the command runs in
  */
 export function takeShard(
   prepared: readonly PreparedRun[],
   times: number,
   { index, count }: Shard,
+  folder: string,
 ): { readonly runs: readonly PreparedRun[]; readonly shard: ChosenShard } {
   // An endless search can't be divided, so each of its plans goes to one shard.
   const parts = Number.isFinite(times) ? times : 1;
@@ -52,6 +56,18 @@ export function takeShard(
     if (first > last) return [];
     return [parts === 1 ? run : { ...run, rounds: [first, last] }];
   });
-  const of = digestOf([count, String(times), ...prepared.map((run) => titleOf(run))]);
-  return { runs, shard: { index, count, of } };
+  const all = prepared.map((run) => {
+    const plan = run.withDrawnSeed?.(SHARED_SEED) ?? run.resolved.plan;
+    return [titleOf(run), run.scenarioDigest, sharedDigest(plan, folder)];
+  });
+  return { runs, shard: { index, count, of: digestOf([count, String(times), ...all]) } };
+}
+
+/** Each shard draws its own seed if the user gives none. This one stands for it when their plans are compared. */
+export const SHARED_SEED = "shared";
+
+/** Returns the digest of a plan without what may differ between the machines of its shards. */
+export function sharedDigest({ kubernetes: _cluster, observability: _servers, ...plan }: Plan, folder: string): string {
+  const inFolder = JSON.stringify(`${folder}/`).slice(1, -1);
+  return digestOf(JSON.stringify(ownSecrets().hide(plan)).replaceAll(inFolder, ""));
 }

@@ -37,6 +37,8 @@ const schema = v.object({
   verdict: v.picklist(VERDICTS_WORST_FIRST),
   why: v.string(),
   shard: v.object({ index: smallCount, count: smallCount }),
+  /** The digest of the whole search. Shards belong together only if it is equal. Older versions stored none. */
+  of: v.optional(v.string()),
   trials: v.number(),
   falseAlarm: v.number(),
   failures: v.array(v.object({ expectation: v.string(), finding: v.string(), summary: v.string(), file: v.string() })),
@@ -56,7 +58,7 @@ export function forgetShardResult(out: string, name: string, shard: Shard): void
 }
 
 /** @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */
-export function writeShardResult(out: string, result: ExploreResult): void {
+export function writeShardResult(out: string, result: ExploreResult & { readonly of: string }): void {
   const text = withoutUrlPasswords(JSON.stringify(ownSecrets().hide(result), null, 2));
   writeFileAtomicallySync(replaceable(pathOf(out, result.name, result.shard), isRecord), `${text}\n`);
 }
@@ -75,7 +77,8 @@ export function joinSearches(paths: readonly string[], screen: Screen) {
     );
     const title = `Explored ${printable(name)} in ${counted(shards.length, "shard")}`;
     const rows = rowsText([...coverageRows(totals), ...failures], screen);
-    return { verdict, text: `\n${title}\n${rows}\n${verdictLine(verdict, why, screen)}` };
+    const found = failures.map(([shard, text]) => `${shard}: ${text}`);
+    return { name, verdict, why, failures: found, text: `\n${title}\n${rows}\n${verdictLine(verdict, why, screen)}` };
   });
 }
 
@@ -110,7 +113,7 @@ function verdictOf(
   shards: readonly ShardResult[],
   { sometimes, trials }: ReturnType<typeof totalsOf>,
 ): { verdict: Verdict; why: string } {
-  const absent = absentShards(shards.map(({ path, shard, name }) => ({ path, ...shard, of: name })));
+  const absent = absentShards(shards.map(({ path, shard, name, of = name }) => ({ path, ...shard, of })));
   if (absent.length > 0) return { verdict: "error", why: `${names(absent)} left no result` };
   const verdict = worstVerdict(shards.map((one) => one.verdict));
   const worst = must(

@@ -6,6 +6,7 @@ import { foldSteps } from "../../evidence/folds/steps.ts";
 import type { Figure } from "../../model/verdict.ts";
 import type { JudgedExpectation } from "../../run/stages/judge.ts";
 import type { RunRecord } from "../../run/start.ts";
+import { hasDirection } from "../comparison.ts";
 import { brokenLimits, type KeyFigure, keyFigures, labelOf, limitsOf, showFigure, valueText } from "../figures.ts";
 import { remarksOf, remarkText } from "../remarks.ts";
 import type { Row } from "../results.ts";
@@ -100,11 +101,12 @@ function countsOf({ blocks, nodes, end }: History, { transactions, percentiles }
 /** Returns how the numeric figures that both runs have changed, the key figures first. */
 export function changesOf(first: RunRecord, second: RunRecord): readonly Change[] {
   const later = new Map(numbersOf(second).map((figure) => [figure.name, figure.value]));
-  return numbersOf(first).flatMap(({ name, unit, value: before, better, isKey }) => {
+  return numbersOf(first).flatMap(({ id, name, unit, value: before, better, isKey }) => {
     const after = later.get(name);
     if (after === undefined) return [];
     const percent = after === before ? 0 : before === 0 ? null : (100 * (after - before)) / Math.abs(before);
-    const isBetter = better === undefined || after === before ? null : after > before === (better === "higher");
+    const isNeutral = better === undefined || !hasDirection(id, first.plan, second.plan);
+    const isBetter = isNeutral || after === before ? null : after > before === (better === "higher");
     return { name, before: valueText(before, unit), after: valueText(after, unit), percent, isBetter, isKey };
   });
 }
@@ -116,7 +118,7 @@ function numbersOf(record: RunRecord) {
       const { name, unit } = labelOf(id, judged);
       const side = limitsOf(judged).find(({ figure }) => figure === id)?.side;
       const better = side && (side === "at most" ? "lower" : "higher");
-      return { name: `${judged.expectation}: ${name}`, unit, value, better, isKey: false };
+      return { id, name: `${judged.expectation}: ${name}`, unit, value, better, isKey: false };
     }),
   );
   return [...keyFiguresOf(record).map((figure) => ({ ...figure, isKey: true })), ...others];

@@ -3,6 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
+import { ask } from "../../support/ask.ts";
 import { nomosRun, scratch } from "../../support/program.ts";
 
 /** `stop` sends the signal in SIGNAL to its own process, in the runs whose seed ends with AT. */
@@ -56,6 +57,7 @@ test("a killed command leaves nothing green, and --last-failed repeats its faile
   assert.match(read("summary.md"), /^\n\*\*ok: passed[^]*\n### Unfinished\n\n.* 2 runs had a verdict: stop, later\n$/);
   assert.equal(read("summary.md").match(/Unfinished/g)?.length, 1);
   assert.ok(!existsSync(join(cwd, ".nomos-run/summary.html")));
+  assert.match((await ask(["summary"], { cwd })).stdout, /^no verdict: stop\nno verdict: later\n.*, 2 not run\n$/ms);
   assert.deepEqual(await repeated(), ["bad s", "stop s", "later s"]);
   assert.deepEqual(await repeated(), []);
 });

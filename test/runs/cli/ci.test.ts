@@ -40,6 +40,10 @@ test("a slower run exits with 1 against its baseline, and diff does so only with
   assert.match(slower.stdout, /^::error title=load%3A regressed::p50 latency/m);
   assert.match(read("reports/ci/junit.xml"), /"load against the baseline" name="p50 latency".*\n *<failure /);
   const { verdict, seed } = readReport(latestRun(cwd));
+  const joined = await say("summary");
+  assert.equal(joined.code, 1, "the summary of a command that regressed");
+  assert.match(joined.stdout, /^REGRESSED load /m);
+  assert.match(read(".nomos-run/summary.html"), /<h1>1 passed, 1 plan regressed<.*p50 latency went from/s);
   assert.deepEqual([verdict, seed], ["passed", "a"]);
 
   const plain = await say("diff main/latest latest");
@@ -102,6 +106,33 @@ test("shards divide a folder of scenarios, and their summary is green only if al
   assert.equal(mixed.code, 64);
   assert.match(mixed.stderr, /are shards of different commands/);
   assert.match((await say("summary absent")).stderr, /NR-CLI-RUN-UNKNOWN: there is no folder/);
+});
+
+test("summary joins only the shards of one command, counts other jobs, and names what it leaves out", async (t) => {
+  const { cwd, run, say } = folderWith(t, {
+    "a.scenario.ts": `export default ${tiny("a")};`,
+    "b.scenario.ts": `export default ${tiny("b", "failed")};`,
+  });
+  await run("b.scenario.ts --out results/1");
+  // Each shard draws its own seed.
+  for (const i of [1, 2]) await run(`a.scenario.ts --shard ${i}/2 --out results/${i}`);
+  writeFileSync(join(cwd, "results/job.zip"), "");
+  symlinkSync(scratch(t), join(cwd, "results/linked"));
+  const green = await say("summary results");
+  assert.equal(green.code, 0, green.stdout);
+  for (const left of [/1\/runs\/sim-\w+: b, failed/, /job\.zip: it is an archive/, /linked: it is a link/]) {
+    assert.match(green.stdout, new RegExp(`^left out: .*${left.source}`, "m"));
+  }
+
+  await run("b.scenario.ts --out results/extra");
+  const red = await say("summary results");
+  assert.deepEqual([red.code, red.stdout.split("\n").at(-2)], [1, "1 failed, 1 passed"]);
+
+  for (const flags of ["--set nodes=3", "--seed given"]) {
+    await run(`a.scenario.ts --shard 2/2 --out results/2 ${flags}`);
+    assert.match((await say("summary results")).stderr, /are shards of different commands/, flags);
+    assert.ok(!existsSync(join(cwd, "results/summary.html")));
+  }
 });
 
 test("each run folder keeps the files that its scenario shares with an earlier one", async (t) => {

@@ -241,7 +241,7 @@ const REFUSALS: readonly Refusal[] = [
     what: "a report that would overwrite an existing file",
     line: "ok.scenario.ts --reporter json=new.ndjson --reporter junit=five.scenario.ts",
     says: `error NR-CLI-VALUE: --reporter junit=five.scenario.ts: the file already exists
-  Reports don't overwrite files: delete it, or choose a different name.`,
+  A report replaces only an earlier one of its kind: delete the file, or choose a different name.`,
   },
   {
     what: "--repeat 0",

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { builtIn } from "../../../lib/cli/registry.ts";
-import type { PreparedRun } from "../../../lib/cli/running/run-all.ts";
+import type { PreparedRun } from "../../../lib/cli/running/prepared-run.ts";
 import { Schedule, titleOf } from "../../../lib/cli/running/schedule.ts";
 import { takeShard } from "../../../lib/cli/running/shard.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
@@ -29,7 +29,7 @@ test("shards make every run exactly once, and their sizes differ by at most one"
     }));
     for (const times of [1, 2, 5, 12]) {
       for (const count of [1, 2, 3, 5, 8]) {
-        const shards = Array.from({ length: count }, (_, i) => takeShard(all, times, { index: i + 1, count }));
+        const shards = Array.from({ length: count }, (_, i) => takeShard(all, times, { index: i + 1, count }, "/work"));
         const titles = shards.map(({ runs }) => titlesOf(runs, times));
         const what = `${plans} plans, ${times} times, ${count} shards`;
         assert.deepEqual(titles.flat().sort(), titlesOf(all, times).sort(), what);

@@ -5,9 +5,9 @@ import { studentTail } from "../../../lib/core/statistics/student.ts";
 import type { Plan } from "../../../lib/model/plan.ts";
 import { compareRuns, outcomeOf, type Sample } from "../../../lib/report/comparison.ts";
 import { comparisonTables, comparisonVerdict } from "../../../lib/report/comparison-text.ts";
-import type { KeyFigure } from "../../../lib/report/figures.ts";
+import { type KeyFigure, stepsTime } from "../../../lib/report/figures.ts";
 import { standInPlan } from "../deployers/processes/stand-in/kind.ts";
-import { paper } from "./fixture.ts";
+import { paper, report } from "./fixture.ts";
 
 const PLAN = standInPlan(3);
 const P50 = { id: "p50", name: "p50 latency", unit: "ms", better: "lower", text: "" } as const;
@@ -133,4 +133,36 @@ test("each plan of a matrix is compared with its own baseline, and a new one wit
     comparisonTables(comparisons),
     /^the plan changed: durationMs .*\n\nm \[nodes=9\] is not in the baseline$/m,
   );
+});
+
+test("a plan that only one side has is named, also in the verdict", () => {
+  const of = (name: string) => runs("a", [100], { ...PLAN, name });
+  const comparisons = compareRuns([...of("both"), ...of("gone")], [...of("both"), ...of("fresh")], TEN);
+  assert.match(comparisonTables(comparisons), /^fresh is not in the baseline\n\ngone is only in the baseline$/m);
+  assert.match(comparisonVerdict(comparisons, paper()), /^NO REGRESSION .*; not compared: fresh and gone$/m);
+});
+
+test("the number of blocks is neither better nor worse if the runs don't last equally long", () => {
+  const blocks = { ...THROUGHPUT, id: "blocks", name: "blocks", unit: "" } as const;
+  const stepped: Plan = { ...PLAN, workloads: [{ kind: "steps", name: "steps", options: {}, custom: false }] };
+  const change = (before: Plan, after: Plan, value: number) =>
+    compareRuns(runs("a", [100], before, blocks), runs("a", [value], after, blocks), { blocks: 10 })[0]?.changes[0];
+  for (const value of [50, 200]) {
+    assert.equal(change(stepped, stepped, value)?.outcome, "neutral");
+    assert.equal(change(PLAN, { ...PLAN, durationMs: PLAN.durationMs + 1 }, value)?.outcome, "neutral");
+    assert.equal(change(PLAN, PLAN, value)?.outcome, value < 100 ? "regressed" : "better");
+  }
+});
+
+test("slower steps are a regression, and quicker ones a gain", () => {
+  const judged = report.expectations.slice(0, 1).map((one) => ({ ...one, kind: "steps" }));
+  const took = (ms: number) => {
+    const figures = stepsTime({
+      expectations: judged,
+      stages: [{ stage: "drive", outcome: "done", startedAt: 0, ms }],
+    });
+    return runs("a", [0]).map((run) => ({ ...run, figures }));
+  };
+  const against = (ms: number) => compareRuns(took(200_000), took(ms), { steps: 10 })[0]?.changes[0]?.outcome;
+  assert.deepEqual([against(100_000), against(400_000)], ["better", "regressed"]);
 });

@@ -164,6 +164,27 @@ test("figures get names and units, and a broken limit enough digits to differ fr
   assert.deepEqual(broken("thresholds", { "max(up)": 1 }, { "max(up) <=": 1 }), []);
 });
 
+test("a run that leaves its nodes up shows their addresses, as many as fit", (t) => {
+  const folder = scratch(t);
+  for (const count of [3, 1_000]) {
+    const nodes = Array.from({ length: count }, (_, i) => {
+      const ports = { apiPort: 2_000 + i, testingPort: 1 };
+      return {
+        name: `validator-${i}`,
+        host: "10.0.0.1",
+        peerPort: 1,
+        ...ports,
+        reach: { host: "127.0.0.1", ...ports },
+      };
+    });
+    writeFileSync(join(folder, "binding.json"), JSON.stringify({ runId: "run-1", chainStartMs: 0, nodes }));
+    const text = verdictBlock({ ...report, kept: true }, { ...header, folder }, [], paper());
+    assert.ok(rowsOf(text) <= 32, text);
+    assert.match(text, /nomos-run down run-1\n +validator-0 http:\/\/127\.0\.0\.1:2000 +validator-1 http/);
+    assert.match(text, count === 3 ? /validator-2 http:\S+:2002$/m : /… \d+ more in the run folder's binding\.json$/m);
+  }
+});
+
 test("hashes are shortened, but not numbers or parts of paths", () => {
   assert.equal(shortIds(`0x${HASH}, (${HASH})`), "ab12ab12ab, (ab12ab12ab)");
   for (const text of [`/cache/${HASH}/node`, "18446744073709551615 tokens"]) assert.equal(shortIds(text), text);

@@ -1,0 +1,73 @@
+/** Stores the parts of a command's result that its run folders don't show, so that `summary` can't overlook them. */
+
+import { join } from "node:path";
+import * as v from "valibot";
+import { withoutUrlPasswords } from "../../core/redaction.ts";
+import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
+import { jsonOrNull } from "../../host/files/attempt.ts";
+import { type Proof, removeOwnFile, replaceable } from "../../host/files/own-files.ts";
+import type { Unfinished } from "../../report/command-result.ts";
+import type { Comparison } from "../../report/comparison.ts";
+import { readRunFile } from "../../run/run-report.ts";
+import { ownSecrets } from "../own-secrets.ts";
+import { valueError } from "../refusals.ts";
+
+export const JOB_FILE = "last-command.json";
+
+const figure = v.nullable(v.number());
+const sides = <Side extends v.GenericSchema>(side: Side) => v.object({ before: side, after: side });
+const change = v.object({
+  id: v.picklist(["blocks", "throughput", "p50", "p95", "p99", "recovery", "steps"]),
+  name: v.string(),
+  unit: v.picklist(["ms", "%", "MiB", "slots", "tx/s", "tx/block", ""]),
+  better: v.picklist(["higher", "lower"]),
+  ...sides(figure).entries,
+  percent: figure,
+  tolerance: figure,
+  chance: figure,
+  outcome: v.picklist(["regressed", "worse", "noise", "tolerated", "same", "better", "new", "neutral"]),
+});
+const difference = v.pipe(
+  v.object({ path: v.string(), ...sides(v.optional(v.unknown())).entries }),
+  v.transform(({ path, before, after }) => ({ path, before, after })),
+);
+const comparison: v.GenericSchema<unknown, Comparison> = v.object({
+  title: v.string(),
+  runs: sides(v.array(v.string())),
+  plan: v.array(difference),
+  failed: sides(v.number()),
+  changes: v.array(change),
+});
+
+export const JOB_ENTRIES = {
+  v: v.literal(1),
+  unfinished: v.pipe(
+    v.array(v.object({ title: v.string(), runs: v.pipe(v.number(), v.integer(), v.minValue(1)) })),
+    v.readonly(),
+  ),
+  comparisons: v.optional(v.nullable(v.pipe(v.array(comparison), v.readonly()))),
+};
+const schema = v.strictObject(JOB_ENTRIES);
+const isRecord: Proof = (text) => v.is(schema, jsonOrNull(text));
+
+export interface JobRecord {
+  readonly v: 1;
+  readonly unfinished: readonly Unfinished[];
+  /** Absent without a baseline, and null until the command has compared its runs with it. */
+  readonly comparisons?: readonly Comparison[] | null | undefined;
+}
+
+/** Writes the record of a command without shards, or removes it if it is empty. @throws CodedError NR-HOST-* */
+export function saveJobRecord(out: string, record: JobRecord): void {
+  const path = join(out, JOB_FILE);
+  if (record.unfinished.length === 0 && record.comparisons === undefined) return removeOwnFile(path, isRecord);
+  const text = withoutUrlPasswords(JSON.stringify(ownSecrets().hide(record), null, 2));
+  writeFileAtomicallySync(replaceable(path, isRecord), `${text}\n`);
+}
+
+/** @throws CodedError NR-CLI-VALUE, NR-EVIDENCE-ALTERED */
+export function readJobRecord(path: string): JobRecord {
+  const record = v.safeParse(schema, readRunFile(path));
+  if (record.success) return record.output;
+  throw valueError(`${path} is not the record of a command`, "Copy its folder again, or move the file away.");
+}

@@ -1,0 +1,82 @@
+/** The one result of a command. Its exit code and all its outputs come from this value, so they can't disagree. */
+
+import { type Verdict, worstVerdict } from "../model/verdict.ts";
+import type { RunReport } from "../run/run-report.ts";
+import { type Comparison, outcomeOf } from "./comparison.ts";
+
+/** The settings that distinguish a run from the other runs of the same command. */
+export type Fields = readonly (readonly [name: string, value: string])[];
+
+/** A finished run, as the command's summary lists it. */
+export interface Ended extends Pick<RunReport, "name" | "verdict" | "why" | "seed"> {
+  readonly folder: string;
+  readonly fields: Fields;
+  readonly command: string;
+  readonly headlines: Fields;
+}
+
+/** Runs of one plan that have no verdict. */
+export interface Unfinished {
+  readonly title: string;
+  readonly runs: number;
+}
+
+/** A search, joined from its shards. */
+export interface Searched extends Pick<RunReport, "name" | "verdict" | "why"> {
+  /** Each kind of failure, with the file that repeats it. */
+  readonly failures: readonly string[];
+}
+
+/** Something that a command found, but didn't count. */
+export interface LeftOut {
+  readonly path: string;
+  readonly why: string;
+}
+
+/** All that a command did, and failed to do. */
+export interface Work {
+  readonly ended: readonly Ended[];
+  /** Infinite for `--until-failure` without `--repeat`. */
+  readonly planned: number;
+  readonly unfinished: readonly Unfinished[];
+  /** Set if the command left its unfinished runs on purpose. Otherwise they are lost, which is an error. */
+  readonly stoppedBy?: "signal" | "verdict" | undefined;
+  /** The error that ended the command. */
+  readonly error?: { readonly code: string; readonly message: string } | undefined;
+  /** The names of the shards that left no record. */
+  readonly absent: readonly string[];
+  /** Empty if the command has no baseline. */
+  readonly comparisons: readonly Comparison[];
+  readonly searches: readonly Searched[];
+  readonly leftOut: readonly LeftOut[];
+}
+
+export interface CommandResult extends Work {
+  readonly verdict: Verdict;
+}
+
+const NO_WORK = { unfinished: [], absent: [], comparisons: [], searches: [], leftOut: [] } as const;
+
+export function commandResult(given: Pick<Work, "ended" | "planned"> & Partial<Work>): CommandResult {
+  const work = { ...NO_WORK, ...given };
+  const { comparisons, searches } = work;
+  const verdict = worstVerdict([
+    verdictOfRuns(work),
+    ...searches.map((search) => search.verdict),
+    comparisons.length > 0 ? outcomeOf(comparisons) : "passed",
+  ]);
+  return { ...work, verdict };
+}
+
+/** Returns the worst verdict of the runs, with those that are missing. */
+export function verdictOfRuns({ ended, unfinished, stoppedBy, error, absent }: Work): Verdict {
+  const verdicts = ended.map(({ verdict }) => verdict);
+  const isLost = unfinished.length > 0 && stoppedBy === undefined;
+  if (isLost || error || absent.length > 0) verdicts.push("error");
+  if (unfinished.length > 0 && stoppedBy === "signal") verdicts.push("interrupted");
+  return worstVerdict(verdicts);
+}
+
+export function countRuns(unfinished: readonly Unfinished[]): number {
+  return unfinished.reduce((sum, { runs }) => sum + runs, 0);
+}
