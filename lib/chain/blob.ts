@@ -82,7 +82,7 @@ export function recoverBlob(shares: readonly Share[]): Uint8Array {
   for (const share of shares) {
     const check = share.blob === first.blob ? verifyShare(share) : invalid("it belongs to another blob");
     if (check.ok) continue;
-    throw new CodedError("NR-CHAIN-SHARE-INVALID", `share ${share.index} of blob ${first.blob}: ${check.reason}`, {
+    throw new CodedError("NR-CHAIN-SHARE-INVALID", `share ${share.index} of the blob: ${check.reason}`, {
       hint: "The node that served this share is faulty. Request it from another member of the subnetwork.",
     });
   }
@@ -93,7 +93,7 @@ export function recoverBlob(shares: readonly Share[]): Uint8Array {
   const columns = Array.from({ length: total }, (_, index) => byIndex.get(index)?.column);
   const data = concatBytes(...restoreData(columns, needed)).slice(0, size);
   if (bytesToHex(merkleRoot(columnsOf(data, total, needed).map(leafOf))) !== root) {
-    throw new CodedError("NR-CHAIN-BLOB-INCONSISTENT", `the columns of blob ${first.blob} are not a valid codeword`, {
+    throw new CodedError("NR-CHAIN-BLOB-INCONSISTENT", "the columns of the blob are not a valid codeword", {
       hint: "The node that dispersed the blob committed to inconsistent columns, so it can't be recovered.",
     });
   }
@@ -101,9 +101,7 @@ export function recoverBlob(shares: readonly Share[]): Uint8Array {
 }
 
 function tooFew(have: number, share: Share | undefined): CodedError {
-  const message = share
-    ? `blob ${share.blob} needs ${share.commitments.needed} shares, got ${have}`
-    : "no shares were given";
+  const message = share ? `the blob needs ${share.commitments.needed} shares, got ${have}` : "no shares were given";
   return new CodedError("NR-CHAIN-SHARES-TOO-FEW", message, {
     hint: "Ask the members of more subnetworks for their shares.",
   });

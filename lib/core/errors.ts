@@ -7,7 +7,14 @@ export interface ErrorFacets {
   readonly at?: string | undefined;
   /** The source lines that caused the error, with a marker under the exact position. */
   readonly excerpt?: string;
+  /** The lines of a log or a command's output that the message ends with. By default, those that the cause quotes. */
+  readonly quoted?: readonly string[] | undefined;
   readonly cause?: unknown;
+}
+
+/** Formats quoted lines for the end of a message. */
+export function quotedText(quoted: readonly string[]): string {
+  return quoted.map((line) => `\n    ${line}`).join("");
 }
 
 /** The only error class of nomos-run. Has a stable code, and says what happened, where, and what to do. */
@@ -16,6 +23,7 @@ export class CodedError extends Error {
   readonly hint: string | undefined;
   readonly at: string | undefined;
   readonly excerpt: string | undefined;
+  readonly quoted: readonly string[] | undefined;
 
   constructor(code: ErrorCode, message: string, facets: ErrorFacets = {}) {
     super(message, facets.cause === undefined ? undefined : { cause: facets.cause });
@@ -24,6 +32,7 @@ export class CodedError extends Error {
     this.hint = facets.hint;
     this.at = facets.at;
     this.excerpt = facets.excerpt;
+    this.quoted = facets.quoted ?? (facets.cause instanceof CodedError ? facets.cause.quoted : undefined);
   }
 
   get class(): ErrorClass {

@@ -1,3 +1,4 @@
+import { quotedText } from "../core/errors.ts";
 import type { Cluster } from "../model/cluster.ts";
 import { plainLine } from "../model/log-text.ts";
 
@@ -11,8 +12,12 @@ const MOST_CHARACTERS = 300;
  * @param matching selects the lines to quote; all by default
  */
 export function quoteLog(cluster: Pick<Cluster, "log">, node: string, intro: string, matching = /\S/): string {
-  const last = lastLines(cluster, node, matching);
-  return last.length === 0 ? "" : [`${intro}:`, ...last].join("\n    ");
+  return introduced(intro, lastLines(cluster, node, matching));
+}
+
+/** Returns quoted lines with their introduction, or an empty string if there are none. */
+export function introduced(intro: string, quoted: readonly string[]): string {
+  return quoted.length === 0 ? "" : `${intro}:${quotedText(quoted)}`;
 }
 
 /** Returns the last few matching lines of a node's log, shortened and without repeats. */

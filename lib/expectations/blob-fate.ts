@@ -45,7 +45,7 @@ export function explainRead(blob: BlobLife, wipes: readonly Wipe[]): string {
   });
   if (read?.ok)
     return `blob ${dispersed?.blob} came back as ${read.data}, but ${dispersed?.data} was sent${details.join("")}`;
-  return `blob ${dispersed?.blob} could not be recovered: ${read?.why.replace(`blob ${read.blob}`, "it")}${details.join("")}`;
+  return `blob ${dispersed?.blob} could not be recovered: ${read?.why}${details.join("")}`;
 }
 
 /** Summarises each holder's missing, corrupt and unreachable shares, one line per holder and problem. */

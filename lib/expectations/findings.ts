@@ -8,9 +8,7 @@ export const MAX_FINDINGS = 20;
 export function listed(findings: readonly string[]): readonly string[] {
   if (findings.length <= MAX_FINDINGS) return findings;
   const shown = findings.slice(0, MAX_FINDINGS - 1);
-  // The list may already be truncated, in which case its last line counts for several findings.
-  const last = Number(/^and (\d+) more$/.exec(findings.at(-1) ?? "")?.[1] ?? 1);
-  return [...shown, `and ${findings.length - shown.length - 1 + last} more`];
+  return [...shown, `and ${findings.length - shown.length} more`];
 }
 
 export function undecided(why: string): Judgement {

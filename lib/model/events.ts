@@ -364,7 +364,14 @@ export const EVENT_SCHEMAS = {
     /** Set if the run gave up on something. The verdict then repeats the text. */
     gaveUp: v.optional(v.literal(true)),
   }),
-  error: v.object({ code: v.string(), message: v.string(), hint: v.nullable(v.string()), stage: v.string() }),
+  error: v.object({
+    code: v.string(),
+    message: v.string(),
+    hint: v.nullable(v.string()),
+    stage: v.string(),
+    /** The lines of a log or a command's output that the message ends with. */
+    quoted: v.optional(v.array(v.string())),
+  }),
   "run.verdict": v.object({
     verdict: v.picklist(["passed", "failed", "inconclusive", "error", "interrupted"]),
     why: v.string(),

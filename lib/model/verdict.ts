@@ -24,7 +24,7 @@ export interface Judgement {
   readonly figures: Readonly<Record<string, Figure>>;
   /** What the figures were compared with. */
   readonly limits: Readonly<Record<string, Figure>>;
-  /** Details that name nodes, blocks and transactions, the worst first, at most 20. */
+  /** Details that name nodes, blocks and transactions, the worst first: the counted causes, and at most 20 more. */
   readonly findings: readonly string[];
   /**
    * Set if the check had nothing to examine, and the summary says why. The outcome is then `passed`, so that the verdict

@@ -70,18 +70,23 @@ function withFit(before: Plan, { path, to, rewrite }: Fit, reason: string): Plan
   return { ...plan, fitted: [...fitted.filter((one) => one !== earlier), change] };
 }
 
-/** Words the changes of a plan, one text for each reason: `transactions.users from 20 to 30: REASON`. */
-export function fittedTexts(fitted: readonly Fitted[] = []): string[] {
+/**
+ * Words the changes of a plan, one text for each reason: `transactions.users from 20 to 30: REASON`.
+ * @param nameOf names the field at a path
+ */
+export function fittedTexts(fitted: readonly Fitted[] = [], nameOf = fieldLabel): string[] {
   const byReason = Map.groupBy(fitted, ({ reason }) => reason);
-  return [...byReason].map(([reason, changes]) => `${changes.map(changeText).join(", ")}: ${reason}`);
+  return [...byReason].map(
+    ([reason, changes]) => `${changes.map((one) => changeText(one, nameOf(one.path))).join(", ")}: ${reason}`,
+  );
 }
 
-function changeText({ path, from, to }: Fitted): string {
+function changeText({ path, from, to }: Fitted, name: string): string {
   const shown = (value: Json) => {
     if (typeof value === "number" && path.endsWith("Ms")) return formatDuration(value);
     return typeof value === "string" ? value : JSON.stringify(value);
   };
-  return `${fieldLabel(path)} from ${shown(from)} to ${shown(to)}`;
+  return `${name} from ${shown(from)} to ${shown(to)}`;
 }
 
 /** Shortens the path of a field to what a reader needs. */

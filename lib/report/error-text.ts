@@ -1,5 +1,4 @@
-import type { ErrorCode } from "../core/error-codes.ts";
-import { CodedError, errorText } from "../core/errors.ts";
+import { CodedError, type ErrorFacets, errorText, quotedText } from "../core/errors.ts";
 import { RefusedPlan } from "../plan/problem.ts";
 import { printable, printableOutput, printableSource } from "./printable.ts";
 
@@ -36,12 +35,14 @@ export function renderOrigin(thrown: unknown): string {
   return lines.map((line) => `${printableOutput(line)}\n`).join("");
 }
 
-/** Errors whose messages quote the output of a command or the log of a node. */
-const QUOTING: ReadonlySet<string> = new Set<ErrorCode>(["NR-HOST-COMMAND", "NR-RUN-NODE-DIED", "NR-RUN-READY"]);
-
 /** Returns an error's message in one line, followed by the lines that it quotes. */
-export function messageLines({ code, message }: { readonly code: string; readonly message: string }): string[] {
-  const lines = QUOTING.has(code) ? message.split("\n    ") : [message];
+export function messageLines({
+  message,
+  quoted = [],
+}: Pick<ErrorFacets, "quoted"> & { readonly message: string }): string[] {
+  const end = quotedText(quoted);
+  // An error may have left out the message of its cause.
+  const lines = message.endsWith(end) ? [message.slice(0, message.length - end.length), ...quoted] : [message];
   return lines.map((line) => printable(printableOutput(line)));
 }
 

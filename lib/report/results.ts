@@ -168,7 +168,8 @@ function stepFailure(
   };
 }
 
-function errorFailure({ code, message, hint, stage }: ReportedError): Failure {
-  const [first = "", ...quoted] = messageLines({ code, message });
+function errorFailure(error: ReportedError): Failure {
+  const { code, hint, stage } = error;
+  const [first = "", ...quoted] = messageLines(error);
   return { outcome: "error", title: `error ${code} in ${stage}: ${first}`, quoted, hint };
 }

@@ -8,7 +8,7 @@ import { quoteWord } from "../host/programs/command-words.ts";
 import type { RunEvent } from "../model/events.ts";
 import { isSteps } from "../model/steps.ts";
 import { nodesText } from "../plan/check-program.ts";
-import { fittedTexts } from "../plan/fit.ts";
+import { fieldLabel, fittedTexts } from "../plan/fit.ts";
 import type { RunReport } from "../run/run-report.ts";
 import { keyFigures, labelOf } from "./figures.ts";
 import { keptAddresses } from "./kept-addresses.ts";
@@ -32,9 +32,6 @@ import { clamp, heightOf, shortIds } from "./shorten.ts";
 /** The most rows of a terminal that the block may fill, for a run that passed without a remark or kept nodes, and for any other. */
 const PASSED_ROWS = 20;
 const OTHER_ROWS = 32;
-
-/** The name of a field in camel case. The name of a call stays as it must be typed. */
-const FIELD = /\b[a-z]+(?:[A-Z][a-z\d]*)+\b(?!\()/g;
 
 /** One way to lay the block out. */
 interface Layout {
@@ -163,9 +160,12 @@ function factLines(
   const fact = (label: string, text: string, most: number) =>
     clamp(printable(text), columns - 10, verbose ? ALL : most).map((part, i) => line(i === 0 ? label : "", part));
   const { created, removed } = report.inventory;
-  const fitted = fittedTexts(report.fitted).map((text) =>
-    verbose ? text : text.replace(FIELD, (id) => labelOf(id).name),
-  );
+  const inWords = (path: string) =>
+    fieldLabel(path)
+      .split(".")
+      .map((id) => labelOf(id).name)
+      .join(".");
+  const fitted = fittedTexts(report.fitted, verbose ? fieldLabel : inWords);
   const left = room > 4 ? 0 : fitted.length - 2;
   const changes = left > 0 ? [...fitted.slice(0, 1), `… ${left + 1} more: nomos-run report ${view.run}`] : fitted;
   const tested =

@@ -1,6 +1,6 @@
 import { CodedError, errorText } from "../core/errors.ts";
 import { waitFor } from "../core/wait.ts";
-import { quoteLog } from "../evidence/log-quote.ts";
+import { introduced, lastLines } from "../evidence/log-quote.ts";
 import type { Cluster } from "../model/cluster.ts";
 import type { PreparedNodes } from "../model/node-program.ts";
 import { hasLoad, hasSteps } from "../model/steps.ts";
@@ -163,16 +163,19 @@ async function ready({ clock, recorder, stages }: Run, { cluster, health }: Netw
 }
 
 function diedError(cluster: Cluster, node: string, why: string): CodedError {
-  const lines = quoteLog(cluster, node, "; its log ends with");
+  const quoted = lastLines(cluster, node, /\S/);
+  const lines = introduced("; its log ends with", quoted);
   return new CodedError("NR-RUN-NODE-DIED", `${node} ended before the network was ready: ${why}${lines}`, {
     hint: logHint(node),
+    quoted,
   });
 }
 
 /** Adds the errors from the node's log, which may explain why it isn't ready. */
 function lateError(cluster: Cluster, node: string, timeout: unknown): CodedError {
-  const lines = quoteLog(cluster, node, "; the last errors in its log", /\b(ERROR|panicked)\b/);
-  return new CodedError("NR-RUN-READY", `${errorText(timeout)}${lines}`, { hint: logHint(node) });
+  const quoted = lastLines(cluster, node, /\b(ERROR|panicked)\b/);
+  const lines = introduced("; the last errors in its log", quoted);
+  return new CodedError("NR-RUN-READY", `${errorText(timeout)}${lines}`, { hint: logHint(node), quoted });
 }
 
 function logHint(node: string): string {

@@ -2,6 +2,7 @@ import { join } from "node:path";
 import * as v from "valibot";
 import { CodedError, errorText, systemCode } from "../core/errors.ts";
 import { RESTORE } from "../evidence/stream/event-reader.ts";
+import { withQuoted } from "../evidence/stream/migration.ts";
 import { readRegular } from "../host/run-folder/regular-file.ts";
 import { announceError } from "../host/runtime/caught-errors.ts";
 import { permissionError } from "../host/runtime/permission.ts";
@@ -22,7 +23,14 @@ export type ReportedError = Readonly<EventData<"error">>;
 export function describeError(thrown: unknown, stage: string): ReportedError {
   announceError(thrown);
   const error = thrown instanceof CodedError ? thrown : (permissionError(thrown) ?? scenarioError(thrown));
-  if (error) return { code: error.code, message: error.message, hint: error.hint ?? null, stage };
+  if (error)
+    return {
+      code: error.code,
+      message: error.message,
+      hint: error.hint ?? null,
+      stage,
+      ...(error.quoted?.length && { quoted: [...error.quoted] }),
+    };
   return { code: "NR-CORE-INTERNAL", message: errorText(thrown), hint: null, stage };
 }
 
@@ -147,7 +155,10 @@ export function readReport(folder: string): RunReport | null {
   const value = readRunFile(at);
   if (value === undefined) return null;
   const report = v.safeParse(RunReportSchema, value);
-  if (report.success) return { ...report.output, decidedBy: report.output.decidedBy ?? deciding(report.output) };
+  if (report.success) {
+    const { decidedBy = deciding(report.output), errors } = report.output;
+    return { ...report.output, decidedBy, errors: errors.map(withQuoted) };
+  }
   const [issue] = report.issues;
   throw alteredError(`${v.getDotPath(issue) ?? "it"} is ${issue.received}, not ${issue.expected}`, at);
 }

@@ -168,6 +168,6 @@ export class Journal {
   }
 }
 
-function placed({ code, message, hint, at: own }: CodedError, at: string | undefined): CodedError {
-  return new CodedError(code, message, { ...(hint !== undefined && { hint }), at: own ?? at });
+function placed({ code, message, hint, at: own, quoted }: CodedError, at: string | undefined): CodedError {
+  return new CodedError(code, message, { ...(hint !== undefined && { hint }), at: own ?? at, quoted });
 }

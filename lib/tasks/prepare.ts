@@ -222,9 +222,9 @@ export function findTask(name: string, known: ReadonlyMap<string, Task>, why?: s
 export function hiddenError(thrown: unknown, hide: <T>(value: T) => T): unknown {
   if (!(thrown instanceof Error)) return hide(thrown);
   const { name, message, stack = "" } = thrown;
-  const { hint, at, excerpt } = thrown as Partial<CodedError>;
+  const { hint, at, excerpt, quoted } = thrown as Partial<CodedError>;
   const cause = thrown.cause === undefined ? undefined : hiddenError(thrown.cause, hide);
-  const texts = { message, stack, facets: { hint, at, excerpt } };
+  const texts = { message, stack, facets: { hint, at, excerpt, quoted } };
   const shown = hide(texts);
   if (shown === texts && cause === thrown.cause) return thrown;
   const facets = Object.fromEntries(

@@ -122,7 +122,7 @@ function checkCopies(report: RunReport, events: readonly RunEvent[], at: string)
   });
   const errors = events
     .filter((event) => event.type === "error")
-    .map(({ code, message, hint, stage }) => ({ code, message, hint, stage }));
+    .map(({ v: _v, seq: _seq, t: _t, type: _type, ...error }) => error);
   // If judging was aborted, the stream has some judgements and the report has none.
   if (report.expectations.length > 0 || report.errors.length === 0)
     check("the judgements", report.expectations, judged);

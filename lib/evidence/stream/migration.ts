@@ -1,4 +1,4 @@
-import type { EventOf, NodeProcess, RunEvent } from "../../model/events.ts";
+import type { EventData, EventOf, NodeProcess, RunEvent } from "../../model/events.ts";
 
 /**
  * Adds the values that earlier builds recorded only within sentences. No other code parses the sentences of events, and
@@ -26,10 +26,22 @@ export class Migration {
       case "tx.refused":
         if (event.answered !== undefined || !this.#invalid.has(event.tx)) return event;
         return { ...event, answered: !event.reason.startsWith("NR-") };
+      case "error":
+        return withQuoted(event);
+      case "blob.read":
+        return { ...event, why: event.why.replace(`blob ${event.blob}`, "the blob") };
       default:
         return event;
     }
   }
+}
+
+const QUOTING = new Set(["NR-HOST-COMMAND", "NR-RUN-NODE-DIED", "NR-RUN-READY"]);
+
+/** Adds the lines that an error quotes. `run.json` has copies of the errors, which need the same. */
+export function withQuoted<Recorded extends EventData<"error">>(error: Recorded): Recorded {
+  const [, ...quoted] = error.message.split("\n    ");
+  return error.quoted || quoted.length === 0 || !QUOTING.has(error.code) ? error : { ...error, quoted };
 }
 
 function processIn(handle: string): NodeProcess | undefined {

@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { basename } from "node:path";
 import { $, defaults, type LogEntry } from "zx/core";
 import type { Clock } from "../../core/clock.ts";
-import { CodedError } from "../../core/errors.ts";
+import { CodedError, quotedText } from "../../core/errors.ts";
 import type { Shell } from "../../model/shell.ts";
 import { attempt } from "../files/attempt.ts";
 import { descendantsOf, processTable } from "../processes/process-table.ts";
@@ -176,10 +176,12 @@ export function commandError(thrown: unknown, command: string): CodedError | nul
     typeof output.signal === "string"
       ? `was killed by ${output.signal}`
       : `exited with code ${String(output.exitCode)}`;
-  const lines = output.stdall.trim().split("\n").slice(-SHOWN_LINES).join("\n    ");
-  const shown = lines === "" ? " and printed nothing" : `:\n    ${lines}`;
+  const printed = output.stdall.trim();
+  const quoted = printed === "" ? [] : printed.split("\n").slice(-SHOWN_LINES);
+  const shown = quoted.length === 0 ? " and printed nothing" : `:${quotedText(quoted)}`;
   return new CodedError("NR-HOST-COMMAND", `${command} ${how}${shown}`, {
     hint: "Use --verbose to see the command's full output.",
+    quoted,
     cause: thrown,
   });
 }

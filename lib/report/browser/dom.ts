@@ -14,6 +14,8 @@ export interface View {
 /** Actions that navigate from one section of the page to another. */
 export interface Links {
   lookUp(id: string): void;
+  /** Returns true if the run has a node, service or fault of this name. */
+  knows(name: string): boolean;
   /** Selects a moment on the time axis, and shows the logs of that moment. */
   jumpTo(t: number): void;
 }
@@ -114,12 +116,24 @@ export function timeLink(t: number, { jumpTo }: Links): HTMLElement {
   return link(seconds(t), () => jumpTo(t));
 }
 
-/** Turns the ids, nodes and faults in a sentence into links to their histories. */
-export function linked(text: string, { lookUp }: Links): readonly Child[] {
-  const parts = text.split(/\b([\da-f]{64}|[\da-f]{10}|(?:validator|executor)-\d+|chaos \d+)\b/);
-  return parts.map((part, i) =>
-    i % 2 === 0 ? part : link(part.length === 64 ? shortId(part) : part, () => lookUp(part)),
-  );
+/** An id, or a word that may be a name. A fault's name has its number behind it. */
+const CANDIDATE = /\b([\da-f]{64}\b|[\da-f]{10}\b|[a-z][\w-]*(?: \d{1,6}\b)?)/i;
+
+/** Turns the ids in a text, and the names that the run has, into links to their histories. */
+export function linked(text: string, { lookUp, knows }: Links): readonly Child[] {
+  const children: Child[] = [];
+  const add = (plain: string) => {
+    const last = children.at(-1);
+    if (typeof last === "string") children[children.length - 1] = last + plain;
+    else children.push(plain);
+  };
+  for (const part of text.split(CANDIDATE)) {
+    const [word = ""] = part.split(" ");
+    const id = /^([\da-f]{64}|[\da-f]{10})$/.test(part) ? part : [part, word].find(knows);
+    if (id) children.push(link(id.length === 64 ? shortId(id) : id, () => lookUp(id)));
+    add(part.slice(id?.length ?? 0));
+  }
+  return children;
 }
 
 export function list(texts: readonly string[], links: Links): HTMLElement {

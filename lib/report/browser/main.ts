@@ -21,8 +21,16 @@ const nav = h("nav", { className: "interactive" });
 /** Creates the parts of the page for one run. */
 function columnOf(index: number) {
   const axis = new TimeAxis();
+  const names = new WeakMap<object, ReadonlySet<string>>();
   const links: Links = {
     lookUp: (id) => lives.lookUp(id),
+    knows(wanted) {
+      const history = page.runs[index]?.history;
+      if (!history) return false;
+      const { nodes, services = [], faults } = history;
+      if (!names.has(history)) names.set(history, new Set([...nodes, ...services, ...faults].map(({ name }) => name)));
+      return names.get(history)?.has(wanted) === true;
+    },
     jumpTo(t) {
       axis.select(t);
       logs.focus();

@@ -10,7 +10,6 @@ import { foldMachineTrouble } from "../../evidence/folds/machine-trouble.ts";
 import { Excuses } from "../../evidence/judgement/excuses.ts";
 import { counted } from "../../evidence/text.ts";
 import { cutShort } from "../../expectations/cut-short.ts";
-import { listed } from "../../expectations/findings.ts";
 import { knownFaultsFor, withAbsentFaults } from "../../expectations/known-faults.ts";
 import { type EventSink, JudgementSchema, type RunEvent } from "../../model/events.ts";
 import type { Evidence, Expectation } from "../../model/expectation.ts";
@@ -121,7 +120,7 @@ export function judgeAll(
 function withCulprits(judgement: Judgement, kind: string, history: () => History): Judgement {
   if (judgement.outcome === "passed") return judgement;
   const culprits = talliesOf({ ...judgement, kind }, history).flatMap((tally) => tallyText(tally, history()));
-  return culprits.length === 0 ? judgement : { ...judgement, findings: listed([...culprits, ...judgement.findings]) };
+  return culprits.length === 0 ? judgement : { ...judgement, findings: [...culprits, ...judgement.findings] };
 }
 
 /** Copies the evidence for custom code, which may sort and change it without affecting other judgements. */

@@ -44,8 +44,8 @@ test("a blob can be recovered from any m of n shares, but not from m - 1", () =>
 });
 
 test("recovering a blob from too few shares reports how many are needed", () => {
-  const { blob, shares } = encodeBlob(random.bytes(248), 4, 2);
-  assert.throws(() => recoverBlob(shares.slice(3)), { message: `blob ${blob} needs 2 shares, got 1` });
+  const { shares } = encodeBlob(random.bytes(248), 4, 2);
+  assert.throws(() => recoverBlob(shares.slice(3)), { message: "the blob needs 2 shares, got 1" });
   assert.throws(() => recoverBlob([]), { message: "no shares were given" });
 });
 
@@ -64,7 +64,7 @@ test("a flipped bit anywhere in a share's column is detected, and the error name
   const flipped = { ...(shares[1] as Share), column: Uint8Array.from((shares[1] as Share).column, (byte) => byte ^ 1) };
   assert.throws(() => recoverBlob([shares[0] as Share, flipped]), {
     code: "NR-CHAIN-SHARE-INVALID",
-    message: /^share 1 of blob/,
+    message: /^share 1 of the blob/,
   });
 });
 

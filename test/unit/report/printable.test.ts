@@ -54,6 +54,7 @@ function saying(text: string): RunReport {
   const errors = ["NR-RUN-STAGE", "NR-HOST-COMMAND"].map((code) => ({
     code,
     message: `${text}:\n    ${text}`,
+    ...(code === "NR-HOST-COMMAND" && { quoted: [text] }),
     hint: text,
     stage: "judge",
   }));
@@ -79,7 +80,7 @@ test("text from scenarios and nodes can't inject lines or CI commands into a rep
     const refusal = { code: "NR-PLAN-VALUE" as const, at: text, message: text, hint: text };
     for (const error of [
       new CodedError("NR-TASK-FAILED", text, { at: text, hint: text, excerpt: text }),
-      new CodedError("NR-HOST-COMMAND", `${text}:\n    ${text}`),
+      new CodedError("NR-HOST-COMMAND", `${text}:\n    ${text}`, { quoted: [text] }),
       new RefusedPlan(text, [refusal]),
       new Error(text),
     ]) {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
+import { withQuoted } from "../../../lib/evidence/stream/migration.ts";
 import type { RunEvent } from "../../../lib/model/events.ts";
 import { brokenLimits, limitSentence, showFigure } from "../../../lib/report/figures.ts";
 import { heightOf, shortIds } from "../../../lib/report/shorten.ts";
@@ -54,6 +55,7 @@ test("a failure fills at most 32 rows, however many and long its texts are, and 
   const error = {
     code: "NR-RUN-NODE-DIED",
     message: `${"it died ".repeat(99)}:\n    ${log}`,
+    quoted: log.split("\n    "),
     hint: "Look.",
     stage: "heal",
   };
@@ -77,7 +79,8 @@ test("a long diff keeps its changed lines, and a long log its end", () => {
   assert.ok(rowsOf(diff) <= 32, diff);
   assert.match(diff, /\n {4}\+ {3}7,\n {4}- {3}8,\n {4}… \d+ more lines: nomos-run recheck run-1 --verbose\n/);
   const message = `it died:\n${same}\n    panicked`;
-  const errors = [{ code: "NR-RUN-NODE-DIED", message, hint: "Look.", stage: "ready" }];
+  // Earlier versions recorded only the message.
+  const errors = [withQuoted({ code: "NR-RUN-NODE-DIED", message, hint: "Look.", stage: "ready" })];
   const log = block({ verdict: "error", expectations: [], errors });
   assert.match(log, /\n {6}panicked\n {4}… \d+ more lines: nomos-run why run-1\n {4}Look\.\n/);
   assert.match(
