@@ -6,7 +6,7 @@ import { atTime } from "../evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Json } from "../model/plan.ts";
 import { isExpectationThat } from "../model/traits.ts";
-import type { Figure, Outcome, Topic } from "../model/verdict.ts";
+import type { Detail, Figure, Outcome, Topic } from "../model/verdict.ts";
 import { notNegative } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { demandsLoad } from "./demands-load.ts";
@@ -55,6 +55,7 @@ const schema = v.strictObject({
 
 interface Checked {
   readonly outcome: Outcome;
+  /** What was found, such as `it was 7s`. */
   readonly text: string;
   readonly value: Figure;
   /** Describes the worst samples; absent if the check passed. */
@@ -122,18 +123,29 @@ export function createThresholds(
     },
 
     judge: inWindow((evidence, window, { limits, minSamples }) => {
-      const checked = limits.map((limit) => check(limit, { evidence, window, minSamples, latencies }));
+      const checked = limits.map((limit) => ({ limit, ...check(limit, { evidence, window, minSamples, latencies }) }));
       const outcome = worstOutcome(checked);
-      const texts = checked.filter((one) => one.outcome === outcome).map(({ text }) => text);
+      const results = checked
+        .filter((one) => one.outcome === outcome)
+        .map(({ limit, text }) => detail("result", limit, ` ${boundText(limit)}: ${text}`));
+      const details = [
+        ...results,
+        ...checked.flatMap(({ limit, worst }) => (worst ? detail("samples", limit, `: ${worst}`) : [])),
+      ];
       return {
         outcome,
-        summary: texts.join("; "),
+        summary: results.map(({ text }) => text).join("; "),
         figures: Object.fromEntries(limits.map(({ subject }, i) => [subject, checked[i]?.value ?? null])),
         limits: Object.fromEntries(limits.map((limit) => [`${limit.subject} ${limit.op}`, limitOf(limit)])),
-        findings: listed([...texts, ...checked.flatMap(({ worst }) => worst ?? [])]),
+        findings: listed(details.map(({ text }) => text)),
+        details,
       };
     }),
   };
+}
+
+function detail(kind: "result" | "samples", { subject }: ThresholdLimit, said: string): Detail {
+  return { kind, text: subject + said, figure: subject, said };
 }
 
 /** Maps the prefix of a threshold's subject to the topic that lists its culprits. */
@@ -173,7 +185,7 @@ type Subject<Kind> = Extract<ThresholdSubject, { kind: Kind }>;
 
 function check(limit: ThresholdLimit, context: Context): Checked {
   const subject = readSubject(limit.subject);
-  if ("message" in subject) return undecided(limit, subject.message);
+  if ("message" in subject) return undecided(subject.message);
   if (subject.kind === "figure") return checkFigure(limit, subject, context);
   return subject.kind === "sample" ? checkSamples(limit, subject, context) : checkNodes(limit, subject, context);
 }
@@ -181,7 +193,7 @@ function check(limit: ThresholdLimit, context: Context): Checked {
 function checkFigure(limit: ThresholdLimit, { expectation, figure }: Subject<"figure">, context: Context): Checked {
   const { evidence, window, latencies } = context;
   const judged = evidence.judgementOf(expectation);
-  if (!judged) return undecided(limit, "the plan has no such expectation");
+  if (!judged) return undecided("the plan has no such expectation");
   const percent = latencyPercent(figure);
   const all = percent === undefined ? undefined : latencies.get(expectation)?.(evidence, window);
   const samples = all?.filter(({ node }) => appliesTo(limit, node));
@@ -190,11 +202,11 @@ function checkFigure(limit: ThresholdLimit, { expectation, figure }: Subject<"fi
   const isRecorded = recorded !== undefined && nodeOf(limit.subject) === undefined;
   const value = isRecorded || !values ? recorded : aggregate(`p${percent ?? 100}`, values);
   const known = Object.keys(judged.figures).join(", ") || "none";
-  if (value === undefined) return undecided(limit, `the known figures are ${known}`);
-  if (typeof value !== "number") return undecided(limit, `the figure is ${value}`);
+  if (value === undefined) return undecided(`the known figures are ${known}`);
+  if (typeof value !== "number") return undecided(`the figure is ${value}`);
   const checked = checkValue(limit, value, samples ? (percent ?? null) : null, samples ?? [], context);
   const isEmpty = checked.outcome === "passed" && judged.notJudged;
-  return isEmpty ? undecided(limit, `${expectation} was not judged: ${judged.summary}`, value) : checked;
+  return isEmpty ? undecided(`${expectation} was not judged: ${judged.summary}`, value) : checked;
 }
 
 /** Checks a metric that a custom workload or expectation recorded. All of its samples count, even outside the window. */
@@ -205,7 +217,7 @@ function checkSamples(limit: ThresholdLimit, { over, piece, metric }: Subject<"s
     .map(({ value, node, t }) => ({ value, of: node === undefined ? atTime(t) : `${node} ${atTime(t)}` }));
   const values = samples.map((one) => one.value);
   const value = aggregate(over, values);
-  if (value === null) return undecided(limit, `${piece} recorded no samples`);
+  if (value === null) return undecided(`${piece} recorded no samples`);
   return checkValue(limit, value, percentOf(over), samples, context);
 }
 
@@ -219,16 +231,16 @@ function checkValue(
 ): Checked {
   const values = samples.map((one) => one.value);
   const { outcome, few } = judgePercentile(values, percent, value, percentileLimit(limit, context));
-  const text = `${limitText(limit)}: it was ${valueText(limit, value)}${few && ` ${few}`}`;
+  const text = `it was ${valueText(limit, value)}${few && ` ${few}`}`;
   // The run counts the causes of such a latency, and names the worst sample itself.
   const isCounted = outcome === "failed" && limit.op.startsWith("<") && topicOf(limit.subject) !== undefined;
   if (outcome === "passed" || samples.length === 0 || isCounted) return { outcome, text, value };
   const furthest = worstText(samples, limit.op, (one) => valueText(limit, one));
-  return { outcome, text, value, worst: `${limit.subject}: the worst were ${furthest}` };
+  return { outcome, text, value, worst: `the worst were ${furthest}` };
 }
 
-function undecided(limit: ThresholdLimit, why: string, value: Figure = null): Checked {
-  return { outcome: "inconclusive", text: `${limitText(limit)}: ${why}`, value };
+function undecided(why: string, value: Figure = null): Checked {
+  return { outcome: "inconclusive", text: why, value };
 }
 
 /** Checks the limit on every node, and names those that violate it. */
@@ -255,12 +267,12 @@ function checkNodes(limit: ThresholdLimit, subject: Subject<"metric" | "usage">,
       subject.kind === "usage" && found.length === 0
         ? "the backend doesn't report the nodes' resource use"
         : `${missing.join(", ")} did not report it`;
-    return undecided(limit, why, value);
+    return undecided(why, value);
   }
   const decisive = found.filter((one) => one.outcome === outcome);
   const perNode = decisive.map((one) => `${valueText(limit, one.value)} on ${one.node}`).join(", ");
   const few = decisive[0]?.few ?? "";
-  return { outcome, text: `${limitText(limit)}: it was ${perNode}${few && ` ${few}`}`, value };
+  return { outcome, text: `it was ${perNode}${few && ` ${few}`}`, value };
 }
 
 function appliesTo({ subject }: ThresholdLimit, node: string | undefined): boolean {
@@ -281,5 +293,9 @@ function limitOf(limit: ThresholdLimit): number {
 }
 
 function limitText(limit: ThresholdLimit): string {
-  return `${limit.subject} ${limit.op} ${"limitMs" in limit ? formatDuration(limit.limitMs) : limit.limit}`;
+  return `${limit.subject} ${boundText(limit)}`;
+}
+
+function boundText(limit: ThresholdLimit): string {
+  return `${limit.op} ${"limitMs" in limit ? formatDuration(limit.limitMs) : limit.limit}`;
 }

@@ -1,48 +1,13 @@
 import * as v from "valibot";
 import { CHAIN_RULE_EVENTS } from "./chain-rules.ts";
+import { figures, JudgementSchema } from "./judgement-schema.ts";
 import { LOG_EVENTS } from "./log-events.ts";
 import { nodeStop } from "./node-stop.ts";
 import { TRAFFIC_EVENTS } from "./traffic-events.ts";
-import type { Finding, KnownOccurrence } from "./verdict.ts";
 
 const id = v.string();
 const ms = v.number();
 const int = v.pipe(v.number(), v.integer());
-const figure = v.union([v.string(), v.number(), v.boolean(), v.null()]);
-const figures = v.record(v.string(), figure);
-const finding = v.object({
-  kind: v.string(),
-  text: v.string(),
-  node: v.optional(v.string()),
-  atMs: v.optional(ms),
-  lateSinceMs: v.optional(ms),
-  lateByMs: v.optional(ms),
-  count: v.optional(int),
-  fields: figures,
-});
-const knownOccurrence = v.object({
-  id,
-  title: v.string(),
-  upstream: v.optional(v.string()),
-  count: int,
-  unconfirmed: v.optional(v.literal(true)),
-});
-const findings: v.GenericSchema<readonly Finding[]> = v.array(finding);
-const occurrences: v.GenericSchema<readonly KnownOccurrence[]> = v.array(knownOccurrence);
-const judgement = {
-  outcome: v.picklist(["passed", "failed", "inconclusive"]),
-  summary: v.string(),
-  figures,
-  limits: figures,
-  findings: v.array(v.string()),
-  notJudged: v.optional(v.literal(true)),
-  violations: v.optional(findings),
-  warnings: v.optional(findings),
-  known: v.optional(occurrences),
-};
-
-/** Schema of the value that an expectation's `judge` returns. */
-export const JudgementSchema = v.object(judgement);
 
 const nodeProcess = v.object({ kind: v.picklist(["pid", "container"]), id });
 /** The process or container in which a node runs. */
@@ -322,6 +287,8 @@ export const EVENT_SCHEMAS = {
     why: v.string(),
     /** The place in the user's file that threw. Absent if the stack doesn't show it. */
     source: v.optional(v.object({ file: v.string(), line: int, column: int })),
+    /** `why` without that place. */
+    unplaced: v.optional(v.string()),
     figures,
   }),
   /** A step began. `step` counts from 1, and `parent` is the step that it is part of. */
@@ -352,9 +319,11 @@ export const EVENT_SCHEMAS = {
   "expectation.judged": v.object({
     expectation: v.string(),
     kind: v.string(),
-    ...judgement,
+    ...JudgementSchema.entries,
     /** The place in the user's file at which the judgement threw. */
     source: v.optional(v.object({ file: v.string(), line: int, column: int })),
+    /** `summary` without that place. */
+    unplaced: v.optional(v.string()),
   }),
   "inventory.created": v.object({ kind: v.string(), id, name: v.string(), by: v.string() }),
   "inventory.removed": v.object({ id, removed: v.boolean(), by: v.optional(v.literal("foreign")) }),

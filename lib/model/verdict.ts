@@ -26,6 +26,8 @@ export interface Judgement {
   readonly limits: Readonly<Record<string, Figure>>;
   /** Details that name nodes, blocks and transactions, the worst first: the counted causes, and at most 20 more. */
   readonly findings: readonly string[];
+  /** Those of the findings that outputs treat in their own way, as values. */
+  readonly details?: readonly Detail[] | undefined;
   /**
    * Set if the check had nothing to examine, and the summary says why. The outcome is then `passed`, so that the verdict
    * doesn't change, but no output counts the check as passed.
@@ -38,6 +40,13 @@ export interface Judgement {
   /** The known faults that it found. They fail the check only if the plan says so. */
   readonly known?: readonly KnownOccurrence[] | undefined;
 }
+
+/** What a line of a judgement's findings is. `text` is that line. */
+export type Detail =
+  /** The machine's trouble, or a counted cause. The run adds both to what the expectation has found. */
+  | { readonly kind: "machine" | "cause"; readonly text: string }
+  /** A result that the summary repeats, or the samples behind it. `said` follows the name of the figure. */
+  | { readonly kind: "result" | "samples"; readonly text: string; readonly figure: string; readonly said: string };
 
 /** A known fault that occurred in a run. */
 export interface KnownOccurrence {

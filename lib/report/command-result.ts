@@ -3,6 +3,7 @@
 import { type Verdict, worstVerdict } from "../model/verdict.ts";
 import type { RunReport } from "../run/run-report.ts";
 import { type Comparison, outcomeOf } from "./comparison.ts";
+import type { Caveats } from "./remarks.ts";
 
 /** The settings that distinguish a run from the other runs of the same command. */
 export type Fields = readonly (readonly [name: string, value: string])[];
@@ -13,6 +14,8 @@ export interface Ended extends Pick<RunReport, "name" | "verdict" | "why" | "see
   readonly fields: Fields;
   readonly command: string;
   readonly headlines: Fields;
+  /** What its verdict doesn't say: known faults, warnings, and the checks that examined nothing. */
+  readonly caveats: Caveats;
 }
 
 /** Runs of one plan that have no verdict. */

@@ -9,6 +9,7 @@ import { versionsIn } from "../diagnosis/versions.ts";
 import type { Warning } from "../diagnosis/warnings.ts";
 import { few, shortIds } from "../diagnosis/words.ts";
 import { atTime } from "../evidence/text.ts";
+import { findingsOf } from "../model/details.ts";
 import { isSteps } from "../model/steps.ts";
 import type { RunReport } from "../run/run-report.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
@@ -60,7 +61,7 @@ export function reasonsFor(
 const EXAMPLES = 2;
 
 function reasonOf(judged: JudgedExpectation, trouble: readonly string[], history: History): readonly Reason[] {
-  const { expectation, outcome, summary, findings } = judged;
+  const { expectation, outcome, summary } = judged;
   const margins = tight(marginsIn(judged));
   if (outcome === "passed" && margins.length === 0) return [];
   const how = { passed: "nearly failed", failed: "failed", inconclusive: "is inconclusive" }[outcome];
@@ -68,7 +69,10 @@ function reasonOf(judged: JudgedExpectation, trouble: readonly string[], history
   // Passed expectations, and runs recorded by older versions, have no counted causes among their findings.
   const tallies = talliesOf(judged, () => history);
   const causes = tallies.flatMap((tally) => tallyText(tally, history));
-  const own = findings.filter((text) => ![...causes, ...trouble].includes(text) && !detail.includes(text));
+  const own = findingsOf(judged, { machine: trouble, cause: causes })
+    // An expectation may repeat its summary among its findings.
+    .filter(({ kind, text }) => kind === "samples" || (kind === "own" && !detail.includes(text)))
+    .map(({ text }) => text);
   // Lost blocks say why nodes disagree, but not on what. Other counted causes replace the findings.
   const most = causes.length === 0 ? own.length : tallies.some(({ topic }) => topic === "lost-blocks") ? EXAMPLES : 0;
   return [{ title: `${expectation} ${how}: ${detail}`, culprits: [...causes, ...own.slice(0, most).map(shortIds)] }];

@@ -5,6 +5,7 @@ import { findWindow } from "../evidence/folds/window.ts";
 import { latencyFigures } from "../evidence/latency.ts";
 import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
 import type { RunEvent } from "../model/events.ts";
+import { isSteps } from "../model/steps.ts";
 import { isExpectationThat } from "../model/traits.ts";
 import type { Figure, Margin } from "../model/verdict.ts";
 import type { RunReport } from "../run/run-report.ts";
@@ -182,8 +183,7 @@ export function keyFigures(
 /** Returns the time that a run's steps took. Steps that didn't pass have ended early, so their time says nothing. */
 export function stepsTime({ expectations, stages }: Pick<RunReport, "expectations" | "stages">): readonly KeyFigure[] {
   const value = stages.find(({ stage }) => stage === "drive")?.ms;
-  if (value === undefined || !expectations.some(({ kind, outcome }) => kind === STEPS && outcome === "passed"))
-    return [];
+  if (value === undefined || !expectations.some((one) => isSteps(one) && one.outcome === "passed")) return [];
   return [{ id: "steps", name: "time of the steps", unit: "ms", value, text: valueText(value, "ms"), better: "lower" }];
 }
 

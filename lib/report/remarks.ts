@@ -1,3 +1,4 @@
+import { standingOf } from "../model/standing.ts";
 import type { KnownOccurrence } from "../model/verdict.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
 
@@ -18,6 +19,17 @@ export function remarksOf(expectations: readonly JudgedExpectation[]): readonly 
     ...expectations.flatMap(({ expectation, warnings = [] }) =>
       warnings.map(({ text }): Remark => ({ kind: "warning", expectation, text })),
     ),
+  ];
+}
+
+/** The remarks of a run, and its checks that examined nothing. */
+export type Caveats = readonly (Omit<Remark, "kind"> & { readonly kind: Remark["kind"] | "not judged" })[];
+
+export function caveatsOf(expectations: readonly JudgedExpectation[]): Caveats {
+  const unjudged = expectations.filter((one) => standingOf(one) === "not judged");
+  return [
+    ...remarksOf(expectations),
+    ...unjudged.map(({ expectation, summary }) => ({ kind: "not judged", expectation, text: summary }) as const),
   ];
 }
 

@@ -1,13 +1,14 @@
 import { tight } from "../diagnosis/margin.ts";
 import { few } from "../diagnosis/words.ts";
-import { foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
+import { excuseText, foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
 import { failedStep } from "../evidence/folds/steps.ts";
+import { findingsOf } from "../model/details.ts";
 import type { RunEvent } from "../model/events.ts";
 import { type Standing, standingOf } from "../model/standing.ts";
 import { isSteps } from "../model/steps.ts";
 import { isExpectationThat } from "../model/traits.ts";
+import type { Detail } from "../model/verdict.ts";
 import type { Place } from "../plan/call-site.ts";
-import { sourceSuffix } from "../run/own-error-text.ts";
 import type { ReportedError, RunReport } from "../run/run-report.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
 import { messageLines } from "./error-text.ts";
@@ -88,53 +89,56 @@ function rowOf(judged: JudgedExpectation): Row {
     name,
     outcome,
     judged,
-    text: isRaw ? limits.map(limitSentence).join("; ") : inWords(judged.summary, judged),
+    text: isRaw ? limits.map(limitSentence).join("; ") : summaryOf(judged).first,
   };
 }
 
 /** Names the limits that broke, or else what the expectation found. */
 function headlineOf(judged: JudgedExpectation): string {
   const broken = judged.outcome === "failed" ? brokenLimits(judged) : [];
-  if (broken.length > 0) return broken.map(limitSentence).join("; ");
-  return inWords(splitSummary(judged).first, judged);
+  return broken.length > 0 ? broken.map(limitSentence).join("; ") : summaryOf(judged).first;
 }
 
 function judgementFailure(judged: JudgedExpectation, trouble: readonly string[]): Failure {
-  const { expectation, summary, source } = judged;
+  const { expectation, source } = judged;
   const outcome = judged.outcome === "failed" ? "failed" : "inconclusive";
   const headline = headlineOf(judged);
-  const { first, quoted } = splitSummary(judged);
-  const own = judged.findings.filter((text) => !trouble.includes(text) && text !== summary);
+  const { first, quoted } = summaryOf(judged);
+  const own = findingsOf(judged, { machine: trouble })
+    .filter(({ kind, text }) => kind !== "machine" && text !== judged.summary)
+    .map((finding) => ("figure" in finding ? inWords(finding, judged) : finding.text));
   // Without findings, only the summary names the nodes.
-  const findings = (own.length > 0 ? own : [first]).map((text) => inWords(text, judged));
-  const title = `${expectation}: ${headline}`;
-  return { outcome, title, expectation, quoted, source, findings: findings.filter((text) => !headline.includes(text)) };
+  const findings = (own.length > 0 ? own : [first]).filter((text) => !headline.includes(text));
+  return { outcome, title: `${expectation}: ${headline}`, expectation, quoted, source, findings };
 }
 
-/** Replaces the subjects of thresholds by their names. */
-function inWords(text: string, judged: JudgedExpectation): string {
-  if (!isExpectationThat("limitsFigures")(judged)) return text;
-  const subjects = Object.keys(judged.figures).toSorted((a, b) => b.length - a.length);
-  return subjects.reduce((worded, id) => worded.replaceAll(id, () => labelOf(id, judged).name), text);
+/** Words a finding with the name of its figure instead of the identifier. */
+function inWords({ figure, said }: Extract<Detail, { figure: string }>, judged: JudgedExpectation): string {
+  return labelOf(figure, judged).name + said;
 }
 
 /** Splits the message of a thrown error into its first line and the rest, such as the diff of an assertion. */
-function splitMessage(text: string, source: Place | undefined): { first: string; quoted: readonly string[] } {
-  const suffix = sourceSuffix(source);
-  const message = text.endsWith(suffix) ? text.slice(0, text.length - suffix.length) : text;
+function splitMessage(message: string): { first: string; quoted: readonly string[] } {
   const [first = "", ...rest] = message.trim().split(/\r?\n/);
   const quoted = rest.filter((line) => line.trim() !== "");
   return { first: quoted.length > 0 ? first.replace(/:$/, "") : first, quoted };
 }
 
 /** A summary is one sentence, unless the judgement threw. */
-function splitSummary({ summary, source }: JudgedExpectation): ReturnType<typeof splitMessage> {
-  return source ? splitMessage(summary, source) : { first: summary, quoted: [] };
+function summaryOf(judged: JudgedExpectation): ReturnType<typeof splitMessage> {
+  const { summary, source, unplaced = summary, details = [] } = judged;
+  if (source) return splitMessage(unplaced);
+  const results = details.flatMap((one) => (one.kind === "result" ? inWords(one, judged) : [])).join("; ");
+  if (results === "" || !isExpectationThat("limitsFigures")(judged)) return { first: summary, quoted: [] };
+  return { first: details.some(({ kind }) => kind === "machine") ? excuseText(results) : results, quoted: [] };
 }
 
-function workloadResult({ workload, outcome, what, why, source }: WorkloadProblem): { row: Row; failure: Failure } {
+function workloadResult({ workload, outcome, what, why, source, unplaced = why }: WorkloadProblem): {
+  row: Row;
+  failure: Failure;
+} {
   const name = `workload ${workload}`;
-  const { first, quoted } = splitMessage(why, source);
+  const { first, quoted } = splitMessage(unplaced);
   return {
     row: { name, outcome, text: what === "failed" ? first : `${what}: ${first}` },
     failure: { outcome, title: `${name} ${what}: ${first}`, quoted, source },
@@ -150,7 +154,8 @@ function stepFailure(
   if (!step) return undefined;
   const judged = expectations.find(isSteps);
   const { nodes = step.nodes, expected = "", seen = "" } = step.ended?.failure ?? {};
-  const { first, quoted } = splitMessage(seen, undefined);
+  const { first, quoted } = splitMessage(seen);
+  const findings = judged ? findingsOf(judged, { machine: trouble }) : [];
   // A step that threw an error expects nothing but its title.
   const hasThrown = expected.endsWith(step.title);
   const facts = [
@@ -163,7 +168,7 @@ function stepFailure(
     title: `step ${step.step} failed: ${step.title}`,
     facts: facts.filter(([, text]) => text !== ""),
     quoted,
-    findings: judged?.findings.filter((text) => !trouble.includes(text)) ?? [],
+    findings: findings.filter(({ kind }) => kind !== "machine").map(({ text }) => text),
     source: step.source,
   };
 }

@@ -14,9 +14,10 @@ import {
 } from "./comparison-text.ts";
 import { escapeHtml, htmlDocument } from "./page/html.ts";
 import { printable } from "./printable.ts";
+import { caveatsOf } from "./remarks.ts";
 import { PAGE_FILE } from "./reporter.ts";
 import { STYLES } from "./result-lines.ts";
-import { paintFor, type Screen, tableText } from "./screen.ts";
+import { fit, paintFor, type Screen, tableText } from "./screen.ts";
 
 /** The key figures that the summary shows for each run: title, expectation kind, figure name and unit. */
 const HEADLINES = [
@@ -27,11 +28,13 @@ const HEADLINES = [
   ["blobs", "data-availability", "included", ""],
 ] as const;
 
-export function headlinesOf({ expectations }: RunReport): Fields {
-  return HEADLINES.flatMap(([title, kind, figure, unit]) => {
+/** Returns what a summary shows of a run besides its verdict. */
+export function highlightsOf({ expectations }: RunReport): Pick<Ended, "headlines" | "caveats"> {
+  const headlines = HEADLINES.flatMap(([title, kind, figure, unit]) => {
     const value = expectations.find((one) => one.kind === kind)?.figures[figure];
     return typeof value === "number" ? [[title, `${value}${unit}`] as const] : [];
   });
+  return { headlines, caveats: caveatsOf(expectations) };
 }
 
 /** Adds the fields to a run's name: `chaos [wallets.count=50]`. */
@@ -55,7 +58,7 @@ export function resultText(
   const { verdict, comparisons, searches, leftOut } = result;
   const compared = () => `\n${comparisonTables(comparisons)}\n${comparisonVerdict(comparisons, screen)}`;
   const parts: { readonly text: string; readonly verdict: Verdict }[] = [
-    ...(shown.lists ? [{ text: runsText(result), verdict: verdictOfRuns(result) }] : []),
+    ...(shown.lists ? [{ text: runsText(result, screen.columns()), verdict: verdictOfRuns(result) }] : []),
     ...(comparisons.length > 0 ? [{ text: compared(), verdict: outcomeOf(comparisons) }] : []),
     ...searches.map((search, i) => ({ text: shown.searches?.[i] ?? "", verdict: search.verdict })),
   ];
@@ -69,7 +72,7 @@ export function resultText(
 }
 
 /** Formats a line for each run, and the number of runs per verdict. */
-function runsText(result: CommandResult): string {
+function runsText(result: CommandResult, columns: number): string {
   const rows = result.ended.map(({ verdict, name, fields, seed, folder, headlines }) => [
     verdict,
     name,
@@ -79,7 +82,36 @@ function runsText(result: CommandResult): string {
     headlines.map((headline) => headline.join(" ")).join(", "),
   ]);
   const table = tableText(rows.some((row) => row[2] !== "") ? rows : rows.map((row) => row.toSpliced(2, 1)));
-  return `${table}${runCounts(result).join(", ")}\n`;
+  const caveats = caveatGroups(result).map(({ label, items }) => {
+    const names = printable(items.map(({ expectation }) => expectation));
+    return `${fit(`${label}: ${[...new Set(names)].join(", ")}`, columns)}\n`;
+  });
+  return `${table}${caveats.join("")}${runCounts(result).join(", ")}\n`;
+}
+
+const CAVEAT_LABELS = [
+  ["known", "known faults"],
+  ["warning", "warnings"],
+  ["not judged", "checks not judged"],
+] as const;
+
+/** Groups the caveats of all runs by their kind. The label counts the runs that have one. */
+function caveatGroups({ ended }: CommandResult) {
+  return CAVEAT_LABELS.flatMap(([kind, label]) => {
+    const items = ended.flatMap((run) =>
+      run.caveats.filter((one) => one.kind === kind).map((one) => ({ ...one, run })),
+    );
+    const runs = new Set(items.map(({ run }) => run)).size;
+    return runs === 0 ? [] : [{ label: `${label} in ${counted(runs, "run")}`, items }];
+  });
+}
+
+/** Lists each caveat once, with the scenarios that have it. */
+function caveatsHtml({ label, items }: ReturnType<typeof caveatGroups>[number]): string {
+  const lines = [...Map.groupBy(items, ({ expectation, text }) => `${expectation}: ${text}`)].map(
+    ([text, same]) => `${text} (${[...new Set(same.map(({ run }) => run.name))].join(", ")})`,
+  );
+  return listHtml(label.charAt(0).toUpperCase() + label.slice(1), lines);
 }
 
 function runCounts({ ended, planned, absent, unfinished, stoppedBy }: CommandResult): string[] {
@@ -146,6 +178,7 @@ export function summaryHtml(result: CommandResult, folder: string): string {
       (one) =>
         `<h2>${stateHtml(one.verdict)} search ${escapeHtml(one.name)}</h2>${itemsHtml([one.why, ...one.failures])}`,
     ),
+    ...caveatGroups(result).map(caveatsHtml),
     listHtml(
       "Left out",
       leftOut.map(({ path, why }) => `${path}: ${why}`),

@@ -12,6 +12,8 @@ export interface WorkloadProblem {
   readonly why: string;
   /** The place in the user's file at which it threw. */
   readonly source?: Place | undefined;
+  /** `why` without that place. */
+  readonly unplaced?: string | undefined;
 }
 
 /** Returns the workloads that went wrong, unless a failed step or an error of the run says the same. */
@@ -29,7 +31,9 @@ export function workloadProblems(
   // The run is inconclusive despite such an error only if the machine may have caused it.
   const outcome = verdict === "inconclusive" ? verdict : "failed";
   return [
-    ...thrown.map(({ workload, why, source }) => ({ workload, outcome, what: "failed", why, source }) as const),
+    ...thrown.map(
+      ({ workload, why, source, unplaced }) => ({ workload, outcome, what: "failed", why, source, unplaced }) as const,
+    ),
     // A run that broke off before its judgement cancels all its workloads.
     ...(expectations.length > 0 ? events.flatMap(unfinishedWork) : []),
   ];

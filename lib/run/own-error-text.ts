@@ -11,20 +11,14 @@ const OWN = insideExecutable() ? null : fileURLToPath(new URL("..", import.meta.
  * Describes an error from a custom workload or expectation, with the file and line that threw it if the stack shows
  * them.
  */
-export function ownErrorText(thrown: unknown): string {
-  return errorText(thrown) + sourceSuffix(ownErrorPlace(thrown).source);
+export function ownError(thrown: unknown, intro = ""): { text: string; source?: Place; unplaced?: string } {
+  const unplaced = intro + errorText(thrown);
+  const source = thrown instanceof Error && !(thrown instanceof CodedError) && userPlace(String(thrown.stack));
+  return source ? { text: unplaced + sourceSuffix(source), source, unplaced } : { text: unplaced };
 }
 
-/** Returns the end of an error's text that names its place. */
-export function sourceSuffix(source: Place | undefined): string {
+function sourceSuffix(source: Place | undefined): string {
   return source ? ` (${source.file}:${source.line})` : "";
-}
-
-/** Returns the place in the user's code that threw an error, as a field for its event. */
-export function ownErrorPlace(thrown: unknown): { readonly source?: Place } {
-  if (!(thrown instanceof Error) || thrown instanceof CodedError) return {};
-  const source = userPlace(String(thrown.stack));
-  return source ? { source } : {};
 }
 
 /** Returns the innermost frame of a stack that is in the user's own files. */

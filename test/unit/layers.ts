@@ -98,6 +98,7 @@ export const LAYERS: readonly Layer[] = [
       "@opentelemetry/exporter-trace-otlp-proto",
       "@opentelemetry/resources",
       "@opentelemetry/sdk-trace",
+      "valibot",
       "prom-client",
       "uplot",
     ],

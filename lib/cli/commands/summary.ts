@@ -9,7 +9,7 @@ import type { RunEvent } from "../../model/events.ts";
 import { commandResult, countRuns, type Ended } from "../../report/command-result.ts";
 import { printable } from "../../report/printable.ts";
 import { shortPath } from "../../report/result-lines.ts";
-import { headlinesOf, labelled, resultText, summaryHtml } from "../../report/summary.ts";
+import { highlightsOf, labelled, resultText, summaryHtml } from "../../report/summary.ts";
 import { WATCHED_EVENTS } from "../../report/watched-run.ts";
 import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
@@ -93,5 +93,5 @@ function reported({ folder, title, fields = [], command }: Listed, reporting: Re
   }
   reporter.end({ ...report, name: labelled(name, fields) });
   const again = command ?? lock.environment.command ?? "";
-  return { name, verdict, why, seed, folder, fields, command: again, headlines: headlinesOf(report) };
+  return { name, verdict, why, seed, folder, fields, command: again, ...highlightsOf(report) };
 }

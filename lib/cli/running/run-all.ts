@@ -11,7 +11,7 @@ import { renderError } from "../../report/error-text.ts";
 import type { PageServer } from "../../report/page/server.ts";
 import { printable } from "../../report/printable.ts";
 import type { Reporter } from "../../report/reporter.ts";
-import { headlinesOf, labelled, resultText } from "../../report/summary.ts";
+import { highlightsOf, labelled, resultText } from "../../report/summary.ts";
 import type { RunReport } from "../../run/run-report.ts";
 import { type Parts, type RunPlace, type StartedRun, type StartOptions, startRun } from "../../run/start.ts";
 import { isCi } from "../ci.ts";
@@ -193,7 +193,7 @@ function finished(run: PreparedRun, report: RunReport, folder: string, call: Cal
   const { fields = [] } = run;
   const { name, verdict, why, seed } = report;
   const command = commandOf(run, call);
-  return { name, verdict, why, seed, folder, fields, command, headlines: headlinesOf(report) };
+  return { name, verdict, why, seed, folder, fields, command, ...highlightsOf(report) };
 }
 
 async function runHere(run: PreparedRun, call: Call): Promise<Ended> {

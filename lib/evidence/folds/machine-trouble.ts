@@ -1,4 +1,5 @@
 import { largest } from "../../core/statistics/extremes.ts";
+import { withFirst } from "../../model/details.ts";
 import type { EventOf, RunEvent } from "../../model/events.ts";
 import type { Judgement } from "../../model/verdict.ts";
 import { seconds } from "../text.ts";
@@ -44,8 +45,15 @@ export function foldMachineTrouble(events: readonly RunEvent[], last?: RunEvent)
 /** Turns a failure that the machine may have caused into an inconclusive judgement. A pass still counts. */
 export function excused(judgement: Judgement, trouble: readonly string[]): Judgement {
   if (judgement.outcome !== "failed" || trouble.length === 0) return judgement;
-  const summary = `the machine may have caused this: ${judgement.summary}`;
-  return { ...judgement, outcome: "inconclusive", summary, findings: [...trouble, ...judgement.findings] };
+  return withFirst(
+    { ...judgement, outcome: "inconclusive", summary: excuseText(judgement.summary) },
+    "machine",
+    trouble,
+  );
+}
+
+export function excuseText(failure: string): string {
+  return `the machine may have caused this: ${failure}`;
 }
 
 function absences(events: readonly EventOf<"backend.away">[]): string[] {

@@ -26,6 +26,9 @@ export class Migration {
       case "tx.refused":
         if (event.answered !== undefined || !this.#invalid.has(event.tx)) return event;
         return { ...event, answered: !event.reason.startsWith("NR-") };
+      case "workload.ended":
+        if (!event.source || event.unplaced !== undefined) return event;
+        return { ...event, unplaced: event.why.replace(` (${event.source.file}:${event.source.line})`, "") };
       case "error":
         return withQuoted(event);
       case "blob.read":

@@ -5,7 +5,7 @@ import type { EventData } from "../../model/events.ts";
 import { hasSteps } from "../../model/steps.ts";
 import type { Workload } from "../../model/workload.ts";
 import { type EarlyEnd, untilEarlyEnd } from "../early-end.ts";
-import { ownErrorPlace, ownErrorText } from "../own-error-text.ts";
+import { ownError } from "../own-error-text.ts";
 import type { Network, Run } from "../run.ts";
 import { stepsWorkload } from "../steps.ts";
 import type { Window } from "../window.ts";
@@ -62,7 +62,8 @@ async function driveWorkloads(
       if (driving.aborted && thrown === driving.reason) return end(name, "done", "the drive ended");
       if (!running.has(name)) return;
       if (thrown instanceof CodedError) broken ??= thrown;
-      end(name, "failed", ownErrorText(thrown), ownErrorPlace(thrown));
+      const { text, ...place } = ownError(thrown);
+      end(name, "failed", text, place);
       over.abort(driveEnded());
     }
   };

@@ -11,14 +11,16 @@ import { Excuses } from "../../evidence/judgement/excuses.ts";
 import { counted } from "../../evidence/text.ts";
 import { cutShort } from "../../expectations/cut-short.ts";
 import { knownFaultsFor, withAbsentFaults } from "../../expectations/known-faults.ts";
-import { type EventSink, JudgementSchema, type RunEvent } from "../../model/events.ts";
+import { withFirst } from "../../model/details.ts";
+import type { EventSink, RunEvent } from "../../model/events.ts";
 import type { Evidence, Expectation } from "../../model/expectation.ts";
+import { JudgementSchema } from "../../model/judgement-schema.ts";
 import { lotteryOf } from "../../model/node-kind.ts";
 import { standingOf } from "../../model/standing.ts";
 import { isExpectationThat } from "../../model/traits.ts";
 import { type Judgement, type Verdict, worstVerdict } from "../../model/verdict.ts";
 import type { Place } from "../../plan/call-site.ts";
-import { ownErrorPlace, ownErrorText } from "../own-error-text.ts";
+import { ownError } from "../own-error-text.ts";
 import type { PlannedExpectation } from "../pieces.ts";
 import type { Network, Run } from "../run.ts";
 import type { Window } from "../window.ts";
@@ -30,6 +32,8 @@ export interface JudgedExpectation extends Judgement {
   readonly kind: string;
   /** The place in the user's file at which the judgement threw. */
   readonly source?: Place | undefined;
+  /** The summary without that place. */
+  readonly unplaced?: string | undefined;
 }
 
 /** Result of the stages up to the judgement. */
@@ -120,7 +124,7 @@ export function judgeAll(
 function withCulprits(judgement: Judgement, kind: string, history: () => History): Judgement {
   if (judgement.outcome === "passed") return judgement;
   const culprits = talliesOf({ ...judgement, kind }, history).flatMap((tally) => tallyText(tally, history()));
-  return culprits.length === 0 ? judgement : { ...judgement, findings: [...culprits, ...judgement.findings] };
+  return withFirst(judgement, "cause", culprits);
 }
 
 /** Copies the evidence for custom code, which may sort and change it without affecting other judgements. */
@@ -138,8 +142,8 @@ function judgeOne(expectation: Expectation, evidence: Evidence): Judgement {
     const [issue] = issues;
     throw new TypeError(`it did not return a judgement: ${v.getDotPath(issue) ?? "it"}: ${issue.message}`);
   } catch (thrown) {
-    const summary = `the judgement itself failed: ${ownErrorText(thrown)}`;
-    return { outcome: "inconclusive", summary, figures: {}, limits: {}, findings: [], ...ownErrorPlace(thrown) };
+    const { text: summary, ...place } = ownError(thrown, "the judgement itself failed: ");
+    return { outcome: "inconclusive", summary, figures: {}, limits: {}, findings: [], ...place };
   }
 }
 

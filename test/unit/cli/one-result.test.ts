@@ -11,7 +11,7 @@ import { VERDICTS_WORST_FIRST, type Verdict } from "../../../lib/model/verdict.t
 import { commandResult, countRuns } from "../../../lib/report/command-result.ts";
 import { compareRuns, type Sample } from "../../../lib/report/comparison.ts";
 import { REPORTERS } from "../../../lib/report/create.ts";
-import { resultText, summaryHtml } from "../../../lib/report/summary.ts";
+import { highlightsOf, resultText, summaryHtml } from "../../../lib/report/summary.ts";
 import type { RunReport } from "../../../lib/run/run-report.ts";
 import { scratch } from "../../support/program.ts";
 import { header, paper, report, story } from "../report/fixture.ts";
@@ -82,7 +82,7 @@ test("for any mix of verdicts, regressions, lost jobs and missing shards, all ou
       const reporter = reporting.open(header);
       for (const event of story.slice(0, 1)) reporter.event(event);
       reporter.end(run);
-      return { ...run, folder, fields: [], command: "", headlines: [] };
+      return { ...run, folder, fields: [], command: "", ...highlightsOf(run) };
     });
     const result = commandResult({ ...work, ended, planned: ended.length + countRuns(work.unfinished) });
     reporting.finish(result);

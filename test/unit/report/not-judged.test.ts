@@ -1,13 +1,18 @@
 import assert from "node:assert/strict";
 import test from "node:test";
+import { foldHistory } from "../../../lib/diagnosis/fold-history.ts";
+import { excused } from "../../../lib/evidence/folds/machine-trouble.ts";
 import { notJudged } from "../../../lib/expectations/findings.ts";
 import type { RunEvent } from "../../../lib/model/events.ts";
+import { commandResult } from "../../../lib/report/command-result.ts";
+import { reasonsFor } from "../../../lib/report/explanation.ts";
 import { createGithubReporter } from "../../../lib/report/github.ts";
 import { createJunitReporter } from "../../../lib/report/junit.ts";
 import { shownExpectations } from "../../../lib/report/page/shown-figures.ts";
 import { recheckText } from "../../../lib/report/recheck-text.ts";
 import { resultsOf } from "../../../lib/report/results.ts";
 import { heightOf } from "../../../lib/report/shorten.ts";
+import { highlightsOf, resultText, summaryHtml } from "../../../lib/report/summary.ts";
 import { verdictBlock, viewOf } from "../../../lib/report/verdict-block.ts";
 import type { RunReport } from "../../../lib/run/run-report.ts";
 import { type JudgedExpectation, verdictOf } from "../../../lib/run/stages/judge.ts";
@@ -16,6 +21,11 @@ import { event, header, paper, report } from "./fixture.ts";
 function judged(name: string, more: Partial<JudgedExpectation> = {}): JudgedExpectation {
   const judgement = { outcome: "passed", summary: "fine", figures: {}, limits: {}, findings: [] } as const;
   return { expectation: name, kind: name, ...judgement, ...more };
+}
+
+function resultOf(run: RunReport) {
+  const ended = { ...run, folder: "/runs/a", fields: [], command: "", ...highlightsOf(run) };
+  return commandResult({ ended: [ended], planned: 1 });
 }
 
 /** Returns what each output says about a run with these judgements. */
@@ -35,6 +45,7 @@ function outputsOf(expectations: readonly JudgedExpectation[], events: readonly 
   junit.progress([]);
   return {
     ...said,
+    summaryPage: summaryHtml(resultOf(run), "/runs"),
     run,
     terminal: verdictBlock(run, header, events, paper()),
     recheck: recheckText({ ...run, recorded: run, reasons: [], changed: [] }, events, viewOf(header, paper())),
@@ -45,10 +56,15 @@ function outputsOf(expectations: readonly JudgedExpectation[], events: readonly 
 const EMPTY = judged("agreement", notJudged("no block was final"));
 
 test("no output counts a check that examined nothing as passed", () => {
-  const { run, terminal, recheck, junit, jobSummary, page } = outputsOf([EMPTY, judged("steps")]);
+  const { run, terminal, recheck, junit, jobSummary, page, summaryPage } = outputsOf([EMPTY, judged("steps")]);
   assert.deepEqual([run.verdict, run.why], ["passed", "1 expectation passed, 1 not judged"]);
   for (const text of [terminal, recheck]) assert.match(text, /^ {2}- agreement +not judged: no block was final$/m);
   assert.match(junit, /errors="0" [^>]*skipped="1".*name="agreement"[^>]*><skipped message="no block was final"/s);
+  assert.match(summaryPage, /Checks not judged in 1 run<\/h2><ul><li>agreement: no block was final/);
+  assert.match(
+    resultText(resultOf(run), paper(), { lists: true }),
+    /\nchecks not judged in 1 run: agreement\n1 passed\n$/,
+  );
   assert.match(jobSummary, /Not judged: agreement\./);
   assert.deepEqual(
     page.map(({ outcome }) => outcome),
@@ -100,6 +116,19 @@ test("standing checks share lines before those that the scenario asked for, and 
     assert.ok(rowsOf(crowded) <= 32, crowded);
     assert.match(crowded, /… \d+ more warnings: nomos-run recheck /);
   }
+});
+
+test("findings are told apart by their kind, whatever words the run recorded", () => {
+  const [figure, said] = ["transaction-inclusion.inclusionP99Ms", " <= 1s: it was 2s"];
+  const details = [{ kind: "result", text: "other words", figure, said }] as const;
+  const failed = judged("thresholds", { outcome: "failed", summary: "more words", findings: ["other words"], details });
+  const late = { ...failed, ...excused(failed, ["an earlier wording of the trouble"]) };
+  const run = { verdict: "inconclusive", expectations: [late], errors: [] } as const;
+  const [failure] = resultsOf(run, []).failures;
+  assert.equal(failure?.title, "thresholds: the machine may have caused this: p99 latency <= 1s: it was 2s");
+  assert.deepEqual(failure.findings, []);
+  const history = foldHistory({ plan: header.plan, events: [], occupancy: () => 0.5 });
+  assert.deepEqual(reasonsFor(run, [], history)[0]?.culprits, []);
 });
 
 test("build servers get a workload's problem beside that of an expectation", () => {
