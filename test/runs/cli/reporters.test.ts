@@ -41,7 +41,7 @@ test("writes plain, JSON, JUnit and GitHub reports for the same run", (t) =>
     const { testsuites } = new XMLParser({ ignoreAttributes: false, attributeNamePrefix: "" }).parse(
       readFileSync(join(cwd, "report.xml"), "utf8"),
     );
-    assert.deepEqual([testsuites.tests, testsuites.failures, testsuites.errors], ["6", "1", "0"]);
+    assert.deepEqual([testsuites.tests, testsuites.failures, testsuites.errors], ["9", "1", "0"]);
     const lines = readFileSync(join(cwd, "events.ndjson"), "utf8").trimEnd().split("\n");
     const [result, ...events] = lines.map((line) => JSON.parse(line)).toReversed();
     const folder = latestRun(cwd);
