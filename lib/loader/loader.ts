@@ -12,6 +12,7 @@ import type { RefusedPlan } from "../plan/problem.ts";
 import { isTask } from "../plan/task.ts";
 import { isWrittenPlan, refusalOf, type WrittenPlan } from "../plan/written.ts";
 import { scenarioError } from "./errors.ts";
+import { type ExportedPlans, type Exports, exportedPlans, isBuilder } from "./exported-plans.ts";
 import { type ScenarioModules, scenarioModules } from "./modules.ts";
 
 /** Time limit for a scenario file's top-level code, including what it awaits. */
@@ -20,8 +21,6 @@ const LOAD_TIMEOUT_MS = 60_000;
 const ENDING = ".scenario.ts";
 /** Supported file extensions. A file without an extension is treated as JavaScript. */
 const LANGUAGES = [".ts", ".mts", ".cts", ".js", ".mjs", ".cjs", ""];
-
-type Exports = Readonly<Record<string, unknown>>;
 
 export interface LoadOptions {
   /** `FILE`, or `FILE#NAME` to select a named export. */
@@ -60,17 +59,23 @@ export async function loadScenario(options: LoadOptions): Promise<LoadedScenario
   return await file.select(file.name);
 }
 
-/** Loads every plan that a scenario file exports, the default one first. @throws as `loadScenario` */
-export async function loadScenarios(options: LoadOptions): Promise<readonly LoadedScenario[]> {
-  const { exports, select } = await openScenarioFile(options);
+/**
+ * Loads every plan that a scenario file exports, the default one first, and names the exports that it leaves out.
+ * @throws as `loadScenario`
+ */
+export async function loadScenarios(
+  options: LoadOptions,
+): Promise<{ readonly loaded: readonly LoadedScenario[] } & Pick<ExportedPlans, "leftOut">> {
+  const { exports, leftOut, select } = await openScenarioFile(options);
   const others = Object.keys(exports).filter((name) => name !== "default" && isWrittenPlan(exports[name]));
+  const hasDefault = "default" in exports && !others.some((name) => name.startsWith("default["));
   // Selecting the default export of a file without plans says what is wrong with it.
-  const names = others.length > 0 && !("default" in exports) ? others : ["default", ...others];
+  const names = others.length > 0 && !hasDefault ? others : ["default", ...others];
   const loaded: LoadedScenario[] = [];
   for (const [i, name] of names.entries()) {
     if (!names.slice(0, i).some((earlier) => exports[earlier] === exports[name])) loaded.push(await select(name));
   }
-  return loaded;
+  return { loaded, leftOut };
 }
 
 async function openScenarioFile(options: LoadOptions) {
@@ -83,9 +88,9 @@ async function openScenarioFile(options: LoadOptions) {
   }
   const path = scenarioPath(target);
   const modules = scenarioModules(options);
-  const exports = await exportsOf(path, file, modules, options);
+  const { exports, leftOut } = exportedPlans(await exportsOf(path, file, modules, options));
   const select = (chosen: string) => selected({ path, file, modules, exports }, chosen, options);
-  return { name, exports, select };
+  return { name, exports, leftOut, select };
 }
 
 async function selected(
@@ -203,10 +208,6 @@ function nearestPlan(file: string, name: string, plans: readonly string[]): stri
 function exportsText(exports: Exports): string {
   const what = Object.entries(exports).map(([name, value]) => `${name}, ${described(value)}`);
   return what.length === 0 ? "It exports nothing." : `It exports no plan, only ${what.join("; ")}.`;
-}
-
-function isBuilder(value: unknown): boolean {
-  return typeof value === "object" && value !== null && typeof (value as { build?: unknown }).build === "function";
 }
 
 function described(value: unknown): string {

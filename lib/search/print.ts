@@ -48,10 +48,18 @@ function withoutNulls(chain: NonNullable<WrittenDocument["chain"]>): JsonObject 
 }
 
 function lenderImports({ path, exported, taskPaths }: Lender): string[] {
-  const name = /^\w+$/.test(exported) ? exported : JSON.stringify(exported);
-  const binding = exported === "default" ? "original" : `{ ${name} as original }`;
+  // A plan in a list or an object has a name such as `bySize[0]`.
+  const [top = "", ...keys] = exported.endsWith("]") ? exported.replaceAll("]", "").split("[") : [exported];
+  const name = /^\w+$/.test(top) ? top : JSON.stringify(top);
+  const local = keys.length === 0 ? "original" : "plans";
+  const binding = top === "default" ? local : `{ ${name} as ${local} }`;
   const tasks = taskPaths.map((file) => `export * from ${JSON.stringify(file)};`);
-  return [`import ${binding} from ${JSON.stringify(path)};`, ...tasks];
+  const member = keys.map((key) => `[${/^(0|[1-9]\d*)$/.test(key) ? key : JSON.stringify(key)}]`).join("");
+  return [
+    `import ${binding} from ${JSON.stringify(path)};`,
+    ...tasks,
+    ...(member ? [`const original = plans${member};`] : []),
+  ];
 }
 
 /** The call names the options of custom pieces that a profile or `--set` has changed. */

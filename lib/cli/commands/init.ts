@@ -6,7 +6,7 @@ import { attempt } from "../../host/files/attempt.ts";
 import { orWriteError, writeError } from "../../host/files/disk-errors.ts";
 import { foldersAbove, makeFolder } from "../../host/files/paths.ts";
 import { DECLARATIONS_FOLDER, writeDeclarations } from "../../loader/declarations.ts";
-import { scenarioFilesIn } from "../../loader/folder.ts";
+import { folderContent } from "../../loader/folder.ts";
 import type { CommandDetail } from "../command.ts";
 import { invalidFlag, valueError } from "../refusals.ts";
 import { PIPELINES, type Pipeline } from "../setup/pipelines.ts";
@@ -36,7 +36,7 @@ export const initCommand: CommandDetail = {
     });
     const shown = (name: string) => relative(folder, join(target, name));
     // The pipeline would run the example beside the user's own scenarios.
-    const starter = pipeline && scenarioFilesIn(target).length > 0 ? [] : [[STARTER_NAME, STARTER] as const];
+    const starter = pipeline && folderContent(target).files.length > 0 ? [] : [[STARTER_NAME, STARTER] as const];
     for (const [name, content] of [...starter, ["tsconfig.json", TSCONFIG] as const]) {
       const made = await writeNew(join(target, name), content);
       output.write(made ? `wrote ${shown(name)}\n` : `kept  ${shown(name)}, which already existed\n`);

@@ -4,12 +4,14 @@ import { setImmediate } from "node:timers/promises";
 import { CodedError, errorText } from "../../core/errors.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
-import { scenarioFilesIn } from "../../loader/folder.ts";
+import { folderContent } from "../../loader/folder.ts";
 import { type LoadedScenario, type LoadOptions, loadScenario, loadScenarios, readTarget } from "../../loader/loader.ts";
 import type { Registry } from "../../model/registry.ts";
 import type { Settings } from "../../plan/choose.ts";
 import { RefusedPlan } from "../../plan/problem.ts";
 import { refusedForAll } from "../../plan/resolve.ts";
+import { printable } from "../../report/printable.ts";
+import { notesTo } from "../notes.ts";
 import { forgetOwnSecrets } from "../own-secrets.ts";
 import { SCENARIO_API } from "../scenario-api.ts";
 import { cacheFolder } from "../setup/cache-folder.ts";
@@ -105,10 +107,11 @@ export interface Target {
 }
 
 /** Returns the scenario files of a folder. Anything else stays as it is, and loading it says what is wrong with it. */
-export function targetsOf(written: string, { folder }: World): readonly Target[] {
-  const { path, name } = readTarget(written, folder);
+export function targetsOf(written: string, world: World): readonly Target[] {
+  const { path, name } = readTarget(written, world.folder);
   const isFolder = name === undefined && attempt(() => statSync(path))?.isDirectory();
-  const files = isFolder ? scenarioFilesIn(path) : [];
+  const { files, leftOut } = isFolder ? folderContent(path) : { files: [], leftOut: [] };
+  for (const one of leftOut) warnOfLeftOut(join(written, one.path), one.why, world);
   if (files.length === 0) return [{ written, isInFolder: false }];
   // A name that begins with a dash would be a flag in the command that repeats the run.
   return files.map((file) => ({ written: join(written, file).replace(/^-/, "./-"), isInFolder: true }));
@@ -122,8 +125,13 @@ export async function loadTarget(
   world: World,
 ): Promise<readonly (readonly [target: string, loaded: LoadedPlan])[]> {
   if (!isInFolder) return [[written, await loadPlanFor(written, settings, registry, world)]];
-  const all = await refusedWith(settings, registry, guarded(written, world, loadScenarios));
-  return all.map((one) => [one.name === "default" ? written : `${written}#${one.name}`, withScenario(one)]);
+  const { loaded, leftOut } = await refusedWith(settings, registry, guarded(written, world, loadScenarios));
+  for (const { name, why } of leftOut) warnOfLeftOut(`${written}#${name}`, why, world);
+  return loaded.map((one) => [one.name === "default" ? written : `${written}#${one.name}`, withScenario(one)]);
+}
+
+function warnOfLeftOut(what: string, why: string, { errors }: World): void {
+  notesTo(errors).warn(printable(`${what} isn't run, because ${why}`));
 }
 
 async function refusedWith<T>(settings: Settings, registry: Registry, loading: Promise<T>): Promise<T> {

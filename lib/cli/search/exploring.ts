@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { counted } from "../../evidence/text.ts";
-import { scenarioFilesIn } from "../../loader/folder.ts";
+import { folderContent } from "../../loader/folder.ts";
 import type { Verdict } from "../../model/verdict.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
 import { CoverageTotals, count } from "../../search/coverage.ts";
@@ -80,7 +80,7 @@ export class Exploration {
   /** Runs the scenarios that earlier searches saved. The budget doesn't cut this short, or a known failure could go unseen. */
   async runSaved(): Promise<void> {
     const { session, saved, jobs } = this.options;
-    const files = existsSync(saved) ? scenarioFilesIn(saved).map((file) => join(saved, file)) : [];
+    const files = existsSync(saved) ? folderContent(saved).files.map((file) => join(saved, file)) : [];
     const waiting = files.values();
     session.status = () => `${this.saved.size} of ${counted(files.length, "saved scenario")} run`;
     await inParallel(jobs, async () => {

@@ -133,6 +133,34 @@ test("summary joins only the shards of one command, counts other jobs, and names
     assert.match((await say("summary results")).stderr, /are shards of different commands/, flags);
     assert.ok(!existsSync(join(cwd, "results/summary.html")));
   }
+test("a folder's run has the plans in lists and behind links, and names what it leaves out", async (t) => {
+  const { cwd, run } = folderWith(t, {
+    "all/a.scenario.ts": `export const list = [${tiny("a")}]; export const named = { again: list[0], b: ${tiny("b")} };
+      export const unbuilt = scenario("u"); export const set = new Set([${tiny("s")}]);
+      export const uncalled = () => ${tiny("f")};`,
+    "all/.old/h.scenario.ts": "",
+    "all/typo.scenarios.ts": "",
+    "common/c.scenario.ts": `export default ${tiny("c", "failed")};`,
+  });
+  for (const [target, name] of [
+    ["../common/c.scenario.ts", "alias.txt"],
+    ["../common", "linked"],
+    ["../common", "twice"],
+    [".", "circle"],
+    ["gone", "broken"],
+  ] as const)
+    symlinkSync(target, join(cwd, "all", name));
+  const { code, stdout, stderr } = await run("run all");
+  assert.deepEqual([code, stdout.split("\n").at(-2)], [1, "1 failed, 2 passed"]);
+  assert.deepEqual(stderr.match(/\S+(?= isn't run)/g)?.sort(), [
+    "all/.old/h.scenario.ts",
+    "all/a.scenario.ts#set",
+    "all/a.scenario.ts#unbuilt",
+    "all/a.scenario.ts#uncalled",
+    "all/broken",
+    "all/typo.scenarios.ts",
+  ]);
+  assert.equal((await run("run all/a.scenario.ts#named[b]")).code, 0);
 });
 
 test("each run folder keeps the files that its scenario shares with an earlier one", async (t) => {
