@@ -30,7 +30,13 @@ export function errorExit(thrown: unknown): number {
 /** Tells `git bisect run` that a commit can't be judged. */
 export const BISECT_SKIP = 125;
 
-/** Keeps a refusal or an error from blaming a commit: `git bisect run` takes every other code up to 127 as bad. */
+/** Stops `git bisect run`, as every code from 128 on does. */
+export const BISECT_STOP = 128;
+
+/**
+ * Keeps a refusal or an error of the command itself from blaming a commit: `git bisect run` takes every other code up to
+ * 127 as bad. Only workers touch the commit, so the next one would fare no better.
+ */
 export function bisectExit(code: number): number {
-  return code > EXIT.failed && code < BISECT_SKIP ? BISECT_SKIP : code;
+  return code > EXIT.failed && code < BISECT_SKIP ? BISECT_STOP : code;
 }

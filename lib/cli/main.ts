@@ -23,16 +23,16 @@ const MOST_SHOWN = 100;
 
 /** Runs a command line and reports errors. Resolves with the exit code. */
 export async function main(argv: readonly string[]): Promise<number> {
+  const exit = (code: number) => (argv[0] === "bisect" ? bisectExit(code) : code);
   try {
     heedNohup();
-    const code = await inWorld(argv, processWorld());
-    return argv[0] === "bisect" ? bisectExit(code) : code;
+    return exit(await inWorld(argv, processWorld()));
   } catch (thrown) {
     // Deno throws here if it lacks permission to access the terminal and the environment.
     const refused = thrown instanceof CodedError ? thrown : permissionError(thrown);
     if (!refused) throw thrown;
     process.stderr.write(renderError(refused, { debug: false }));
-    return errorExit(refused);
+    return exit(errorExit(refused));
   }
 }
 

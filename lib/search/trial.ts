@@ -8,6 +8,8 @@ export interface Trial {
   readonly verdict: Verdict;
   readonly why: string;
   readonly failures: readonly Failure[];
+  /** The text of an error that no other commit can cure. Only `bisect` asks for it. */
+  readonly mistake?: string;
   /** Absent if no run began. */
   readonly run?: {
     /** The scenario that ran, with its schedule fixed. */
@@ -37,4 +39,11 @@ export function runsToRuleOut(rate: number, confidence = 0.95): number {
 /** Runs `jobs` copies of a loop side by side. */
 export async function inParallel(jobs: number, loop: () => Promise<void>): Promise<void> {
   await Promise.all(Array.from({ length: jobs }, loop));
+}
+
+/** Returns a rate that the true one exceeds with 90 % confidence: the lower end of Wilson's interval. */
+export function leastRate({ failed, runs }: { readonly failed: number; readonly runs: number }): number {
+  if (failed === 0) return 0;
+  const z = 1.2816;
+  return (failed + z ** 2 / 2 - z * Math.sqrt((failed * (runs - failed)) / runs + z ** 2 / 4)) / (runs + z ** 2);
 }

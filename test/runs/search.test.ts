@@ -26,6 +26,7 @@ test("explore saves the smallest form of a planted bug, runs it first next time,
   assert.equal(first.code, 1, first.stderr);
   const [found] = (JSON.parse(first.stdout) as ExploreResult).failures;
   assert.deepEqual([found?.shrunk?.to.faults, found?.shrunk?.rate], [["pause"], { failed: 1, runs: 1 }]);
+  assert.ok(Number(found?.shrunk?.rateOverSeeds.runs) > 1, "other seeds are measured too");
   assert.deepEqual(readdirSync(join(cwd, ".nomos-run")), ["latest", "runs"]);
   assert.equal(readdirSync(join(cwd, ".nomos-run/runs")).length, 2);
 
@@ -97,7 +98,24 @@ test("bisect repeats a good commit, and skips whatever neither passes nor fails"
   const good = await bisect("", "--rate", "80%");
   assert.deepEqual([good.code, good.stdout.startsWith("GOOD  2 runs passed")], [0, true]);
   assert.equal((await bisect('.sometimes("never", { fork: 9 })', "--rate", "100%")).code, 125);
-  assert.equal((await bisect(".wallets(-1)")).code, 125);
   assert.equal((await bisect(".map(() => process.exit(1))")).code, 125);
-  assert.equal((await bisect("", "--unknown")).code, 125);
+  const unbuilt = await nomosRun(t, ["bisect", writeHealthy(cwd, ""), "--node-bin", "not/built"], { cwd });
+  assert.equal(unbuilt.code, 125, unbuilt.stderr);
+});
+
+test("bisect stops git at a mistake that no commit can cure", async (t) => {
+  const cwd = scratch(t);
+  const file = writeHealthy(cwd, "");
+  const rows: readonly [RegExp, ...string[]][] = [
+    [/--rat\b/, file, "--rat", "30%"],
+    [/no such expectation/, file, "--expectation", "livenes"],
+    [/nowhere/, file, "--set", "nowhere=1"],
+    [/there is no file/, "other.scenario.ts"],
+  ];
+  for (const [says, ...words] of rows) {
+    const { code, stderr } = await nomosRun(t, ["bisect", ...words, ...SIM], { cwd });
+    assert.equal(code, 128, stderr);
+    assert.match(stderr, says);
+  }
+  assert.equal((await nomosRun(t, ["bisect", writeHealthy(cwd, ".wallets(-1)"), ...SIM], { cwd })).code, 128);
 });

@@ -6,18 +6,21 @@ import { identityOf } from "../../search/failure.ts";
 import { inParallel, runsToRuleOut, type Trial } from "../../search/trial.ts";
 import { type Arguments, readFlag } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
-import { BISECT_SKIP, EXIT, verdictExit } from "../exit-codes.ts";
+import { BISECT_SKIP, BISECT_STOP, EXIT, verdictExit } from "../exit-codes.ts";
 import { PLAN_OPTIONS } from "../planning/plan-flags.ts";
 import { OUT_OPTION } from "../recorded/run-places.ts";
 import { invalidFlag } from "../refusals.ts";
 import { readCount } from "../running/batch.ts";
+import type { Job } from "../search/protocol.ts";
 import { rowsText } from "../search/results.ts";
 import { Session } from "../search/session.ts";
+import { openSetting } from "../search/setting.ts";
+import { asError } from "../search/shrinking.ts";
 
 /** Judges one commit for `git bisect run`. Only workers load the scenario, so its code can't choose the exit code. */
 export const bisectCommand: CommandDetail = {
   options: [
-    { flags: "--rate <percent>", summary: "How often a bad commit fails the scenario; 50% by default" },
+    { flags: "--rate <percent>", summary: "The share of seeds with which a bad commit fails; 50% by default" },
     { flags: "--confidence <percent>", summary: "Probability that a bad commit is recognised; 95% by default" },
     { flags: "--expectation <name>", summary: "Count only failures of this expectation; others leave a run undecided" },
     { flags: "--jobs <n>", summary: "Make n runs at a time, at most one for each processor; 1 by default" },
@@ -39,15 +42,23 @@ export const bisectCommand: CommandDetail = {
     const failureIn = ({ failures }: Trial) =>
       failures.find(({ expectation }) => (wanted ?? expectation) === expectation);
 
+    // A wrong flag or variable must stop git, so it is refused here and not in a worker.
+    await openSetting({ flags, original: null }, world);
     await using session = new Session({ flags, original: null }, args, world);
     const trials = await repeat(
-      args.positionals[0] ?? "",
+      { type: "file", file: args.positionals[0] ?? "", bisect: { expectation: wanted } },
       { needed, jobs, isBad: (trial) => failureIn(trial) !== undefined },
       session,
     );
     const bad = trials.find(failureIn);
     const failure = bad && failureIn(bad);
     if (session.interrupts.first.aborted) return verdictExit("interrupted", session.interrupts.signal);
+    const mistake = trials.find((trial) => trial.mistake)?.mistake;
+    if (mistake !== undefined) {
+      session.finish("STOP  no commit can cure this mistake\n");
+      world.errors.write(mistake);
+      return BISECT_STOP;
+    }
     if (failure) {
       const folder = bad.run?.folder && session.shown(bad.run.folder);
       const details = rowsText(
@@ -63,9 +74,13 @@ export const bisectCommand: CommandDetail = {
     const others = trials.filter(({ verdict }) => verdict !== "passed");
     const passed = trials.length - others.length;
     if (passed >= needed) {
-      session.finish(
-        `GOOD  ${counted(passed, "run")} passed; a bad commit does that with probability ${chance((1 - rate) ** passed)}\n`,
-      );
+      const seeds = new Set(trials.flatMap(({ verdict, run }) => (verdict === "passed" ? [run?.document.seed] : [])));
+      const odds = `a bad commit does that with probability ${chance((1 - rate) ** passed)}`;
+      const how =
+        seeds.size > 1
+          ? `, each with another seed; ${odds}`
+          : ` with the seed ${printable([...seeds].join(""))}; ${odds}, unless only other seeds show its bug`;
+      session.finish(`GOOD  ${counted(passed, "run")} passed${how}\n`);
       return EXIT.passed;
     }
     const last = rowsText(
@@ -81,7 +96,7 @@ export const bisectCommand: CommandDetail = {
 
 /** Runs a file until a run is bad or ends with an error, or `needed` runs have passed. As many may be undecided. */
 async function repeat(
-  file: string,
+  job: Omit<Extract<Job, { type: "file" }>, "round">,
   { needed, jobs, isBad }: { readonly needed: number; readonly jobs: number; isBad(trial: Trial): boolean },
   session: Session,
 ): Promise<readonly Trial[]> {
@@ -92,7 +107,7 @@ async function repeat(
   session.status = () => `${trials.length - undecided} of ${counted(needed, "run")} passed`;
   await inParallel(jobs, async () => {
     while (!signal.aborted && round < needed + undecided) {
-      const trial = await session.workers.run({ type: "file", file, round: ++round }, signal, isBad);
+      const trial = await session.workers.run({ ...job, round: ++round }, signal, isBad).catch(asError);
       if (trial.verdict === "interrupted") return;
       trials.push(trial);
       undecided += Number(trial.verdict !== "passed");

@@ -16,8 +16,13 @@ export interface Setting {
 export type Job =
   | { readonly type: "document"; readonly document: WrittenDocument }
   | { readonly type: "draw"; readonly space: Space; readonly seeds: TrialSeeds }
-  /** In the simulation, each round after the first has another seed. */
-  | { readonly type: "file"; readonly file: string; readonly round: number };
+  /** Each round after the first has another seed. */
+  | { readonly type: "file"; readonly file: string; readonly round: number; readonly bisect?: BisectJob };
+
+interface BisectJob {
+  /** The only expectation whose failures count. */
+  readonly expectation: string | undefined;
+}
 
 export interface Request {
   readonly setting: Setting;

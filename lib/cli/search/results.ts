@@ -1,4 +1,5 @@
 /** The results of `explore` and `shrink`, as data and as text. */
+
 import { counted, duration, names } from "../../evidence/text.ts";
 import type { Verdict } from "../../model/verdict.ts";
 import { chance } from "../../plan/shown.ts";
@@ -8,6 +9,7 @@ import { clamp, shortIds } from "../../report/shorten.ts";
 import { neverReached, pairsOf } from "../../search/coverage.ts";
 import { identityOf } from "../../search/failure.ts";
 import type { Rate } from "../../search/shrink.ts";
+import { leastRate } from "../../search/trial.ts";
 import type { Exploration, Group } from "./exploring.ts";
 import { sizeOf, sizeText } from "./failure-file.ts";
 import type { Shrunk } from "./shrinking.ts";
@@ -36,13 +38,14 @@ const ENDS = {
   lost: "; not shrunk, because the failure didn't repeat",
 } as const;
 
-export function shrunkRows({ from, to, end, rate, rateBefore, undecided }: Shrunk): Row[] {
+export function shrunkRows({ from, to, end, rate, rateBefore, rateOverSeeds, undecided }: Shrunk): Row[] {
   const text = ({ failed, runs }: Rate) => `in ${failed} of ${counted(runs, "run")}`;
   const before = rateBefore.runs > 1 && end !== "lost" ? `; before shrinking ${text(rateBefore)}` : "";
   return [
     ["from", end === "lost" ? null : sizeText(from)],
     [end === "lost" ? "size" : "to", sizeText(to) + ENDS[end]],
-    ["fails", (rate.runs === 0 ? "not measured" : text(rate)) + before],
+    ["fails", (rate.runs === 0 ? "not measured" : `${text(rate)} with its seed`) + before],
+    ["other seeds", rate.failed === 0 ? null : seedsText(rateOverSeeds)],
     ["undecided", rate.failed === 0 ? undecided : null],
   ];
 }
@@ -189,4 +192,11 @@ function pairsText(pairs: Counts): string {
   return all.length === 0
     ? ""
     : `${all.length - missing.length} of ${all.length} pairs of kinds met in a trial${never}`;
+}
+
+function seedsText(rate: Rate): string {
+  if (rate.runs === 0) return "not measured, so the rate above holds only for this seed";
+  const counts = `${rate.failed} of ${rate.runs} failed`;
+  if (rate.failed === 0) return `${counts}, so bisect may miss this failure on another build`;
+  return `${counts}; give bisect --rate ${Math.max(1, Math.floor(100 * leastRate(rate)))}%`;
 }

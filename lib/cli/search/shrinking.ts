@@ -16,6 +16,8 @@ export interface Shrunk {
   readonly rateBefore: Rate;
   /** Measured with the written file. */
   readonly rate: Rate;
+  /** Measured with the written file and other seeds, which is what `bisect` needs. */
+  readonly rateOverSeeds: Rate;
   /** The failure's summary and the folder of a run of the written file; null if none has failed. */
   readonly shownBy: { readonly summary: string; readonly folder: string } | null;
   /** The reason of the last run that neither passed nor failed. */
@@ -31,6 +33,8 @@ export interface Means {
 
 /** In real time, this share of the budget is left for measuring the result. */
 const MEASURING_SHARE = 0.2;
+/** A simulation tries other seeds for that share of its budget, and this much longer. */
+const MEASURING_MS = 10_000;
 
 /** Shrinks a failing scenario. The file always holds the smallest form so far, so nothing is lost if the command dies. */
 export async function shrinkInto(file: FailureFile, document: WrittenDocument, means: Means): Promise<Shrunk> {
@@ -70,7 +74,13 @@ export async function shrinkInto(file: FailureFile, document: WrittenDocument, m
   doing("running the written file");
   const result =
     end === "lost" ? { rate: rateBefore, shownBy: null } : await measureFile(file, session, measuring, noted);
-  return { end, from: sizeOf(document), to: sizeOf(best), rateBefore, ...result, undecided };
+  doing("trying other seeds");
+  const last = isExact ? session.within(budgetMs * MEASURING_SHARE + MEASURING_MS) : measuring.signal;
+  const canVary = result.rate.failed > 0 && !setting.planner.resolve(best).plan.snapshot;
+  const rateOverSeeds = canVary
+    ? await measureSeeds(file, session, { ...measuring, signal: last })
+    : { failed: 0, runs: 0 };
+  return { end, from: sizeOf(document), to: sizeOf(best), rateBefore, ...result, rateOverSeeds, undecided };
 }
 
 /** The nodes' program can refuse a plan that has passed all other checks. */
@@ -97,4 +107,15 @@ async function measureFile(
     return noted(trial);
   }, options);
   return { rate, shownBy };
+}
+
+/** Runs the written file as `bisect` would. Its own seed was chosen because it fails, so that one doesn't count. */
+function measureSeeds(
+  { shown }: FailureFile,
+  session: Session,
+  options: Parameters<typeof measureRate>[1],
+): Promise<Rate> {
+  let round = 1;
+  const run = () => session.workers.run({ type: "file", file: shown, round: ++round }, options.signal).catch(asError);
+  return measureRate(run, { ...options, isExact: false });
 }

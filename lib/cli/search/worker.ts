@@ -1,4 +1,5 @@
 /** The process that makes the runs of a search, one at a time. It stays alive, because warm code runs much faster. */
+
 import { rm } from "node:fs/promises";
 import { createInterface } from "node:readline";
 import { CodedError, errorText } from "../../core/errors.ts";
@@ -6,6 +7,7 @@ import { sourcesOf } from "../../loader/kept-sources.ts";
 import type { RunEvent } from "../../model/events.ts";
 import { RefusedPlan } from "../../plan/problem.ts";
 import { type ResolvedPlan, resolve } from "../../plan/resolve.ts";
+import { renderError } from "../../report/error-text.ts";
 import { verdictOf } from "../../run/stages/judge.ts";
 import { startRun } from "../../run/start.ts";
 import { coverageOf, leavesTrialDecided } from "../../search/coverage.ts";
@@ -17,6 +19,7 @@ import { listenForInterrupts } from "../interrupts.ts";
 import { type LoadedPlan, loadPlan } from "../planning/load-plans.ts";
 import { commandLine, flagWords } from "../running/again.ts";
 import { processWorld, type World } from "../world.ts";
+import { checkExpectation, isIncurable } from "./bisect-mistakes.ts";
 import { asLine, CANCEL, type Job, REPLY_MARK, type Reply, type Request } from "./protocol.ts";
 import { type OpenSetting, openSetting } from "./setting.ts";
 
@@ -68,11 +71,13 @@ async function prepare(job: Job, setting: OpenSetting, world: World): Promise<Pr
     return { resolved: planner.resolve(document), loaded: original, refused };
   }
   const loaded = await loadPlan(job.file, world);
-  const withSeed = (seed: string) => resolve(loaded.plan, { ...settings, seed }, parts.registry);
   const given = settings.seed ?? loaded.plan.document.seed ?? settings.environment?.values.seed;
-  const first = withSeed(given ?? `${settings.drawnSeed}-${job.round}`);
-  const resolved =
-    given && job.round > 1 && setting.isSimulated(first.plan) ? withSeed(`${given}-${job.round}`) : first;
+  const first = resolve(loaded.plan, { ...settings, drawnSeed: `${settings.drawnSeed}-${job.round}` }, parts.registry);
+  // The keys of a snapshot derive from its seed.
+  const isVaried = given && job.round > 1 && !first.plan.snapshot;
+  const seed = `${first.plan.seed}-${job.round}`;
+  const resolved = isVaried ? resolve(loaded.plan, { ...settings, seed }, parts.registry) : first;
+  checkExpectation(resolved.plan, job.bisect?.expectation);
   const others = flags.filter((word) => !word.startsWith("--seed="));
   const command = commandLine(["run", job.file, ...others, ...flagWords("seed", resolved.plan.seed)], world.env);
   return { resolved, loaded, command };
@@ -85,7 +90,16 @@ async function runJob(
   world: World,
 ): Promise<Reply> {
   const { parts } = setting;
-  const { resolved, loaded, command, refused = [] } = await prepare(job, setting, world);
+  const bisect = job.type === "file" ? job.bisect : undefined;
+  let prepared: Prepared;
+  try {
+    prepared = await prepare(job, setting, world);
+  } catch (thrown) {
+    if (job.type !== "file" || !bisect || !isIncurable(thrown, job.file, world)) throw thrown;
+    const mistake = renderError(thrown, { debug: false });
+    return { trial: { verdict: "error", why: errorText(thrown), failures: [], mistake }, isSpent: true };
+  }
+  const { resolved, loaded, command, refused = [] } = prepared;
   const { plan, customs, forecast } = resolved;
   const events: RunEvent[] = [];
   const started = await startRun({
@@ -104,7 +118,13 @@ async function runJob(
   const report = await started.report;
   const judged = report.expectations.filter((one) => !leavesTrialDecided(one, customs));
   const isJudged = job.type === "draw" && report.verdict === "inconclusive" && judged.length > 0;
-  const { verdict, why } = isJudged ? verdictOf(judged, events) : report;
+  const whole = isJudged ? verdictOf(judged, events) : report;
+  // A pass says nothing about a failure that the run didn't look for.
+  const unjudged = report.expectations.find((one) => one.notJudged && one.expectation === bisect?.expectation);
+  const { verdict, why } =
+    unjudged && whole.verdict === "passed"
+      ? ({ verdict: "inconclusive", why: `${unjudged.expectation} was not judged: ${unjudged.summary}` } as const)
+      : whole;
   // The next run needn't wait for the disk. The search removes whatever is left when it ends.
   if (verdict !== "failed") void rm(started.folder, { recursive: true }).catch(() => undefined);
   const faults = fixedSchedule(plan, events);
