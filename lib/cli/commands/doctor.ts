@@ -14,14 +14,25 @@ import { argumentError } from "../refusals.ts";
 
 /** Checks what each backend needs on this machine, and how to fix what is missing. */
 export const doctorCommand: CommandDetail = {
-  options: [JSON_OPTION],
+  options: [
+    { flags: "--node-bin <file>", summary: "Instead, try what nomos-run assumes about this logos-blockchain-node" },
+    JSON_OPTION,
+  ],
   examples: [
     ["doctor", "check all backends; exits with 0 if nodes can run as local processes"],
     ["doctor compose", "check all backends; exits with 0 if nodes can run in containers"],
     ["doctor k8s --json", "the same for Kubernetes, with a trial pod, as JSON"],
+    ["doctor --node-bin ./logos-blockchain-node", "boot two nodes, and show where this build differs"],
   ],
   async run(args, world) {
     readEnvironment(world.env); // Invalid variables are refused first.
+    const node = args.value("node-bin");
+    if (node !== undefined) {
+      if (args.positionals.length > 0) throw argumentError("--node-bin checks no backend", "Leave out one of the two.");
+      // Imported on demand, because the code for real nodes is slow to load.
+      const { examineNode } = await import("../node-doctor/node-doctor.ts");
+      return await examineNode(node, outFolder(args, world), args.has("json"), world);
+    }
     const asked = doctorName(args.positionals[0]);
     if (!(BACKENDS as readonly string[]).includes(asked)) {
       throw argumentError(

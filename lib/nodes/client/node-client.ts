@@ -160,9 +160,14 @@ export class Caller {
     try {
       return { value: readAnswer(route, response.text) };
     } catch (error) {
-      const difference = this.transport.onUnknownForm && unknownForm(route, response.text);
+      const difference = unknownForm(route, response.text);
       if (difference) this.transport.onUnknownForm?.(`${method} ${route.path}`, difference);
-      throw this.malformed(route, `${errorText(error)}; received ${quote(response.text)}`);
+      // Of a route with several forms, the schema's own error names no field.
+      const problem =
+        route.answer.type === "json" && route.answer.codec.schema.type === "union" && difference
+          ? difference
+          : errorText(error);
+      throw this.malformed(route, `${problem}; received ${quote(response.text)}`);
     }
   }
 

@@ -53,7 +53,7 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
   const unknownFormOf = (node: string) => (route: string, difference: string) => {
     const build = labelOf(running.get(node) ?? first.build);
     const message = `${build} answers ${route} in an unknown form: ${difference} (asked of ${node})`;
-    const hint = "This says nothing about the node: nomos-run must learn the form. Please report it with this message.";
+    const hint = "This says nothing about the node. nomos-run doctor --node-bin FILE shows all that differs.";
     context.giveUp?.(new CodedError("NR-NODE-FORM", message, { hint }));
   };
   return {

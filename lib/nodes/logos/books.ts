@@ -66,7 +66,7 @@ export function logosBooks({ plan, dialect, chain, onFunded }: Network): ChainBo
 }
 
 /** Finds the genesis transaction, whose place in the file differs between builds. */
-function genesisOps(part: Json): v.InferOutput<typeof genesisSchema>["mantle_tx"]["ops"] {
+export function genesisOps(part: Json): v.InferOutput<typeof genesisSchema>["mantle_tx"]["ops"] {
   if (typeof part !== "object" || part === null) return [];
   const parsed = v.safeParse(genesisSchema, part);
   return parsed.success ? parsed.output.mantle_tx.ops : Object.values(part).flatMap(genesisOps);

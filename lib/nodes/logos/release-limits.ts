@@ -39,7 +39,7 @@ export function releaseLimits(
 function untriedWarnings({ treatedAs }: Pick<LogosProgram, "treatedAs">, release: string): Objection[] {
   if (treatedAs === undefined) return [];
   const message = `${release} is untried: it accepts the files of ${treatedAs}, so the run treats it like that release`;
-  return [unsupported("nodeKind", message, "If the run fails, first check whether the release has changed its rules.")];
+  return [unsupported("nodeKind", message, "nomos-run doctor --node-bin FILE shows where it differs.")];
 }
 
 function inscriptionObjections({ workloads }: Plan, release: string): Objection[] {

@@ -1,10 +1,12 @@
+import { isChanged } from "../command/formats.ts";
 import { transactionBytes } from "./hashes.ts";
 import type { Operation, Transaction } from "./types.ts";
 
 /** Each operation's gas and proof size in bytes. These figures reproduce the fees in the recordings. */
 const COSTS: Record<Operation["opcode"], { gas: number; proof: number }> = {
-  0: { gas: 590, proof: 128 },
+  0: { gas: isChanged("cheaper-transfer") ? 500 : 590, proof: 128 },
   17: { gas: 56, proof: 64 },
+  18: { gas: 590, proof: 128 },
   32: { gas: 646, proof: 192 },
 };
 

@@ -1,3 +1,4 @@
+import { isChanged } from "../command/formats.ts";
 import { hasForks, isSince, noteField } from "../command/version.ts";
 import { fromHex, hash, text, u8, u32, u64, ZERO } from "../crypto/bytes.ts";
 import { fromLittleEndian, toLittleEndianHex } from "../crypto/keys.ts";
@@ -29,6 +30,16 @@ export function payloadBytes({ opcode, payload }: Operation): Buffer {
       const { channel_id, parent, signer } = payload;
       return Buffer.concat([fromHex(channel_id), u32(content.length), content, fromHex(parent), fromHex(signer)]);
     }
+    case 18: {
+      const { channel_id, inputs, metadata } = payload;
+      return Buffer.concat([
+        fromHex(channel_id),
+        u8(inputs.length),
+        ...inputs.map(fromHex),
+        u32(metadata.length),
+        Buffer.from(metadata),
+      ]);
+    }
     case 32: {
       const { locators, provider_id, zk_id } = payload;
       return Buffer.concat([u8(0), locatorBytes(locators), fromHex(provider_id + zk_id + payload[noteField()])]);
@@ -43,8 +54,13 @@ export const transactionBytes = (ops: Operation[], digest = fork.digest): Buffer
     ...ops.flatMap((op) => [u8(op.opcode), payloadBytes(op)]),
   ]);
 
+const isGenesis = ([first]: Operation[]) => first?.opcode === 0 && first.payload.inputs.length === 0;
+
 export const transactionHash = (ops: Operation[], digest?: string): string =>
-  hash(text("MANTLE_TXHASH_V1"), transactionBytes(ops, digest));
+  hash(
+    text(isChanged("transaction-id") && !isGenesis(ops) ? "OTHER" : "MANTLE_TXHASH_V1"),
+    transactionBytes(ops, digest),
+  );
 
 /** Returns the Merkle root of the transactions, padded with zeros to a power of two. */
 function transactionRoot(hashes: string[]): string {
@@ -71,7 +87,7 @@ export const declarationId = ({ payload }: Declaration): string =>
 export function headerId(header: Omit<Header, "id">): string {
   const { voucher_cm, entropy_contribution, proof, leader_key } = header.proof_of_leadership;
   return hash(
-    text("BLOCK_ID_V1"),
+    text(isChanged("block-id") ? "OTHER" : "BLOCK_ID_V1"),
     isSince("0.3.1") ? Buffer.alloc(0) : u8(1),
     fromHex(header.parent_block),
     u64(header.slot),
@@ -79,7 +95,7 @@ export function headerId(header: Omit<Header, "id">): string {
   );
 }
 
-const NOTE_PREFIX = absorb(EMPTY, fromLittleEndian(text("NOTE_ID_V1")));
+const NOTE_PREFIX = absorb(EMPTY, fromLittleEndian(text(isChanged("note-id") ? "OTHER" : "NOTE_ID_V1")));
 
 /** Returns the ids of the notes that a transfer creates. */
 export function noteIds(transfer: Operation & { payload: { outputs: Output[] } }): string[] {

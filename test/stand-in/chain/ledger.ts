@@ -65,7 +65,11 @@ export class Ledger {
         const note = this.notes.get(input);
         if (!note || spent.has(input)) return "InvalidNote";
         spent.add(input);
-        balance += note.value;
+        if (op.opcode === 0) balance += note.value;
+      }
+      if (op.opcode === 18) {
+        if (!channels.has(op.payload.channel_id) && !this.channels.has(op.payload.channel_id)) return "ChannelNotFound";
+        continue;
       }
       for (const output of op.payload.outputs) balance -= output.value;
       made.push(...newNotes(op));

@@ -10,6 +10,11 @@ interface Inscription {
   payload: { channel_id: string; inscription: string; parent: string; signer: string };
 }
 
+interface Deposit {
+  opcode: 18;
+  payload: { channel_id: string; inputs: string[]; metadata: number[] };
+}
+
 export interface Declaration {
   opcode: 32;
   payload: {
@@ -27,7 +32,7 @@ export interface Output {
   pk: string;
 }
 
-export type Operation = Transfer | Inscription | Declaration;
+export type Operation = Transfer | Inscription | Deposit | Declaration;
 
 export interface ZkSignature {
   pi_a: string;

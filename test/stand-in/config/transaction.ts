@@ -20,6 +20,7 @@ export const provider = {
 const PAYLOADS: Record<number, Decoder<unknown>> = {
   0: struct({ inputs: list(fieldElement), outputs: list(output) }),
   17: struct({ channel_id: hex(), inscription: bytes, parent: hex(), signer: hex() }),
+  18: struct({ channel_id: hex(), inputs: list(fieldElement), metadata: list(u8) }),
   32: (value, place) => struct({ ...provider, [noteField()]: fieldElement })(value, place),
 };
 

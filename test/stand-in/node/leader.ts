@@ -1,5 +1,6 @@
 import { buildBlock } from "../chain/build.ts";
 import { draw } from "../chain/lottery.ts";
+import { isChanged } from "../command/formats.ts";
 import type { Node } from "./node.ts";
 
 const TARGET = "logos_blockchain_chain_leader_service";
@@ -42,7 +43,10 @@ function propose(node: Node, slot: number, note: string): void {
   for (const { hash } of removed) log.debug("chain::service", `removed transaction ${hash}`);
   const block = buildBlock(chain.tip, slot, note, chosen);
   const counts = `${chosen.length} transactions (${removed.length} removed)`;
-  log.info(TARGET, `proposed block HeaderId(${block.header.id}) with ${counts}`);
+  log.info(
+    TARGET,
+    `${isChanged("proposal-line") ? "made" : "proposed"} block HeaderId(${block.header.id}) with ${counts}`,
+  );
   const reason = chain.add(block);
   if (reason) return log.error(TARGET, `failed to add the own block: ${reason}`);
   node.peers.broadcast({ type: "block", block });
