@@ -71,6 +71,12 @@ const ROWS: Readonly<Record<string, Row>> = {
     inconclusive: { run: runs.quiet, says: /no second program was seen running/ },
     tighter: { set: "minAccepted", value: "1000", to: "inconclusive" },
   },
+  "chain-rules": {
+    passes: { run: runs.healthy, says: /^\d+ status reports, .* keep the rules/ },
+    fails: { run: runs.hasty, says: /^(validator-2) had its last final block \d+ blocks? below its tip/ },
+    inconclusive: "it is not judged instead",
+    tighter: "it has no limit",
+  },
   "clean-stop": {
     passes: { run: runs.healthy, says: /^\d+ clean stops, 5 at the end/ },
     fails: { run: runs.healthy, options: { withinMs: 100 }, says: /^(\w+-\d) took 150ms to stop after SIGTERM at \d/ },
@@ -137,6 +143,12 @@ const ROWS: Readonly<Record<string, Row>> = {
     fails: { run: runs.notRecovered, says: /^(validator-3) stayed at height \d+ while others reached \d+/ },
     inconclusive: { run: runs.cutShort, says: /nothing to judge/ },
     tighter: { set: "withinMs", value: "1s", to: "failed" },
+  },
+  leadership: {
+    passes: { run: runs.healthy, says: /^all 5 nodes with stake made blocks/ },
+    fails: { run: runs.leaderless, says: /^(validator-2) made no block after its start/ },
+    inconclusive: "it is not judged instead",
+    tighter: "it has no limit",
   },
   ledger: {
     passes: { run: runs.healthy, says: /blocks with \d+ transactions replayed, and \d+ answers of 5 nodes/ },

@@ -75,6 +75,12 @@ export const quiet = simulated("quiet", (written) =>
   written.topologyWith((t) => t.networkFull().validators(3)).withRunDuration("20s"),
 );
 
+/** validator-2 follows the chain, but makes no block. */
+export const leaderless = simulated("leaderless", misbehave(2, { kind: "stop-leading" }));
+
+/** validator-2 finalises each block too soon. */
+export const hasty = simulated("hasty", misbehave(2, { kind: "misplace-final-block", by: -1 }));
+
 /** Steps that wait for this many peers, of which there is one. */
 const awaitingPeers = (count: number) =>
   simulated("stepped", (written) =>

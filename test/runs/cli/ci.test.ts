@@ -133,6 +133,8 @@ test("summary joins only the shards of one command, counts other jobs, and names
     assert.match((await say("summary results")).stderr, /are shards of different commands/, flags);
     assert.ok(!existsSync(join(cwd, "results/summary.html")));
   }
+});
+
 test("a folder's run has the plans in lists and behind links, and names what it leaves out", async (t) => {
   const { cwd, run } = folderWith(t, {
     "all/a.scenario.ts": `export const list = [${tiny("a")}]; export const named = { again: list[0], b: ${tiny("b")} };
