@@ -7,6 +7,7 @@ import { EXPORTED, LISTEN_PLACEHOLDER } from "../../kubernetes/supervisor/export
 import { differenceFrom } from "../../kubernetes/supervisor/shared-text.ts";
 import type { DeployContext } from "../../model/deployer.ts";
 import type { PreparedNodes, RenderedFile } from "../../model/node-program.ts";
+import { patched } from "../../model/pod-patch.ts";
 import { chainStartAfter } from "../managed/chain-start.ts";
 import { bootOf, IN_PODS } from "./boot.ts";
 import { chartOf } from "./helm-release.ts";
@@ -21,7 +22,6 @@ import {
   serviceOf,
   statefulSetOf,
 } from "./objects.ts";
-import { patched } from "./pod-template.ts";
 import { podSettings, releaseNames } from "./settings.ts";
 
 /** Placeholders that are replaced with Helm template expressions after the objects are serialised. */

@@ -12,6 +12,7 @@ import type { CheckContext } from "./context.ts";
 import { checkExpectations, checkNoChain, planWarnings } from "./expectations.ts";
 import { tooManyHops } from "./late-blocks.ts";
 import { checkBackendSize } from "./network.ts";
+import { checkPodTemplate } from "./pod-template.ts";
 import { checkPrograms } from "./programs.ts";
 import { checkPlan, checkUnicode, checkUrlPasswords } from "./resolved.ts";
 import { checkServices } from "./services.ts";
@@ -49,6 +50,7 @@ export function checkAll(
   if (wrong.sound("deployer", "nodeKind", "programs")) find(checkPrograms(context));
   if (wrong.sound("deployer", "topology")) find(checkBackendSize(context));
   if (wrong.sound("deployer", "topology", "services")) find(checkServices(context));
+  find(checkPodTemplate(context));
   find(checkSetup(context));
   find(checkUrlPasswords(plan));
   find(checkUnicode(context));

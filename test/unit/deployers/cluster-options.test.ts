@@ -6,6 +6,7 @@ import { podTemplateOf } from "../../../lib/deployers/kubernetes/objects.ts";
 import { runnerResources } from "../../../lib/deployers/kubernetes/runner-objects.ts";
 import { checkAddress, podSettings } from "../../../lib/deployers/kubernetes/settings.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
+import { patched } from "../../../lib/model/pod-patch.ts";
 import { readEnvironment } from "../../../lib/plan/environment.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
 import { leftovers } from "../../../lib/run/inventory.ts";
@@ -45,6 +46,34 @@ test("a pod takes the user's patch and its image's processor, but keeps the run'
   assert.deepEqual([spec?.nodeSelector, spec?.topologySpreadConstraints], [image.machines, undefined]);
 });
 
+test("each list of a pod merges by its own key, and $patch deletes or replaces", () => {
+  const keys = {
+    topologySpreadConstraints: "topologyKey",
+    ports: "containerPort",
+    hostAliases: "ip",
+    volumeDevices: "devicePath",
+    volumeMounts: "mountPath",
+    env: "name",
+  };
+  for (const [list, key] of Object.entries(keys)) {
+    const item = (id: number, more = {}) => ({ name: "same", [key]: id, ...more });
+    const after = (...patch: object[]) => patched({ [list]: [item(1, { old: 1 }), item(2)] }, { [list]: patch });
+    assert.deepEqual(after(item(3, { no: null }), item(1, { new: 1 })), {
+      [list]: [item(1, { old: 1, new: 1 }), item(2), item(3)],
+    });
+    assert.deepEqual(after(item(1, { $patch: "delete" }), item(9, { $patch: "delete" })), { [list]: [item(2)] });
+    assert.deepEqual(after({ $patch: "replace" }, item(1)), { [list]: [item(1)] });
+  }
+  const base = { claims: [{ name: "a" }], a: { x: 1 }, b: { x: 1 }, c: { x: 1, y: 1 } };
+  const patch = {
+    claims: [{ name: "b" }],
+    a: { $patch: "replace", y: 2 },
+    b: { $patch: "delete" },
+    c: { $retainKeys: ["y"] },
+  };
+  assert.deepEqual(patched(base, patch), { claims: [{ name: "b" }], a: { y: 2 }, c: { y: 1 } });
+});
+
 test("--set reaches the cluster options that a plan lacks, and wrong values are refused", async () => {
   assert.equal(planOf({}).kubernetes?.runner, undefined);
   const { kubernetes } = planOf({ runner: { memory: "4GiB", keep: "1h" } }, "kubernetes.runner.deadlineMs=2m");
@@ -55,6 +84,10 @@ test("--set reaches the cluster options that a plan lacks, and wrong values are 
     [/has no option "ram"/, { runner: { ram: 1 } }],
     [/runner/, { runner: null }],
     [/labels/, { podTemplate: { labels: {} } }],
+    [/containers\[0\] has no name/, { podTemplate: { spec: { containers: [{ image: "x" }] } } }],
+    [/\$patch: "drop", which isn't supported/, { podTemplate: { spec: { securityContext: { $patch: "drop" } } } }],
+    [/replaced as a whole/, { podTemplate: { spec: { tolerations: [{ key: "a", $patch: "delete" }] } } }],
+    [/removes the container node/, { podTemplate: { spec: { containers: [{ name: "node", $patch: "delete" }] } } }],
   ];
   for (const [says, options, ...sets] of rows)
     assert.match((await problemsOf("", () => planOf(options, ...sets))).join(), says);
