@@ -8,6 +8,7 @@ import type { SignAhead } from "../model/sign-ahead.ts";
 import { nearestOrAll } from "../plan/nearest.ts";
 import { isPlainObject } from "../plan/read.ts";
 import { shown } from "../plan/shown.ts";
+import { guardListeners } from "./own-listeners.ts";
 import type { Network, Run } from "./run.ts";
 import { runningKind } from "./running-kind.ts";
 import { prometheusAt } from "./telemetry/prometheus.ts";
@@ -29,6 +30,7 @@ export function contextFor(
   const own = [...plan.workloads, ...plan.expectations].filter(({ name }) => name === piece);
   const declared = own.flatMap(({ metrics }) => metrics ?? []);
   const custom = own.every((each) => each.custom) && !isSteps;
+  const isWorkload = plan.workloads.some(({ name }) => name === piece);
   const queryUrl = plan.observability?.metricsQueryUrl;
   let shell: RunContext["$"] | undefined;
   return {
@@ -40,8 +42,7 @@ export function contextFor(
     wallAtStart: run.wallAtStart,
     chainStart,
     driveEnds,
-    cluster,
-    feed,
+    ...(custom ? guardListeners(network, { name: piece, isWorkload }, recorder) : { cluster, feed }),
     health,
     wallets,
     signal,

@@ -203,3 +203,22 @@ test("the runner abandons a workload that ignores its abort signal", async () =>
   assert.equal(report.verdict, "inconclusive");
   assert.match(report.why, /^workload deaf was abandoned/);
 });
+
+test("a listener that throws fails its own workload, and no node gets the blame", async () => {
+  const fail = () => assert.fail("a typo");
+  const listeners: readonly ((ctx: RunContext) => unknown)[] = [
+    ({ feed }) => feed.subscribe(fail),
+    ({ cluster, signal }) => {
+      cluster.onEnd(fail);
+      return cluster.control.restart("validator-1", signal);
+    },
+  ];
+  for (const listen of listeners) {
+    const start = async (ctx: RunContext) => void (await listen(ctx));
+    const plan = own().enableNodeControl().withWorkload({ name: "deaf", start }).build();
+    const { report, events } = await simulate(plan, { seed: "deaf" });
+    assert.equal(report.verdict, "failed");
+    assert.match(report.why, /^workload deaf failed: its listener threw: .*a typo[^;]*$/);
+    assert.equal(events.filter((event) => event.type === "workload.ended" && event.outcome === "failed").length, 1);
+  }
+});
