@@ -68,7 +68,8 @@ export async function loadScenarios(
 ): Promise<{ readonly loaded: readonly LoadedScenario[] } & Pick<ExportedPlans, "leftOut">> {
   const { exports, leftOut, select } = await openScenarioFile(options);
   const others = Object.keys(exports).filter((name) => name !== "default" && isWrittenPlan(exports[name]));
-  const hasDefault = "default" in exports && !others.some((name) => name.startsWith("default["));
+  const listed = Object.values(exportedPlans({ list: exports["default"] }).exports).slice(1);
+  const hasDefault = "default" in exports && !listed.some(isWrittenPlan);
   // Selecting the default export of a file without plans says what is wrong with it.
   const names = others.length > 0 && !hasDefault ? others : ["default", ...others];
   const loaded: LoadedScenario[] = [];

@@ -1,10 +1,12 @@
 import { sourcesOf } from "../../loader/kept-sources.ts";
 import { allRefused, RefusedPlan } from "../../plan/problem.ts";
 import { resolve } from "../../plan/resolve.ts";
+import type { LeftOut } from "../../report/command-result.ts";
+import { printable } from "../../report/printable.ts";
 import type { Parts } from "../../run/start.ts";
 import { type Arguments, readArguments, readFlag } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
-import { notes } from "../notes.ts";
+import { notes, notesTo } from "../notes.ts";
 import { ownSecrets } from "../own-secrets.ts";
 import { IS_CHILD } from "../planning/idle-variables.ts";
 import { type LoadedPlan, loadTarget, type Target, targetsOf } from "../planning/load-plans.ts";
@@ -20,7 +22,7 @@ import { forgetLastSuccess, type OwedRun, readLastFailed } from "../running/last
 import type { PreparedRun } from "../running/prepared-run.ts";
 import { forgetReports } from "../running/reporting.ts";
 import { runAll } from "../running/run-all.ts";
-import { RUN_OPTIONS, runSettings } from "../running/run-flags.ts";
+import { RUN_OPTIONS, readReporters, runSettings } from "../running/run-flags.ts";
 import { readShard, takeShard } from "../running/shard.ts";
 import { forgetShardRecord } from "../running/shard-record.ts";
 import type { World } from "../world.ts";
@@ -48,6 +50,7 @@ export const runCommand: CommandDetail = {
     // With --jobs, the parent keeps the record of the command.
     const isChild = world.env[IS_CHILD] !== undefined;
     if (!isChild && !args.has("last-failed") && args.positionals.length > 0) forgetLastSuccess(outFolder(args, world));
+    if (args.positionals.length > 0) forgetReports(readReporters(args.values("reporter"), world));
     const part = readShard(args);
     if (part && !args.has("last-failed")) forgetShardRecord(outFolder(args, world), part);
     const how = runSettings(args, world);
@@ -64,7 +67,9 @@ export const runCommand: CommandDetail = {
     // With one run on each side, another seed would add noise that nothing can measure.
     const drawnSeed = batch.times === 1 ? baseline?.seed : undefined;
     // Plan everything before the first run starts, so that invalid plans are refused before anything happens.
-    const prepared = (await allOrRefused(calls, (call) => prepare(call, { ...batch, drawnSeed }, parts, world))).flat();
+    const leftOut: LeftOut[] = [];
+    const planCall = (call: Call) => prepare(call, { ...batch, drawnSeed, leftOut }, parts, world);
+    const prepared = (await allOrRefused(calls, planCall)).flat();
     baseline?.check(
       prepared.map(({ resolved }) => resolved.plan.name),
       part !== undefined,
@@ -73,7 +78,7 @@ export const runCommand: CommandDetail = {
       ? takeShard(prepared, batch.times, part, world.folder)
       : { runs: prepared, shard: undefined };
     if (runs.length === 0) notes.info(`shard ${args.value("shard")} has no runs: the other shards make them all`);
-    return runAll(runs, how, parts, world, isChild ? undefined : { ...batch, shard, baseline });
+    return runAll(runs, how, parts, world, isChild ? undefined : { ...batch, shard, baseline, leftOut });
   },
 };
 
@@ -105,7 +110,7 @@ function failedCalls(args: Arguments, out: string): readonly Call[] {
 
 async function prepare(
   { args, fields, title, rounds }: Call,
-  { cells, drawnSeed }: Batch & { readonly drawnSeed: string | undefined },
+  { cells, drawnSeed, leftOut }: Batch & { readonly drawnSeed: string | undefined; readonly leftOut: LeftOut[] },
   { registry }: Parts,
   world: World,
 ): Promise<readonly PreparedRun[]> {
@@ -137,8 +142,13 @@ async function prepare(
       };
     });
   };
-  const files = args.positionals.flatMap((written) => targetsOf(written, world));
-  const planFile = async (file: Target) => allOrRefused(await loadTarget(file, settings, registry, world), planCells);
+  const leave = (one: LeftOut) => {
+    leftOut.push(one);
+    notesTo(world.errors).warn(printable(`${one.path} isn't run, because ${one.why}`));
+  };
+  const files = args.positionals.flatMap((written) => targetsOf(written, world, leave));
+  const planFile = async (file: Target) =>
+    allOrRefused(await loadTarget(file, settings, registry, world, leave), planCells);
   const byPlan = (await allOrRefused(files, planFile)).flat();
   const byName = Map.groupBy(byPlan, ([run]) => run?.resolved.plan.name);
   // CI servers drop test suites with duplicate names, so add the file name to tell such plans apart.

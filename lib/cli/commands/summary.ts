@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { must } from "../../core/errors.ts";
+import { errorText, must } from "../../core/errors.ts";
 import { writeFileAtomically } from "../../host/files/atomic-files.ts";
 import { isSummaryPage, removeOwnFile, replaceable } from "../../host/files/own-files.ts";
 import { isRunFolder } from "../../host/run-folder/copied-runs.ts";
@@ -14,6 +14,7 @@ import { WATCHED_EVENTS } from "../../report/watched-run.ts";
 import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
 import { verdictExit } from "../exit-codes.ts";
+import { notesTo } from "../notes.ts";
 import { joinFolders, type Listed } from "../recorded/joined-folders.ts";
 import { readRunDocuments } from "../recorded/recorded-run.ts";
 import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
@@ -62,9 +63,9 @@ export const summaryCommand: CommandDetail = {
     reporting.finish(result);
     reporting.close();
 
-    if (page) await writeFileAtomically(replaceable(page, isSummaryPage), summaryHtml(result, pageFolder));
+    const hasPage = page !== null && (await writePage(page, summaryHtml(result, pageFolder), world));
     if (!reporting.isDocument) {
-      if (page) output.write(`summary: ${printable(page)}\n`);
+      if (hasPage) output.write(`summary: ${printable(page)}\n`);
       for (const { title } of result.unfinished) output.write(`no verdict: ${printable(title)}\n`);
       // A search that finds nothing keeps no runs.
       const lists = searches.length === 0 || planned + result.absent.length > 0;
@@ -73,6 +74,17 @@ export const summaryCommand: CommandDetail = {
     return verdictExit(result.verdict, null);
   },
 };
+
+/** Returns false after a warning if the page can't be written, because that changes no verdict. */
+async function writePage(path: string, html: string, { errors }: World): Promise<boolean> {
+  try {
+    await writeFileAtomically(replaceable(path, isSummaryPage), html);
+    return true;
+  } catch (thrown) {
+    notesTo(errors).warn(errorText(thrown));
+    return false;
+  }
+}
 
 function buildServerReporters(args: Arguments, world: World) {
   const other = args.values("reporter").find((text) => !/^(junit|github)(=|$)/.test(text));

@@ -10,8 +10,7 @@ import type { Registry } from "../../model/registry.ts";
 import type { Settings } from "../../plan/choose.ts";
 import { RefusedPlan } from "../../plan/problem.ts";
 import { refusedForAll } from "../../plan/resolve.ts";
-import { printable } from "../../report/printable.ts";
-import { notesTo } from "../notes.ts";
+import type { LeftOut } from "../../report/command-result.ts";
 import { forgetOwnSecrets } from "../own-secrets.ts";
 import { SCENARIO_API } from "../scenario-api.ts";
 import { cacheFolder } from "../setup/cache-folder.ts";
@@ -106,12 +105,15 @@ export interface Target {
   readonly isInFolder: boolean;
 }
 
+/** Is told of each thing that a run of a folder leaves out. */
+type Leave = (one: LeftOut) => void;
+
 /** Returns the scenario files of a folder. Anything else stays as it is, and loading it says what is wrong with it. */
-export function targetsOf(written: string, world: World): readonly Target[] {
+export function targetsOf(written: string, world: World, leave: Leave): readonly Target[] {
   const { path, name } = readTarget(written, world.folder);
   const isFolder = name === undefined && attempt(() => statSync(path))?.isDirectory();
   const { files, leftOut } = isFolder ? folderContent(path) : { files: [], leftOut: [] };
-  for (const one of leftOut) warnOfLeftOut(join(written, one.path), one.why, world);
+  for (const one of leftOut) leave({ path: join(written, one.path), why: one.why });
   if (files.length === 0) return [{ written, isInFolder: false }];
   // A name that begins with a dash would be a flag in the command that repeats the run.
   return files.map((file) => ({ written: join(written, file).replace(/^-/, "./-"), isInFolder: true }));
@@ -123,15 +125,12 @@ export async function loadTarget(
   settings: Settings,
   registry: Registry,
   world: World,
+  leave: Leave,
 ): Promise<readonly (readonly [target: string, loaded: LoadedPlan])[]> {
   if (!isInFolder) return [[written, await loadPlanFor(written, settings, registry, world)]];
   const { loaded, leftOut } = await refusedWith(settings, registry, guarded(written, world, loadScenarios));
-  for (const { name, why } of leftOut) warnOfLeftOut(`${written}#${name}`, why, world);
+  for (const { name, why } of leftOut) leave({ path: `${written}#${name}`, why });
   return loaded.map((one) => [one.name === "default" ? written : `${written}#${one.name}`, withScenario(one)]);
-}
-
-function warnOfLeftOut(what: string, why: string, { errors }: World): void {
-  notesTo(errors).warn(printable(`${what} isn't run, because ${why}`));
 }
 
 async function refusedWith<T>(settings: Settings, registry: Registry, loading: Promise<T>): Promise<T> {

@@ -10,7 +10,7 @@ import { readReport } from "../../run/run-report.ts";
 import { unknownRunError, valueError } from "../refusals.ts";
 import { JOB_FILE, type JobRecord, readJobRecord } from "../running/job-record.ts";
 import { absentShards, readShardRecord } from "../running/shard-record.ts";
-import { MOST_LEVELS, madeAt, storedIn } from "./stored-runs.ts";
+import { MOST_LEVELS, madeAt, skippedAmong, storedIn } from "./stored-runs.ts";
 
 /** A run that has a verdict. Only the record of a shard has more than its folder. */
 export interface Listed extends Partial<Pick<Ended, "fields" | "command">> {
@@ -56,8 +56,11 @@ export function joinFolders(folders: readonly string[]): Joined {
     begunAt.set(folder, Math.min(begun(shard), begunAt.get(folder) ?? Infinity));
   }
   const others = all("runs").filter((folder) => !inShards.has(folder));
-  const isEarlier = (folder: string) =>
-    !named.has(folder) && madeAt(folder) < (begunAt.get(dirname(folder)) ?? -Infinity);
+  const isEarlier = (folder: string) => {
+    // Nothing dates a shard without runs, so every run beside it counts.
+    const since = begunAt.get(dirname(folder)) ?? Infinity;
+    return since !== Infinity && !named.has(folder) && madeAt(folder) < since;
+  };
   const runs: readonly Listed[] = [
     ...ofShards,
     ...others.filter((one) => !isEarlier(one)).map((folder) => ({ folder })),
@@ -129,18 +132,17 @@ function checkOneProgram(runs: readonly Listed[]): void {
 }
 
 const ARCHIVE = /\.(zip|tar|tgz|tar\.gz)$/;
-/** These have no results of their own. `latest` is one of the runs beside it. */
-const SKIPPED = new Set(["node_modules", ".git", "latest"]);
 
 /** Finds the records of commands without shards, and the places that may hide runs from {@link storedIn}. */
 function restIn(folder: string, runs: ReadonlySet<string>, levels: number): { jobs: string[]; unread: LeftOut[] } {
   if (runs.has(folder) || !attempt(() => statSync(folder))?.isDirectory()) return { jobs: [], unread: [] };
   const entries = attempt(() => readdirSync(folder, { withFileTypes: true }));
   if (!entries) return { jobs: [], unread: [{ path: folder, why: "the folder can't be read" }] };
+  const skipped = skippedAmong(entries.map(({ name }) => name));
   const parts = entries.flatMap((entry) => {
     const path = join(folder, entry.name);
     const unread = (why: string) => ({ jobs: [], unread: [{ path, why }] });
-    if (SKIPPED.has(entry.name)) return [];
+    if (skipped.includes(entry.name)) return [];
     if (entry.name === JOB_FILE) return { jobs: [path], unread: [] };
     if (ARCHIVE.test(entry.name) && !entry.isDirectory())
       return unread("it is an archive; unpack it to count its runs");

@@ -21,14 +21,18 @@ const SEARCH_FILE = /^search-.+-\d+-of-\d+\.json$/;
 /** Artifacts add a few levels above `runs`. The limit keeps a mistaken `/` from searching the whole disk. */
 export const MOST_LEVELS = 5;
 
+/** Returns the folders that have no results of their own. CI servers store the link `latest` as a copy of that run. */
+export function skippedAmong(names: readonly string[]): readonly string[] {
+  return ["node_modules", ".git", ...(names.includes("runs") ? ["latest"] : [])];
+}
+
 /** Finds the runs and the shards in a folder and below it. It follows no links. */
 export function storedIn(folder: string, levels = MOST_LEVELS): Stored {
   const entries = attempt(() => readdirSync(folder, { withFileTypes: true })) ?? [];
   const names = entries.map(({ name }) => name);
   // A reporter may have written an events.ndjson beside `runs`.
   if (!names.includes("runs") && isRunFolder(folder)) return { runs: [folder], shards: [], searches: [] };
-  // CI servers store the link `latest` as a second copy of that run.
-  const skipped = ["node_modules", ".git", ...(names.includes("runs") ? ["latest"] : [])];
+  const skipped = skippedAmong(names);
   const below = entries
     .filter((entry) => levels > 0 && entry.isDirectory() && !skipped.includes(entry.name))
     .map(({ name }) => storedIn(join(folder, name), levels - 1));

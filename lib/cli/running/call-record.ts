@@ -9,7 +9,7 @@ import type { CommandResult, Ended } from "../../report/command-result.ts";
 import { summaryHtml } from "../../report/summary.ts";
 import { notes } from "../notes.ts";
 import { ownSecrets } from "../own-secrets.ts";
-import { type JobRecord, saveJobRecord } from "./job-record.ts";
+import { earlierComparisons, type JobRecord, saveJobRecord } from "./job-record.ts";
 import { forgetLastFailed, SUMMARY_FILE, writeLastFailed } from "./last-call.ts";
 import type { RunSettings } from "./run-flags.ts";
 import type { Schedule } from "./schedule.ts";
@@ -40,13 +40,21 @@ export function openCallRecord(
   const summary = join(out, SUMMARY_FILE);
   const runs: ShardRecord["runs"] = [];
   let comparisons: JobRecord["comparisons"] = hasBaseline ? null : undefined;
+  const earlier = earlierComparisons(out);
+  const withEarlier = (own: JobRecord["comparisons"]) => {
+    const kept = earlier.filter(({ title }) => !own?.some((one) => one.title === title));
+    return own === null || kept.length === 0 ? own : [...kept, ...(own ?? [])];
+  };
   const write = () => {
     try {
       // The folder of a single run shows by itself whether the run has finished.
       const unfinished = shard || schedule.planned > 1 ? schedule.unfinished() : [];
       if (shard) writeShardRecord(out, { v: 1, ...shard, runs, unfinished, comparisons });
       writeLastFailed(out, schedule.owed());
-      saveJobRecord(out, shard ? { v: 1, unfinished: [] } : { v: 1, unfinished, comparisons });
+      saveJobRecord(
+        out,
+        shard ? { v: 1, unfinished: [] } : { v: 1, unfinished, comparisons: withEarlier(comparisons) },
+      );
       return null;
     } catch (thrown) {
       // An outdated list would leave out runs.

@@ -1,11 +1,13 @@
 /** Stores the parts of a command's result that its run folders don't show, so that `summary` can't overlook them. */
 
-import { join } from "node:path";
+import { existsSync } from "node:fs";
+import { basename, join } from "node:path";
 import * as v from "valibot";
 import { withoutUrlPasswords } from "../../core/redaction.ts";
 import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
 import { jsonOrNull } from "../../host/files/attempt.ts";
 import { type Proof, removeOwnFile, replaceable } from "../../host/files/own-files.ts";
+import { documentIn } from "../../host/run-folder/regular-file.ts";
 import type { Unfinished } from "../../report/command-result.ts";
 import type { Comparison } from "../../report/comparison.ts";
 import { readRunFile } from "../../run/run-report.ts";
@@ -63,6 +65,12 @@ export function saveJobRecord(out: string, record: JobRecord): void {
   if (record.unfinished.length === 0 && record.comparisons === undefined) return removeOwnFile(path, isRecord);
   const text = withoutUrlPasswords(JSON.stringify(ownSecrets().hide(record), null, 2));
   writeFileAtomicallySync(replaceable(path, isRecord), `${text}\n`);
+}
+
+/** Returns the comparisons of earlier commands whose runs are still there, since `summary` counts those runs too. */
+export function earlierComparisons(out: string): readonly Comparison[] {
+  const isThere = (run: string) => existsSync(join(out, "runs", basename(run)));
+  return documentIn(join(out, JOB_FILE), schema)?.comparisons?.filter(({ runs }) => runs.after.some(isThere)) ?? [];
 }
 
 /** @throws CodedError NR-CLI-VALUE, NR-EVIDENCE-ALTERED */

@@ -6,6 +6,7 @@ import { cleanRun } from "../../host/processes/runs.ts";
 import { logLines } from "../../host/run-folder/log-lines.ts";
 import { JOB_RUN_ID } from "../../host/run-folder/run-id.ts";
 import { readEnvironment } from "../../plan/environment.ts";
+import type { LeftOut } from "../../report/command-result.ts";
 import { commandResult, type Ended, type Work } from "../../report/command-result.ts";
 import { renderError } from "../../report/error-text.ts";
 import type { PageServer } from "../../report/page/server.ts";
@@ -38,6 +39,7 @@ import type { ChosenShard } from "./shard.ts";
 /** How often to run the plans, and how many to run concurrently. */
 interface Rounds extends Omit<Batch, "cells"> {
   readonly shard?: ChosenShard | undefined;
+  readonly leftOut?: readonly LeftOut[];
   readonly baseline?: Baseline | undefined;
 }
 const ONCE: Rounds = { times: 1, untilFailure: false, jobs: 1 };
@@ -90,7 +92,7 @@ export async function runAll(
   const { ended } = work;
   const isInterrupted = commandResult(work).verdict === "interrupted";
   const comparisons = (isInterrupted ? undefined : rounds.baseline?.compare(ended)) ?? [];
-  const result = commandResult({ ...work, comparisons });
+  const result = commandResult({ ...work, comparisons, leftOut: rounds.leftOut ?? [] });
   const page = await record?.finish(result);
   reporting.finish(ownSecrets().hide(result));
   try {

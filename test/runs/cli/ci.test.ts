@@ -232,3 +232,39 @@ test("a matrix varies the number of nodes, and prune deletes only the old runs t
   assert.ok(!readdirSync(join(cwd, ".nomos-run")).includes("latest"));
   assert.ok(existsSync(join(cwd, "elsewhere/run.json")));
 });
+
+test("summary keeps a regression after another command, also in a folder called latest", async (t) => {
+  const { run, say } = folderWith(t, {
+    "load.scenario.ts": `export default scenario("load").topologyWith((t) => t.networkFull().validators(3))
+      .wallets(30).transactionsWith((txs) => txs.rate(4)).withRunDuration("120s").build();`,
+    "other.scenario.ts": `export default ${tiny("other")};`,
+  });
+  await run("load.scenario.ts --seed a --out main");
+  await run("load.scenario.ts --set consensus.slotMs=2500 --baseline main --out results/latest");
+  assert.match((await say("summary results")).stdout, /^REGRESSED load /m);
+  assert.equal((await run("other.scenario.ts --out results/latest")).code, 0);
+  assert.match((await say("summary results")).stdout, /^REGRESSED load /m);
+});
+
+test("neither an empty shard nor a page of the user's hides a failed run from summary", async (t) => {
+  const { cwd, run, say, read } = folderWith(t, {
+    "a.scenario.ts": `export default ${tiny("a")};`,
+    "b.scenario.ts": `export default ${tiny("b", "failed")};`,
+  });
+  for (const i of [1, 2]) await run(`a.scenario.ts --shard ${i}/2 --out results/${i}`);
+  for (const i of [1, 2]) await run(`b.scenario.ts --out results/${i}`);
+  writeFileSync(join(cwd, "results/summary.html"), "mine");
+  const { code, stdout } = await say("summary results");
+  assert.deepEqual([code, stdout.split("\n").at(-2), read("results/summary.html")], [1, "2 failed, 1 passed", "mine"]);
+});
+
+test("JUnit names what a folder's run leaves out, and a refused command empties the earlier file", async (t) => {
+  const { run, read } = folderWith(t, {
+    "all/a.scenario.ts": `export const a = ${tiny("a")}, unbuilt = scenario("u"); export default [a];`,
+  });
+  const { code, stderr } = await run("run all --reporter junit=all.xml");
+  assert.equal(code, 0, stderr);
+  assert.match(read("all.xml"), /a\.scenario\.ts#unbuilt/);
+  assert.equal((await run("run all --reporter junit=all.xml --shard 5/4")).code, 64);
+  assert.equal(read("all.xml"), "");
+});
