@@ -1,7 +1,7 @@
 import { getOrMake } from "../core/get-or-make.ts";
 import type { Evidence } from "../model/expectation.ts";
-import type { FieldCondition, KnownFault } from "../model/known-fault.ts";
-import type { Figure, Finding, Judgement, KnownOccurrence } from "../model/verdict.ts";
+import { type KnownFault, recognises } from "../model/known-fault.ts";
+import type { Finding, Judgement, KnownOccurrence } from "../model/verdict.ts";
 
 type Recorded = Pick<Evidence, "plan" | "events" | "knownFaults">;
 
@@ -84,23 +84,6 @@ function isOneOf(builds: readonly string[], { release, commit }: Build): boolean
 function isFixed({ fixedIn }: KnownFault, { release }: Build): boolean {
   if (fixedIn === undefined || release.startsWith(`${fixedIn}-`)) return false;
   return release.localeCompare(fixedIn, "en", { numeric: true }) >= 0;
-}
-
-function recognises({ kind, where }: KnownFault, finding: Finding): boolean {
-  if (kind !== finding.kind) return false;
-  const fields: Readonly<Record<string, Figure | undefined>> = { node: finding.node, ...finding.fields };
-  return Object.entries(where).every(
-    ([name, condition]) => Object.hasOwn(fields, name) && meets(fields[name], condition),
-  );
-}
-
-function meets(value: Figure | undefined, condition: FieldCondition): boolean {
-  if (condition === null || typeof condition !== "object") return value === condition;
-  if ("pattern" in condition) {
-    return typeof value === "string" && new RegExp(condition.pattern, condition.flags).test(value);
-  }
-  const { atLeast = -Infinity, atMost = Infinity } = condition;
-  return typeof value === "number" && value >= atLeast && value <= atMost;
 }
 
 /** Warns about the scenario's known faults that an expectation looked for and didn't find. */

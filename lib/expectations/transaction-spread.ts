@@ -1,4 +1,5 @@
 import { binomialAtLeast } from "../core/statistics/binomial.ts";
+import { smallest } from "../core/statistics/extremes.ts";
 import { type Traced, tracedFromMs } from "../evidence/folds/traces.ts";
 import { foldUndisturbed } from "../evidence/folds/undisturbed.ts";
 import { slotAt } from "../evidence/folds/window.ts";
@@ -66,7 +67,10 @@ export function unspread(tracing: Tracing): Loss[] {
     const text = isDeaf
       ? `${node} didn't take ${what} from its neighbours: ${peer} had ${tx} ${when} it didn't know it`
       : `${node} didn't pass on ${what}${restart ? ` after its restart ${atTime(restart.t)}` : ""}: it had ${tx} ${when} its neighbour ${peer} didn't know it`;
-    const fields = { transactions: txs.length, ...(restart && { downMs: restart.downMs }) };
+    const firstAt = smallest(cases.map(({ acceptedAt }) => acceptedAt));
+    const before = own.filter(({ t }) => t > (restart?.t ?? 0) + CONNECT_MS && t < firstAt);
+    const slotsBefore = new Set(before.map(({ t }) => slotAt(window, t))).size;
+    const fields = { transactions: txs.length, ...(restart && { downMs: restart.downMs, slotsBefore }) };
     return [{ finding: { kind, text, node, ...lateIn(worst), fields }, txs }];
   });
 }

@@ -1,4 +1,5 @@
 import * as v from "valibot";
+import type { Figure, Finding } from "./verdict.ts";
 
 const condition = v.union([
   v.string(),
@@ -35,3 +36,21 @@ export interface KnownFault extends v.InferOutput<typeof KnownFaultSchema> {
 
 /** A row of a node kind's table. */
 export type BuildFault = KnownFault & Required<Pick<KnownFault, "confirmedIn">>;
+
+/** Returns true if a finding meets every condition of a known fault. */
+export function recognises({ kind, where }: KnownFault, finding: Finding): boolean {
+  if (kind !== finding.kind) return false;
+  const fields: Readonly<Record<string, Figure | undefined>> = { node: finding.node, ...finding.fields };
+  return Object.entries(where).every(
+    ([name, condition]) => Object.hasOwn(fields, name) && meets(fields[name], condition),
+  );
+}
+
+function meets(value: Figure | undefined, condition: FieldCondition): boolean {
+  if (condition === null || typeof condition !== "object") return value === condition;
+  if ("pattern" in condition) {
+    return typeof value === "string" && new RegExp(condition.pattern, condition.flags).test(value);
+  }
+  const { atLeast = -Infinity, atMost = Infinity } = condition;
+  return typeof value === "number" && value >= atLeast && value <= atMost;
+}

@@ -83,7 +83,7 @@ class Audit {
     const { feed, plan, clock, chainStart } = ctx;
     this.#ctx = ctx;
     this.#books = books;
-    this.#record = new AuditRecord(ctx.events);
+    this.#record = new AuditRecord(ctx.events, ctx.plan.knownFaults);
     this.#random = ctx.random("samples");
     this.#accounts = new Map(books.accounts.map((account) => [account.key, account]));
     let root = feed.head();

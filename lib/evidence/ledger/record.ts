@@ -1,4 +1,5 @@
 import type { EventData, EventSink } from "../../model/events.ts";
+import { type KnownFault, recognises } from "../../model/known-fault.ts";
 import type { Finding } from "../../model/verdict.ts";
 import type { Replayed } from "./rules.ts";
 import { blockText } from "./state.ts";
@@ -26,7 +27,11 @@ export class AuditRecord {
   readonly #wrongWallets = new Set<string>();
   readonly #unknown = new Set<string>();
 
-  constructor(events: EventSink) {
+  readonly #listed: readonly KnownFault[];
+
+  /** @param listed the known faults of the scenario */
+  constructor(events: EventSink, listed: readonly KnownFault[] = []) {
+    this.#listed = listed;
     this.#events = events;
   }
 
@@ -34,7 +39,7 @@ export class AuditRecord {
   violation(finding: Finding): void {
     const { kind, node, text, fields } = finding;
     // A known fault is recognised by this field, and must not use up the room of an unknown one.
-    const key = `${kind} ${fields["after"]}`;
+    const key = `${kind} ${fields["after"]} ${this.#listed.find((fault) => recognises(fault, finding))?.id}`;
     const nodes = this.#accused.get(key) ?? new Set();
     if (nodes.has(node) || nodes.size >= NODES_PER_KIND) return;
     this.#accused.set(key, nodes.add(node));
@@ -43,7 +48,7 @@ export class AuditRecord {
 
   /** Records a node's first wrong balance. Later ones are likely to follow from it, and are costly to explain. */
   wrongWallet(node: string, finding: Finding): void {
-    this.#wrongWallets.add(node);
+    if (!this.#listed.some((fault) => recognises(fault, finding))) this.#wrongWallets.add(node);
     this.violation(finding);
   }
 

@@ -1,7 +1,9 @@
+import { Excuses } from "../../evidence/judgement/excuses.ts";
 import { counted, names } from "../../evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import type { Finding, Judgement } from "../../model/verdict.ts";
 import { notJudged } from "../findings.ts";
+import { KnownFaults } from "../known-faults.ts";
 import { judgeViolations } from "../violations.ts";
 import {
   chainsImprove,
@@ -62,22 +64,27 @@ export function judgeRules(evidence: Evidence, isPaceReported: () => boolean): J
   return judgeViolations(evidence, {
     facts: `${names(parts)} keep the rules${unknown}`,
     figures,
-    violations: breaches(RULES, facts),
-    warnings: breaches(WARNINGS, facts),
+    violations: breaches(RULES, facts, evidence),
+    warnings: breaches(WARNINGS, facts, evidence),
   });
 }
 
 /**
  * A sick node breaks a rule with every block, so only the first of like findings is kept. Findings are alike if they
- * differ only in numbers and ids. One that a known fault explains then can't hide one that it doesn't.
+ * differ only in numbers and ids. One that a known fault or the machine explains is never like one that they don't.
  */
-function breaches(rules: readonly Rule[], facts: Facts): readonly Finding[] {
-  const likeness = ({ kind, node, fields, lateSinceMs }: Finding) => {
+function breaches(rules: readonly Rule[], facts: Facts, evidence: Evidence): readonly Finding[] {
+  const known = new KnownFaults(evidence);
+  const excuses = new Excuses(evidence.events);
+  const likeness = (finding: Finding) => {
+    const { kind, node, fields, lateSinceMs } = finding;
     const { block: _block, left: _left, final: _final, said: _said, seen: _seen, ...others } = fields;
     return JSON.stringify([
       kind,
       node,
       lateSinceMs === undefined,
+      known.take(finding)?.id,
+      excuses.explains(finding),
       Object.values(others).filter((one) => typeof one !== "number"),
     ]);
   };

@@ -32,8 +32,9 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     title: "after a quick restart, a node believes that no peer wants its transactions and blocks, and publishes none",
     expectation: "transaction-inclusion",
     kind: "mute-after-restart",
-    // Its peers must still have the old connection, which QUIC keeps for 10 s.
-    where: { downMs: { atMost: 10_000 } },
+    // Its peers must still have the old connection, which QUIC keeps for 10 s. It is mute from the start, so it
+    // takes transactions in only a few slots before one is seen stuck.
+    where: { downMs: { atMost: 10_000 }, slotsBefore: { atMost: 10 } },
     upstream: "libp2p/rust-libp2p#5097",
     confirmedIn: AUGUST_2026,
   },

@@ -197,3 +197,14 @@ test("the chain is folded once, until further events come", () => {
   assert.equal(foldChain(run.events), foldChain(run.events));
   assert.equal(foldChain(grown(run, [2], 2).events).canonical.length, 2);
 });
+
+test("a known fault doesn't hide a later breach of the same rule that it doesn't cover", () => {
+  const where = { depth: { atMost: 3 } };
+  const knownFaults = [{ id: "late", title: "late", expectation: "chain-rules", kind: "final-too-late", where }];
+  const run = view(view(grown(begun(), [1, 2, 3, 4, 5]), 11_000, 3, 0), 12_000, 5, 0);
+  const { known = [], violations = [] } = chainRules.judge({ ...run.evidence(), knownFaults }, {});
+  assert.deepEqual(
+    [known.map(({ id }) => id), violations.flatMap(({ fields }) => fields["depth"] ?? [])],
+    [["late"], [5]],
+  );
+});

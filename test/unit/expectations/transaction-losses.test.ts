@@ -86,7 +86,7 @@ test("a run without traces counts what was sent again, and says that it didn't j
 });
 
 /** Judges a run of real nodes that lead all the time, in which some of 40 transactions of `A` reach no neighbour. */
-function amongLeaders(stuck: number, downMs = 500) {
+function amongLeaders(stuck: number, { downMs = 500, from = 0 } = {}) {
   const it = new Recording(planOf({ validators: 3, executors: 0 })).boot().block(1).opened(2, 1);
   it.at(4_000, "mempool.rules", REAL)
     .at(10_000, "node.ended", { node: A, start: 1, expected: true, why: "stopped" })
@@ -99,7 +99,8 @@ function amongLeaders(stuck: number, downMs = 500) {
       .at(t, "tx.submitted", { workload: "w", n, tx, node: A, intended: t })
       .at(t, "tx.accepted", { tx, node: A });
     for (const node of [HUB, A, B]) it.at(t + 500, "block.proposed", { node, block: `x${n}` });
-    if (n < stuck) it.at(t + 1_000, "tx.traced", { tx, askedAt: t + 1_000, waiting: 1, pending: [A], unknown: [HUB] });
+    if (n >= from && n < from + stuck)
+      it.at(t + 1_000, "tx.traced", { tx, askedAt: t + 1_000, waiting: 1, pending: [A], unknown: [HUB] });
   }
   it.block(2, { slot: 190, txs }).closed(200, 2);
   const evidence = { ...it.evidence(), knownFaults: LOGOS_KNOWN_FAULTS };
@@ -110,5 +111,6 @@ function amongLeaders(stuck: number, downMs = 500) {
 test("neighbours that lead often don't hide a mute node, which is a known fault only after a quick restart", () => {
   assert.deepEqual(amongLeaders(6), ["passed"]);
   assert.deepEqual(amongLeaders(25), ["passed", "mute-after-restart"]);
-  assert.deepEqual(amongLeaders(25, 30_000), ["failed"]);
+  assert.deepEqual(amongLeaders(25, { downMs: 30_000 }), ["failed"]);
+  assert.deepEqual(amongLeaders(25, { from: 15 }), ["failed"], "it published at first");
 });
