@@ -10,6 +10,7 @@ export const chainRules: BuiltInExpectation<typeof noOptions> = {
   kind: "chain-rules",
   options: noOptions,
   comes: "always",
+  hasKnownFaults: true,
   isReplaceable: true,
   needsChain: true,
   // Most findings are proofs. The others say since when something was late.

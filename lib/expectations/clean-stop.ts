@@ -22,6 +22,7 @@ export const cleanStop: BuiltInExpectation<typeof schema> = {
   kind: "clean-stop",
   options: schema,
   comes: "always",
+  hasKnownFaults: true,
   isReplaceable: true,
   needsChain: true,
   // A wrong end is a proof. The other findings say since when the node was late.

@@ -17,6 +17,7 @@ export const leadership: BuiltInExpectation<typeof noOptions> = {
   kind: "leadership",
   options: noOptions,
   comes: "always",
+  hasKnownFaults: true,
   isReplaceable: true,
   needsChain: true,
   // A starved node can get a rival block before it enters the slot, and then skips its turn.

@@ -25,6 +25,7 @@ export const ledger: BuiltInExpectation<typeof noOptions> = {
   kind: "ledger",
   options: noOptions,
   comes: "with-wallets",
+  hasKnownFaults: true,
   isReplaceable: true,
   needsChain: true,
   dependsOnPace: false,

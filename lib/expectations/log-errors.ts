@@ -25,6 +25,7 @@ export const logErrors: BuiltInExpectation<typeof schema> = {
   kind: "log-errors",
   options: schema,
   comes: "always",
+  hasKnownFaults: true,
   isReplaceable: true,
   needsChain: true,
   dependsOnPace: false,

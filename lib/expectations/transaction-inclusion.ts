@@ -58,6 +58,7 @@ export const transactionInclusion: BuiltInExpectation<typeof schema> = {
   kind: "transaction-inclusion",
   options: schema,
   comes: "with-workload",
+  hasKnownFaults: true,
   needsChain: true,
   dependsOnPace: true,
   formerly: { minSamples: 1 },

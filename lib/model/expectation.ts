@@ -68,6 +68,8 @@ export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, O
   readonly comes: "always" | "with-control" | "with-wallets" | "with-programs" | "with-workload" | "on-request";
   /** Set if a custom expectation of the same name replaces it, because older scenarios may already use the name. */
   readonly isReplaceable?: true;
+  /** Set if it tells the findings of known faults from new ones, so that a scenario can list one for it. */
+  readonly hasKnownFaults?: true;
   /** True if it judges the blockchain. Nodes without one can't have it. */
   readonly needsChain: boolean;
   /** True if a stalled or overloaded machine can make it fail. If a judgement has `violations`, these decide instead. */

@@ -5,12 +5,12 @@ import { optionTable } from "./options.ts";
 /** Expectations whose options have their own methods in scenarios. */
 const WITH_METHODS = ["logs", "promql", "sometimes", "thresholds"];
 
-/** Returns `docs/expectations.md` with the options of each expectation. */
+/** Returns `docs/reference/expectations.md` with the options of each expectation. */
 export function expectationsPage() {
   const tables = Object.entries(EXPECTATIONS).flatMap(([kind, { options }]) =>
     WITH_METHODS.includes(kind) || Object.keys(options.entries).length === 0
       ? []
       : [[kind, () => optionTable(`lib/expectations/${kind}.ts`, options.entries)] as const],
   );
-  return pageWithTables("docs/expectations.md", Object.fromEntries(tables));
+  return pageWithTables("docs/reference/expectations.md", Object.fromEntries(tables));
 }

@@ -20,7 +20,7 @@ export function knownFaultsPage() {
 
 function recognition({ expectation, kind, where }: BuildFault): string {
   const conditions = Object.entries(where).map(([field, condition]) => `\`${field}\` ${conditionText(condition)}`);
-  return `\`${kind}\` of [\`${expectation}\`](expectations.md#${expectation}): ${conditions.join(", ")}`;
+  return `\`${kind}\` of [\`${expectation}\`](reference/expectations.md#${expectation}): ${conditions.join(", ")}`;
 }
 
 function conditionText(condition: FieldCondition): string {

@@ -1,9 +1,9 @@
 import { SELFTEST_CASES } from "../../lib/cli/selftest/cases.ts";
 import { pageWithTables, table } from "./marked-tables.ts";
 
-/** Returns `docs/selftest.md` with its tables of misbehaviours and healthy networks. */
+/** Returns `docs/reference/selftest.md` with its tables of misbehaviours and healthy networks. */
 export function selftestPage() {
-  return pageWithTables("docs/selftest.md", {
+  return pageWithTables("docs/reference/selftest.md", {
     caught: () =>
       table(
         ["Case", "Misbehaviour", "Caught by"],

@@ -8,7 +8,7 @@ import type { SimulatedRun } from "../support/simulate.ts";
 
 /**
  * Shows which misbehaviours of one node in five the README's expectations catch, and prints the table of
- * docs/selftest.md. No setting makes the embedded node hang, so the simulation freezes it instead.
+ * docs/reference/selftest.md. No setting makes the embedded node hang, so the simulation freezes it instead.
  */
 const HANG = "hang";
 type Kind = Misbehaviour["kind"] | typeof HANG;

@@ -45,7 +45,7 @@ function call(receiver: unknown, example: string): unknown {
 
 for (const [page, kinds] of [
   ["reference/workloads.md", BUILT_IN_WORKLOADS],
-  ["expectations.md", BUILT_IN_EXPECTATIONS],
+  ["reference/expectations.md", BUILT_IN_EXPECTATIONS],
 ] as const) {
   test(`docs/${page} has a section with an example for everything that is built in`, () => {
     const found = sections(page, "##");

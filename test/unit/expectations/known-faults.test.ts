@@ -129,6 +129,7 @@ test("a known fault that is malformed, or could cover any finding of its kind, i
     [{ where: { blocks: {} } }, /where\.blocks.* is not a condition/],
     [{ where: { blocks: { atLeast: 3, atMost: 1 } } }, /no number is at least 3 and at most 1/],
     [{ expectation: "chain-rule" }, /Did you mean.*chain-rules/],
+    [{ expectation: "agreement" }, /not an expectation with known faults/],
     [{ title: "two\nlines" }, /not one line of text/],
     [{ kinds: "x" }, /has no option "kinds"/],
   ];
