@@ -14,7 +14,8 @@ export interface ExportedPlans {
 }
 
 export function exportedPlans(module: Exports): ExportedPlans {
-  const exports = { ...module };
+  // Like a module, it has no prototype, whose members would pass for exports.
+  const exports: Record<string, unknown> = Object.assign(Object.create(null), module);
   const leftOut = new Map<string, string>();
   const seen = new Set<unknown>();
   // The queue grows level by level, so that a plan is known by its shortest name.
