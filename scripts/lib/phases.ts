@@ -29,8 +29,8 @@ const LONG = /\/(simulated|long)\//;
 /** Tests that keep a processor busy with programs that they start, but run no node in real time. */
 const COMPUTED_IN_CHILDREN =
   /^test\/(unit\/docs\/|runs\/(released\/|search\.|selftest\/selftest\.|executable\/(loading|authoring-kit))|needs\/(deno\/(equal|loading)\.|release\/(compiled-code|release)\.))/;
-/** Tests that occupy a port on all addresses, or disturb the machine on purpose. */
-const ALONE = /^test\/(runs\/alone|needs\/machine)\//;
+/** Tests that occupy a port on all addresses, disturb the machine on purpose, or time many processes at once. */
+const ALONE = /^test\/(runs\/alone\/|needs\/machine\/|unit\/host\/processes\/guardian\/kill\.)/;
 /** Tests of whole runs that must keep up with short slots in real time. */
 const PACED = /^test\/(runs\/paced\/|needs\/(chroot\/|compose\/run\/|deno\/(compose|run)\.))/;
 /** Tests of whole runs whose slots are long and mostly idle, so that a paced test can run beside them. */
