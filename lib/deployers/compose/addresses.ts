@@ -1,5 +1,5 @@
 import { must } from "../../core/errors.ts";
-import type { BoundNode } from "../../model/binding.ts";
+import type { Address, BoundNode } from "../../model/binding.ts";
 import { type Plan } from "../../model/plan.ts";
 import { addressHash } from "../local/addresses.ts";
 
@@ -21,6 +21,9 @@ const SUBNETS = "198.19";
 const CELL_PORTS = 512;
 const FIRST_PORT = 20_096;
 const CELLS = (32_768 - FIRST_PORT - 384) / CELL_PORTS;
+/** Exported projects have cells of their own, with ports below those of local runs. */
+const FIRST_EXPORT_PORT = 11_776;
+const EXPORT_CELLS = 12;
 /** Host number of the first node. The engine uses the subnet's first address. */
 const FIRST_HOST = 10;
 
@@ -38,21 +41,30 @@ export function* candidatesOf(runId: string, names: readonly string[], host: str
   const first = addressHash(runId);
   for (let i = 0; i < CELLS; i++) {
     const cell = (first + i) % CELLS;
-    const peers = `${SUBNETS}.${2 * cell}`;
-    const ports = FIRST_PORT + cell * CELL_PORTS;
-    yield {
-      peers: `${peers}.0/24`,
-      control: `${SUBNETS}.${2 * cell + 1}.0/24`,
-      nodes: names.map((name, n) => ({
-        name,
-        host: `${peers}.${FIRST_HOST + n}`,
-        apiPort: API_PORT,
-        testingPort: API_PORT + 1,
-        peerPort: API_PORT + 2,
-        reach: { host, apiPort: ports + 2 * n, testingPort: ports + 2 * n + 1 },
-      })),
-    };
+    yield candidateAt(2 * cell, { host, port: FIRST_PORT + cell * CELL_PORTS }, names);
   }
+}
+
+/** Returns the addresses of an exported project. It boots later and reserves nothing, so no run may ever take them. */
+export function exportAddresses(runId: string, names: readonly string[]): Candidate {
+  const cell = addressHash(runId) % EXPORT_CELLS;
+  return candidateAt(2 * (CELLS + cell), { host: "127.0.0.1", port: FIRST_EXPORT_PORT + cell * CELL_PORTS }, names);
+}
+
+/** @param subnet the third number of the peers' subnet; the next one is for control */
+function candidateAt(subnet: number, { host, port }: Address, names: readonly string[]): Candidate {
+  return {
+    peers: `${SUBNETS}.${subnet}.0/24`,
+    control: `${SUBNETS}.${subnet + 1}.0/24`,
+    nodes: names.map((name, n) => ({
+      name,
+      host: `${SUBNETS}.${subnet}.${FIRST_HOST + n}`,
+      apiPort: API_PORT,
+      testingPort: API_PORT + 1,
+      peerPort: API_PORT + 2,
+      reach: { host, apiPort: port + 2 * n, testingPort: port + 2 * n + 1 },
+    })),
+  };
 }
 
 /** Returns provisional addresses, so that node configurations can be rendered before anything is reserved. */

@@ -4,7 +4,7 @@ import { boundNode } from "../../model/binding.ts";
 import type { RenderedFile } from "../../model/node-program.ts";
 import type { Exported } from "../kubernetes/export.ts";
 import { chainStartAfter } from "../managed/chain-start.ts";
-import { draftAddresses, gatewayOf } from "./addresses.ts";
+import { exportAddresses, gatewayOf } from "./addresses.ts";
 import { COMPOSE_FILE, composeFile } from "./compose-file.ts";
 import { containerLimits } from "./deliver.ts";
 import { nodeImages } from "./node-images.ts";
@@ -14,7 +14,8 @@ export async function composeFiles(network: Exported): Promise<readonly Rendered
   const { plan, nodeKind, prepared, genesis, clock, env } = network;
   const runId = `export-${plan.name}`;
   const imageOf = nodeImages(await connectEngine(engineAddress(env), clock), clock, runId);
-  const { nodes: bound, ...subnets } = draftAddresses(runId, plan);
+  const names = plan.topology.nodes.map(({ name }) => name);
+  const { nodes: bound, ...subnets } = exportAddresses(runId, names);
   const binding = { runId, chainStartMs: chainStartAfter(0, nodeKind, plan), nodes: [...bound] };
   const { render } = await prepared.bind(binding, {
     genesis,

@@ -6,7 +6,7 @@ import { hostname } from "node:os";
 import test from "node:test";
 import { isDeepStrictEqual } from "node:util";
 import { systemCode } from "../../../lib/core/errors.ts";
-import { candidatesOf, MOST_NODES } from "../../../lib/deployers/compose/addresses.ts";
+import { type Candidate, candidatesOf, exportAddresses, MOST_NODES } from "../../../lib/deployers/compose/addresses.ts";
 import { reserveNetworks } from "../../../lib/deployers/compose/reserve.ts";
 import { engineAddress } from "../../../lib/docker/engine/address.ts";
 import { connectEngine } from "../../../lib/docker/engine/engine.ts";
@@ -39,6 +39,21 @@ test("the published ports of all possible runs are unique and below the ephemera
   assert.equal(new Set(all.flatMap(({ peers, control }) => [peers, control])).size, 48);
   const hosts = all[0]?.nodes.map(({ host }) => Number(host.split(".")[3])) ?? [];
   assert.deepEqual([hosts.at(0), hosts.at(-1)], [10, 249]);
+});
+
+test("an exported project uses no subnet or port that a run may hold", () => {
+  const names = Array.from({ length: MOST_NODES }, (_, i) => `validator-${i}`);
+  const placesOf = ({ peers, control, nodes }: Candidate) => [
+    peers,
+    control,
+    ...nodes.flatMap(({ reach }) => [reach?.apiPort, reach?.testingPort]),
+  ];
+  const ofRuns = new Set([...candidatesOf("a", names, "127.0.0.1")].flatMap(placesOf));
+  const exported = Array.from({ length: 100 }, (_, i) => exportAddresses(`export-${i}`, names)).flatMap(placesOf);
+  assert.equal(
+    exported.find((place) => ofRuns.has(place) || (typeof place === "number" && place >= 18_080)),
+    undefined,
+  );
 });
 
 test("reserves separate networks for each run and removes them", async () => {
