@@ -26,7 +26,10 @@ const FLAG_GROUPS: Groups = [
     "Nodes",
     ["backend", "in-cluster", "node-kind", "node-bin", "node-image", "node-release", "node-source", "node-files"],
   ],
-  ["Many runs", ["repeat", "until-failure", "matrix", "jobs", "last-failed", "shard", "baseline", "tolerance"]],
+  [
+    "Many runs",
+    ["repeat", "until-failure", "matrix", "jobs", "last-failed", "shard", "times", "baseline", "tolerance"],
+  ],
   ["Output", ["out", "to", "json", "reporter", "verbose", "no-report", "ui", "metrics-port"]],
   ["Afterwards", ["keep", "keep-on-failure"]],
   ["Help", ["help", "debug"]],

@@ -25,6 +25,7 @@ import { runAll } from "../running/run-all.ts";
 import { RUN_OPTIONS, readReporters, runSettings } from "../running/run-flags.ts";
 import { readShard, takeShard } from "../running/shard.ts";
 import { forgetShardRecord } from "../running/shard-record.ts";
+import { givenTimes } from "../running/times.ts";
 import type { World } from "../world.ts";
 
 export const runCommand: CommandDetail = {
@@ -55,6 +56,7 @@ export const runCommand: CommandDetail = {
     if (part && !args.has("last-failed")) forgetShardRecord(outFolder(args, world), part);
     const how = runSettings(args, world);
     const batch = readBatch(args);
+    const earlier = givenTimes(args, world);
     const calls = args.has("last-failed") ? failedCalls(args, how.out) : [{ args, fields: [] }];
     const [first] = calls;
     if (!first) return notes.info("all runs of the previous command passed, so there is nothing to repeat");
@@ -75,10 +77,10 @@ export const runCommand: CommandDetail = {
       part !== undefined,
     );
     const { runs, shard } = part
-      ? takeShard(prepared, batch.times, part, world.folder)
+      ? takeShard(prepared, batch.times, part, world.folder, earlier)
       : { runs: prepared, shard: undefined };
     if (runs.length === 0) notes.info(`shard ${args.value("shard")} has no runs: the other shards make them all`);
-    return runAll(runs, how, parts, world, isChild ? undefined : { ...batch, shard, baseline, leftOut });
+    return runAll(runs, how, parts, world, isChild ? undefined : { ...batch, shard, baseline, leftOut, earlier });
   },
 };
 

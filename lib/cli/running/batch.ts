@@ -19,9 +19,17 @@ export const BATCH_OPTIONS: readonly OptionSpec[] = [
     summary: "Run once per value of a plan field: nodes=3,10; several flags give all combinations",
     repeatable: true,
   },
-  { flags: "--jobs <n>", summary: "Run up to n scenarios concurrently, at most one per processor" },
+  {
+    flags: "--jobs <n|auto>",
+    summary: "Run up to n at once, at most one per CPU; auto: as many as the machine carries, longest first",
+  },
   { flags: "--last-failed", summary: "Repeat the previous command's runs that didn't pass or finish; takes no files" },
   { flags: "--shard <i/n>", summary: "Make only part i of n of the runs; the command summary joins the parts" },
+  {
+    flags: "--times <path>",
+    summary: "Balance shards and order jobs by this times.json, or by those in a folder of earlier results",
+    repeatable: true,
+  },
   {
     flags: "--baseline <run>",
     summary: "Compare the key figures with a run or a folder of runs; the tolerance is 10% by default",
@@ -38,7 +46,7 @@ export interface Batch {
   readonly times: number;
   readonly untilFailure: boolean;
   /** Maximum number of concurrent runs. */
-  readonly jobs: number;
+  readonly jobs: number | "auto";
 }
 
 /** A larger number of runs is probably a typo. */
@@ -60,15 +68,20 @@ export function readBatch(args: Arguments): Batch {
   if (count > MOST_RUNS) throw optionError(`the matrix has ${count} combinations`, `The limit is ${MOST_RUNS}.`);
   let cells: Batch["cells"] = [[]];
   for (const axis of axes) cells = cells.flatMap((cell) => axis.map((field) => [...cell, field]));
-  return { cells, times, untilFailure, jobs: readCount(args, "jobs") ?? 1 };
+  return { cells, times, untilFailure, jobs: readJobCount(args) ?? 1 };
 }
 
-export function readCount(args: Arguments, flag: string): number | undefined {
+/** @throws CodedError NR-CLI-VALUE */
+export function readJobCount(args: Arguments): number | "auto" | undefined {
+  return args.value("jobs") === "auto" ? "auto" : readCount(args, "jobs", ", or auto");
+}
+
+export function readCount(args: Arguments, flag: string, orElse = ""): number | undefined {
   const written = args.value(flag);
   if (written === undefined) return undefined;
   const times = /^\d{1,6}$/.test(written) ? Number(written) : 0;
   if (times >= 1 && times <= MOST_RUNS) return times;
-  throw invalidFlag(`--${flag}`, written, `It must be a whole number from 1 to ${MOST_RUNS}.`);
+  throw invalidFlag(`--${flag}`, written, `It must be a whole number from 1 to ${MOST_RUNS}${orElse}.`);
 }
 
 function readAxis(written: string): readonly SetField[] {

@@ -46,10 +46,10 @@ const LOCAL_ONLY = [
 export function checkInCluster(
   runs: readonly PreparedRun[],
   { keep, ui }: RunSettings,
-  jobs: number,
+  jobs: number | "auto",
   { env }: World,
 ): void {
-  const flag = keep !== "never" ? "--keep" : ui ? "--ui" : jobs > 1 ? "--jobs" : null;
+  const flag = keep !== "never" ? "--keep" : ui ? "--ui" : jobs !== "auto" && jobs > 1 ? "--jobs" : null;
   if (flag) throw optionError(`--in-cluster can't be used with ${flag}`, "Omit one of the two flags.");
   for (const { resolved } of runs) checkNodes(resolved.plan, env);
   const other = runs.find(({ resolved }) => !resolved.plan.kubernetes)?.resolved.plan;

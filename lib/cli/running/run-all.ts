@@ -27,7 +27,9 @@ import type { Baseline } from "./baseline.ts";
 import type { Batch } from "./batch.ts";
 import type { Call } from "./call.ts";
 import { openCallRecord } from "./call-record.ts";
+import type { Capacity } from "./capacity.ts";
 import { runAsJob } from "./job.ts";
+import { nextRun } from "./next-run.ts";
 import { openOutlets } from "./outlets.ts";
 import type { PreparedRun } from "./prepared-run.ts";
 import { openReporting, together } from "./reporting.ts";
@@ -35,12 +37,15 @@ import { askPrometheus, checkSimulated, jobsFor } from "./run-checks.ts";
 import type { RunSettings } from "./run-flags.ts";
 import { Schedule, titleOf } from "./schedule.ts";
 import type { ChosenShard } from "./shard.ts";
+import { longestFirst, ownTimes, TimeRecord, type Times } from "./times.ts";
 
 /** How often to run the plans, and how many to run concurrently. */
 interface Rounds extends Omit<Batch, "cells"> {
   readonly shard?: ChosenShard | undefined;
   readonly leftOut?: readonly LeftOut[];
   readonly baseline?: Baseline | undefined;
+  /** The records that `--times` named. */
+  readonly earlier?: Times | undefined;
 }
 const ONCE: Rounds = { times: 1, untilFailure: false, jobs: 1 };
 
@@ -68,9 +73,10 @@ export async function runAll(
   );
   const rounds = batch ?? ONCE;
   if (settings.inCluster) (await import("./in-cluster.ts")).checkInCluster(prepared, settings, rounds.jobs, world);
-  const schedule = new Schedule(prepared, rounds.times);
+  const ordered = rounds.jobs === "auto" ? longestFirst(prepared, rounds.earlier ?? ownTimes(settings.out)) : prepared;
+  const schedule = new Schedule(ordered, rounds.times);
   const { planned } = schedule;
-  const jobs = jobsFor(Math.min(rounds.jobs, planned) || 1, settings);
+  const { jobs, capacity } = jobsFor(rounds.jobs, prepared, planned, settings);
   await askPrometheus(prepared, settings, world);
   const reporting = openReporting(settings.reporters, world);
   reporting.progress(schedule.unfinished());
@@ -88,7 +94,9 @@ export async function runAll(
     else notes.warn(text);
   });
   const call: Call = { settings, parts, world, interrupts, reporting, outlets, record, watched: null };
-  const { failure, ...work } = await runRounds(schedule, { ...rounds, jobs }, call).finally(interrupts.release);
+  const { failure, ...work } = await runRounds(schedule, { ...rounds, jobs, capacity }, call).finally(
+    interrupts.release,
+  );
   const { ended } = work;
   const isInterrupted = commandResult(work).verdict === "interrupted";
   const comparisons = (isInterrupted ? undefined : rounds.baseline?.compare(ended)) ?? [];
@@ -131,7 +139,7 @@ async function untilSignal(text: string, world: World): Promise<void> {
 /** `failure` is the first error that left a run without a verdict. No run begins after it. */
 async function runRounds(
   schedule: Schedule,
-  rounds: Rounds,
+  rounds: Rounds & { readonly jobs: number; readonly capacity: Capacity | undefined },
   call: Call,
 ): Promise<
   Pick<Work, "ended" | "planned" | "unfinished" | "stoppedBy" | "error"> & {
@@ -140,16 +148,20 @@ async function runRounds(
 > {
   const { interrupts, record, reporting, world } = call;
   const started: Promise<Ended>[] = [];
+  const taken = new TimeRecord();
   let isStopped = false;
   const work = async () => {
-    while (!isStopped && !interrupts.first.aborted) {
-      const run = schedule.take();
-      if (!run) return;
+    for (;;) {
+      using turn = await nextRun(schedule, rounds.capacity, () => isStopped, interrupts.first);
+      if (!turn) return;
+      const { run } = turn;
+      const begunAt = wallNow();
       const running = rounds.jobs > 1 ? runConcurrently(run, call) : runHere(run, call);
       started.push(running);
       const ended = await running;
       const { verdict } = ended;
       schedule.end(run, verdict);
+      if (verdict === "passed" || verdict === "failed") taken.add(run, begunAt, wallNow());
       isStopped ||= rounds.untilFailure && verdict !== "passed";
       if (rounds.untilFailure && verdict !== "passed" && verdict !== "interrupted") schedule.dropLaterRounds();
       reporting.progress(schedule.unfinished());
@@ -160,6 +172,7 @@ async function runRounds(
     isStopped = true;
   };
   const workers = await Promise.allSettled(Array.from({ length: rounds.jobs }, () => work().finally(stop)));
+  if (schedule.planned > 1 || rounds.shard) taken.save(call.settings.out, rounds.shard && rounds.earlier?.given);
   const errors = workers.filter((worker) => worker.status === "rejected");
   const failure = interrupts.signal ? undefined : errors.shift();
   for (const { reason } of errors) world.errors.write(renderError(reason, { debug: false }));

@@ -7,6 +7,8 @@ import { notes } from "../notes.ts";
 import { IS_CHILD } from "../planning/idle-variables.ts";
 import { optionError } from "../refusals.ts";
 import type { World } from "../world.ts";
+import type { Batch } from "./batch.ts";
+import { Capacity, demandOf } from "./capacity.ts";
 import type { PreparedRun } from "./prepared-run.ts";
 import type { RunSettings } from "./run-flags.ts";
 
@@ -24,15 +26,27 @@ export async function askPrometheus(
 }
 
 /** @throws CodedError NR-CLI-OPTION */
-export function jobsFor(wanted: number, { ui, metrics }: RunSettings): number {
-  if (wanted === 1) return 1;
+export function jobsFor(
+  asked: Batch["jobs"],
+  prepared: readonly PreparedRun[],
+  planned: number,
+  { ui, metrics, inCluster }: RunSettings,
+): { readonly jobs: number; readonly capacity?: Capacity } {
+  if (asked === "auto") {
+    if (ui || metrics || inCluster || planned <= 1) return { jobs: 1 };
+    const capacity = new Capacity();
+    const most = prepared.reduce((max, { resolved }) => Math.max(max, capacity.most(demandOf(resolved.plan))), 1);
+    return { jobs: Math.min(most, planned), capacity };
+  }
+  const wanted = Math.min(asked, planned);
+  if (wanted <= 1) return { jobs: 1 };
   if (ui || metrics) {
     const flag = ui ? "--ui" : "--metrics-port";
     throw optionError(`${flag} shows one run at a time`, `Leave out --jobs or ${flag}.`);
   }
   const most = availableParallelism();
   if (wanted > most) notes.warn(`--jobs was reduced to ${most}, the number of processors on this machine`);
-  return Math.min(wanted, most);
+  return { jobs: Math.min(wanted, most) };
 }
 
 /**

@@ -33,13 +33,23 @@ export class Schedule {
 
   /** Begins the next run. Returns undefined if none is left. */
   take(): PreparedRun | undefined {
-    let first: Waiting | undefined;
-    for (const one of this.#waiting) if (one.next <= one.last && (!first || one.next < first.next)) first = one;
+    const first = this.#first();
     if (!first) return undefined;
     this.#round = first.next++;
     const run = first.isRepeated ? inRound(first.run, this.#round) : first.run;
     this.#begun.set(run, null);
     return run;
+  }
+
+  /** Returns the plan whose run begins next. */
+  peek(): PreparedRun | undefined {
+    return this.#first()?.run;
+  }
+
+  #first(): Waiting | undefined {
+    let first: Waiting | undefined;
+    for (const one of this.#waiting) if (one.next <= one.last && (!first || one.next < first.next)) first = one;
+    return first;
   }
 
   end(run: PreparedRun, verdict: Verdict): void {

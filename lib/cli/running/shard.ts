@@ -5,6 +5,7 @@ import { ownSecrets } from "../own-secrets.ts";
 import { invalidFlag } from "../refusals.ts";
 import type { PreparedRun } from "./prepared-run.ts";
 import { titleOf } from "./schedule.ts";
+import type { Times } from "./times.ts";
 
 /** One of several parts of a command, each for its own machine. */
 export interface Shard {
@@ -36,7 +37,7 @@ export function readShard(args: Arguments): Shard | undefined {
 
 /**
  * Returns a shard's part of the runs. Each run belongs to exactly one shard, and the shards' numbers of runs differ by
- * at most one.
+ * at most one. With a record, their times are balanced instead.
  * @param times the number of rounds of each plan
  * @param folder the folder that the command runs in
  */
@@ -45,14 +46,14 @@ export function takeShard(
   times: number,
   { index, count }: Shard,
   folder: string,
+  record?: Times,
 ): { readonly runs: readonly PreparedRun[]; readonly shard: ChosenShard } {
   // An endless search can't be divided, so each of its plans goes to one shard.
   const parts = Number.isFinite(times) ? times : 1;
-  /** Counts how many of the first `runs` runs the first `shards` shards get, if they are dealt like cards. */
-  const dealt = (runs: number, shards: number) => Math.floor(runs / count) * shards + Math.min(runs % count, shards);
+  const known = record && prepared.map((run) => record.msOf(run));
+  const share = known ? balanced(known, parts, count) : dealtEvenly(parts, count);
   const runs = prepared.flatMap((run, i): PreparedRun[] => {
-    const upTo = (shards: number) => dealt((i + 1) * parts, shards) - dealt(i * parts, shards);
-    const [first, last] = [upTo(index - 1) + 1, upTo(index)];
+    const [first, last] = [share(i, index - 1) + 1, share(i, index)];
     if (first > last) return [];
     return [parts === 1 ? run : { ...run, rounds: [first, last] }];
   });
@@ -60,7 +61,40 @@ export function takeShard(
     const plan = run.withDrawnSeed?.(SHARED_SEED) ?? run.resolved.plan;
     return [titleOf(run), run.scenarioDigest, sharedDigest(plan, folder)];
   });
-  return { runs, shard: { index, count, of: digestOf([count, String(times), ...all]) } };
+  // Shards with different records would make some runs twice and others never.
+  const division = known ? [known.map((ms) => ms ?? null)] : [];
+  return { runs, shard: { index, count, of: digestOf([count, String(times), ...all, ...division]) } };
+}
+
+/** Tells how many rounds of a plan the first `shards` shards make together. */
+type Share = (plan: number, shards: number) => number;
+
+/** Deals the runs like cards. */
+function dealtEvenly(rounds: number, count: number): Share {
+  const dealt = (runs: number, shards: number) => Math.floor(runs / count) * shards + Math.min(runs % count, shards);
+  return (plan, shards) => dealt((plan + 1) * rounds, shards) - dealt(plan * rounds, shards);
+}
+
+/**
+ * Gives every shard the same number of each plan's rounds, and the rest, longest first, to those with the least work.
+ * @param times of each plan; an unknown one counts as the mean of the others
+ */
+export function balanced(times: readonly (number | undefined)[], rounds: number, count: number): Share {
+  const known = times.filter((ms) => ms !== undefined);
+  const mean = known.reduce((sum, ms) => sum + ms, 0) / Math.max(1, known.length);
+  const plans = times.map((ms, plan) => ({ plan, ms: Math.max(1, ms ?? mean) })).toSorted((a, b) => b.ms - a.ms);
+  const shards = Array.from({ length: count }, (_, index) => ({ index, ms: 0 }));
+  const withOneMore = new Map<number, readonly number[]>();
+  for (const { plan, ms } of plans) {
+    const idlest = shards.toSorted((a, b) => a.ms - b.ms).slice(0, rounds % count);
+    for (const shard of idlest) shard.ms += ms;
+    withOneMore.set(
+      plan,
+      idlest.map(({ index }) => index),
+    );
+  }
+  return (plan, first) =>
+    Math.floor(rounds / count) * first + (withOneMore.get(plan) ?? []).filter((index) => index < first).length;
 }
 
 /** Each shard draws its own seed if the user gives none. This one stands for it when their plans are compared. */

@@ -3,7 +3,7 @@ import test from "node:test";
 import { builtIn } from "../../../lib/cli/registry.ts";
 import type { PreparedRun } from "../../../lib/cli/running/prepared-run.ts";
 import { Schedule, titleOf } from "../../../lib/cli/running/schedule.ts";
-import { takeShard } from "../../../lib/cli/running/shard.ts";
+import { balanced, takeShard } from "../../../lib/cli/running/shard.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
 import { scenario } from "../../../lib/scenario/scenario.ts";
 
@@ -39,4 +39,14 @@ test("shards make every run exactly once, and their sizes differ by at most one"
       }
     }
   }
+});
+
+test("balances shards by time, and gives each round to one shard", () => {
+  const times = [10, 70, undefined, 20, 10, 40];
+  const roundsOf = (rounds: number, shard: number) =>
+    times.map((_, plan) => balanced(times, rounds, 2)(plan, shard) - balanced(times, rounds, 2)(plan, shard - 1));
+  assert.deepEqual(roundsOf(1, 1), [0, 1, 0, 1, 0, 0]);
+  assert.deepEqual(roundsOf(1, 2), [1, 0, 1, 0, 1, 1]);
+  assert.deepEqual(roundsOf(5, 1), [2, 3, 2, 3, 2, 2]);
+  assert.deepEqual(roundsOf(5, 2), [3, 2, 3, 2, 3, 3]);
 });

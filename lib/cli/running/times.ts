@@ -1,0 +1,130 @@
+/** The record of how long runs took. It orders the runs of `--jobs auto`, and balances shards. */
+
+import { globSync, realpathSync, statSync } from "node:fs";
+import { join, resolve } from "node:path";
+import * as v from "valibot";
+import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
+import { attempt, jsonOrNull } from "../../host/files/attempt.ts";
+import { type Proof, replaceable } from "../../host/files/own-files.ts";
+import { readText } from "../../host/files/text-file.ts";
+import { documentIn } from "../../host/run-folder/regular-file.ts";
+import { printable } from "../../report/printable.ts";
+import { labelled } from "../../report/summary.ts";
+import type { Arguments } from "../arguments.ts";
+import { notesTo } from "../notes.ts";
+import { ownSecrets } from "../own-secrets.ts";
+import { invalidFlag } from "../refusals.ts";
+import type { World } from "../world.ts";
+import type { PreparedRun } from "./prepared-run.ts";
+
+const FILE = "times.json";
+
+const entry = v.object({
+  /** The same test takes seconds in the simulation, and minutes on real nodes. */
+  setup: v.string(),
+  title: v.string(),
+  ms: v.pipe(v.number(), v.minValue(0), v.maxValue(Number.MAX_SAFE_INTEGER)),
+  endedAt: v.pipe(v.string(), v.isoTimestamp()),
+});
+const schema = v.strictObject({ v: v.literal(1), times: v.array(entry) });
+const isRecord: Proof = (text) => v.is(schema, jsonOrNull(text));
+type Entry = v.InferOutput<typeof entry>;
+
+/** The record forgets the oldest entries beyond this number, such as those of renamed tests. */
+const MOST_ENTRIES = 10_000;
+
+export interface Times {
+  /** The real paths of the records that `--times` named. */
+  readonly given: readonly string[];
+  /** Returns the time of the newest run of this test, with any seed. */
+  msOf(run: PreparedRun): number | undefined;
+}
+
+function nameOf({ resolved: { plan }, fields = [] }: PreparedRun): Pick<Entry, "setup" | "title"> {
+  const varied = fields.filter(([name]) => name !== "seed");
+  return {
+    setup: `${plan.deployer} ${plan.nodeKind} ${plan.profile}`,
+    title: ownSecrets().hide(labelled(plan.name, varied)),
+  };
+}
+
+const keyOf = ({ setup, title }: Pick<Entry, "setup" | "title">) => `${setup}\n${title}`;
+
+/** Returns the newest entry of each test, whatever the order of the records. */
+function newest(entries: readonly Entry[]): ReadonlyMap<string, Entry> {
+  const byAge = entries.toSorted((a, b) => Date.parse(a.endedAt) - Date.parse(b.endedAt) || a.ms - b.ms);
+  return new Map(byAge.map((one) => [keyOf(one), one]));
+}
+
+function timesOf(entries: readonly Entry[], given: readonly string[]): Times {
+  const known = newest(entries);
+  return { given, msOf: (run) => known.get(keyOf(nameOf(run)))?.ms };
+}
+
+const entriesIn = (out: string) => documentIn(join(out, FILE), schema)?.times ?? [];
+
+/** Returns the times of earlier commands that stored their runs in this folder. */
+export function ownTimes(out: string): Times {
+  return timesOf(entriesIn(out), []);
+}
+
+/** Reads the records that `--times` names. @throws CodedError NR-CLI-VALUE, NR-HOST-ENCODING */
+export function givenTimes(args: Arguments, { folder, errors }: World): Times | undefined {
+  if (!args.has("times")) return undefined;
+  const records = args.values("times").flatMap((written) => {
+    const refuse = (why: string) =>
+      invalidFlag("--times", written, `${why} Name a ${FILE}, or a folder that has some.`);
+    const place = resolve(folder, written);
+    const found = attempt(() => statSync(place));
+    if (!found) throw refuse("It doesn't exist.");
+    const paths = found.isDirectory()
+      ? globSync([FILE, `*/${FILE}`, `*/*/${FILE}`], { cwd: place }).map((path) => join(place, path))
+      : [place];
+    if (paths.length === 0) notesTo(errors).warn(printable(`--times ${written} has no ${FILE}, so no time is known`));
+    return paths.map((path) => {
+      const text = attempt(() => (statSync(path).isFile() ? readText(path) : null));
+      const record = v.safeParse(schema, jsonOrNull(text ?? ""));
+      if (!record.success) throw refuse(`${path} is not a record of times.`);
+      return { path: realpathSync(path), entries: record.output.times };
+    });
+  });
+  return timesOf(
+    records.flatMap(({ entries }) => entries),
+    records.map(({ path }) => path),
+  );
+}
+
+/**
+ * Sorts runs so that no long one begins last. A run without a known time counts with its planned duration.
+ */
+export function longestFirst(runs: readonly PreparedRun[], times: Times): readonly PreparedRun[] {
+  const timed = runs.map((run) => ({ run, ms: times.msOf(run) ?? run.resolved.plan.durationMs }));
+  return timed.toSorted((a, b) => b.ms - a.ms).map(({ run }) => run);
+}
+
+/** Collects the times of a command's runs. */
+export class TimeRecord {
+  readonly #entries = new Map<string, Entry>();
+
+  add(run: PreparedRun, begunAt: number, endedAt: number): void {
+    const name = nameOf(run);
+    const ms = Math.max(0, Math.round(endedAt - begunAt));
+    this.#entries.set(keyOf(name), { ...name, ms, endedAt: new Date(endedAt).toISOString() });
+  }
+
+  /**
+   * Adds the times to the record in `out`. Times only save time, so a failure is ignored.
+   * @param given records that must stay as they are, because the next shard reads them too
+   */
+  save(out: string, given: readonly string[] = []): void {
+    const path = join(out, FILE);
+    if (this.#entries.size === 0 || given.includes(attempt(() => realpathSync(path)) ?? path)) return;
+    const older = entriesIn(out).filter((one) => !this.#entries.has(keyOf(one)));
+    const times = [...older, ...this.#entries.values()].slice(-MOST_ENTRIES);
+    try {
+      writeFileAtomicallySync(replaceable(path, isRecord), `${JSON.stringify({ v: 1, times }, null, 2)}\n`);
+    } catch {
+      // The name may belong to a file of the user.
+    }
+  }
+}
