@@ -7,6 +7,7 @@ import { hasSteps } from "../model/steps.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import { roster } from "../plan/topology.ts";
 import type { WrittenDocument } from "../plan/written.ts";
+import type { Candidate, Cut } from "./candidate.ts";
 import {
   automaticExpectations,
   type FixedFault,
@@ -21,11 +22,8 @@ import {
 import { CALM_BLOCKS, driveFor, endOf } from "./episodes.ts";
 import type { Failure } from "./failure.ts";
 import { TRIAL_FALSE_ALARM } from "./false-alarms.ts";
-
-/** A smaller scenario. `change` stays the same after other changes, so that a round doesn't try it twice. */
-export type Candidate = readonly [change: string, document: WrittenDocument];
-
-export type Cut = (document: WrittenDocument, resolved: ResolvedPlan, failure: Failure) => Iterable<Candidate>;
+import { THEMES } from "./themes/themes.ts";
+import { ownOptions, searched } from "./workloads.ts";
 
 /** Other expectations go first, because some of them need a long run. Less traffic makes all later runs cheaper. */
 export const CUTS: readonly Cut[] = [
@@ -35,6 +33,8 @@ export const CUTS: readonly Cut[] = [
   fewerFaults,
   lessWaiting,
   simplerFaults,
+  simplerTraffic,
+  ...THEMES.flatMap(({ cut }) => cut ?? []),
   fewerNodes,
   plainerNetwork,
   rounderTimes,
@@ -78,6 +78,15 @@ function* earlierEnd(document: WrittenDocument, { plan }: ResolvedPlan): Generat
 function* lessTraffic(document: WrittenDocument): Generator<Candidate> {
   for (const { name } of document.workloads.filter((one) => !one.custom && !isChaos(one))) {
     yield [name, withoutWorkload(document, name)];
+  }
+}
+
+function* simplerTraffic(document: WrittenDocument): Generator<Candidate> {
+  for (const [i, workload] of document.workloads.entries()) {
+    for (const [change, options] of workload.custom ? [] : searched(workload).cut(ownOptions(workload))) {
+      const workloads = document.workloads.with(i, { ...workload, options });
+      yield [`${workload.name} ${change}`, { ...document, workloads }];
+    }
   }
 }
 

@@ -1,6 +1,6 @@
 import { type Random, randomStream } from "../core/random.ts";
 import { counted } from "../evidence/text.ts";
-import type { Json, Plan } from "../model/plan.ts";
+import type { Plan } from "../model/plan.ts";
 import { DEFAULT_STAKE } from "../plan/bounds.ts";
 import { type Problem, RefusedPlan } from "../plan/problem.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
@@ -11,6 +11,7 @@ import { driveFor, Episodes } from "./episodes.ts";
 import type { TrialSeeds } from "./families.ts";
 import { checked, type Planner } from "./planner.ts";
 import type { Space } from "./space.ts";
+import { searched } from "./workloads.ts";
 
 /** A trial gives up after this many networks. */
 const MOST_NETWORKS = 50;
@@ -98,7 +99,5 @@ function drawLoad(workload: WrittenPiece, { load: [least, most] }: Space, random
   // A search for the highest rate chooses its own load.
   if (workload.custom || workload.options["limit"] || (least === 1 && most === 1)) return workload;
   const factor = least * (most / least) ** random.float();
-  const scaled = (key: string, value: Json) =>
-    /^(rate|to|blobRate)$/.test(key) && typeof value === "number" ? Number((value * factor).toPrecision(2)) : value;
-  return { ...workload, options: JSON.parse(JSON.stringify(workload.options), scaled) };
+  return { ...workload, options: searched(workload).draw(workload.options, factor) };
 }

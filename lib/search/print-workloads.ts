@@ -1,45 +1,27 @@
 import * as v from "valibot";
-import { must } from "../core/errors.ts";
 import { TIMES } from "../faults/fields.ts";
 import type { Field } from "../faults/kind.ts";
 import { faultMethod, kindOf } from "../faults/kinds.ts";
 import { ChaosOptionsSchema, type FaultOptions } from "../faults/options.ts";
 import type { Json } from "../model/plan.ts";
-import type { JsonObject, WrittenPiece } from "../plan/written.ts";
-import { BUILT_IN_WORKLOADS } from "../scenario/workloads.ts";
+import type { JsonObject } from "../plan/written.ts";
 import {
   LimitOptionsSchema,
   type TransactionsOptions,
   TransactionsOptionsSchema,
 } from "../traffic/transactions/options.ts";
 import { changed, defaultsOf, isEqual } from "./document.ts";
-import { call, closureCall, durationText, withDurations } from "./source-text.ts";
+import { call, durationText, withDurations } from "./source-text.ts";
 
-/** Each function gets the options that differ from their defaults. */
-const PRINTERS: Readonly<Record<string, (options: JsonObject) => string>> = {
-  chaos: (options) => closureCall("chaosWith", "chaos", chaosCalls(options)),
-  transactions: (options) => closureCall("transactionsWith", "txs", transactionCalls(options)),
-  "data-availability": ({ channels = 1, ...others }) =>
-    closureCall("daWith", "da", setters({ channelRate: channels, ...others })),
-  inscriptions: ({ rate = 1, per, ...others }) =>
-    closureCall("inscriptionsWith", "messages", setters({ [rateName(per)]: rate, ...others })),
-};
-
-/** Returns the builder call that adds a built-in workload. */
-export function workloadCall({ kind, options }: WrittenPiece): string {
-  const defaults = defaultsOf(must(BUILT_IN_WORKLOADS.get(kind), `the workload ${kind}`).options);
-  return must(PRINTERS[kind], `a way to print the workload ${kind}`)(changed(options, defaults));
-}
-
-function setters(options: JsonObject): string[] {
+export function setters(options: JsonObject): string[] {
   return Object.entries(options).map(([method, value]) => call(method, value));
 }
 
-function rateName(per: Json | undefined): string {
+export function rateName(per: Json | undefined): string {
   return per === "second" ? "ratePerSecond" : "rate";
 }
 
-function transactionCalls(written: JsonObject): string[] {
+export function transactionCalls(written: JsonObject): string[] {
   const options = v.parse(TransactionsOptionsSchema, written);
   const { users, othersPercent, groups, invalid } = options;
   const shares = (others: number) => ({ self: 100 - others, others });
@@ -70,7 +52,7 @@ function loadCall({ rate, per, stages, limit }: TransactionsOptions): string {
   return call("stages", written);
 }
 
-function chaosCalls(written: JsonObject): string[] {
+export function chaosCalls(written: JsonObject): string[] {
   const { faults, maxUnavailable } = v.parse(ChaosOptionsSchema, written);
   return [...(maxUnavailable === 1 ? [] : [call("maxUnavailable", maxUnavailable)]), ...faults.map(faultCall)];
 }

@@ -5,8 +5,8 @@ import { isExpectationThat } from "../model/traits.ts";
 import { DEFAULT_FUNDS_PER_WALLET, DEFAULT_STEPS_MS } from "../plan/bounds.ts";
 import type { JsonObject, WrittenDocument, WrittenPiece } from "../plan/written.ts";
 import { changed } from "./document.ts";
-import { workloadCall } from "./print-workloads.ts";
 import { call, closureCall, comment, durationText, literal, withDurations } from "./source-text.ts";
+import { ownOptions, searched } from "./workloads.ts";
 
 /** The scenario whose code a printed one borrows. */
 export interface Lender {
@@ -28,7 +28,7 @@ export function scenarioSource(document: WrittenDocument, heading: readonly stri
     ...(snapshot === undefined ? [] : [call("fromSnapshot", snapshot)]),
     ...walletCalls(document),
     ...(nodeControl ? [call("enableNodeControl")] : []),
-    ...workloads.filter(({ custom }) => !custom).map(workloadCall),
+    ...workloads.filter(({ custom }) => !custom).map((one) => searched(one).print(ownOptions(one))),
     ...expectations.filter(({ custom }) => !custom).flatMap(expectationCalls),
     ...without.map((expectation) => call("without", expectation)),
     ...(document.failOnKnownFaults ? [call("failOnKnownFaults")] : []),

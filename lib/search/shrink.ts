@@ -1,7 +1,8 @@
 import { RefusedPlan } from "../plan/problem.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import type { WrittenDocument } from "../plan/written.ts";
-import { type Candidate, CUTS, type Cut, fewerFaults } from "./cuts.ts";
+import type { Candidate, Cut } from "./candidate.ts";
+import { CUTS, fewerFaults } from "./cuts.ts";
 import type { Failure } from "./failure.ts";
 import { checked, type Planner } from "./planner.ts";
 import { inParallel, isDecided, runsToRuleOut, shows, type Trial } from "./trial.ts";

@@ -1,0 +1,46 @@
+/** The themes of steady traffic, and of faults at drawn times. */
+import { type Theme, withWallets, withWorkload } from "./theme.ts";
+
+export const transfers: Theme = {
+  name: "transfers",
+  about: "steady transfers between wallets",
+  add: (document, { random }) =>
+    withWorkload(withWallets(document, 24), "transactions", { rate: random.pick([0.5, 1, 2]) }),
+};
+
+export const messages: Theme = {
+  name: "messages",
+  about: "steady messages to channels",
+  add: (document, { random }) =>
+    withWorkload(document, "inscriptions", { rate: random.pick([0.5, 1]), size: random.pick([1, 100, 10_000]) }),
+};
+
+export const restarts: Theme = {
+  name: "restarts",
+  about: "nodes stop, die and start again",
+  faults: ["restart", "rolling-restart", "stop", "kill", "upgrade"],
+};
+
+export const newcomers: Theme = {
+  name: "newcomers",
+  about: "nodes join late, or lose their state",
+  faults: ["join", "wipe"],
+};
+
+export const partitions: Theme = {
+  name: "partitions",
+  about: "links are cut, once or again and again",
+  faults: ["partition", "flap"],
+};
+
+export const badLinks: Theme = {
+  name: "bad-links",
+  about: "links are slow, narrow or lossy",
+  faults: ["delay", "loss", "bandwidth"],
+};
+
+export const badTime: Theme = {
+  name: "bad-time",
+  about: "nodes freeze, or their clocks are wrong",
+  faults: ["pause", "clock-offset"],
+};

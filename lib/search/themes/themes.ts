@@ -1,0 +1,18 @@
+import { badLinks, badTime, messages, newcomers, partitions, restarts, transfers } from "./basic.ts";
+import type { Theme } from "./theme.ts";
+
+/** All themes, in the order in which they add themselves to a trial. `theme.ts` says how to add one. */
+export const THEMES: readonly Theme[] = [
+  // Settings of the chain and the nodes come first, because rates and times depend on them.
+
+  // Traffic.
+  transfers,
+  messages,
+
+  // Faults. Each kind of fault belongs to a theme.
+  restarts,
+  newcomers,
+  partitions,
+  badLinks,
+  badTime,
+];
