@@ -115,8 +115,8 @@ interface Group {
 }
 
 function byPlan(samples: readonly Sample[]): readonly Group[] {
-  // Equal simulations share an id, and would make the noise look smaller than it is.
-  const distinct = new Map(samples.map((sample) => [sample.runId, sample])).values();
+  // Equal simulations would make the noise look smaller than it is. Their id is no proof: other builds have it too.
+  const distinct = new Map(samples.map((one) => [JSON.stringify([one.runId, one.verdict, one.figures]), one])).values();
   const groups = new Map<string, { plan: Plan; runs: Sample[] }>();
   for (const sample of distinct) {
     const plan = { ...sample.plan, seed: "" };

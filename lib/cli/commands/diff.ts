@@ -1,9 +1,10 @@
+import { counted } from "../../evidence/text.ts";
 import { standingOf } from "../../model/standing.ts";
 import { compareRuns, outcomeOf } from "../../report/comparison.ts";
 import { changeRows, comparisonTables, comparisonVerdict, percentText } from "../../report/comparison-text.ts";
 import { cellOf, type Difference, documentDifferences } from "../../report/differences.ts";
 import { showFigure } from "../../report/figures.ts";
-import { printableJson } from "../../report/printable.ts";
+import { printable, printableJson } from "../../report/printable.ts";
 import { tableText } from "../../report/screen.ts";
 import type { RunReport } from "../../run/run-report.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
@@ -27,15 +28,21 @@ export const diffCommand: CommandDetail = {
     const [first = "", second = ""] = args.positionals;
     const [before, after] = [findSide(first, args, world), findSide(second, args, world)];
     const details = before.isRun && after.isRun ? detailsOf(before, after) : undefined;
-    const comparisons = compareRuns(samplesOf(before), samplesOf(after), tolerances ?? {});
-    const outcome = tolerances && outcomeOf(comparisons);
+    const [old, judged] = [samplesOf(before), samplesOf(after)];
+    const comparisons = compareRuns(old, judged, tolerances ?? {});
+    const ofJudged = tolerances && outcomeOf(comparisons);
+    // A run may have broken off because of the very change that is being measured.
+    const broken = ofJudged === "passed" ? after.folders.length - judged.length : 0;
+    const outcome = broken > 0 ? "inconclusive" : ofJudged;
     if (args.has("json")) {
       const { reports: _, ...documents } = details ?? {};
       output.write(`${printableJson({ v: 1, ...documents, comparisons, outcome }, 2)}\n`);
     } else {
       const rows = comparisons.flatMap(changeRows);
       output.write(details ? detailsText(details, rows) : comparisonTables(comparisons) || "no run was judged\n");
-      if (tolerances) output.write(`\n${comparisonVerdict(comparisons, output)}`);
+      if (broken > 0)
+        output.write(`\nINCONCLUSIVE because ${counted(broken, "run")} of ${printable(second)} broke off\n`);
+      else if (tolerances) output.write(`\n${comparisonVerdict(comparisons, output)}`);
     }
     return EXIT[outcome ?? "passed"];
   },

@@ -166,3 +166,11 @@ test("slower steps are a regression, and quicker ones a gain", () => {
   const against = (ms: number) => compareRuns(took(200_000), took(ms), { steps: 10 })[0]?.changes[0]?.outcome;
   assert.deepEqual([against(100_000), against(400_000)], ["better", "regressed"]);
 });
+
+test("simulations that share an id count once only if their results are equal too", () => {
+  const [passed] = runs("s", [100]);
+  assert.ok(passed);
+  const failed: Sample = { ...passed, verdict: "failed" };
+  assert.equal(outcomeOf(compareRuns([passed], [failed, passed], TEN)), "failed");
+  assert.equal(compareRuns([passed], [passed, { ...passed }], TEN)[0]?.runs.after.length, 1);
+});
