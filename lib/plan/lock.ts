@@ -14,6 +14,8 @@ export const lockEnvironment = v.object({
   scenario: v.optional(v.string()),
   /** Like `scenario`, but for the file's copy in the run folder, and relative to that folder. */
   sources: v.optional(v.string()),
+  /** Digests of the files in `sources/`, by which `prune` tells them from added and edited ones. */
+  sourceDigests: v.optional(v.array(v.string())),
   /** The command line that repeats the run, in the folder where it was started. */
   command: v.optional(v.string()),
   /** When the run folder was made, in ISO 8601. This is the real time in a simulation too. */

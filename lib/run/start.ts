@@ -11,7 +11,7 @@ import { openShell } from "../host/programs/shell.ts";
 import { hideSecretsIn } from "../host/run-folder/hide-secrets.ts";
 import { openLineWriter } from "../host/run-folder/line-writer.ts";
 import { createRunFolder, newRunId, reserveSpace } from "../host/run-folder/run-folder.ts";
-import { recordFiles } from "../host/run-folder/written-files.ts";
+import { recordFiles, writtenDigest } from "../host/run-folder/written-files.ts";
 import { BUILD } from "../host/runtime/build-stamp.ts";
 import { startSigningAhead } from "../host/sign-ahead/sign-ahead.ts";
 import { type KeptSources, writeSources } from "../loader/kept-sources.ts";
@@ -136,6 +136,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
       scenario,
       command,
       sources: sources?.scenario,
+      sourceDigests: sources && [...sources.files].map(([name, text]) => writtenDigest(name, text)),
       madeAt: new Date(wallNow()).toISOString(),
     }),
   );

@@ -32,13 +32,13 @@ function exportedDigests(folder: string): readonly string[] {
   return documentIn(join(folder, EXPORT_LIST), v.array(v.string())) ?? [];
 }
 
-function digestOf(name: string, text: string): string {
+export function writtenDigest(name: string, text: string): string {
   return createHash("sha256").update(`${name}\0${text}`).digest("hex");
 }
 
 /** A spreadsheet saves a table with the same first line, so only a digest shows that nobody has worked on it. */
 export function wasExported(folder: string, name: string): Proof {
-  return (text) => exportedDigests(folder).includes(digestOf(name, text));
+  return (text) => exportedDigests(folder).includes(writtenDigest(name, text));
 }
 
 /**
@@ -49,7 +49,10 @@ export function writeExports(folder: string, tables: ReadonlyMap<string, string>
   for (const [name, text] of tables) {
     replaceable(join(folder, name), (old) => old === text || wasExported(folder, name)(old));
   }
-  const digests = new Set([...exportedDigests(folder), ...[...tables].map(([name, text]) => digestOf(name, text))]);
+  const digests = new Set([
+    ...exportedDigests(folder),
+    ...[...tables].map(([name, text]) => writtenDigest(name, text)),
+  ]);
   writeFileAtomicallySync(join(folder, EXPORT_LIST), JSON.stringify([...digests]));
   for (const [name, text] of tables) writeFileAtomicallySync(join(folder, name), text);
 }

@@ -14,7 +14,9 @@ import {
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import test, { type TestContext } from "node:test";
+import { EXIT } from "../../../lib/cli/exit-codes.ts";
 import { type Random, randomStream } from "../../../lib/core/random.ts";
+import { filesIn } from "../../../lib/host/run-folder/written-files.ts";
 import { ask } from "../../support/ask.ts";
 import { latestRun, nomosRun, scratch } from "../../support/program.ts";
 
@@ -114,4 +116,36 @@ test("prune goes by the recorded time, and edited tables and the user's own link
   await say("prune --keep 0");
   assert.match((await nomosRun(t, SIM.split(" "), { cwd })).stderr, /latest can't be replaced/);
   assert.equal(readlinkSync(latest), "releases/v2");
+});
+
+test("prune keeps added and edited files in a run that was killed, and in one of an older version", async (t) => {
+  const { cwd, older, newer } = await recorded(t);
+  const [old, killed] = [join(cwd, ".nomos-run/runs", older), join(cwd, ".nomos-run/runs", newer)];
+  const lock = JSON.parse(readFileSync(join(old, "plan.lock.json"), "utf8"));
+  lock.environment.sourceDigests = undefined;
+  writeFileSync(join(old, "plan.lock.json"), JSON.stringify(lock));
+  const added = ["nodes/validator-0/notes.txt", "nodes/validator-0/state.bak/db", "sources/notes.md"];
+  for (const folder of [old, killed]) {
+    rmSync(join(folder, ".files.json"));
+    for (const path of [...added, "nodes/validator-0/state/db", "nodes/validator-0/node.json"]) {
+      mkdirSync(dirname(join(folder, path)), { recursive: true });
+      writeFileSync(join(folder, path), "text");
+    }
+  }
+  writeFileSync(join(killed, "sources/a.scenario.ts"), "// my attempt\n", { flag: "a" });
+  writeFileSync(join(killed, "sources/mine.ts"), "");
+  await ask(["prune", "--keep", "0"], { cwd });
+  assert.deepEqual(filesIn(old).toSorted(), added);
+  assert.deepEqual(filesIn(killed).toSorted(), [...added, "sources/a.scenario.ts", "sources/mine.ts"].toSorted());
+});
+
+test("diff isn't green if a run of the second side broke off", async (t) => {
+  const { cwd, older } = await recorded(t);
+  cpSync(join(cwd, ".nomos-run/runs"), join(cwd, "branch/runs"), { recursive: true });
+  const diff = () => ask(["diff", "./.nomos-run", "./branch", "--tolerance", "10%"], { cwd });
+  assert.equal((await diff()).code, 0);
+  rmSync(join(cwd, "branch/runs", older, "run.json"));
+  const { code, stdout } = await diff();
+  assert.match(stdout, /INCONCLUSIVE because 1 run of \.\/branch broke off/);
+  assert.equal(code, EXIT.inconclusive);
 });
