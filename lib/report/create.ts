@@ -43,7 +43,9 @@ function createPlainReporter(header: RunHeader, screen: Screen, clock: Clock): R
   const { plan } = header;
   const run = new LiveRun(header, "log", clock);
   const line = (t: number, text: string) => screen.write(`[${(t / 1_000).toFixed(3).padStart(8)}s] ${text}\n`);
+  let isHeld = false;
   const stop = every(clock, STATUS_EVERY_MS, () => {
+    if (isHeld) return;
     const nodes = `${run.now.nodesUp.size} of ${plan.topology.nodes.length} nodes up${run.silence()}`;
     const left = run.timeLeft();
     const traffic = run.traffic().map((part) => part.join(" "));
@@ -58,6 +60,12 @@ function createPlainReporter(header: RunHeader, screen: Screen, clock: Clock): R
       if (shown) line(event.t, shown.text);
     },
     note: (text) => line(run.time(), text),
+    hold() {
+      isHeld = true;
+      return () => {
+        isHeld = false;
+      };
+    },
     abandon: stop,
     end(report) {
       stop();

@@ -39,6 +39,8 @@ export interface Reporter {
   event(event: RunEvent): void;
   /** Shows an urgent notice that isn't an event, such as that Ctrl-C was received. */
   note(text: string): void;
+  /** Stops showing progress until the returned function is called, so that a person can type. */
+  hold?(): () => void;
   /** Called once, after the last event, with the contents of `run.json`. */
   end(report: RunReport): void;
   /** Called instead of `end` when there will be no report. */

@@ -27,6 +27,7 @@ export function createTtyReporter(header: RunHeader, screen: Screen, clock: Cloc
   const run = new LiveRun(header, "screen", clock);
   const nodes = plan.topology.nodes.length;
   let drawn = 0;
+  let isHeld = false;
 
   const progress = (): string => {
     const { stage, stageDeadlineMs, stageStartedAt } = run.now;
@@ -59,6 +60,7 @@ export function createTtyReporter(header: RunHeader, screen: Screen, clock: Cloc
     drawn = 0;
   };
   const draw = () => {
+    if (isHeld) return;
     const columns = screen.columns() - 1;
     const lines = panel().map((line, i) => {
       const cut = fit(printable(line), columns);
@@ -94,6 +96,15 @@ export function createTtyReporter(header: RunHeader, screen: Screen, clock: Cloc
       if (shown) above(event.t, shown.weight, shown.text);
     },
     note: (text) => above(run.time(), "warning", text),
+    hold() {
+      isHeld = true;
+      erase();
+      screen.write(SHOW_CURSOR);
+      return () => {
+        isHeld = false;
+        screen.write(HIDE_CURSOR);
+      };
+    },
     end: (report) => leave(verdictBlock(report, header, run.events, screen)),
     abandon: () => leave(""),
   };

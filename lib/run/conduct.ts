@@ -7,6 +7,7 @@ import { hasLoad, hasSteps } from "../model/steps.ts";
 import { hasCode } from "./coded.ts";
 import { type EarlyEnd, untilEarlyEnd, watchForCertainFailure } from "./early-end.ts";
 import { endGuardian } from "./part-from-guardian.ts";
+import { pauseAfterFailure } from "./pause.ts";
 import type { Network, Run } from "./run.ts";
 import { restartServices, startServices } from "./services/start.ts";
 import { withUnspentNotes } from "./snapshots/origin.ts";
@@ -40,6 +41,7 @@ export async function conduct(run: Run): Promise<Conducted> {
   const window = openWindow(run, network, plan.durationMs);
   const early = watchForCertainFailure(run, network);
   await drive(run, network, window, early);
+  await pauseAfterFailure(run, network);
   if (hasLoad(plan) || !hasSteps(plan)) await heal(run, network, early);
   await settle(run, network, window, forecast.settleSlots * plan.consensus.slotMs, early);
   return await judge(run, network, window);

@@ -20,6 +20,7 @@ import { problemLine } from "../plan/problem.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import type { TaskPlace } from "../tasks/prepare.ts";
 import { InventoryBook } from "./inventory.ts";
+import type { PausedNetwork } from "./pause.ts";
 import type { CustomPieces } from "./pieces.ts";
 import { Recorder } from "./recorder.ts";
 import { StageRunner, stageDeadlines } from "./stage-runner.ts";
@@ -81,6 +82,8 @@ export interface RunOptions extends Pick<ResolvedPlan, "plan" | "digest" | "fore
   readonly outside?: <T>(work: () => Promise<T>) => Promise<T>;
   /** Runs the user's code so that a wait for the real world is noticed. Only a simulation has it. */
   readonly tracked?: <T>(who: string, work: () => T) => T;
+  /** Gets the network after a failed step, before anything is healed or judged. The run waits for it. */
+  readonly onPause?: ((paused: PausedNetwork) => Promise<void>) | undefined;
   /** Replaces the stages before the teardown. By default they all run, up to the judgement. */
   readonly act?: ((run: Run) => Promise<Conducted>) | undefined;
 }

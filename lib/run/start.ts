@@ -71,7 +71,7 @@ export interface RunPlace {
   readonly hide?: Secrets["hide"] | undefined;
 }
 
-export interface StartOptions extends Pick<RunOptions, "act" | "interrupt" | "keep" | "secrets"> {
+export interface StartOptions extends Pick<RunOptions, "act" | "interrupt" | "keep" | "onPause" | "secrets"> {
   readonly parts: Parts;
   /** If omitted, a new id is generated. */
   readonly runId?: string | undefined;
@@ -170,6 +170,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     interrupt,
     keep,
     act,
+    onPause: options.onPause,
     secrets,
     hide,
     place: () => parts.place(),

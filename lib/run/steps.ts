@@ -5,6 +5,7 @@ import { runsIn } from "../model/traits.ts";
 import type { Workload } from "../model/workload.ts";
 import { StepFailure } from "../steps/failure.ts";
 import { StepRunner, type StepsFunction } from "../steps/steps.ts";
+import type { StepHost } from "../steps/tools.ts";
 import { openCommands } from "./command-file.ts";
 import { contextFor } from "./context.ts";
 import { userPlace } from "./own-error-text.ts";
@@ -24,10 +25,16 @@ export type RunSteps = <Result>(steps: StepsFunction<object, Result>) => Promise
 
 /** Lends a run's network to steps. */
 export function stepRunner(run: Run, network: Network, driveEnds: number, signal: AbortSignal): RunSteps {
-  const { deployer, folder, outside, plan, recorder, tracked } = run;
+  const { tracked } = run;
+  const runner = new StepRunner(stepHost(run, network, driveEnds, signal));
+  return (steps) => (tracked ? tracked("a step", () => runner.run(steps)) : runner.run(steps));
+}
+
+export function stepHost(run: Run, network: Network, driveEnds: number, signal: AbortSignal): StepHost {
+  const { deployer, folder, outside, plan, recorder } = run;
   // A program that uses the library has no drive, and can act on the network beside its steps.
   const ownsNodes = Number.isFinite(driveEnds) && network.cluster.starts !== undefined && !mayControl(run);
-  const runner = new StepRunner({
+  return {
     ctx: contextFor(run, network, driveEnds, STEPS, signal, true),
     bound: network.access,
     folder: folder.path,
@@ -48,8 +55,7 @@ export function stepRunner(run: Run, network: Network, driveEnds: number, signal
     }),
     snapshots: () => snapshotStore(run, network),
     sourceOf: (error) => userPlace(error?.stack ?? presentStack()),
-  });
-  return (steps) => (tracked ? tracked("a step", () => runner.run(steps)) : runner.run(steps));
+  };
 }
 
 /** Returns true if a workload beside the steps may start and stop nodes. */

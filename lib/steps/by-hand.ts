@@ -46,12 +46,16 @@ export function byHand(tools: StepTools, namesOf: () => object): ByHand {
       warn(tools, `append commands to ${file.path}, and a line "end" to go on${limitText(tools)}`);
       for await (const { text, line } of follow(tools, file, taken.get(file.path) ?? 0)) {
         taken.set(file.path, line);
-        const command = text.trim();
-        if (command === "end") return;
-        if (command !== "" && !/^(#|\/\/)/.test(command)) await runLine(tools, file, text, line, scope);
+        if (text.trim() === "end") return;
+        if (isCommand(text)) await runLine(tools, file, text, line, scope);
       }
     });
   };
+}
+
+/** Returns false for an empty line or a comment. */
+export function isCommand(line: string): boolean {
+  return !/^\s*($|#|\/\/)/.test(line);
 }
 
 function limitText({ ctx: { clock, driveEnds } }: StepTools): string {

@@ -143,7 +143,8 @@ export class Journal {
   /** Cancels a step and returns true if its error is a mistake in a line that a person typed. */
   #forgives(open: OpenStep, thrown: unknown): boolean {
     const isTyped = (step: OpenStep | undefined): boolean => !!step && (step.forgivesMistakes ?? isTyped(step.parent));
-    if (!isTyped(open) || (thrown instanceof CodedError && !MISTAKES.includes(thrown.code))) return false;
+    const isMistake = isTyped(open) && (!(thrown instanceof CodedError) || MISTAKES.includes(thrown.code));
+    if (!isMistake && !this.#host.isPaused) return false;
     this.#end(open, { outcome: "cancelled" });
     return true;
   }

@@ -53,6 +53,7 @@ export class StepRunner {
   readonly #journal: Journal;
   readonly #steps: Steps;
   #ownWork: OwnWork | undefined;
+  #scope: Record<string, unknown> | undefined;
 
   constructor(host: StepHost) {
     const journal = new Journal(host);
@@ -116,6 +117,13 @@ export class StepRunner {
     } finally {
       ownWork?.stop();
     }
+  }
+
+  /** Runs a line that a person typed during a pause. The lines share their names. */
+  command<Result>(run: (scope: Record<string, unknown>) => Promise<Result>): Promise<Result> {
+    this.#scope ??= { ...this.#steps.wallets, ...this.#steps };
+    const scope = this.#scope;
+    return this.#journal.step({ title: "run a command", nodes: [], isGroup: true }, () => run(scope));
   }
 
   #breakOff(): void {

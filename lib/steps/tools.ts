@@ -48,6 +48,8 @@ export interface StepHost {
   readonly needs: readonly Capability[];
   /** True if nothing but these steps starts nodes, or sends the transactions of their wallets. */
   readonly ownsNodes: boolean;
+  /** True while a person looks into a run that has failed. A step that fails then doesn't end the others. */
+  readonly isPaused?: boolean;
   /** Begins to watch the timers, sockets and processes of the user's code. Absent in a simulation, which allows none. */
   readonly watchOwnWork?: (isOwnCode: () => boolean) => OwnWork;
   /** Pause between two looks at a condition, in ms. */

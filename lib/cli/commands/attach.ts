@@ -16,7 +16,7 @@ import type { Arguments } from "../arguments.ts";
 import { readKeys } from "../attach/attach-keys.ts";
 import { checkSameNetwork, readUpRun, type UpRun } from "../attach/attach-run.ts";
 import { checkTargets, readTargets, type Targets } from "../attach/attach-targets.ts";
-import { checkWatch, suggestWatch, withoutFinality } from "../attach/attach-watch.ts";
+import { checkNoFinality, suggestNoFinality, withoutFinality } from "../attach/no-finality.ts";
 import { type CommandDetail, without } from "../command.ts";
 import { loadPlan } from "../planning/load-plans.ts";
 import { PLAN_OPTIONS, planSettings } from "../planning/plan-flags.ts";
@@ -39,7 +39,8 @@ export const attachCommand: CommandDetail = {
     },
     { flags: "--run <run>", summary: "Attach to a network that up or --keep left running on this machine" },
     {
-      flags: "--watch",
+      flags: "--no-finality",
+      formerName: "watch",
       summary: "End after the drive, without waiting until its blocks are final; for plans without workloads",
     },
     { flags: "--allow-writes", summary: "Let workloads send transactions and blobs; otherwise the run only reads" },
@@ -83,8 +84,8 @@ export const attachCommand: CommandDetail = {
         openTransport: (node) => createUndiciTransport(node, systemClock),
       });
     const deployers = new Map([[ATTACHED, deployerFor(keys)]]);
-    const isWatch = args.has("watch");
-    const expectations = isWatch ? withoutFinality(parts.registry.expectations) : parts.registry.expectations;
+    const skipsFinality = args.has("no-finality");
+    const expectations = skipsFinality ? withoutFinality(parts.registry.expectations) : parts.registry.expectations;
     const registry = { ...parts.registry, deployers, expectations };
     const loaded = await loadPlan(args.positionals[0] ?? "", world);
     const { scenario, plan: written, digest } = loaded;
@@ -97,7 +98,7 @@ export const attachCommand: CommandDetail = {
         "Use nomos-run run, which starts a network for the scenario.",
       );
     }
-    if (isWatch) checkWatch(plan);
+    if (skipsFinality) checkNoFinality(plan);
     checkTargets(targets.nodes, plan);
     if (up) checkSameNetwork(plan, up);
     const nodeKind = must(registry.nodeKinds.get(plan.nodeKind), `node kind ${plan.nodeKind}`);
@@ -117,7 +118,7 @@ export const attachCommand: CommandDetail = {
     );
     if (problems.length > 0) throw new RefusedPlan(`the plan ${JSON.stringify(plan.name)}`, problems);
     deployers.set(ATTACHED, deployerFor(wallets));
-    suggestWatch(plan, forecast);
+    suggestNoFinality(plan, forecast);
 
     const secrets = keys.map(({ secret }) => secret);
     const again = ["attach", ...args.positionals, ...decidingWords(args, attachCommand.options, plan.seed)];

@@ -22,7 +22,7 @@ import { forgetLastSuccess, type OwedRun, readLastFailed } from "../running/last
 import type { PreparedRun } from "../running/prepared-run.ts";
 import { forgetReports } from "../running/reporting.ts";
 import { runAll } from "../running/run-all.ts";
-import { RUN_OPTIONS, readReporters, runSettings } from "../running/run-flags.ts";
+import { LOOP_OPTIONS, RUN_OPTIONS, readReporters, runSettings } from "../running/run-flags.ts";
 import { readShard, takeShard } from "../running/shard.ts";
 import { forgetShardRecord } from "../running/shard-record.ts";
 import { givenTimes } from "../running/times.ts";
@@ -33,6 +33,7 @@ export const runCommand: CommandDetail = {
     ...PLAN_OPTIONS,
     ...RUN_OPTIONS,
     ...BATCH_OPTIONS,
+    ...LOOP_OPTIONS,
     { flags: "--in-cluster", summary: "With --backend k8s, run this program as a Job next to the nodes" },
   ],
   examples: [

@@ -159,6 +159,12 @@ export function together(reporters: readonly Reporter[]): Reporter {
   return {
     event: (event) => each((reporter) => reporter.event(event)),
     note: (text) => each((reporter) => reporter.note(text)),
+    hold() {
+      const releases = reporters.map((reporter) => reporter.hold?.());
+      return () => {
+        for (const release of releases) release?.();
+      };
+    },
     end: (report) => each((reporter) => reporter.end(report)),
     abandon: () => each((reporter) => reporter.abandon()),
   };

@@ -33,7 +33,7 @@ import { nextRun } from "./next-run.ts";
 import { openOutlets } from "./outlets.ts";
 import type { PreparedRun } from "./prepared-run.ts";
 import { openReporting, together } from "./reporting.ts";
-import { askPrometheus, checkSimulated, jobsFor } from "./run-checks.ts";
+import { askPrometheus, checkPause, checkSimulated, jobsFor } from "./run-checks.ts";
 import type { RunSettings } from "./run-flags.ts";
 import { Schedule, titleOf } from "./schedule.ts";
 import type { ChosenShard } from "./shard.ts";
@@ -67,6 +67,7 @@ export async function runAll(
   batch?: Rounds,
 ): Promise<number> {
   checkSimulated(prepared, settings, parts);
+  checkPause(settings, world);
   await warnOfIdleVariables(
     world.env,
     prepared.map(({ resolved }) => resolved.plan),
@@ -222,7 +223,9 @@ async function runHere(run: PreparedRun, call: Call): Promise<Ended> {
   const here = async () => {
     const keep = run.resolved.plan.kubernetes && readEnvironment(world.env).values.keepPods ? "always" : settings.keep;
     const command = commandLine(run.again, world.env);
-    const options = { ...run, ...settings, keep, parts, command, onStart, runId: world.env[JOB_RUN_ID] };
+    const pause = settings.pauses ? await import("./pause.ts") : undefined;
+    const onPause: StartOptions["onPause"] = pause && ((paused) => pause.holdPause(paused, call.watched, world));
+    const options = { ...run, ...settings, keep, parts, command, onStart, onPause, runId: world.env[JOB_RUN_ID] };
     const { report, folder } = await startInterruptible(options, call.interrupts);
     return { report: await report, folder };
   };

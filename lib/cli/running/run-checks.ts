@@ -3,6 +3,7 @@
 import { availableParallelism } from "node:os";
 import { printable } from "../../report/printable.ts";
 import type { Parts } from "../../run/start.ts";
+import { isCi } from "../ci.ts";
 import { notes } from "../notes.ts";
 import { IS_CHILD } from "../planning/idle-variables.ts";
 import { optionError } from "../refusals.ts";
@@ -30,18 +31,18 @@ export function jobsFor(
   asked: Batch["jobs"],
   prepared: readonly PreparedRun[],
   planned: number,
-  { ui, metrics, inCluster }: RunSettings,
+  { ui, metrics, inCluster, pauses }: RunSettings,
 ): { readonly jobs: number; readonly capacity?: Capacity } {
   if (asked === "auto") {
-    if (ui || metrics || inCluster || planned <= 1) return { jobs: 1 };
+    if (ui || metrics || inCluster || pauses || planned <= 1) return { jobs: 1 };
     const capacity = new Capacity();
     const most = prepared.reduce((max, { resolved }) => Math.max(max, capacity.most(demandOf(resolved.plan))), 1);
     return { jobs: Math.min(most, planned), capacity };
   }
   const wanted = Math.min(asked, planned);
   if (wanted <= 1) return { jobs: 1 };
-  if (ui || metrics) {
-    const flag = ui ? "--ui" : "--metrics-port";
+  if (ui || metrics || pauses) {
+    const flag = ui ? "--ui" : pauses ? "--pause-on-failure" : "--metrics-port";
     throw optionError(`${flag} shows one run at a time`, `Leave out --jobs or ${flag}.`);
   }
   const most = availableParallelism();
@@ -62,4 +63,15 @@ export function checkSimulated(prepared: readonly PreparedRun[], { keep }: RunSe
       "They exist only within the run. Omit --keep, or use --backend local.",
     );
   }
+}
+
+/** Refuses a pause that nobody could end. @throws CodedError NR-CLI-OPTION */
+export function checkPause({ pauses, inCluster }: RunSettings, { env }: World): void {
+  if (!pauses || !(inCluster || isCi(env))) return;
+  throw optionError(
+    `--pause-on-failure waits for a person, so it can't be used ${inCluster ? "with --in-cluster" : "in CI"}`,
+    inCluster
+      ? "Leave out one of them."
+      : "Leave it out, or unset the variable CI. --keep-on-failure leaves the nodes up.",
+  );
 }

@@ -30,6 +30,8 @@ export interface RunSettings {
   /** Absolute path of the folder that stores runs. */
   readonly out: string;
   readonly keep: Keep;
+  /** True if a failed step waits for a person, with the network up. */
+  readonly pauses: boolean;
   /** True if each run gets an HTML report. */
   readonly page: boolean;
   readonly ui: boolean;
@@ -53,6 +55,7 @@ export function runSettings(args: Arguments, world: World): RunSettings {
   return {
     out: outFolder(args, world),
     keep: keepOf(args, environment),
+    pauses: args.has("pause-on-failure"),
     page: !args.has("no-report"),
     inCluster: args.has("in-cluster"),
     ui: args.has("ui"),
@@ -115,3 +118,11 @@ function readReporter(text: string, { folder }: World): ReporterRequest {
   // "-" means standard output, as in most programs.
   return { name, file: file === "-" ? null : resolve(folder, file) };
 }
+
+/** Flags for the time in which a person writes a test. */
+export const LOOP_OPTIONS: readonly OptionSpec[] = [
+  {
+    flags: "--pause-on-failure",
+    summary: "Pause at a failed step with the network up: show addresses and logs, and take typed steps",
+  },
+];

@@ -70,14 +70,18 @@ export const writing = far().inscriptionsWith((messages) => messages.rate(1)).bu
 
 for (const hasLists of [true, false]) {
   const how = hasLists ? "several at a time" : "one by one if it doesn't list their ids";
-  it(`--watch reads the recent blocks of a far node once, ${how}, and doesn't wait for finality`, (t) =>
+  it(`--no-finality reads the recent blocks of a far node once, ${how}, and doesn't wait for finality`, (t) =>
     undisturbed(t, async (cwd) => {
       writeFileSync(join(cwd, "far.scenario.ts"), SCENARIO);
       const { url, seen } = await farNode(t, cwd, hasLists);
       const attach = (file: string, env: Record<string, string>, ...flags: string[]) =>
         nomosRun(t, ["attach", file, "--node", `validator-0=${url}`, "--node-kind", "logos", ...flags], { cwd, env });
 
-      const { code, stdout, stderr } = await attach("far.scenario.ts", { NODE_EXTRA_CA_CERTS: "cert.pem" }, "--watch");
+      const { code, stdout, stderr } = await attach(
+        "far.scenario.ts",
+        { NODE_EXTRA_CA_CERTS: "cert.pem" },
+        "--no-finality",
+      );
       assert.equal(code, 0, stdout + stderr);
       const events = readEvents(latestRun(cwd));
       assert.ok(events.filter(({ type }) => type === "block.seen").length > K);
@@ -91,7 +95,7 @@ for (const hasLists of [true, false]) {
       if (!hasLists) return;
 
       const untrusted = await attach("far.scenario.ts", {});
-      assert.match(untrusted.stderr, /waits up to .* until its blocks are final\. Add --watch/);
+      assert.match(untrusted.stderr, /waits up to .* until its blocks are final\. Add --no-finality/);
       assert.match(
         readReport(latestRun(cwd)).why,
         /validator-0 at https:\S+\/public\/node\/cryptarchia\/info: DEPTH_ZERO_SELF/,
@@ -99,7 +103,7 @@ for (const hasLists of [true, false]) {
       const writing = await attach("far.scenario.ts#writing", {}, "--watch");
       assert.match(
         writing.stderr,
-        /NR-CLI-OPTION: --watch doesn't wait for finality, so it can't judge .*: inscriptions/,
+        /NR-CLI-OPTION: --no-finality doesn't wait for finality, so it can't judge .*: inscriptions/,
       );
     }));
 }

@@ -8,7 +8,7 @@ import { optionError } from "../refusals.ts";
 /** A longer wait for finality is probably not what somebody wants who only looks at a network. */
 const LONG_SETTLE_MS = 10 * 60_000;
 
-/** Returns the expectations for `--watch`. They judge what is final when the drive ends, instead of waiting for more. */
+/** Returns the expectations for `--no-finality`. They judge what is final when the drive ends, instead of waiting for more. */
 export function withoutFinality(expectations: Registry["expectations"]): Registry["expectations"] {
   return new Map(
     [...expectations].map(([name, kind]) => {
@@ -19,19 +19,19 @@ export function withoutFinality(expectations: Registry["expectations"]): Registr
 }
 
 /** @throws CodedError NR-CLI-OPTION if the plan has workloads, whose results count only once they are final */
-export function checkWatch({ workloads }: Plan): void {
+export function checkNoFinality({ workloads }: Plan): void {
   if (workloads.length === 0) return;
   throw optionError(
-    `--watch doesn't wait for finality, so it can't judge the plan's workloads: ${workloads.map(({ name }) => name).join(", ")}`,
-    "Remove the workloads, or leave out --watch.",
+    `--no-finality doesn't wait for finality, so it can't judge the plan's workloads: ${workloads.map(({ name }) => name).join(", ")}`,
+    "Remove the workloads, or leave out --no-finality.",
   );
 }
 
 /** Warns before a run that would only read, and then wait a long time for finality. */
-export function suggestWatch({ workloads, consensus }: Plan, { settleSlots }: Forecast): void {
+export function suggestNoFinality({ workloads, consensus }: Plan, { settleSlots }: Forecast): void {
   const settleMs = settleSlots * consensus.slotMs;
   if (workloads.length > 0 || settleMs <= LONG_SETTLE_MS) return;
   notes.warn(
-    `after the drive, this run waits up to ${formatDuration(settleMs)} until its blocks are final. Add --watch to end without that wait.`,
+    `after the drive, this run waits up to ${formatDuration(settleMs)} until its blocks are final. Add --no-finality to end without that wait.`,
   );
 }
