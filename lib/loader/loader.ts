@@ -56,20 +56,28 @@ export interface LoadedScenario {
  */
 export async function loadScenario(options: LoadOptions): Promise<LoadedScenario> {
   const file = await openScenarioFile(options);
-  return await file.select(file.name);
+  const loaded = await file.select(file.name ?? "default");
+  const refusal = refusalOf(loaded.plan);
+  if (refusal) throw refusal;
+  return loaded;
 }
 
 /**
- * Loads every plan that a scenario file exports, the default one first, and names the exports that it leaves out.
+ * Loads the plans of a scenario file, the default one first, and names the exports that it leaves out. A plan that
+ * `build()` refused is among them, because the command may not need it.
+ * @param takesAll false if a default export stands for the whole file. `FILE#name` always gives one plan
  * @throws as `loadScenario`
  */
 export async function loadScenarios(
   options: LoadOptions,
+  takesAll: boolean,
 ): Promise<{ readonly loaded: readonly LoadedScenario[] } & Pick<ExportedPlans, "leftOut">> {
-  const { exports, leftOut, select } = await openScenarioFile(options);
+  const { name: named, exports, leftOut, select } = await openScenarioFile(options);
   const others = Object.keys(exports).filter((name) => name !== "default" && isWrittenPlan(exports[name]));
   const listed = Object.values(exportedPlans({ list: exports["default"] }).exports).slice(1);
   const hasDefault = "default" in exports && !listed.some(isWrittenPlan);
+  if (named !== undefined || (hasDefault && !takesAll))
+    return { loaded: [await select(named ?? "default")], leftOut: [] };
   // Selecting the default export of a file without plans says what is wrong with it.
   const names = others.length > 0 && !hasDefault ? others : ["default", ...others];
   const loaded: LoadedScenario[] = [];
@@ -82,7 +90,7 @@ export async function loadScenarios(
 async function openScenarioFile(options: LoadOptions) {
   const { written, folder } = options;
   const target = readTarget(written, folder);
-  const { file, name = "default" } = target;
+  const { file, name } = target;
   if (name === "") {
     const hint = `Write ${file}#NAME, or ${file} for the default plan.`;
     throw exportError(`${written} has no plan name after the #`, hint);
@@ -100,8 +108,6 @@ async function selected(
   options: LoadOptions,
 ): Promise<LoadedScenario> {
   const plan = chosenPlan(exports, file, name);
-  const refusal = refusalOf(plan);
-  if (refusal) throw refusal;
   const tasks = await tasksFor(plan, exports, path, (file) => exportsOf(file, file, modules, options));
   return {
     path,

@@ -51,6 +51,11 @@ const BACKENDS = {
   attached: "a foreign network",
 } as const;
 
+/** The backends that users can choose. */
+export const BACKEND_NAMES = ["local", "compose", "k8s", "sim"] as const satisfies (keyof typeof BACKENDS)[];
+/** The built-in kinds of nodes, as users name them. */
+export const NODE_KIND_NAMES: readonly string[] = ["embedded", ...Object.keys(NODE_KINDS)];
+
 type Table = Readonly<Record<string, readonly string[]>>;
 type TraitOf<T extends Table> = T[keyof T][number];
 

@@ -14,6 +14,13 @@ export function callSite(call: (...args: never[]) => unknown): string | undefine
   return place && `${place.file}:${place.line}`;
 }
 
+/** Returns the places of the calls that led to `call`, which is running now, innermost first. */
+export function callStack(call: (...args: never[]) => unknown): Place[] {
+  const trace: { stack?: string } = {};
+  Error.captureStackTrace(trace, call);
+  return [...placesIn(trace.stack ?? "")];
+}
+
 /** The position of a call. Lines and columns count from 1. */
 export interface Place {
   readonly file: string;

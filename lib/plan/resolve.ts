@@ -16,6 +16,7 @@ import { withCustomNodeKind } from "./custom-node-kind.ts";
 import { NO_ENVIRONMENT } from "./environment.ts";
 import { nextFits, withFits } from "./fit.ts";
 import { kubernetesSettings } from "./kubernetes.ts";
+import type { Marks } from "./marks.ts";
 import { withNodeCounts } from "./node-counts.ts";
 import { planNodeFolders } from "./node-folders.ts";
 import { knownWorkloads, PieceResolver } from "./pieces.ts";
@@ -38,6 +39,7 @@ export interface ResolvedPlan {
   readonly warnings: readonly Problem[];
   /** The custom parts that come from the scenario file. */
   readonly customs: Customs;
+  readonly marks?: Marks | undefined;
   readonly capabilities: readonly CapabilityRow[];
   /** The scenario's durations before the profile scaled them, in ms, by path. Excludes those set by flags. */
   readonly writtenMs: ReadonlyMap<string, number>;
@@ -71,6 +73,18 @@ export function refusedForAll(refused: RefusedPlan, settings: Settings, registry
   return new RefusedPlan(refused.what, [...refused.problems, ...more], refused.draft);
 }
 
+/** Returns the backend, node kind and profile that a plan would get. Returns undefined if one of them doesn't exist. */
+export function choiceOf(
+  { document, customs, sites }: WrittenPlan,
+  settings: Settings,
+  builtIn: Registry,
+): Choice | undefined {
+  const registry = withCustomNodeKind(builtIn, customs);
+  const { environment = NO_ENVIRONMENT } = settings;
+  const choice = choose({ document, customs, settings, environment, registry, sources: new Sources(sites) });
+  return choice.objections.every(({ code }) => code === "NR-SIM-NODE-KIND") ? choice : undefined;
+}
+
 /** Resolves the plan, or finds its problems. @param wrong the invalid parts so far; new ones are added */
 function examine(
   written: WrittenPlan,
@@ -78,7 +92,7 @@ function examine(
   builtIn: Registry,
   wrong: WrongParts,
 ): { readonly problems: readonly Problem[]; readonly resolved?: ResolvedPlan } {
-  const { customs } = written;
+  const { customs, marks } = written;
   const registry = withCustomNodeKind(builtIn, customs);
   const sources = new Sources(written.sites);
   const { document, ...resized } = withNodeCounts(written.document, settings.sets ?? [], sources);
@@ -120,7 +134,7 @@ function examine(
   if (problems.length > 0 || !wrong.isEmpty || !found.sound) return { problems };
   const warnings = [...consensus.warnings, ...choice.warnings, ...found.warnings].map((one) => sources.locate(one));
   for (const [path, warning] of written.warnings ?? []) if (!sources.overrideOf(path)) warnings.push(warning);
-  const resolved = { ...found.sound, plan, digest: digestOf(plan), warnings, customs, writtenMs, sources };
+  const resolved = { ...found.sound, plan, digest: digestOf(plan), warnings, customs, marks, writtenMs, sources };
   return { problems, resolved };
 }
 

@@ -8,6 +8,7 @@ import type { ServiceCode } from "../model/service.ts";
 import type { Task } from "../model/task.ts";
 import type { Workload } from "../model/workload.ts";
 import type { CustomNodeKind } from "./custom-node-kind.ts";
+import type { Marks } from "./marks.ts";
 import type { Problem, RefusedPlan } from "./problem.ts";
 import type { WrittenProgram } from "./programs.ts";
 import type { Layout } from "./topology.ts";
@@ -131,6 +132,8 @@ export interface WrittenPlan<Wallets extends object = object> {
   readonly warnings?: ReadonlyMap<string, Problem>;
   /** The scenario's own code, such as custom workloads and expectations. */
   readonly customs: Customs;
+  /** Its title, tags and conditions as a test. */
+  readonly marks?: Marks;
   readonly [REFUSED]?: RefusedPlan;
 }
 

@@ -2,6 +2,8 @@
 
 import { type Verdict, worstVerdict } from "../model/verdict.ts";
 import type { RunReport } from "../run/run-report.ts";
+import { countsAs, type MarkedEnd } from "../suite/outcome.ts";
+import type { Skipped, Test } from "../suite/test.ts";
 import { type Comparison, outcomeOf } from "./comparison.ts";
 import type { Caveats } from "./remarks.ts";
 
@@ -10,6 +12,10 @@ export type Fields = readonly (readonly [name: string, value: string])[];
 
 /** A finished run, as the command's summary lists it. */
 export interface Ended extends Pick<RunReport, "name" | "verdict" | "why" | "seed"> {
+  /** Absent for a run that is known only by its folder. */
+  readonly test?: Test | undefined;
+  readonly tags?: readonly string[] | undefined;
+  readonly marked?: MarkedEnd | undefined;
   readonly folder: string;
   readonly fields: Fields;
   readonly command: string;
@@ -52,13 +58,14 @@ export interface Work {
   readonly comparisons: readonly Comparison[];
   readonly searches: readonly Searched[];
   readonly leftOut: readonly LeftOut[];
+  readonly skipped: readonly Skipped[];
 }
 
 export interface CommandResult extends Work {
   readonly verdict: Verdict;
 }
 
-const NO_WORK = { unfinished: [], absent: [], comparisons: [], searches: [], leftOut: [] } as const;
+const NO_WORK = { unfinished: [], absent: [], comparisons: [], searches: [], leftOut: [], skipped: [] } as const;
 
 export function commandResult(given: Pick<Work, "ended" | "planned"> & Partial<Work>): CommandResult {
   const work = { ...NO_WORK, ...given };
@@ -73,7 +80,7 @@ export function commandResult(given: Pick<Work, "ended" | "planned"> & Partial<W
 
 /** Returns the worst verdict of the runs, with those that are missing. */
 export function verdictOfRuns({ ended, unfinished, stoppedBy, error, absent }: Work): Verdict {
-  const verdicts = ended.map(({ verdict }) => verdict);
+  const verdicts = ended.map(countsAs);
   const isLost = unfinished.length > 0 && stoppedBy === undefined;
   if (isLost || error || absent.length > 0) verdicts.push("error");
   if (unfinished.length > 0 && stoppedBy === "signal") verdicts.push("interrupted");

@@ -3,6 +3,7 @@ import { standingOf } from "../model/standing.ts";
 import { isSteps } from "../model/steps.ts";
 import type { Verdict } from "../model/verdict.ts";
 import type { RunReport } from "../run/run-report.ts";
+import { markedEnd, markedText } from "../suite/outcome.ts";
 import { type CommandResult, countRuns, type Unfinished } from "./command-result.ts";
 import { type Comparison, isOneSided, outcomeOf } from "./comparison.ts";
 import { changeRows, NOTHING_COMPARED, oneSidedText, regressionsOf } from "./comparison-text.ts";
@@ -49,7 +50,9 @@ export function createGithubReporter(
   const summarise = (report: WatchedRun, to: JobSummary) => {
     const { verdict } = report;
     const [text, most] =
-      verdict === "passed" ? [lineOf(report), MOST_BYTES_FOR_PASSED] : [sectionOf(report), MOST_BYTES];
+      verdict === "passed" && !report.expectedFailure
+        ? [lineOf(report), MOST_BYTES_FOR_PASSED]
+        : [sectionOf(report), MOST_BYTES];
     if (to.size() + Buffer.byteLength(text) <= most) to.append(text);
     else leftOut.set(verdict, (leftOut.get(verdict) ?? 0) + 1);
   };
@@ -96,7 +99,7 @@ export function createGithubReporter(
 }
 
 /** Returns what a command found besides its runs. A finding without a `kind` gets no annotation. */
-function commandFindings({ absent, error, comparisons, searches, leftOut }: CommandResult) {
+function commandFindings({ absent, error, comparisons, searches, leftOut, skipped }: CommandResult) {
   const finding = (kind: Annotation["kind"] | null, title: string, lines: readonly string[]) =>
     lines.length === 0 ? [] : [{ kind, title, text: lines.join("\n") }];
   const isOpen = comparisons.length > 0 && outcomeOf(comparisons) === "inconclusive";
@@ -113,6 +116,11 @@ function commandFindings({ absent, error, comparisons, searches, leftOut }: Comm
       const kind = verdict === "passed" ? null : verdict === "inconclusive" ? "warning" : "error";
       return finding(kind, `search ${name}: ${verdict}`, [why, ...failures]);
     }),
+    ...finding(
+      "notice",
+      "Skipped",
+      skipped.map(({ title, reason }) => `${title}: ${reason}`),
+    ),
     ...finding("notice", "Not compared", comparisons.filter(isOneSided).map(oneSidedText)),
     ...finding(
       "notice",
@@ -139,6 +147,11 @@ function unfinishedText(unfinished: readonly Unfinished[]): string {
 
 function annotations(report: WatchedRun, { siteOf }: Pick<RunHeader, "siteOf">): Annotation[] {
   const { step, workloads = [] } = report;
+  const marked = markedEnd(report);
+  if (marked) {
+    const kind = marked.state === "failed as expected" ? "notice" : "error";
+    return [command(kind, `${report.name}: ${marked.state}`, undefined, `${markedText(marked)}\n${report.why}`)];
+  }
   const lineAt = (site: Site | undefined) => site && `${site.file}:${site.line}`;
   const judged = report.expectations
     .filter(({ outcome }) => outcome !== "passed")
@@ -219,7 +232,8 @@ function sectionOf(report: WatchedRun): string {
   ];
   const table = rows.length === 0 ? [] : ["| Expectation | Outcome | Found |", "|---|---|---|", ...rows, ""];
   const errors = report.errors.map(({ code, stage, message }) => `- ${code} in ${stage}: ${cell(message)}`);
-  const heading = `### ${cell(report.name)}: ${report.verdict}`;
+  const marked = markedEnd(report);
+  const heading = `### ${cell(report.name)}: ${marked ? cell(markedText(marked)) : report.verdict}`;
   const failed = step ? [cell(step.lines.join("; ")), ""] : [];
   const items = [...errors, ...remarkItems(report)];
   return ["", heading, "", cell(report.why), "", ...failed, ...table, ...items, "", runText(report), ""].join("\n");

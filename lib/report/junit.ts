@@ -2,6 +2,7 @@ import { standingOf } from "../model/standing.ts";
 import { isSteps } from "../model/steps.ts";
 import type { RunReport } from "../run/run-report.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
+import { markedEnd, markedText } from "../suite/outcome.ts";
 import type { CommandResult, Unfinished } from "./command-result.ts";
 import { type Comparison, isOneSided, newlyFails, outcomeOf } from "./comparison.ts";
 import { changeSentence, NOTHING_COMPARED, oneSidedText, regressionsOf } from "./comparison-text.ts";
@@ -80,9 +81,22 @@ export function junitDocument(
 
 function suiteOf(report: WatchedRun): Suite {
   const { name, runId, verdict, seed, deployer, nodeKind, profile, build, startedAt, endedAt } = report;
-  const properties = { runId, verdict, seed, deployer, nodeKind, profile, build };
+  const tags = report.tags && { tags: report.tags.join(" ") };
+  const properties = { runId, verdict, seed, deployer, nodeKind, profile, build, ...tags };
   const ms = Date.parse(endedAt) - Date.parse(startedAt) || 0;
-  return { name, timestamp: startedAt, ms, properties, cases: casesOf(report) };
+  return { name, timestamp: startedAt, ms, properties, cases: markedCases(report) };
+}
+
+/** JUnit has no expected failures. Like pytest, this reports them as skipped, and an unexpected pass as a failure. */
+function markedCases(report: WatchedRun): readonly TestCase[] {
+  const [cases, marked] = [casesOf(report), markedEnd(report)];
+  if (!marked) return cases;
+  if (marked.state === "passed unexpectedly") return [...cases, plainCase("run", "failed", markedText(marked))];
+  return cases.map((one) =>
+    one.type === "passed" || one.type === "not judged"
+      ? one
+      : { ...one, type: "not judged", message: `${markedText(marked)}; ${one.message}` },
+  );
 }
 
 function unfinishedSuite({ title, runs }: Unfinished): Suite {
@@ -99,12 +113,13 @@ function plainSuite(name: string, cases: readonly TestCase[]): Suite[] {
 }
 
 /** Returns suites for the parts of a command's result that aren't runs. */
-function commandSuites({ absent, error, unfinished, comparisons, searches, leftOut }: CommandResult): Suite[] {
+function commandSuites({ absent, error, unfinished, comparisons, searches, leftOut, skipped }: CommandResult): Suite[] {
   // An error that leaves a run without a verdict is already that run's error.
   const errors = error && unfinished.length === 0 ? [plainCase("command", error.code, error.message)] : [];
   return [
     ...absent.flatMap((shard) => plainSuite(shard, [plainCase("run", "unfinished", `${shard} is missing`)])),
     ...plainSuite("nomos-run", errors),
+    ...skipped.flatMap(({ title, reason }) => plainSuite(title, [plainCase("run", "not judged", reason)])),
     ...baselineSuites(comparisons),
     ...searches.flatMap(({ name, verdict, why, failures }) =>
       plainSuite(`search ${name}`, [plainCase("search", verdict, why, failures.join("\n"))]),

@@ -2,6 +2,7 @@ import { basename, relative, sep } from "node:path";
 import { counted } from "../evidence/text.ts";
 import { VERDICTS_WORST_FIRST, type Verdict } from "../model/verdict.ts";
 import type { RunReport } from "../run/run-report.ts";
+import { markedEnd, type State, stateOf } from "../suite/outcome.ts";
 import { type CommandResult, countRuns, type Ended, type Fields, verdictOfRuns } from "./command-result.ts";
 import { type Comparison, isOneSided, outcomeOf } from "./comparison.ts";
 import {
@@ -28,13 +29,23 @@ const HEADLINES = [
   ["blobs", "data-availability", "included", ""],
 ] as const;
 
-/** Returns what a summary shows of a run besides its verdict. */
-export function highlightsOf({ expectations }: RunReport): Pick<Ended, "headlines" | "caveats"> {
+/** Returns what a summary shows of a run. */
+export function highlightsOf(report: RunReport): Omit<Ended, "test" | "folder" | "fields" | "command"> {
+  const { expectations, name, title = name, tags, verdict, why, seed } = report;
   const headlines = HEADLINES.flatMap(([title, kind, figure, unit]) => {
     const value = expectations.find((one) => one.kind === kind)?.figures[figure];
     return typeof value === "number" ? [[title, `${value}${unit}`] as const] : [];
   });
-  return { headlines, caveats: caveatsOf(expectations) };
+  return {
+    name: title,
+    tags,
+    verdict,
+    why,
+    seed,
+    marked: markedEnd(report),
+    headlines,
+    caveats: caveatsOf(expectations),
+  };
 }
 
 /** Adds the fields to a run's name: `chaos [wallets.count=50]`. */
@@ -55,7 +66,7 @@ export function resultText(
   screen: Omit<Screen, "write">,
   shown: { readonly lists: boolean; readonly searches?: readonly string[] },
 ): string {
-  const { verdict, comparisons, searches, leftOut } = result;
+  const { verdict, comparisons, searches, leftOut, skipped } = result;
   const compared = () => `\n${comparisonTables(comparisons)}\n${comparisonVerdict(comparisons, screen)}`;
   const parts: { readonly text: string; readonly verdict: Verdict }[] = [
     ...(shown.lists ? [{ text: runsText(result, screen.columns()), verdict: verdictOfRuns(result) }] : []),
@@ -66,6 +77,7 @@ export function resultText(
   const isSaid = (parts.at(-1)?.verdict ?? verdict) === verdict;
   return [
     ...printable(leftOut).map(({ path, why }) => `left out: ${path}: ${why}\n`),
+    ...printable(skipped).map(({ title, reason }) => `skipped: ${title}: ${reason}\n`),
     ...parts.map(({ text }) => text),
     isSaid ? "" : `\n${word}  ${tally(result)}\n`,
   ].join("");
@@ -73,8 +85,8 @@ export function resultText(
 
 /** Formats a line for each run, and the number of runs per verdict. */
 function runsText(result: CommandResult, columns: number): string {
-  const rows = result.ended.map(({ verdict, name, fields, seed, folder, headlines }) => [
-    verdict,
+  const rows = result.ended.map(({ name, fields, seed, folder, headlines, ...run }) => [
+    stateOf(run),
     name,
     fieldsText(fields.filter(([field]) => field !== "seed")),
     `--seed ${seed}`,
@@ -114,14 +126,13 @@ function caveatsHtml({ label, items }: ReturnType<typeof caveatGroups>[number]):
   return listHtml(label.charAt(0).toUpperCase() + label.slice(1), lines);
 }
 
-function runCounts({ ended, planned, absent, unfinished, stoppedBy }: CommandResult): string[] {
-  const counts = VERDICTS_WORST_FIRST.map(
-    (each) => [ended.filter(({ verdict }) => verdict === each).length, each] as const,
-  );
+function runCounts({ ended, planned, absent, unfinished, stoppedBy, skipped }: CommandResult): string[] {
+  const states: readonly State[] = ["passed unexpectedly", ...VERDICTS_WORST_FIRST, "failed as expected"];
+  const counts = states.map((each) => [ended.filter((run) => stateOf(run) === each).length, each] as const);
   // An endless command plans no number of runs, but it can lose some.
   const lost = stoppedBy === undefined ? countRuns(unfinished) : 0;
   const notRun = Number.isFinite(planned) ? planned - ended.length : lost;
-  return [...counts, [notRun, "not run"] as const]
+  return [...counts, [skipped.length, "skipped"] as const, [notRun, "not run"] as const]
     .filter(([count]) => count > 0)
     .map((each) => each.join(" "))
     .concat(absent.map((shard) => `${shard} is missing`));

@@ -10,6 +10,7 @@ import { isSteps } from "../model/steps.ts";
 import { nodesText } from "../plan/check-program.ts";
 import { fieldLabel, fittedTexts } from "../plan/fit.ts";
 import type { RunReport } from "../run/run-report.ts";
+import { countsAs, markedEnd, markedText } from "../suite/outcome.ts";
 import { keyFigures, labelOf } from "./figures.ts";
 import { keptAddresses } from "./kept-addresses.ts";
 import { printable } from "./printable.ts";
@@ -221,8 +222,22 @@ function verdictLines(report: RunReport, results: Results, events: readonly RunE
   return [
     paint(["bold", STYLES[verdict]], `${verdict.toUpperCase()}  ${first}`),
     ...more.map((line) => indent + paint(STYLES[verdict], line)),
+    ...markedLines(report, view),
     `  ${paint("dim", "next    ")}${paint("bold", `nomos-run ${next}`)}`,
   ];
+}
+
+/** Says how a run counts if its test was expected to fail. */
+function markedLines(report: RunReport, { paint, columns }: View): string[] {
+  if (!report.expectedFailure) return [];
+  const marked = markedEnd(report);
+  const text = marked
+    ? markedText(marked)
+    : `this is not the failure that the test expects: ${report.expectedFailure.reason}`;
+  const style = STYLES[countsAs({ ...report, marked })];
+  return clamp(printable(text), columns - 10, 3).map(
+    (line, i) => `  ${paint("dim", (i === 0 ? "marked" : "").padEnd(8))}${paint(style, line)}`,
+  );
 }
 
 /** Names what decided the verdict. Its details are already on the screen. */

@@ -1,6 +1,7 @@
 import { errorText } from "../core/errors.ts";
 import { foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
 import { type Verdict, worstVerdict } from "../model/verdict.ts";
+import { testFields } from "../suite/outcome.ts";
 import { hasCode } from "./coded.ts";
 import { conduct } from "./conduct.ts";
 import { leftovers } from "./inventory.ts";
@@ -58,10 +59,17 @@ async function execute(options: RunOptions): Promise<RunReport> {
   if (wasWritable && recorder.failed.aborted) errors.push(describeError(recorder.failed.reason, "tear down"));
   const { plan } = run;
   const nodeProgram = run.program();
+  const facts = {
+    nodeKind: plan.nodeKind,
+    backend: plan.deployer,
+    profile: plan.profile,
+    version: nodeProgram?.version,
+  };
   return await writeReport(run, {
     v: 1,
     runId: run.runId,
     name: plan.name,
+    ...(options.marks && testFields(options.marks, facts)),
     ...ending(),
     decidedBy: deciding({ ...end, ...ending() }),
     startedAt: new Date(run.wallAtStart).toISOString(),

@@ -12,6 +12,7 @@ import type { FoundProgram } from "../model/node-program.ts";
 import { type Fitted, FittedSchema } from "../model/plan.ts";
 import type { Verdict } from "../model/verdict.ts";
 import type { Forecast } from "../model/workload.ts";
+import type { TestFields } from "../suite/outcome.ts";
 import { scenarioError } from "./own-error-text.ts";
 import { STAGES, type StageTiming } from "./stage-runner.ts";
 import type { JudgedExpectation } from "./stages/judge.ts";
@@ -35,7 +36,7 @@ export function describeError(thrown: unknown, stage: string): ReportedError {
 }
 
 /** The document `run.json`. */
-export interface RunReport {
+export interface RunReport extends TestFields {
   /** The version of this format. */
   readonly v: 1;
   /** The id of the run, which commands such as `why` take. */
@@ -116,6 +117,9 @@ export const RunReportSchema = v.object({
   v: v.literal(1),
   runId: text,
   name: text,
+  title: v.optional(text),
+  tags: v.optional(v.array(text)),
+  expectedFailure: v.optional(v.object({ reason: text, expectations: v.optional(v.array(text)) })),
   verdict: EVENT_SCHEMAS["run.verdict"].entries.verdict,
   why: text,
   decidedBy: v.optional(v.array(text)),

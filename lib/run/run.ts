@@ -31,7 +31,8 @@ import { TeardownStack } from "./teardown.ts";
 export type Keep = "never" | "on-failure" | "always" | "on-success";
 
 /** The inputs and dependencies of a run. */
-export interface RunOptions extends Pick<ResolvedPlan, "plan" | "digest" | "forecast" | "warnings" | "sources"> {
+export interface RunOptions
+  extends Pick<ResolvedPlan, "plan" | "digest" | "forecast" | "warnings" | "sources" | "marks"> {
   readonly runId: string;
   readonly customs: CustomPieces;
   readonly registry: Registry;

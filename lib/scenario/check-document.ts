@@ -6,6 +6,7 @@ import { knownWorkloads } from "../plan/pieces.ts";
 import { within } from "../plan/problem.ts";
 import { roster } from "../plan/topology.ts";
 import type { Draft } from "./draft.ts";
+import { checkMarks } from "./marks.ts";
 import { checkStepsJudged } from "./steps.ts";
 import { BUILT_IN_WORKLOADS } from "./workloads.ts";
 
@@ -23,6 +24,7 @@ export function checkDocument(draft: Draft): Objection[] {
     ...checkNames(document, BUILT_IN),
     ...checkWithout(document, BUILT_IN),
     ...checkStepsJudged(draft),
+    ...checkMarks(draft),
     ...(accepted("nodeControl") ? checkNodeControl(draft) : []),
     ...knownWorkloads(document, BUILT_IN)
       .filter(({ kind }) => accepted(...kind.reads))

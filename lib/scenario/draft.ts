@@ -3,6 +3,7 @@ import type { ServiceCode } from "../model/service.ts";
 import type { Task } from "../model/task.ts";
 import type { Objection } from "../model/workload.ts";
 import type { CustomNodeKind } from "../plan/custom-node-kind.ts";
+import { type Marks, NO_MARKS } from "../plan/marks.ts";
 import { type Problem, RefusedPlan } from "../plan/problem.ts";
 import { asText, shown } from "../plan/shown.ts";
 import { Sources } from "../plan/sources.ts";
@@ -42,6 +43,7 @@ export class Draft {
   readonly customServices = new Map<string, ServiceCode>();
   customNodeKind: CustomNodeKind | undefined;
   steps: Customs["steps"];
+  readonly marks: Mutable<Marks> = { ...NO_MARKS };
   readonly log = new CallLog();
   /** How a refusal refers to this plan. */
   readonly #title: string;
@@ -78,6 +80,7 @@ export class Draft {
       document: structuredClone(this.document),
       sites: new Map(this.log.sites),
       warnings: new Map(this.log.warnings),
+      marks: { ...this.marks },
       customs: {
         workloads: new Map(this.customWorkloads),
         expectations: new Map(this.customExpectations),

@@ -6,9 +6,10 @@ import type { ServiceOptions } from "../model/service.ts";
 import type { Task } from "../model/task.ts";
 import type { WorkloadKind } from "../model/workload.ts";
 import { DEFAULT_FUNDS_PER_WALLET, MAX_WALLETS } from "../plan/bounds.ts";
-import { callSite } from "../plan/call-site.ts";
+import { callSite, callStack, type Place } from "../plan/call-site.ts";
 import type { CustomNodeKind } from "../plan/custom-node-kind.ts";
-import { readDuration, readFlag, readName, readSeed, readUrl, readWhole } from "../plan/read.ts";
+import type { RunCondition, TestNeed } from "../plan/marks.ts";
+import { readDuration, readFlag, readSeed, readUrl, readWhole } from "../plan/read.ts";
 import { shown } from "../plan/shown.ts";
 import { readSnapshotPath } from "../plan/snapshot.ts";
 import { type CustomWorkload, refusalOf, type WrittenPlan } from "../plan/written.ts";
@@ -27,6 +28,7 @@ import { ExpectationCalls } from "./expectation-calls.ts";
 import { type ExploreOptions, takeBounds } from "./explore.ts";
 import { InscriptionsBuilder } from "./inscriptions.ts";
 import { type KubernetesOptions, takeKubernetes } from "./kubernetes.ts";
+import { addMark, addNeeds, addTags, type FailOptions, setTitle, spansOf, takeName } from "./marks.ts";
 import { addWallet, type WalletOptions } from "./named-wallets.ts";
 import type { Site } from "./part.ts";
 import { type PartOptions, takePartsOf } from "./parts-of.ts";
@@ -40,15 +42,15 @@ import { addBuiltIn } from "./workload-builder.ts";
 
 /**
  * Starts a scenario. End it with `.build()` and export what that returns.
- * @param name shown in reports: 1 to 63 letters, digits, dashes and underscores
+ * @param name its title in reports, which may be any text. Files and labels get a name that is derived from it
  */
 export function scenario(name: string): ScenarioBuilder {
-  return new ScenarioBuilder(name, callSite(scenario));
+  return new ScenarioBuilder(name, callStack(scenario));
 }
 
 /** The `scenario` that scenario files import. If `build()` refuses one plan, the file's other plans stay usable. */
 export function scenarioOfFile(name: string): ScenarioBuilder {
-  return new ScenarioBuilder(name, callSite(scenarioOfFile), "kept");
+  return new ScenarioBuilder(name, callStack(scenarioOfFile), "kept");
 }
 
 /**
@@ -58,14 +60,59 @@ export function scenarioOfFile(name: string): ScenarioBuilder {
  */
 export class ScenarioBuilder<Wallets extends object = object> extends ExpectationCalls {
   readonly #topology: TopologyBuilder;
+  readonly #begun: readonly Place[];
   readonly #refusals: "thrown" | "kept";
 
   /** @internal */
-  constructor(name: string, at: Site, refusals: "thrown" | "kept" = "thrown") {
+  constructor(name: string, begun: readonly Place[], refusals: "thrown" | "kept" = "thrown") {
     super(new Draft(name));
     this.#refusals = refusals;
-    this.draft.part("", at).take(readName(`scenario(${shown(name)})`, name));
+    this.#begun = begun;
+    takeName(this.draft, name, begun[0] && `${begun[0].file}:${begun[0].line}`);
     this.#topology = new TopologyBuilder(this.draft, this);
+  }
+
+  /** Gives the test another title. Its name stays, and with it the digest of its plan and its place in baselines. */
+  title(text: string): this {
+    setTitle(this.draft, text, callSite(this.title));
+    return this;
+  }
+
+  /**
+   * Adds tags, by which `--tag` selects tests. The `@` is optional.
+   * @example .tag("@smoke", "@wallets")
+   */
+  tag(...tags: readonly string[]): this {
+    addTags(this.draft, tags, callSite(this.tag));
+    return this;
+  }
+
+  /**
+   * Says what the test can't run without. Where that is missing, a suite skips the test and names the reason.
+   * @example .needs("real-nodes", "blend", { version: ">=0.3.2" })
+   */
+  needs(...needs: readonly (TestNeed | RunCondition)[]): this {
+    addNeeds(this.draft, needs, callSite(this.needs));
+    return this;
+  }
+
+  /**
+   * Skips the test, always or under a condition. It still runs if you name it, by `FILE#name` or `FILE:LINE`.
+   * @example .skip("it takes an hour in real time", { backend: ["local", "compose"] })
+   */
+  skip(reason: string, ...when: [condition?: RunCondition | boolean]): this {
+    addMark(this.draft, "skip", reason, when, callSite(this.skip));
+    return this;
+  }
+
+  /**
+   * Expects the test to fail, always or under a condition. The verdict `failed` then counts as a pass, unless the run also
+   * had an error. A pass counts as a failure, so that you remove the mark.
+   * @example .fail("the node forgets its peers", { version: "<0.4", expectation: "steps" })
+   */
+  fail(reason: string, ...when: [condition?: FailOptions | boolean]): this {
+    addMark(this.draft, "fail", reason, when, callSite(this.fail));
+    return this;
   }
 
   /**
@@ -361,6 +408,7 @@ export class ScenarioBuilder<Wallets extends object = object> extends Expectatio
    *   loads a scenario file, it reports them only if a user chooses the plan, so the file's other plans stay usable
    */
   build(): WrittenPlan<Wallets> {
+    this.draft.marks.spans = spansOf(this.#begun, this.build);
     const written = this.draft.finish(checkDocument(this.draft));
     const refusal = refusalOf(written);
     if (refusal && this.#refusals === "thrown") throw refusal;

@@ -2,6 +2,7 @@ import { scenario } from "nomos-run";
 
 /** An indexer is killed while Redis holds a block that the chain then abandons. It must agree with the chain again. */
 export default scenario("indexer")
+  .needs("programs")
   .topologyWith((t) => t.validators(2))
   .service("redis", {
     program: "redis-server",

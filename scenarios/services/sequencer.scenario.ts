@@ -7,6 +7,7 @@ const CHANNEL = "5e".repeat(32);
  * and publish in order afterwards. This needs real nodes: run it with `--node-bin`.
  */
 export default scenario("sequencer")
+  .needs("real-nodes")
   .topologyWith((t) => t.validators(1).securityParam(5).activeSlotCoeff(0.5))
   .wallet("payer", { notes: { count: 30, value: 10_000_000 } })
   .service("sequencer", {

@@ -2,6 +2,7 @@ import { scenario } from "nomos-run";
 
 /** Two nodes provide Blend, and two edge nodes send their blocks through them. All end up on one chain. */
 export default scenario("blend-edge-nodes")
+  .needs("blend")
   .topologyWith((t) => t.validators(4).networkStar())
   .chainWith({ blend: { providers: 2 } })
   .steps(async ({ nodes, expect }) => {

@@ -2,6 +2,7 @@ import { scenario } from "nomos-run";
 
 /** Providers from the genesis prove their activity by themselves, so they stay declared and are paid. */
 export default scenario("blend-providers-stay-active")
+  .needs("blend", "epochs")
   // One node makes nearly all blocks. Behind Blend, two leaders would fork often, and forks lose proofs of activity.
   .topologyWith((t) => t.validators(2).securityParam(4).activeSlotCoeff(0.5).stake(0, 4_000_000))
   .chainWith({

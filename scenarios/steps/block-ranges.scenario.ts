@@ -4,6 +4,7 @@ const RANGE = "/cryptarchia/blocks_range";
 
 /** A node streams ranges of its chain in either order, and refuses a range that makes no sense. */
 export default scenario("block-ranges")
+  .needs({ nodeKind: "logos" })
   .topologyWith((t) => t.validators(2).securityParam(7))
   .steps(async ({ nodes: [a, b], expect }) => {
     await expect([a, b]).toReachHeight(12);

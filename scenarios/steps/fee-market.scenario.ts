@@ -5,6 +5,7 @@ const TRANSFER_GAS = 590;
 
 // Prices follow the use of the chain, and a reserve covers their rise. It needs logos nodes.
 export default scenario("fee-market")
+  .needs({ nodeKind: "logos" })
   .topologyWith((t) => t.validators(1).startedBySteps().securityParam(10).activeSlotCoeff(0.5))
   .chainWith({ epoch: { stakeStabilization: 1, nonceBuffer: 1, nonceStabilization: 1 } })
   .wallet("alice", { notes: [10_000, 10_000] })

@@ -2,6 +2,7 @@ import { scenario } from "nomos-run";
 
 /** The hub stops. A leaf restarts with the other leaf's address on its command line, and follows that one. */
 export default scenario("restart-with-arguments")
+  .needs({ nodeKind: "logos" })
   // The last node has almost no stake, so its chain grows only while it has a peer.
   .topologyWith((t) => t.validators(3).startedBySteps().stake(2, 1).securityParam(30).activeSlotCoeff(0.5))
   .steps(async ({ nodes: [hub, b, c], expect }) => {

@@ -63,7 +63,13 @@ export const LAYERS: readonly Layer[] = [
     packages: ["valibot"],
     pure: ["node:async_hooks", "node:util"],
   },
-  { name: "scenario", content: "the builder that scenario files call", packages: ["valibot"], pure: [] },
+  {
+    name: "suite",
+    content: "tests in a suite: their selection, conditions and expected results",
+    packages: ["@cucumber/tag-expressions", "semver", "valibot"],
+    pure: [],
+  },
+  { name: "scenario", content: "the builder that scenario files call", packages: ["semver", "valibot"], pure: [] },
   {
     name: "host",
     content: "this machine: processes and their guardian, files, run folders",

@@ -10,6 +10,7 @@ import { clusterRuns } from "../../kubernetes/cluster-runs.ts";
 import { connectToPlace, placeRecord, readPlace, writePlace } from "../../kubernetes/run-place.ts";
 import type { RunEvent } from "../../model/events.ts";
 import type { Reporter } from "../../report/reporter.ts";
+import { countsAs, markedEnd } from "../../suite/outcome.ts";
 import type { Arguments } from "../arguments.ts";
 import { type CommandDetail, without } from "../command.ts";
 import { verdictExit } from "../exit-codes.ts";
@@ -49,9 +50,9 @@ export const followCommand: CommandDetail = {
     };
     try {
       const report = await followJob(job, { folder, world, interrupts, interruptsOn: [], onEvent });
-      reporter?.end(report);
+      reporter?.end({ ...report, name: report.title ?? report.name });
       reporting.progress([]);
-      return verdictExit(report.verdict, interrupts.signal);
+      return verdictExit(countsAs({ ...report, marked: markedEnd(report) }), interrupts.signal);
     } catch (thrown) {
       reporter?.abandon();
       if (interrupts.signal === null) throw thrown;

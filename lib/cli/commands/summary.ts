@@ -95,7 +95,7 @@ function buildServerReporters(args: Arguments, world: World) {
 /** Tells the reporters about a recorded run, and returns its line of the summary. */
 function reported({ folder, title, fields = [], command }: Listed, reporting: Reporting): Ended {
   const { lock, report } = readRunDocuments(folder);
-  const { runId, name, verdict, why, seed } = report;
+  const { runId, verdict } = report;
   const reporter = reporting.open({ runId, plan: lock.plan, folder, title });
   // Of all events, these reporters need only a few of a run that didn't pass.
   const events = join(folder, "events.ndjson");
@@ -103,7 +103,7 @@ function reported({ folder, title, fields = [], command }: Listed, reporting: Re
     if (WATCHED_EVENTS.some((type) => line.includes(`"type":"${type}"`)) && line.trimEnd().endsWith("}"))
       reporter.event(JSON.parse(line) as RunEvent);
   }
-  reporter.end({ ...report, name: labelled(name, fields) });
+  reporter.end({ ...report, name: labelled(report.title ?? report.name, fields) });
   const again = command ?? lock.environment.command ?? "";
-  return { name, verdict, why, seed, folder, fields, command: again, ...highlightsOf(report) };
+  return { folder, fields, command: again, ...highlightsOf(report) };
 }

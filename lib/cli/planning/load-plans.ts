@@ -95,18 +95,22 @@ export async function loadPlanFor(
   registry: Registry,
   world: World,
 ): Promise<LoadedPlan> {
-  return await refusedWith(settings, registry, loadPlan(written, world));
+  try {
+    return await loadPlan(written, world);
+  } catch (thrown) {
+    throw thrown instanceof RefusedPlan ? refusedForAll(thrown, settings, registry) : thrown;
+  }
 }
 
 /** A file to run. */
-export interface Target {
+interface Target {
   readonly written: string;
   /** True if the user named its folder. All its plans run then, and not only the default one. */
   readonly isInFolder: boolean;
 }
 
 /** Is told of each thing that a run of a folder leaves out. */
-type Leave = (one: LeftOut) => void;
+export type Leave = (one: LeftOut) => void;
 
 /** Returns the scenario files of a folder. Anything else stays as it is, and loading it says what is wrong with it. */
 export function targetsOf(written: string, world: World, leave: Leave): readonly Target[] {
@@ -119,24 +123,14 @@ export function targetsOf(written: string, world: World, leave: Leave): readonly
   return files.map((file) => ({ written: join(written, file).replace(/^-/, "./-"), isInFolder: true }));
 }
 
-/** Loads the plans of a target, each with the `FILE` or `FILE#name` that selects it. @throws as `loadPlan` */
+/** Loads the plans of `FILE` or `FILE#name`. @param takesAll as for `loadScenarios` @throws as `loadPlan` */
 export async function loadTarget(
-  { written, isInFolder }: Target,
-  settings: Settings,
-  registry: Registry,
+  written: string,
+  takesAll: boolean,
   world: World,
   leave: Leave,
-): Promise<readonly (readonly [target: string, loaded: LoadedPlan])[]> {
-  if (!isInFolder) return [[written, await loadPlanFor(written, settings, registry, world)]];
-  const { loaded, leftOut } = await refusedWith(settings, registry, guarded(written, world, loadScenarios));
+): Promise<readonly LoadedPlan[]> {
+  const { loaded, leftOut } = await guarded(written, world, (options) => loadScenarios(options, takesAll));
   for (const { name, why } of leftOut) leave({ path: `${written}#${name}`, why });
-  return loaded.map((one) => [one.name === "default" ? written : `${written}#${one.name}`, withScenario(one)]);
-}
-
-async function refusedWith<T>(settings: Settings, registry: Registry, loading: Promise<T>): Promise<T> {
-  try {
-    return await loading;
-  } catch (thrown) {
-    throw thrown instanceof RefusedPlan ? refusedForAll(thrown, settings, registry) : thrown;
-  }
+  return loaded.map(withScenario);
 }

@@ -4,12 +4,15 @@ import type { Plan } from "../../model/plan.ts";
 import type { Fields } from "../../report/command-result.ts";
 import type { RunReport } from "../../run/run-report.ts";
 import type { StartOptions } from "../../run/start.ts";
+import type { Test } from "../../suite/test.ts";
 import type { OwedRun } from "./last-call.ts";
 
 /** A plan that is ready to run. */
 export interface PreparedRun
   extends Pick<StartOptions, "resolved" | "scenarioDigest" | "scenario" | "secrets" | "sources">,
     Pick<OwedRun, "again" | "title" | "rounds"> {
+  /** Absent if the plan doesn't come from a scenario file. */
+  readonly test?: Test;
   readonly fields?: Fields;
   /** Resolves the same plan with another seed, for repeats. */
   withSeed?(seed: string): Pick<PreparedRun, "resolved" | "again">;

@@ -128,10 +128,17 @@ function jsonChannel(open: CallReporter["open"], write: (text: string) => void):
       };
     },
     progress,
-    finish({ verdict, ended, unfinished, error, comparisons }: CommandResult) {
-      if (last === undefined || last === verdict) return;
-      const runs = ended.map((run) => ({ name: run.name, seed: run.seed, verdict: run.verdict, folder: run.folder }));
-      write(`${printableJson({ type: "command", verdict, runs, unfinished, error, comparisons })}\n`);
+    finish({ verdict, ended, unfinished, error, comparisons, skipped }: CommandResult) {
+      if (skipped.length === 0 && (last === undefined || last === verdict)) return;
+      const runs = ended.map((run) => ({
+        name: run.name,
+        seed: run.seed,
+        verdict: run.verdict,
+        marked: run.marked,
+        folder: run.folder,
+      }));
+      const more = skipped.length > 0 && { skipped };
+      write(`${printableJson({ type: "command", verdict, runs, unfinished, error, comparisons, ...more })}\n`);
       progress(unfinished);
     },
   };

@@ -15,6 +15,8 @@ import type { Reporter } from "../../report/reporter.ts";
 import { highlightsOf, labelled, resultText } from "../../report/summary.ts";
 import type { RunReport } from "../../run/run-report.ts";
 import { type Parts, type RunPlace, type StartedRun, type StartOptions, startRun } from "../../run/start.ts";
+import { countsAs } from "../../suite/outcome.ts";
+import type { Skipped } from "../../suite/test.ts";
 import { isCi } from "../ci.ts";
 import { type EndSignal, verdictExit } from "../exit-codes.ts";
 import { type Interrupts, listenForInterrupts } from "../interrupts.ts";
@@ -43,6 +45,7 @@ import { longestFirst, ownTimes, TimeRecord, type Times } from "./times.ts";
 interface Rounds extends Omit<Batch, "cells"> {
   readonly shard?: ChosenShard | undefined;
   readonly leftOut?: readonly LeftOut[];
+  readonly skipped?: readonly Skipped[];
   readonly baseline?: Baseline | undefined;
   /** The records that `--times` named. */
   readonly earlier?: Times | undefined;
@@ -101,7 +104,7 @@ export async function runAll(
   const { ended } = work;
   const isInterrupted = commandResult(work).verdict === "interrupted";
   const comparisons = (isInterrupted ? undefined : rounds.baseline?.compare(ended)) ?? [];
-  const result = commandResult({ ...work, comparisons, leftOut: rounds.leftOut ?? [] });
+  const result = commandResult({ ...work, comparisons, leftOut: rounds.leftOut ?? [], skipped: rounds.skipped ?? [] });
   const page = await record?.finish(result);
   reporting.finish(ownSecrets().hide(result));
   try {
@@ -160,7 +163,7 @@ async function runRounds(
       const running = rounds.jobs > 1 ? runConcurrently(run, call) : runHere(run, call);
       started.push(running);
       const ended = await running;
-      const { verdict } = ended;
+      const verdict = countsAs(ended);
       schedule.end(run, verdict);
       if (verdict === "passed" || verdict === "failed") taken.add(run, begunAt, wallNow());
       isStopped ||= rounds.untilFailure && verdict !== "passed";
@@ -197,7 +200,10 @@ function reporterOf(run: PreparedRun, place: RunPlace, begunAt: number, call: Ca
   const header = { ...place, plan, siteOf, title: titleOf(run), begunAt, command: commandOf(run, call) };
   const shown = { forecast: resolved.forecast, cwd: world.folder, verbose: settings.verbose };
   const reporter = together([reporting, ...outlets].map((each) => each.open({ ...header, ...shown })));
-  return { ...reporter, end: (report) => reporter.end({ ...report, name: labelled(report.name, fields) }) };
+  return {
+    ...reporter,
+    end: (report) => reporter.end({ ...report, name: labelled(report.title ?? report.name, fields) }),
+  };
 }
 
 /** Returns the command that repeats a run. The arguments in `again` lack --in-cluster, because the Job gets them too. */
@@ -206,10 +212,8 @@ function commandOf({ again }: PreparedRun, { settings, world }: Call): string {
 }
 
 function finished(run: PreparedRun, report: RunReport, folder: string, call: Call): Ended {
-  const { fields = [] } = run;
-  const { name, verdict, why, seed } = report;
-  const command = commandOf(run, call);
-  return { name, verdict, why, seed, folder, fields, command, ...highlightsOf(report) };
+  const { test, fields = [] } = run;
+  return { test, folder, fields, command: commandOf(run, call), ...highlightsOf(report) };
 }
 
 async function runHere(run: PreparedRun, call: Call): Promise<Ended> {

@@ -98,7 +98,7 @@ export class Schedule {
 
 /** Returns a name for a run that is the same in every command, so that build servers can keep its history. */
 export function titleOf({ resolved, fields = [], title }: PreparedRun, more: Fields = []): string {
-  return ownSecrets().hide(title ?? labelled(resolved.plan.name, [...fields, ...more]));
+  return ownSecrets().hide(title ?? labelled(resolved.marks?.title ?? resolved.plan.name, [...fields, ...more]));
 }
 
 /** Returns one repeat of a plan. It has its own seed, which `--seed` accepts. */

@@ -32,17 +32,27 @@ export function needsOf(
   return ofSteps.length === 0 ? ofWorkloads : [...ofWorkloads, { name: STEPS, capabilities: ofSteps }];
 }
 
-export function capabilityMatrix({ plan, deployer, nodeKind, registry, customs }: CheckContext): CapabilityRow[] {
-  const able = deployer.capabilities();
-  const needs = needsOf(plan, registry, customs);
-  const { capabilities, applies = [], worksWithRelays } = nodeKind.program;
-  const relayed = (worksWithRelays && deployer.relayed) || [];
-  return CAPABILITIES.map((capability) => ({
-    capability,
-    backend: able.includes(capability) || relayed.includes(capability),
+/** Tells whether a backend and a node kind can each do their part of a capability. */
+export function supportOf(
+  capability: Capability,
+  deployer: CheckContext["deployer"],
+  { program }: CheckContext["nodeKind"],
+) {
+  const { capabilities, applies = [], worksWithRelays } = program;
+  const isRelayed = !!worksWithRelays && !!deployer.relayed?.includes(capability);
+  return {
+    backend: deployer.capabilities().includes(capability) || isRelayed,
     nodeKind:
       capabilities.includes(capability) &&
-      (!deployer.needsNodes.includes(capability) || applies.includes(capability) || relayed.includes(capability)),
+      (!deployer.needsNodes.includes(capability) || applies.includes(capability) || isRelayed),
+  };
+}
+
+export function capabilityMatrix({ plan, deployer, nodeKind, registry, customs }: CheckContext): CapabilityRow[] {
+  const needs = needsOf(plan, registry, customs);
+  return CAPABILITIES.map((capability) => ({
+    capability,
+    ...supportOf(capability, deployer, nodeKind),
     neededBy: needs.filter((need) => need.capabilities.includes(capability)).map((need) => need.name),
   }));
 }

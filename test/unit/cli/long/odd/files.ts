@@ -31,8 +31,6 @@ export const ODD_FILES: Readonly<Record<string, string>> = {
   "json.scenario.ts": '{ "name": "json" }\n',
   "log-node.scenario.ts":
     'import { scenario } from "nomos-run";\nexport default scenario("odd")\n  .topologyWith((t) => t.networkStar().validators(2))\n  .expectLog({ mustNot: /x/, nodes: ["validator-9", "__proto__"] })\n  .sometimes("constructor", { fork: NaN })\n  .sometimes("x", { fork: 2, mempool: 1 })\n  .build();\n',
-  "long-name.scenario.ts":
-    'import { scenario } from "nomos-run";\nexport default scenario("xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx")\n  .topologyWith((t) => t.networkStar().validators(2))\n  .build();\n',
   "method.scenario.ts":
     'import { scenario } from "nomos-run";\nexport default scenario("odd")\n  .topologyWith((t) => t.networkStar().validators(2))\n  .walets(5)\n  .build();\n',
   "metrics.scenario.ts":
@@ -65,6 +63,4 @@ export const ODD_FILES: Readonly<Record<string, string>> = {
   "throws-string.scenario.ts": "throw 'just text';\n",
   "twice.scenario.ts":
     'import { scenario } from "nomos-run";\nexport default scenario("a").build();\nexport default scenario("b").build();\n',
-  "unicode.scenario.ts":
-    'import { scenario } from "nomos-run";\nexport default scenario("\\u202egnp.exe")\n  .topologyWith((t) => t.networkStar().validators(2))\n  .build();\n',
 };

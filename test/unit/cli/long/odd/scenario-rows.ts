@@ -4,7 +4,7 @@ import type { OddInput } from "./odd-input.ts";
 export const SCENARIO_ROWS: readonly OddInput[] = [
   {
     what: "an exported array of plans",
-    line: "array.scenario.ts",
+    line: "plan array.scenario.ts",
     says: `error NR-HOST-SCENARIO-EXPORT: the default export of array.scenario.ts is an array, not a plan
   A plan is what scenario(...)...build() returns.`,
   },
@@ -20,9 +20,9 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
     what: "BigInt counts",
     line: "bigint.scenario.ts",
     says: `error NR-PLAN-REFUSED: the plan 7n was refused: 3 problems
-  DIR/bigint.scenario.ts:2  NR-PLAN-NAME
-    scenario(7n): 7n is not a name
-    A name has 1 to 63 letters, digits, dashes and underscores, and starts with a letter or digit.
+  DIR/bigint.scenario.ts:2  NR-PLAN-VALUE
+    scenario(7n): 7n is not a title
+    Write a text such as "a late node catches up".
   DIR/bigint.scenario.ts:3  NR-PLAN-COUNT
     validators(3n): 3n is not a whole number from 0 to 65000
     Write a whole number from 0 to 65000.
@@ -78,10 +78,7 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
   {
     what: "names with control characters",
     line: "control.scenario.ts",
-    says: `error NR-PLAN-REFUSED: the plan "a\\u0000b" was refused: 2 problems
-  DIR/control.scenario.ts:2  NR-PLAN-NAME
-    scenario("a\\u0000b"): "a\\u0000b" is not a name
-    A name has 1 to 63 letters, digits, dashes and underscores, and starts with a letter or digit.
+    says: `error NR-PLAN-REFUSED: the plan "a\\u0000b" was refused: 1 problem
   DIR/control.scenario.ts:4  NR-PLAN-NAME
     withWorkload: "a\\u001b[31mred\\n" is not a name
     A name has 1 to 63 letters, digits, dashes and underscores, and starts with a letter or digit.`,
@@ -119,9 +116,9 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
     what: "a scenario with an empty name",
     line: "empty-name.scenario.ts",
     says: `error NR-PLAN-REFUSED: the plan "" was refused: 1 problem
-  DIR/empty-name.scenario.ts:2  NR-PLAN-NAME
-    scenario(""): "" is not a name
-    A name has 1 to 63 letters, digits, dashes and underscores, and starts with a letter or digit.`,
+  DIR/empty-name.scenario.ts:2  NR-PLAN-VALUE
+    scenario(""): "" is not a title
+    Write a text such as "a late node catches up".`,
   },
   {
     what: "an enum instead of a plan",
@@ -178,14 +175,6 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
     Available: validator-0, validator-1.`,
   },
   {
-    what: "a name that is too long",
-    line: "long-name.scenario.ts",
-    says: `error NR-PLAN-REFUSED: the plan "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx..." was refused: 1 problem
-  DIR/long-name.scenario.ts:2  NR-PLAN-NAME
-    scenario("xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx..."): "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx..." is not a name
-    A name has 1 to 63 letters, digits, dashes and underscores, and starts with a letter or digit.`,
-  },
-  {
     what: "a call of an unknown builder method",
     line: "method.scenario.ts",
     says: `error NR-HOST-SCENARIO-THREW: the scenario file threw TypeError: scenario(...).topologyWith(...).walets is not a function
@@ -234,9 +223,9 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
     what: "a scenario without a name",
     line: "no-name.scenario.ts",
     says: `error NR-PLAN-REFUSED: the plan undefined was refused: 1 problem
-  DIR/no-name.scenario.ts:2  NR-PLAN-NAME
-    scenario(undefined): undefined is not a name
-    A name has 1 to 63 letters, digits, dashes and underscores, and starts with a letter or digit.`,
+  DIR/no-name.scenario.ts:2  NR-PLAN-VALUE
+    scenario(undefined): undefined is not a title
+    Write a text such as "a late node catches up".`,
   },
   {
     what: "invalid node indexes",
@@ -375,13 +364,5 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
     3 | export default scenario("b").build();
       |        ^
   Fix the file; an editor with TypeScript support will highlight the error.`,
-  },
-  {
-    what: "a name with a right-to-left override",
-    line: "unicode.scenario.ts",
-    says: `error NR-PLAN-REFUSED: the plan "\\u202egnp.exe" was refused: 1 problem
-  DIR/unicode.scenario.ts:2  NR-PLAN-NAME
-    scenario("\\u202egnp.exe"): "\\u202egnp.exe" is not a name
-    A name has 1 to 63 letters, digits, dashes and underscores, and starts with a letter or digit.`,
   },
 ];

@@ -1,0 +1,54 @@
+import { counted } from "../../evidence/text.ts";
+import type { Registry } from "../../model/registry.ts";
+import { refusalOf } from "../../plan/written.ts";
+import { printable, printableJson } from "../../report/printable.ts";
+import { paintFor } from "../../report/screen.ts";
+import { placeOf } from "../../suite/test.ts";
+import type { Arguments } from "../arguments.ts";
+import { notesTo } from "../notes.ts";
+import { ownSecrets } from "../own-secrets.ts";
+import type { World } from "../world.ts";
+import { planSettings } from "./plan-flags.ts";
+import { selectTests } from "./select-tests.ts";
+import { Skips } from "./skips.ts";
+
+/** Prints the tests that a command selects, with those that it would skip. It plans nothing. */
+export async function listTests(args: Arguments, registry: Registry, world: World): Promise<void> {
+  const { output, errors } = world;
+  const skips = new Skips(planSettings(args, world), registry);
+  const selected = await selectTests(args, world, ({ path, why }) =>
+    notesTo(errors).warn(printable(`${path} isn't listed, because ${why}`)),
+  );
+  const tests = ownSecrets().hide(
+    selected.map((one) => {
+      const obstacle = skips.known(one);
+      return {
+        ...one.test,
+        skipped: obstacle?.isNeed || !one.isNamed ? obstacle?.reason : undefined,
+        markedToFail: one.marks.fails[0]?.reason,
+        refused: refusalOf(one.loaded.plan)?.problems[0]?.message,
+      };
+    }),
+  );
+  if (args.values("reporter").includes("json")) return output.write(`${printableJson(tests, 2)}\n`);
+  const paint = paintFor(output);
+  const lines = tests.map((test) => {
+    const { title, tags, skipped, markedToFail, refused } = test;
+    const [word, why] = skipped
+      ? ["skipped", skipped]
+      : refused
+        ? ["refused", refused]
+        : ["marked to fail", markedToFail];
+    return [
+      paint("dim", printable(placeOf(test))),
+      printable(title),
+      ...(tags.length > 0 ? [paint("cyan", printable(tags.join(" ")))] : []),
+      ...(why ? [paint("yellow", printable(`(${word}: ${why})`))] : []),
+    ].join("  ");
+  });
+  const skipped = tests.filter((test) => test.skipped).length;
+  const files = counted(new Set(tests.map(({ file }) => file)).size, "file");
+  output.write(
+    `${lines.join("\n")}\n${counted(tests.length, "test")} in ${files}${skipped > 0 ? `, ${skipped} skipped` : ""}\n`,
+  );
+}

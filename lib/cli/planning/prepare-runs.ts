@@ -1,0 +1,143 @@
+/** Turns the tests that a command selects into runs. All are planned before the first starts. */
+
+import { few } from "../../diagnosis/words.ts";
+import { quoteWord } from "../../host/programs/command-words.ts";
+import { sourcesOf } from "../../loader/kept-sources.ts";
+import type { Registry } from "../../model/registry.ts";
+import type { Settings } from "../../plan/choose.ts";
+import { allRefused, RefusedPlan } from "../../plan/problem.ts";
+import { resolve } from "../../plan/resolve.ts";
+import type { LeftOut } from "../../report/command-result.ts";
+import { printable } from "../../report/printable.ts";
+import type { Skipped } from "../../suite/test.ts";
+import type { Arguments } from "../arguments.ts";
+import { notesTo } from "../notes.ts";
+import { decidingWords, flagWords } from "../running/again.ts";
+import type { Batch } from "../running/batch.ts";
+import type { OwedRun } from "../running/last-call.ts";
+import type { PreparedRun } from "../running/prepared-run.ts";
+import type { World } from "../world.ts";
+import { IS_CHILD } from "./idle-variables.ts";
+import { PLAN_OPTIONS, planSettings } from "./plan-flags.ts";
+import { noTestsError, type Selected, selectTests } from "./select-tests.ts";
+import { Skips } from "./skips.ts";
+
+/** The arguments of one invocation, with the matrix values that distinguish it from other runs. */
+export interface Invocation extends Omit<OwedRun, "again"> {
+  readonly args: Arguments;
+}
+
+interface Circumstances extends Pick<Batch, "cells"> {
+  /** Replaces the random seed. */
+  readonly drawnSeed: string | undefined;
+  readonly registry: Registry;
+  readonly world: World;
+}
+
+interface Prepared {
+  readonly prepared: readonly PreparedRun[];
+  readonly skipped: readonly Skipped[];
+  readonly leftOut: readonly LeftOut[];
+}
+
+/** @throws RefusedPlan with the problems of all plans; CodedError NR-CLI-NO-TESTS, NR-HOST-SCENARIO-* */
+export async function prepareRuns(calls: readonly Invocation[], circumstances: Circumstances): Promise<Prepared> {
+  const all = await allOrRefused(calls, (call) => prepareCall(call, circumstances));
+  const [prepared, skipped] = [all.flatMap((one) => one.prepared), all.flatMap((one) => one.skipped)];
+  if (prepared.length > 0) return { prepared, skipped, leftOut: all.flatMap((one) => one.leftOut) };
+  const reasons = few(skipped.map(({ title, reason }) => `${title} (${reason})`));
+  const hint = "Give the tests what they need. A test that is only marked with skip runs if you name it: FILE:LINE.";
+  throw noTestsError(`nothing would run, because every selected test is skipped: ${reasons}`, hint);
+}
+
+async function prepareCall(call: Invocation, circumstances: Circumstances): Promise<Prepared> {
+  const { drawnSeed, registry, world } = circumstances;
+  const notes = notesTo(world.errors);
+  const settings = { ...planSettings(call.args, world), ...(drawnSeed !== undefined && { drawnSeed }) };
+  const leftOut: LeftOut[] = [];
+  const selected = await selectTests(call.args, world, (one) => {
+    leftOut.push(one);
+    notes.warn(printable(`${one.path} isn't run, because ${one.why}`));
+  });
+  const skips = new Skips(settings, registry);
+  const skipped: Skipped[] = [];
+  const byTest = await allOrRefused(selected, async (one) => {
+    const { test, isNamed, name } = one;
+    const obstacle = await skips.of(one);
+    if (!obstacle) return await runsOf(one, test.id, call, settings, circumstances);
+    if (!isNamed) {
+      skipped.push({ ...test, reason: obstacle.reason });
+      return [];
+    }
+    if (obstacle.isNeed) {
+      const hint = "Choose other nodes with --node-bin, or another backend with --backend.";
+      throw noTestsError(`${quoteWord(test.id)} can't run: ${obstacle.reason}`, hint);
+    }
+    if (world.env[IS_CHILD] === undefined)
+      notes.info(printable(`${test.title} runs because you named it; a suite skips it: ${obstacle.reason}`));
+    return await runsOf(one, `${test.file}#${name}`, call, settings, circumstances);
+  });
+  const byTitle = Map.groupBy(byTest, ([run]) => run?.test?.title);
+  // CI servers drop test suites with duplicate names, so add the file name to tell such tests apart.
+  const prepared = byTest
+    .flat()
+    .map(
+      (run): PreparedRun =>
+        byTitle.get(run.test.title)?.[1] ? { ...run, fields: [["file", run.test.id], ...run.fields] } : run,
+    );
+  return { prepared, skipped, leftOut };
+}
+
+/** Plans a test once for each cell of the matrix. @param target the word that selects it again */
+async function runsOf(
+  { test, loaded }: Selected,
+  target: string,
+  { args, fields, title, rounds }: Invocation,
+  settings: Settings,
+  { cells, registry, world }: Circumstances,
+) {
+  const common = { scenario: loaded.scenario, scenarioDigest: loaded.digest, sources: sourcesOf(loaded, world.env) };
+  return await allOrRefused(cells, (cell) => {
+    const varied = cell.filter(({ path }) => path !== "seed");
+    const variedWords = varied.flatMap(({ path, value }) => flagWords("set", `${path}=${value}`));
+    const sets = [...(settings.sets ?? []), ...varied];
+    const withSeed = (seed: string | undefined) => {
+      const resolved = resolve(loaded.plan, { ...settings, seed, sets }, registry);
+      const again = ["run", target, ...decidingWords(args, PLAN_OPTIONS, resolved.plan.seed), ...variedWords];
+      return { resolved, again };
+    };
+    const seed = cell.find(({ path }) => path === "seed")?.value ?? settings.seed;
+    const cellFields = cell.map(({ path, value }) => [path, value] as const);
+    const withDrawnSeed = (drawn: string) =>
+      resolve(loaded.plan, { ...settings, seed, sets, drawnSeed: drawn }, registry).plan;
+    return {
+      ...common,
+      ...withSeed(seed),
+      withSeed,
+      withDrawnSeed,
+      test,
+      title,
+      rounds,
+      fields: [...fields, ...cellFields],
+    };
+  });
+}
+
+/** Plans every item, even if some are refused. @throws RefusedPlan with the problems of all items */
+async function allOrRefused<Item, Planned>(
+  items: readonly Item[],
+  plan: (item: Item) => Planned | Promise<Planned>,
+): Promise<readonly Planned[]> {
+  const planned: Planned[] = [];
+  const refused: RefusedPlan[] = [];
+  for (const item of items) {
+    try {
+      planned.push(await plan(item));
+    } catch (thrown) {
+      if (!(thrown instanceof RefusedPlan)) throw thrown;
+      refused.push(thrown);
+    }
+  }
+  if (refused.length > 0) throw allRefused(refused);
+  return planned;
+}

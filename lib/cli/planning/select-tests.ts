@@ -1,0 +1,94 @@
+/** Finds the tests that a command names, and applies its filters. It loads files, but plans nothing. */
+
+import { existsSync, realpathSync } from "node:fs";
+import { resolve } from "node:path";
+import { CodedError } from "../../core/errors.ts";
+import { few } from "../../diagnosis/words.ts";
+import { counted } from "../../evidence/text.ts";
+import { quoteWord } from "../../host/programs/command-words.ts";
+import { readTarget } from "../../loader/loader.ts";
+import { didYouMean } from "../../plan/nearest.ts";
+import { printable } from "../../report/printable.ts";
+import { filterOf, isAtLine, tagsIn } from "../../suite/select.ts";
+import { type Candidate, candidateOf } from "../../suite/test.ts";
+import type { Arguments } from "../arguments.ts";
+import type { OptionSpec } from "../command.ts";
+import { notesTo } from "../notes.ts";
+import type { World } from "../world.ts";
+import { type Leave, type LoadedPlan, loadTarget, targetsOf } from "./load-plans.ts";
+
+export const SELECT_OPTIONS: readonly OptionSpec[] = [
+  {
+    flags: "-g, --grep <pattern>",
+    summary: "Run only tests whose title, tag or export matches this text or regular expression",
+    repeatable: true,
+  },
+  { flags: "--grep-invert <pattern>", summary: "Leave out the tests that match", repeatable: true },
+  {
+    flags: "--tag <expression>",
+    summary: 'Run only tests with these tags: "@smoke and not @slow"',
+    repeatable: true,
+  },
+  { flags: "--list", summary: "List the selected tests instead of running them; with --reporter json, as JSON" },
+];
+
+const FILTERS = ["grep", "grep-invert", "tag"];
+
+export interface Selected extends Candidate {
+  readonly loaded: LoadedPlan;
+  /** True if the user named this very test, by `FILE#name` or `FILE:LINE`. No `skip` applies to it then. */
+  readonly isNamed: boolean;
+}
+
+export function noTestsError(message: string, hint: string): CodedError {
+  return new CodedError("NR-CLI-NO-TESTS", message, { hint });
+}
+
+/** Returns the selected tests, file by file, each from top to bottom. @throws CodedError */
+export async function selectTests(args: Arguments, world: World, leave: Leave): Promise<readonly Selected[]> {
+  const tags = args.values("tag");
+  const matches = filterOf({ grep: args.values("grep"), grepInvert: args.values("grep-invert"), tags });
+  const isFiltered = FILTERS.some(args.has);
+  const found: Selected[] = [];
+  for (const written of args.positionals) found.push(...(await testsOf(written, isFiltered, world, leave)));
+  const known = [...new Set(found.flatMap(({ test }) => test.tags))].sort();
+  const unknown = [...new Set(tags.flatMap(tagsIn))].filter((tag) => !known.includes(tag));
+  const selected = found.filter(matches);
+  const typos = unknown.map((tag) => `No test has the tag ${tag}. ${didYouMean(tag, known)}`);
+  if (selected.length === 0) {
+    const flags = FILTERS.flatMap((flag) => args.values(flag).map((value) => `--${flag} ${quoteWord(value)}`));
+    const hint = `${typos.join("")}Without the filters, --list shows all titles and tags.`;
+    throw noTestsError(`no test matches ${flags.join(" ")}, out of ${counted(found.length, "test")}`, hint);
+  }
+  for (const typo of typos) notesTo(world.errors).warn(printable(typo.trim()));
+  return selected;
+}
+
+async function testsOf(given: string, isFiltered: boolean, world: World, leave: Leave): Promise<Selected[]> {
+  // Editors and stack traces add a column.
+  const [, before, digits] = existsSync(resolve(world.folder, given))
+    ? []
+    : (/^(.+?):(\d+)(?::\d+)?$/s.exec(given) ?? []);
+  const written = before ?? given;
+  const { file, name } = readTarget(written, world.folder);
+  const tests: Selected[] = [];
+  for (const target of targetsOf(written, world, leave)) {
+    const takesAll = target.isInFolder || isFiltered || digits !== undefined;
+    const plans = await loadTarget(target.written, takesAll, world, leave);
+    const paths = plans.slice(0, 1).flatMap(({ path }) => [path, realpathSync(path)]);
+    const own = plans.map((loaded) => ({
+      ...candidateOf(loaded.plan, target.isInFolder ? target.written : file, loaded.name, paths),
+      loaded,
+      isNamed: name !== undefined,
+    }));
+    // A module lists its exports by name.
+    tests.push(...own.toSorted((a, b) => (a.test.line ?? 0) - (b.test.line ?? 0)));
+  }
+  if (digits === undefined) return tests;
+  const atLine = tests.filter((one) => isAtLine(one, Number(digits)));
+  if (atLine.length > 0) return atLine.map((one) => ({ ...one, isNamed: atLine.length === 1 }));
+  const lines = [...new Set(tests.flatMap(({ test }) => (test.line === undefined ? [] : `${test.line}`)))];
+  const hint =
+    lines.length === 0 ? "Its tests are made in other files." : `Its tests begin in the lines ${few(lines)}.`;
+  throw noTestsError(`${file} has no test in line ${digits}`, `${hint} --list shows them.`);
+}

@@ -1,0 +1,63 @@
+/** What a scenario says about itself as a test. None of it is part of the plan, so it changes no digest. */
+
+import { CAPABILITIES } from "../model/capability.ts";
+
+type OneOrMore<T> = T | readonly T[];
+
+/** Describes the runs that a mark applies to. All its parts must hold; of a list, one member is enough. */
+export interface RunCondition {
+  /** `embedded`, `logos`, `nomos`, or the name of your own kind. */
+  readonly nodeKind?: OneOrMore<string>;
+  /** A range of versions of real nodes, as npm writes it: `"<0.4"`, `">=0.3.2 <0.5"`. */
+  readonly version?: string;
+  /** The backend that the nodes run on. */
+  readonly backend?: OneOrMore<"local" | "compose" | "k8s" | "sim">;
+  /** The profile of the run. */
+  readonly profile?: OneOrMore<"default" | "fast">;
+}
+
+export const NEEDS = [
+  "real-nodes",
+  "embedded-nodes",
+  "blend",
+  "epochs",
+  "mining",
+  "programs",
+  ...CAPABILITIES,
+] as const;
+/** Something that a test can't run without. `programs` stands for a backend that starts them, unlike the simulation. */
+export type TestNeed = (typeof NEEDS)[number];
+
+export interface Mark {
+  readonly reason: string;
+  readonly when: RunCondition;
+}
+
+export interface FailMark extends Mark {
+  /** The only expectations that may fail; absent if any may. */
+  readonly expectations?: readonly string[];
+}
+
+/** Lines of a file that belong to a test. */
+export interface LineSpan {
+  readonly file: string;
+  readonly from: number;
+  readonly to: number;
+}
+
+export interface Marks {
+  /** Absent if the plan's name is the title. */
+  readonly title?: string;
+  /** Each begins with `@`. */
+  readonly tags: readonly string[];
+  readonly needs: readonly (TestNeed | RunCondition)[];
+  readonly skips: readonly Mark[];
+  readonly fails: readonly FailMark[];
+  /** The calls that made the test, outermost first. The first in the test's own file gives it its line. */
+  readonly spans: readonly LineSpan[];
+}
+
+export const NO_MARKS: Marks = { tags: [], needs: [], skips: [], fails: [], spans: [] };
+
+/** The path under which a refused call of `tag`, `skip`, `fail`, `needs` or `title` is recorded. */
+export const MARKS_PATH = "marks";
