@@ -18,6 +18,7 @@ export {
   type TargetChoice,
   type TargetRole,
 } from "./faults/targets.ts";
+export type { FeatureTable, FeatureWorld, Phrases } from "./gherkin/own-phrases.ts";
 export type { Capability } from "./model/capability.ts";
 export type { Cluster, LinkCondition, Node, NodeControl, RunningNode, StoppedNode } from "./model/cluster.ts";
 export type { EventOf, EventSink, EventType, RunEvent } from "./model/events.ts";

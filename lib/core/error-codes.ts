@@ -45,6 +45,10 @@ export const ERROR_CODES = {
   "NR-EVIDENCE-LINE": { class: "error", title: "A line of an event stream is not a valid event" },
   "NR-EVIDENCE-ORDER": { class: "error", title: "Lines of an event stream are missing or out of order" },
   "NR-EVIDENCE-SCENARIO": { class: "refused", title: "A run's custom expectations can't be loaded again" },
+  // feature files
+  "NR-FEATURE-PHRASE": { class: "refused", title: "One of your own phrases is defined wrongly" },
+  "NR-FEATURE-SENTENCE": { class: "refused", title: "A sentence of a feature file can't be carried out" },
+  "NR-FEATURE-UNKNOWN": { class: "refused", title: "A sentence of a feature file matches no phrase" },
   // host
   "NR-DOCKER-ABSENT": { class: "error", title: "The Docker Engine can't be reached" },
   "NR-DOCKER-ADDRESS": { class: "refused", title: "Docker's connection settings are invalid" },

@@ -19,6 +19,7 @@ import { isPrivateFolder } from "../host/files/private-folder.ts";
 import { temporaryFolder } from "../host/files/temporary-folder.ts";
 import { firstNotPlainUtf8 } from "../host/files/text-file.ts";
 import { esbuildBinaries } from "./esbuild-binary.ts";
+import { isScript } from "./formats.ts";
 import { commonFolder, settingsAbove } from "./layout.ts";
 
 const MANIFEST = "nomos-bundle.json";
@@ -48,7 +49,9 @@ interface PackOptions {
 export async function packScenario(options: PackOptions): Promise<readonly string[]> {
   // Resolve symbolic links first, because imports are relative to the real file.
   const path = realpathSync(options.path);
-  const imported = [...new Set([...options.files, ...importsOf({ ...options, path })])];
+  // A feature imports nothing itself, but the file of its phrases may.
+  const script = [path, ...options.files].find(isScript);
+  const imported = [...new Set([...options.files, ...(script ? importsOf({ ...options, path: script }) : [])])];
   const root = commonFolder([...imported, ...options.assets]);
   const settings = imported.flatMap((path) => settingsAbove(path, root));
   using temporary = temporaryFolder("nomos-run-bundle-");
@@ -120,7 +123,12 @@ function importsOf({ path, files, cacheFolder }: PackOptions): string[] {
   using scratch = temporaryFolder("nomos-run-graph-");
   const metafile = join(scratch.path, "graph.json");
   const args = [path, "--bundle", "--platform=node", "--format=esm", "--external:nomos-run", `--metafile=${metafile}`];
-  args.push(`--outfile=${join(scratch.path, "out.mjs")}`, "--log-level=error", "--color=false");
+  args.push(
+    `--outfile=${join(scratch.path, "out.mjs")}`,
+    "--log-level=error",
+    "--color=false",
+    "--loader:.feature=text",
+  );
   const problems: string[] = [];
   for (const esbuild of esbuildBinaries(cacheFolder)) {
     const { status, stderr, error } = spawnSync(esbuild, args, { cwd: dirname(path), encoding: "utf8" });

@@ -2,10 +2,10 @@ import { existsSync, readdirSync, realpathSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { CodedError, systemCode } from "../core/errors.ts";
 import { attempt } from "../host/files/attempt.ts";
+import { isScenarioFile } from "./formats.ts";
 
-const SCENARIO_FILE = /\.scenario\.[cm]?[jt]s$/;
 /** Names that look like those of scenarios: `a.scenarios.ts`, `A.Scenario.ts`, `a.scenario.tsx`, `a.scenario.tgz`. */
-const NEARLY = /\.scenarios?\.([cm]?[jt]sx?|tgz)$/i;
+const NEARLY = /\.scenarios?\.([cm]?[jt]sx?|tgz)$|\.feature$/i;
 /** Folders of tools, which have no scenarios of the user's. */
 const OF_TOOLS = ["node_modules", ".git", ".nomos", ".nomos-run"];
 
@@ -42,17 +42,17 @@ export function folderContent(top: string): FolderContent {
     if (real === null) {
       // Loading a scenario that is gone refuses the run. Editors lock files with hidden links that lead nowhere.
       if (isHidden) return;
-      if (SCENARIO_FILE.test(path)) files.push(path);
+      if (isScenarioFile(path)) files.push(path);
       else leftOut.push({ path, why: "it is a link that leads nowhere" });
     } else if (seen.has(real)) return;
     else if (statSync(real).isDirectory()) {
       seen.add(real);
       enter(path, isHidden);
-    } else if (SCENARIO_FILE.test(path) && !isHidden) {
+    } else if (isScenarioFile(path) && !isHidden) {
       seen.add(real);
       files.push(path);
     } else if (NEARLY.test(path) || NEARLY.test(real))
-      nearly.set(real, { path, why: isHidden ? "it is hidden" : "its name doesn't end in .scenario.ts" });
+      nearly.set(real, { path, why: isHidden ? "it is hidden" : `its name doesn't end in ${endingFor(real)}` });
   };
   const enter = (folder: string, isHidden: boolean): void => {
     const full = join(top, folder);
@@ -75,6 +75,10 @@ export function folderContent(top: string): FolderContent {
   for (const path of hidden) visit(path);
   for (const [real, one] of nearly) if (!seen.has(real)) leftOut.push(one);
   return { files: files.sort(), leftOut };
+}
+
+function endingFor(path: string): string {
+  return /\.feature$/i.test(path) ? ".feature" : ".scenario.ts";
 }
 
 /** A folder of scenarios may have a copy of a lock too. */

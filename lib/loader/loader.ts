@@ -1,7 +1,7 @@
 import { accessSync, constants, existsSync, readdirSync, type Stats, statSync } from "node:fs";
-import { basename, dirname, extname, join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import type { Clock } from "../core/clock.ts";
-import { CodedError, systemCode } from "../core/errors.ts";
+import { CodedError, must, systemCode } from "../core/errors.ts";
 import { withDeadline } from "../core/wait.ts";
 import { attempt } from "../host/files/attempt.ts";
 import { spelledPath } from "../host/files/paths.ts";
@@ -13,14 +13,13 @@ import { isTask } from "../plan/task.ts";
 import { isWrittenPlan, refusalOf, type WrittenPlan } from "../plan/written.ts";
 import { scenarioError } from "./errors.ts";
 import { type ExportedPlans, type Exports, exportedPlans, isBuilder } from "./exported-plans.ts";
+import { formatOf, type Opening } from "./formats.ts";
 import { type ScenarioModules, scenarioModules } from "./modules.ts";
 
 /** Time limit for a scenario file's top-level code, including what it awaits. */
 const LOAD_TIMEOUT_MS = 60_000;
 
 const ENDING = ".scenario.ts";
-/** Supported file extensions. A file without an extension is treated as JavaScript. */
-const LANGUAGES = [".ts", ".mts", ".cts", ".js", ".mjs", ".cjs", ""];
 
 export interface LoadOptions {
   /** `FILE`, or `FILE#NAME` to select a named export. */
@@ -96,10 +95,40 @@ async function openScenarioFile(options: LoadOptions) {
     throw exportError(`${written} has no plan name after the #`, hint);
   }
   const path = scenarioPath(target);
-  const modules = scenarioModules(options);
-  const { exports, leftOut } = exportedPlans(await exportsOf(path, file, modules, options));
+  const opening = openingOf(path, file, options);
+  const { modules } = opening;
+  const { exports, leftOut } = exportedPlans(await must(formatOf(path), "the file's format").open(opening));
   const select = (chosen: string) => selected({ path, file, modules, exports }, chosen, options);
   return { name, exports, leftOut, select };
+}
+
+function openingOf(path: string, file: string, options: LoadOptions): Opening {
+  const importFeature = async (feature: string) => {
+    const plans = await must(formatOf(feature), "the file's format").open({ ...opening, path: feature });
+    return plans["default"] ?? plans;
+  };
+  const opening: Opening = {
+    path,
+    modules: scenarioModules({ ...options, importFeature }),
+    importScript: (script, modules) => exportsOf(script, script === path ? file : script, modules, options),
+    otherModules: () => scenarioModules(options),
+  };
+  return opening;
+}
+
+/** Returns the phrases that a feature file can use, or those of a folder, by subject. */
+export async function loadPhrases(options: LoadOptions): Promise<Readonly<Record<string, readonly string[]>>> {
+  const { path, file } = readTarget(options.written, options.folder);
+  const feature = attempt(() => statSync(path))?.isDirectory()
+    ? join(path, "any.feature")
+    : scenarioPath({ file, path });
+  return await (await import("./feature.ts")).phrasesFor(openingOf(feature, file, options));
+}
+
+/** Says why a file that was found in a folder belongs to another tool; null if it is a scenario file. */
+export async function whyForeign(options: LoadOptions): Promise<string | null> {
+  const { path, file } = readTarget(options.written, options.folder);
+  return (await formatOf(path)?.whyForeign?.(openingOf(path, file, options))) ?? null;
 }
 
 async function selected(
@@ -152,8 +181,11 @@ function scenarioPath({ file, path }: ScenarioTarget): string {
     throw fileError(`${file} can't be read (${reason ?? ""})`, "Check its owner and permissions.", error);
   }
   if (found.isFile()) {
-    if (LANGUAGES.includes(extname(path))) return path;
-    throw fileError(`${file} doesn't have a TypeScript or JavaScript extension`, `Name a scenario NAME${ENDING}.`);
+    if (formatOf(path)) return path;
+    throw fileError(
+      `${file} doesn't have a TypeScript or JavaScript extension`,
+      `Name a scenario NAME${ENDING}, or a feature NAME.feature.`,
+    );
   }
   if (!found.isDirectory()) {
     const hint = "Save the scenario to a file first, because imports and stack traces need a path.";
@@ -170,7 +202,7 @@ function fileError(message: string, hint: string, cause?: unknown): CodedError {
 
 function scenariosIn(folder: string): string[] {
   const names = attempt(() => readdirSync(folder)) ?? [];
-  return names.filter((name) => name.endsWith(ENDING)).sort();
+  return names.filter((name) => name.endsWith(ENDING) || name.endsWith(".feature")).sort();
 }
 
 function nearestScenario(path: string): string {
@@ -194,7 +226,7 @@ function chosenPlan(exports: Exports, file: string, name: string): WrittenPlan {
   if (name === "default") {
     const write = `${exportsText(exports)} Write: export default scenario("name")...build();`;
     const hint = named.length > 0 ? `Choose one of its plans: ${named.join(", ")}.` : write;
-    throw exportError(`${file} has no default export`, hint);
+    throw exportError(`${file} has ${file.endsWith(".feature") ? "several scenarios" : "no default export"}`, hint);
   }
   const message = `${file} has no export named ${name}`;
   if (named.length > 0) throw exportError(message, nearestPlan(file, name, plans));

@@ -18,6 +18,8 @@ const API_SPECIFIER = "nomos-run";
 const API_URL = "nomos-run:api";
 /** Global property that holds the API's exports. */
 const API = Symbol.for("nomos-run.api");
+/** Global property that holds a function for each imported feature file, which returns its plans. */
+const FEATURES = Symbol.for("nomos-run.features");
 /** A virtual module that lets the single executable import files. */
 const IMPORTER = "nomos-run:import";
 
@@ -25,6 +27,8 @@ const IMPORTER = "nomos-run:import";
 export interface ScenarioModules {
   /** Imports a file and everything that it imports. @throws any error from loading or running them */
   import(path: string): Promise<Readonly<Record<string, unknown>>>;
+  /** Returns the text of a file that is no module, and counts it among the sources. @throws CodedError NR-HOST-ENCODING */
+  read(path: string): string;
   /** Returns the import that `error` is about, if it couldn't be resolved. */
   importOf(error: Error): FailedImport | undefined;
   readonly compiler: ScenarioCompiler;
@@ -61,6 +65,8 @@ function withImports(url: string): ReadonlySet<string> {
 export function scenarioModules(options: {
   api: Readonly<Record<string, unknown>>;
   cacheFolder: string | null;
+  /** Returns the default export of a feature file that a script imports. */
+  importFeature?: (path: string) => Promise<unknown>;
 }): ScenarioModules {
   const settings = new SettingsReader();
   const compiler = scenarioCompiler(options.cacheFolder, settings);
@@ -93,7 +99,7 @@ export function scenarioModules(options: {
       return errors.during(imported, () => {
         const isUrl = ours.has(specifier) || parent === undefined;
         const file = isUrl ? specifier : importedFile(specifier, parent, settings);
-        if (file !== undefined && isTypeScript(file)) {
+        if (file !== undefined && (isTypeScript(file) || file.endsWith(".feature"))) {
           adopt(file);
           return { url: file, format: "module", shortCircuit: true };
         }
@@ -117,6 +123,16 @@ export function scenarioModules(options: {
       }
       if (!ours.has(url) || !url.startsWith("file:")) return next(url, context);
       const path = fileURLToPath(url);
+      if (options.importFeature && url.endsWith(".feature")) {
+        const open = options.importFeature;
+        return featureModule(url, async () => {
+          const before = new Set(sources.keys());
+          const plans = await open(path);
+          // The file of its phrases belongs to each later scenario that imports it.
+          IMPORTS.set(url, new Set([...sources.keys()].filter((one) => !before.has(one)).map(moduleUrl)));
+          return plans;
+        });
+      }
       return errors.during(undefined, () => {
         if (isTypeScript(url)) {
           const source = readSource(readFileSync(path), path);
@@ -137,6 +153,11 @@ export function scenarioModules(options: {
     sources,
     settings,
     importOf: (error) => errors.importOf(error),
+    read(path) {
+      const source = readSource(readFileSync(path), path);
+      keep(moduleUrl(path), source);
+      return source.text;
+    },
     async import(path) {
       const url = moduleUrl(path);
       ours.add(url);
@@ -158,6 +179,14 @@ export function scenarioModules(options: {
       return `sha256:${hash.digest("hex")}`;
     },
   };
+}
+
+/** Returns a module whose default export is the result of `open`. */
+function featureModule(url: string, open: () => Promise<unknown>) {
+  const global = globalThis as { [FEATURES]?: Record<string, typeof open> };
+  global[FEATURES] = { ...global[FEATURES], [url]: open };
+  const source = `export default await globalThis[Symbol.for("nomos-run.features")][${JSON.stringify(url)}]();`;
+  return { format: "module", source, shortCircuit: true };
 }
 
 /** Imports a module. Code in the single executable can't import files directly, so it uses a virtual module. */

@@ -198,6 +198,8 @@ export const PlanSchema = v.object({
     named: v.optional(
       v.array(v.object({ name: v.string(), notes: v.array(wholeFromOne), copyOf: v.optional(v.string()) })),
     ),
+    /** The notes of the wallet from which each `logos` node pays its own fees; absent for the usual ones. */
+    ofNodes: v.optional(v.array(wholeFromOne)),
   }),
   /** The erasure code for blobs, and which nodes hold each share. Null if the node kind decides this itself. */
   da: v.nullable(da),

@@ -28,6 +28,10 @@ export interface Fit {
   readonly to: Json;
   /** Set if the change is allowed only where the scenario left the default. */
   readonly onlyDefault?: true;
+  /** Set if the change is allowed only where no line, flag or variable has set the field. */
+  readonly onlyImplied?: true;
+  /** The reason to show for the change, if the message of its objection doesn't suit. */
+  readonly reason?: string;
   /** Set if the change alters the load, which a scenario that judges throughput doesn't allow. */
   readonly changesLoad?: true;
   /** For a change that is more than one field: the old value to show, and the function that makes the change. */

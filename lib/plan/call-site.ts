@@ -3,11 +3,25 @@ import { fileURLToPath } from "node:url";
 /** Matches a stack frame: `at name (file:line:column)` or `at file:line:column`. */
 const FRAME = /^\s*at (?:.*? \()?(?:async )?(.+?):(\d+):(\d+)\)?$/gm;
 
+let given: { readonly site: string | undefined } | undefined;
+
+/** Makes synchronous calls on behalf of a line that no stack shows, such as one of a feature file. */
+export function atSite<T>(site: string | undefined, calls: () => T): T {
+  const outer = given;
+  given = { site };
+  try {
+    return calls();
+  } finally {
+    given = outer;
+  }
+}
+
 /**
  * Returns `file:line` of the code that called `call`, a public function that is running now; undefined if the stack trace
  * doesn't show it. Types in scenario files are replaced by blanks, so line numbers match the author's file.
  */
 export function callSite(call: (...args: never[]) => unknown): string | undefined {
+  if (given) return given.site;
   const trace: { stack?: string } = {};
   Error.captureStackTrace(trace, call);
   const [place] = placesIn(trace.stack ?? "");
@@ -16,6 +30,10 @@ export function callSite(call: (...args: never[]) => unknown): string | undefine
 
 /** Returns the places of the calls that led to `call`, which is running now, innermost first. */
 export function callStack(call: (...args: never[]) => unknown): Place[] {
+  if (given) {
+    const [, file, line] = /^(.*):(\d+)$/s.exec(given.site ?? "") ?? [];
+    return file === undefined ? [] : [{ file, line: Number(line), column: 1 }];
+  }
   const trace: { stack?: string } = {};
   Error.captureStackTrace(trace, call);
   return [...placesIn(trace.stack ?? "")];

@@ -43,10 +43,11 @@ function fittable(objections: readonly Objection[], context: CheckContext, input
   );
   const judgesThroughput = () =>
     knownExpectations(plan, registry).some(({ kind, options }) => kind.judgesThroughput?.(options));
-  const isAllowed = ({ path, onlyDefault, changesLoad }: Fit) => {
+  const isAllowed = ({ path, onlyDefault, onlyImplied, changesLoad }: Fit) => {
     // The chain of an attached network is a fact, and it can be so slow that a longer run would take hours.
     if (deployer.attaches && (path === "durationMs" || path.startsWith("consensus."))) return false;
     if (path === "durationMs") return settings.lengthens || (hasOwnPace(nodeKind) && !sources.overrideOf(path));
+    if (onlyImplied) return !sources.isSet(path);
     if (onlyDefault) return hasOwnPace(nodeKind) && !sources.isSet(path) && !writtenOptions.includes(path);
     // A flag or a variable is about this very run, so its value is meant as it stands.
     return sources.overrideOf(path) === undefined && !(changesLoad && judgesThroughput());
@@ -57,7 +58,8 @@ function fittable(objections: readonly Objection[], context: CheckContext, input
 /** Makes the changes of these objections, and records them in the plan. */
 export function withFits(plan: Plan, objections: readonly Objection[]): Plan {
   let fitted = plan;
-  for (const { message, fits = [] } of objections) for (const fit of fits) fitted = withFit(fitted, fit, message);
+  for (const { message, fits = [] } of objections)
+    for (const fit of fits) fitted = withFit(fitted, fit, fit.reason ?? message);
   return fitted;
 }
 

@@ -11,6 +11,20 @@ export interface WalletOptions {
 }
 
 const MAX_COPIES = 1_000;
+const MAX_NODE_NOTES = 20;
+/** A node's notes enter the lottery, so they must stay small beside its stake. */
+const MAX_NODE_UNITS = 100_000_000;
+
+/** Sets the notes of each node's own wallet. */
+export function setNodeWallets(draft: Draft, notes: readonly number[], at: Site): void {
+  const part = draft.part("wallets.ofNodes", at);
+  if (!Array.isArray(notes) || notes.length === 0 || notes.length > MAX_NODE_NOTES) {
+    const message = `nodeWallets needs a list of 1 to ${MAX_NODE_NOTES} notes, not ${shown(notes)}`;
+    return part.refuse(message, "Write nodeWallets([10_000]).");
+  }
+  if (notes.some((value) => part.take(readWhole("nodeWallets", value, 1, MAX_NODE_UNITS)) === undefined)) return;
+  draft.document.wallets = { ...draft.document.wallets, ofNodes: [...notes] };
+}
 
 /** Adds a wallet that steps can use, or its copies. */
 export function addWallet(

@@ -29,7 +29,7 @@ import { type ExploreOptions, takeBounds } from "./explore.ts";
 import { InscriptionsBuilder } from "./inscriptions.ts";
 import { type KubernetesOptions, takeKubernetes } from "./kubernetes.ts";
 import { addMark, addNeeds, addTags, type FailOptions, setTitle, spansOf, takeName } from "./marks.ts";
-import { addWallet, type WalletOptions } from "./named-wallets.ts";
+import { addWallet, setNodeWallets, type WalletOptions } from "./named-wallets.ts";
 import type { Site } from "./part.ts";
 import { type PartOptions, takePartsOf } from "./parts-of.ts";
 import { addProgram, type ProgramOptions } from "./programs.ts";
@@ -184,6 +184,15 @@ export class ScenarioBuilder<Wallets extends object = object> extends Expectatio
   ): ScenarioBuilder<Wallets & Record<Name, readonly StepWallet[]>>;
   wallet(name: string, options: WalletOptions = {}): unknown {
     addWallet(this.draft, name, options, callSite(this.wallet));
+    return this;
+  }
+
+  /**
+   * Sets the notes of `node.wallet`, from which each `logos` node pays its own fees. Other nodes have no such wallet.
+   * @param notes 1 to 20 values in the chain's smallest units; up to 20 notes of 100,000,000 by default
+   */
+  nodeWallets(notes: readonly number[]): this {
+    setNodeWallets(this.draft, notes, callSite(this.nodeWallets));
     return this;
   }
 

@@ -97,13 +97,14 @@ function topologyCalls({ topology, consensus: { slotMs, k, f, tieBreak } }: Writ
   ];
 }
 
-function walletCalls({ wallets: { count, totalFunds, named = [] } }: WrittenDocument): string[] {
+function walletCalls({ wallets: { count, totalFunds, named = [], ofNodes } }: WrittenDocument): string[] {
   const own = named.map(({ name, notes }) => {
     const [value] = notes;
     if (value === undefined) return call("wallet", name);
     const areEqual = notes.length > 2 && notes.every((note) => note === value);
     return call("wallet", name, { notes: areEqual ? { count: notes.length, value } : notes });
   });
+  if (ofNodes) own.push(call("nodeWallets", ofNodes));
   if (count === 0) return own;
   const isUsual = totalFunds === count * DEFAULT_FUNDS_PER_WALLET;
   return [isUsual ? call("wallets", count) : call("initializeWallet", totalFunds, count), ...own];

@@ -116,8 +116,9 @@ export class Journal {
     const { clock } = this.#host.ctx;
     let parent = this.branches.present();
     while (parent && !(parent.isGroup && this.#open.has(parent))) parent = parent.parent;
-    const source = about.source ?? called;
-    const open = { ...about, step: ++this.#count, parent, source, startedAt: clock.now() };
+    const sourceOfAll = about.sourceOfAll ?? parent?.sourceOfAll;
+    const source = sourceOfAll ?? about.source ?? called;
+    const open = { ...about, sourceOfAll, step: ++this.#count, parent, source, startedAt: clock.now() };
     this.#open.add(open);
     this.#emit("step.started", {
       step: open.step,

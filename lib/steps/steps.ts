@@ -3,6 +3,7 @@ import { orAbort } from "../core/wait.ts";
 import type { RunContext } from "../model/run-context.ts";
 import { readDuration } from "../plan/read.ts";
 import { type ByHand, byHand } from "./by-hand.ts";
+import { checkKeys } from "./check.ts";
 import { createExpect, type Expect } from "./expect.ts";
 import { argument, wrongUse } from "./failure.ts";
 import { type StepFaults, stepFaults } from "./faults.ts";
@@ -11,10 +12,19 @@ import { type StepNode, stepNode } from "./nodes/node.ts";
 import { type StepService, stepService } from "./service.ts";
 import { type Snapshots, stepSnapshots } from "./snapshots.ts";
 import type { OwnWork, StepHost, StepTools } from "./tools.ts";
+import { type Until, until } from "./until.ts";
 import { valueText } from "./values.ts";
 import { namedWallets } from "./wallets/wallet.ts";
 
 type Four = readonly [StepNode, StepNode, StepNode, StepNode];
+
+/** The options of `step`. */
+export interface GroupOptions {
+  /** The place that the group and all its steps are reported at, instead of the lines that call them. */
+  readonly source?: { readonly file: string; readonly line: number; readonly column: number };
+  /** With true, a group without steps gets no warning. */
+  readonly mayBeEmpty?: boolean;
+}
 
 /** The argument of a scenario's steps. */
 export interface Steps<Wallets extends object = object> {
@@ -31,7 +41,9 @@ export interface Steps<Wallets extends object = object> {
   /** Saves the nodes' states, for `node.restore` or a later run. */
   readonly snapshots: Snapshots;
   /** Gives several steps one title in the evidence. */
-  readonly step: <T>(title: string, steps: () => Promise<T>) => Promise<T>;
+  readonly step: <T>(title: string, steps: () => Promise<T>, options?: GroupOptions) => Promise<T>;
+  /** Waits for a condition in your own words. */
+  readonly until: Until;
   /** Lets time pass, also in a simulation. A wait for a condition is quicker and safer. */
   readonly sleep: (time: Duration) => Promise<void>;
   /** Shows a value as a step in the terminal and the report, without judging it. */
@@ -79,7 +91,13 @@ export class StepRunner {
       expect: createExpect(tools),
       faults: stepFaults(tools),
       snapshots: stepSnapshots(tools),
-      step: (title, steps) => journal.step({ title: String(title), nodes: [], isGroup: true, isTitle: true }, steps),
+      step(title, steps, options = {}) {
+        checkKeys("step", options, ["source", "mayBeEmpty"]);
+        const { source, mayBeEmpty } = options;
+        const about = { title: String(title), nodes: [], isGroup: true, isTitle: !mayBeEmpty };
+        return journal.step({ ...about, sourceOfAll: source }, steps);
+      },
+      until: until(tools),
       sleep(time) {
         const ms = argument(readDuration("sleep", time));
         return tools.step({ title: `sleep for ${formatDuration(ms)}`, nodes: [] }, () =>

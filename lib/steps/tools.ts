@@ -21,6 +21,8 @@ export interface StepTitle {
   readonly isTitle?: boolean;
   /** Its place, if that isn't the present call. */
   readonly source?: Source | undefined;
+  /** The place of this step and of all its parts. */
+  readonly sourceOfAll?: Source | undefined;
   /** True if a mistake in this step, or in one of its parts, cancels only that step. */
   readonly forgivesMistakes?: boolean;
 }

@@ -71,6 +71,18 @@ export const LAYERS: readonly Layer[] = [
   },
   { name: "scenario", content: "the builder that scenario files call", packages: ["semver", "valibot"], pure: [] },
   {
+    name: "gherkin",
+    content: "turns feature files into plans, and has their phrases",
+    packages: [
+      "@cucumber/cucumber-expressions",
+      "@cucumber/gherkin",
+      "@cucumber/messages",
+      "fastest-levenshtein",
+      "yaml",
+    ],
+    pure: [],
+  },
+  {
     name: "host",
     content: "this machine: processes and their guardian, files, run folders",
     packages: ["tar", "valibot", "zx"],

@@ -39,7 +39,7 @@ export const bundleCommand: CommandDetail = {
         "Name an existing file or folder.",
       );
     }
-    const name = basename(path).replace(/(\.scenario)?\.m?[jt]s$/, "");
+    const name = basename(path).replace(/(\.scenario)?\.m?[jt]s$|\.feature$/, "");
     const out = resolve(folder, args.value("to") ?? `${name}${BUNDLE_ENDING}`);
     if (!out.endsWith(BUNDLE_ENDING)) {
       throw invalidFlag("--to", args.value("to"), `The name must end in ${BUNDLE_ENDING}.`);

@@ -44,6 +44,7 @@ export const runCommand: CommandDetail = {
     ["run load.scenario.ts --repeat 5 --baseline main", "exit with 1 if it is slower than the runs in main"],
   ],
   async run(args, world) {
+    if (args.has("phrases")) return await (await import("../planning/list-tests.ts")).listPhrases(args, world);
     if (args.has("list")) return await list(args, world);
     // With --jobs, the parent keeps the record of the command.
     const isChild = world.env[IS_CHILD] !== undefined;

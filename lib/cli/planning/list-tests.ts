@@ -8,9 +8,23 @@ import type { Arguments } from "../arguments.ts";
 import { notesTo } from "../notes.ts";
 import { ownSecrets } from "../own-secrets.ts";
 import type { World } from "../world.ts";
+import { phrasesAt } from "./load-plans.ts";
 import { planSettings } from "./plan-flags.ts";
 import { selectTests } from "./select-tests.ts";
 import { Skips } from "./skips.ts";
+
+/** Prints the phrases that the features of the first file or folder can use, by default those of this folder. */
+export async function listPhrases(args: Arguments, world: World): Promise<void> {
+  const { output } = world;
+  const subjects = await phrasesAt(args.positionals[0] ?? ".", world);
+  if (args.values("reporter").includes("json")) return output.write(`${printableJson(subjects, 2)}\n`);
+  const paint = paintFor(output);
+  const lines = Object.entries(subjects).flatMap(([subject, phrases]) => [
+    paint("cyan", subject),
+    ...phrases.map((phrase) => `  ${printable(phrase)}`),
+  ]);
+  output.write(`${lines.join("\n")}\n`);
+}
 
 /** Prints the tests that a command selects, with those that it would skip. It plans nothing. */
 export async function listTests(args: Arguments, registry: Registry, world: World): Promise<void> {

@@ -5,7 +5,16 @@ import { CodedError, errorText } from "../../core/errors.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { folderContent } from "../../loader/folder.ts";
-import { type LoadedScenario, type LoadOptions, loadScenario, loadScenarios, readTarget } from "../../loader/loader.ts";
+import { formatOf } from "../../loader/formats.ts";
+import {
+  type LoadedScenario,
+  type LoadOptions,
+  loadPhrases,
+  loadScenario,
+  loadScenarios,
+  readTarget,
+  whyForeign,
+} from "../../loader/loader.ts";
 import type { Registry } from "../../model/registry.ts";
 import type { Settings } from "../../plan/choose.ts";
 import { RefusedPlan } from "../../plan/problem.ts";
@@ -121,6 +130,18 @@ export function targetsOf(written: string, world: World, leave: Leave): readonly
   if (files.length === 0) return [{ written, isInFolder: false }];
   // A name that begins with a dash would be a flag in the command that repeats the run.
   return files.map((file) => ({ written: join(written, file).replace(/^-/, "./-"), isInFolder: true }));
+}
+
+/** Returns the phrases that the features of a file or a folder can use, by subject. */
+export async function phrasesAt(written: string, world: World): Promise<Readonly<Record<string, readonly string[]>>> {
+  return await guarded(written, world, loadPhrases);
+}
+
+/** Returns true if a file of a folder belongs to another tool, and tells `leave` why. */
+export async function isLeftOut({ written, isInFolder }: Target, world: World, leave: Leave): Promise<boolean> {
+  const why = isInFolder && formatOf(written)?.whyForeign ? await guarded(written, world, whyForeign) : null;
+  if (why !== null) leave({ path: written, why });
+  return why !== null;
 }
 
 /** Loads the plans of `FILE` or `FILE#name`. @param takesAll as for `loadScenarios` @throws as `loadPlan` */

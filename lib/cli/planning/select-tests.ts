@@ -15,7 +15,7 @@ import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
 import { notesTo } from "../notes.ts";
 import type { World } from "../world.ts";
-import { type Leave, type LoadedPlan, loadTarget, targetsOf } from "./load-plans.ts";
+import { isLeftOut, type Leave, type LoadedPlan, loadTarget, targetsOf } from "./load-plans.ts";
 
 export const SELECT_OPTIONS: readonly OptionSpec[] = [
   {
@@ -30,6 +30,7 @@ export const SELECT_OPTIONS: readonly OptionSpec[] = [
     repeatable: true,
   },
   { flags: "--list", summary: "List the selected tests instead of running them; with --reporter json, as JSON" },
+  { flags: "--phrases", summary: "List the phrases that feature files can use, instead of the tests" },
 ];
 
 const FILTERS = ["grep", "grep-invert", "tag"];
@@ -51,6 +52,12 @@ export async function selectTests(args: Arguments, world: World, leave: Leave): 
   const isFiltered = FILTERS.some(args.has);
   const found: Selected[] = [];
   for (const written of args.positionals) found.push(...(await testsOf(written, isFiltered, world, leave)));
+  if (found.length === 0) {
+    throw noTestsError(
+      "there is no test, because every file was left out",
+      "Name a feature file to see what it lacks.",
+    );
+  }
   const known = [...new Set(found.flatMap(({ test }) => test.tags))].sort();
   const unknown = [...new Set(tags.flatMap(tagsIn))].filter((tag) => !known.includes(tag));
   const selected = found.filter(matches);
@@ -73,6 +80,7 @@ async function testsOf(given: string, isFiltered: boolean, world: World, leave: 
   const { file, name } = readTarget(written, world.folder);
   const tests: Selected[] = [];
   for (const target of targetsOf(written, world, leave)) {
+    if (await isLeftOut(target, world, leave)) continue;
     const takesAll = target.isInFolder || isFiltered || digits !== undefined;
     const plans = await loadTarget(target.written, takesAll, world, leave);
     const paths = plans.slice(0, 1).flatMap(({ path }) => [path, realpathSync(path)]);

@@ -4,6 +4,7 @@ import { counted, duration } from "../../evidence/text.ts";
 import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
 import { writeError } from "../../host/files/disk-errors.ts";
 import { isTaken } from "../../host/files/own-files.ts";
+import { isScript } from "../../loader/formats.ts";
 import { tasksFileBeside } from "../../loader/loader.ts";
 import { hasSteps } from "../../model/steps.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
@@ -52,7 +53,9 @@ function lenderOf({ plan: { document, customs }, path, name }: LoadedPlan, folde
   const specifier = (file: string) => relative(folder, realpathSync(file)).replace(/^(?!\.\.\/)/, "./");
   const hasTasks = document.setup.some(({ task }) => customs.tasks.has(task));
   const taskPaths = hasTasks ? [path, tasksFileBeside(path) ?? []].flat().map(specifier) : [];
-  return { document, path: specifier(path), exported: name, taskPaths };
+  // A feature file has one export, which holds its plans by name.
+  const exported = isScript(path) || name === "default" ? name : `default[${name}]`;
+  return { document, path: specifier(path), exported, taskPaths };
 }
 
 /** Returns the path for a new scenario file. It never names one that exists. */

@@ -24,8 +24,21 @@ export function foldSteps(events: readonly RunEvent[]): readonly StepLife[] {
   return [...steps.values()];
 }
 
-/** Returns the step that failed first. A step fails before the steps that it is part of. */
+/**
+ * Returns the step that failed first. A step fails before the steps that it is part of. If a group around it has the
+ * very same place, as a sentence of a feature has, the step gets that group's title.
+ */
 export function failedStep(events: readonly RunEvent[]): StepLife | undefined {
   const first = events.find((event) => event.type === "step.ended" && event.outcome === "failed");
-  return first?.type === "step.ended" ? foldSteps(events).find(({ step }) => step === first.step) : undefined;
+  if (first?.type !== "step.ended") return undefined;
+  const steps = new Map(foldSteps(events).map((life) => [life.step, life]));
+  const failed = steps.get(first.step);
+  if (!failed?.source) return failed;
+  const { file, line, column } = failed.source;
+  let { title } = failed;
+  for (let group = steps.get(failed.parent ?? 0); group; group = steps.get(group.parent ?? 0)) {
+    const { isTitle, source } = group;
+    if (isTitle && source?.file === file && source.line === line && source.column === column) title = group.title;
+  }
+  return { ...failed, title };
 }

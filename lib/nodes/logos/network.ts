@@ -12,7 +12,7 @@ import type { Dialect, KeyRule } from "./dialect.ts";
 import { type GenesisBlock, genesisBlock } from "./genesis.ts";
 import { nodeKeys, underRule } from "./keys.ts";
 import { poolOf } from "./mining.ts";
-import { FEE_NOTE_UNITS, feeNotes, walletKeys } from "./wallets.ts";
+import { feeNoteValues, walletKeys } from "./wallets.ts";
 
 /** The parts that all nodes of a network have in common. */
 export interface LogosNetwork {
@@ -48,9 +48,7 @@ export function notesOf(plan: NetworkPlan, nodes: readonly KeyedNode[], rule: Ke
     value: stake * UNITS_PER_STAKE,
     pk: must(nodes[index], `node ${index}`).keys.stake.public,
   }));
-  const each = feeNotes(plan);
-  const fees = nodes.flatMap(({ keys }) =>
-    Array.from({ length: each }, () => ({ value: FEE_NOTE_UNITS, pk: keys.fees.public })),
-  );
+  const each = feeNoteValues(plan);
+  const fees = nodes.flatMap(({ keys }) => each.map((value) => ({ value, pk: keys.fees.public })));
   return [...stakes, ...fees, ...walletNotes(plan.wallets, underRule(walletKeys(plan), rule))];
 }

@@ -87,6 +87,11 @@ function* genesisObjections(plan: Plan): Iterable<Objection> {
       ? { ...unsupported("wallets.count", message, `Use wallets(${maxWallets}) or fewer.`), fits: fewerWallets(plan) }
       : unsupported("topology.validators", message, `Use validators(${Math.floor((MAX_NOTES - 1) / 2)}) or fewer.`);
   }
+  const own = wallets.ofNodes?.length ?? 0;
+  if (own > 1 && wallets.count + named.length + (own + 1) * nodes.length > MAX_NOTES) {
+    const message = `a genesis of logos nodes holds ${MAX_NOTES} notes, and has no room for ${own} in each node's wallet`;
+    yield unsupported("wallets.ofNodes", message, "Give nodeWallets fewer notes.");
+  }
   const stake = nodes.reduce((sum, node) => sum + node.stake, 0);
   if (stake > MAX_STAKE) {
     const message = `the total stake is ${figure(stake)}, but the limit for logos nodes is ${figure(MAX_STAKE)}`;

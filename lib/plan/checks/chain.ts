@@ -1,6 +1,6 @@
 import { counted } from "../../evidence/text.ts";
 import { type ChainDefinition, providersOf } from "../../model/chain-definition.ts";
-import type { Objection } from "../../model/workload.ts";
+import type { Fit, Objection } from "../../model/workload.ts";
 import type { CapabilityRow } from "./capabilities.ts";
 import type { CheckContext } from "./context.ts";
 
@@ -11,6 +11,22 @@ const LACKS: Readonly<Record<keyof ChainDefinition, readonly [lack: string, opti
   mining: ["can't mine", "mining"],
   genesisInMs: ["have no genesis", "genesisIn"],
   deploymentPatch: ["have no deployment file", "deploymentPatch"],
+};
+
+/** A feature file has Blend by default, as the node's own tests do. Nodes that lack it use plain gossip. */
+const WITHOUT_BLEND: Fit = {
+  path: "chain.blend",
+  to: "off",
+  onlyImplied: true,
+  reason: "features have Blend by default, but these nodes can't use it",
+  rewrite: {
+    from: "on",
+    apply({ chain: written, ...plan }) {
+      const chain = { ...written };
+      delete chain.blend;
+      return Object.keys(chain).length > 0 ? { ...plan, chain } : plan;
+    },
+  },
 };
 
 /** Refuses the settings of `chainWith` that the nodes can't take. */
@@ -26,6 +42,7 @@ export function checkChain({ plan, nodeKind, wrong }: CheckContext): Objection[]
         path: `chain.${key}`,
         message: `chainWith sets ${option}, but ${nodeKind.name} nodes ${lack}`,
         hint: `Remove ${option}, or run logos-blockchain-node with --node-bin.`,
+        ...(key === "blend" && { fits: [WITHOUT_BLEND] }),
       };
     });
   const { length } = plan.topology.nodes;

@@ -14,6 +14,7 @@ export interface Order extends Pick<TxDraft, "outputs" | "message" | "deposit"> 
   /** Gets all that is left of the inputs, instead of the sender. */
   readonly restTo?: NotePublicKey | undefined;
   readonly fee?: Fee | undefined;
+  readonly largestFirst?: boolean;
 }
 
 export interface Funded {
@@ -52,7 +53,7 @@ export function fund(order: Order, free: readonly OwnedNote[], price: (draft: Tx
     return fits && !mustKeep ? { draft, fee: left, minFee: without.least } : undefined;
   };
   const spend = <T>(attempt: (notes: readonly OwnedNote[]) => T | undefined) =>
-    inputs ? attempt(inputs) : choose(notesOf(sender), attempt);
+    inputs ? attempt(inputs) : choose(notesOf(sender), attempt, order.largestFirst);
   const dueFor = (draft: TxDraft, pk: NotePublicKey, notes: readonly OwnedNote[]) => {
     const spent = notes.length > 0 ? notes : [{ id: "", value: 0, pk }];
     return feeFor(fee, price(withOutput(withInputs(draft, spent), { value: 1, pk })));
@@ -95,10 +96,11 @@ function feeFor(fee: Fee | undefined, { least, safe }: Fees): number {
 function choose<T>(
   notes: readonly OwnedNote[],
   attempt: (notes: readonly OwnedNote[]) => T | undefined,
+  largestFirst = false,
 ): T | undefined {
   const rising = sorted(notes);
   let result = attempt([]);
-  for (const note of rising) result ??= attempt([note]);
+  for (const note of largestFirst ? rising.slice(-1) : rising) result ??= attempt([note]);
   for (let count = 2; count <= rising.length; count++) result ??= attempt(rising.slice(-count));
   return result;
 }

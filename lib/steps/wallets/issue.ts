@@ -43,6 +43,7 @@ export interface Request extends Purpose {
   readonly via: string;
   readonly fee: Fee | undefined;
   readonly inputs: readonly OwnedNote[] | undefined;
+  readonly largestFirst: boolean;
   readonly defect: (typeof DEFECTS)[number] | undefined;
   readonly withinMs: number | undefined;
   readonly isSent: boolean;
@@ -76,7 +77,7 @@ export function issue(tools: StepTools, request: Request): Promise<StepTransacti
 }
 
 async function tryFunding(tools: StepTools, request: Request, node: string): Promise<Funded | NotYet> {
-  const { sender, payer, outputs, restTo, fee, defect } = request;
+  const { sender, payer, outputs, restTo, fee, defect, largestFirst } = request;
   const claims = claimsOf(tools);
   if (defect === "no-inputs") return { draft: { inputs: [], outputs }, fee: 0, minFee: 0 };
   await claims.dropForgotten();
@@ -93,7 +94,7 @@ async function tryFunding(tools: StepTools, request: Request, node: string): Pro
     if (busy) return new NotYet(`${busy.label} is not in the chain of ${node} yet`, "transaction");
     inputs = ownFree;
   }
-  let order: Order = { sender: sender.key, payer: payer?.key, outputs, restTo, fee, inputs };
+  let order: Order = { sender: sender.key, payer: payer?.key, outputs, restTo, fee, inputs, largestFirst };
   if (request.message) {
     const parent = claims.parentIn(request.message.channel, node);
     if (parent instanceof NotYet) return parent;

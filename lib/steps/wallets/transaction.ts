@@ -8,7 +8,7 @@ import { argument, StepFailure, wrongUse } from "../failure.ts";
 import { blockReads } from "../nodes/blocks.ts";
 import type { Loose } from "../nodes/bodies.ts";
 import { checkBlend, servicesFor } from "../nodes/service-calls.ts";
-import { nodesText, viewOf } from "../nodes/views.ts";
+import { nodesText, runningNode, viewOf } from "../nodes/views.ts";
 import type { StepTools } from "../tools.ts";
 import { type NodeRef, oneNode, runningNames, someNodes } from "./arguments.ts";
 import { type Funded, total } from "./funding.ts";
@@ -52,6 +52,13 @@ export class KnownTransaction {
   /** Returns the block that has it in a node's chain, by default the first running node's. */
   block(options: { readonly on?: NodeRef } = {}): SeenBlock | undefined {
     return this.#blockOn(this.#nodeOf("block", options));
+  }
+
+  /** Returns true if it is in a node's mempool now, by default the first running node's. */
+  async isPending(options: { readonly on?: NodeRef } = {}): Promise<boolean> {
+    const { client } = runningNode(this.#tools, this.#nodeOf("isPending", options));
+    const [status] = await client.txStatus([this.id], { signal: this.#tools.ctx.signal });
+    return status?.type === "pending";
   }
 
   /** Returns its events in a `logos` node's chain, by default the first running node's. It must be included there. */
@@ -129,6 +136,24 @@ export class StepTransaction extends KnownTransaction {
     return tools.step({ title, nodes }, async () => {
       await Promise.all(nodes.map((node) => submit(tools, tx, node, isBlended)));
     });
+  }
+
+  /** Sends it to one node, which may refuse it. Returns the node's reason, or null if it was accepted. */
+  trySubmit(options: { readonly via?: NodeRef } = {}): Promise<string | null> {
+    const tools = this.#tools;
+    const tx = issued.get(this) as Issued;
+    checkKeys("trySubmit", options, ["via"]);
+    const node = "via" in options ? oneNode(tools, "via", options.via as NodeRef) : tx.via;
+    return tools.step({ title: `try to submit ${tx.label} to ${node}`, nodes: [node] }, () => offer(tools, tx, node));
+  }
+
+  /** Returns the least fee for it at a node's present prices, by default those of the node that it was built on. */
+  async minFeeNow(options: { readonly on?: NodeRef } = {}): Promise<number> {
+    const tools = this.#tools;
+    const { draft, via } = issued.get(this) as Issued;
+    checkKeys("minFeeNow", options, ["on"]);
+    const node = "on" in options ? oneNode(tools, "on", options.on as NodeRef) : via;
+    return (await ledgerOn(tools, node).prices(tools.ctx.signal))(draft).least;
   }
 }
 

@@ -1,6 +1,6 @@
 import { type Duration, formatDuration } from "../../core/duration.ts";
 import type { OwnedNote } from "../../model/ledger.ts";
-import { readDuration } from "../../plan/read.ts";
+import { readDuration, readFlag } from "../../plan/read.ts";
 import { shown } from "../../plan/shown.ts";
 import { checkKeys } from "../check.ts";
 import { timeForBlocks } from "../deadline.ts";
@@ -8,6 +8,7 @@ import { argument, wrongUse } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
 import { NEEDS_LOGOS, type NodeRef, oneNode, readFee, runningNames } from "./arguments.ts";
 import { asLast, asList, issueBatch, type StepTransactions } from "./batch.ts";
+import { claimsOf } from "./claims.ts";
 import { type Fee, total } from "./funding.ts";
 import { type Account, DEFECTS, issue, type Purpose, type Request } from "./issue.ts";
 import { notesOn, patiently, walletChain } from "./reading.ts";
@@ -45,6 +46,8 @@ export interface TransactionOptions {
   readonly fee?: Fee;
   /** Spends exactly these notes of the sender, even if another transaction spends them too. */
   readonly spend?: readonly WalletNote[];
+  /** Spends the largest free notes first, instead of the smallest one that is enough. */
+  readonly largestFirst?: boolean;
   /** The deadline for finding free notes. By default, it is what the lottery all but surely allows. */
   readonly within?: Duration;
 }
@@ -62,6 +65,13 @@ export interface ManyOptions extends Pick<TransactionOptions, "via" | "fee" | "w
 export interface ChannelOptions extends TransactionOptions {
   /** Any name, or an id of 64 hex digits. By default, it is the wallet's name. */
   readonly channel?: string;
+}
+
+export interface NotesOptions {
+  /** The node to ask; by default the first one that runs. */
+  readonly on?: NodeRef;
+  /** With true, only the notes that a transaction of the steps spends count. With false, only the others do. */
+  readonly promised?: boolean;
 }
 
 type Payments = readonly { readonly to: Recipient; readonly amount: number }[];
@@ -144,7 +154,7 @@ export class Spender {
 
   #request(call: string, purpose: Purpose, options: PaymentOptions = {}, own: readonly string[] = []): Request {
     const tools = this.#tools;
-    checkKeys(call, options, ["via", "feePayer", "fee", "spend", "within", ...own]);
+    checkKeys(call, options, ["via", "feePayer", "fee", "spend", "largestFirst", "within", ...own]);
     const { invalid, spend, within } = options;
     const sender = this.#account();
     const payer = "feePayer" in options ? payerOf(sender, options.feePayer) : undefined;
@@ -159,6 +169,7 @@ export class Spender {
       via: "via" in options ? oneNode(tools, "via", options.via as NodeRef) : usual,
       fee: readFee(tools, options.fee),
       inputs: spend === undefined ? undefined : inputsOf(sender, spend),
+      largestFirst: argument(readFlag("largestFirst", options.largestFirst ?? false)),
       defect: invalid,
       withinMs: within === undefined ? undefined : argument(readDuration("within", within)),
       isSent: this.#isSent,
@@ -194,20 +205,22 @@ export class StepWallet extends Spender {
   }
 
   /** Returns its notes at a node's tip, smallest first. By default, the first running node is asked. */
-  async notes(options: { readonly on?: NodeRef } = {}): Promise<readonly WalletNote[]> {
+  async notes(options: NotesOptions = {}): Promise<readonly WalletNote[]> {
     const tools = this.#tools;
-    checkKeys("reading a wallet", options, ["on"]);
+    checkKeys("reading a wallet", options, ["on", "promised"]);
     const { key, keeper, name } = accountOf(this);
     const node = "on" in options ? oneNode(tools, "on", options.on as NodeRef) : (keeper ?? runningNames(tools)[0]);
     checkKnownOn(accountOf(this), [node]);
     const withinMs = timeForBlocks(tools, [node], 0);
     const expected = `${node} to list the notes of ${name} within ${formatDuration(withinMs)}`;
     const notes = await patiently(tools, { node, expected, withinMs }, () => notesOn(tools, node, key));
-    return notes.map(({ id, value }) => ({ id, value }));
+    const promised = options.promised === undefined ? undefined : argument(readFlag("promised", options.promised));
+    const counts = ({ id }: OwnedNote) => promised === undefined || promised === !!claimsOf(tools).holderOf(id);
+    return notes.filter(counts).map(({ id, value }) => ({ id, value }));
   }
 
   /** Returns the sum of its notes at a node's tip. */
-  async balance(options: { readonly on?: NodeRef } = {}): Promise<number> {
+  async balance(options: NotesOptions = {}): Promise<number> {
     return total(await this.notes(options));
   }
 }

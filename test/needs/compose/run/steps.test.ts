@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { join } from "node:path";
 import test from "node:test";
 import { latestRun, nomosRun, readReport, scenario } from "../../../support/program.ts";
 import { undisturbed } from "../../../support/undisturbed.ts";
@@ -12,4 +13,12 @@ test("steps start and connect containers, and pay through them", (t) =>
     const { runId, expectations } = readReport(latestRun(cwd));
     assert.equal(expectations.find(({ kind }) => kind === "steps")?.figures["passed"], 7);
     assert.deepEqual(await thingsInEngine(runId), []);
+  }));
+
+test("a feature file starts and connects containers", (t) =>
+  undisturbed(t, async (cwd) => {
+    const args = ["run", join(import.meta.dirname, "../../../features/chains.feature"), "--tag", "@quick"];
+    const { code, stdout, stderr } = await nomosRun(t, [...args, "--backend", "compose"], { cwd });
+    assert.equal(code, 0, stdout + stderr);
+    assert.deepEqual(await thingsInEngine(readReport(latestRun(cwd)).runId), []);
   }));

@@ -226,7 +226,7 @@ export const LINE_ROWS: readonly OddInput[] = [
     what: "a file that is neither TypeScript nor JavaScript",
     line: "/etc/ld.so.conf",
     says: `error NR-HOST-SCENARIO-FILE: /etc/ld.so.conf doesn't have a TypeScript or JavaScript extension
-  Name a scenario NAME.scenario.ts.`,
+  Name a scenario NAME.scenario.ts, or a feature NAME.feature.`,
   },
   {
     what: "--out that names a file",

@@ -1,0 +1,171 @@
+import {
+  CucumberExpression,
+  CucumberExpressionGenerator,
+  ParameterType,
+  ParameterTypeRegistry,
+} from "@cucumber/cucumber-expressions";
+import { closest } from "fastest-levenshtein";
+import { CodedError, errorText } from "../core/errors.ts";
+import { isPlainObject } from "../plan/read.ts";
+import { shown } from "../plan/shown.ts";
+import type { FeatureTable, PhraseDefinition, Phrases } from "./own-phrases.ts";
+import type { Sentence } from "./parse.ts";
+import type { Given, Phrase } from "./phrase.ts";
+import { CHAIN_PHRASES } from "./phrases/chain.ts";
+import { CYCLE_PHRASES } from "./phrases/cycles.ts";
+import { FEE_PHRASES } from "./phrases/fees.ts";
+import { FUNDING_PHRASES } from "./phrases/funding.ts";
+import { NODE_PHRASES } from "./phrases/nodes.ts";
+import { PAYMENT_PHRASES } from "./phrases/payments.ts";
+import { PROVIDER_PHRASES } from "./phrases/providers.ts";
+import { SETTING_PHRASES } from "./phrases/settings.ts";
+import { TIMED_RUN_PHRASES } from "./phrases/timed-run.ts";
+import { TRANSACTION_PHRASES } from "./phrases/transactions.ts";
+import { UNSUPPORTED_PHRASES } from "./phrases/unsupported.ts";
+import { WALLET_PHRASES } from "./phrases/wallets.ts";
+
+/** The phrases of the node's own feature files, by subject. */
+export const PHRASES: Readonly<Record<string, readonly Phrase[]>> = {
+  Settings: SETTING_PHRASES,
+  Nodes: NODE_PHRASES,
+  Chains: CHAIN_PHRASES,
+  Wallets: WALLET_PHRASES,
+  Payments: [...PAYMENT_PHRASES, ...CYCLE_PHRASES],
+  Transactions: TRANSACTION_PHRASES,
+  "Funding by a node": FUNDING_PHRASES,
+  Fees: FEE_PHRASES,
+  Blend: PROVIDER_PHRASES,
+  "Timed runs": TIMED_RUN_PHRASES,
+  "Phrases that skip their scenario": UNSUPPORTED_PHRASES,
+};
+
+/** The parameters that are names in quotes. They match as `{string}` does, and are checked before the run. */
+const NAMES = ["node", "wallet", "recipient", "transaction", "alias"];
+const QUOTED = [/"(?:[^"\\]|\\.)*"/, /'(?:[^'\\]|\\.)*'/];
+/** A keyword of any language has at most this many words. */
+const KEYWORD_WORDS = 3;
+
+export interface Match {
+  readonly phrase: Phrase;
+  readonly given: readonly Given[];
+}
+
+/** Finds the phrase of a sentence. The user's own phrases come before the built-in ones. */
+export class Glossary {
+  readonly #registry = new ParameterTypeRegistry();
+  readonly #groups: readonly (readonly { phrase: Phrase; expression: CucumberExpression }[])[];
+  readonly #home: string;
+
+  /**
+   * @param home the file that has the user's phrases, or should have them
+   * @throws CodedError NR-FEATURE-PHRASE
+   */
+  constructor(own: Phrases, home: string) {
+    this.#home = home;
+    for (const name of NAMES) {
+      const unquoted = (text: string) => text.slice(1, -1).replace(/\\(["'])/g, "$1");
+      this.#registry.defineParameterType(new ParameterType(name, QUOTED, String, unquoted, false, false));
+    }
+    const compiled = (phrase: Phrase) => {
+      try {
+        return { phrase, expression: new CucumberExpression(phrase.text, this.#registry) };
+      } catch (cause) {
+        throw wrongPhrase(phrase.text, `is no Cucumber expression: ${errorText(cause)}`, home);
+      }
+    };
+    const users = Object.entries(own).map(([text, definition]) => ownPhrase(text, definition, home));
+    this.#groups = [users.map(compiled), Object.values(PHRASES).flat().map(compiled)];
+  }
+
+  /** Returns the phrases that match. Several are a mistake of the user's phrases. */
+  matches(text: string): readonly Match[] {
+    for (const group of this.#groups) {
+      const found = group.flatMap(({ phrase, expression }) => {
+        const given = expression.match(text)?.map((argument) => ({
+          type: argument.getParameterType().name ?? "",
+          value: argument.getValue<unknown>(null),
+        }));
+        return given ? [{ phrase, given }] : [];
+      });
+      if (found.length > 0) return found;
+    }
+    return [];
+  }
+
+  /** Returns the expressions of all phrases by subject. */
+  subjects(): Readonly<Record<string, readonly string[]>> {
+    const own = (this.#groups[0] ?? []).map(({ phrase }) => phrase);
+    const all = Object.entries({ ...(own.length > 0 && { "Your own": own }), ...PHRASES });
+    return Object.fromEntries(all.map(([subject, phrases]) => [subject, phrases.map(({ text }) => text)]));
+  }
+
+  /** Returns true if a line is a known sentence, with or without a keyword. */
+  knowsLine(line: string): boolean {
+    const words = line.trim().split(/\s+/);
+    return words.slice(0, KEYWORD_WORDS + 1).some((_, i) => this.matches(words.slice(i).join(" ")).length > 0);
+  }
+
+  /** Returns the hint for an unknown sentence: the nearest phrase, and a definition to paste. */
+  adviceFor({ text, table, docString }: Sentence): string {
+    const [generated] = new CucumberExpressionGenerator(() => this.#registry.parameterTypes).generateExpressions(text);
+    const source = generated?.source ?? text;
+    const plain = (phrase: string) => phrase.replace(new RegExp(`\\{(${NAMES.join("|")})\\}`, "g"), "{string}");
+    const known = new Map(this.#groups.flat().map(({ phrase }) => [plain(phrase.text), phrase.text]));
+    const values = (generated?.parameterInfos ?? []).map(({ name, count }) =>
+      name === "string" ? `text${count}: string` : `${name}${count}: number`,
+    );
+    const last = [...(table ? ["table: FeatureTable"] : []), ...(docString === undefined ? [] : ["text: string"])];
+    return [
+      `The nearest phrase is: ${known.get(closest(source, [...known.keys()]))}`,
+      `To define this one, add it to phrases in ${this.#home}:`,
+      `  ${JSON.stringify(source)}: async (${["{ expect }", ...values, ...last].join(", ")}) => {`,
+      '    throw new Error("write its steps here");',
+      "  },",
+    ].join("\n    ");
+  }
+}
+
+function ownPhrase(text: string, written: Phrases[string], home: string): Phrase {
+  const definition: PhraseDefinition = typeof written === "function" ? { run: written } : written;
+  const members = isPlainObject(definition) ? Object.entries(definition) : [];
+  const isPart = ([key, value]: [string, unknown]) => ["plan", "run"].includes(key) && typeof value === "function";
+  if (members.length === 0 || !members.every(isPart)) {
+    throw wrongPhrase(
+      text,
+      `needs a function, or an object with the functions plan and run, not ${shown(written)}`,
+      home,
+    );
+  }
+  const { plan, run } = definition;
+  return {
+    text,
+    read(cast, given) {
+      const { table, docString } = cast.takeArgument();
+      const last = [...(table ? [featureTable(table)] : []), ...(docString === undefined ? [] : [docString])];
+      const values = [...given.map(({ value }) => value), ...last] as never[];
+      if (plan) cast.build((scenario) => plan(scenario, ...values));
+      if (!run) return undefined;
+      return async (stage) => {
+        const found = given.map((one) => (one.type === "wallet" ? stage.wallet(String(one.value)) : stage.find(one)));
+        await run(stage.world, ...([...found, ...last] as never[]));
+        stage.noteRunning();
+      };
+    },
+  };
+}
+
+function featureTable(table: readonly (readonly string[])[]): FeatureTable {
+  const raw = () => table.map((row) => [...row]);
+  const [header = []] = table;
+  const rows = () => raw().slice(1);
+  return {
+    raw,
+    rows,
+    hashes: () => rows().map((row) => Object.fromEntries(header.map((key, i) => [key, row[i] ?? ""]))),
+  };
+}
+
+function wrongPhrase(text: string, what: string, at: string): CodedError {
+  const hint = 'Write a phrase as "node {node} has {int} friends": async ({ expect }, node, count) => { ... }.';
+  return new CodedError("NR-FEATURE-PHRASE", `the phrase ${JSON.stringify(text)} ${what}`, { at, hint });
+}

@@ -1,0 +1,113 @@
+import { AstBuilder, compile, Errors, GherkinClassicTokenMatcher, Parser } from "@cucumber/gherkin";
+import type { Background, GherkinDocument, Pickle, Scenario, Step } from "@cucumber/messages";
+import type { Place } from "../plan/call-site.ts";
+import type { LineSpan } from "../plan/marks.ts";
+import { type Problem, RefusedPlan } from "../plan/problem.ts";
+
+/** A step of a feature file. */
+export interface Sentence {
+  /** Such as `Given `. */
+  readonly keyword: string;
+  readonly text: string;
+  readonly place: Place;
+  readonly table: readonly (readonly string[])[] | undefined;
+  readonly docString: string | undefined;
+}
+
+/** A scenario with its background, or one example of an outline. */
+export interface FeatureScenario {
+  readonly title: string;
+  /** With their `@`. */
+  readonly tags: readonly string[];
+  /** The line of the scenario, or of the example. */
+  readonly line: number;
+  /** The lines that select it: its own, and those of its outline. */
+  readonly spans: readonly LineSpan[];
+  readonly sentences: readonly Sentence[];
+}
+
+export interface Feature {
+  readonly scenarios: readonly FeatureScenario[];
+  /** The lines of free text. A step with a mistyped keyword becomes one of them. */
+  readonly prose: readonly { readonly text: string; readonly line: number }[];
+  /** The lines of outlines that have no example, and so would never run. */
+  readonly idleOutlines: readonly number[];
+}
+
+/** @throws RefusedPlan with each syntax error */
+export function parseFeature(file: string, text: string): Feature {
+  let ids = 0;
+  const newId = () => String(ids++);
+  const document = parsed(file, text, newId);
+  const children = (document.feature?.children ?? []).flatMap((child) => [child, ...(child.rule?.children ?? [])]);
+  const scenarios = children.flatMap(({ scenario }) => scenario ?? []);
+  const blocks: readonly (Scenario | Background)[] = [...children.flatMap((one) => one.background ?? []), ...scenarios];
+  const steps = new Map(blocks.flatMap((block) => block.steps).map((step) => [step.id, step]));
+  const rules = (document.feature?.children ?? []).flatMap(({ rule }) => rule ?? []);
+  const examples = scenarios.flatMap((scenario) => scenario.examples);
+  const pickles = compile(document, file, newId);
+  const lines = text.split("\n").map((line) => line.trim());
+  const described = [...(document.feature ? [document.feature] : []), ...rules, ...blocks, ...examples];
+  const pickled = new Set(pickles.map(({ astNodeIds }) => astNodeIds[0]));
+  return {
+    scenarios: pickles.map((pickle) => ({
+      title: titleOf(pickle, scenarios),
+      tags: [...new Set(pickle.tags.map(({ name }) => name))],
+      line: pickle.location?.line ?? 1,
+      spans: spansOf(file, pickle, scenarios),
+      sentences: pickle.steps.map(({ text, argument, astNodeIds }) => {
+        const { keyword, location } = steps.get(astNodeIds[0] as string) as Step;
+        return {
+          keyword,
+          text,
+          place: { file, line: location.line, column: location.column ?? 1 },
+          table: argument?.dataTable?.rows.map(({ cells }) => cells.map(({ value }) => value)),
+          docString: argument?.docString?.content,
+        };
+      }),
+    })),
+    prose: described.flatMap(({ description, location }) =>
+      description
+        .split("\n")
+        .map((line) => ({ text: line.trim(), line: lines.indexOf(line.trim(), location.line) + 1 })),
+    ),
+    idleOutlines: scenarios.filter(({ id }) => !pickled.has(id)).map(({ location }) => location.line),
+  };
+}
+
+function spansOf(file: string, { astNodeIds: [own], location }: Pickle, scenarios: readonly Scenario[]): LineSpan[] {
+  const scenario = scenarios.find(({ id }) => id === own) as Scenario;
+  const last = scenario.steps.at(-1);
+  const end = (last?.dataTable?.rows.at(-1) ?? last ?? scenario).location.line;
+  const line = location?.line ?? scenario.location.line;
+  return [
+    { file, from: line, to: line },
+    { file, from: (scenario.tags[0] ?? scenario).location.line, to: end },
+  ];
+}
+
+/** The examples of an outline get their values, unless its title already has some. */
+function titleOf({ name, astNodeIds: [own, example] }: Pickle, scenarios: readonly Scenario[]): string {
+  const outline = example === undefined ? undefined : scenarios.find(({ id }) => id === own);
+  if (outline?.name !== name) return name;
+  const row = outline.examples.flatMap(({ tableBody }) => tableBody).find(({ id }) => id === example);
+  return `${name} (${row?.cells.map(({ value }) => value).join(", ")})`;
+}
+
+function parsed(file: string, text: string, newId: () => string): GherkinDocument {
+  try {
+    return new Parser(new AstBuilder(newId), new GherkinClassicTokenMatcher()).parse(text);
+  } catch (thrown) {
+    if (!(thrown instanceof Errors.GherkinException)) throw thrown;
+    const errors = (thrown.errors ?? [thrown]) as Errors.GherkinException[];
+    const problems = errors.slice(0, 1).map(
+      ({ message, location }): Problem => ({
+        code: "NR-HOST-SCENARIO-SYNTAX",
+        at: `${file}:${location?.line ?? 1}`,
+        message: `this is not Gherkin: ${message.replace(/^\(\d+:\d+\): /, "")}`,
+        hint: "Begin with Feature:, a scenario with Scenario:, and a step with Given, When, Then or And. Give each row of a table as many cells.",
+      }),
+    );
+    throw new RefusedPlan("the feature file", problems);
+  }
+}

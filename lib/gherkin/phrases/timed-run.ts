@@ -1,0 +1,54 @@
+import { known } from "../cast.ts";
+import { type Phrase, planning, wrongSentence } from "../phrase.ts";
+
+const BACKENDS = {
+  local: "local",
+  host: "local",
+  compose: "compose",
+  docker: "compose",
+  k8s: "k8s",
+  kubernetes: "k8s",
+} as const;
+
+/** These describe a network, its load and a duration. The plan's expectations judge such a run; it has no steps. */
+export const TIMED_RUN_PHRASES: readonly Phrase[] = [
+  planning("deployer is {string}", (cast, text) => {
+    cast.needs.add(
+      BACKENDS[known("backend", text.trim().toLowerCase(), Object.keys(BACKENDS)) as keyof typeof BACKENDS],
+    );
+  }),
+  // It only says that the command chooses the backend, which it always does.
+  planning("we have a CLI deployer specified", () => undefined),
+  planning("topology has {int} validators", (cast, count) => {
+    cast.timedRun.add("topology");
+    cast.capacity = cast.sited(count);
+    cast.build((scenario) => scenario.topology().validators(count).networkStar());
+  }),
+  planning("run duration is {int} seconds", (cast, seconds) => {
+    cast.timedRun.add("duration");
+    cast.build((scenario) => scenario.withRunDuration(`${seconds}s`));
+  }),
+  planning("wallets total funds is {int} split across {int} users", (cast, funds, users) =>
+    cast.build((scenario) => scenario.initializeWallet(funds, users)),
+  ),
+  planning("transactions rate is {int} per block", (cast, rate) =>
+    cast.build((scenario) => scenario.transactionsWith((txs) => txs.rate(rate))),
+  ),
+  planning("transactions rate is {int} per block using {int} users", (cast, rate, users) =>
+    cast.build((scenario) => scenario.transactionsWith((txs) => txs.rate(rate).users(users))),
+  ),
+  planning("expect consensus liveness", (cast) => cast.build((scenario) => scenario.expectConsensusLiveness())),
+  planning("run scenario", ({ timedRun }) => {
+    if (!timedRun.has("topology") || !timedRun.has("duration")) {
+      const hint = 'Add "topology has 2 validators" and "run duration is 60 seconds" before this.';
+      throw wrongSentence("the run lacks its topology or its duration", hint);
+    }
+    if (timedRun.has("run")) throw wrongSentence("a scenario has only one run", "Write a second scenario.");
+    timedRun.add("run");
+  }),
+  // The verdict of the run is this check.
+  planning("scenario should succeed", ({ timedRun }) => {
+    if (!timedRun.has("run"))
+      throw wrongSentence("the scenario has not been run", 'Add "When run scenario" before this.');
+  }),
+];

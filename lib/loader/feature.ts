@@ -1,0 +1,69 @@
+import { readFileSync, realpathSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { CodedError } from "../core/errors.ts";
+import { Glossary } from "../gherkin/glossary.ts";
+import type { Phrases } from "../gherkin/own-phrases.ts";
+import { featurePlans, isForeign } from "../gherkin/plans.ts";
+import { attempt } from "../host/files/attempt.ts";
+import { foldersAbove } from "../host/files/paths.ts";
+import { decodeText, LINE_BREAK } from "../host/files/text-file.ts";
+import type { Exports } from "./exported-plans.ts";
+import type { Opening } from "./formats.ts";
+import type { ScenarioModules } from "./modules.ts";
+
+/** Returns the plans of a feature file by their names. The only one of a file is its default. */
+export async function openFeature(opening: Opening): Promise<Exports> {
+  const { path, modules } = opening;
+  const text = modules.read(realpathSync(path));
+  const plans = featurePlans(path, text, await glossaryFor(opening));
+  return plans.size === 1 ? { default: [...plans.values()][0] } : Object.fromEntries(plans);
+}
+
+export async function whyForeign(opening: Opening): Promise<string | null> {
+  const bytes = attempt(() => readFileSync(opening.path));
+  // Opening the file says why it can't be read.
+  if (bytes === null) return null;
+  const text = anyText(bytes, opening.path).replaceAll(LINE_BREAK, "\n");
+  const glossary = await glossaryFor({ ...opening, modules: opening.otherModules() });
+  return isForeign(opening.path, text, glossary) ? "none of its sentences matches a phrase" : null;
+}
+
+/** Another tool's file may have an encoding that scenario files can't have. */
+function anyText(bytes: Buffer, path: string): string {
+  try {
+    return decodeText(bytes, path);
+  } catch (thrown) {
+    if (thrown instanceof CodedError) return bytes.toString("latin1");
+    throw thrown;
+  }
+}
+
+/** The nearest project file above a feature has its phrases, so that a copy or a bundle of both finds them again. */
+async function glossaryFor({ path, modules, importScript, otherModules }: Opening): Promise<Glossary> {
+  const project = projectFileAbove(attempt(() => realpathSync(path)) ?? path);
+  if (project === undefined) return new Glossary({}, `${PROJECT_FILE}, in the feature's folder or above`);
+  const phrasesIn = async (into: ScenarioModules) =>
+    ((await importScript(project, into))["default"] as { phrases?: Phrases } | undefined)?.phrases;
+  // A project file without phrases is no part of the feature's digest.
+  const hasPhrases = (await phrasesIn(otherModules())) !== undefined;
+  return new Glossary((hasPhrases && (await phrasesIn(modules))) || {}, project);
+}
+
+const PROJECT_FILE = "nomos.config.ts";
+
+/** The file is code, and anybody can put one into a shared folder such as /tmp. So its owner must be a known one. */
+function projectFileAbove(path: string): string | undefined {
+  const owners = [0, process.getuid?.(), attempt(() => statSync(path))?.uid];
+  const isTrusted = (file: string) => {
+    const found = attempt(() => statSync(file));
+    return found?.isFile() && owners.includes(found.uid);
+  };
+  return foldersAbove(path)
+    .map((folder) => join(folder, PROJECT_FILE))
+    .find(isTrusted);
+}
+
+/** Returns the expressions of all phrases by subject, with those of the project file first. */
+export async function phrasesFor(opening: Opening): Promise<Readonly<Record<string, readonly string[]>>> {
+  return (await glossaryFor(opening)).subjects();
+}

@@ -1,0 +1,58 @@
+import { extname } from "node:path";
+import type { Exports } from "./exported-plans.ts";
+import type { ScenarioModules } from "./modules.ts";
+
+/** A file that is being loaded. */
+export interface Opening {
+  /** Its absolute path. */
+  readonly path: string;
+  /** Keeps each file that is read, for the digest and for copies. */
+  readonly modules: ScenarioModules;
+  /** Imports a script, with a deadline and with coded errors. */
+  importScript(path: string, modules: ScenarioModules): Promise<Exports>;
+  /** Returns modules whose files don't count as the scenario's. */
+  otherModules(): ScenarioModules;
+}
+
+/** A kind of scenario file. */
+export interface Format {
+  /** The extensions of the files that can be named. */
+  readonly extensions: readonly string[];
+  /** Matches the files that a run of their folder takes. */
+  readonly inFolder: RegExp;
+  /** Returns the file's plans, as the exports of a module. */
+  open(opening: Opening): Promise<Exports>;
+  /** Says why a file in a folder belongs to another tool; null if it is a scenario file. */
+  whyForeign?(opening: Opening): Promise<string | null>;
+}
+
+const SCRIPT: Format = {
+  // A file without an extension is treated as JavaScript.
+  extensions: [".ts", ".mts", ".cts", ".js", ".mjs", ".cjs", ""],
+  inFolder: /\.scenario\.[cm]?[jt]s$/,
+  open: ({ path, modules, importScript }) => importScript(path, modules),
+};
+
+// Gherkin and its phrases are loaded only for a feature file.
+const FEATURE: Format = {
+  extensions: [".feature"],
+  inFolder: /\.feature$/,
+  open: async (opening) => (await import("./feature.ts")).openFeature(opening),
+  whyForeign: async (opening) => (await import("./feature.ts")).whyForeign(opening),
+};
+
+const FORMATS = [SCRIPT, FEATURE];
+
+export function formatOf(path: string): Format | undefined {
+  return FORMATS.find(({ extensions }) => extensions.includes(extname(path)));
+}
+
+/** Returns true if a run of its folder takes this file. */
+export function isScenarioFile(path: string): boolean {
+  return FORMATS.some(({ inFolder }) => inFolder.test(path));
+}
+
+/** Returns true if esbuild can follow the imports of this file. */
+export function isScript(path: string): boolean {
+  return formatOf(path) === SCRIPT;
+}

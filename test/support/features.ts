@@ -1,0 +1,31 @@
+import assert from "node:assert/strict";
+import { Glossary } from "../../lib/gherkin/glossary.ts";
+import type { Phrases } from "../../lib/gherkin/own-phrases.ts";
+import { featurePlans } from "../../lib/gherkin/plans.ts";
+import type { WrittenPlan } from "../../lib/plan/written.ts";
+
+export const FILE = "/tests/a.feature";
+
+export function plansOf(text: string, phrases: Phrases = {}): readonly WrittenPlan[] {
+  return [...featurePlans(FILE, text, new Glossary(phrases, "phrases.ts")).values()];
+}
+
+/** Returns the plan of a scenario with these lines, of which the first is line 3. Sentences get a keyword. */
+export function planOf(lines: readonly string[], phrases: Phrases = {}): WrittenPlan {
+  const body = lines.map((line) => (/^(\||"""| )/.test(line) ? line : `And ${line}`));
+  const [plan] = plansOf(["Feature: F", "Scenario: S", ...body].join("\n"), phrases);
+  assert.ok(plan);
+  return plan;
+}
+
+/** Two connected nodes with a wallet each, in lines 3 to 10. */
+export const TWO_WALLETS = [
+  "the genesis block has the following wallet resources:",
+  "| account_index | token_count | token_amount |",
+  "| 1 | 2 | 5000 |",
+  "I have a cluster with capacity of 2 nodes",
+  "I start nodes with wallet resources:",
+  "| node_name | account_index | wallet_name | connected_to |",
+  "| A | 1 | RICH | |",
+  "| B | 2 | POOR | A |",
+] as const;
