@@ -84,13 +84,16 @@ function leaderTargets({ faults }: ChaosOptions): readonly string[] {
 
 function checkStopsAll(
   { faults }: ChaosOptions,
-  { topology }: Plan,
+  { topology, chain }: Plan,
   { name, program }: NodeKind,
 ): readonly Objection[] {
-  if (!program.forgetsChain) return [];
+  if (!program.forgetsChain && !chain?.settings?.initialDownload) return [];
+  const harm = program.forgetsChain
+    ? `would lose the chain: ${name} nodes start again at the genesis, and fetch their blocks from a peer`
+    : "would stop the chain: with initialDownload, each node waits for a peer that is online";
   return faults.flatMap((fault, i) => {
     if (!stopsAll(fault, topology.nodes)) return [];
-    const message = `${fault.kind} of all nodes at once would lose the chain: ${name} nodes start again at the genesis, and fetch their blocks from a peer`;
+    const message = `${fault.kind} of all nodes at once ${harm}`;
     const hint = "Use rollingRestart(), or choose fewer nodes, such as one().";
     return [{ code: "NR-PLAN-NODE-KIND", path: `options.faults.${i}.targets`, message, hint }];
   });

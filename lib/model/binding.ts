@@ -24,8 +24,13 @@ const boundNodeSchema = v.object({
    * interfaces.
    */
   reach: v.optional(v.object({ host: v.string(), apiPort: port, testingPort: port })),
-  /** Set if relays carry the node's links: the host that it must send from, and the address for each neighbour. */
-  relay: v.optional(v.object({ from: v.string(), to: v.record(v.string(), addressSchema) })),
+  /**
+   * Set if relays carry the node's links: the host that it must send from, the address for each neighbour, and the one
+   * at which all nodes reach its port for Blend.
+   */
+  relay: v.optional(
+    v.object({ from: v.string(), to: v.record(v.string(), addressSchema), front: v.optional(addressSchema) }),
+  ),
   /** The node's own time server, as `HOST:PORT`. Set if faults shift its clock. */
   timeServer: v.optional(v.string()),
 });

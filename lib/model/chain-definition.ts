@@ -1,4 +1,5 @@
 import * as v from "valibot";
+import { NodeSettingsSchema } from "./node-settings.ts";
 import type { Json, Plan } from "./plan.ts";
 
 // The type is annotated because the inferred one would expand infinitely in declaration files.
@@ -51,6 +52,9 @@ export const ChainDefinitionSchema = v.object({
   mining: v.optional(mining),
   /** Time from the reservation of the addresses to slot 0. No profile scales it. */
   genesisInMs: v.optional(v.pipe(v.number(), v.gtValue(0), v.maxValue(LATEST_GENESIS_MS))),
+  /** Time from slot 0 to the reservation of the addresses. No profile scales it. */
+  genesisAgoMs: v.optional(v.pipe(v.number(), v.gtValue(0), v.maxValue(LATEST_GENESIS_MS))),
+  settings: v.optional(NodeSettingsSchema),
   /** Patch that is merged into the deployment file of all nodes. */
   deploymentPatch: v.optional(patch),
 });
@@ -89,7 +93,18 @@ export function epochSlots({ chain, consensus: { k, f } }: Network): number {
   return (stakeStabilization + nonceBuffer + nonceStabilization) * Math.floor(k / f);
 }
 
-/** Returns the time from the reservation of the addresses to slot 0. @param leastMs what the backend needs */
+/** Returns how long the nodes have to wait for slot 0. @param leastMs what the backend needs */
 export function genesisDelayMs({ chain }: Pick<Plan, "chain">, leastMs = 0): number {
   return Math.max(leastMs, chain?.genesisInMs ?? 0);
+}
+
+/** Returns the time of slot 0, counted from the reservation of the addresses. It is negative for a past genesis. */
+export function genesisOffsetMs(plan: Pick<Plan, "chain">, leastMs: number): number {
+  const agoMs = plan.chain?.genesisAgoMs;
+  return agoMs === undefined ? genesisDelayMs(plan, leastMs) : -agoMs;
+}
+
+/** Returns the time for which a node that starts in a running network may follow the chain without leading, in ms. */
+export function bootstrapMs({ chain }: Pick<Plan, "chain">): number {
+  return chain?.settings?.bootstrapPeriodMs ?? 0;
 }

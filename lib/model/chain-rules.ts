@@ -35,6 +35,8 @@ export type BlockUsage = v.InferOutput<v.ObjectSchema<typeof usage, undefined>>;
 export const CHAIN_RULE_EVENTS = {
   /** The node reported for the first time since that start that it has finished bootstrapping. */
   "node.online": v.object(ofStart),
+  /** The node was bootstrapping when it first answered, and the plan lets it do that for `periodMs` after its download. */
+  "node.bootstrapping": v.object({ ...ofStart, periodMs: v.number() }),
   /** A control call deleted the stopped node's state. */
   "node.wiped": v.object({ node: id }),
   /** A patch or arguments may have given this start other rules, keys, stored state or time than the plan says. */

@@ -5,6 +5,7 @@ import type { RunningNode } from "./cluster.ts";
 import type { BuildFault } from "./known-fault.ts";
 import type { NodeChain } from "./node-chain.ts";
 import type { NodeProgram } from "./node-program.ts";
+import type { SafeRange, VariedSettings } from "./node-settings.ts";
 import type { Plan } from "./plan.ts";
 import type { Objection } from "./workload.ts";
 
@@ -32,6 +33,10 @@ export interface ChainKind extends NamedProgram {
   readonly chain: NodeChain;
   /** The settings of `chainWith` that these nodes take. Every chain can have a later genesis. */
   readonly chainSettings?: readonly ("blend" | "epoch" | "mining" | "deploymentPatch")[];
+  /** The `settings` of `chainWith` that these nodes take. */
+  readonly variedSettings?: VariedSettings;
+  /** Returns the limits within which healthy nodes pass. `plan` warns outside them. */
+  safeRanges?(plan: Plan): readonly SafeRange[];
   readonly service?: undefined;
 }
 

@@ -1,6 +1,7 @@
 import * as v from "valibot";
 import { CodedError } from "../core/errors.ts";
 import type { ChainDefinition } from "./chain-definition.ts";
+import { chainSettingsOf } from "./node-settings.ts";
 import { type Plan, PlanSchema, wholeFromOne } from "./plan.ts";
 
 /** The file that describes a snapshot, in the snapshot's folder. */
@@ -71,7 +72,9 @@ export function archiveOf(node: string): string {
 export function networkOfPlan(plan: Plan): Manifest["network"] {
   const { seed, consensus, topology, wallets } = plan;
   // The time of the genesis is a fact by now.
-  const { genesisInMs: _, ...rules }: ChainDefinition = plan.chain ?? {};
+  const { genesisInMs: _in, genesisAgoMs: _ago, settings, ...others }: ChainDefinition = plan.chain ?? {};
+  const shared = chainSettingsOf(settings);
+  const rules = { ...others, ...(Object.keys(shared).length > 0 && { settings: shared }) };
   const nodes = topology.nodes.map(({ name, stake }) => ({ name, stake }));
   return { seed, consensus, nodes, wallets, ...(Object.keys(rules).length > 0 && { chain: rules }) };
 }

@@ -2,7 +2,7 @@ import type { Clock } from "../core/clock.ts";
 import { errorText } from "../core/errors.ts";
 import { orAbort, withDeadline } from "../core/wait.ts";
 import { slownessMs } from "../faults/slowness.ts";
-import { genesisDelayMs } from "../model/chain-definition.ts";
+import { bootstrapMs, genesisDelayMs } from "../model/chain-definition.ts";
 import type { EventSink } from "../model/events.ts";
 import type { NodeKind } from "../model/node-kind.ts";
 import type { Plan } from "../model/plan.ts";
@@ -147,7 +147,7 @@ export function stageDeadlines(plan: Plan, forecast: Forecast, nodeKind: NodeKin
     services: (plan.services ?? []).reduce((sum, { readyWithinMs }) => sum + podsMs + readyWithinMs, 60_000),
     drive: plan.durationMs + 60_000,
     heal: (replacesPods ? podsMs : 0) + 60_000 + genesisDelayMs(plan) + nextBlockMs + slownessMs(plan, nodeKind),
-    settle: 2 * forecast.settleSlots * slot + 60_000,
+    settle: 2 * forecast.settleSlots * slot + 60_000 + bootstrapMs(plan),
     // The stage first stops the nodes.
     judge: 150_000,
     "tear down": 60_000 + nodes * 200 + 2 * podsMs,

@@ -8,7 +8,8 @@ import {
   LEAST_INACTIVITY,
   LEAST_PROVIDERS,
 } from "../model/chain-definition.ts";
-import { type Read, readDuration, readJsonObject, readWhole, refusal } from "../plan/read.ts";
+import { LONGEST_TIMER_MS, optionOf, type SettingName } from "../model/node-settings.ts";
+import { isNot, type Read, readDuration, readFlag, readJsonObject, readWhole, refusal } from "../plan/read.ts";
 import { shown } from "../plan/shown.ts";
 import type { JsonObject } from "../plan/written.ts";
 import type { Draft } from "./draft.ts";
@@ -48,6 +49,24 @@ export interface MiningOptions {
   readonly difficulty?: number;
 }
 
+/** Settings of `logos` nodes whose defaults here differ from an operator's. Times are whole seconds, and never scaled. */
+export interface SettingsOptions {
+  /** A node that joins or restarts first downloads the chain from its neighbours; false by default. */
+  readonly initialDownload?: boolean;
+  /** How long a new or long absent node follows the running network before it leads and finalises; `"1s"` by default. */
+  readonly bootstrapPeriod?: Duration;
+  /** A node that was down for longer than this bootstraps again; `"20m"` by default. */
+  readonly offlineGrace?: Duration;
+  /** The time between a node's searches for peers; `"30s"` by default. Behind relays, nodes don't search. */
+  readonly peerSearch?: Duration;
+  /** The time between a node's requests for the time; `"1s"` by default. */
+  readonly timeRequest?: Duration;
+  /** How many blocks back a block may name an uncle; 1 by default. */
+  readonly uncleWindow?: number;
+  /** The share of its error by which nodes correct their estimate of the stake in each epoch; 0.5 by default. */
+  readonly learningRate?: number;
+}
+
 /** The settings that all nodes of a chain share, besides those of consensus. */
 export interface ChainOptions {
   /** Sends blocks through Blend. With `{}`, every node is a provider. */
@@ -58,6 +77,10 @@ export interface ChainOptions {
   readonly mining?: MiningOptions;
   /** The time from the start of the nodes to slot 0; about a second by default. No profile scales it. */
   readonly genesisIn?: Duration;
+  /** Puts slot 0 this long before the start of the nodes, so that the chain begins with empty slots. Never scaled. */
+  readonly genesisAgo?: Duration;
+  /** Runs the nodes more like an operator does. */
+  readonly settings?: SettingsOptions;
   /** Is merged into the nodes' deployment file. Their program checks the result before anything starts. */
   readonly deploymentPatch?: JsonObject;
 }
@@ -72,18 +95,22 @@ const LEAST: Readonly<Record<string, number>> = {
 /** Adds the options of a `chainWith` call to the draft. Each one replaces that of an earlier call. */
 export function takeChain(draft: Draft, at: Site, options: ChainOptions): void {
   const part = draft.part("chain", at);
-  const { blend, epoch, mining, genesisIn, deploymentPatch } = part.options(CALL, options, [
+  const { blend, epoch, mining, genesisIn, genesisAgo, settings, deploymentPatch } = part.options(CALL, options, [
     "blend",
     "epoch",
     "mining",
     "genesisIn",
+    "genesisAgo",
+    "settings",
     "deploymentPatch",
   ]);
   const chain: ChainDefinition = { ...draft.document.chain };
   if (blend !== undefined) chain.blend = numbers(part, "blend", blend, DEFAULT_BLEND);
   if (epoch !== undefined) chain.epoch = numbers(part, "epoch", epoch, DEFAULT_EPOCH);
   if (mining !== undefined) chain.mining = numbers(part, "mining", mining, DEFAULT_MINING);
-  if (genesisIn !== undefined) part.set(chain, "genesisInMs", readGenesis(genesisIn));
+  if (genesisIn !== undefined) part.set(chain, "genesisInMs", readGenesis("genesisIn", genesisIn));
+  if (genesisAgo !== undefined) part.set(chain, "genesisAgoMs", readGenesis("genesisAgo", genesisAgo));
+  if (settings !== undefined) chain.settings = readSettings(part.child("settings"), settings);
   if (deploymentPatch !== undefined) {
     part.set(chain, "deploymentPatch", readJsonObject(`${CALL} deploymentPatch`, deploymentPatch));
   }
@@ -103,8 +130,39 @@ function numbers<Settings extends object>(chain: Part, option: string, options: 
   return { ...defaults, ...settings };
 }
 
-function readGenesis(time: unknown): Read<number> {
-  const read = readDuration(`${CALL} genesisIn`, time);
+function readGenesis(option: string, time: unknown): Read<number> {
+  const read = readDuration(`${CALL} ${option}`, time);
   if ("refusal" in read || read.value <= LATEST_GENESIS_MS) return read;
-  return refusal(`${CALL} genesisIn: ${shown(time)} is more than a day`, 'Use at most "24h".');
+  return refusal(`${CALL} ${option}: ${shown(time)} is more than a day`, 'Use at most "24h".');
+}
+
+const SETTINGS: Readonly<Record<SettingName, (call: string, value: unknown) => Read<number | boolean>>> = {
+  initialDownload: readFlag,
+  bootstrapPeriodMs: readTimer,
+  offlineGraceMs: readTimer,
+  peerSearchMs: readTimer,
+  timeRequestMs: readTimer,
+  uncleWindow: (call, value) => readWhole(call, value, 1),
+  learningRate: (call, value) =>
+    typeof value === "number" && value > 0 && value <= 1
+      ? { value }
+      : isNot(call, value, "a number above 0 and at most 1", "Write a number such as 0.5."),
+};
+
+function readSettings(part: Part, options: object): NonNullable<ChainDefinition["settings"]> {
+  const names = Object.keys(SETTINGS).map(optionOf);
+  const given = part.options(`${CALL} settings`, options as Record<string, unknown>, names);
+  const settings: Record<string, unknown> = {};
+  part.wrote();
+  for (const [key, read] of Object.entries(SETTINGS)) {
+    const value = given[optionOf(key)];
+    if (value !== undefined) part.set(settings, key, read(`${CALL} settings.${optionOf(key)}`, value));
+  }
+  return settings;
+}
+
+function readTimer(call: string, time: unknown): Read<number> {
+  const read = readDuration(call, time);
+  if ("refusal" in read || (read.value % 1_000 === 0 && read.value <= LONGEST_TIMER_MS)) return read;
+  return isNot(call, time, "whole seconds up to a day", 'Write a time such as "90s".');
 }

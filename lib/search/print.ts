@@ -24,7 +24,7 @@ export function scenarioSource(document: WrittenDocument, heading: readonly stri
   const hasUsualLimit = hasSteps(document) && durationMs === DEFAULT_STEPS_MS;
   const calls = [
     closureCall("topologyWith", "t", topologyCalls(document)),
-    ...(chain ? [call("chainWith", withDurations(withoutNulls(chain)))] : []),
+    ...(chain ? [call("chainWith", withDurations(chainOptions(chain)))] : []),
     ...(snapshot === undefined ? [] : [call("fromSnapshot", snapshot)]),
     ...walletCalls(document),
     ...(nodeControl ? [call("enableNodeControl")] : []),
@@ -42,9 +42,13 @@ export function scenarioSource(document: WrittenDocument, heading: readonly stri
   return [...heading.map(comment), ...imports, "", body, ""].join("\n");
 }
 
-function withoutNulls(chain: NonNullable<WrittenDocument["chain"]>): JsonObject {
-  const { blend } = chain;
-  return { ...chain, ...(blend && { blend: changed(blend, { providers: null }) }) } as JsonObject;
+function chainOptions(chain: NonNullable<WrittenDocument["chain"]>): JsonObject {
+  const { blend, settings } = chain;
+  return {
+    ...chain,
+    ...(blend && { blend: changed(blend, { providers: null }) }),
+    ...(settings && { settings: withDurations(settings as JsonObject) }),
+  } as JsonObject;
 }
 
 function lenderImports({ path, exported, taskPaths }: Lender): string[] {

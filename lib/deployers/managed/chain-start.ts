@@ -1,10 +1,10 @@
 import { wallNow } from "../../host/machine/system-clock.ts";
-import { genesisDelayMs } from "../../model/chain-definition.ts";
+import { genesisOffsetMs } from "../../model/chain-definition.ts";
 import type { NodeKind } from "../../model/node-kind.ts";
 import type { Plan } from "../../model/plan.ts";
 
 /** Returns a time for slot 0 at least `ms` from now, or later if the plan says so, at the precision of the nodes. */
 export function chainStartAfter(ms: number, { chain }: NodeKind, plan: Plan): number {
   const slotStepMs = chain?.slotStepMs ?? 1;
-  return Math.ceil((wallNow() + genesisDelayMs(plan, ms)) / slotStepMs) * slotStepMs;
+  return Math.ceil((wallNow() + genesisOffsetMs(plan, ms)) / slotStepMs) * slotStepMs;
 }

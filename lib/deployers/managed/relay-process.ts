@@ -45,15 +45,24 @@ export class RelayProcess implements Relays {
    * @throws CodedError NR-HOST-RELAY
    */
   async open(nodes: readonly BoundNode[], host: string, signal: AbortSignal): Promise<BoundNode[]> {
-    const { seed, topology } = this.#context.plan;
+    const { plan, runId } = this.#context;
+    const { seed, topology, chain } = plan;
     await this.#start(signal);
     const anyPort = { host, port: 0 };
     const wanted = topology.nodes.map(({ name, neighbours }) => {
       const bound = boundNode({ nodes }, name);
       const ends = Object.fromEntries(this.links ? neighbours.map((peer) => [peer, anyPort]) : []);
-      return { name, source: { host: bound.host, port: bound.peerPort }, ends, ...(this.clocks && { time: anyPort }) };
+      const source = { host: bound.host, port: bound.peerPort };
+      const front = { target: { host: bound.host, port: bound.testingPort }, at: anyPort };
+      return {
+        name,
+        source,
+        ends,
+        ...(this.links && chain?.blend && { front }),
+        ...(this.clocks && { time: anyPort }),
+      };
     });
-    const opened = await this.#call("open", { seed, nodes: wanted }, signal);
+    const opened = await this.#call("open", { seed, runId, nodes: wanted }, signal);
     if ("refused" in opened) throw refusal(opened.refused, host);
     return opened.nodes.map((node) => behindRelay(boundNode({ nodes }, node.name), node, this));
   }

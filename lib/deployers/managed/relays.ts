@@ -39,10 +39,14 @@ export function relayTasks(
 }
 
 /** Adds the addresses of a node's relay to its own. */
-export function behindRelay(bound: BoundNode, { source, ends, time }: RelayedNode, { links }: RelayTasks): BoundNode {
+export function behindRelay(
+  bound: BoundNode,
+  { source, ends, front, time }: RelayedNode,
+  { links }: RelayTasks,
+): BoundNode {
   return {
     ...bound,
-    ...(links && { relay: { from: source.host, to: ends } }),
+    ...(links && { relay: { from: source.host, to: ends, ...(front && { front: front.at }) } }),
     ...(time && { timeServer: `${time.host}:${time.port}` }),
   };
 }

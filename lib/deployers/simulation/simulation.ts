@@ -2,7 +2,7 @@ import { CodedError } from "../../core/errors.ts";
 import type { SharedMemo } from "../../devnet/machine/shared-memo.ts";
 import type { Binding, BoundNode } from "../../model/binding.ts";
 import { CAPABILITIES } from "../../model/capability.ts";
-import { genesisDelayMs } from "../../model/chain-definition.ts";
+import { genesisOffsetMs } from "../../model/chain-definition.ts";
 import type { DeployContext, Deployer, Deployment } from "../../model/deployer.ts";
 import type { Plan } from "../../model/plan.ts";
 import { referenceKind } from "../../nodes/reference/kind.ts";
@@ -80,5 +80,5 @@ export function bindSimulated(runId: string, plan: Plan, now: number): Binding {
     const host = `198.${18 + (index >> 16)}.${(index >> 8) & 255}.${index & 255}`;
     return { name, host, ...PORTS };
   });
-  return { runId, chainStartMs: now + genesisDelayMs(plan, CHAIN_START_AFTER_MS), nodes };
+  return { runId, chainStartMs: now + genesisOffsetMs(plan, CHAIN_START_AFTER_MS), nodes };
 }

@@ -33,6 +33,7 @@ export function foldStakeAlive(events: readonly RunEvent[], nodes: readonly Plan
   const excused = plannedAbsences(down, events, window.closedSeq);
   const links = [...linkFaults(events, window.closedSeq), ...foldUnconnected(events, nodes)];
   const isStakeless = foldStakeless(events);
+  const isBootstrapping = foldBootstrapping(events);
   const groups = new Map<string, readonly PlannedNode[]>();
   const members = new Map<number, ReadonlySet<string>>();
   const counts = (slot: number, node: string) =>
@@ -48,10 +49,21 @@ export function foldStakeAlive(events: readonly RunEvent[], nodes: readonly Plan
     counts,
     stakes: (slot) =>
       groupIn(slot, excused)
-        .filter(({ name }) => !isStakeless(name, slotStart(window, slot)))
+        .filter(({ name }) => ![isStakeless, isBootstrapping].some((is) => is(name, slotStart(window, slot))))
         .map(({ stake }) => stake),
     slotsWithout: (node) => slotsOf(window).filter((slot) => !counts(slot, node)).length,
   };
+}
+
+/** Returns whether a node was in the bootstrap period that its plan gives it. It makes no blocks then. */
+function foldBootstrapping(events: readonly RunEvent[]): (node: string, t: number) => boolean {
+  const spans = events
+    .filter((event) => event.type === "node.bootstrapping")
+    .map(({ node, seq, t: from }) => {
+      const ends = (one: RunEvent) => (one.type === "node.online" || one.type === "node.ended") && one.node === node;
+      return { node, from, to: events.find((one) => one.seq > seq && ends(one))?.t ?? Number.POSITIVE_INFINITY };
+    });
+  return (name, t) => spans.some(({ node, from, to }) => node === name && from <= t && t <= to);
 }
 
 /** Returns the connected group with the most stake, or the first of several equal ones. */

@@ -12,6 +12,7 @@ type Counts = ReturnType<typeof noCounts>;
 
 interface Waiting {
   readonly packet: Uint8Array;
+  readonly deliver: (packet: Uint8Array) => void;
   readonly arrivedAt: number;
   readonly dueAt: number;
   /** The counts of the condition under which the packet arrived. */
@@ -42,8 +43,9 @@ export class Line {
     this.#counts = noCounts();
   }
 
-  carry(packet: Uint8Array): void {
-    if (!this.#condition && this.#waiting.length === 0) return this.#deliver(packet);
+  /** @param deliver for a packet of another port that shares the link */
+  carry(packet: Uint8Array, deliver = this.#deliver): void {
+    if (!this.#condition && this.#waiting.length === 0) return deliver(packet);
     const { loss = 0, delayMs = 0, jitterMs = 0, bandwidthKbit } = this.#condition ?? {};
     const counts = this.#counts;
     const arrivedAt = this.#clock.now();
@@ -52,7 +54,7 @@ export class Line {
     const sentAt = bandwidthKbit === undefined ? arrivedAt : this.#squeeze(packet, arrivedAt, bandwidthKbit);
     if (sentAt === null) return void counts.overflowed++;
     const dueAt = sentAt + delayMs + this.#random.float() * jitterMs;
-    if (this.#waiting.push({ packet, arrivedAt, dueAt, counts }) === 1) void this.#drain();
+    if (this.#waiting.push({ packet, deliver, arrivedAt, dueAt, counts }) === 1) void this.#drain();
   }
 
   /** Returns what the condition has done to packets so far. */
@@ -83,14 +85,14 @@ export class Line {
 
   async #drain(): Promise<void> {
     for (let next = this.#waiting[0]; next; next = this.#waiting[0]) {
-      const { packet, arrivedAt, dueAt, counts } = next;
+      const { packet, deliver, arrivedAt, dueAt, counts } = next;
       if (dueAt > this.#clock.now()) await this.#clock.sleep(dueAt - this.#clock.now());
       this.#waiting.shift();
       // A cut also takes the packets that are on their way.
       if (this.#condition?.loss === 1) continue;
       counts.held++;
       counts.shortestMs = Math.min(counts.shortestMs, this.#clock.now() - arrivedAt);
-      this.#deliver(packet);
+      deliver(packet);
     }
   }
 }

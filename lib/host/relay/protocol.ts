@@ -8,6 +8,8 @@ export interface RelayedNode {
   readonly source: Address;
   /** The address that stands for each neighbour, by name. */
   readonly ends: Readonly<Record<string, Address>>;
+  /** A further port of the node that all others dial at one address: where it listens, and that address. */
+  readonly front?: { readonly target: Address; readonly at: Address };
   /** The address of the node's own time server. */
   readonly time?: Address;
 }
@@ -15,6 +17,8 @@ export interface RelayedNode {
 /** The sockets of a relay. */
 export interface RelaySpec {
   readonly seed: string;
+  /** Lets the relay find out which node of this run sends to a front. */
+  readonly runId?: string;
   readonly nodes: readonly RelayedNode[];
   /** Set if other relays serve some of the neighbours: the address of this relay, and of each neighbour's. */
   readonly tunnel?: { readonly own: Address; readonly others: Readonly<Record<string, Address>> };

@@ -1,11 +1,14 @@
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
+import { getOrMake } from "../../core/get-or-make.ts";
 import { randomStream } from "../../core/random.ts";
 import type { Address } from "../../model/binding.ts";
 import type { FilteredPeer } from "../../model/cluster.ts";
 import { systemClock } from "../machine/system-clock.ts";
 import { serveTime } from "../machine/time-server.ts";
+import { Front } from "./front.ts";
 import { Line } from "./line.ts";
+import { nodeWithUdpPort } from "./port-owner.ts";
 import { NO_RELAY_FAULTS, type RelayedNode, type RelayFaults, type RelaySpec } from "./protocol.ts";
 
 /** Room for a burst of packets while this process waits for a processor. The system may allow less. */
@@ -30,6 +33,9 @@ const linkName = (from: string, to: string) => `${from}>${to}`;
 export class Relay {
   readonly #sockets: Socket[] = [];
   readonly #ends = new Map<string, End>();
+  readonly #fronts: Front[] = [];
+  /** The links between nodes that are no neighbours. Only fronts use them. */
+  readonly #otherLines = new Map<string, Line>();
   #tunnel: Socket | undefined;
   #faults = NO_RELAY_FAULTS;
 
@@ -46,7 +52,13 @@ export class Relay {
     for (const node of spec.nodes) {
       const ends: Record<string, Address> = {};
       for (const [peer, at] of Object.entries(node.ends)) ends[peer] = await this.#openEnd(spec, node, peer, at);
-      opened.push({ ...node, ends, ...(node.time && { time: await this.#openTime(node.name, node.time) }) });
+      const front = node.front && { ...node.front, at: await this.#openFront(spec, node.name, node.front) };
+      opened.push({
+        ...node,
+        ends,
+        ...(front && { front }),
+        ...(node.time && { time: await this.#openTime(node.name, node.time) }),
+      });
     }
     return opened;
   }
@@ -55,6 +67,7 @@ export class Relay {
     this.#faults = faults;
     const conditions = new Map(faults.links.map((link) => [linkName(link.from, link.to), link]));
     for (const [name, { line }] of this.#ends) line.set(conditions.get(name));
+    for (const [name, line] of this.#otherLines) line.set(conditions.get(name));
   }
 
   /** Returns what the faults have done to the packets that a node sent. */
@@ -64,6 +77,7 @@ export class Relay {
 
   close(): void {
     this.#ends.clear();
+    for (const front of this.#fronts.splice(0)) front.close();
     this.#tunnel = undefined;
     for (const socket of this.#sockets.splice(0)) socket.close();
   }
@@ -84,6 +98,37 @@ export class Relay {
     return { host: at.host, port: socket.address().port };
   }
 
+  async #openFront(spec: RelaySpec, name: string, { target, at }: NonNullable<RelayedNode["front"]>): Promise<Address> {
+    const socket = await this.#bind(at);
+    const front = new Front({
+      socket,
+      target,
+      now: () => systemClock.now(),
+      open: () => lossySocket().bind(0, at.host),
+      senderAt: (address) => senderAt(spec, address),
+      carry: (sender, way, packet, deliver) => {
+        if (sender === null) deliver(packet);
+        else
+          this.#lineOf(spec, ...(way === "in" ? ([sender, name] as const) : ([name, sender] as const))).carry(
+            packet,
+            deliver,
+          );
+      },
+    });
+    this.#fronts.push(front);
+    return { host: at.host, port: socket.address().port };
+  }
+
+  #lineOf({ seed }: RelaySpec, from: string, to: string): Line {
+    const name = linkName(from, to);
+    const make = () => {
+      const line = new Line(systemClock, randomStream(seed, "relay", from, to), () => undefined);
+      line.set(this.#faults.links.find((link) => link.from === from && link.to === to));
+      return line;
+    };
+    return this.#ends.get(name)?.line ?? getOrMake(this.#otherLines, name, make);
+  }
+
   async #openTime(name: string, at: Address): Promise<Address> {
     const socket = await this.#bind(at);
     serveTime(socket, () => this.#faults.clockOffsetsMs[name] ?? 0);
@@ -97,10 +142,21 @@ export class Relay {
   }
 
   async #bind({ host, port }: Address): Promise<Socket> {
-    const socket = createSocket({ type: "udp4", recvBufferSize: BUFFER_BYTES });
+    const socket = lossySocket();
     this.#sockets.push(socket);
     await once(socket.bind(port, host), "listening");
-    // A packet that can't be sent is lost, as on any network. Its node may be down.
-    return socket.on("error", () => undefined);
+    return socket;
   }
+}
+
+/** A packet that can't be sent is lost, as on any network. Its node may be down. */
+function lossySocket(): Socket {
+  return createSocket({ type: "udp4", recvBufferSize: BUFFER_BYTES }).on("error", () => undefined);
+}
+
+/** A node sends from its own port, from its own host, or from a port that the system has chosen for its process. */
+function senderAt({ nodes, runId }: RelaySpec, { host, port }: Address): string | null {
+  const there = nodes.filter(({ source }) => source.host === host);
+  const node = there.length === 1 ? there[0] : there.find(({ front }) => front?.target.port === port);
+  return node?.name ?? (runId === undefined ? null : nodeWithUdpPort(runId, port));
 }

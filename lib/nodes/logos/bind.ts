@@ -17,7 +17,8 @@ import { START } from "./files.ts";
 import { withFundings } from "./fundings.ts";
 import { nodeKeys } from "./keys.ts";
 import { overlaid } from "./overlaid.ts";
-import { addressOf, dialConfig, downloadConfig, isConfined, peeringConfig } from "./peering.ts";
+import { addressOf, blendAddressOf, dialConfig, downloadConfig, isConfined, peeringConfig } from "./peering.ts";
+import { returnConfig, timersConfig } from "./settings.ts";
 
 /** A plan, and the programs that were found for it. */
 interface Prepared {
@@ -65,8 +66,8 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
     identityOf(name) {
       const { stake, fees, blend, blendSigning } = nodeKeys(plan.seed, name, first.build.dialect.keyRule);
       const keys = { stake: stake.public, fees: fees.public, blend: blend.public, blendSigning: blendSigning.public };
-      const { host, testingPort } = boundNode(binding, name);
-      return { peerId: idOf(name), address: fullAddress(name), blendAddress: quic(host, testingPort), keys };
+      const blendAddress = blendAddressOf(boundNode(binding, name));
+      return { peerId: idOf(name), address: fullAddress(name), blendAddress, keys };
     },
 
     // A node that was started without peers has nobody to dial when it comes back.
@@ -83,16 +84,24 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
       const bound = boundNode(binding, name);
       const pushed = tracingOfNode(tracing, name, binding.runId, receiver);
       const server = bound.timeServer ?? timeServer;
-      const own = merge(machineConfig(bound, server, pushed, build), clockConfig(server, build));
-      const files = (dialled: readonly string[]) => {
+      const varied = plan.chain?.settings ?? {};
+      const machine = merge(machineConfig(bound, server, pushed, build), clockConfig(server, build));
+      const own = merge(machine, timersConfig(varied, build.dialect));
+      const returning = returnConfig(varied, build.dialect, (peers ?? neighbours).map(idOf));
+      const files = (dialled: readonly string[], ofStart?: Json) => {
         const peering = confined ? peeringConfig(binding, name, dialled) : peers && dialConfig(peers.map(fullAddress));
         const download = downloadFrom && downloadConfig(downloadFrom.map(idOf));
-        return chain.filesOf(name, [peering, download, configPatch, program?.configPatch, patch].reduce(merge, own));
+        return chain.filesOf(
+          name,
+          [ofStart, peering, download, configPatch, program?.configPatch, patch].reduce(merge, own),
+        );
       };
+      const dialled = peers ?? neighbours.filter((peer) => !late.has(peer));
+      // A node that comes back dials nobody: the run connects it once its neighbours have noticed that it was gone.
+      const isDialled = confined && !peers && !downloadFrom;
       return {
-        files: files(peers ?? neighbours.filter((peer) => !late.has(peer))),
-        // A node that comes back dials nobody: the run connects it once its neighbours have noticed that it was gone.
-        ...(confined && !peers && !downloadFrom && { later: { files: files([]), restMs: 0 } }),
+        files: files(dialled),
+        ...((isDialled || returning) && { later: { files: files(isDialled ? [] : dialled, returning), restMs: 0 } }),
         program: build.executable,
         ...(build.named && { build: build.named }),
         args: [...START, ...args],

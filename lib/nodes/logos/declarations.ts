@@ -2,8 +2,8 @@ import { Writer } from "../../chain/encoding.ts";
 import type { Hex32 } from "../../chain/types.ts";
 import { hexToBytes } from "../../core/bytes.ts";
 import type { Json } from "../../model/plan.ts";
-import { quic } from "../real/network.ts";
 import type { KeyedNode } from "./config.ts";
+import { blendAddressOf } from "./peering.ts";
 import { domainHash } from "./transaction.ts";
 
 /** The service type of Blend, as text and as a byte. */
@@ -25,7 +25,7 @@ export type Declared = Provider & { readonly note: Hex32 };
 export function declarationOf({ bound, keys }: KeyedNode): Provider & { readonly service_type: string } {
   return {
     service_type: BLEND,
-    locators: [quic(bound.host, bound.testingPort)],
+    locators: [blendAddressOf(bound)],
     provider_id: keys.blendSigning.public,
     zk_id: keys.blend.public,
   };

@@ -124,7 +124,7 @@ function consensusOf({ layout }: Dialect, plan: NetworkPlan): object {
     epoch_config: epochConfig(chain?.epoch),
     security_param: consensus.k,
     slot_activation_coeff: fraction(consensus.f),
-    learning_rate: LEARNING_RATE,
+    learning_rate: chain?.settings?.learningRate ?? LEARNING_RATE,
     sdp_config: layout.statesEconomy
       ? { service_params: [service], min_stake: { threshold: 1 } }
       : {
@@ -132,7 +132,7 @@ function consensusOf({ layout }: Dialect, plan: NetworkPlan): object {
           min_stake: { threshold: 1, timestamp: 0 },
         },
     ...(layout.hasUncles && {
-      uncle_reference_window_in_block: UNCLE_WINDOW,
+      uncle_reference_window_in_block: chain?.settings?.uncleWindow ?? UNCLE_WINDOW,
       pow_config: { blend: chain?.blend ? EASY_BLEND_WORK : BLEND_WORK, ...(layout.hasRewards && { reward }) },
     }),
     ...(layout.statesEconomy && ECONOMY),

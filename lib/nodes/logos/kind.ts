@@ -9,6 +9,7 @@ import { LOGOS_KNOWN_FAULTS } from "./known-faults.ts";
 import { plannedKeyObjections } from "./planned-keys.ts";
 import { logosTasks, prepareLogos } from "./prepare.ts";
 import { logosObjections, logosSuggestions } from "./restrictions.ts";
+import { LOGOS_SETTINGS, logosRanges, settingsObjections } from "./settings.ts";
 import { logosSource } from "./source.ts";
 import { LOGOS_USUAL_ERRORS } from "./usual-errors.ts";
 
@@ -24,8 +25,10 @@ export function createLogosKind(env: Variables, path?: string): ChainKind {
     name: "logos",
     chain: { ...logosChain, keptWallets: (plan) => keptWallets(plan, keyRules.get(plan)) },
     chainSettings: ["blend", "epoch", "mining", "deploymentPatch"],
+    variedSettings: LOGOS_SETTINGS,
+    safeRanges: logosRanges,
     knownFaults: LOGOS_KNOWN_FAULTS,
-    objections: (plan) => [...logosObjections(plan), ...plannedKeyObjections(plan)],
+    objections: (plan) => [...logosObjections(plan), ...plannedKeyObjections(plan), ...settingsObjections(plan)],
     suggestions: logosSuggestions,
     // Imported on demand, because the YAML parser is slow to load.
     secretsOf: async ({ nodeFiles }) =>

@@ -11,6 +11,7 @@ import { type Build, labelOf } from "./builds.ts";
 import { machineConfig } from "./config.ts";
 import { START } from "./files.ts";
 import { PROGRAM, SAMPLE } from "./program.ts";
+import { returnConfig, timersConfig } from "./settings.ts";
 
 const NAME = "validator-0";
 const HINT =
@@ -27,12 +28,29 @@ export async function logosPatchObjections(plan: Plan, build: Build, tracing: Tr
   const files = (patch: Json) => sample.filesOf(NAME, merge(machine, patch));
   const trial = { program: nameOf(build), ask, args: START, files };
   const nodes = plan.topology.nodes.filter(({ program }) => program === named?.name);
-  const ofNodes = await patchObjections(nodes, () => trial, HINT);
+  const ofNodes = [
+    ...(await patchObjections(nodes, () => trial, HINT)),
+    ...(await settingsRefusal(plan, build, trial)),
+  ];
   const own = plan.programs?.find(({ name }) => name === named?.name);
   const defect = own?.configPatch && (await defectOf(own.configPatch, trial));
   if (!defect) return ofNodes;
   const message = `the patch of the program ${own.name}: ${defect}`;
   return [...ofNodes, { code: "NR-PLAN-VALUE", path: `programs.${own.name}`, message, hint: HINT }];
+}
+
+/** A release may lack a setting that the plan varies. */
+async function settingsRefusal(
+  { chain }: Plan,
+  build: Build,
+  trial: Parameters<typeof defectOf>[1],
+): Promise<Objection[]> {
+  if (!chain?.settings) return [];
+  const patch = merge(timersConfig(chain.settings, build.dialect), returnConfig(chain.settings, build.dialect, []));
+  const refusal = await refusalOf(build.ask, START, await trial.files(patch));
+  if (refusal === null) return [];
+  const message = `${labelOf(build)} refuses the settings of chainWith: ${refusal}`;
+  return [unsupported("chain.settings", message, "Remove that setting, or use another release.")];
 }
 
 /** Asks `logos-blockchain-node` whether it accepts the plan's Blend providers and its deployment patch. */

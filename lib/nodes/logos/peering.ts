@@ -1,4 +1,4 @@
-import { type Binding, boundNode } from "../../model/binding.ts";
+import { type Binding, type BoundNode, boundNode } from "../../model/binding.ts";
 import type { Json, Plan } from "../../model/plan.ts";
 import { quic } from "../real/network.ts";
 
@@ -14,6 +14,11 @@ export function addressOf(binding: Binding, node: string, neighbour: string): st
   const { host, peerPort } = boundNode(binding, neighbour);
   const address = boundNode(binding, node).relay?.to[neighbour] ?? { host, port: peerPort };
   return quic(address.host, address.port);
+}
+
+/** Returns the address that a node declares for Blend. All nodes dial it, so faults of links need a relay there. */
+export function blendAddressOf({ host, testingPort, relay }: BoundNode): string {
+  return relay?.front ? quic(relay.front.host, relay.front.port) : quic(host, testingPort);
 }
 
 /** Returns the setting for the addresses that a node dials when it starts. */

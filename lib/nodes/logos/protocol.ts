@@ -31,7 +31,9 @@ export const logosProtocol: ChainProtocol = {
     return {
       slots: epochSlots(plan),
       countedSlots: (stakeStabilization + nonceBuffer) * Math.floor(plan.consensus.k / plan.consensus.f),
-      learningRate: Number(PATCHED_RATE.exec(patchOf(plan))?.[1] ?? LEARNING_RATE),
+      learningRate: Number(
+        PATCHED_RATE.exec(patchOf(plan))?.[1] ?? plan.chain?.settings?.learningRate ?? LEARNING_RATE,
+      ),
     };
   },
 

@@ -9,9 +9,9 @@ import type { NodeResponse } from "../../model/node-client.ts";
 import type { FundingOrder, LedgerEvent, NodeFunded, Reply, ServiceClient } from "../../model/node-services.ts";
 import type { Caller } from "../client/node-client.ts";
 import { get, post } from "../real/client.ts";
-import { quic } from "../real/network.ts";
 import { costOf, fundRequest, inscribeOp, reasonOf } from "./ledger.ts";
 import { BLOCK_OPERATIONS, outputsOf, transactionsSchema } from "./operations.ts";
+import { blendAddressOf } from "./peering.ts";
 import { fundedSchema, LOGOS_ROUTES } from "./routes.ts";
 import { inscriptionId, transactionHash } from "./transaction.ts";
 
@@ -136,9 +136,9 @@ export function servicesOf(caller: Caller, signal: AbortSignal): ServiceClient {
     },
 
     // Each release reads one of the two names of the note, and ignores the other.
-    async declare({ host, testingPort }, note) {
+    async declare(node, note) {
       const reply = await ask(ROUTES.join, {
-        locator: quic(host, testingPort),
+        locator: blendAddressOf(node),
         locked_note_id: note,
         service_note_id: note,
       });

@@ -7,7 +7,7 @@ import {
   ingestWithoutEffect,
   limitsWithoutEffect,
 } from "./capabilities.ts";
-import { blendAroundRelays, blendWithoutEffect, checkChain } from "./chain.ts";
+import { blendAroundRelays, blendWithoutEffect, checkChain, outsideSafeRanges } from "./chain.ts";
 import type { CheckContext } from "./context.ts";
 import { checkExpectations, checkNoChain, planWarnings } from "./expectations.ts";
 import { tooManyHops } from "./late-blocks.ts";
@@ -64,6 +64,7 @@ export function checkAll(
   const warnings = [
     ...planWarnings(context, forecast, writtenMs),
     ...tooManyHops(context, forecast),
+    ...outsideSafeRanges(context),
     ...blendWithoutEffect(context),
     ...blendAroundRelays(context, capabilities),
     ...ingestWithoutEffect(context),

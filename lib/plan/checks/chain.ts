@@ -1,15 +1,21 @@
+import { formatDuration } from "../../core/duration.ts";
 import { counted } from "../../evidence/text.ts";
 import { type ChainDefinition, providersOf } from "../../model/chain-definition.ts";
+import { optionOf } from "../../model/node-settings.ts";
+import { runsIn } from "../../model/traits.ts";
 import type { Fit, Objection } from "../../model/workload.ts";
 import type { CapabilityRow } from "./capabilities.ts";
 import type { CheckContext } from "./context.ts";
 
+type Feature = Exclude<keyof ChainDefinition, "settings">;
+
 /** The feature that nodes lack if they can't take a setting, the setting's option, and the nodes that can. */
-const LACKS: Readonly<Record<keyof ChainDefinition, readonly [lack: string, option: string]>> = {
+const LACKS: Readonly<Record<Feature, readonly [lack: string, option: string]>> = {
   blend: ["can't use Blend", "blend"],
   epoch: ["have no epochs", "epoch"],
   mining: ["can't mine", "mining"],
   genesisInMs: ["have no genesis", "genesisIn"],
+  genesisAgoMs: ["have no genesis", "genesisAgo"],
   deploymentPatch: ["have no deployment file", "deploymentPatch"],
 };
 
@@ -30,10 +36,44 @@ const WITHOUT_BLEND: Fit = {
 };
 
 /** Refuses the settings of `chainWith` that the nodes can't take. */
-export function checkChain({ plan, nodeKind, wrong }: CheckContext): Objection[] {
+export function checkChain(context: CheckContext): Objection[] {
+  return [...checkFeatures(context), ...checkSettings(context), ...checkGenesis(context)];
+}
+
+function checkSettings({ plan, nodeKind, wrong }: CheckContext): Objection[] {
+  if (!wrong.sound("nodeKind")) return [];
+  const taken = (nodeKind.chain && nodeKind.variedSettings) ?? {};
+  const lacking = Object.keys(plan.chain?.settings ?? {}).filter((setting) => !(setting in taken));
+  return lacking.map((setting) => ({
+    code: "NR-PLAN-NODE-KIND",
+    path: `chain.settings.${setting}`,
+    message: `chainWith sets ${optionOf(setting)}, but ${nodeKind.name} nodes have no such setting`,
+    hint: `Remove ${optionOf(setting)}, or run logos-blockchain-node with --node-bin.`,
+  }));
+}
+
+function checkGenesis({ plan: { chain, snapshot } }: CheckContext): Objection[] {
+  if (chain?.genesisAgoMs === undefined || (chain.genesisInMs === undefined && !snapshot)) return [];
+  const message = `genesisAgo sets the time of slot 0, but so does ${snapshot ? "the snapshot" : "genesisIn"}`;
+  return [{ code: "NR-PLAN-VALUE", path: "chain.genesisAgoMs", message, hint: "Remove one of them." }];
+}
+
+/** Warns of values with which even healthy nodes of this kind fail. */
+export function outsideSafeRanges({ plan, nodeKind }: CheckContext): Objection[] {
+  const ranges = (nodeKind.chain && nodeKind.safeRanges?.(plan)) ?? [];
+  return ranges.flatMap(({ path, option, value, least = -Infinity, most = Infinity, risk }): Objection[] => {
+    if (value === undefined || (least <= value && value <= most)) return [];
+    const text = path.endsWith("Ms") ? formatDuration : String;
+    const limit = value < least ? `at least ${text(least)}` : `at most ${text(most)}`;
+    const message = `${option} is ${text(value)}, but ${limit} is safe for ${nodeKind.name} nodes: ${risk}`;
+    return [{ code: "NR-PLAN-NODE-KIND", path, message, hint: `Use ${limit}, unless you test that very case.` }];
+  });
+}
+
+function checkFeatures({ plan, nodeKind, wrong }: CheckContext): Objection[] {
   if (!plan.chain || !wrong.sound("nodeKind")) return [];
-  const taken = nodeKind.chain ? ["genesisInMs", ...(nodeKind.chainSettings ?? [])] : [];
-  const lacking = (Object.keys(LACKS) as (keyof ChainDefinition)[])
+  const taken = nodeKind.chain ? ["genesisInMs", "genesisAgoMs", ...(nodeKind.chainSettings ?? [])] : [];
+  const lacking = (Object.keys(LACKS) as Feature[])
     .filter((key) => plan.chain?.[key] !== undefined && !taken.includes(key))
     .map((key): Objection => {
       const [lack, option] = LACKS[key];
@@ -62,12 +102,12 @@ export function blendWithoutEffect({ plan }: CheckContext): Objection[] {
   return [{ code: "NR-PLAN-COUNT", path: "chain.blend", message, hint: `Use ${least} providers or more.` }];
 }
 
-/** Warns of faults that Blend evades. Nodes dial a provider at the address in the ledger, where no relay stands. */
+/** Warns of faults that Blend evades. Nodes dial a provider at its address in the ledger, and in a pod no relay stands there. */
 export function blendAroundRelays({ plan, deployer }: CheckContext, rows: readonly CapabilityRow[]): Objection[] {
   const isRelayed = ({ capability, neededBy }: CapabilityRow) =>
     neededBy.length > 0 && capability.startsWith("link.") && deployer.relayed?.includes(capability);
-  if (!plan.chain?.blend || !rows.some(isRelayed)) return [];
+  if (!plan.chain?.blend || !runsIn(plan.deployer, "pods") || !rows.some(isRelayed)) return [];
   const message = `on ${plan.deployer}, relays make this plan's faults of links, but Blend's connections go around them, so blocks can cross a cut or slow link`;
-  const hint = "Remove blend from chainWith, or use --backend compose without a delay.";
+  const hint = "Remove blend from chainWith, or use --backend local or compose.";
   return [{ code: "NR-PLAN-CAPABILITY", path: "chain.blend", message, hint }];
 }

@@ -2,13 +2,19 @@ import { leavesOf } from "../../core/canonical-json.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { counted } from "../../evidence/text.ts";
 import { type BlendSettings, blendDelaySlots, epochSlots, providersOf } from "../../model/chain-definition.ts";
+import { optionOf } from "../../model/node-settings.ts";
 import type { Plan } from "../../model/plan.ts";
 
 /** Describes the settings of `chainWith`, each as a label and its lines. */
 export function chainEntries(plan: Plan): [label: string, texts: string[]][] {
-  const { blend, epoch, mining, genesisInMs, deploymentPatch } = plan.chain ?? {};
+  const { blend, epoch, mining, genesisInMs, genesisAgoMs, settings = {}, deploymentPatch } = plan.chain ?? {};
   const entries: [string, string[]][] = [];
   if (genesisInMs !== undefined) entries.push(["genesis", [`${formatDuration(genesisInMs)} after the start`]]);
+  if (genesisAgoMs !== undefined) entries.push(["genesis", [`${formatDuration(genesisAgoMs)} before the start`]]);
+  const set = Object.entries(settings).map(
+    ([key, value]) => `${optionOf(key)} ${key.endsWith("Ms") ? formatDuration(Number(value)) : value}`,
+  );
+  if (set.length > 0) entries.push(["settings", [set.join(", ")]]);
   if (epoch || blend) {
     const slots = epochSlots(plan);
     entries.push(["epoch", [`${counted(slots, "slot")}, ${formatDuration(slots * plan.consensus.slotMs)}`]]);

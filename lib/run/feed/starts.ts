@@ -8,6 +8,8 @@ import { serverErrorOf } from "../../model/status-error.ts";
 export interface StartOptions {
   readonly cluster: Cluster;
   readonly events: EventSink;
+  /** The bootstrap period that the plan gives nodes which start later, in ms. */
+  readonly bootstrapMs?: number | undefined;
   /** Absent if no patch can alter what the nodes do with their chain. */
   readonly altering?: { readonly keys: ChainProtocol["alteringKeys"]; readonly programs: Plan["programs"] } | undefined;
 }
@@ -22,7 +24,7 @@ export class Starts {
   }
 
   answered(running: RunningNode, { mode }: ChainInfo): void {
-    const { events } = this.#options;
+    const { events, bootstrapMs: periodMs } = this.#options;
     const { planned, start } = running;
     const node = planned.name;
     let latest = this.#latest.get(node);
@@ -30,6 +32,8 @@ export class Starts {
       latest = { start, isOnline: false, hasErred: false };
       this.#latest.set(node, latest);
       if (this.#isAltered(running)) events.emit("node.altered", { node, start });
+      const isLater = start > 1 || planned.joinsLate;
+      if (periodMs && isLater && mode !== "Online") events.emit("node.bootstrapping", { node, start, periodMs });
     }
     if (latest.start !== start || latest.isOnline || mode !== "Online") return;
     latest.isOnline = true;

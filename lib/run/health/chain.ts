@@ -2,8 +2,10 @@ import type { Clock } from "../../core/clock.ts";
 import { CodedError, errorText } from "../../core/errors.ts";
 import { type Look, waitFor } from "../../core/wait.ts";
 import { findDivergence, foldFinality } from "../../evidence/folds/finality.ts";
+import { bootstrapMs } from "../../model/chain-definition.ts";
 import type { Cluster, RunningNode } from "../../model/cluster.ts";
 import type { RunEvent } from "../../model/events.ts";
+import type { NodeView } from "../../model/feed.ts";
 import type { Health, Recovery } from "../../model/health.ts";
 import type { Plan } from "../../model/plan.ts";
 import { isExpectationThat, isWorkloadThat } from "../../model/traits.ts";
@@ -133,7 +135,7 @@ export class ChainHealth implements Health {
     const own = this.#heights();
     return (nodes, backlogMs) => ({
       what: `${nodes.join(", ")} to move past height ${from(nodes)}${this.#diverges ? "" : " on the same chain"}`,
-      timeoutMs: 30_000 + 20 * slotMs + backlogMs,
+      timeoutMs: 30_000 + 20 * slotMs + backlogMs + bootstrapMs(plan),
       intervalMs: slotMs / 10,
       look: () => {
         const views = new Map(feed.views().map((view) => [view.node, view]));
@@ -141,6 +143,7 @@ export class ChainHealth implements Health {
           const view = views.get(name);
           if (!view) return [`${name} hasn't reported its chain`];
           if (view.height <= this.#least(name, chainOf(name).from, own)) return [`${name} is at height ${view.height}`];
+          if (bootstrapMs(plan) > 0 && !this.#isOnline(view)) return [`${name} is still bootstrapping`];
           if (this.#diverges || chainOf(name).has(view.tip)) return [];
           return [`${name} is on another branch at height ${view.height}`];
         });
@@ -154,6 +157,11 @@ export class ChainHealth implements Health {
   async answer({ client }: RunningNode, signal: AbortSignal): Promise<string> {
     const { height } = await client.info({ timeoutMs: CALL_TIMEOUT_MS, signal });
     return `it answers at height ${height}`;
+  }
+
+  #isOnline({ node, start }: NodeView): boolean {
+    const last = this.#options.events.findLast((event) => event.type === "node.online" && event.node === node);
+    return last?.type === "node.online" && last.start === start;
   }
 
   #heights(): ReadonlyMap<string, number> {

@@ -1,6 +1,7 @@
 import type { Genesis } from "../../chain/types.ts";
 import { CodedError, must } from "../../core/errors.ts";
 import type { Capability } from "../../model/capability.ts";
+import { bootstrapMs } from "../../model/chain-definition.ts";
 import type { Cluster } from "../../model/cluster.ts";
 import type { Deployment, FoundChain } from "../../model/deployer.ts";
 import type { SeenBlock } from "../../model/feed.ts";
@@ -63,6 +64,7 @@ function follow(
     clock,
     events: recorder,
     altering: nodeKind.chain?.protocol && { keys: nodeKind.chain.protocol.alteringKeys, programs: plan.programs },
+    bootstrapMs: bootstrapMs(plan),
     leaders: nodeKind.chain?.leaders?.(plan) ?? new Map<string, string>(),
     logged: nodeKind.chain?.proposalIn && { proposalIn: nodeKind.chain.proposalIn, wallAtStart },
     intervalMs: Math.min(most, feedIntervalMs(plan.consensus.slotMs, nodes, isAwaited)),

@@ -109,7 +109,7 @@ function distribution(samples: Inputs, plan: NetworkPlan, nodes: readonly KeyedN
 function idleProvider({ seed }: NetworkPlan, [first]: readonly KeyedNode[]): KeyedNode {
   const { bound, keys } = must(first, "the first node");
   // The address is fixed, because that of an exported node is only a placeholder.
-  const nowhere = { ...bound, host: "127.0.0.1", testingPort: 1 };
+  const nowhere = { ...bound, host: "127.0.0.1", testingPort: 1, relay: undefined };
   return { bound: nowhere, keys: { ...nodeKeys(seed, "idle provider"), blend: keys.stake } };
 }
 

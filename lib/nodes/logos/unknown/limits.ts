@@ -93,6 +93,7 @@ export function finishedLimits(plan: Plan, { deployment, startMs }: ChainFiles, 
     ...partIf(chain?.epoch, "chain.epoch", "the option epoch"),
     ...partIf(chain?.mining, "chain.mining", "the option mining"),
     ...partIf(chain?.genesisInMs, "chain.genesisInMs", "the option genesisIn"),
+    ...partIf(chain?.genesisAgoMs, "chain.genesisAgoMs", "the option genesisAgo"),
   ];
   const unfunded = keys.every((key) => deployment.includes(key.public)) ? [] : funded;
   const checkout = "let a checkout make the files with --node-source";

@@ -1,0 +1,67 @@
+import type { RemoteInfo, Socket } from "node:dgram";
+import type { Address } from "../../model/binding.ts";
+
+/** A sender that has been silent for this long has lost its connection, so its socket is closed. In ms. */
+const IDLE_MS = 120_000;
+
+export interface FrontOptions {
+  /** The socket whose address all nodes know. */
+  readonly socket: Socket;
+  /** The address at which the node behind it listens. */
+  readonly target: Address;
+  now(): number;
+  /** Opens a socket. Packets that it is given before it is bound wait for that. */
+  open(): Socket;
+  /** Returns the node that sends from an address; null if it is none of the run's nodes. */
+  senderAt(address: Address): string | null;
+  /** Passes a packet over the link between the sender and the node behind the front, unless a fault loses it. */
+  carry(sender: string | null, way: "in" | "out", packet: Uint8Array, deliver: (packet: Uint8Array) => void): void;
+}
+
+interface Flow {
+  readonly sender: string | null;
+  readonly socket: Socket;
+  usedAt: number;
+}
+
+/**
+ * Stands before a port that every node dials at the same address, such as that of Blend in the ledger. The address
+ * can't tell the links apart then, so the front finds out who sends, and gives each sender a socket of its own.
+ */
+export class Front {
+  readonly #options: FrontOptions;
+  readonly #flows = new Map<string, Flow>();
+
+  constructor(options: FrontOptions) {
+    this.#options = options;
+    const { socket, target, now, carry } = options;
+    socket.on("message", (packet, from) => {
+      const key = `${from.address}:${from.port}`;
+      const flow = this.#flows.get(key) ?? this.#open(key, from);
+      flow.usedAt = now();
+      carry(flow.sender, "in", packet, (due) => {
+        if (this.#flows.get(key) === flow) flow.socket.send(due, target.port, target.host);
+      });
+    });
+  }
+
+  close(): void {
+    for (const { socket } of this.#flows.values()) socket.close();
+    this.#flows.clear();
+  }
+
+  #open(key: string, { address: host, port }: RemoteInfo): Flow {
+    const { socket: front, now, open, senderAt, carry } = this.#options;
+    for (const [old, { socket, usedAt }] of this.#flows) {
+      if (now() - usedAt > IDLE_MS && this.#flows.delete(old)) socket.close();
+    }
+    const flow = { sender: senderAt({ host, port }), socket: open(), usedAt: now() };
+    flow.socket.on("message", (packet) =>
+      carry(flow.sender, "out", packet, (due) => {
+        if (this.#flows.get(key) === flow) front.send(due, port, host);
+      }),
+    );
+    this.#flows.set(key, flow);
+    return flow;
+  }
+}

@@ -1,0 +1,46 @@
+import * as v from "valibot";
+
+/** No timer of a node can be set to more than a day, in ms. */
+export const LONGEST_TIMER_MS = 86_400_000;
+
+const timer = v.optional(v.pipe(v.number(), v.minValue(1_000), v.maxValue(LONGEST_TIMER_MS), v.multipleOf(1_000)));
+
+/** Schema of the settings in which a test network may be closer to an operator's. No profile scales them. */
+export const NodeSettingsSchema = v.strictObject({
+  initialDownload: v.optional(v.boolean()),
+  bootstrapPeriodMs: timer,
+  offlineGraceMs: timer,
+  peerSearchMs: timer,
+  timeRequestMs: timer,
+  uncleWindow: v.optional(v.pipe(v.number(), v.integer(), v.minValue(1))),
+  learningRate: v.optional(v.pipe(v.number(), v.gtValue(0), v.maxValue(1))),
+});
+export type NodeSettings = v.InferOutput<typeof NodeSettingsSchema>;
+export type SettingName = keyof NodeSettings;
+
+/** The settings that a kind of node takes, each with the values that a search tries. All of those are safe. */
+export type VariedSettings = { readonly [Name in SettingName]?: readonly NonNullable<NodeSettings[Name]>[] };
+
+/** The values of a plan's field with which healthy nodes pass. */
+export interface SafeRange {
+  /** The dotted path of the field. It is a time if it ends in `Ms`. */
+  readonly path: string;
+  /** The option's name in a scenario. */
+  readonly option: string;
+  /** Undefined if the plan leaves the default. */
+  readonly value: number | undefined;
+  readonly least?: number;
+  readonly most?: number;
+  /** What happens outside the range. */
+  readonly risk: string;
+}
+
+/** Returns the name of a setting in a scenario, where times have units. */
+export function optionOf(setting: string): string {
+  return setting.replace(/Ms$/, "");
+}
+
+/** Returns the settings that define the chain. The others concern only the node that has them. */
+export function chainSettingsOf({ uncleWindow, learningRate }: NodeSettings = {}): NodeSettings {
+  return { ...(uncleWindow && { uncleWindow }), ...(learningRate && { learningRate }) };
+}
