@@ -1,6 +1,7 @@
 import { CodedError } from "../core/errors.ts";
 import type {
   Cluster,
+  DiskCondition,
   LinkCondition,
   Node,
   NodeControl,
@@ -26,10 +27,11 @@ export abstract class BackendCluster<Member extends { view(): Node }> implements
   /** The length of each node's log at its last crash. A log covers all starts, and a panic explains only one end. */
   readonly #linesAtCrash = new Map<string, number>();
   readonly #mayExit = new Set<string>();
+  readonly #disks = new Map<string, DiskCondition>();
 
   constructor(events: EventSink) {
     this.#events = events;
-    this.control = controlOf(this, events);
+    this.control = controlOf(this, events, this.#disks);
   }
 
   abstract act(name: string, act: NodeAct, signal?: AbortSignal): Promise<void>;
@@ -88,7 +90,8 @@ export abstract class BackendCluster<Member extends { view(): Node }> implements
       this.#events.emit("node.stopped", { node: exit.node, start: exit.start, ...stop, ...(panic && { panic }) });
     }
     // No node chooses to be killed by its backend, or to lose its port.
-    const expected = this.#mayExit.has(exit.node) && exit.cause === undefined;
+    const mayExit = this.#mayExit.has(exit.node) || this.#disks.get(exit.node) === "full";
+    const expected = mayExit && exit.cause === undefined;
     const end = exit.expected
       ? exit
       : { ...exit, expected, why: exit.why + panicText(this.#finalPanic(exit.node, this)) };
@@ -116,6 +119,7 @@ export type NodeAct =
   | "pause"
   | "resume"
   | "wipe"
+  | `disk-${DiskCondition}`
   | { readonly clockOffsetMs: number };
 
 /** The operations that a backend must provide for {@link controlOf}. */
@@ -128,8 +132,13 @@ export interface Controlled {
 /**
  * Creates the node control for workloads. It records every pause and every change to links and clocks, because
  * expectations must know the network's conditions.
+ * @param disks gets the condition of each disk that isn't sound
  */
-export function controlOf(backend: Controlled, events: EventSink): NodeControl {
+export function controlOf(
+  backend: Controlled,
+  events: EventSink,
+  disks = new Map<string, DiskCondition>(),
+): NodeControl {
   const paused = new Set<string>();
   /** The nodes that a call may have frozen, even one that failed or was aborted. */
   const frozen = new Set<string>();
@@ -163,6 +172,15 @@ export function controlOf(backend: Controlled, events: EventSink): NodeControl {
     events.emit("links.set", { conditions: [] });
     linked = false;
   };
+  const setDisk = async (name: string, condition: DiskCondition, signal?: AbortSignal): Promise<void> => {
+    // A node may fail as soon as the call begins, and until it ends.
+    if (condition !== "sound") {
+      disks.set(name, condition);
+      events.emit("node.disk", { node: name, condition });
+    }
+    await backend.act(name, `disk-${condition}`, signal);
+    if (condition === "sound" && disks.delete(name)) events.emit("node.disk", { node: name, condition });
+  };
 
   return {
     restart: (name, signal) => perform(name, "restart", signal),
@@ -174,10 +192,12 @@ export function controlOf(backend: Controlled, events: EventSink): NodeControl {
     wipe: (name, signal) => perform(name, "wipe", signal),
     setClockOffset: (name, clockOffsetMs, signal) => perform(name, { clockOffsetMs }, signal),
     setLinks,
+    setDisk,
     async release(signal) {
       // A node that froze by itself stays frozen: resuming it would hide that from the verdict.
       await Promise.all([...frozen].map((name) => perform(name, "resume", signal)));
       await Promise.all([...shifted].map((name) => perform(name, { clockOffsetMs: 0 }, signal)));
+      await Promise.all([...disks.keys()].map((name) => setDisk(name, "sound", signal)));
       await setLinks([], signal);
     },
   };

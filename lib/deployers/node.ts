@@ -1,5 +1,5 @@
 import type { BoundNode } from "../model/binding.ts";
-import type { Node, RunningNode } from "../model/cluster.ts";
+import type { DiskCondition, Node, RunningNode } from "../model/cluster.ts";
 import type { PlannedNode } from "../model/plan.ts";
 import type { StartSettings } from "../model/start-settings.ts";
 import { type NodeAct, wrongState } from "./cluster.ts";
@@ -57,6 +57,7 @@ export abstract class BackendNode<Life extends Pick<RunningNode, "client" | "sta
   /** Does nothing unless the node is paused. */
   protected abstract resume(signal?: AbortSignal): Promise<void>;
   protected abstract wipe(): Promise<void>;
+  protected abstract setDisk(condition: DiskCondition, signal?: AbortSignal): Promise<void>;
   protected abstract shiftClock(offsetMs: number, signal?: AbortSignal): Promise<void>;
 
   /** Runs actions one after another; a failed one doesn't stop the next. */
@@ -87,6 +88,12 @@ export abstract class BackendNode<Life extends Pick<RunningNode, "client" | "sta
       case "wipe":
         this.#checkStopped(act);
         return this.wipe();
+      case "disk-sound":
+        return this.setDisk("sound", signal);
+      case "disk-full":
+        return this.setDisk("full", signal);
+      case "disk-volatile":
+        return this.setDisk("volatile", signal);
       case "resume":
         return this.resume(signal);
       default:

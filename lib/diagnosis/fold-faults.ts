@@ -59,6 +59,10 @@ const EFFECTS: Readonly<Record<FaultName, Harm["effect"]>> = {
   stop: "down",
   kill: "down",
   wipe: "wiped",
+  "disk-full": "down",
+  "power-cut": "down",
+  declare: "role",
+  withdraw: "role",
   join: "joining",
   pause: "paused",
   "clock-offset": "clock",
@@ -107,6 +111,7 @@ function harmOf(
 ): Omit<Harm, "until"> {
   const { nodes } = plan.topology;
   const effect = Object.hasOwn(EFFECTS, kind) ? EFFECTS[kind as FaultName] : "down";
+  if (effect === "role") return { effect, nodes: [], severity: 0, delayMs: null };
   const gainOf = GAINS[effect];
   if (!gainOf) {
     const up = nodes.filter(({ name }) => !targets.includes(name));

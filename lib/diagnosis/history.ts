@@ -142,7 +142,7 @@ export interface FaultHistory {
 
 /** A fault's effect on the network. */
 export interface Harm {
-  readonly effect: "down" | "wiped" | "joining" | "paused" | "clock" | "cut" | "loss" | "delay" | "bandwidth";
+  readonly effect: "down" | "wiped" | "joining" | "paused" | "clock" | "role" | "cut" | "loss" | "delay" | "bandwidth";
   /** The nodes that it took down, and those whose every path to most of the stake it hit. */
   readonly nodes: readonly string[];
   /** From 0 to 1: roughly the probability that it lost or held up a message of these nodes. */

@@ -13,6 +13,7 @@ import { blobLatencies, dataAvailability } from "./data-availability.ts";
 import { divergence } from "./divergence.ts";
 import { fairShare } from "./fair-share.ts";
 import { faultRecovery } from "./fault-recovery.ts";
+import { growth } from "./growth.ts";
 import { includedIn, inclusionSamples } from "./inclusion-time.ts";
 import { keepUp } from "./keep-up.ts";
 import { leadership } from "./leadership.ts";
@@ -48,6 +49,7 @@ const WITH_FIGURES = {
   "fair-share": fairShare,
   logs,
   resources,
+  growth,
   sometimes,
   "transaction-throughput": transactionThroughput,
   bench,

@@ -1,5 +1,6 @@
 import { noOptions } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
+import { observeBlend } from "./chain-rules/blend.ts";
 import { collectAnswers, observeAnswers } from "./chain-rules/observe.ts";
 import { judgeRules } from "./chain-rules/rules.ts";
 import { keepUp } from "./keep-up.ts";
@@ -18,7 +19,7 @@ export const chainRules: BuiltInExpectation<typeof noOptions> = {
   figures: () => ["reports", "answers", "streamed", "prices", "estimates"],
   kindsOfFinding: ({ violations = [] }) => [...new Set(violations.map(({ kind }) => kind))],
   describe: () => ["each node keeps the rules of consensus, and its routes agree with its chain"],
-  observe: (ctx) => observeAnswers(ctx),
+  observe: async (ctx) => void (await Promise.all([observeAnswers(ctx), observeBlend(ctx)])),
   collect: (ctx) => collectAnswers(ctx),
 
   judge(evidence) {

@@ -131,10 +131,14 @@ function during(faults: readonly FaultLife[]): string {
   return faults.length === 0 ? "" : ` during ${few(faults.map(({ kind, target }) => `${kind} of ${target}`))}`;
 }
 
-/** Returns true if a panic at this time belongs to a start whose failure a step expected. */
+/** Returns true if a panic at this time belongs to a start whose failure a step expected, or to its full disk. */
 function wasAllowed(node: string, at: number | undefined, events: readonly RunEvent[]): boolean {
   return events.some((end) => {
     if (end.type !== "node.ended" || end.node !== node || !end.allowed) return false;
+    const disk = events.findLast((one) => one.type === "node.disk" && one.node === node && one.seq < end.seq);
+    // A full disk explains nothing that happened before it.
+    if (disk?.type === "node.disk" && disk.condition === "full")
+      return at !== undefined && disk.t <= at && at <= end.t + 1;
     const began = events.find((one) => one.type === "node.started" && one.node === node && one.start === end.start);
     return at === undefined || (at >= (began?.t ?? 0) - CLOCK_SLACK_MS && at <= end.t + CLOCK_SLACK_MS);
   });

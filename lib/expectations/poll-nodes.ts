@@ -8,7 +8,10 @@ const INTERVAL_MS = 1_000;
 const INTERVAL_PER_NODE_MS = 20;
 
 /** Records the resource use of all running nodes at regular intervals, if the backend can measure it. */
-export async function recordUsage({ cluster, clock, events, plan, signal }: RunContext): Promise<void> {
+export async function recordUsage(
+  { cluster, clock, events, plan, signal }: RunContext,
+  everyMs?: number,
+): Promise<void> {
   if (!cluster.usage) return;
   while (!signal.aborted) {
     for (const { planned, start } of cluster.running()) {
@@ -18,7 +21,7 @@ export async function recordUsage({ cluster, clock, events, plan, signal }: RunC
       if (usage && now.state === "running" && now.start === start)
         events.emit("node.usage", { node: planned.name, start, ...usage });
     }
-    await clock.sleep(interval(plan.topology.nodes.length), signal);
+    await clock.sleep(everyMs ?? interval(plan.topology.nodes.length), signal);
   }
 }
 

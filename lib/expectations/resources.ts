@@ -57,7 +57,7 @@ export const resources: BuiltInExpectation<typeof schema> = {
       ? null
       : "measures the nodes' processes, which needs a network deployed by a local run on this machine",
 
-  observe: recordUsage,
+  observe: (ctx) => recordUsage(ctx),
   judge: inWindow(({ plan, events }, window, options) => {
     const usage = foldUsage(events, window);
     const nodes = plan.topology.nodes.map(({ name }) => name);

@@ -14,6 +14,7 @@ import { checkChaos } from "./checks/restarts.ts";
 import { unheardRestarts } from "./checks/unheard.ts";
 import { chaosIn, type ForeseenFault, type PlannedChaos } from "./foresee.ts";
 import { FAULT_KINDS, kindOf } from "./kinds.ts";
+import { awaitedBy, MOMENT_TEXTS } from "./moments.ts";
 import { type ChaosOptions, ChaosOptionsSchema } from "./options.ts";
 import { ChaosWorkload } from "./run/workload.ts";
 import type { PlannedFault } from "./schedule.ts";
@@ -174,7 +175,8 @@ function faultText(fault: PlannedFault, plan: Plan): string {
   const whom = targetsText(fault, plan) + (program === undefined ? "" : ` to ${program}`);
   if (follows) return `then of ${whom}, ${formatDuration(follows.pauseMs)} after that has recovered`;
   const held = heldMs(options);
-  return `${kind}${detailsText(fault)} of ${whom} at ${formatDuration(at)}${held > 0 ? ` for ${formatDuration(held)}` : ""}`;
+  const moment = options?.when ? ` ${MOMENT_TEXTS[options.when]}` : "";
+  return `${kind}${detailsText(fault)} of ${whom}${moment} ${awaitedBy(options) ? "after" : "at"} ${formatDuration(at)}${held > 0 ? ` for ${formatDuration(held)}` : ""}`;
 }
 
 function targetsText(fault: PlannedFault, { topology }: Plan): string {

@@ -4,6 +4,7 @@ import { fraction, type Json } from "../model/plan.ts";
 import { positive } from "../plan/bounds.ts";
 import { isNot, type Read, readDuration, readFlag } from "../plan/read.ts";
 import type { FaultTimes, Field, Fields } from "./kind.ts";
+import { when } from "./moments.ts";
 import { type FaultTargets, nodeName, PICKS, type Targets, targetsSchema } from "./targets.ts";
 
 /* Options that several faults have, and their definitions. */
@@ -53,6 +54,7 @@ export const TIMES = {
   every: duration("everyMs", time),
   minDelay: duration("minDelayMs", time),
   maxDelay: duration("maxDelayMs", time),
+  when,
 } satisfies Record<keyof FaultTimes, Field>;
 
 export const lasting = duration("forMs", v.optional(positive, 10_000));

@@ -5,6 +5,7 @@ import { lastsMs } from "./checks/cuts.ts";
 import { spanMs } from "./checks/figures.ts";
 import { missingFor, whyUnfit } from "./fit.ts";
 import { kindOf } from "./kinds.ts";
+import { awaitedBy } from "./moments.ts";
 import type { ChaosOptions } from "./options.ts";
 import { absentAt, faultSchedule, joinTimes, type PlannedFault } from "./schedule.ts";
 
@@ -95,7 +96,13 @@ function timesOf(fault: PlannedFault, slotMs: number, timings: ReadonlyMap<strin
   const from = before ? before.from + pause : fault.at;
   const until = before ? before.until + pause + span : fault.at + span;
   // Hold for at least 1 ms, so that a fault scheduled at the same time sees this one as active.
-  return { fault, from, until, holds: from + Math.max(held, 1), sure: !before && fault.targets.length > 0 };
+  return {
+    fault,
+    from,
+    until,
+    holds: from + Math.max(held, 1),
+    sure: !before && fault.targets.length > 0 && !awaitedBy(fault.options),
+  };
 }
 
 /** Returns why a fault can't happen while these earlier ones last; null if it can. */
@@ -106,7 +113,7 @@ function whyNot(
   { topology: { nodes } }: Plan,
   { maxUnavailable }: ChaosOptions,
 ): string | null {
-  if (fault.follows || earlier.length === 0) return null;
+  if (fault.follows || awaitedBy(fault.options) || earlier.length === 0) return null;
   const [current, ...open] = atWorst([fault, ...earlier.map((one) => one.fault)], nodes);
   if (!current) return null;
   const down = open.filter((one, i) => hasNoProcess(one) && (earlier[i]?.holds ?? 0) > fault.at);

@@ -10,6 +10,7 @@ import type { NodePrograms } from "../model/programs.ts";
 import type { RunContext } from "../model/run-context.ts";
 import type { Objection, RosterEntry } from "../model/workload.ts";
 import type { Read } from "../plan/read.ts";
+import type { Moment } from "./moments.ts";
 import type { LinkBook } from "./run/links.ts";
 
 /** Describes an option of a fault: how to read it from a scenario, and how the plan stores it. */
@@ -46,6 +47,8 @@ export interface PlannedTimes {
   /** The time to the next start is drawn uniformly from `minDelayMs` to `maxDelayMs`. */
   readonly minDelayMs: number | null;
   readonly maxDelayMs: number | null;
+  /** The state of a target that each start waits for, or that a kill brings about. */
+  readonly when?: Moment | undefined;
 }
 
 /** The effect of a fault on messages of a link. */
@@ -132,7 +135,7 @@ export interface FaultKind<Options = unknown> {
   act(options: Options, targets: readonly string[], book: LinkBook, program?: Turn["program"]): Act;
 }
 
-/** Start times of a fault, counted from the start of the drive. Needs `at`, `every`, or `minDelay` with `maxDelay`. */
+/** Start times of a fault, counted from the start of the drive. Needs `at`, `every`, `when`, or `minDelay` with `maxDelay`. */
 export interface FaultTimes {
   /** When the fault first starts. Without `every` or `minDelay`, it happens only once. */
   readonly at?: Duration;
@@ -142,6 +145,11 @@ export interface FaultTimes {
   readonly minDelay?: Duration;
   /** Longest time to the next start. */
   readonly maxDelay?: Duration;
+  /**
+   * From each start time on, waits until a target is `"downloading"` the chain, has just `"proposed"` a block, or is at
+   * an `"epoch-change"`. A `kill` can also fall while its target is `"stopping"` or, in a simulation, `"writing"`.
+   */
+  readonly when?: Moment;
 }
 
 /** Injects a fault, verifies that it took effect, and undoes it. */

@@ -2,12 +2,15 @@ import type { FaultKind } from "./kind.ts";
 import { bandwidth } from "./kinds/bandwidth.ts";
 import { clockOffset } from "./kinds/clock-offset.ts";
 import { delay } from "./kinds/delay.ts";
+import { diskFull } from "./kinds/disk-full.ts";
 import { flap } from "./kinds/flap.ts";
 import { join } from "./kinds/join.ts";
 import { loss } from "./kinds/loss.ts";
 import { kill, stop } from "./kinds/outages.ts";
 import { partition } from "./kinds/partition.ts";
 import { pause } from "./kinds/pause.ts";
+import { powerCut } from "./kinds/power-cut.ts";
+import { declare, withdraw } from "./kinds/providers.ts";
 import { restart } from "./kinds/restart.ts";
 import { rollingRestart } from "./kinds/rolling-restart.ts";
 import { upgrade } from "./kinds/upgrade.ts";
@@ -29,6 +32,10 @@ export const FAULT_KINDS = {
   bandwidth,
   "clock-offset": clockOffset,
   upgrade,
+  "disk-full": diskFull,
+  "power-cut": powerCut,
+  declare,
+  withdraw,
 } as const satisfies Readonly<Record<string, FaultKind>>;
 export type FaultName = keyof typeof FAULT_KINDS;
 

@@ -4,6 +4,7 @@ import type { NodePrograms } from "../model/programs.ts";
 import { stakeOf } from "../plan/topology.ts";
 import { chaosTargets } from "./checks/restarts.ts";
 import { type FaultName, kindOf } from "./kinds.ts";
+import { FIRST_WAIT_MS } from "./moments.ts";
 import type { ChaosOptions, FaultOptions, RandomRestarts } from "./options.ts";
 import { hitsServices } from "./services.ts";
 import { candidates, chooseTargets, keepsQuorum } from "./targets.ts";
@@ -153,7 +154,7 @@ function times(options: FaultOptions, driveMs: number, random: Random): number[]
   const most = kindOf(options).joins ? 1 : MAX_OCCURRENCES;
   const isRandom = minDelayMs !== null && maxDelayMs !== null;
   const gap = () => (isRandom ? minDelayMs + (maxDelayMs - minDelayMs) * random.float() : (everyMs ?? 0));
-  if (!isRandom && everyMs === null) return atMs === null ? [] : [Math.round(atMs)];
+  if (!isRandom && everyMs === null) return atMs === null ? (options.when ? [FIRST_WAIT_MS] : []) : [Math.round(atMs)];
   const found: number[] = [];
   for (let at = atMs ?? gap(); at < driveMs && found.length < most; at += gap()) found.push(Math.round(at));
   return found;

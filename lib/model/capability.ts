@@ -13,6 +13,10 @@ export const CAPABILITIES = [
   "node.pause",
   /** Delete the state on disk while the node is stopped. */
   "disk.wipe",
+  /** Make every write to a node's disk fail. */
+  "disk.full",
+  /** Take the newest writes from the disk of a killed node. */
+  "disk.power-cut",
   /** Start a planned node during the run. */
   "node.join",
   /** Cut all links between groups of nodes, both ways or one. */
@@ -29,5 +33,8 @@ export const CAPABILITIES = [
 
 /** Faults that need no support from the backend if nodes can apply them to themselves. */
 export const NODE_CONDITIONS = ["link.partition", "link.delay", "link.loss", "clock.offset"] as const;
+
+/** Faults that need the backend to reach into a running node's disk. */
+export const DISK_FAULTS: readonly Capability[] = ["disk.full", "disk.power-cut"];
 
 export type Capability = (typeof CAPABILITIES)[number];

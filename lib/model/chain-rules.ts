@@ -64,6 +64,13 @@ export const CHAIN_RULE_EVENTS = {
   "finals.opened": v.object({ ...ofStart, lib: id }),
   "finals.streamed": v.object({ ...ofStart, height: int, block: id }),
   "finals.closed": v.object(ofStart),
+  /** Whether a node works as a core node of Blend, and the declarations of its ledger at a tip of this `slot`. */
+  "blend.seen": v.object({
+    ...ofStart,
+    slot: int,
+    isCore: v.boolean(),
+    providers: v.array(v.object({ provider: id, created: int, active: int, withdrawn: v.nullable(int), nonce: int })),
+  }),
   "block.used": v.object({ block: id, ...usage }),
   /** The prices that a node reports for the state after a block. */
   "block.priced": v.object({ node: id, block: id, execution: v.number(), storage: v.number() }),

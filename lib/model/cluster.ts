@@ -66,6 +66,12 @@ export interface LinkCondition {
 }
 
 /**
+ * On a `full` disk, every write fails. A `volatile` one takes writes, but loses them if the node has ended by the time
+ * it becomes `sound` again.
+ */
+export type DiskCondition = "sound" | "full" | "volatile";
+
+/**
  * Controls nodes and links. Each call resolves when the process has changed, not when the node answers again: callers
  * wait for that themselves. A call rejects with a coded error when it takes no effect before its deadline.
  */
@@ -93,7 +99,9 @@ export interface NodeControl {
   setLinks(conditions: readonly LinkCondition[], signal?: AbortSignal): Promise<void>;
   /** Offsets a node's clock: positive is ahead, negative is behind, and 0 resets it. The offset survives restarts. */
   setClockOffset(name: string, offsetMs: number, signal?: AbortSignal): Promise<void>;
-  /** Resumes paused nodes, clears all link conditions and resets all clocks. Stopped nodes stay stopped. */
+  /** Sets the condition of a node's disk. A node may exit while its disk is full. Needs `disk.full` or `disk.power-cut`. */
+  readonly setDisk?: (name: string, condition: DiskCondition, signal?: AbortSignal) => Promise<void>;
+  /** Resumes paused nodes, and resets all links, clocks and disks. Stopped nodes stay stopped. */
   release(signal?: AbortSignal): Promise<void>;
 }
 
@@ -151,6 +159,11 @@ export interface Cluster {
   filtered?(name: string): Promise<readonly FilteredPeer[] | null>;
   /** Counts the messages that link conditions have delayed or dropped so far. Only a simulation knows that. */
   impaired?(from: string, to: string): { readonly delayed: number; readonly dropped: number };
+  /**
+   * Kills a node after its next write, before it sends the messages that follow from it. Returns false if it wrote
+   * nothing in time, and so still runs. Only a simulation can do that.
+   */
+  killAtWrite?(name: string, withinMs: number, signal: AbortSignal): Promise<boolean>;
   /** Set if relays carry the links. The counts of `filtered` are then theirs, not the kernel's. */
   readonly isRelayed?: true;
   /** Returns the conditions of the links that are in force. Absent if the run didn't start the nodes' processes. */
@@ -180,6 +193,8 @@ export interface ProcessUsage {
   readonly residentBytes: number;
   /** Memory that no other process shares. */
   readonly privateBytes: number;
+  /** The size of the node's state. Absent if the backend can't measure it. */
+  readonly diskBytes?: number;
 }
 
 export interface ProcessObservation {
@@ -187,6 +202,8 @@ export interface ProcessObservation {
   readonly paused: boolean;
   /** Identifies the process, and changes with every start. */
   readonly identity: string | null;
+  /** Absent if its disk is sound. */
+  readonly disk?: Exclude<DiskCondition, "sound">;
   /** The file or image that the backend sees running, and whether it is the one that was rendered for this start. */
   readonly executable?: { readonly seen: string; readonly isRendered: boolean };
 }

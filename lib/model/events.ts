@@ -98,7 +98,7 @@ export const EVENT_SCHEMAS = {
     code: v.optional(v.nullable(int)),
     /** `memory` if the node exceeded its own memory limit, `backend` if the backend knows another cause. */
     cause: v.optional(v.picklist(["memory", "backend"])),
-    /** Set if the node ended by itself while a step expected that. */
+    /** Set if the node ended by itself while a step expected that, or while its disk was full. */
     allowed: v.optional(v.literal(true)),
   }),
   /** A node that was asked to stop has ended after `ms`, or was killed then. Absent if the backend can't tell how. */
@@ -109,6 +109,8 @@ export const EVENT_SCHEMAS = {
   "node.paused": v.object({ node: id, paused: v.boolean() }),
   /** A control call set the node's clock ahead, or behind when negative; 0 corrects it. */
   "node.clock": v.object({ node: id, offsetMs: v.number() }),
+  /** A control call set the condition of the node's disk. A `volatile` one loses its newer writes with the node's end. */
+  "node.disk": v.object({ node: id, condition: v.picklist(["sound", "full", "volatile"]) }),
   /** A service's process started. The fields are those of `node.started`. */
   "service.started": v.object({
     service: id,
@@ -152,6 +154,8 @@ export const EVENT_SCHEMAS = {
     cpuSeconds: v.number(),
     residentBytes: v.number(),
     privateBytes: v.number(),
+    /** The size of its state, if the backend can measure that. */
+    diskBytes: v.optional(v.number()),
   }),
   /**
    * Metrics that a node pushed, or that were scraped from `/metrics` for thresholds. Each value is the sum of the

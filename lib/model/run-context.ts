@@ -6,7 +6,7 @@ import type { BlockFeed } from "./feed.ts";
 import type { Health } from "./health.ts";
 import type { BlobCode, NodeChain } from "./node-chain.ts";
 import type { NodeKind } from "./node-kind.ts";
-import type { NodeAccess, NodeProgram } from "./node-program.ts";
+import type { BoundNodes, NodeAccess, NodeProgram } from "./node-program.ts";
 import type { Plan } from "./plan.ts";
 import type { Prometheus } from "./prometheus.ts";
 import type { Shell } from "./shell.ts";
@@ -16,7 +16,8 @@ import type { SignAhead, SigningRow, Wallet } from "./sign-ahead.ts";
 export type RunningKind = NodeKind &
   NodeChain &
   Omit<NodeProgram, "prepare" | "attach"> &
-  Pick<NodeAccess, "connect" | "books"> & {
+  Pick<NodeAccess, "connect" | "books"> &
+  Pick<BoundNodes, "identityOf"> & {
     /** Returns the erasure code for blobs. Absent if the nodes store none. */
     blobCode?(): BlobCode;
   };

@@ -11,6 +11,8 @@ export interface SpawnSpec {
   readonly env: Readonly<Record<string, string>>;
   /** Standard output and error are appended here. */
   readonly logFile: string;
+  /** Set if the spawner writes the log for the process, so that the log goes on when the process can write no file. */
+  readonly pipesLog?: true;
   /** Set if the standard input stays open for `write`. By default it is empty. */
   readonly takesInput?: true;
 }

@@ -10,6 +10,7 @@ const EXPECTATIONS = {
   "data-availability": ["judgesBlobs"],
   compatibility: ["judgesVersions", "namesStates"],
   sometimes: ["namesStates", "hasSeveralStates"],
+  growth: ["measuresNodes"],
   resources: ["measuresNodes"],
   thresholds: ["limitsFigures"],
   promql: ["runsQueries"],
@@ -36,9 +37,10 @@ const FAULTS = {
   restart: ["hitsProcesses", "restartsAtOnce"],
   "rolling-restart": ["hitsProcesses"],
   stop: ["hitsProcesses"],
-  kill: ["hitsProcesses"],
+  kill: ["hitsProcesses", "kills"],
   pause: ["hitsProcesses", "freezes"],
   wipe: ["hitsProcesses", "erasesState"],
+  "power-cut": ["erasesState"],
   flap: ["endsByItself"],
 } as const;
 

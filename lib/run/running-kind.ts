@@ -1,7 +1,7 @@
 import { NO_GENESIS } from "../chain/genesis.ts";
 import type { NodeChain } from "../model/node-chain.ts";
 import type { NodeKind } from "../model/node-kind.ts";
-import type { NodeAccess } from "../model/node-program.ts";
+import type { BoundNodes, NodeAccess } from "../model/node-program.ts";
 import type { RunningKind } from "../model/run-context.ts";
 
 /** Custom code reads these values if the nodes make no chain. */
@@ -14,7 +14,10 @@ const NO_CHAIN: NodeChain = {
 };
 
 /** Returns `ctx.nodeKind`. Scenario files written before kinds had two parts use its flat members. */
-export function runningKind(kind: NodeKind, { connect, blobCode, books }: NodeAccess): RunningKind {
+export function runningKind(
+  kind: NodeKind,
+  { connect, blobCode, books, identityOf }: NodeAccess & Pick<BoundNodes, "identityOf">,
+): RunningKind {
   const { prepare: _prepare, attach: _attach, ...program } = kind.program;
   return {
     ...program,
@@ -23,5 +26,6 @@ export function runningKind(kind: NodeKind, { connect, blobCode, books }: NodeAc
     connect,
     ...(blobCode && { blobCode: () => blobCode }),
     ...(books && { books }),
+    ...(identityOf && { identityOf }),
   };
 }

@@ -8,6 +8,8 @@ import type { Flap } from "../faults/kinds/flap.ts";
 import type { Join } from "../faults/kinds/join.ts";
 import type { Loss } from "../faults/kinds/loss.ts";
 import type { Partition } from "../faults/kinds/partition.ts";
+import type { PowerCut } from "../faults/kinds/power-cut.ts";
+import type { ProviderChange } from "../faults/kinds/providers.ts";
 import type { RollingRestart } from "../faults/kinds/rolling-restart.ts";
 import type { Upgrade } from "../faults/kinds/upgrade.ts";
 import { FAULT_KINDS, type FaultMethod, type FaultName, faultMethod } from "../faults/kinds.ts";
@@ -28,12 +30,14 @@ export type {
   Loss,
   NodeFault,
   Partition,
+  PowerCut,
+  ProviderChange,
   RollingRestart,
   Upgrade,
 };
 
 /** With any of these options, `restart` adds a scheduled fault instead of random restarts. */
-const SCHEDULED = ["at", "every", "targets"];
+const SCHEDULED = ["at", "every", "targets", "when"];
 
 /** Options of random restarts. Chained calls can set them as well. */
 export interface RestartOptions {
@@ -69,7 +73,9 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
    *   restart at those times instead
    * @example .restart({ at: "20s", targets: "validator-1" })
    */
-  restart(options: NodeFault & ({ readonly at: Duration } | { readonly every: Duration })): this;
+  restart(
+    options: NodeFault & ({ readonly at: Duration } | { readonly every: Duration } | Required<Pick<NodeFault, "when">>),
+  ): this;
   restart(
     options: NodeFault & { readonly minDelay: Duration; readonly maxDelay: Duration; readonly targets: FaultTargets },
   ): this;
@@ -115,6 +121,29 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
   /** Stops nodes, deletes their state and starts them after `for`, so they must fetch the whole chain again. */
   wipe(options: LastingFault): this {
     return this.#add("wipe", options, callSite(this.wipe));
+  }
+
+  /** Makes every write of nodes fail for a time. They may exit. Then they get room again, and are restarted. */
+  diskFull(options: LastingFault): this {
+    return this.#add("disk-full", options, callSite(this.diskFull));
+  }
+
+  /**
+   * Kills nodes, takes their newest writes from their disks, and starts them again after `for`.
+   * @example .powerCut({ at: "20s", loses: "5s", for: "4s" })
+   */
+  powerCut(options: PowerCut): this {
+    return this.#add("power-cut", options, callSite(this.powerCut));
+  }
+
+  /** Lets nodes declare themselves as providers of Blend. */
+  declare(options: ProviderChange): this {
+    return this.#add("declare", options, callSite(this.declare));
+  }
+
+  /** Lets providers of Blend withdraw their declarations. */
+  withdraw(options: ProviderChange): this {
+    return this.#add("withdraw", options, callSite(this.withdraw));
   }
 
   /** Starts nodes during the run, not at its beginning. */

@@ -14,6 +14,8 @@ import type { Flap } from "../faults/kinds/flap.ts";
 import type { Join } from "../faults/kinds/join.ts";
 import type { Loss } from "../faults/kinds/loss.ts";
 import type { Partition } from "../faults/kinds/partition.ts";
+import type { PowerCut } from "../faults/kinds/power-cut.ts";
+import type { ProviderChange } from "../faults/kinds/providers.ts";
 import type { RollingRestart } from "../faults/kinds/rolling-restart.ts";
 import type { Upgrade } from "../faults/kinds/upgrade.ts";
 import { FAULT_KINDS, type FaultMethod, type FaultName, faultMethod, kindOf } from "../faults/kinds.ts";
@@ -23,6 +25,7 @@ import { linkBookOf } from "../faults/run/links.ts";
 import { newestLeader } from "../faults/run/workload.ts";
 import { occurrence, type PlannedFault } from "../faults/schedule.ts";
 import { checkServiceTargets } from "../faults/services.ts";
+import { DISK_FAULTS } from "../model/capability.ts";
 import { programsIn } from "../model/programs.ts";
 import { STEPS } from "../model/steps.ts";
 import { faultHas, isExpectationThat } from "../model/traits.ts";
@@ -71,6 +74,14 @@ export interface StepFaults extends Record<FaultMethod, unknown> {
   readonly pause: Hold<LastingFault>;
   /** Stops nodes, deletes their state, and starts them again. */
   readonly wipe: Hold<LastingFault>;
+  /** Makes every write of nodes fail, and then restarts them with room on their disks. Needs `allowFaults`. */
+  readonly diskFull: Hold<LastingFault>;
+  /** Kills nodes, takes their newest writes, and starts them again. Needs `allowFaults`. */
+  readonly powerCut: Hold<PowerCut>;
+  /** Lets nodes declare themselves as providers of Blend. */
+  readonly declare: Inject<ProviderChange>;
+  /** Lets providers of Blend withdraw. */
+  readonly withdraw: Inject<ProviderChange>;
   /** Splits the network into sides that can't communicate. Needs `allowFaults`. */
   readonly partition: Hold<Partition>;
   /** Delays messages. Needs `allowFaults`. */
@@ -119,7 +130,9 @@ function readFault(tools: StepTools, kind: FaultName, written: object): FaultOpt
     throw wrongUse(`${nodeKind.name} nodes can't take the fault ${kind}`, "Remove it, or use another node kind.");
   }
   // The network may need relays or packet filters for these, and it gets them before it starts.
-  if (needs.some((need) => /^(link|clock)\./.test(need) && !tools.needs.includes(need))) {
+  if (
+    needs.some((need) => (/^(link|clock)\./.test(need) || DISK_FAULTS.includes(need)) && !tools.needs.includes(need))
+  ) {
     throw wrongUse(
       `the network was not prepared for ${call}`,
       `Add .allowFaults("${faultMethod(kind)}") to the scenario.`,

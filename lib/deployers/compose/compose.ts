@@ -1,5 +1,5 @@
 import type { BoundNode } from "../../model/binding.ts";
-import { CAPABILITIES } from "../../model/capability.ts";
+import { CAPABILITIES, DISK_FAULTS } from "../../model/capability.ts";
 import type { Deployer } from "../../model/deployer.ts";
 import type { Transport } from "../../model/node-client.ts";
 import { MOST_NODES } from "./addresses.ts";
@@ -18,7 +18,7 @@ export interface ComposeDeployerOptions {
 export function createComposeDeployer(options: ComposeDeployerOptions): Deployer {
   return {
     name: "compose",
-    capabilities: () => CAPABILITIES,
+    capabilities: () => CAPABILITIES.filter((capability) => !DISK_FAULTS.includes(capability)),
     needsNodes: ["link.delay", "clock.offset"],
     relayed: RELAYED,
     mostNodes: MOST_NODES,

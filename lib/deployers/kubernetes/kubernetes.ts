@@ -1,6 +1,6 @@
 import type { Variables } from "../../kubernetes/kubeconfig-files.ts";
 import type { BoundNode } from "../../model/binding.ts";
-import { CAPABILITIES } from "../../model/capability.ts";
+import { CAPABILITIES, DISK_FAULTS } from "../../model/capability.ts";
 import type { Deployer } from "../../model/deployer.ts";
 import type { Transport } from "../../model/node-client.ts";
 import { checkSettings, openKubernetes } from "./deployment.ts";
@@ -14,7 +14,9 @@ export interface KubernetesDeployerOptions {
 }
 
 /** Unprivileged pods can't shape their traffic. */
-const POD_CAPABILITIES = CAPABILITIES.filter((capability) => capability !== "link.bandwidth");
+const POD_CAPABILITIES = CAPABILITIES.filter(
+  (capability) => capability !== "link.bandwidth" && !DISK_FAULTS.includes(capability),
+);
 
 /** Creates the backend that runs nodes as pods of a Kubernetes cluster. */
 export function createKubernetesDeployer(options: KubernetesDeployerOptions): Deployer {

@@ -13,6 +13,7 @@ import type { ManagedNode } from "../managed/managed-node.ts";
 import { RelayProcess } from "../managed/relay-process.ts";
 import { relayTasks } from "../managed/relays.ts";
 import { type Candidate, SYSTEM_ADDRESSES } from "./addresses.ts";
+import { findPrlimit } from "./full-disk.ts";
 import { isListening } from "./listeners.ts";
 import { ProcessDriver } from "./process-driver.ts";
 import { type Reservation, reserveAddresses } from "./reserve.ts";
@@ -34,7 +35,7 @@ export interface LocalDeployerOptions {
 export function createLocalDeployer(options: LocalDeployerOptions): Deployer {
   return {
     name: "local",
-    capabilities: () => LOCAL_CAPABILITIES,
+    capabilities: () => LOCAL_CAPABILITIES.filter((capability) => capability !== "disk.full" || findPrlimit() !== null),
     needsNodes: NODE_CONDITIONS,
     relayed: RELAYED,
     mostNodes: SYSTEM_ADDRESSES.mostNodes,

@@ -1,11 +1,12 @@
-import { access, rm } from "node:fs/promises";
-import { CodedError } from "../../core/errors.ts";
+import { access, rm, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { CodedError, systemCode } from "../../core/errors.ts";
 import { processUsage } from "../../host/processes/process-usage.ts";
 import { lookAt, processesOf } from "../../host/processes/processes.ts";
 import { runningProgram } from "../../host/programs/running-program.ts";
 import { selfCommand } from "../../host/runtime/self.ts";
-import { copyState } from "../../host/snapshots/state-files.ts";
-import type { ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
+import { copyState, stateFiles } from "../../host/snapshots/state-files.ts";
+import type { DiskCondition, ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
 import type { NodeConditions } from "../../model/conditions.ts";
 import { type DeployContext } from "../../model/deployer.ts";
 import { cutWarning } from "../../model/log-limit.ts";
@@ -17,17 +18,21 @@ import type { DeliveredNode } from "../managed/deliver.ts";
 import type { NodeDriver, NodeExit, StartedNode, StartMark } from "../managed/driver.ts";
 import { insideFolder, nodeLog, writeNodeFiles } from "../managed/node-files.ts";
 import { listenAddresses } from "./addresses.ts";
+import { isFull, readyForFullDisk, setFull } from "./full-disk.ts";
 import { firstTaken, keepsConnection } from "./listeners.ts";
 import { describeTaken } from "./reserve.ts";
 
 /** Exit code of a node that could not listen on one of its ports; its log says `NR-NODE-PORT`. */
 const EXIT_PORT_TAKEN = 3;
+/** The folder, within a node's own, that has the state which a power cut leaves. */
+const DURABLE = ".durable-state";
 
 /** Controls a node that runs as a local process. */
 export class ProcessDriver implements NodeDriver {
   readonly #context: DeployContext;
   #node: DeliveredNode;
   #process: SpawnedProcess | null = null;
+  #disk: DiskCondition = "sound";
 
   constructor(context: DeployContext, node: DeliveredNode) {
     this.#context = context;
@@ -77,6 +82,21 @@ export class ProcessDriver implements NodeDriver {
     await Promise.all(this.#state().map((path) => rm(path, { recursive: true, force: true })));
   }
 
+  async setDisk(condition: DiskCondition, isStopped: boolean): Promise<void> {
+    const durable = join(this.#node.home, DURABLE);
+    if (this.#disk === "volatile") {
+      if (isStopped) await this.restoreState(durable);
+      await rm(durable, { recursive: true, force: true });
+    }
+    if (condition === "volatile") await this.saveState(durable);
+    if (condition === "full" || this.#disk === "full") {
+      // A script that wraps the program may have started it as its child.
+      const own = processesOf(this.#context.runId).filter(({ node }) => node === this.#node.bound.name);
+      await Promise.all(own.map(({ pid }) => setFull(pid, condition === "full")));
+    }
+    this.#disk = condition;
+  }
+
   async saveState(folder: string): Promise<void> {
     await copyState(this.#node.home, folder, this.#node.rendered.state);
   }
@@ -97,14 +117,29 @@ export class ProcessDriver implements NodeDriver {
     const all = processesOf(this.#context.runId);
     const guardian = all.find(({ role }) => role === "guardian");
     const found = all.find(({ role, node, parent }) => role === "node" && node === name && parent === guardian?.pid);
-    if (!found) return observationOf(null);
+    const isSound = this.#disk === "full" && found && !isFull(found.pid);
+    const disk = this.#disk !== "sound" && !isSound && { disk: this.#disk };
+    if (!found) return { ...observationOf(null), ...disk };
     const seen = observationOf({ paused: found.paused, identity: `pid ${found.pid} @ ${found.startTicks}` });
-    return { ...seen, ...(await runningProgram(found.pid, this.#node.rendered)) };
+    return { ...seen, ...disk, ...(await runningProgram(found.pid, this.#node.rendered)) };
   }
 
   async usage(): Promise<ProcessUsage | null> {
     const process = this.#process;
-    return process && lookAt(process) ? processUsage(process.pid) : null;
+    const usage = process && lookAt(process) ? await processUsage(process.pid) : null;
+    return usage && { ...usage, ...(await this.#diskUsage()) };
+  }
+
+  /** Returns nothing if the node deletes a folder or file while they are listed. The next sample has the size again. */
+  async #diskUsage(): Promise<{ readonly diskBytes?: number }> {
+    const { home, rendered } = this.#node;
+    try {
+      const sizes = await Promise.all((await stateFiles(home, rendered.state)).map((file) => stat(join(home, file))));
+      return { diskBytes: sizes.reduce((sum, { size }) => sum + size, 0) };
+    } catch (thrown) {
+      if (systemCode(thrown) === undefined) throw thrown;
+      return {};
+    }
   }
 
   /** Computed for each start, because the executable may have been replaced. @throws CodedError NR-HOST-REPLACED */
@@ -113,7 +148,9 @@ export class ProcessDriver implements NodeDriver {
     const { program, args, env, takesInput } = this.#node.rendered;
     const command = program === "self" ? selfCommand(args) : { command: program.path, args };
     const logFile = nodeLog(this.#context.folder, name);
-    return { name, ...command, cwd: this.#node.home, env, logFile, ...(takesInput && { takesInput }) };
+    const spec = { name, ...command, cwd: this.#node.home, env, logFile, ...(takesInput && { takesInput }) };
+    const mayFill = this.#context.needs.includes("disk.full") && !isService(this.#node.planned);
+    return mayFill ? readyForFullDisk(spec, this.#disk === "full") : spec;
   }
 
   /** Returns the absolute paths of the node's state. */

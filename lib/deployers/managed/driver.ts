@@ -1,4 +1,10 @@
-import type { FilteredPeer, LinkCondition, ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
+import type {
+  DiskCondition,
+  FilteredPeer,
+  LinkCondition,
+  ProcessObservation,
+  ProcessUsage,
+} from "../../model/cluster.ts";
 import type { NodeConditions } from "../../model/conditions.ts";
 import type { NodeProcess } from "../../model/events.ts";
 import { USUAL_STOPPING } from "../../model/node-stop.ts";
@@ -58,6 +64,8 @@ export interface NodeDriver {
   checkAddresses(): Promise<void>;
   /** Deletes the state of a stopped node. */
   wipe(): Promise<void>;
+  /** Sets the condition of the node's disk. For `volatile`, the node is frozen or stopped. Absent if the backend can't. */
+  setDisk?(condition: DiskCondition, isStopped: boolean): Promise<void>;
   /** Copies the state of a stopped node into a folder on this machine. */
   saveState(folder: string): Promise<void>;
   /** Replaces the state of a stopped node with that in a folder on this machine. */

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Clock } from "../../core/clock.ts";
 import type { BoundNode } from "../../model/binding.ts";
-import type { LinkCondition, NodeEnd } from "../../model/cluster.ts";
+import type { DiskCondition, LinkCondition, NodeEnd } from "../../model/cluster.ts";
 import { CLEAR_CONDITIONS, conditionsOf, type NodeConditions } from "../../model/conditions.ts";
 import type { EventSink, ProgramBuild } from "../../model/events.ts";
 import type { NodeClient } from "../../model/node-client.ts";
@@ -101,6 +101,19 @@ export class ManagedNode extends BackendNode<NodeLife> {
 
   protected async wipe(): Promise<void> {
     await this.driver.wipe();
+  }
+
+  protected async setDisk(condition: DiskCondition, signal?: AbortSignal): Promise<void> {
+    const { driver, life } = this;
+    if (!driver.setDisk) throw wrongState("change the disk of", this.planned.name, "this backend can't reach it");
+    // Files that change while they are copied would give a state that the disk never had.
+    const freezes = condition === "volatile" && life && !(await life.isPaused());
+    if (freezes) await life.setPaused(true, signal);
+    try {
+      await driver.setDisk(condition, life === null);
+    } finally {
+      if (freezes) await life.setPaused(false);
+    }
   }
 
   protected async shiftClock(offsetMs: number, signal?: AbortSignal): Promise<void> {

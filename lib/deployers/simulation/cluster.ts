@@ -61,6 +61,8 @@ export class SimulatedCluster extends BackendCluster<SimulatedNode> {
 
   readonly observe = async (name: string): Promise<ProcessObservation> => this.member(name).observe();
   readonly hasState = async (name: string): Promise<boolean> => this.network.hasState(name);
+  readonly killAtWrite = (name: string, withinMs: number, signal: AbortSignal): Promise<boolean> =>
+    this.member(name).killAtWrite(withinMs, signal);
   readonly impaired = (from: string, to: string) => ({ ...this.network.links.impaired(from, to) });
   readonly log = (name: string): Iterable<string> => {
     this.member(name);

@@ -1,6 +1,7 @@
 import type { Genesis, NotePublicKey } from "../../chain/types.ts";
 import { CodedError, errorText } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
+import { pause } from "../../core/wait.ts";
 import { genesisOfConfig, machineConfig, type NodeConfig } from "../../devnet/io/config.ts";
 import { DaTraffic } from "../../devnet/io/da-traffic.ts";
 import { Dispatch } from "../../devnet/io/http/dispatch.ts";
@@ -9,7 +10,7 @@ import { createLog, type Log } from "../../devnet/io/log.ts";
 import type { Output } from "../../devnet/machine/types.ts";
 import { atStop } from "../../devnet/misbehaviour/misbehaviour.ts";
 import { VERSION } from "../../host/runtime/build-stamp.ts";
-import type { NodeEnd, ProcessObservation } from "../../model/cluster.ts";
+import type { DiskCondition, NodeEnd, ProcessObservation } from "../../model/cluster.ts";
 import type { EventSink } from "../../model/events.ts";
 import type { NodeClient, NodeRequest, Transport } from "../../model/node-client.ts";
 import { type NodeStop, USUAL_STOPPING } from "../../model/node-stop.ts";
@@ -20,6 +21,7 @@ import { createCallTransport } from "./call-transport.ts";
 import type { SimulatedConfig } from "./deploy.ts";
 import { SimulatedFinalBlocks } from "./final-blocks.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
+import type { VirtualDisk } from "./virtual-disk.ts";
 import type { VirtualNetwork } from "./virtual-network.ts";
 
 /** How long a node takes to start up, and to exit after SIGTERM, in ms. Embedded nodes take about as long. */
@@ -61,6 +63,8 @@ export class SimulatedNode extends BackendNode<Life> {
   #starts = 0;
   #paused: PromiseWithResolvers<void> | null = null;
   #clockOffsetMs: number;
+  /** What a power cut would leave of the disk. Set while that is volatile. */
+  #durable: VirtualDisk | undefined;
 
   constructor(options: SimulatedNodeOptions) {
     const { deployed, genesis, network } = options;
@@ -76,7 +80,21 @@ export class SimulatedNode extends BackendNode<Life> {
   }
 
   observe(): ProcessObservation {
-    return observationOf(this.life && { paused: this.#paused !== null, identity: this.life.handle });
+    const seen = observationOf(this.life && { paused: this.#paused !== null, identity: this.life.handle });
+    if (this.#durable) return { ...seen, disk: "volatile" };
+    return this.#options.network.diskOf(this.#name).isFull ? { ...seen, disk: "full" } : seen;
+  }
+
+  /** Kills the node between its next write and the messages that follow. Returns false if it wrote nothing in time. */
+  async killAtWrite(withinMs: number, signal: AbortSignal): Promise<boolean> {
+    const { clock, network } = this.#options;
+    const { life } = this;
+    if (!life) return false;
+    network.killAtWrite(this.#name, () => this.end(true, "SIGKILL, as asked"));
+    await pause(clock, withinMs, AbortSignal.any([signal, life.died.signal]));
+    network.killAtWrite(this.#name);
+    signal.throwIfAborted();
+    return this.life !== life;
   }
 
   /** Writes log output from the node's state machine to the node's log. */
@@ -127,6 +145,14 @@ export class SimulatedNode extends BackendNode<Life> {
 
   protected async wipe(): Promise<void> {
     this.#options.network.wipe(this.#name);
+  }
+
+  protected async setDisk(condition: DiskCondition): Promise<void> {
+    const { network } = this.#options;
+    if (this.#durable && !this.life) network.wipe(this.#name, this.#durable);
+    const disk = network.diskOf(this.#name);
+    disk.isFull = condition === "full";
+    this.#durable = condition === "volatile" ? disk.copy() : undefined;
   }
 
   protected async shiftClock(offsetMs: number): Promise<void> {

@@ -3,6 +3,8 @@ import type { PersistRecord, Snapshot } from "../../devnet/machine/types.ts";
 
 /** A simulated node's disk, which keeps its contents across restarts. */
 export class VirtualDisk {
+  /** While this is set, every write fails. */
+  isFull = false;
   #lastProposedSlot = -1;
   #tip: HeaderId | null = null;
   #lib: HeaderId | null = null;
@@ -11,6 +13,7 @@ export class VirtualDisk {
   readonly #sampled: BlobId[] = [];
 
   write(record: PersistRecord): void {
+    if (this.isFull) throw new Error("the disk is full");
     switch (record.type) {
       case "proposed":
         this.#lastProposedSlot = record.slot;
@@ -28,6 +31,18 @@ export class VirtualDisk {
       case "sampled":
         this.#sampled.push(record.blob);
     }
+  }
+
+  /** Returns a disk with the same contents. */
+  copy(): VirtualDisk {
+    const copy = new VirtualDisk();
+    copy.#lastProposedSlot = this.#lastProposedSlot;
+    copy.#tip = this.#tip;
+    copy.#lib = this.#lib;
+    for (const block of this.#blocks) copy.#blocks.push(block);
+    for (const share of this.#shares) copy.#shares.push(share);
+    for (const blob of this.#sampled) copy.#sampled.push(blob);
+    return copy;
   }
 
   /** True if nothing was ever written to the disk. */

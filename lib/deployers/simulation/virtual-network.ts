@@ -43,6 +43,8 @@ interface Node {
   tickAt: number;
   /** How many more records the node writes before it crashes. Infinity if no crash is planned. */
   recordsLeft: number;
+  /** Set if the node dies after the records of its next step that has any, before that step's messages. */
+  onLastWrite?: (() => void) | undefined;
   /** Inputs that arrived during a pause; null if it isn't paused. */
   waiting: Input[] | null;
   readonly connected: Set<string>;
@@ -172,6 +174,11 @@ export class VirtualNetwork {
     this.#node(name).recordsLeft = records;
   }
 
+  /** Lets a node die between its next write and the messages that follow, and calls back then. Without a callback, it lives. */
+  killAtWrite(name: string, onKilled?: () => void): void {
+    this.#node(name).onLastWrite = onKilled;
+  }
+
   /** Pauses a node. Its inputs queue up, as they would in the socket buffers of a stopped process. */
   pause(name: string): void {
     this.#node(name).waiting ??= [];
@@ -284,7 +291,8 @@ export class VirtualNetwork {
     try {
       const step = node.machine.handle(input, this.#timeOf(node));
       this.#apply(name, node, step);
-      return step.outputs;
+      // A node that died in this step has answered nobody.
+      return node.machine ? step.outputs : [];
     } catch (error) {
       this.#crash(name, error);
       return [];
@@ -299,8 +307,14 @@ export class VirtualNetwork {
 
   /** Applies a step's outputs in order, stopping early if a planned crash is due. */
   #apply(name: string, node: Node, step: Step): void {
-    for (const output of step.outputs) {
+    // A process commits a step's records before it sends anything, so a step that can't be stored sends nothing.
+    const isLast = (node.onLastWrite || node.disk.isFull) && step.outputs.some(({ type }) => type === "persist");
+    for (const output of isLast ? step.outputs.filter(({ type }) => type === "persist") : step.outputs) {
       if (output.type === "persist" && node.recordsLeft-- <= 0) return this.kill(name);
+      if (output.type === "persist" && isLast) {
+        node.disk.write(output.record);
+        continue;
+      }
       this.#options.watch?.(name, output);
       if (output.type === "persist") node.disk.write(output.record);
       else if (output.type === "send") this.#send(name, output.to, output.message);
@@ -308,6 +322,10 @@ export class VirtualNetwork {
         node.dispersals.get(output.call)?.(output.result);
         node.dispersals.delete(output.call);
       }
+    }
+    if (isLast) {
+      this.kill(name);
+      return node.onLastWrite?.();
     }
     const wake = step.wake - node.skewMs;
     // Rounding can leave the node's clock just short of its deadline. It would then ask for the same tick for ever.

@@ -19,6 +19,8 @@ export interface Life {
   readonly pauses: { from: number; to: number }[];
   online?: EventOf<"node.online">;
   ended?: EventOf<"node.ended">;
+  /** The time from which a power cut took its writes. */
+  volatileFrom?: number | undefined;
   isAltered: boolean;
 }
 
@@ -91,6 +93,8 @@ function note(life: Life, event: RunEvent): void {
   if (event.type === "chain.view") life.views.push(event);
   if (event.type === "node.online") life.online = event;
   if (event.type === "node.altered") life.isAltered = true;
+  if (event.type === "node.disk" && !life.ended)
+    life.volatileFrom = event.condition === "volatile" ? event.t : undefined;
   if (event.type === "node.ended") life.ended ??= event;
   if (event.type !== "node.paused" || life.ended) return;
   const last = life.pauses.at(-1);
@@ -116,7 +120,7 @@ export function runningMs({ pauses }: Life, { from, to }: Span): number {
 /** Returns the last view of an ended start that the node had time to store. */
 export function lastStored(life: Life, storesWithinMs: number): View | undefined {
   if (!life.ended || life.isAltered) return undefined;
-  const to = life.ended.t;
+  const to = life.volatileFrom ?? life.ended.t;
   return life.views.findLast(({ t }) => runningMs(life, { from: t, to }) >= storesWithinMs);
 }
 

@@ -5,6 +5,7 @@ import type { Finding, Judgement } from "../../model/verdict.ts";
 import { notJudged } from "../findings.ts";
 import { KnownFaults } from "../known-faults.ts";
 import { judgeViolations } from "../violations.ts";
+import { membersMatchLedger, providersStayActive } from "./blend.ts";
 import {
   chainsImprove,
   finalBlocksAreDeep,
@@ -31,6 +32,8 @@ const RULES: readonly Rule[] = [
   pricesFollowUse,
   estimatesCarryOver,
   estimatesFollowBlocks,
+  membersMatchLedger,
+  providersStayActive,
   routesAgree,
   streamsAreWhole,
   chainMoves,

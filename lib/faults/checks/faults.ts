@@ -38,7 +38,7 @@ export function heldMs(fault: FaultOptions | undefined): number {
 function checkTimes(fault: FaultOptions): Objection[] {
   const { kind, atMs, everyMs, minDelayMs, maxDelayMs } = fault;
   const code = "NR-PLAN-DELAYS";
-  if (atMs === null && everyMs === null && minDelayMs === null && maxDelayMs === null) {
+  if (atMs === null && everyMs === null && minDelayMs === null && maxDelayMs === null && !fault.when) {
     const hint = 'Add at: "20s", every: "30s", or minDelay and maxDelay.';
     return [{ code, path: "", message: `${kind} has no start time`, hint }];
   }

@@ -8,8 +8,10 @@ import { within } from "../../plan/problem.ts";
 import { stakeOf } from "../../plan/topology.ts";
 import type { PlannedChaos } from "../foresee.ts";
 import { kindOf } from "../kinds.ts";
+import { awaitedBy, checkMoment } from "../moments.ts";
 import type { ChaosOptions } from "../options.ts";
 import { absentAt, type PlannedFault } from "../schedule.ts";
+import { hitsServices, writtenNames } from "../services.ts";
 import { keepsQuorum, stakePercent } from "../targets.ts";
 import { checkCuts, checkSilence, lastsMs, RETURN_MS } from "./cuts.ts";
 import { checkOverlappingDelays } from "./delays.ts";
@@ -44,7 +46,9 @@ export function checkFaultFigures(planned: PlannedChaos, plan: Plan, nodeKind: N
   const random = schedule.filter((fault) => fault.options === undefined);
   const objections = options.faults.flatMap((entry, i) => {
     const occurrences = schedule.filter((fault) => fault.options === entry);
+    const isService = hitsServices({ targets: writtenNames(entry) }, plan.topology.nodes);
     return within(`options.faults.${i}`, [
+      ...checkMoment(entry, { isService, joins: kindOf(entry).joins === true }, plan, nodeKind),
       ...checkFits(entry.kind, occurrences, plan),
       ...(kindOf(entry).check?.(entry, plan) ?? []),
       ...cuts(occurrences),
@@ -92,7 +96,8 @@ function checkEarly(occurrences: readonly PlannedFault[], joins: PlannedChaos["j
   for (const fault of occurrences) {
     const absent = absentAt(joins, fault.at);
     const { joins: isJoin, takesDown } = kindOf(fault);
-    if (isJoin || absent.size === 0) continue;
+    // A fault that waits for a download begins after its target has joined.
+    if (isJoin || absent.size === 0 || awaitedBy(fault.options) === "downloading") continue;
     const code = "NR-PLAN-IMPOSSIBLE";
     const begins = `${fault.kind} at ${formatDuration(fault.at)}`;
     const toJoin = [...absent].join(" and ");

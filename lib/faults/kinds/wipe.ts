@@ -22,11 +22,14 @@ export const wipe: FaultKind<OptionsOf<typeof LASTING_FIELDS>> = {
 function wipeAct(targets: readonly string[]): Act {
   const before = new Map<string, string | null>();
   const kept = new Set<string>();
+  const starts = new Map<string, number>();
   return {
     async begin({ cluster, signal }) {
       await Promise.all(
         targets.map(async (target) => {
           before.set(target, (await cluster.observe(target)).identity);
+          const node = cluster.node(target);
+          if (node.state === "running") starts.set(target, node.start);
           await cluster.control.stop(target, signal);
           await cluster.control.wipe(target, signal);
           if (await cluster.hasState?.(target)) kept.add(target);
@@ -38,6 +41,11 @@ function wipeAct(targets: readonly string[]): Act {
     look: (ctx) =>
       everyLook(targets, async (target) => {
         if (kept.has(target)) return { done: false, seen: `${target} still had its state when it was started again` };
+        // Another fault has ended the node during its download, so it no longer counts the blocks from the genesis on.
+        const node = ctx.cluster.node(target);
+        if (ctx.cluster.hasState && node.state === "running" && node.start > (starts.get(target) ?? node.start) + 1) {
+          return { done: true, value: `${target} started with an empty disk` };
+        }
         return lookForFreshChain(ctx, target, before.get(target) ?? null);
       }),
     affected: () => targets,

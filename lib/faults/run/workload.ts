@@ -7,10 +7,12 @@ import { spanMs } from "../checks/figures.ts";
 import { missingFor, whyNoChange, whyUnfit } from "../fit.ts";
 import { chaosIn, type ForeseenFault, optionalRounds, tooLate } from "../foresee.ts";
 import { kindOf } from "../kinds.ts";
+import { awaitedBy } from "../moments.ts";
 import type { ChaosOptions } from "../options.ts";
 import { hitsServices } from "../services.ts";
 import { FaultRun } from "./fault-run.ts";
 import { linkBookOf } from "./links.ts";
+import { awaitMoment } from "./moments.ts";
 
 type Successor = (fault: ForeseenFault) => ForeseenFault | undefined;
 
@@ -64,9 +66,11 @@ export class ChaosWorkload implements Workload {
   }
 
   async #runOne(ctx: RunContext, foreseen: ForeseenFault): Promise<void> {
+    // Faults that are due at the same time must see each other, so one without a moment doesn't wait even for a turn.
+    const missed = foreseen.skipped ?? (awaitedBy(foreseen.options) && (await this.#missedMoment(ctx, foreseen)));
     const leader = foreseen.targets.length > 0 ? null : await newestLeader(ctx);
     const planned = leader === null ? foreseen : { ...foreseen, targets: [leader] };
-    const why = foreseen.skipped ?? this.#whyNot(ctx, planned);
+    const why = missed ?? this.#whyNot(ctx, planned);
     if (why !== null) {
       ctx.events.emit("fault.skipped", { fault: planned.fault, why });
       return;
@@ -79,6 +83,16 @@ export class ChaosWorkload implements Workload {
     );
     this.#runs.set(planned.fault, run);
     await run.run(ctx);
+  }
+
+  /** Waits for a fault's moment, until its next start is due or it no longer fits. Returns why it never came, or null. */
+  async #missedMoment(ctx: RunContext, planned: ForeseenFault): Promise<string | null> {
+    const { options, follows, targets } = planned;
+    const moment = awaitedBy(options);
+    if (!moment || follows) return null;
+    const left = ctx.driveEnds - ctx.clock.now() - spanMs(planned, ctx.plan.consensus.slotMs);
+    const timeoutMs = Math.max(0, Math.round(Math.min(left, options?.everyMs ?? options?.minDelayMs ?? left)));
+    return await awaitMoment(ctx, moment, targets, timeoutMs);
   }
 
   /** Returns the reason why this fault can't run now; null if it can. */

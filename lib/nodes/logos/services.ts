@@ -15,11 +15,14 @@ const declarationSchema = v.object({
   nonce: u64Schema,
 });
 export const DECLARATIONS = get("/mantle/sdp/declarations", v.record(hex32Schema, declarationSchema));
+const BLEND_INFO = get("/blend/info", v.nullable(v.object({ core_info: v.nullish(v.object({}), null) })));
 /** Older releases name no phase. */
 const PHASE = get("/cryptarchia/info", v.object({ phase: v.optional(v.string()) }));
 
 /** Returns the calls of a client that concern the chain's definition: its providers and its genesis. */
-export function definitionCalls(caller: Caller): Pick<NodeClient, "declarations" | "awaitsGenesis" | "startPhase"> {
+export function definitionCalls(
+  caller: Caller,
+): Pick<NodeClient, "declarations" | "isBlendCore" | "awaitsGenesis" | "startPhase"> {
   return {
     async declarations(options) {
       const found = Object.entries(await caller.call(DECLARATIONS, {}, options));
@@ -38,6 +41,8 @@ export function definitionCalls(caller: Caller): Pick<NodeClient, "declarations"
       );
       return all.sort((a, b) => (a.id < b.id ? -1 : 1));
     },
+
+    isBlendCore: async (options) => Boolean((await caller.call(BLEND_INFO, {}, options))?.core_info),
 
     async awaitsGenesis(options) {
       const { phase } = await caller.call(PHASE, {}, options);

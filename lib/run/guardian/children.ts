@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, existsSync, openSync } from "node:fs";
+import { appendFileSync, closeSync, existsSync, openSync } from "node:fs";
 import { systemCode } from "../../core/errors.ts";
 import { identify } from "../../host/processes/processes.ts";
 import { markVariables, type ProcessIdentity, type RunMarks } from "../../host/processes/run-marks.ts";
@@ -33,6 +33,7 @@ export class Children {
   async spawn(spec: SpawnSpec, onStart: (identity: ProcessIdentity) => void): Promise<void> {
     const { runId, runner } = this.#marks;
     const log = openSync(spec.logFile, "a");
+    const output = spec.pipesLog ? "pipe" : log;
     try {
       const started = spawn(spec.command, spec.args, {
         cwd: spec.cwd,
@@ -42,7 +43,7 @@ export class Children {
         },
         // Use a separate session, so that Ctrl-C in the terminal doesn't reach the child.
         detached: true,
-        stdio: [spec.takesInput ? "pipe" : "ignore", log, log],
+        stdio: [spec.takesInput ? "pipe" : "ignore", output, output],
       });
       // A program may close its input or exit at any time, which must not end the guardian.
       started.stdin?.on("error", () => undefined);
@@ -50,10 +51,17 @@ export class Children {
       if (pid === undefined) throw await spawnFailure(started, spec);
       const child = { name: spec.name, pid, process: started };
       this.#living.set(pid, child);
-      started.once("exit", (code, signal) => {
-        this.#living.delete(pid);
-        // End the whole group, as for a container: remaining workers would hold the ports that the next start needs.
+      for (const pipe of [started.stdout, started.stderr])
+        pipe?.on("data", (text: Buffer) => append(spec.logFile, text));
+      // End the whole group, as for a container: remaining workers would hold the ports that the next start needs.
+      started.once("exit", () => {
         signalGroup(pid, "SIGKILL");
+        // A worker in a session of its own could keep the pipes open for ever.
+        if (spec.pipesLog)
+          setTimeout(() => [started.stdout, started.stderr].map((pipe) => pipe?.destroy()), DRAIN_MS).unref();
+      });
+      started.once(endOf(started), (code: number | null, signal: string | null) => {
+        this.#living.delete(pid);
         this.#onExit(child, code, signal);
       });
       // If it has already ended, its start time is unknown.
@@ -90,7 +98,24 @@ export class Children {
 
   /** Resolves when every child has ended and `onExit` was called for it. */
   async reaped(): Promise<void> {
-    await Promise.all(this.living().map((child) => once(child.process, "exit")));
+    await Promise.all(this.living().map((child) => once(child.process, endOf(child.process))));
+  }
+}
+
+/** The time in which the pipes of a child that has ended are read to their end, in ms. */
+const DRAIN_MS = 1_000;
+
+/** A child whose log is piped has ended once its last lines are in the log, because they may say why. */
+function endOf({ stdout }: ChildProcess): "close" | "exit" {
+  return stdout ? "close" : "exit";
+}
+
+/** A log that can't be written loses the lines, as it would if the child wrote it. */
+function append(file: string, text: Buffer): void {
+  try {
+    appendFileSync(file, text);
+  } catch (error) {
+    if (systemCode(error) === undefined) throw error;
   }
 }
 

@@ -1,0 +1,140 @@
+/** Rules for Blend: its members are those of the ledger, and providers prove their activity. */
+
+import { CodedError } from "../../core/errors.ts";
+import { pause } from "../../core/wait.ts";
+import { awayTimes, overlap } from "../../evidence/folds/away.ts";
+import { linkFaults } from "../../evidence/folds/stake-alive.ts";
+import { counted, names } from "../../evidence/text.ts";
+import { type BlendSettings, epochSlots, providersOf } from "../../model/chain-definition.ts";
+import type { RunningNode } from "../../model/cluster.ts";
+import type { EventOf } from "../../model/events.ts";
+import type { RunContext } from "../../model/run-context.ts";
+import type { Finding } from "../../model/verdict.ts";
+import { breach, type Facts } from "./facts.ts";
+
+type Sample = EventOf<"blend.seen">;
+type Standing = Sample["providers"][number];
+
+const LOOKS_PER_EPOCH = 6;
+const LONGEST_PAUSE_MS = 30_000;
+const CALL_TIMEOUT_MS = 2_000;
+/** Blend takes its members for an epoch from the ledger of two epochs before. */
+const DELAY_EPOCHS = 2;
+/** A node that has just gone online, or entered an epoch, gets this long to take up its role. In ms. */
+const CHANGE_MS = 10_000;
+/** A provider's proof counts only if it wins a draw, so one epoch without any means nothing. */
+const PROVIDER_EPOCHS = 6;
+
+/** Asks all nodes for their role in Blend and for the ledger's providers, a few times in each epoch. */
+export async function observeBlend(ctx: RunContext): Promise<void> {
+  const { clock, cluster, plan, signal } = ctx;
+  if (!plan.chain?.blend) return;
+  const pauseMs = Math.min(LONGEST_PAUSE_MS, (epochSlots(plan) * plan.consensus.slotMs) / LOOKS_PER_EPOCH);
+  while (!signal.aborted) {
+    await Promise.all(cluster.running().map((node) => look(ctx, node)));
+    await pause(clock, pauseMs, signal);
+  }
+}
+
+async function look({ events, nodeKind, plan, signal }: RunContext, { client, planned, start }: RunningNode) {
+  if (!client.isBlendCore || !client.declarations || !nodeKind.identityOf) return;
+  const owners = new Map(plan.topology.nodes.map(({ name }) => [nodeKind.identityOf?.(name).keys.blendSigning, name]));
+  const call = { timeoutMs: CALL_TIMEOUT_MS, signal };
+  try {
+    const { slot } = await client.info(call);
+    const providers = (await client.declarations(call)).map(({ providerId, ...one }) => ({
+      provider: owners.get(providerId) ?? providerId,
+      created: one.createdEpoch,
+      active: one.activeEpoch,
+      withdrawn: one.withdrawnEpoch,
+      nonce: one.nonce,
+    }));
+    const isCore = await client.isBlendCore(call);
+    events.emit("blend.seen", { node: planned.name, start, slot, isCore, providers });
+  } catch (thrown) {
+    // Faults make nodes unreachable, and Blend answers only once a node is online.
+    if (!(thrown instanceof CodedError) && !signal.aborted) throw thrown;
+  }
+}
+
+function epochsOf({ plan, slots }: Facts) {
+  const length = epochSlots(plan);
+  const lengthMs = length * slots.slotMs;
+  const at = (t: number) => Math.floor((t - slots.chainStart) / lengthMs);
+  return {
+    at,
+    start: (epoch: number) => slots.chainStart + epoch * lengthMs,
+    ofTip: (slot: number) => Math.floor(slot / length),
+  };
+}
+
+/** A node works as a core node of Blend exactly in the epochs for which its own ledger makes it a member. */
+export function* membersMatchLedger(facts: Facts): Iterable<Finding> {
+  const blend = facts.plan.chain?.blend;
+  if (!blend || !facts.protocol.isPlanned) return;
+  const epochs = epochsOf(facts);
+  for (const life of facts.lives.filter(({ isAltered }) => !isAltered)) {
+    const own = facts.all("blend.seen").filter(({ node }) => node === life.node);
+    const isSettled = ({ t, slot, start }: Sample) =>
+      start === life.start &&
+      epochs.ofTip(slot) === epochs.at(t) &&
+      t - Math.max(life.online?.t ?? t, epochs.start(epochs.at(t))) >= CHANGE_MS;
+    for (const [epoch, samples] of Map.groupBy(own.filter(isSettled), ({ t }) => epochs.at(t))) {
+      const [first, second] = samples;
+      if (!first || !second || samples.some(({ isCore }) => isCore !== first.isCore)) continue;
+      const earlier = own.findLast(({ slot }) => epochs.ofTip(slot) <= epoch - DELAY_EPOCHS);
+      const { surely, perhaps } = membersIn(
+        epoch,
+        earlier?.providers ?? ofGenesis(facts, first),
+        first.providers,
+        blend,
+      );
+      const makesCore = (members: readonly string[]) =>
+        members.includes(life.node) && members.length >= blend.minProviders;
+      if (first.isCore ? makesCore(perhaps) : !makesCore(surely)) continue;
+      const members = first.isCore ? perhaps : surely;
+      const did = `${first.isCore ? "worked" : "didn't work"} as a core node of Blend in epoch ${epoch}, but its ledger has ${members.length === 0 ? "no member" : `the members ${names(members)}`}`;
+      yield breach("blend-role-off-ledger", first, did, { epoch, isCore: first.isCore });
+    }
+  }
+}
+
+/** Returns the standing that the genesis gave its providers. */
+function ofGenesis({ plan }: Facts, { providers }: Sample): readonly Standing[] {
+  const declared = providers.filter(({ provider }) => providersOf(plan).includes(provider));
+  return declared.map((one) => ({ ...one, active: DELAY_EPOCHS }));
+}
+
+/** The moment of the ledger from which Blend took its members lies between two looks, so there are two bounds. */
+function membersIn(epoch: number, earlier: readonly Standing[], now: readonly Standing[], blend: BlendSettings) {
+  const active = (all: readonly Standing[]) =>
+    all
+      .filter(({ active, withdrawn }) => active + blend.inactivityEpochs >= epoch && (withdrawn ?? Infinity) > epoch)
+      .map(({ provider }) => provider);
+  const perhaps = active(now);
+  return { perhaps, surely: active(earlier).filter((provider) => perhaps.includes(provider)) };
+}
+
+/** Providers that serve in calm epochs get proofs of their activity into the chain. Otherwise they all lapse. */
+export function* providersStayActive(facts: Facts): Iterable<Finding> {
+  const samples = facts.all("blend.seen");
+  const last = samples.at(-1);
+  if (!last || !facts.protocol.isPlanned) return;
+  const epochs = epochsOf(facts);
+  const away = awayTimes(facts.events, facts.plan.topology.nodes, last.seq);
+  const cuts = linkFaults(facts.events, last.seq);
+  // The proof for an epoch is sent in the next one.
+  const isCalm = (epoch: number) => {
+    const span = { from: epochs.start(epoch), to: epochs.start(epoch + 2) };
+    return span.to <= last.t && ![...cuts, ...[...away.values()].flat()].some((one) => overlap(one, span));
+  };
+  const served = new Map(
+    samples.flatMap(({ node, t, isCore }) => (isCore ? [[`${node} ${epochs.at(t)}`, epochs.at(t)] as const] : [])),
+  );
+  const chances = [...served.values()].filter(isCalm).length;
+  // A withdrawal raises the nonce by one too.
+  const hasProved = ({ nonce, withdrawn }: Standing) => nonce > (withdrawn === null ? 0 : 1);
+  if (chances < PROVIDER_EPOCHS || samples.some(({ providers }) => providers.some(hasProved))) return;
+  const text = `no provider of Blend got a proof of its activity into the chain, although they served ${counted(chances, "calm epoch")} in all`;
+  yield { kind: "providers-never-active", text, atMs: last.t, fields: { chances } };
+}

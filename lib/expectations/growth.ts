@@ -1,0 +1,168 @@
+import * as v from "valibot";
+import { findWindow } from "../evidence/folds/window.ts";
+import { counted } from "../evidence/text.ts";
+import type { RunEvent } from "../model/events.ts";
+import { wholeFromOne } from "../model/plan.ts";
+import { runsIn } from "../model/traits.ts";
+import type { Finding } from "../model/verdict.ts";
+import { notNegative } from "../plan/bounds.ts";
+import type { BuiltInExpectation } from "./built-in.ts";
+import { undecided } from "./findings.ts";
+import { recordUsage } from "./poll-nodes.ts";
+import { judgeViolations } from "./violations.ts";
+
+const KIB = 1_024;
+const MIB = KIB * KIB;
+const SAMPLE_MS = 5_000;
+/** A node's blocks are split into this many parts. The first one is its warm-up, and isn't judged. */
+const PARTS = 5;
+/** Growth speeds up if each part adds this many times what the one before it added. */
+const FASTER = 1.2;
+
+const schema = v.strictObject({
+  /** A node is judged if one of its processes has followed this many blocks. */
+  minBlocks: v.optional(v.pipe(wholeFromOne, v.minValue(4 * PARTS)), 300),
+  /** The memory that a node may go on gaining with each block. */
+  maxMemoryKiBPerBlock: v.optional(notNegative, 64),
+  /** The disk space that it may go on gaining with each block; null means any, as long as the gain doesn't rise. */
+  maxDiskKiBPerBlock: v.optional(v.nullable(notNegative), null),
+  /** Growth up to this much in all never fails. Caches and a database's buffers take that long to fill. */
+  slackMiB: v.optional(notNegative, 64),
+});
+type Options = v.InferOutput<typeof schema>;
+
+const MEASURES = [
+  { name: "memory", field: "privateBytes", limit: "maxMemoryKiBPerBlock", figure: "memoryKiBPerBlock" },
+  { name: "disk", field: "diskBytes", limit: "maxDiskKiBPerBlock", figure: "diskKiBPerBlock" },
+] as const;
+type Measure = (typeof MEASURES)[number];
+
+interface Sample {
+  readonly t: number;
+  readonly height: number;
+  readonly privateBytes: number;
+  readonly diskBytes?: number | undefined;
+}
+
+/** How one measure of one process grew. */
+interface Trend {
+  readonly node: string;
+  readonly measure: Measure;
+  readonly blocks: number;
+  readonly atMs: number;
+  /** The gain from each part to the next, in KiB per block. */
+  readonly gains: readonly number[];
+  readonly totalMiB: number;
+}
+
+/** Expects that the memory of nodes levels off, and that neither memory nor disk grows faster as the chain gets longer. */
+export const growth: BuiltInExpectation<typeof schema> = {
+  kind: "growth",
+  options: schema,
+  comes: "on-request",
+  hasKnownFaults: true,
+  isReplaceable: true,
+  needsChain: true,
+  dependsOnPace: false,
+  figures: () => ["blocks", ...MEASURES.map(({ figure }) => figure)],
+  kindsOfFinding: ({ violations = [] }) => [...new Set(violations.map(({ kind }) => kind))],
+  describe: ({ minBlocks, maxMemoryKiBPerBlock }) => [
+    `over ${minBlocks} blocks or more, memory levels off at ${maxMemoryKiBPerBlock} KiB per block, and disk use per block doesn't rise`,
+  ],
+
+  object({ minBlocks }, plan, { blockIntervalMs }) {
+    if (runsIn(plan.deployer, "virtual time")) {
+      const message = "growth measures processes, but simulated nodes have none";
+      return [{ code: "NR-PLAN-CAPABILITY", path: "", message, hint: "Use another backend, or remove it." }];
+    }
+    const neededS = Math.ceil((minBlocks * blockIntervalMs) / 1_000);
+    if (plan.durationMs >= 1_000 * neededS) return [];
+    const message = `growth needs ${minBlocks} blocks, but the drive has about ${Math.floor(plan.durationMs / blockIntervalMs)}`;
+    return [
+      {
+        code: "NR-PLAN-IMPOSSIBLE",
+        path: "",
+        message,
+        hint: `Use --duration ${neededS}s or more, or lower minBlocks.`,
+      },
+    ];
+  },
+
+  whyNotAttached: ({ hasProcesses }) =>
+    hasProcesses
+      ? null
+      : "measures the nodes' processes, which needs a network deployed by a local run on this machine",
+
+  observe: (ctx) => recordUsage(ctx, Math.min(SAMPLE_MS, 2 * ctx.plan.consensus.slotMs)),
+
+  judge(evidence, options) {
+    const search = findWindow(evidence.events);
+    if ("missing" in search) return undecided(search.missing);
+    const lives = samplesByLife(evidence.events);
+    if (lives.length === 0) return undecided("the backend doesn't report the nodes' resource use");
+    const longest = Math.max(...lives.map(({ samples }) => blocksIn(samples)));
+    const trends = lives
+      .filter(({ samples }) => blocksIn(samples) >= options.minBlocks)
+      .flatMap(({ node, samples }) => MEASURES.flatMap((measure) => trendOf(node, samples, measure) ?? []));
+    if (trends.length === 0) {
+      return undecided(`no process was measured over ${options.minBlocks} blocks; the longest saw ${longest}`);
+    }
+    const latest = MEASURES.flatMap((measure) => {
+      const gains = trends.flatMap((trend) => (trend.measure === measure ? trend.gains.slice(-1) : []));
+      return gains.length === 0 ? [] : [{ ...measure, gain: Number(Math.max(...gains).toFixed(1)) }];
+    });
+    const nodes = counted(new Set(trends.map(({ node }) => node)).size, "node");
+    const gains = latest.map(({ name, gain }) => `${gain} KiB of ${name}`).join(" and ");
+    return judgeViolations(evidence, {
+      facts: `${nodes} followed up to ${longest} blocks, and at last gained at most ${gains} per block`,
+      figures: { blocks: longest, ...Object.fromEntries(latest.map(({ figure, gain }) => [figure, gain])) },
+      violations: trends.flatMap((trend) => findingOf(trend, options) ?? []),
+    });
+  },
+};
+
+/** Returns the samples of each process since it went online, with the node's height at the time. */
+function samplesByLife(events: readonly RunEvent[]): readonly { node: string; samples: readonly Sample[] }[] {
+  const heights = new Map<string, number>();
+  const samples: (Sample & { node: string; start: number })[] = [];
+  for (const event of events) {
+    if (event.type === "node.started") heights.delete(event.node);
+    if (event.type === "chain.view") heights.set(event.node, event.height);
+    const height = event.type === "node.usage" ? heights.get(event.node) : undefined;
+    if (event.type === "node.usage" && height !== undefined) samples.push({ ...event, height });
+  }
+  const lives = Map.groupBy(samples, ({ node, start }) => `${node} ${start}`);
+  return [...lives.values()].flatMap((own) => (own[0] ? [{ node: own[0].node, samples: own }] : []));
+}
+
+function blocksIn(samples: readonly Sample[]): number {
+  return (samples.at(-1)?.height ?? 0) - (samples[0]?.height ?? 0);
+}
+
+/** Compares the least use in each part, because garbage and a database's journal come and go on top of that. */
+function trendOf(node: string, samples: readonly Sample[], measure: Measure): Trend | null {
+  const blocks = blocksIn(samples);
+  const from = samples[0]?.height ?? 0;
+  const floors = Array.from({ length: PARTS }, () => Infinity);
+  for (const { height, [measure.field]: bytes = Infinity } of samples) {
+    const part = Math.max(0, Math.min(PARTS - 1, Math.floor((PARTS * (height - from)) / blocks)));
+    floors[part] = Math.min(floors[part] ?? Infinity, bytes);
+  }
+  const judged = floors.slice(1);
+  if (judged.includes(Infinity)) return null;
+  const steps = judged.slice(1).map((bytes, i) => bytes - (judged[i] ?? 0));
+  const gains = steps.map((bytes) => bytes / KIB / (blocks / PARTS));
+  const totalMiB = steps.reduce((sum, bytes) => sum + bytes, 0) / MIB;
+  return { node, measure, blocks, atMs: samples.at(-1)?.t ?? 0, gains, totalMiB };
+}
+
+function findingOf({ node, measure, blocks, atMs, gains, totalMiB }: Trend, options: Options): Finding | null {
+  if (totalMiB <= options.slackMiB) return null;
+  const limit = options[measure.limit] ?? Infinity;
+  const speedsUp = gains.every((gain, i) => gain > FASTER * (gains[i - 1] ?? 0));
+  if (!speedsUp && !gains.every((gain) => gain > limit)) return null;
+  const how = speedsUp ? "faster and faster" : `without levelling off at ${limit} KiB per block`;
+  const text = `the ${measure.name} of ${node} grew ${how}: by ${gains.map((gain) => gain.toFixed(0)).join(", then ")} KiB per block, over ${blocks} blocks`;
+  const kind = `${measure.name}-${speedsUp ? "grows-faster" : "keeps-growing"}`;
+  return { kind, text, node, atMs, fields: { blocks, kiBPerBlock: Math.round(gains.at(-1) ?? 0) } };
+}
