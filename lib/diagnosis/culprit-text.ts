@@ -42,6 +42,7 @@ const EFFECTS: Readonly<Record<Harm["effect"], (nodes: string, was: string) => s
   joining: (nodes, was) => `while ${nodes} ${was} joining`,
   paused: (nodes, was) => `while ${nodes} ${was} paused`,
   clock: (nodes) => `while ${nodes} had a wrong clock`,
+  role: () => "while the providers of Blend changed",
   cut: (nodes, was) => `while ${nodes} ${was} cut off`,
   loss: (nodes) => `while ${nodes} lost messages`,
   delay: (nodes) => `while ${nodes} had slow links`,

@@ -218,6 +218,12 @@ const ROWS: Readonly<Record<string, Row>> = {
     inconclusive: { run: runs.healthy, says: /the backend doesn't report the nodes' resource use/ },
     tighter: { set: "maxResidentMiB", value: "1", to: "failed" },
   },
+  growth: {
+    passes: { run: runs.growing, says: /gained at most \d+(?:\.\d)? KiB of memory per block/ },
+    fails: { run: runs.growing, options: { maxMemoryKiBPerBlock: 1 }, says: /^the memory of (validator-0) grew/ },
+    inconclusive: { run: runs.healthy, says: /the backend doesn't report the nodes' resource use/ },
+    tighter: { set: "maxMemoryKiBPerBlock", value: "1", to: "failed" },
+  },
   sometimes: {
     passes: { run: runs.healthy, says: /waiting: / },
     fails: PROBES,

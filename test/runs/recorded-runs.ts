@@ -310,3 +310,18 @@ export const measured = once(async () => {
   const { t } = must(events.at(-1), "an event");
   return { plan, events: [...events, { v: 1, seq: events.length, t, type: "run.verdict", verdict, why }] };
 });
+
+/** A simulated run with added measurements, by which one node gains 10 KiB with each block. */
+export const growing = once(async () => {
+  const written = scenario("growing").topologyWith((t) => t.validators(2)).withRunDuration("60s");
+  const { plan, events } = await simulate(written.build(), { seed: "growing", memo });
+  const measured = events.flatMap((event): RunEvent[] => {
+    if (event.type !== "chain.view" || event.node !== "validator-0") return [event];
+    const { t, node, height } = event;
+    const bytes = { residentBytes: height * 10_240, privateBytes: height * 10_240 };
+    return [event, { v: 1, seq: 0, t, type: "node.usage", node, start: 1, cpuSeconds: 1, ...bytes }];
+  });
+  const options = { minBlocks: 20, maxMemoryKiBPerBlock: 64, maxDiskKiBPerBlock: null, slackMiB: 0 };
+  const expectations = [...plan.expectations, { kind: "growth", name: "growth", options, custom: false }];
+  return { plan: { ...plan, deployer: "local", expectations }, events: measured.map((event, seq) => ({ ...event, seq })) };
+});

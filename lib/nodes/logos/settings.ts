@@ -12,7 +12,7 @@ import { downloadConfig } from "./peering.ts";
 
 export const LOGOS_SETTINGS: VariedSettings = {
   initialDownload: [true],
-  bootstrapPeriodMs: [10_000, 30_000, 75_000, 130_000],
+  bootstrapPeriodMs: [20_000, 75_000, 130_000],
   offlineGraceMs: [5_000, 15_000],
   peerSearchMs: [5_000, 60_000],
   timeRequestMs: [5_000],

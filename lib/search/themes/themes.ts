@@ -1,9 +1,24 @@
 import { badLinks, badTime, messages, newcomers, partitions, restarts, transfers } from "./basic.ts";
+import {
+  badDisks,
+  badMoments,
+  bootstrap,
+  initialDownload,
+  longAbsence,
+  providers,
+  troubledDownload,
+} from "./operations.ts";
+import { blend, longChain, oddGenesis, otherSettings, shortEpochs } from "./settings.ts";
 import type { Theme } from "./theme.ts";
 
 /** All themes, in the order in which they add themselves to a trial. `theme.ts` says how to add one. */
 export const THEMES: readonly Theme[] = [
   // Settings of the chain and the nodes come first, because rates and times depend on them.
+  shortEpochs,
+  blend,
+  oddGenesis,
+  otherSettings,
+  longChain,
 
   // Traffic.
   transfers,
@@ -15,4 +30,11 @@ export const THEMES: readonly Theme[] = [
   partitions,
   badLinks,
   badTime,
+  badDisks,
+  providers,
+  initialDownload,
+  bootstrap,
+  longAbsence,
+  troubledDownload,
+  badMoments,
 ];

@@ -55,6 +55,13 @@ const FAULTS: readonly {
     make: (c) => c.wipe(held),
     idle: { "nothing happens": idle("stop", "wipe", "start"), "only the deletion fails": idle("wipe") },
   },
+  { what: "full disk", make: (c) => c.diskFull(held), idle: { "the disk has room": idle("disk-full") } },
+  {
+    what: "power cut",
+    make: (c) => c.powerCut(held),
+    idle: { "no write is lost": idle("disk-volatile"), "the disk isn't put back": idle("disk-sound") },
+    seconds: 30,
+  },
   {
     what: "join",
     make: (c) => c.join({ at, targets: "validator-3" }),

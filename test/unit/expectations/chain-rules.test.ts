@@ -57,6 +57,16 @@ test("a restart must keep blocks and finality, unless the disk was wiped", () =>
   assert.deepEqual(lost(true), []);
 });
 
+test("a power cut may take only the blocks that came after it began", () => {
+  const left = (height: number) => {
+    const run = grown(begun(), [1, 2, 3]).at(7_000, "node.disk", { node, condition: "volatile" });
+    restarted(grown(run, [4, 5], 4), 11_000, () => run.at(11_000, "node.disk", { node, condition: "sound" }));
+    return kinds(view(run, 11_300, height, height - 2));
+  };
+  assert.deepEqual(left(3), []);
+  assert.deepEqual(left(2), ["final-block-fell-back", "height-fell-over-restart"]);
+});
+
 test("a node that stores in the background may lose the blocks of its last running seconds", () => {
   const after = (endsAt: number, pauses: boolean) => {
     const run = grown(begun({ storesWithinMs: 2_000 }), [1, 2, 3, 4]);

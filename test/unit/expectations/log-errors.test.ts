@@ -111,6 +111,16 @@ test("a panic is excused only in the start that a step expected to fail", async 
   assert.equal((await judge([[], [panic(7)]], { before })).outcome, "failed");
 });
 
+test("a full disk excuses the panic that it causes, but no earlier one", async () => {
+  const before = (recording: Recording) =>
+    recording
+      .at(6_500, "node.disk", { node: "validator-0", condition: "full" })
+      .at(8_000, "node.ended", { node: "validator-0", start: 1, expected: true, why: "", allowed: true });
+  assert.equal((await judge([[panic(7)]], { before })).outcome, "passed");
+  assert.equal((await judge([[panic(6)]], { before })).outcome, "failed");
+  assert.equal((await judge([[panic(6), panic(7)]], { before })).outcome, "failed");
+});
+
 test("an attached run ignores what was logged before it began", async () => {
   const old = [panic(-60), "thread 'main' panicked at src/a.rs:1:2:", "overflow", line(-50, "disk full")];
   const { summary } = await judge([[...old, line(1, "on", "INFO")]], { isAttached: true });

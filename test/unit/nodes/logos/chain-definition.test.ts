@@ -8,6 +8,8 @@ import { dialectsOf } from "../../../../lib/nodes/logos/dialect.ts";
 import { filesOf } from "../../../../lib/nodes/logos/files.ts";
 import { createLogosKind } from "../../../../lib/nodes/logos/kind.ts";
 import { miningObjections } from "../../../../lib/nodes/logos/mining.ts";
+import { returnConfig, timersConfig } from "../../../../lib/nodes/logos/settings.ts";
+import { all } from "../../../../lib/faults/targets.ts";
 import { chainEntries } from "../../../../lib/plan/describe/chain.ts";
 import { RefusedPlan } from "../../../../lib/plan/problem.ts";
 import type { ChainOptions } from "../../../../lib/scenario/chain.ts";
@@ -143,19 +145,20 @@ test("embedded nodes refuse each setting that they lack by its name", async () =
   ]);
 });
 
-test("plan warns that Blend goes around the relays of a partition", () => {
-  const warns = (options: ChainOptions, fault: "partition" | "clockOffset") => {
+test("plan warns that Blend goes around the relays of pods", () => {
+  const warns = (options: ChainOptions, fault: "delay" | "clockOffset", backend = "k8s") => {
     const network = scenario("cut").topologyWith((t) => t.networkFull().validators(3));
     const plan = network
       .chainWith(options)
       .allowFaults(fault)
       .steps(async () => {})
       .build();
-    return warningsForRealNodes(plan).some((warning) => warning.includes("Blend's connections go around"));
+    return warningsForRealNodes(plan, backend).some((warning) => warning.includes("Blend's connections go around"));
   };
-  assert.equal(warns({ blend: {} }, "partition"), true);
+  assert.equal(warns({ blend: {} }, "delay"), true);
+  assert.equal(warns({ blend: {} }, "delay", "local"), false);
   assert.equal(warns({ blend: {} }, "clockOffset"), false);
-  assert.equal(warns({}, "partition"), false);
+  assert.equal(warns({}, "delay"), false);
 });
 
 test("the settings of mining reach the deployment file, and an older release is refused", () => {
@@ -169,4 +172,47 @@ test("the settings of mining reach the deployment file, and an older release is 
   });
   const [objection] = miningObjections(planned(options), must(dialectsOf("0.2.2")?.[0], "a dialect"), "0.2.2");
   assert.equal(objection?.message, "chainWith sets mining, but 0.2.2 can't mine rewards");
+});
+
+test("an operator's settings reach the files, and those of a later start only that one", () => {
+  const options = { uncleWindow: 12, learningRate: 1, bootstrapPeriod: "90s", offlineGrace: "10s", initialDownload: true } as const;
+  const { cryptarchia } = filesFor({ settings: options }).deployment;
+  assert.deepEqual([cryptarchia.uncle_reference_window_in_block, cryptarchia.learning_rate], [12, 1]);
+  const settings = must(planned({ settings: options }).chain?.settings, "the settings");
+  const dialect = must(dialectsOf("0.0.0")?.[0], "the dialect");
+  const offline = { grace_period: "10.000000000", state_recording_interval: "1.000000000" };
+  assert.deepEqual(timersConfig(settings, dialect), { cryptarchia: { service: { bootstrap: { offline_grace_period: offline } } } });
+  assert.deepEqual(returnConfig(settings, dialect, ["peer"]), {
+    cryptarchia: {
+      service: { bootstrap: { prolonged_bootstrap_period: "90.000000000" } },
+      network: { bootstrap: { ibd: { peers: ["peer"], tips_fetch_max_attempts: 3_600 } } },
+    },
+  });
+  assert.equal(returnConfig({}, dialect, ["peer"]), undefined);
+});
+
+test("plan warns outside the safe ranges, and names the limit", () => {
+  const unsafe = (plan: ReturnType<typeof written>) => warningsForRealNodes(plan).filter((text) => text.includes("is safe for"));
+  const shallow = scenario("shallow").topologyWith((t) => t.validators(1).securityParam(3).activeSlotCoeff(0.9));
+  assert.match(unsafe(shallow.withRunDuration("3m").build()).join(), /^securityParam is 3, but at least 4 is safe .* panics/);
+  assert.match(unsafe(written({ genesisAgo: "1h" })).join(), /^genesisAgo is 1h, but at most/);
+  assert.match(unsafe(written({ settings: { peerSearch: "5m" } })).join(), /^peerSearch is 5m, but at most/);
+  assert.deepEqual(unsafe(written({ genesisAgo: "1m", settings: { peerSearch: "60s" } })), []);
+});
+
+test("settings that can't work are refused", async () => {
+  const said = async (work: () => unknown) => (await refusals(work)).join();
+  assert.match(await said(() => planned({ settings: { bootstrapPeriod: "1500ms" } })), /whole seconds/);
+  assert.match(await said(() => planned({ genesisIn: "5s", genesisAgo: "5s" })), /so does genesisIn/);
+  const embedded = () => simulate(written({ settings: { initialDownload: true } }), { seed: "1" });
+  assert.match(await said(embedded), /reference nodes have no such setting/);
+  for (const fault of ["kill", "diskFull", "powerCut"] as const) {
+    const stopped = scenario("all")
+      .topologyWith((t) => t.networkFull().validators(3))
+      .chainWith({ settings: { initialDownload: true } })
+      .enableNodeControl()
+      .chaosWith((chaos) => chaos.maxUnavailable(3)[fault]({ at: "10s", targets: all() }))
+      .withRunDuration("5m");
+    assert.match(await said(() => plannedForRealNodes(stopped.build())), /of all nodes at once would stop the chain/);
+  }
 });

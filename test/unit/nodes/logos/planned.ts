@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { createKubernetesDeployer } from "../../../../lib/deployers/kubernetes/kubernetes.ts";
 import { createLocalDeployer } from "../../../../lib/deployers/local/local.ts";
 import type { Plan } from "../../../../lib/model/plan.ts";
 import { createLogosKind } from "../../../../lib/nodes/logos/kind.ts";
@@ -8,13 +9,14 @@ import { setupNode } from "../../../../lib/tasks/node/setup-node.ts";
 import { registryOf } from "../../../support/simulate.ts";
 
 const kind = createLogosKind({});
-const builtIn = registryOf([createLocalDeployer({ openTransport: () => assert.fail("nothing is started") })]);
+const options = { env: {}, openTransport: () => assert.fail("nothing is started") };
+const builtIn = registryOf([createLocalDeployer(options), createKubernetesDeployer(options)]);
 const tasks = new Map([[setupNode.name, setupNode]]);
 const registry = { ...builtIn, tasks, nodeKinds: new Map([...builtIn.nodeKinds, [kind.name, kind]]) };
 
 /** Returns `message | hint` of each warning about a run of real nodes. */
-export function warningsForRealNodes(written: WrittenPlan): string[] {
-  const { warnings } = resolve(written, { drawnSeed: "1", nodeKind: kind.name }, registry);
+export function warningsForRealNodes(written: WrittenPlan, deployer = "local"): string[] {
+  const { warnings } = resolve(written, { drawnSeed: "1", nodeKind: kind.name, deployer }, registry);
   return warnings.map(({ message, hint }) => `${message} | ${hint}`);
 }
 

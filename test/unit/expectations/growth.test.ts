@@ -1,0 +1,47 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { growth } from "../../../lib/expectations/growth.ts";
+import { scenario } from "../../../lib/scenario/scenario.ts";
+import { optionsOf, planOf, Recording } from "../../support/recording.ts";
+import { plannedForRealNodes } from "../nodes/logos/planned.ts";
+
+const MIB = 2 ** 20;
+const node = "validator-0";
+type Curve = (height: number) => number;
+
+/** Judges a node whose memory and disk, in MiB, follow these curves. */
+function judged(memory: Curve, disk: Curve, blocks = 400, options: object = {}) {
+  const run = new Recording(planOf({ validators: 1, executors: 0 })).boot().opened(1, 0);
+  for (let height = 1; height <= blocks; height++) {
+    const privateBytes = memory(height) * MIB;
+    const usage = { cpuSeconds: 1, residentBytes: privateBytes, privateBytes, diskBytes: disk(height) * MIB };
+    run.block(height).at(height * 2_000 + 600, "node.usage", { node, start: 1, ...usage });
+  }
+  const { outcome, summary, violations = [] } = growth.judge(run.closed(blocks, blocks).evidence(), optionsOf(growth, options));
+  return { outcome, summary, kinds: violations.map(({ kind }) => kind) };
+}
+
+const steady: Curve = (height) => height;
+
+test("a cache that fills, garbage that comes and goes, and a disk that grows steadily all pass", () => {
+  assert.equal(judged((height) => 100 + Math.min(height, 200) * 2, steady).outcome, "passed");
+  assert.equal(judged((height) => 100 + (height % 50) * 10, steady).outcome, "passed");
+});
+
+test("memory that grows with every block fails, and the finding has the gain", () => {
+  const { kinds, summary } = judged((height) => 100 + height / 2, steady);
+  assert.deepEqual(kinds, ["memory-keeps-growing"]);
+  assert.match(summary, /^the memory of validator-0 grew without levelling off at 64 KiB per block: by 51\d, then/);
+});
+
+test("a disk fails if each block costs more than the one before, or more than a given limit", () => {
+  const flat = () => 100;
+  assert.deepEqual(judged(flat, (height) => height ** 2 / 1_000).kinds, ["disk-grows-faster"]);
+  assert.deepEqual(judged(flat, steady, 400, { maxDiskKiBPerBlock: 500 }).kinds, ["disk-keeps-growing"]);
+});
+
+test("a short run decides nothing, and plan refuses a drive that is too short", () => {
+  assert.equal(judged(steady, steady, 100).outcome, "inconclusive");
+  const short = scenario("short").topologyWith((t) => t.validators(3).networkFull()).expect("growth").withRunDuration("5m");
+  assert.throws(() => plannedForRealNodes(short.build()), (thrown) => /growth needs 300 blocks/.test(JSON.stringify(thrown)));
+});
