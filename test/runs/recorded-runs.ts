@@ -313,7 +313,9 @@ export const measured = once(async () => {
 
 /** A simulated run with added measurements, by which one node gains 10 KiB with each block. */
 export const growing = once(async () => {
-  const written = scenario("growing").topologyWith((t) => t.validators(2)).withRunDuration("60s");
+  const written = scenario("growing")
+    .topologyWith((t) => t.validators(2))
+    .withRunDuration("60s");
   const { plan, events } = await simulate(written.build(), { seed: "growing", memo });
   const measured = events.flatMap((event): RunEvent[] => {
     if (event.type !== "chain.view" || event.node !== "validator-0") return [event];
@@ -323,5 +325,8 @@ export const growing = once(async () => {
   });
   const options = { minBlocks: 20, maxMemoryKiBPerBlock: 64, maxDiskKiBPerBlock: null, slackMiB: 0 };
   const expectations = [...plan.expectations, { kind: "growth", name: "growth", options, custom: false }];
-  return { plan: { ...plan, deployer: "local", expectations }, events: measured.map((event, seq) => ({ ...event, seq })) };
+  return {
+    plan: { ...plan, deployer: "local", expectations },
+    events: measured.map((event, seq) => ({ ...event, seq })),
+  };
 });

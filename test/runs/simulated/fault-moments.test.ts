@@ -50,12 +50,16 @@ test("a fault that waits for a download hits the wiped node before it has the ch
 });
 
 test("a fault whose moment never comes is skipped, and says what it waited for", async () => {
-  const events = await passed(network((c) => c.pause({ ...hit, when: "downloading" }).restart({ at: "9s", targets: "validator-2" })));
+  const events = await passed(
+    network((c) => c.pause({ ...hit, when: "downloading" }).restart({ at: "9s", targets: "validator-2" })),
+  );
   assert.match(ofType(events, "fault.skipped")[0]?.why ?? "", /the moment "downloading".*validator-1 never had/);
 });
 
 test("a kill can fall into a stop, and between a write and its messages", async () => {
-  const events = await passed(network((c) => c.kill({ ...hit, when: "stopping" }).kill({ ...hit, at: "30s", when: "writing" })));
+  const events = await passed(
+    network((c) => c.kill({ ...hit, when: "stopping" }).kill({ ...hit, at: "30s", when: "writing" })),
+  );
   const [stopping, writing] = ofType(events, "fault.effective");
   assert.match(stopping?.seen ?? "", /killed \d+ ms after the request to stop/);
   assert.match(writing?.seen ?? "", /died between a write and its messages/);
@@ -69,7 +73,9 @@ test("a node dies of a full disk without failing the run, and starts again", asy
 });
 
 test("a power cut of all nodes takes the newest blocks from the chain", async () => {
-  const events = await passed(network((c) => c.maxUnavailable(3).powerCut({ at: "20s", loses: "8s", for: "2s", targets: all() })));
+  const events = await passed(
+    network((c) => c.maxUnavailable(3).powerCut({ at: "20s", loses: "8s", for: "2s", targets: all() })),
+  );
   const { t } = must(ofType(events, "fault.ended")[0], "the end of the cut");
   const views = ofType(events, "chain.view").filter((view) => view.node === node);
   const [before, after] = [views.findLast((view) => view.t < t), views.find((view) => view.t > t)];
@@ -93,5 +99,8 @@ test("plan refuses what can never happen", async () => {
   await refused((c) => c.kill({ when: "propose" as never }), /a state of a node/);
   await refused((c) => c.declare({ at: "5s", targets: node }), /declare needs Blend/);
   await refused((c) => c.maxUnavailable(3).powerCut({ at: "5s", loses: "30s", targets: all() }), /may be final/);
-  await refused((c) => c.maxUnavailable(2).diskFull({ at: "5s", targets: [node, "validator-2"] }), /more than half must/);
+  await refused(
+    (c) => c.maxUnavailable(2).diskFull({ at: "5s", targets: [node, "validator-2"] }),
+    /more than half must/,
+  );
 });

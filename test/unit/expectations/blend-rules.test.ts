@@ -17,10 +17,20 @@ type Providers = EventData<"blend.seen">["providers"];
 /** The providers of the genesis, which prove their activity in every epoch until `provesUntil`. */
 function ledger(epoch: number, provesUntil = Infinity): Providers {
   const nonce = Math.min(epoch, provesUntil);
-  return NODES.slice(0, 2).map((provider) => ({ provider, created: 0, active: Math.max(2, nonce), withdrawn: null, nonce }));
+  return NODES.slice(0, 2).map((provider) => ({
+    provider,
+    created: 0,
+    active: Math.max(2, nonce),
+    withdrawn: null,
+    nonce,
+  }));
 }
 
-function kinds(providersIn: (epoch: number) => Providers, isCore: (node: string, epoch: number) => boolean, isCut = false) {
+function kinds(
+  providersIn: (epoch: number) => Providers,
+  isCore: (node: string, epoch: number) => boolean,
+  isCut = false,
+) {
   const run = new Recording(planOf({ validators: 3, executors: 0 }, { consensus, chain })).boot();
   run.at(100, "chain.protocol", { isPlanned: true, storesWithinMs: 0 });
   for (const node of NODES) run.at(100, "node.online", { node, start: 1 });
@@ -34,7 +44,11 @@ function kinds(providersIn: (epoch: number) => Providers, isCore: (node: string,
       run.at(slot * 2_000 + 600, "blend.seen", { node, start: 1, ...seen });
     }
   }
-  return [...new Set(chainRules.judge(run.evidence(), {}).violations?.map(({ kind, node }) => `${kind} ${node ?? ""}`.trim()))];
+  return [
+    ...new Set(
+      chainRules.judge(run.evidence(), {}).violations?.map(({ kind, node }) => `${kind} ${node ?? ""}`.trim()),
+    ),
+  ];
 }
 
 const isProvider = (node: string) => node !== "validator-2";
@@ -46,18 +60,31 @@ test("providers that prove their activity and work as core nodes keep the rules"
 test("a member that doesn't serve, and an edge node that does, are named", () => {
   const idle = kinds(ledger, (node, epoch) => isProvider(node) && !(node === "validator-1" && epoch === 3));
   assert.deepEqual(idle, ["blend-role-off-ledger validator-1"]);
-  assert.deepEqual(kinds(ledger, () => true), ["blend-role-off-ledger validator-2"]);
+  assert.deepEqual(
+    kinds(ledger, () => true),
+    ["blend-role-off-ledger validator-2"],
+  );
 });
 
 test("when a withdrawal leaves too few members, the other provider must stop serving too", () => {
-  const leaving = (epoch: number) => ledger(epoch).map((one, i) => (i === 1 && epoch >= 2 ? { ...one, withdrawn: 4 } : one));
-  assert.deepEqual(kinds(leaving, (node, epoch) => isProvider(node) && epoch < 4), []);
+  const leaving = (epoch: number) =>
+    ledger(epoch).map((one, i) => (i === 1 && epoch >= 2 ? { ...one, withdrawn: 4 } : one));
+  assert.deepEqual(
+    kinds(leaving, (node, epoch) => isProvider(node) && epoch < 4),
+    [],
+  );
   const stays = kinds(leaving, (node, epoch) => isProvider(node) && (epoch < 4 || node === "validator-0"));
   assert.deepEqual(stays, ["blend-role-off-ledger validator-0"]);
 });
 
 test("providers that never get a proof into the chain fail, unless faults disturbed them", () => {
   const untilLapse = (node: string, epoch: number) => isProvider(node) && epoch <= 4;
-  assert.deepEqual(kinds((epoch) => ledger(epoch, 0), untilLapse), ["providers-never-active"]);
-  assert.deepEqual(kinds((epoch) => ledger(epoch, 0), untilLapse, true), []);
+  assert.deepEqual(
+    kinds((epoch) => ledger(epoch, 0), untilLapse),
+    ["providers-never-active"],
+  );
+  assert.deepEqual(
+    kinds((epoch) => ledger(epoch, 0), untilLapse, true),
+    [],
+  );
 });

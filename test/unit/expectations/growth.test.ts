@@ -17,7 +17,11 @@ function judged(memory: Curve, disk: Curve, blocks = 400, options: object = {}) 
     const usage = { cpuSeconds: 1, residentBytes: privateBytes, privateBytes, diskBytes: disk(height) * MIB };
     run.block(height).at(height * 2_000 + 600, "node.usage", { node, start: 1, ...usage });
   }
-  const { outcome, summary, violations = [] } = growth.judge(run.closed(blocks, blocks).evidence(), optionsOf(growth, options));
+  const {
+    outcome,
+    summary,
+    violations = [],
+  } = growth.judge(run.closed(blocks, blocks).evidence(), optionsOf(growth, options));
   return { outcome, summary, kinds: violations.map(({ kind }) => kind) };
 }
 
@@ -42,6 +46,12 @@ test("a disk fails if each block costs more than the one before, or more than a 
 
 test("a short run decides nothing, and plan refuses a drive that is too short", () => {
   assert.equal(judged(steady, steady, 100).outcome, "inconclusive");
-  const short = scenario("short").topologyWith((t) => t.validators(3).networkFull()).expect("growth").withRunDuration("5m");
-  assert.throws(() => plannedForRealNodes(short.build()), (thrown) => /growth needs 300 blocks/.test(JSON.stringify(thrown)));
+  const short = scenario("short")
+    .topologyWith((t) => t.validators(3).networkFull())
+    .expect("growth")
+    .withRunDuration("5m");
+  assert.throws(
+    () => plannedForRealNodes(short.build()),
+    (thrown) => /growth needs 300 blocks/.test(JSON.stringify(thrown)),
+  );
 });

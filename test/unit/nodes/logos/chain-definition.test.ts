@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { parse } from "yaml";
 import { must } from "../../../../lib/core/errors.ts";
+import { all } from "../../../../lib/faults/targets.ts";
 import { lotteryOf } from "../../../../lib/model/node-kind.ts";
 import { idOfDeclaration } from "../../../../lib/nodes/logos/declarations.ts";
 import { dialectsOf } from "../../../../lib/nodes/logos/dialect.ts";
@@ -9,7 +10,6 @@ import { filesOf } from "../../../../lib/nodes/logos/files.ts";
 import { createLogosKind } from "../../../../lib/nodes/logos/kind.ts";
 import { miningObjections } from "../../../../lib/nodes/logos/mining.ts";
 import { returnConfig, timersConfig } from "../../../../lib/nodes/logos/settings.ts";
-import { all } from "../../../../lib/faults/targets.ts";
 import { chainEntries } from "../../../../lib/plan/describe/chain.ts";
 import { RefusedPlan } from "../../../../lib/plan/problem.ts";
 import type { ChainOptions } from "../../../../lib/scenario/chain.ts";
@@ -175,13 +175,21 @@ test("the settings of mining reach the deployment file, and an older release is 
 });
 
 test("an operator's settings reach the files, and those of a later start only that one", () => {
-  const options = { uncleWindow: 12, learningRate: 1, bootstrapPeriod: "90s", offlineGrace: "10s", initialDownload: true } as const;
+  const options = {
+    uncleWindow: 12,
+    learningRate: 1,
+    bootstrapPeriod: "90s",
+    offlineGrace: "10s",
+    initialDownload: true,
+  } as const;
   const { cryptarchia } = filesFor({ settings: options }).deployment;
   assert.deepEqual([cryptarchia.uncle_reference_window_in_block, cryptarchia.learning_rate], [12, 1]);
   const settings = must(planned({ settings: options }).chain?.settings, "the settings");
   const dialect = must(dialectsOf("0.0.0")?.[0], "the dialect");
   const offline = { grace_period: "10.000000000", state_recording_interval: "1.000000000" };
-  assert.deepEqual(timersConfig(settings, dialect), { cryptarchia: { service: { bootstrap: { offline_grace_period: offline } } } });
+  assert.deepEqual(timersConfig(settings, dialect), {
+    cryptarchia: { service: { bootstrap: { offline_grace_period: offline } } },
+  });
   assert.deepEqual(returnConfig(settings, dialect, ["peer"]), {
     cryptarchia: {
       service: { bootstrap: { prolonged_bootstrap_period: "90.000000000" } },
@@ -192,9 +200,13 @@ test("an operator's settings reach the files, and those of a later start only th
 });
 
 test("plan warns outside the safe ranges, and names the limit", () => {
-  const unsafe = (plan: ReturnType<typeof written>) => warningsForRealNodes(plan).filter((text) => text.includes("is safe for"));
+  const unsafe = (plan: ReturnType<typeof written>) =>
+    warningsForRealNodes(plan).filter((text) => text.includes("is safe for"));
   const shallow = scenario("shallow").topologyWith((t) => t.validators(1).securityParam(3).activeSlotCoeff(0.9));
-  assert.match(unsafe(shallow.withRunDuration("3m").build()).join(), /^securityParam is 3, but at least 4 is safe .* panics/);
+  assert.match(
+    unsafe(shallow.withRunDuration("3m").build()).join(),
+    /^securityParam is 3, but at least 4 is safe .* panics/,
+  );
   assert.match(unsafe(written({ genesisAgo: "1h" })).join(), /^genesisAgo is 1h, but at most/);
   assert.match(unsafe(written({ settings: { peerSearch: "5m" } })).join(), /^peerSearch is 5m, but at most/);
   assert.deepEqual(unsafe(written({ genesisAgo: "1m", settings: { peerSearch: "60s" } })), []);
