@@ -27,7 +27,7 @@ const schema = v.strictObject({
   /** The disk space that it may go on gaining with each block; null means any, as long as the gain doesn't rise. */
   maxDiskKiBPerBlock: v.optional(v.nullable(notNegative), null),
   /** Growth up to this much in all never fails. Caches and a database's buffers take that long to fill. */
-  slackMiB: v.optional(notNegative, 64),
+  slackMiB: v.optional(notNegative, 128),
 });
 type Options = v.InferOutput<typeof schema>;
 

@@ -126,7 +126,7 @@ export class ProcessDriver implements NodeDriver {
 
   async usage(): Promise<ProcessUsage | null> {
     const process = this.#process;
-    const usage = process && lookAt(process) ? await processUsage(process.pid) : null;
+    const usage = process && lookAt(process) ? processUsage(process.pid) : null;
     return usage && { ...usage, ...(await this.#diskUsage()) };
   }
 

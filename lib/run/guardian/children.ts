@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { appendFileSync, closeSync, existsSync, openSync } from "node:fs";
 import { systemCode } from "../../core/errors.ts";
+import { systemClock } from "../../host/machine/system-clock.ts";
 import { identify } from "../../host/processes/processes.ts";
 import { markVariables, type ProcessIdentity, type RunMarks } from "../../host/processes/run-marks.ts";
 import type { ProcessSignal, SpawnSpec } from "../../model/spawner.ts";
@@ -57,8 +58,7 @@ export class Children {
       started.once("exit", () => {
         signalGroup(pid, "SIGKILL");
         // A worker in a session of its own could keep the pipes open for ever.
-        if (spec.pipesLog)
-          setTimeout(() => [started.stdout, started.stderr].map((pipe) => pipe?.destroy()), DRAIN_MS).unref();
+        if (spec.pipesLog) void closePipes(started);
       });
       started.once(endOf(started), (code: number | null, signal: string | null) => {
         this.#living.delete(pid);
@@ -104,6 +104,11 @@ export class Children {
 
 /** The time in which the pipes of a child that has ended are read to their end, in ms. */
 const DRAIN_MS = 1_000;
+
+async function closePipes({ stdout, stderr }: ChildProcess): Promise<void> {
+  await systemClock.sleep(DRAIN_MS);
+  for (const pipe of [stdout, stderr]) pipe?.destroy();
+}
 
 /** A child whose log is piped has ended once its last lines are in the log, because they may say why. */
 function endOf({ stdout }: ChildProcess): "close" | "exit" {

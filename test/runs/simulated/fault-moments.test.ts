@@ -49,10 +49,10 @@ test("a fault that waits for a download hits the wiped node before it has the ch
   assert.equal(ofType(events, "fault.healed").length, 2);
 });
 
-test("a fault whose moment never comes is skipped, and says what it waited for", async () => {
-  const events = await passed(
-    network((c) => c.pause({ ...hit, when: "downloading" }).restart({ at: "9s", targets: "validator-2" })),
-  );
+test("a fault whose moment never comes is skipped, and the run says what it waited for", async () => {
+  const written = network((c) => c.pause({ ...hit, when: "downloading" })).build();
+  const { events } = await simulate(written, { seed: "moments", memo });
+  assert.equal(ofType(events, "run.verdict")[0]?.verdict, "inconclusive");
   assert.match(ofType(events, "fault.skipped")[0]?.why ?? "", /the moment "downloading".*validator-1 never had/);
 });
 

@@ -33,9 +33,9 @@ test("a cache that fills, garbage that comes and goes, and a disk that grows ste
 });
 
 test("memory that grows with every block fails, and the finding has the gain", () => {
-  const { kinds, summary } = judged((height) => 100 + height / 2, steady);
+  const { kinds, summary } = judged((height) => 100 + height, steady);
   assert.deepEqual(kinds, ["memory-keeps-growing"]);
-  assert.match(summary, /^the memory of validator-0 grew without levelling off at 64 KiB per block: by 51\d, then/);
+  assert.match(summary, /^the memory of validator-0 grew without levelling off at 64 KiB per block: by 10\d\d, then/);
 });
 
 test("a disk fails if each block costs more than the one before, or more than a given limit", () => {

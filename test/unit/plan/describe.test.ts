@@ -40,8 +40,8 @@ test("the plan output for the chaos scenario fits on one screen", () => {
   ]);
   assert.deepEqual(section(text, "capabilities"), [
     "yes node.restart (for chaos), node.stop, node.kill",
-    "not local node.pause, disk.wipe, node.join, link.partition, link.delay, link.loss, link.bandwidth,",
-    "clock.offset",
+    "not local node.pause, disk.wipe, disk.full, disk.power-cut, node.join, link.partition, link.delay,",
+    "link.loss, link.bandwidth, clock.offset",
   ]);
   for (const name of ["transactions", "data-availability", "chaos"]) {
     assert.ok(section(text, "workloads").some((line) => line.startsWith(name)));

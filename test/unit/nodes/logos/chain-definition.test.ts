@@ -207,7 +207,7 @@ test("plan warns outside the safe ranges, and names the limit", () => {
     unsafe(shallow.withRunDuration("3m").build()).join(),
     /^securityParam is 3, but at least 4 is safe .* panics/,
   );
-  assert.match(unsafe(written({ genesisAgo: "1h" })).join(), /^genesisAgo is 1h, but at most/);
+  assert.match(unsafe(written({ genesisAgo: "1h" })).join(), /^genesisAgo is 60m, but at most/);
   assert.match(unsafe(written({ settings: { peerSearch: "5m" } })).join(), /^peerSearch is 5m, but at most/);
   assert.deepEqual(unsafe(written({ genesisAgo: "1m", settings: { peerSearch: "60s" } })), []);
 });
