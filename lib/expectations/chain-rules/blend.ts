@@ -22,7 +22,7 @@ const CALL_TIMEOUT_MS = 2_000;
 const DELAY_EPOCHS = 2;
 /** A node that has just gone online, or entered an epoch, gets this long to take up its role. In ms. */
 const CHANGE_MS = 10_000;
-/** A provider's proof counts only if it wins a draw, so one epoch without any means nothing. */
+/** A healthy provider's proof can get lost in a fork, so a few epochs without any mean nothing. */
 const PROVIDER_EPOCHS = 6;
 
 /** Asks all nodes for their role in Blend and for the ledger's providers, a few times in each epoch. */
@@ -83,12 +83,7 @@ export function* membersMatchLedger(facts: Facts): Iterable<Finding> {
       const [first, second] = samples;
       if (!first || !second || samples.some(({ isCore }) => isCore !== first.isCore)) continue;
       const earlier = own.findLast(({ slot }) => epochs.ofTip(slot) <= epoch - DELAY_EPOCHS);
-      const { surely, perhaps } = membersIn(
-        epoch,
-        earlier?.providers ?? ofGenesis(facts, first),
-        first.providers,
-        blend,
-      );
+      const { surely, perhaps } = membersIn(epoch, atLeast(facts, earlier, first), first.providers, blend);
       const makesCore = (members: readonly string[]) =>
         members.includes(life.node) && members.length >= blend.minProviders;
       if (first.isCore ? makesCore(perhaps) : !makesCore(surely)) continue;
@@ -99,10 +94,15 @@ export function* membersMatchLedger(facts: Facts): Iterable<Finding> {
   }
 }
 
-/** Returns the standing that the genesis gave its providers. */
-function ofGenesis({ plan }: Facts, { providers }: Sample): readonly Standing[] {
-  const declared = providers.filter(({ provider }) => providersOf(plan).includes(provider));
-  return declared.map((one) => ({ ...one, active: DELAY_EPOCHS }));
+/**
+ * Returns the least standing that providers had when Blend took its members. The genesis counts its own as active in
+ * epoch 2, but a proof in epoch 1 takes that back to 1.
+ */
+function atLeast(facts: Facts, earlier: Sample | undefined, now: Sample): readonly Standing[] {
+  if (earlier && epochsOf(facts).ofTip(earlier.slot) >= DELAY_EPOCHS) return earlier.providers;
+  const known =
+    earlier?.providers ?? now.providers.filter(({ provider }) => providersOf(facts.plan).includes(provider));
+  return known.map((one) => ({ ...one, active: 1 }));
 }
 
 /** The moment of the ledger from which Blend took its members lies between two looks, so there are two bounds. */
