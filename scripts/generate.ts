@@ -16,6 +16,7 @@ import { expectationsPage } from "./generate/expectations-page.ts";
 import { faultsPage } from "./generate/faults-page.ts";
 import { knownFaultsPage } from "./generate/known-faults-page.ts";
 import { schemaFiles } from "./generate/schemas.ts";
+import { searchPage } from "./generate/search-page.ts";
 import { selftestPage } from "./generate/selftest-page.ts";
 import { tasksPage } from "./generate/tasks-page.ts";
 
@@ -26,6 +27,7 @@ const stale: string[] = [];
 for (const [path, content] of [
   ...schemaFiles(),
   contributingPage(),
+  searchPage(),
   ...apiPages(),
   ["docs/reference/commands.md", await commandsPage()] as const,
   ["docs/reference/environment.md", environmentPage()] as const,

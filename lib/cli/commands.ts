@@ -66,8 +66,8 @@ const BY_USAGE: Readonly<Record<string, Pick<ListedCommand, "summary" | "load" |
     summary: "Repeat a recorded run with the same seed, traffic and faults",
     load: async () => (await import("./commands/replay.ts")).replayCommand,
   },
-  "explore <file>": {
-    summary: "Run random variations of a scenario, and save each failure",
+  "explore [file]": {
+    summary: "Search the nodes for bugs, or vary a scenario; saves each finding",
     load: async () => (await import("./commands/explore.ts")).exploreCommand,
   },
   "shrink <run>": {

@@ -4,10 +4,19 @@
  */
 
 const EXPECTATIONS = {
-  agreement: ["forbidsForks"],
+  agreement: ["forbidsForks", "seesSymptoms"],
+  "no-unexpected-exit": ["forbidsExits", "seesSymptoms"],
+  "log-errors": ["readsPanics"],
+  liveness: ["seesSymptoms"],
+  propagation: ["seesSymptoms"],
+  convergence: ["seesSymptoms", "findsLocalHarm"],
+  "fault-recovery": ["seesSymptoms", "findsLocalHarm"],
+  leadership: ["seesSymptoms", "findsLocalHarm"],
+  "fair-share": ["seesSymptoms", "findsLocalHarm"],
+  "clean-stop": ["findsLocalHarm"],
   divergence: ["expectsForks"],
-  coverage: ["countsSkippedFaults"],
-  "data-availability": ["judgesBlobs"],
+  coverage: ["countsSkippedFaults", "seesSymptoms"],
+  "data-availability": ["judgesBlobs", "seesSymptoms"],
   compatibility: ["judgesVersions", "namesStates"],
   sometimes: ["namesStates", "hasSeveralStates"],
   growth: ["measuresNodes"],
@@ -15,9 +24,9 @@ const EXPECTATIONS = {
   thresholds: ["limitsFigures"],
   promql: ["runsQueries"],
   logs: ["matchesLogs"],
-  "keep-up": ["limitsLag"],
-  "transaction-inclusion": ["timesInclusion"],
-  "transaction-throughput": ["limitsRate"],
+  "keep-up": ["limitsLag", "seesSymptoms"],
+  "transaction-inclusion": ["timesInclusion", "seesSymptoms"],
+  "transaction-throughput": ["limitsRate", "seesSymptoms"],
 } as const;
 
 const WORKLOADS = {

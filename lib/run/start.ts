@@ -11,6 +11,7 @@ import { openShell } from "../host/programs/shell.ts";
 import { hideSecretsIn } from "../host/run-folder/hide-secrets.ts";
 import { openLineWriter } from "../host/run-folder/line-writer.ts";
 import { createRunFolder, newRunId, reserveSpace } from "../host/run-folder/run-folder.ts";
+import { freeSpareBlocks } from "../host/run-folder/spare-blocks.ts";
 import { recordFiles, writtenDigest } from "../host/run-folder/written-files.ts";
 import { BUILD } from "../host/runtime/build-stamp.ts";
 import { startSigningAhead } from "../host/sign-ahead/sign-ahead.ts";
@@ -193,6 +194,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
   });
   const report = ending.then(async (ended) => {
     if (!ended.kept) for (const warning of hideSecretsIn(path, hidden)) await parts.warn?.(warning);
+    if (!ended.kept && !simulated) freeSpareBlocks(path);
     if (!ended.kept && !options.isUnwatched) recordFiles(path);
     // A network that is only deployed has no verdict to explain.
     if (options.page ?? !act)

@@ -9,9 +9,15 @@ import { isExpectationThat } from "../model/traits.ts";
 import type { Customs } from "../plan/written.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
 import { chaosOf } from "./document.ts";
+import type { Theme } from "./themes/theme.ts";
+import { THEMES } from "./themes/themes.ts";
 
 /** The faults and states that one trial has tested. */
 export interface Coverage {
+  /** The themes that it had. One that only draws faults counts if one of them took effect. */
+  readonly themes: readonly string[];
+  /** The known faults that it met. */
+  readonly known: readonly string[];
   /** The kind of each fault that took effect. */
   readonly faults: readonly string[];
   /** The states that every search counts, if this trial reached them. */
@@ -44,6 +50,7 @@ export function coverageOf(
   judged: readonly JudgedExpectation[],
   { plan, events }: Pick<Evidence, "plan" | "events">,
   customs: Customs,
+  themes: readonly string[] = [],
 ): Omit<Coverage, "refused" | "falseAlarm"> {
   const faults = foldFaults(events).filter(({ effectiveAt }) => effectiveAt !== null);
   // The events call each part of a rolling restart a restart.
@@ -56,8 +63,12 @@ export function coverageOf(
   };
   const asked = judged.filter((one) => isAboutStates(one, customs));
   const open = judged.filter((one) => one.outcome === "inconclusive" && !leavesTrialDecided(one, customs));
+  const kinds: readonly string[] = faults.map(({ fault, kind }) => written.get(fault) ?? kind);
+  const tookEffect = ({ add, faults: drawn }: Theme) => add || !drawn || drawn.some((kind) => kinds.includes(kind));
   return {
-    faults: faults.map(({ fault, kind }) => written.get(fault) ?? kind),
+    themes: THEMES.filter((theme) => themes.includes(theme.name) && tookEffect(theme)).map(({ name }) => name),
+    known: [...new Set(judged.flatMap(({ known = [] }) => known.map(({ id }) => id)))],
+    faults: kinds,
     states: Object.entries(states).flatMap(([state, isReached]) => (isReached ? [state] : [])),
     sometimes: Object.fromEntries(asked.flatMap(statesIn)),
     undecided: open.map(({ expectation }) => expectation),
@@ -66,7 +77,7 @@ export function coverageOf(
 }
 
 /** An inconclusive summary begins with its doubt. */
-function reasonOf({ expectation, summary }: JudgedExpectation): string {
+export function reasonOf({ expectation, summary }: Pick<JudgedExpectation, "expectation" | "summary">): string {
   return `${expectation}: ${fingerprint(summary.replace(/(?:validator|executor)-\d+(?:(?:, | and )(?:validator|executor)-\d+)+/g, "nodes").replace(/;.*/s, ""))}`;
 }
 
@@ -77,6 +88,10 @@ function statesIn({ kind, expectation, outcome, figures, limits }: JudgedExpecta
 
 /** Counts what the trials of a search have tested. Its size doesn't grow with their number. */
 export class CoverageTotals {
+  readonly themes = new Map<string, number>();
+  /** The trials that had both of two themes. */
+  readonly mixed = new Map<string, number>();
+  readonly known = new Map<string, number>();
   readonly faults = new Map<string, number>();
   /** The trials that had both of two kinds of fault. */
   readonly pairs = new Map<string, number>();
@@ -88,11 +103,12 @@ export class CoverageTotals {
   falseAlarm = 0;
 
   add(coverage: Coverage): void {
-    for (const list of ["faults", "states", "undecided", "reasons", "refused"] as const) {
+    for (const list of ["themes", "known", "faults", "states", "undecided", "reasons", "refused"] as const) {
       for (const name of coverage[list]) count(this[list], name);
     }
     for (const [name, isReached] of Object.entries(coverage.sometimes)) count(this.sometimes, name, Number(isReached));
     for (const pair of pairsOf(coverage.faults)) count(this.pairs, pair);
+    for (const pair of pairsOf(coverage.themes)) count(this.mixed, pair);
     this.falseAlarm += coverage.falseAlarm;
   }
 }

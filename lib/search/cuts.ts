@@ -40,6 +40,9 @@ export const CUTS: readonly Cut[] = [
   rounderTimes,
 ];
 
+/** The cuts that gain enough to be tried with many seeds. */
+export const BOLD_CUTS: readonly Cut[] = [fewerFaults, lessTraffic, lessWaiting];
+
 /** Yields a list, then its halves, its quarters and so on. Later parts come first. */
 function* partsOf<T>(items: readonly T[]): Generator<readonly T[]> {
   for (let size = items.length; size > 0; size = size === 1 ? 0 : Math.ceil(size / 2)) {
@@ -90,7 +93,7 @@ function* simplerTraffic(document: WrittenDocument): Generator<Candidate> {
   }
 }
 
-export function* fewerFaults(document: WrittenDocument): Generator<Candidate> {
+function* fewerFaults(document: WrittenDocument): Generator<Candidate> {
   const faults = faultsOf(document);
   for (const part of partsOf(faults)) {
     yield [

@@ -6,11 +6,15 @@ import { type Problem, RefusedPlan } from "../plan/problem.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import { roster } from "../plan/topology.ts";
 import type { WrittenDocument, WrittenPiece } from "../plan/written.ts";
-import { byIndex, type FixedFault, faultsOf, withFaults, withNodes } from "./document.ts";
+import { byIndex, chaosOf, type FixedFault, faultsOf, withFaults, withNodes } from "./document.ts";
 import { driveFor, Episodes } from "./episodes.ts";
+import { withRareFalseAlarms } from "./false-alarms.ts";
 import type { TrialSeeds } from "./families.ts";
+import { withFoundations } from "./mixes.ts";
 import { checked, type Planner } from "./planner.ts";
-import type { Space } from "./space.ts";
+import { possibleFaults, type Space } from "./space.ts";
+import type { Theme } from "./themes/theme.ts";
+import { THEMES } from "./themes/themes.ts";
 import { searched } from "./workloads.ts";
 
 /** A trial gives up after this many networks. */
@@ -21,11 +25,15 @@ const SPARE_EPISODES = 8;
 /** Returns the plan of a document, or null if the checks refuse it. */
 type Accept = (document: WrittenDocument) => ResolvedPlan | null;
 
+/** A theme is left out of a trial after this many refused draws. */
+const THEME_DRAWS = 8;
+
 /**
  * Draws the scenario of one trial. The same seeds give the same scenario.
+ * @param mix the themes of a search without a file. The result names those that found room
  * @throws RefusedPlan if the bounds seem to hold no plan that passes the checks
  */
-export function drawScenario(space: Space, seeds: TrialSeeds, planner: Planner) {
+export function drawScenario(space: Space, seeds: TrialSeeds, planner: Planner, mix?: readonly string[]) {
   const random = randomStream(seeds.trial, "explore");
   const shared = randomStream(seeds.family, "explore", "nodes");
   const { base, lengthens, faultCount } = space;
@@ -40,35 +48,81 @@ export function drawScenario(space: Space, seeds: TrialSeeds, planner: Planner) 
   for (let left = MOST_NETWORKS; left > 0; left--) {
     const workloads = base.workloads.map((workload) => drawLoad(workload, space, random));
     const topology = { ...drawNodes(space, shared), layout: random.pick(space.layouts) };
-    const network = { ...base, seed: seeds.family, topology, workloads };
-    const calm = accept(withFaults(network, []));
+    // The keys of a snapshot derive from its seed.
+    const plain = { ...base, seed: base.snapshot === undefined ? seeds.family : base.seed, topology, workloads };
+    const calm = accept(withFaults(plain, []));
     if (!calm) continue;
+    const start: Themed = { document: withFaults(plain, []), resolved: calm, themes: [] };
+    const seed = `${seeds.trial} ${left}`;
+    const { resolved, themes, ...drawn } = mix ? withThemes(start, mix, { space, seed, planner, accept }) : start;
+    const network = mix ? drawn.document : plain;
+    const kinds = mix
+      ? possibleFaults(resolved).filter((kind) => themes.some(({ faults }) => faults?.includes(kind)))
+      : space.faults;
     // Long schedules hold more combinations for the same cost of starting and settling.
-    const wanted = Math.max(random.int(...faultCount), random.int(...faultCount));
-    const episodes = new Episodes(space.faults, calm, planner.kindOf(calm), random);
-    const document = withEpisodes(network, calm.plan, episodes, { wanted, lengthens, accept });
-    if (faultsOf(document).length >= faultCount[0]) return { document, refused: problems.map(({ code }) => code) };
+    const wanted = mix && kinds.length === 0 ? 0 : Math.max(random.int(...faultCount), random.int(...faultCount));
+    const episodes = new Episodes(kinds, resolved, planner.kindOf(resolved), random);
+    const given = faultsOf(drawn.document);
+    const document = withEpisodes(network, given, resolved.plan, episodes, { wanted, lengthens, accept });
+    // A theme's own faults can leave no room for more.
+    if (faultsOf(document).length < Math.min(wanted, faultCount[0])) continue;
+    const refused = problems.map(({ code }) => code);
+    return { document, refused, themes: themes.map(({ name }) => name), lastProblem: problems.at(-1)?.message };
   }
   const message = `none of ${MOST_NETWORKS} drawn networks passed the checks with ${counted(faultCount[0], "fault")}`;
   const hint = "Widen the bounds of exploreWith, or lower its faultCount.";
   throw new RefusedPlan("the search", [{ code: "NR-PLAN-IMPOSSIBLE", message, hint }, ...problems.slice(-1)]);
 }
 
-/** Adds one episode after the other, and leaves out those that the checks refuse. */
+interface Themed {
+  readonly document: WrittenDocument;
+  readonly resolved: ResolvedPlan;
+  readonly themes: readonly Theme[];
+}
+
+/** Adds one theme after the other. One that the checks keep refusing is left out, with those that build on it. */
+function withThemes(
+  start: Themed,
+  mix: readonly string[],
+  { space, seed, planner, accept }: { space: Space; seed: string; planner: Planner; accept: Accept },
+): Themed {
+  const { isSimulated } = space;
+  const withTheme = (sofar: Themed, theme: Theme): Themed => {
+    const themes = [...sofar.themes, theme];
+    if (!withFoundations(theme, sofar.themes)) return sofar;
+    if (!theme.add) return { ...sofar, themes };
+    const random = randomStream(seed, "explore", "theme", theme.name);
+    const draw = { random, resolved: sofar.resolved, nodeKind: planner.kindOf(sofar.resolved), isSimulated };
+    for (let left = THEME_DRAWS; left > 0; left--) {
+      const added = theme.add(sofar.document, draw);
+      const loose = accept(added);
+      const document = loose && isSimulated ? withRareFalseAlarms(added, loose.plan) : added;
+      const resolved = document === added ? loose : accept(document);
+      if (resolved) return { document, resolved, themes };
+    }
+    return sofar;
+  };
+  return THEMES.filter(({ name }) => mix.includes(name)).reduce(withTheme, start);
+}
+
+/** Adds one episode after the other behind the `given` faults, and leaves out those that the checks refuse. */
 function withEpisodes(
   network: WrittenDocument,
+  given: readonly FixedFault[],
   plan: Plan,
   episodes: Episodes,
-  { wanted, lengthens, accept }: { wanted: number; lengthens: boolean; accept: Accept },
+  { wanted: more, lengthens, accept }: { wanted: number; lengthens: boolean; accept: Accept },
 ): WrittenDocument {
-  let faults: readonly FixedFault[] = [];
-  let document = { ...withFaults(network, []), durationMs: plan.durationMs };
-  for (let left = 2 * wanted + SPARE_EPISODES; left > 0 && faults.length < wanted; left--) {
-    const more = [...faults, ...episodes.draw(faults, wanted - faults.length)];
-    const durationMs = Math.max(plan.durationMs, lengthens ? driveFor(more, plan) : 0);
-    const longer = withFaults({ ...network, durationMs }, more, episodes.maxUnavailable);
+  const wanted = given.length + more;
+  const mostDown = Math.max(episodes.maxUnavailable, given.length > 0 ? chaosOf(network).maxUnavailable : 1);
+  let faults = given;
+  let document = { ...withFaults(network, given), durationMs: plan.durationMs };
+  for (let left = 2 * more + SPARE_EPISODES; left > 0 && faults.length < wanted; left--) {
+    const all = [...faults, ...episodes.draw(faults, wanted - faults.length)];
+    const durationMs = Math.max(plan.durationMs, lengthens ? driveFor(all, plan) : 0);
+    const longer = withFaults({ ...network, durationMs }, all, mostDown);
     const accepted = accept(longer);
-    if (accepted) [faults, document] = [more, { ...longer, durationMs: accepted.plan.durationMs }];
+    if (accepted) [faults, document] = [all, { ...longer, durationMs: accepted.plan.durationMs }];
   }
   return document;
 }

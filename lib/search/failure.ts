@@ -1,6 +1,7 @@
 import { fingerprint } from "../evidence/text.ts";
 import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
 import type { Evidence } from "../model/expectation.ts";
+import { isExpectationThat } from "../model/traits.ts";
 import { brokenLimits } from "../report/figures.ts";
 import type { RunReport } from "../run/run-report.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
@@ -12,7 +13,59 @@ export interface Failure {
   /** The kind of finding, such as the figure that broke its limit. Empty if the expectation has only one. */
   readonly finding: string;
   readonly summary: string;
+  /** Absent if nobody has looked for its cause. */
+  readonly trace?: Trace | undefined;
 }
+
+/** Where a failure comes from. */
+export interface Trace {
+  /** Names the bug. Failures with the same name are one finding, even if they fail different expectations. */
+  readonly bug: string;
+  /** A proof is a broken rule. A symptom, such as a late node, can follow from a crash or from another symptom. */
+  readonly role: "crash" | "proof" | "symptom";
+  /** Set for the exit that a known panic caused. */
+  readonly known?: true;
+  /** The node at fault, and when its trouble began. */
+  readonly node?: string | undefined;
+  readonly atMs?: number | undefined;
+  /** The unusual warning that the node logged then, and all that it logged in the run, without numbers and ids. */
+  readonly warning?: string | undefined;
+  readonly signs?: readonly string[];
+  readonly logLines?: readonly string[];
+}
+
+export function bugOf(failure: Failure): string {
+  return failure.trace?.bug ?? identityOf(failure);
+}
+
+/** Returns true if a failure is the wanted one again. Another crash, or a node without the telling warning, is not. */
+export function isSame(failure: Failure, wanted: Failure): boolean {
+  if (identityOf(failure) !== identityOf(wanted)) return false;
+  if (wanted.trace?.role === "crash") return bugOf(failure) === bugOf(wanted);
+  const warning = wanted.trace?.warning;
+  return warning === undefined || failure.trace?.signs?.includes(warning) === true;
+}
+
+/** Returns one failure for each new bug of a run. It leaves out known crashes, and symptoms that another failure explains. */
+export function leadsOf(failures: readonly Failure[]): readonly Failure[] {
+  const { symptom = [], crash = [] } = Object.groupBy(failures, ({ trace }) => trace?.role ?? "proof");
+  const forks = symptom.filter(({ expectation: kind }) => isExpectationThat("forbidsForks")({ kind }));
+  const followsCrash = ({ trace }: Failure) =>
+    crash.some(
+      ({ trace: end }) =>
+        (trace?.node ?? end?.node) === end?.node && (trace?.atMs ?? Infinity) >= (end?.atMs ?? 0) - CRASH_NOTICE_MS,
+    );
+  // No crash makes nodes disagree about a final block.
+  const open = [...forks, ...symptom.filter((one) => !forks.includes(one) && !followsCrash(one))];
+  const placed = open.filter(({ trace }) => trace?.node !== undefined);
+  const ofNodes = placed.filter((one, i) => placed.findIndex(({ trace }) => trace?.node === one.trace?.node) === i);
+  const kept = [...ofNodes, ...(ofNodes.length === 0 ? open.slice(0, 1) : []), ...forks];
+  const leads = failures.filter((one) => (symptom.includes(one) ? kept.includes(one) : !one.trace?.known));
+  return leads.filter((one, i) => leads.findIndex((other) => bugOf(other) === bugOf(one)) === i);
+}
+
+/** Trouble is dated from the last good sign, which can lie this long before the crash that caused it. */
+const CRASH_NOTICE_MS = 30_000;
 
 /** Returns the identity of a failure, in words. */
 export function identityOf({ expectation, finding }: Failure): string {

@@ -2,10 +2,10 @@ import { RefusedPlan } from "../plan/problem.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import type { WrittenDocument } from "../plan/written.ts";
 import type { Candidate, Cut } from "./candidate.ts";
-import { CUTS, fewerFaults } from "./cuts.ts";
+import { BOLD_CUTS, CUTS } from "./cuts.ts";
 import type { Failure } from "./failure.ts";
 import { checked, type Planner } from "./planner.ts";
-import { inParallel, isDecided, runsToRuleOut, shows, type Trial } from "./trial.ts";
+import { inParallel, isDecided, leastRate, runsToRuleOut, shows, type Trial } from "./trial.ts";
 
 /** Of `runs` decided runs, `failed` showed the failure. */
 export interface Rate {
@@ -28,8 +28,10 @@ export interface ShrinkOptions {
 /** A measurement ends when it has seen the failure this often, or after this many runs. */
 const ENOUGH_FAILURES = 4;
 const MOST_MEASURED = 20;
-/** A changed plan shifts the delays of later messages, so a simulation gets this many other seeds. */
-const OTHER_SEEDS = 2;
+/** A simulation tries each cut with so many seeds that it misses the failure in only 2 % of the cases. */
+const SEEDS_CONFIDENCE = 0.98;
+/** A lower rate would take too many seeds. */
+const LEAST_RATE = 0.1;
 
 /** Measures how often runs show a failure. */
 export async function measureRate(
@@ -73,7 +75,7 @@ export class Shrinker {
   async reproduce(): Promise<Rate> {
     const { run, signal, isExact } = this.#options;
     const rate = await measureRate(() => run(this.#best, signal), this.#options);
-    if (rate.failed > 0 || !isExact) return rate;
+    if (rate.failed > 0 || !isExact || this.#original.plan.snapshot) return rate;
     const isFound = await this.#takeFirst(this.#reseeded(["", this.#best], MOST_MEASURED), new Set(), 1);
     return isFound ? { failed: 1, runs: 1 } : rate;
   }
@@ -82,12 +84,23 @@ export class Shrinker {
   async shrink(rate: Rate): Promise<void> {
     const { isExact } = this.#options;
     const repeats = isExact ? 1 : runsToRuleOut(probabilityOf(rate));
-    const withOtherSeeds: Cut = (document) =>
-      [...fewerFaults(document)].flatMap((one) => this.#reseeded(one, OTHER_SEEDS));
     for (let before: WrittenDocument | undefined; before !== this.#best; ) {
       before = this.#best;
       for (const cut of CUTS) await this.#exhaust(cut, repeats);
-      if (isExact && before === this.#best) await this.#exhaust(withOtherSeeds, repeats);
+      if (isExact && before === this.#best && !this.#original.plan.snapshot) await this.#cutWithOtherSeeds();
+    }
+  }
+
+  /** A seed may fail only by luck, which any change undoes. Then a smaller scenario still fails, but with other seeds. */
+  async #cutWithOtherSeeds(): Promise<void> {
+    const { run, signal } = this.#options;
+    const others = this.#reseeded(["", this.#best], MOST_MEASURED).map(([, document]) => document);
+    const next = () => run(others.pop() ?? this.#best, signal);
+    // Several runs at a time would make the rate, and so the result, depend on which ends first.
+    const rate = await measureRate(next, { ...this.#options, isExact: false, jobs: 1 });
+    const seeds = runsToRuleOut(Math.max(LEAST_RATE, leastRate(rate)), SEEDS_CONFIDENCE);
+    for (const cut of BOLD_CUTS) {
+      await this.#exhaust((...now) => [...cut(...now)].flatMap((one) => this.#reseeded(one, seeds)), 1);
     }
   }
 

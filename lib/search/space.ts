@@ -75,13 +75,19 @@ function checkAgreement({ plan, sources, forecast: { naturalConflict } }: Resolv
   throw new RefusedPlan("the search", [sources.locate({ code: "NR-PLAN-FORKS", path: "consensus.k", message, hint })]);
 }
 
-function faultKinds({ plan, capabilities, sources }: ResolvedPlan, { faults }: SearchBounds): readonly FaultName[] {
+/** Returns the kinds of fault that can be drawn for a plan. */
+export function possibleFaults({ plan, capabilities }: ResolvedPlan): readonly FaultName[] {
   const able = capabilities.filter(({ backend, nodeKind }) => backend && nodeKind).map(({ capability }) => capability);
   const targets = plan.topology.nodes.slice(-1).map(({ name }) => name);
   const room = { random: randomStream(plan.seed), plan, targets, forMs: plan.consensus.slotMs };
-  const possible = (Object.keys(FAULT_KINDS) as FaultName[]).filter(
+  return (Object.keys(FAULT_KINDS) as FaultName[]).filter(
     (kind) => FAULT_KINDS[kind].needs.every((need) => able.includes(need)) && FAULT_KINDS[kind].draw(room) !== null,
   );
+}
+
+function faultKinds(resolved: ResolvedPlan, { faults }: SearchBounds): readonly FaultName[] {
+  const { plan, sources } = resolved;
+  const possible = possibleFaults(resolved);
   const methods: readonly string[] = possible.map(faultMethod);
   const problems = (faults ?? [])
     .filter((method) => !methods.includes(method))

@@ -1,7 +1,7 @@
 import type { Verdict } from "../model/verdict.ts";
 import type { WrittenDocument } from "../plan/written.ts";
 import type { Coverage } from "./coverage.ts";
-import { type Failure, identityOf } from "./failure.ts";
+import { type Failure, isSame } from "./failure.ts";
 
 /** The result of one run of a search. */
 export interface Trial {
@@ -17,13 +17,15 @@ export interface Trial {
     readonly coverage: Coverage;
     /** The probability that healthy nodes of this plan disagree about a final block. */
     readonly naturalConflict: number;
+    /** The nodes that it tested, in words. */
+    readonly build: string;
     /** Null unless the run has failed and its folder was kept. */
     readonly folder: string | null;
   };
 }
 
 export function shows({ failures }: Trial, wanted: Failure): boolean {
-  return failures.some((failure) => identityOf(failure) === identityOf(wanted));
+  return failures.some((failure) => isSame(failure, wanted));
 }
 
 /** Returns true if a run says something about the nodes. */

@@ -57,3 +57,17 @@ test("a failure on processes that repeats every second time shrinks without bein
   assert.deepEqual(to.faults, ["pause"]);
   assert.ok(rate.failed > 0);
 });
+
+for (const seed of ["s2", "s3", "s4"]) {
+  test(`a failure that one pause in five causes shrinks to one pause, from the seed ${seed}`, async (t) => {
+    const cwd = scratch(t);
+    const calls = `
+  .chaosWith((chaos) => chaos.pause({ at: "10s", every: "25s", for: "8s", targets: "validator-1" }))
+  .withRunDuration("240s")`;
+    const file = writeBuggy(cwd, { kind: "ban-peers-after-pause", percent: 20 }, 4, calls);
+    assert.equal((await nomosRun(t, [file, "--backend", "sim", "--seed", seed], { cwd })).code, 1);
+    const { to } = await shrinkLatest(t, cwd);
+    assert.deepEqual(to.faults, ["pause"]);
+    assert.ok(Number(to.durationMs) <= 40_000);
+  });
+}

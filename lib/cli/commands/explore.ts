@@ -1,6 +1,7 @@
 import { statSync } from "node:fs";
 import { resolve as absolute } from "node:path";
 import { digestOf } from "../../core/canonical-json.ts";
+import { counted } from "../../evidence/text.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { readTarget } from "../../loader/loader.ts";
 import type { Registry } from "../../model/registry.ts";
@@ -12,6 +13,7 @@ import type { WrittenPlan } from "../../plan/written.ts";
 import { printableJson } from "../../report/printable.ts";
 import { documentOf, withFaults } from "../../search/document.ts";
 import { spaceOf } from "../../search/space.ts";
+import { carriedThemes } from "../../search/themes/carried.ts";
 import type { Arguments } from "../arguments.ts";
 import { type CommandDetail, JSON_OPTION, without } from "../command.ts";
 import { verdictExit } from "../exit-codes.ts";
@@ -24,13 +26,15 @@ import { builtIn } from "../registry.ts";
 import { readCount } from "../running/batch.ts";
 import { readShard, SHARED_SEED, sharedDigest } from "../running/shard.ts";
 import { Exploration } from "../search/exploring.ts";
+import { Memory } from "../search/memory.ts";
 import { exploreResult, exploreText } from "../search/results.ts";
-import { JOBS_OPTION, readBudget, readJobs, Session, usualBudgetMs } from "../search/session.ts";
+import { JOBS_OPTION, readBudget, readPace, Session, usualBudgetMs } from "../search/session.ts";
 import { flagsFor, needsOriginal, openSetting } from "../search/setting.ts";
 import { forgetShardResult, writeShardResult } from "../search/shard-results.ts";
+import { buildMark, calmNetwork } from "../search/subject.ts";
 import type { World } from "../world.ts";
 
-/** Runs random variations of a scenario, and saves the smallest form of each failure. */
+/** Runs random scenarios, or variations of a given one, and saves the smallest form of each failure. */
 export const exploreCommand: CommandDetail = {
   options: [
     { flags: "--budget <time>", summary: "How long to search; by default 5m in the simulation, else 1h" },
@@ -38,12 +42,12 @@ export const exploreCommand: CommandDetail = {
     { flags: "--until-failure", summary: "End the search at its first failure" },
     {
       flags: "--shrink-budget <time>",
-      summary: "How long to shrink each failure; by default 5m or 1h too, and 0s skips it",
+      summary: "How long to shrink each finding; 0s skips it. By default 5m or 1h; without a file, part of --budget",
     },
     {
       flags: "--to <folder>",
       formerName: "save",
-      summary: "Folder of the failing scenarios; by default NAME.failures beside the file",
+      summary: "Folder of the findings; by default nomos-findings, or NAME.failures beside the file",
     },
     { flags: "--shard <i/n>", summary: "Make only part i of n of the trials" },
     JOBS_OPTION,
@@ -57,33 +61,44 @@ export const exploreCommand: CommandDetail = {
     OUT_OPTION,
   ],
   examples: [
+    ["explore --node-bin ./node --budget 8h", "search a real node overnight, with all that it can carry"],
     ["explore chaos.scenario.ts", "search for five minutes; exits with 1 if a trial fails"],
     ["explore chaos.scenario.ts --trials 4000 --seed 7 --shard 2/4", "make a quarter of 4,000 trials"],
-    ["explore chaos.scenario.ts --node-bin ./node --budget 8h", "search on real nodes overnight"],
   ],
   async run(args, world) {
-    const [budgetMs, shrinkMs] = [readBudget(args, "budget"), readBudget(args, "shrink-budget")];
+    const [askedMs, shrinkMs] = [readBudget(args, "budget"), readBudget(args, "shrink-budget")];
     const trials = readCount(args, "trials") ?? Infinity;
     const shard = readShard(args) ?? { index: 1, count: 1 };
     const saved = savedFolder(args, world);
-    const settings = planSettings(args, world);
-    const { registry } = builtIn(nodeBinaryOf(args));
-    const loaded = await loadPlanFor(args.positionals[0] ?? "", settings, registry, world);
-    const resolved = simulatedIfPossible(loaded.plan, settings, registry);
+    const [file] = args.positionals;
+    const given = planSettings(args, world);
+    const parts = builtIn(nodeBinaryOf(args));
+    const { registry } = parts;
+    const loaded = file === undefined ? null : await loadPlanFor(file, given, registry, world);
+    const { written, settings } = loaded ? { written: loaded.plan, settings: given } : calmNetwork(given, registry);
+    const resolved = simulatedIfPossible(written, settings, registry);
     const { plan } = resolved;
-    const common = { flags: flagsFor(plan, args, world), original: needsOriginal(plan) ? loaded.scenario : null };
+    const common = {
+      flags: flagsFor(plan, args, world),
+      original: loaded && needsOriginal(plan) ? loaded.scenario : null,
+    };
     const setting = await openSetting(common, world);
     const isSimulated = setting.isSimulated(plan);
     const document = documentOf(plan, setting.original?.plan.document, registry);
-    const space = spaceOf(document, resolved, loaded.plan.document.explore ?? {}, isSimulated);
-    const jobs = readJobs(args, plan);
+    const space = spaceOf(document, resolved, written.document.explore ?? {}, isSimulated);
+    const pace = readPace(args, plan);
+    const { jobs } = pace;
     const out = outFolder(args, world);
+    const carried = loaded ? undefined : carriedThemes(space, setting.planner);
+    const subject = `${plan.nodeKind} on ${plan.deployer}`;
+    const memory = loaded ? undefined : new Memory(saved, subject, await buildMark(resolved, parts));
+    const budgetMs = askedMs ?? (args.has("trials") ? Infinity : usualBudgetMs(isSimulated));
     forgetShardResult(out, plan.name, shard);
 
-    await using session = new Session(common, args, world);
-    session.note(
-      `exploring ${plan.name}: ${plan.nodeKind} nodes on ${plan.deployer}, ${jobs} at a time, seed ${plan.seed}`,
-    );
+    await using session = new Session(common, args, world, pace);
+    const what = carried ? counted(carried.themes.length, "theme") : plan.name;
+    const atOnce = `${pace.admit && jobs > 1 ? "up to " : ""}${jobs} at a time`;
+    session.note(`exploring ${what}: ${plan.nodeKind} nodes on ${plan.deployer}, ${atOnce}, seed ${plan.seed}`);
     const search = new Exploration({
       session,
       setting,
@@ -94,7 +109,10 @@ export const exploreCommand: CommandDetail = {
       saved,
       out,
       seed: plan.seed,
-      budgetMs: budgetMs ?? (args.has("trials") ? Infinity : usualBudgetMs(isSimulated)),
+      carried,
+      memory,
+      budgetMs,
+      shrinkMs: shrinkMs ?? (loaded || budgetMs === Infinity ? usualBudgetMs(isSimulated) : undefined),
       untilFailure: args.has("until-failure"),
     });
     if (space.faults.length === 0)
@@ -104,14 +122,14 @@ export const exploreCommand: CommandDetail = {
       session.note(`warning: ${problemLine(warning)}`);
     await search.runSaved();
     await search.search();
-    await search.shrink(shrinkMs ?? usualBudgetMs(isSimulated));
+    await search.shrink();
     const result = exploreResult(search);
     session.finish(args.has("json") ? `${printableJson(result, 2)}\n` : exploreText(result, world.output));
     if (args.has("shard")) {
-      const shared = simulatedIfPossible(loaded.plan, { ...settings, drawnSeed: SHARED_SEED }, registry).plan;
+      const shared = simulatedIfPossible(written, { ...settings, drawnSeed: SHARED_SEED }, registry).plan;
       writeShardResult(out, {
         ...result,
-        of: digestOf([loaded.digest, String(trials), sharedDigest(shared, world.folder)]),
+        of: digestOf([loaded?.digest ?? "", String(trials), sharedDigest(shared, world.folder)]),
       });
     }
     return verdictExit(result.verdict, session.interrupts.signal);
@@ -131,8 +149,10 @@ function simulatedIfPossible(written: WrittenPlan, settings: Settings, registry:
 
 /** @throws CodedError NR-CLI-VALUE */
 function savedFolder(args: Arguments, { folder }: World): string {
-  const { path, name } = readTarget(args.positionals[0] ?? "", folder);
-  const usual = `${path.replace(/(\.scenario)?\.\w+$/, "")}${name ? `.${name}` : ""}.failures`;
+  const [file] = args.positionals;
+  const { path, name } = readTarget(file ?? "", folder);
+  const beside = `${path.replace(/(\.scenario)?\.\w+$/, "")}${name ? `.${name}` : ""}.failures`;
+  const usual = file === undefined ? "nomos-findings" : beside;
   const saved = absolute(folder, args.value("to") ?? usual);
   if (attempt(() => statSync(saved))?.isDirectory() ?? true) return saved;
   throw valueError(`${saved} is not a folder`, "Name a folder for the failing scenarios with --to.");

@@ -51,6 +51,7 @@ export const initCommand: CommandDetail = {
 
 const PIPELINE_ADVICE = `Next: give the pipeline a way to get nomos-run, and commit the files.
       Either add nomos-run to package.json, or set the CI variable NOMOS_RUN_URL to the address of its executable.
+      For a nightly search for bugs, also set NOMOS_NODE_URL to the address of your node's executable.
 `;
 
 /**

@@ -3,6 +3,7 @@ import { isAbsolute, resolve } from "node:path";
 import { CodedError } from "../../core/errors.ts";
 import { counted, duration } from "../../evidence/text.ts";
 import { nodeKindHas } from "../../model/traits.ts";
+import { withCustomNodeKind } from "../../plan/custom-node-kind.ts";
 import { withLaterOptions } from "../../plan/later-options.ts";
 import { printable, printableJson } from "../../report/printable.ts";
 import { documentOf, fixedSchedule, withFaults } from "../../search/document.ts";
@@ -17,9 +18,10 @@ import { findRunFolder, OUT_OPTION } from "../recorded/run-places.ts";
 import { invalidFlag } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
 import { FailureFile, freePath } from "../search/failure-file.ts";
+import { tracedFailures } from "../search/remains.ts";
 import { type Row, rowsText, shrunkRows } from "../search/results.ts";
-import { JOBS_OPTION, readBudget, readJobs, Session, usualBudgetMs } from "../search/session.ts";
-import { flagsFor, isUnnamed, needsOriginal, openSetting } from "../search/setting.ts";
+import { JOBS_OPTION, readBudget, readPace, Session, usualBudgetMs } from "../search/session.ts";
+import { flagsFor, isUnnamed, NO_CUSTOMS, needsOriginal, openSetting } from "../search/setting.ts";
 import { type Shrunk, shrinkInto } from "../search/shrinking.ts";
 import type { World } from "../world.ts";
 
@@ -45,7 +47,7 @@ export const shrinkCommand: CommandDetail = {
     const recorded = readRecordedRun(folder);
     const { lock, events } = recorded;
     const { registry } = builtIn();
-    const failure = chosenFailure(recorded, args.value("expectation"));
+    const chosen = chosenFailure(recorded, args.value("expectation"));
     if (!registry.deployers.has(lock.plan.deployer)) {
       const hint = "Run the scenario on a new network, and shrink that run.";
       throw new CodedError(
@@ -63,17 +65,23 @@ export const shrinkCommand: CommandDetail = {
     const original = hasFile && needsOriginal(plan) ? (await recordedScenario(wanted, world)).scenario : null;
     const common = { flags: flagsFor(plan, args, world, nodeBinaryOf(args) ?? recordedProgram(recorded)), original };
     const setting = await openSetting(common, world);
+    const nodeKind = withCustomNodeKind(registry, setting.original?.plan.customs ?? NO_CUSTOMS).nodeKinds.get(
+      plan.nodeKind,
+    );
+    const withTraces = nodeKind ? tracedFailures({ folder, plan, events, report: recorded.report }, nodeKind) : [];
+    const failure = withTraces.find((one) => identityOf(one) === identityOf(chosen)) ?? chosen;
     const document = withFaults(
       documentOf(plan, setting.original?.plan.document, registry),
       fixedSchedule(plan, events),
     );
+    const pace = readPace(args, plan);
     const means = {
       setting,
-      jobs: readJobs(args, plan),
+      jobs: pace.jobs,
       budgetMs: budgetMs ?? usualBudgetMs(setting.isSimulated(plan)),
     };
 
-    await using session = new Session(common, args, world);
+    await using session = new Session(common, args, world, pace);
     const file = new FailureFile(path, failure, setting, session);
     session.note(`shrinking ${identityOf(failure)} into ${file.shown}, for up to ${duration(means.budgetMs)}`);
     const shrunk = await shrinkInto(file, document, { ...means, session });

@@ -38,13 +38,14 @@ export function culpritWarnings(
     )
     .slice(0, MAX_SUSPECTS);
   if (suspects.length === 0) return [];
-  const wallTime = events.find((event) => event.type === "run.started")?.wallTime;
-  // A simulated run begins at the Unix epoch.
-  const lines = loggedIn(folder, wallTime ? Date.parse(wallTime) : 0);
-  return commonestWarnings(lines, suspects, history.nodes.length);
+  return commonestWarnings(complaintsIn(folder, events), suspects, history.nodes.length);
 }
 
-function* loggedIn(folder: string, startedAt: number): Generator<Logged> {
+/** Yields the lines of a run's logs that may be warnings or errors. */
+export function* complaintsIn(folder: string, events: readonly RunEvent[]): Generator<Logged> {
+  const wallTime = events.find((event) => event.type === "run.started")?.wallTime;
+  // A simulated run begins at the Unix epoch.
+  const startedAt = wallTime ? Date.parse(wallTime) : 0;
   for (const node of logNames(folder)) {
     for (const line of logLines(join(folder, "logs", `${node}.log`))) {
       // Most lines are no warnings, and this test is much cheaper than reading them.

@@ -3,29 +3,20 @@ import { join } from "node:path";
 import { counted } from "../../evidence/text.ts";
 import { folderContent } from "../../loader/folder.ts";
 import type { Verdict } from "../../model/verdict.ts";
-import type { WrittenDocument } from "../../plan/written.ts";
-import { CoverageTotals, count } from "../../search/coverage.ts";
-import { identityOf } from "../../search/failure.ts";
+import { RefusedPlan } from "../../plan/problem.ts";
+import { type Coverage, CoverageTotals, count, reasonOf } from "../../search/coverage.ts";
+import { leadsOf } from "../../search/failure.ts";
 import { SEARCH_FALSE_ALARM } from "../../search/false-alarms.ts";
 import { families } from "../../search/families.ts";
+import { Mixes, NOTHING_COVERED } from "../../search/mixes.ts";
 import type { Space } from "../../search/space.ts";
-import { inParallel, type Trial } from "../../search/trial.ts";
+import type { Carried } from "../../search/themes/carried.ts";
+import { inParallel, isDecided, type Trial } from "../../search/trial.ts";
 import type { Shard } from "../running/shard.ts";
 import { FailureFile, freePath } from "./failure-file.ts";
-import { asError, type Means, type Shrunk, shrinkInto } from "./shrinking.ts";
-
-/** The runs that failed with one identity. The other fields describe the first of them. */
-export interface Group {
-  readonly file: FailureFile;
-  readonly document: WrittenDocument;
-  readonly naturalConflict: number;
-  readonly folder: string | null;
-  /** The number of the trial; null for a scenario that an earlier search saved. */
-  readonly trial: number | null;
-  readonly seconds: number;
-  runs: number;
-  shrunk?: Shrunk;
-}
+import { Findings } from "./findings.ts";
+import type { Memory } from "./memory.ts";
+import { asError, type Means } from "./shrinking.ts";
 
 export interface ExploreOptions extends Means {
   readonly space: Space;
@@ -38,17 +29,24 @@ export interface ExploreOptions extends Means {
   readonly saved: string;
   /** The folder that stores runs. */
   readonly out: string;
+  /** How long to shrink each finding. If absent, the findings share the last part of the budget. */
+  readonly shrinkMs: number | undefined;
+  /** Both are set for a search without a file. */
+  readonly carried?: Carried | undefined;
+  readonly memory?: Memory | undefined;
 }
 
 /** After this many errors in a row, the machine or the nodes can't run any plan. */
 const MOST_ERRORS = 3;
+/** This share of the budget is kept for shrinking, if there is something to shrink. */
+const SHRINKING_SHARE = 0.25;
 
 /** A search for failures, and its results so far. */
 export class Exploration {
   readonly options: ExploreOptions;
   readonly verdicts = new Map<Verdict, number>();
   readonly coverage = new CoverageTotals();
-  readonly groups = new Map<string, Group>();
+  readonly findings: Findings;
   /** The verdict of each saved scenario, by its path. */
   readonly saved = new Map<string, Verdict>();
   firstError: { readonly why: string; readonly command?: string } | null = null;
@@ -57,9 +55,14 @@ export class Exploration {
   #errorsInARow = 0;
   readonly #enough = new AbortController();
   readonly #signal: AbortSignal;
+  readonly #mixes: Mixes | undefined;
 
   constructor(options: ExploreOptions) {
+    const { carried, seed, memory, shard } = options;
     this.options = options;
+    this.findings = new Findings(options);
+    // Shards must agree on the themes of each trial, whatever their machines remember.
+    this.#mixes = carried && new Mixes(carried.themes, seed, (shard.count === 1 && memory?.earlier) || NOTHING_COVERED);
     this.#signal = AbortSignal.any([options.session.within(options.budgetMs), this.#enough.signal]);
   }
 
@@ -89,9 +92,9 @@ export class Exploration {
         const trial = await session.workers
           .run({ type: "file", file, round: 1 }, session.interrupts.first, () => true)
           .catch(asError);
-        this.saved.set(file, trial.verdict);
+        this.saved.set(file, withoutKnown(trial).verdict);
         if (trial.verdict === "error") this.firstError ??= { why: `${file}: ${trial.why}` };
-        this.#group(trial, { path });
+        this.#keep(trial, { path });
       }
     });
   }
@@ -99,26 +102,37 @@ export class Exploration {
   /** @throws RefusedPlan if no plan can be drawn */
   async search(): Promise<void> {
     const { session, space, seed, jobs } = this.options;
-    const isNew = ({ failures: [first] }: Trial) => first !== undefined && !this.groups.has(identityOf(first));
+    const { findings } = this;
     const waiting = this.#families();
-    session.status = () => `exploring: ${counted(this.trials, "trial")}, ${this.verdicts.get("failed") ?? 0} failed`;
+    session.status = () => `exploring: ${counted(this.trials, "trial")}, ${counted(findings.groups.size, "finding")}`;
     await inParallel(jobs, async () => {
       for (const family of waiting) {
-        for (const number of family) {
-          if (this.#signal.aborted) return;
+        for (const [number, mix] of family.map((one) => [one, this.#mixes?.of(one)] as const)) {
+          if (this.#signal.aborted || this.#isTimeToShrink) return;
           const seeds = { family: `${seed}-${family[0]}`, trial: `${seed}-${number}` };
-          const trial = await session.workers.run({ type: "draw", space, seeds }, this.#signal, isNew);
-          if (trial.verdict !== "interrupted") this.#count(trial, number);
+          const trial = await session.workers
+            .run({ type: "draw", space, seeds, mix }, this.#signal, (ended) => findings.isNew(ended))
+            .catch((thrown: unknown) => {
+              // One mix that finds no room says nothing about the others.
+              if (mix && thrown instanceof RefusedPlan) return undrawn(thrown);
+              throw thrown;
+            });
+          if (trial.verdict !== "interrupted") this.#count(withoutKnown(trial), number);
         }
       }
     });
   }
 
-  async shrink(budgetMs: number): Promise<void> {
-    for (const group of this.groups.values()) {
-      if (group.trial === null || budgetMs === 0 || this.options.session.interrupts.first.aborted) continue;
-      group.shrunk = await shrinkInto(group.file, group.document, { ...this.options, budgetMs });
-    }
+  get #isTimeToShrink(): boolean {
+    const { session, budgetMs, shrinkMs } = this.options;
+    const isLate = 1_000 * session.seconds >= (1 - SHRINKING_SHARE) * budgetMs;
+    return shrinkMs === undefined && isLate && this.findings.unshrunk.length > 0;
+  }
+
+  async shrink(): Promise<void> {
+    const { session, budgetMs, shrinkMs, space } = this.options;
+    const budget = shrinkMs === undefined ? { allMs: budgetMs - 1_000 * session.seconds } : { eachMs: shrinkMs };
+    await this.findings.shrink(budget, space.isSimulated);
   }
 
   #count(trial: Trial, number: number): void {
@@ -126,8 +140,9 @@ export class Exploration {
     count(this.verdicts, trial.verdict);
     this.#errorsInARow = trial.verdict === "error" ? this.#errorsInARow + 1 : 0;
     if (trial.verdict === "error") this.firstError ??= this.#saveError(trial, number);
-    if (trial.run) this.coverage.add(trial.run.coverage);
-    this.#group(trial, { number });
+    if (trial.run) this.#cover(trial, trial.run.coverage);
+    else if (trial.verdict === "inconclusive") count(this.coverage.reasons, trial.why);
+    this.#keep(trial, { number });
     const ahead = jobs * (trial.run?.coverage.falseAlarm ?? 0);
     this.isOutOfChance ||= this.coverage.falseAlarm + ahead > SEARCH_FALSE_ALARM / shard.count;
     if (this.isOutOfChance || this.#errorsInARow === MOST_ERRORS) this.#enough.abort();
@@ -144,21 +159,32 @@ export class Exploration {
     return { why, command: file.command };
   }
 
-  #group({ failures: [failure], run }: Trial, origin: { path: string } | { number: number }): void {
-    if (!failure || !run) return;
-    const { session, setting, saved, untilFailure } = this.options;
-    const identity = identityOf(failure);
-    const known = this.groups.get(identity);
-    if (known) {
-      known.runs++;
-      return;
-    }
-    const trial = "number" in origin ? origin.number : null;
-    const file = new FailureFile("path" in origin ? origin.path : freePath(saved, identity), failure, setting, session);
-    if (trial !== null) file.write(run.document);
-    const folder = run.folder && session.shown(run.folder);
-    this.groups.set(identity, { ...run, folder, file, trial, seconds: session.seconds, runs: 1 });
-    session.note(`${trial === null ? `${file.shown} still` : `trial ${trial}`} fails ${identity}`);
-    if (untilFailure) this.#enough.abort();
+  #cover(trial: Trial, coverage: Coverage): void {
+    const { space, shard, memory } = this.options;
+    const isRepeat = trial.failures.length > 0 && !this.findings.isNew(trial);
+    // A trial that couldn't be judged hasn't tested its themes.
+    const themes = isDecided(trial) ? coverage.themes : [];
+    const isUnexplained = trial.verdict === "inconclusive" && coverage.reasons.length === 0;
+    const reasons = isUnexplained ? [reasonOf({ expectation: "the run", summary: trial.why })] : coverage.reasons;
+    this.coverage.add({ ...coverage, themes, reasons: trial.verdict === "inconclusive" ? reasons : [] });
+    if (!isDecided(trial) && !isRepeat) return;
+    memory?.addTrial(coverage.themes, isRepeat);
+    // Simulated trials are cheap, and a seed must repeat them whichever ends first.
+    if (!space.isSimulated && shard.count === 1) this.#mixes?.note(coverage.themes, isRepeat);
   }
+
+  #keep(trial: Trial, origin: { path: string } | { number: number }): void {
+    this.findings.add(trial, origin);
+    if (this.options.untilFailure && this.findings.groups.size > 0) this.#enough.abort();
+  }
+}
+
+/** A run that only a known crash has failed is no finding. It isn't a pass either, because it ended early. */
+function withoutKnown(trial: Trial): Trial {
+  if (trial.failures.length === 0 || leadsOf(trial.failures).length > 0) return trial;
+  return { ...trial, verdict: "inconclusive", why: "a known fault crashed a node" };
+}
+
+function undrawn({ problems }: RefusedPlan): Trial {
+  return { verdict: "inconclusive", why: `no plan could be drawn: ${problems.at(-1)?.code}`, failures: [] };
 }

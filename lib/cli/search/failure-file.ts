@@ -1,21 +1,45 @@
-import { mkdirSync, realpathSync } from "node:fs";
+import { mkdirSync, readFileSync, realpathSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { counted, duration } from "../../evidence/text.ts";
 import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
 import { writeError } from "../../host/files/disk-errors.ts";
-import { isTaken } from "../../host/files/own-files.ts";
+import { isOwnFile, isTaken } from "../../host/files/own-files.ts";
 import { isScript } from "../../loader/formats.ts";
 import { tasksFileBeside } from "../../loader/loader.ts";
 import { hasSteps } from "../../model/steps.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
 import { faultsOf, isChaos } from "../../search/document.ts";
-import { type Failure, identityOf } from "../../search/failure.ts";
+import { bugOf, type Failure, identityOf } from "../../search/failure.ts";
+import { findingPage, isUnedited } from "../../search/finding-page.ts";
 import { type Lender, scenarioSource } from "../../search/print.ts";
+import type { Rate } from "../../search/shrink.ts";
 import { ownSecrets } from "../own-secrets.ts";
 import type { LoadedPlan } from "../planning/load-plans.ts";
 import { commandLine } from "../running/again.ts";
 import type { Session } from "./session.ts";
 import type { OpenSetting } from "./setting.ts";
+
+interface PageFacts {
+  readonly build: string;
+  readonly folder: string | null;
+  readonly document: WrittenDocument;
+  readonly shrunk?:
+    | {
+        readonly to: Size;
+        readonly rate: Rate;
+        readonly rateOverSeeds: Rate;
+        readonly shownBy: {
+          readonly summary: string;
+          readonly folder: string;
+          readonly trace: Failure["trace"];
+        } | null;
+      }
+    | undefined;
+}
+
+function pageOf(scenario: string): string {
+  return scenario.replace(/(\.scenario)?\.\w+$/, ".md");
+}
 
 /** The scenario file that shows a failure. */
 export class FailureFile {
@@ -47,6 +71,31 @@ export class FailureFile {
     const lender = this.#original && lenderOf(this.#original, realpathSync(folder));
     writeFileAtomicallySync(this.#path, scenarioSource(hide(document), hide(heading), hide(lender)));
   }
+
+  /** The path of the finding's page as the user would type it; null if there is none. */
+  get page(): string | null {
+    return isTaken(pageOf(this.#path)) ? pageOf(this.shown) : null;
+  }
+
+  /** Writes the page beside the scenario. A page that the user has edited stays. @throws as `write` */
+  writePage({ build, folder, document, shrunk }: PageFacts): void {
+    const path = pageOf(this.#path);
+    if (isTaken(path) && !isOwnFile(path, isUnedited)) return;
+    const { summary, trace } = { ...this.failure, ...shrunk?.shownBy };
+    const facts = {
+      // The finding keeps its name, even if the smaller run suggests another.
+      failure: { ...this.failure, summary, ...(trace && { trace: { ...trace, bug: bugOf(this.failure) } }) },
+      build,
+      size: sizeText(shrunk?.to ?? sizeOf(document)),
+      source: readFileSync(this.#path, "utf8"),
+      file: this.shown,
+      command: this.command,
+      rates: shrunk ? { own: shrunk.rate, overSeeds: shrunk.rateOverSeeds } : null,
+      folder: shrunk?.shownBy?.folder ?? folder,
+      logLines: trace?.logLines ?? [],
+    };
+    writeFileAtomicallySync(path, findingPage(ownSecrets().hide(facts)));
+  }
 }
 
 function lenderOf({ plan: { document, customs }, path, name }: LoadedPlan, folder: string): Lender {
@@ -58,7 +107,7 @@ function lenderOf({ plan: { document, customs }, path, name }: LoadedPlan, folde
   return { document, path: specifier(path), exported, taskPaths };
 }
 
-/** Returns the path for a new scenario file. It never names one that exists. */
+/** Returns the path for a new scenario file. Neither it nor its page exists yet. */
 export function freePath(folder: string, words: string): string {
   const stem = words
     .replace(/[^\w]+/g, "-")
@@ -66,7 +115,7 @@ export function freePath(folder: string, words: string): string {
     .replace(/^-|-$/g, "");
   for (let n = 1; ; n++) {
     const path = join(folder, `${stem}${n === 1 ? "" : `-${n}`}.scenario.ts`);
-    if (!isTaken(path)) return path;
+    if (!isTaken(path) && !isTaken(pageOf(path))) return path;
   }
 }
 

@@ -15,7 +15,12 @@ export interface Setting {
 
 export type Job =
   | { readonly type: "document"; readonly document: WrittenDocument }
-  | { readonly type: "draw"; readonly space: Space; readonly seeds: TrialSeeds }
+  | {
+      readonly type: "draw";
+      readonly space: Space;
+      readonly seeds: TrialSeeds;
+      readonly mix?: readonly string[] | undefined;
+    }
   /** Each round after the first has another seed. */
   | { readonly type: "file"; readonly file: string; readonly round: number; readonly bisect?: BisectJob };
 

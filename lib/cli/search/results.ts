@@ -7,11 +7,12 @@ import { printable } from "../../report/printable.ts";
 import { paintFor, type Screen } from "../../report/screen.ts";
 import { clamp, shortIds } from "../../report/shorten.ts";
 import { neverReached, pairsOf } from "../../search/coverage.ts";
-import { identityOf } from "../../search/failure.ts";
+import { bugOf, identityOf } from "../../search/failure.ts";
 import type { Rate } from "../../search/shrink.ts";
 import { leastRate } from "../../search/trial.ts";
-import type { Exploration, Group } from "./exploring.ts";
+import type { Exploration } from "./exploring.ts";
 import { sizeOf, sizeText } from "./failure-file.ts";
+import type { Group } from "./findings.ts";
 import type { Shrunk } from "./shrinking.ts";
 
 /** A row with empty text is left out. A row that the user may copy stays in one line. */
@@ -55,7 +56,8 @@ export type ExploreResult = ReturnType<typeof exploreResult>;
 /** Returns the document that `explore --json` prints. */
 export function exploreResult(search: Exploration) {
   const { coverage, options } = search;
-  const { space, seed, shard, session } = options;
+  const { space, seed, shard, session, carried, memory } = options;
+  const themes = carried?.themes.map(({ name }) => name) ?? [];
   const all = (keys: readonly string[], counts: ReadonlyMap<string, number>) =>
     Object.fromEntries(keys.map((key) => [key, counts.get(key) ?? 0]));
   return {
@@ -68,7 +70,12 @@ export function exploreResult(search: Exploration) {
     trials: search.trials,
     verdicts: Object.fromEntries(search.verdicts),
     saved: Object.fromEntries(search.saved),
-    faults: all(space.faults, coverage.faults),
+    themes: all(themes, coverage.themes),
+    mixed: all(pairsOf(themes), coverage.mixed),
+    leftOut: carried?.leftOut ?? {},
+    earlier: { trials: memory?.earlier.trials ?? 0, themes: themes.filter((name) => memory?.earlier.themes[name]) },
+    known: Object.fromEntries(coverage.known),
+    faults: all([...new Set([...space.faults, ...coverage.faults.keys()])], coverage.faults),
     pairs: all(pairsOf(space.faults), coverage.pairs),
     states: Object.fromEntries(coverage.states),
     sometimes: Object.fromEntries(coverage.sometimes),
@@ -77,22 +84,39 @@ export function exploreResult(search: Exploration) {
     refused: Object.fromEntries(coverage.refused),
     falseAlarm: coverage.falseAlarm,
     firstError: search.firstError,
-    failures: [...search.groups.values()].map(groupResult),
+    failures: [...search.findings.groups.values()].map(groupResult),
   };
 }
 
 function groupResult({ file, document, trial, seconds, runs, naturalConflict, folder, shrunk }: Group) {
   const found = { trial, seconds, runs, naturalConflict, size: sizeOf(document), shrunk: shrunk ?? null };
-  return { ...file.failure, folder, ...shrunk?.shownBy, file: file.shown, command: file.command, ...found };
+  return {
+    ...file.failure,
+    folder,
+    ...shrunk?.shownBy,
+    bug: bugOf(file.failure),
+    file: file.shown,
+    page: file.page,
+    command: file.command,
+    ...found,
+  };
 }
 
 function verdictOf(search: Exploration): { verdict: Verdict; why: string } {
-  const { groups, firstError, coverage, verdicts, saved, trials, options } = search;
+  const {
+    findings: { groups },
+    firstError,
+    coverage,
+    verdicts,
+    saved,
+    trials,
+    options,
+  } = search;
   const never = neverReached(coverage.sometimes);
   const [unsure] = [...saved].find(([, verdict]) => verdict === "inconclusive") ?? [];
   const none = `no failure in ${counted(trials, "trial")}`;
   const inconclusive = (why: string) => ({ verdict: "inconclusive", why }) as const;
-  if (groups.size > 0) return { verdict: "failed", why: `${counted(groups.size, "kind")} of failure` };
+  if (groups.size > 0) return { verdict: "failed", why: counted(groups.size, "finding") };
   if (options.session.interrupts.first.aborted) return { verdict: "interrupted", why: none };
   if (firstError !== null) return { verdict: "error", why: "not every run could be completed" };
   if (search.isSpare) return { verdict: "passed", why: "the other shards make all trials" };
@@ -106,11 +130,15 @@ function verdictOf(search: Exploration): { verdict: Verdict; why: string } {
 }
 
 export function exploreText(result: ExploreResult, screen: Screen): string {
-  const { name, seed, seconds, verdict, why, saved, failures } = result;
+  const { name, seed, seconds, verdict, why, saved, failures, earlier, leftOut } = result;
   const savedBy = Map.groupBy(Object.values(saved), (one) => one);
   const rows: Row[] = [
     ["saved", [...savedBy].map(([outcome, { length }]) => `${length} ${outcome}`).join(", ")],
-    ...coverageRows(result),
+    ["earlier", earlier.trials > 0 ? `${counted(earlier.trials, "trial")} of other searches guided this one` : null],
+    ...coverageRows(result, earlier.themes),
+    ...[...Map.groupBy(Object.keys(leftOut), (theme) => leftOut[theme])].map(
+      ([why, themes], i): Row => [i === 0 ? "left out" : "", `${themes.join(", ")}: ${why}`],
+    ),
     ["first error", result.firstError?.why],
     ["repeat", result.firstError?.command, "whole"],
   ];
@@ -122,9 +150,29 @@ export function exploreText(result: ExploreResult, screen: Screen): string {
   return `\n${blocks.join("\n")}`;
 }
 
-type Counted = "verdicts" | "undecided" | "reasons" | "faults" | "pairs" | "states" | "sometimes" | "refused";
+type Counted =
+  | "themes"
+  | "mixed"
+  | "known"
+  | "verdicts"
+  | "undecided"
+  | "reasons"
+  | "faults"
+  | "pairs"
+  | "states"
+  | "sometimes"
+  | "refused";
 
-export function coverageRows(result: Pick<ExploreResult, Counted | "trials" | "falseAlarm">): Row[] {
+/** @param covered the themes that earlier searches have tried on this build */
+export function coverageRows(
+  result: Pick<ExploreResult, Counted | "trials" | "falseAlarm">,
+  covered: readonly string[] = [],
+): Row[] {
+  const reached = (counts: Counts) => Object.fromEntries(Object.entries(counts).filter(([, trials]) => trials > 0));
+  const hasThemes = Object.keys(result.themes).length > 0;
+  const never = neverReached(Object.entries({ ...result.themes, ...result.faults })).filter(
+    (name) => !covered.includes(name),
+  );
   const total = (counts: Counts) => Object.values(counts).reduce((sum, one) => sum + one, 0);
   return [
     [
@@ -138,8 +186,14 @@ export function coverageRows(result: Pick<ExploreResult, Counted | "trials" | "f
       .sort(([, a], [, b]) => b - a)
       .slice(0, MOST_REASONS)
       .map(([reason, trials], i): Row => [i === 0 ? "because" : "", `${reason} (${counted(trials, "trial")})`]),
-    ["faults", result.trials > 0 ? countsText(result.faults) : null],
-    ["pairs", result.trials > 0 ? pairsText(result.pairs) : null],
+    ["themes", countsText(reached(result.themes))],
+    ["faults", result.trials > 0 ? countsText(hasThemes ? reached(result.faults) : result.faults) : null],
+    [
+      "pairs",
+      result.trials === 0 ? null : hasThemes ? pairsText(result.mixed, "themes") : pairsText(result.pairs, "kinds"),
+    ],
+    ["not reached", hasThemes ? never.join(", ") : null],
+    ["known faults", countsText(result.known)],
     ["states", countsText({ ...result.states, ...result.sometimes })],
     [
       "refused",
@@ -157,15 +211,17 @@ export function verdictLine(verdict: Verdict, why: string, screen: Screen): stri
 }
 
 function failureText(failure: ExploreResult["failures"][number], screen: Screen): string {
-  const { trial, runs, summary, shrunk, size, naturalConflict, folder, command } = failure;
+  const { trial, runs, summary, shrunk, size, naturalConflict, folder, command, bug, page } = failure;
   const first = trial === null ? "a saved scenario" : `trial ${trial}`;
   const rows: Row[] = [
     ["finding", summary],
+    ["cause", bug === identityOf(failure) ? null : bug],
     ...(shrunk ? shrunkRows(shrunk) : [["size", sizeText(size)] as const]),
     [
       "by chance",
       naturalConflict >= NOTABLE ? `healthy nodes disagree in ${chance(naturalConflict)} of such runs` : null,
     ],
+    ["page", page, "whole"],
     ["evidence", folder, "whole"],
     ["repeat", command, "whole"],
   ];
@@ -185,13 +241,13 @@ function countsText(counts: Counts): string {
     .join(", ");
 }
 
-function pairsText(pairs: Counts): string {
+function pairsText(pairs: Counts, of: string): string {
   const all = Object.keys(pairs);
   const missing = all.filter((pair) => pairs[pair] === 0);
   const never = missing.length > 0 && missing.length <= 3 ? `; never ${missing.join(", ")}` : "";
   return all.length === 0
     ? ""
-    : `${all.length - missing.length} of ${all.length} pairs of kinds met in a trial${never}`;
+    : `${all.length - missing.length} of ${all.length} pairs of ${of} met in a trial${never}`;
 }
 
 function seedsText(rate: Rate): string {

@@ -4,7 +4,6 @@ import { formatDuration, parseDuration } from "../../core/duration.ts";
 import { pause } from "../../core/wait.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import type { Plan } from "../../model/plan.ts";
-import { nodeKindHas } from "../../model/traits.ts";
 import { printable } from "../../report/printable.ts";
 import { every, fit } from "../../report/screen.ts";
 import type { Arguments } from "../arguments.ts";
@@ -14,7 +13,8 @@ import { type Interrupts, listenForInterrupts } from "../interrupts.ts";
 import { notesTo } from "../notes.ts";
 import { outFolder } from "../recorded/run-places.ts";
 import { invalidFlag } from "../refusals.ts";
-import { readCount } from "../running/batch.ts";
+import { readJobCount } from "../running/batch.ts";
+import { Capacity, demandOf } from "../running/capacity.ts";
 import type { World } from "../world.ts";
 import type { Setting } from "./protocol.ts";
 import { Workers } from "./workers.ts";
@@ -33,13 +33,14 @@ export class Session implements AsyncDisposable {
   readonly #isLive: boolean;
   readonly #stopProgress: () => void;
 
-  constructor(setting: Setting, args: Arguments, world: World) {
+  constructor(setting: Setting, args: Arguments, world: World, pace?: Pace) {
     this.world = world;
     this.#isLive = world.errors.isTerminal && !isCi(world.env);
     this.interrupts = listenForInterrupts(world, (signal) =>
       this.note(`${signal}: ending the runs; what was found so far is kept`),
     );
     this.workers = new Workers(setting, outFolder(args, world), this.interrupts.second, world);
+    this.workers.admit = pace?.admit;
     this.#stopProgress = every(systemClock, this.#isLive ? 500 : 2_000, () => {
       const line = printable(`${formatDuration(1_000 * Math.ceil(this.seconds))}  ${this.status()}`);
       world.errors.write(this.#isLive ? CLEAR_LINE + fit(line, world.errors.columns() - 1) : `${line}\n`);
@@ -84,16 +85,29 @@ export class Session implements AsyncDisposable {
 }
 
 export const JOBS_OPTION: OptionSpec = {
-  flags: "--jobs <n>",
-  summary: "Make n runs at a time; by default one for each processor, and fewer with real nodes",
+  flags: "--jobs <n|auto>",
+  summary: "Make n runs at a time; by default as many as the measured CPU and memory allow",
 };
 
-/** Real nodes miss their slots if they have to share processors. */
-export function readJobs(args: Arguments, { nodeKind, topology }: Plan): number {
-  const processors = availableParallelism();
-  const usual = nodeKindHas(nodeKind, "isEmbedded") ? processors : Math.floor(processors / topology.nodes.length);
-  return Math.max(1, Math.min(processors, readCount(args, "jobs") ?? usual));
+/** How many runs a search makes at a time. */
+export interface Pace {
+  readonly jobs: number;
+  /** Set if that number is only the most, and each run waits until the machine has room. */
+  readonly admit?: Workers["admit"];
 }
+
+/** A simulation fills a CPU. Nodes in real time mostly wait for the next slot, so a CPU carries several networks. */
+export function readPace(args: Arguments, plan: Plan): Pace {
+  const asked = readJobCount(args) ?? "auto";
+  const demand = demandOf(plan);
+  if (!demand.isRealTime) return { jobs: Math.min(availableParallelism(), asked === "auto" ? Infinity : asked) };
+  if (asked !== "auto") return { jobs: Math.min(asked, MOST_JOBS) };
+  const capacity = new Capacity();
+  return { jobs: capacity.most(demand), admit: (signal) => capacity.admit(demand, signal) };
+}
+
+/** A larger number is probably a typo, and would stall the machine. */
+const MOST_JOBS = 8 * availableParallelism();
 
 /** Timers can't wait for much longer. */
 const LONGEST_BUDGET_MS = 500 * 3_600_000;

@@ -17,7 +17,7 @@ import { flagWords } from "../running/again.ts";
 import type { World } from "../world.ts";
 import type { Setting } from "./protocol.ts";
 
-const NO_CUSTOMS: Customs = { workloads: new Map(), expectations: new Map(), tasks: new Map() };
+export const NO_CUSTOMS: Customs = { workloads: new Map(), expectations: new Map(), tasks: new Map() };
 const FLAGS_ONLY = {
   name: "run",
   parameters: "",

@@ -23,6 +23,9 @@ import { coverageRows, type ExploreResult, type Row, rowsText, verdictLine } fro
 const counts = v.record(v.string(), v.number());
 const COUNTS = {
   verdicts: counts,
+  themes: v.optional(counts, {}),
+  mixed: v.optional(counts, {}),
+  known: v.optional(counts, {}),
   faults: counts,
   pairs: counts,
   states: counts,
@@ -99,6 +102,9 @@ function totalsOf(shards: readonly ShardResult[]) {
     trials: sum("trials"),
     falseAlarm: sum("falseAlarm"),
     verdicts: sums("verdicts"),
+    themes: sums("themes"),
+    mixed: sums("mixed"),
+    known: sums("known"),
     faults: sums("faults"),
     pairs: sums("pairs"),
     states: sums("states"),

@@ -1,7 +1,7 @@
 import { counted } from "../../evidence/text.ts";
 import { RefusedPlan } from "../../plan/problem.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
-import { identityOf } from "../../search/failure.ts";
+import { type Failure, isSame } from "../../search/failure.ts";
 import { measureRate, type Rate, Shrinker } from "../../search/shrink.ts";
 import { isDecided, shows, type Trial } from "../../search/trial.ts";
 import { type FailureFile, type Size, sizeOf, sizeText } from "./failure-file.ts";
@@ -19,7 +19,7 @@ export interface Shrunk {
   /** Measured with the written file and other seeds, which is what `bisect` needs. */
   readonly rateOverSeeds: Rate;
   /** The failure's summary and the folder of a run of the written file; null if none has failed. */
-  readonly shownBy: { readonly summary: string; readonly folder: string } | null;
+  readonly shownBy: { readonly summary: string; readonly folder: string; readonly trace: Failure["trace"] } | null;
   /** The reason of the last run that neither passed nor failed. */
   readonly undecided: string | null;
 }
@@ -37,7 +37,12 @@ const MEASURING_SHARE = 0.2;
 const MEASURING_MS = 10_000;
 
 /** Shrinks a failing scenario. The file always holds the smallest form so far, so nothing is lost if the command dies. */
-export async function shrinkInto(file: FailureFile, document: WrittenDocument, means: Means): Promise<Shrunk> {
+export async function shrinkInto(
+  file: FailureFile,
+  document: WrittenDocument,
+  means: Means,
+  onWritten?: () => void,
+): Promise<Shrunk> {
   const { session, setting, jobs, budgetMs } = means;
   const { failure } = file;
   const isExact = setting.isSimulated(setting.planner.resolve(document).plan);
@@ -62,9 +67,11 @@ export async function shrinkInto(file: FailureFile, document: WrittenDocument, m
     onSmaller(smaller) {
       best = smaller;
       file.write(best);
+      onWritten?.();
     },
   });
   file.write(best);
+  onWritten?.();
   doing("repeating the failure");
   const rateBefore = await shrinker.reproduce();
   doing(`shrinking ${failure.expectation}`);
@@ -102,8 +109,9 @@ async function measureFile(
     const trial = await session.workers
       .run({ type: "file", file: shown, round: 1 }, options.signal, keeps)
       .catch(asError);
-    const same = trial.failures.find((one) => identityOf(one) === identityOf(failure));
-    if (same && trial.run?.folder) shownBy = { summary: same.summary, folder: session.shown(trial.run.folder) };
+    const same = trial.failures.find((one) => isSame(one, failure));
+    if (same && trial.run?.folder)
+      shownBy = { summary: same.summary, trace: same.trace, folder: session.shown(trial.run.folder) };
     return noted(trial);
   }, options);
   return { rate, shownBy };

@@ -2,18 +2,21 @@
 
 import { rm } from "node:fs/promises";
 import { createInterface } from "node:readline";
-import { CodedError, errorText } from "../../core/errors.ts";
+import { CodedError, errorText, must } from "../../core/errors.ts";
 import { sourcesOf } from "../../loader/kept-sources.ts";
 import type { RunEvent } from "../../model/events.ts";
+import { nodeKindHas } from "../../model/traits.ts";
+import { withCustomNodeKind } from "../../plan/custom-node-kind.ts";
 import { RefusedPlan } from "../../plan/problem.ts";
 import { type ResolvedPlan, resolve } from "../../plan/resolve.ts";
 import { renderError } from "../../report/error-text.ts";
+import type { RunReport } from "../../run/run-report.ts";
 import { verdictOf } from "../../run/stages/judge.ts";
 import { startRun } from "../../run/start.ts";
 import { coverageOf, leavesTrialDecided } from "../../search/coverage.ts";
 import { documentOf, fixedSchedule, withFaults } from "../../search/document.ts";
 import { drawScenario } from "../../search/draw.ts";
-import { failuresOf } from "../../search/failure.ts";
+import { leadsOf } from "../../search/failure.ts";
 import { falseAlarmOf } from "../../search/false-alarms.ts";
 import { listenForInterrupts } from "../interrupts.ts";
 import { type LoadedPlan, loadPlan } from "../planning/load-plans.ts";
@@ -21,6 +24,7 @@ import { commandLine, flagWords } from "../running/again.ts";
 import { processWorld, type World } from "../world.ts";
 import { checkExpectation, isIncurable } from "./bisect-mistakes.ts";
 import { asLine, CANCEL, type Job, REPLY_MARK, type Reply, type Request } from "./protocol.ts";
+import { dropIdleState, tracedFailures } from "./remains.ts";
 import { type OpenSetting, openSetting } from "./setting.ts";
 
 /** Answers requests until its input ends, which also happens if the search is killed. */
@@ -60,6 +64,7 @@ interface Prepared {
   readonly resolved: ResolvedPlan;
   readonly loaded: LoadedPlan | null;
   readonly refused?: readonly string[];
+  readonly themes?: readonly string[];
   readonly command?: string;
 }
 
@@ -67,8 +72,8 @@ async function prepare(job: Job, setting: OpenSetting, world: World): Promise<Pr
   const { flags, original, parts, planner, settings } = setting;
   if (job.type === "document") return { resolved: planner.resolve(job.document), loaded: original };
   if (job.type === "draw") {
-    const { document, refused } = drawScenario(job.space, job.seeds, planner);
-    return { resolved: planner.resolve(document), loaded: original, refused };
+    const { document, refused, themes } = drawScenario(job.space, job.seeds, planner, job.mix);
+    return { resolved: planner.resolve(document), loaded: original, refused, themes };
   }
   const loaded = await loadPlan(job.file, world);
   const given = settings.seed ?? loaded.plan.document.seed ?? settings.environment?.values.seed;
@@ -99,7 +104,7 @@ async function runJob(
     const mistake = renderError(thrown, { debug: false });
     return { trial: { verdict: "error", why: errorText(thrown), failures: [], mistake }, isSpent: true };
   }
-  const { resolved, loaded, command, refused = [] } = prepared;
+  const { resolved, loaded, command, themes, refused = [] } = prepared;
   const { plan, customs, forecast } = resolved;
   const events: RunEvent[] = [];
   const started = await startRun({
@@ -127,15 +132,21 @@ async function runJob(
       : whole;
   // The next run needn't wait for the disk. The search removes whatever is left when it ends.
   if (verdict !== "failed") void rm(started.folder, { recursive: true }).catch(() => undefined);
+  const failures = tracedFailures(
+    { folder: started.folder, plan, events, report },
+    must(withCustomNodeKind(parts.registry, customs).nodeKinds.get(plan.nodeKind), "the node kind"),
+  );
+  if (verdict === "failed") dropIdleState(started.folder, plan, leadsOf(failures));
   const faults = fixedSchedule(plan, events);
   const run = {
     document: withFaults(documentOf(plan, loaded?.plan.document, parts.registry), faults),
     coverage: {
-      ...coverageOf(report.expectations, { plan, events }, customs),
+      ...coverageOf(report.expectations, { plan, events }, customs, themes),
       refused,
       falseAlarm: falseAlarmOf(resolved, faults.length),
     },
     naturalConflict: forecast.naturalConflict,
+    build: buildText(report),
     folder: verdict === "failed" ? started.folder : null,
   };
   // A scenario file is evaluated once in a process, so its variables would carry over to the next run.
@@ -144,7 +155,12 @@ async function runJob(
     plan.workloads.some(({ custom }) => custom) ||
     [...customs.expectations.values()].some(({ isState }) => !isState);
   return {
-    trial: { verdict, why, failures: failuresOf(report, { plan, events }), run },
+    trial: { verdict, why, failures, run },
     isSpent: hasCode || verdict === "error",
   };
+}
+
+function buildText({ nodeKind, nodeProgram, build }: RunReport): string {
+  if (!nodeProgram || nodeKindHas(nodeKind, "isEmbedded")) return `${nodeKind} nodes, run by nomos-run ${build}`;
+  return `${nodeKind} node ${nodeProgram.version}, ${nodeProgram.program}`;
 }

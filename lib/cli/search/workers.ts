@@ -22,6 +22,8 @@ const GRACE_MS = 60_000;
 export class Workers implements AsyncDisposable {
   /** The number of runs that have ended by themselves. */
   runs = 0;
+  /** Waits until the machine has room for a run. It resolves with null if the signal aborts. */
+  admit: ((signal: AbortSignal) => Promise<Disposable | null>) | undefined;
   readonly #setting: Setting;
   readonly #world: World;
   readonly #out: string;
@@ -52,6 +54,7 @@ export class Workers implements AsyncDisposable {
    * @throws RefusedPlan
    */
   async run(job: Job, signal: AbortSignal, keeps?: (trial: Trial) => boolean): Promise<Trial> {
+    using _room = await this.admit?.(signal);
     if (signal.aborted || this.#isClosed) return { verdict: "interrupted", why: "the search has ended", failures: [] };
     // The worker that became idle last has the caches for its caller's next run.
     const worker = this.#idle.pop() ?? this.#start();

@@ -31,6 +31,14 @@ fi`;
 const HEAD = `# Runs all scenarios in two shards, keeps their run folders, and joins the results.
 # nomos-run comes from the address in the variable NOMOS_RUN_URL, or else from package.json or the runner's PATH.`;
 
+const NIGHTLY = `# Searches a node for bugs each night, once the variable NOMOS_NODE_URL has the address of its executable.
+# Findings can show how to stop nodes, so switch this on only where logs and artifacts are private.`;
+
+const SEARCH = `mkdir -p .nomos/bin
+curl --fail --silent --show-error --location --output .nomos/bin/node-under-test "$NOMOS_NODE_URL"
+chmod +x .nomos/bin/node-under-test
+nomos-run explore --node-bin .nomos/bin/node-under-test --budget "\${NOMOS_SEARCH_BUDGET:-5h}" --out ${RESULTS}`;
+
 function indented(text: string, blanks: number): string {
   return text.replace(/^/gm, " ".repeat(blanks));
 }
@@ -59,6 +67,8 @@ on:
     branches: [main, master]
   pull_request:
   workflow_dispatch:
+  schedule:
+    - cron: "17 1 * * *"
 
 permissions:
   contents: read
@@ -124,6 +134,41 @@ ${GITHUB_INSTALL}
           path: ${RESULTS}
           overwrite: true
           retention-days: 14
+
+${indented(NIGHTLY, 2)}
+  search:
+    if: github.event_name == 'schedule' && vars.NOMOS_NODE_URL != ''
+    runs-on: ubuntu-latest
+    timeout-minutes: 350
+    env:
+      NOMOS_NODE_URL: \${{ vars.NOMOS_NODE_URL }}
+    steps:
+${GITHUB_INSTALL}
+      - name: Recall earlier searches
+        uses: actions/cache/restore@v4
+        with:
+          path: nomos-findings
+          key: nomos-findings-\${{ github.run_id }}-\${{ github.run_attempt }}
+          restore-keys: nomos-findings-
+      - name: Search for bugs
+        run: |
+${indented(SEARCH, 10)}
+      - name: Remember this search
+        if: always()
+        uses: actions/cache/save@v4
+        with:
+          path: nomos-findings
+          key: nomos-findings-\${{ github.run_id }}-\${{ github.run_attempt }}
+      - name: Keep the findings
+        if: always()
+        uses: actions/upload-artifact@v7
+        with:
+          name: nomos-findings
+          path: |
+            nomos-findings
+            ${RESULTS}/runs
+          overwrite: true
+          retention-days: 14
 `;
 }
 
@@ -160,6 +205,23 @@ nomos-run:summary:
     paths: [${RESULTS}]
     reports:
       junit: ${RESULTS}/junit.xml
+
+${NIGHTLY}
+# It runs in the project's pipeline schedules.
+nomos-run:search:
+  extends: .nomos-run
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "schedule" && $NOMOS_NODE_URL
+  needs: []
+  timeout: 6h
+  cache: { key: nomos-findings, paths: [nomos-findings], when: always }
+  script:
+    - |
+${indented(SEARCH, 6)}
+  artifacts:
+    when: always
+    expire_in: 14 days
+    paths: [nomos-findings, ${RESULTS}/runs]
 `;
 }
 

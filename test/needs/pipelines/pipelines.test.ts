@@ -110,6 +110,11 @@ export default scenario("red").topologyWith((t) => t.validators(2)).without("agr
   const junit = readFileSync(join(last, pipeline["nomos-run:summary"].artifacts.reports.junit), "utf8");
   assert.match(junit, /<testsuites name="nomos-run" tests="\d+" failures="1" errors="0"/);
 
+  const night = checkout(t, root);
+  const own = { NOMOS_RUN_URL, NOMOS_NODE_URL: NOMOS_RUN_URL, NOMOS_RUN_DEPLOYER: "local", NOMOS_SEARCH_BUDGET: "0s" };
+  const search = await runJob("nomos-run:search", night, own);
+  assert.match(search.stdout, /no trial ended in time/, search.stderr);
+
   const without = await runJob("nomos-run:summary", checkout(t, root), { PATH: "/usr/bin:/bin" });
   assert.equal(without.code, 1);
   assert.match(without.stderr, /nomos-run is missing: .* NOMOS_RUN_URL/);

@@ -1,0 +1,105 @@
+import { basename } from "node:path";
+import type { WrittenDocument } from "../../plan/written.ts";
+import { bugOf, type Failure, identityOf, leadsOf } from "../../search/failure.ts";
+import { inParallel, type Trial } from "../../search/trial.ts";
+import { FailureFile, freePath } from "./failure-file.ts";
+import type { Memory } from "./memory.ts";
+import { type Means, type Shrunk, shrinkInto } from "./shrinking.ts";
+
+/** The runs that show one bug. The other fields describe the first of them. */
+export interface Group {
+  readonly file: FailureFile;
+  readonly document: WrittenDocument;
+  readonly naturalConflict: number;
+  readonly build: string;
+  readonly folder: string | null;
+  /** The number of the trial; null for a scenario that an earlier search saved. */
+  readonly trial: number | null;
+  readonly seconds: number;
+  /** True if the search wrote the file, so that it may replace it with a smaller one. */
+  readonly mayShrink: boolean;
+  runs: number;
+  shrunk?: Shrunk;
+}
+
+interface FindingsOptions extends Omit<Means, "budgetMs"> {
+  /** The folder of the saved scenarios. */
+  readonly saved: string;
+  readonly memory?: Memory | undefined;
+}
+
+/** The bugs that a search has found, each with its scenario file and its page. */
+export class Findings {
+  readonly groups = new Map<string, Group>();
+  readonly #options: FindingsOptions;
+
+  constructor(options: FindingsOptions) {
+    this.#options = options;
+  }
+
+  get unshrunk(): readonly Group[] {
+    return [...this.groups.values()].filter(({ mayShrink, shrunk }) => mayShrink && !shrunk);
+  }
+
+  /** Returns true if a trial shows a bug that has no group yet. */
+  isNew({ failures }: Trial): boolean {
+    return leadsOf(failures).some((failure) => !this.groups.has(bugOf(failure)));
+  }
+
+  add({ failures, run }: Trial, origin: { path: string } | { number: number }): void {
+    if (!run) return;
+    for (const failure of leadsOf(failures)) {
+      const known = this.groups.get(bugOf(failure));
+      if (known) known.runs++;
+      else this.#open(failure, run, origin);
+    }
+  }
+
+  #open(failure: Failure, run: NonNullable<Trial["run"]>, origin: Parameters<Findings["add"]>[1]): void {
+    const { session, setting, saved, memory } = this.#options;
+    const bug = bugOf(failure);
+    const trial = "number" in origin ? origin.number : null;
+    // A file that was saved for one bug may now show another, which needs a file of its own.
+    const isOther = "path" in origin && (memory?.bugIn(basename(origin.path)) ?? bug) !== bug;
+    const earlier = "path" in origin && !isOther ? origin.path : memory?.savedFor(bug);
+    const path = earlier ?? freePath(saved, identityOf(failure));
+    const file = new FailureFile(path, failure, setting, session);
+    const folder = run.folder && session.shown(run.folder);
+    const isWaiting = memory?.awaitsShrinking(basename(path)) === true && memory.bugIn(basename(path)) === bug;
+    const mayShrink = earlier === undefined || isWaiting;
+    const group = { ...run, folder, file, trial, seconds: session.seconds, runs: 1, mayShrink };
+    this.groups.set(bug, group);
+    if (earlier === undefined) {
+      file.write(run.document);
+      file.writePage(group);
+      memory?.addFinding(basename(path), bug, false);
+    }
+    const who = trial === null ? `${session.shown("path" in origin ? origin.path : path)} still` : `trial ${trial}`;
+    session.note(`${who} fails ${identityOf(failure)}${bug === identityOf(failure) ? "" : `: ${bug}`}`);
+  }
+
+  /**
+   * Shrinks the new findings. Real runs mostly wait, so several findings shrink side by side.
+   * @param budget the time for each, or the time for all together
+   */
+  async shrink(budget: { readonly eachMs: number } | { readonly allMs: number }, isSimulated: boolean): Promise<void> {
+    const { session, jobs, memory } = this.#options;
+    const waiting = [...this.unshrunk];
+    const lanes = isSimulated ? 1 : Math.max(1, Math.min(jobs, waiting.length));
+    const begun = session.seconds;
+    await inParallel(lanes, async () => {
+      for (let group = waiting.shift(); group && !session.interrupts.first.aborted; group = waiting.shift()) {
+        const rounds = Math.ceil((waiting.length + 1) / lanes);
+        const budgetMs =
+          "eachMs" in budget ? budget.eachMs : (budget.allMs - 1_000 * (session.seconds - begun)) / rounds;
+        if (budgetMs <= 0) continue;
+        const { file } = group;
+        const remember = (isShrunk: boolean) => memory?.addFinding(basename(file.shown), bugOf(file.failure), isShrunk);
+        const means = { ...this.#options, budgetMs, jobs: Math.max(1, Math.floor(jobs / lanes)) };
+        group.shrunk = await shrinkInto(file, group.document, means, () => remember(false));
+        file.writePage(group);
+        remember(group.shrunk.end === "smallest" || group.shrunk.end === "lost");
+      }
+    });
+  }
+}

@@ -1,0 +1,184 @@
+/** Looks for the cause of each failure of a run, so that a search can tell bugs apart that fail the same expectation. */
+import { getOrMake } from "../core/get-or-make.ts";
+import { talliesOf } from "../diagnosis/culprits.ts";
+import type { Cause, History } from "../diagnosis/history.ts";
+import type { Logged } from "../diagnosis/warnings.ts";
+import { findWindow } from "../evidence/folds/window.ts";
+import { complaintIn } from "../evidence/log-groups.ts";
+import { fingerprint } from "../evidence/text.ts";
+import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
+import type { EventOf, RunEvent } from "../model/events.ts";
+import type { UsualError } from "../model/node-program.ts";
+import type { Plan } from "../model/plan.ts";
+import { isExpectationThat } from "../model/traits.ts";
+import type { Finding } from "../model/verdict.ts";
+import type { JudgedExpectation } from "../run/stages/judge.ts";
+import { type Failure, identityOf, type Trace } from "./failure.ts";
+
+/** What a failed run has left. */
+export interface Remains {
+  readonly expectations: readonly JudgedExpectation[];
+  readonly plan: Plan;
+  readonly events: readonly RunEvent[];
+  readonly history: History;
+  /** The warnings and errors of all nodes. */
+  readonly complaints: Iterable<Logged>;
+  readonly usualErrors: readonly UsualError[];
+}
+
+/** A node's warning is unusual if it logs it this many times as often as the others do. */
+const UNUSUAL = 3;
+/** A warning is near the start of the trouble if it is logged at most this long before or after it. */
+const NEAR_MS = 20_000;
+/** A panic that lies further back than this didn't end the node. */
+const DYING_MS = 30_000;
+const MOST_SIGNS = 20;
+
+/** A node that doesn't stay with the others fails whichever expectation notices it first. */
+const ASTRAY: readonly Cause[] = ["forked", "behind", "unheard"];
+/** These causes name a node only because a fault hit it. */
+const INNOCENT: readonly Cause[] = ["fault", "away", "ahead", "not-joined"];
+
+type Panic = EventOf<"log.panicked">;
+
+/** Adds its trace to each failure. One failure becomes several if it has several causes. */
+export function traced(failures: readonly Failure[], remains: Remains): readonly Failure[] {
+  let unusual: ReturnType<typeof unusualWarnings> | undefined;
+  const warningsOf = (node: string) => (unusual ??= unusualWarnings(remains))(node);
+  const all = failures.flatMap((failure): Failure[] => {
+    const judged = remains.expectations.find(({ expectation }) => expectation === failure.expectation);
+    const traces = judged ? tracesOf(failure, judged, remains, warningsOf) : [];
+    if (traces.length === 0) return [{ ...failure, trace: { bug: identityOf(failure), role: "proof" } }];
+    return traces.map((trace) => ({ ...failure, trace }));
+  });
+  return [...new Map(all.map((one) => [`${identityOf(one)} ${one.trace?.bug} ${one.trace?.known}`, one])).values()];
+}
+
+function tracesOf(
+  failure: Failure,
+  judged: JudgedExpectation,
+  remains: Remains,
+  warningsOf: (node: string) => Warnings,
+): readonly Trace[] {
+  const bug = identityOf(failure);
+  const own = BUILT_IN_EXPECTATIONS.get(judged.kind)?.kindsOfFinding;
+  const isShown = (one: Finding) =>
+    own?.({ ...judged, violations: [one] }, { plan: remains.plan, events: remains.events }).includes(failure.finding);
+  const violations = (judged.violations ?? []).filter((one) => isShown(one) ?? true);
+  if (isExpectationThat("forbidsExits")(judged)) {
+    const exits = remains.events.filter((event) => event.type === "node.ended").filter(({ expected }) => !expected);
+    const ofKind = exits.filter((exit) =>
+      own?.(judged, { plan: remains.plan, events: [exit] }).includes(failure.finding),
+    );
+    if (ofKind.length > 0) return ofKind.map((exit) => exitTrace(bug, exit, remains));
+  }
+  const panics = violations.filter(({ kind }) => kind === "panic");
+  if (panics.length > 0) {
+    return panics.map(({ node, atMs, fields: { location, message } }) => ({
+      bug: panicName(location ? String(location) : undefined, String(message)),
+      role: "crash",
+      node,
+      atMs,
+    }));
+  }
+  const [first] = violations;
+  const isSymptom = isExpectationThat("seesSymptoms")(judged) && (first?.lateSinceMs !== undefined || !first);
+  if (!isSymptom) return [{ bug, role: "proof", node: first?.node, atMs: first?.atMs }];
+  return [symptomTrace(bug, judged, first, remains, warningsOf)];
+}
+
+function panicName(location: string | undefined, message: string): string {
+  // The rest of a message often prints values whose shape varies.
+  return `panic${location === undefined ? "" : ` in ${location}`}: ${fingerprint(message).slice(0, 40).trim()}`;
+}
+
+/** An exit has the name of the panic that ended this life of the node, and is known if that panic is. */
+function exitTrace(bug: string, exit: EventOf<"node.ended">, { events, expectations }: Remains): Trace {
+  const { node, t: atMs } = exit;
+  const born = events.find((one) => one.type === "node.started" && one.node === node && one.start === exit.start);
+  const from = Math.max(born?.t ?? 0, atMs - DYING_MS);
+  const isFatal = ({ at, lastAt = at, message }: Panic) =>
+    at === undefined ? exit.why.includes(message) : [at, lastAt].some((t = at) => t >= from && t <= atMs);
+  const panics = events.filter((event) => event.type === "log.panicked").filter((one) => one.node === node);
+  const fatal = panics.filter(isFatal).sort((a, b) => (a.at ?? Infinity) - (b.at ?? Infinity));
+  const logs = expectations.find(isExpectationThat("readsPanics"));
+  const isNew = ({ message }: Panic) =>
+    !logs?.known || logs.violations?.some((one) => one.node === node && one.fields["message"] === message);
+  const panic = fatal.find(isNew) ?? fatal[0];
+  if (!panic) return { bug, role: "crash", node, atMs };
+  return {
+    bug: panicName(panic.location, panic.message),
+    role: "crash",
+    node,
+    atMs,
+    ...(!isNew(panic) && { known: true }),
+  };
+}
+
+function symptomTrace(
+  bug: string,
+  judged: JudgedExpectation,
+  violation: Finding | undefined,
+  { history }: Remains,
+  warningsOf: (node: string) => Warnings,
+): Trace {
+  const culprits = talliesOf(judged, () => history).flatMap((tally) => tally.culprits);
+  const culprit = culprits.find(({ node, cause }) => node !== null && !INNOCENT.includes(cause));
+  const node = violation?.node ?? culprit?.node ?? undefined;
+  if (node === undefined) return { bug, role: "symptom", atMs: violation?.lateSinceMs };
+  const ofNode = culprit?.node === node ? culprit : undefined;
+  const fork = history.nodes.find(({ name }) => name === node)?.fork;
+  const atMs = fork?.t ?? ofNode?.firstAt ?? violation?.lateSinceMs ?? history.end;
+  const warnings = warningsOf(node);
+  const warning = tellingWarning(warnings, atMs);
+  const fault = history.faults.findLast(
+    ({ targets, inForce }) => inForce && inForce.from <= atMs && targets.includes(node),
+  );
+  const what = fork || (ofNode && ASTRAY.includes(ofNode.cause)) ? "a node goes astray" : bug;
+  const after = warning === undefined ? fault && AFTER[fault.harm.effect] : `"${warning}"`;
+  const signs = [...new Set([warning ?? [], ...warnings.keys()].flat())].slice(0, MOST_SIGNS);
+  return { bug: after ? `${what} after ${after}` : what, role: "symptom", node, atMs, warning, signs };
+}
+
+const AFTER: Readonly<Partial<Record<History["faults"][number]["harm"]["effect"], string>>> = {
+  down: "a restart",
+  wiped: "a fresh start",
+  joining: "a fresh start",
+  paused: "a pause",
+  clock: "a wrong clock",
+  cut: "trouble on its links",
+  loss: "trouble on its links",
+  delay: "trouble on its links",
+  bandwidth: "trouble on its links",
+};
+
+/** The times at which a node logged each of its unusual warnings, by the message without numbers and ids. */
+type Warnings = ReadonlyMap<string, readonly number[]>;
+
+function unusualWarnings({ complaints, usualErrors, events, history }: Remains): (node: string) => Warnings {
+  const byNode = new Map<string, Map<string, number[]>>();
+  for (const { node, t, text } of complaints) {
+    const line = complaintIn(text);
+    if (!line || usualErrors.some(({ pattern }) => pattern.test(line.message))) continue;
+    const own = getOrMake(byNode, node, () => new Map<string, number[]>());
+    getOrMake(own, line.template.slice(0, 100), () => []).push(t);
+  }
+  const search = findWindow(events);
+  // What a node says before anything has happened to it explains nothing.
+  const openedAt = "window" in search ? search.window.openedAt : 0;
+  return (node) => {
+    const usual = (template: string) =>
+      [...byNode].reduce((sum, [other, own]) => sum + (other === node ? 0 : (own.get(template)?.length ?? 0)), 0) /
+      Math.max(1, history.nodes.length - 1);
+    const isUnusual = ([template, times]: [string, number[]]) =>
+      (times[0] ?? 0) >= openedAt && times.length > UNUSUAL * usual(template);
+    return new Map([...(byNode.get(node) ?? [])].filter(isUnusual));
+  };
+}
+
+/** Returns the oldest warning that is logged near the start of the trouble, or else the last one before it. */
+function tellingWarning(warnings: Warnings, since: number): string | undefined {
+  const all = [...warnings];
+  const near = all.find(([, times]) => times.some((t) => Math.abs(t - since) <= NEAR_MS));
+  return (near ?? all.findLast(([, [first = 0]]) => first < since))?.[0];
+}

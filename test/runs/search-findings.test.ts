@@ -1,0 +1,56 @@
+import assert from "node:assert/strict";
+import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import type { ExploreResult } from "../../lib/cli/search/results.ts";
+import { eventually } from "../support/eventually.ts";
+import { nomosRun, scratch, start } from "../support/program.ts";
+import { writeBuggy } from "../support/search.ts";
+
+test("a search without a file that is killed keeps its coverage, and the next goes on with other themes", async (t) => {
+  const cwd = scratch(t);
+  const memory = join(cwd, "nomos-findings/coverage.json");
+  const { child, finished } = start(t, ["explore", "--seed", "1", "--jobs", "1"], { cwd });
+  await eventually("the first trial's coverage", () => assert.ok(existsSync(memory)), 120_000);
+  child.kill("SIGKILL");
+  await finished;
+  const next = await nomosRun(t, ["explore", "--seed", "1", "--jobs", "1", "--trials", "1", "--json"], { cwd });
+  assert.equal(next.code, 0, next.stdout + next.stderr);
+  const { earlier, themes } = JSON.parse(next.stdout) as ExploreResult;
+  assert.ok(earlier.trials > 0);
+  assert.equal(Object.keys(themes).filter((name) => themes[name] && !earlier.themes.includes(name)).length, 1);
+
+  writeFileSync(memory, '{ "mine": true }');
+  const refused = await nomosRun(t, ["explore", "--trials", "1"], { cwd });
+  assert.match(refused.stderr, /NR-HOST-WRITE/);
+  assert.equal(readFileSync(memory, "utf8"), '{ "mine": true }');
+});
+
+test("a finding gets a page beside the user's notes, and a saved finding doesn't absorb a new cause", async (t) => {
+  const cwd = scratch(t);
+  const folder = join(cwd, "bug.failures");
+  mkdirSync(folder);
+  writeFileSync(join(folder, "agreement.md"), "my notes");
+  const explore = async (kind: string, faultCount: number) => {
+    const bounds = `.exploreWith({ nodes: 3, layouts: ["full"], faults: ["pause"], faultCount: ${faultCount} })`;
+    const flags = ["--seed", "1", "--trials", "1", "--jobs", "1", "--shrink-budget", "0s", "--json"];
+    const { stdout } = await nomosRun(t, ["explore", writeBuggy(cwd, { kind }, 3, bounds), ...flags], { cwd });
+    return (JSON.parse(stdout) as ExploreResult).failures;
+  };
+  const [found] = await explore("ban-peers-after-pause", 3);
+  assert.equal(found?.page, "bug.failures/agreement-2.md");
+  const page = join(cwd, found.page);
+  assert.match(readFileSync(page, "utf8"), /export default scenario.*nomos-run run .* WARN .*bans all its peers/s);
+  appendFileSync(page, "more notes");
+
+  const later = await explore("leak-import-workers", 8);
+  assert.deepEqual(
+    later.map(({ trial, bug }) => [trial, /bans|import worker/.exec(bug)?.[0]]),
+    [
+      [null, "bans"],
+      [1, "import worker"],
+    ],
+  );
+  assert.equal(readFileSync(join(folder, "agreement.md"), "utf8"), "my notes");
+  assert.match(readFileSync(page, "utf8"), /more notes$/);
+});

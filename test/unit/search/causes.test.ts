@@ -1,0 +1,94 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { foldHistory } from "../../../lib/diagnosis/fold-history.ts";
+import { scenario } from "../../../lib/index.ts";
+import type { RunEvent } from "../../../lib/model/events.ts";
+import type { JudgedExpectation } from "../../../lib/run/stages/judge.ts";
+import { traced } from "../../../lib/search/causes.ts";
+import { bugOf, type Failure, failuresOf, isSame, leadsOf, type Trace } from "../../../lib/search/failure.ts";
+import { findingPage, isUnedited } from "../../../lib/search/finding-page.ts";
+import { plannerOf } from "./support.ts";
+
+const written = scenario("three")
+  .topologyWith((t) => t.validators(3))
+  .build();
+const { plan } = plannerOf(written).resolve(written.document);
+const node = "validator-1";
+
+function judged(kind: string, more: Partial<JudgedExpectation> = {}): JudgedExpectation {
+  return { kind, expectation: kind, outcome: "failed", summary: kind, figures: {}, limits: {}, findings: [], ...more };
+}
+
+/** Returns the bugs of a run in which a node panics at 50 s for a known reason, starts again at 51 s, and exits once. */
+function bugsAfterKnownPanic(exit: { start: number; t: number }, ...others: JudgedExpectation[]) {
+  const events = [
+    { type: "node.started", node, start: 1, handle: "", by: "run", t: 0 },
+    { type: "node.started", node, start: 2, handle: "", by: "fault", t: 51_000 },
+    { type: "node.ended", node, expected: false, why: "exit code 1", code: 1, signal: null, ...exit },
+    { type: "log.panicked", node, location: "a.rs:1", message: "zero", at: 50_000, count: 1, t: 60_000 },
+  ].map((event, seq) => ({ ...event, seq })) as RunEvent[];
+  const logs = judged("log-errors", { outcome: "passed", known: [{ id: "zero", title: "", count: 1 }] });
+  const expectations = [judged("no-unexpected-exit"), logs, ...others];
+  const history = foldHistory({ plan, events: [], occupancy: () => 0.9 });
+  const failures = failuresOf({ verdict: "failed", expectations }, { plan, events });
+  return leadsOf(traced(failures, { plan, events, expectations, history, complaints: [], usualErrors: [] })).map(bugOf);
+}
+
+test("a known panic explains the exit that it caused and the node's lateness, but no disagreement", () => {
+  const exit = { start: 1, t: 50_100 };
+  assert.deepEqual(bugsAfterKnownPanic(exit, judged("fault-recovery")), []);
+  assert.deepEqual(bugsAfterKnownPanic(exit, judged("fault-recovery"), judged("agreement")), ["agreement"]);
+});
+
+test("a known panic doesn't explain an exit in the node's next life", () => {
+  assert.deepEqual(bugsAfterKnownPanic({ start: 2, t: 52_000 }), ["no-unexpected-exit (exit code 1)"]);
+});
+
+function failure(expectation: string, trace: Trace): Failure {
+  return { expectation, finding: "", summary: "", trace };
+}
+
+test("the symptoms of one node are one finding, and a broken rule hides neither them nor another node's", () => {
+  const all = [
+    failure("ledger", { bug: "ledger", role: "proof", node }),
+    failure("keep-up", { bug: "first", role: "symptom", node }),
+    failure("convergence", { bug: "follows", role: "symptom", node }),
+    failure("liveness", { bug: "follows too", role: "symptom" }),
+    failure("leadership", { bug: "second", role: "symptom", node: "validator-2" }),
+  ];
+  assert.deepEqual(leadsOf(all).map(bugOf), ["ledger", "first", "second"]);
+});
+
+test("shrinking doesn't slide to the same symptom with another cause", () => {
+  const after = (...signs: string[]) => failure("agreement", { bug: "", role: "symptom", warning: signs[0], signs });
+  assert.deepEqual(
+    [after("noise", "rare"), after("common")].map((one) => isSame(one, after("rare"))),
+    [true, false],
+  );
+});
+
+function pageOf(expectation: string, logLines: string[] = []) {
+  const rates = { own: { failed: 1, runs: 1 }, overSeeds: { failed: 4, runs: 9 } };
+  const facts = { build: "b", size: "1 fault", source: "// s", file: "f", command: "c", rates, folder: null, logLines };
+  return findingPage({ ...facts, failure: failure(expectation, { bug: "`x` <b>", role: "proof" }) });
+}
+
+test("a page keeps a node's words as text, and shows whether the user has edited it", () => {
+  const page = pageOf("ledger", ["```", "# no heading"]);
+  assert.match(page, /^# `` `x` <b> ``\n/);
+  assert.ok(page.includes("````text\n```\n# no heading\n````"));
+  assert.match(page, /4 of 9 runs with other seeds/);
+  assert.deepEqual([page, `${page}my notes\n`, page.replace("Symptom", "Seen"), ""].map(isUnedited), [
+    true,
+    false,
+    false,
+    false,
+  ]);
+});
+
+test("a page asks for a private report if a stranger might stop nodes or make money", () => {
+  assert.deepEqual(
+    ["no-unexpected-exit", "ledger", "clean-stop"].map((kind) => pageOf(kind).includes("private report")),
+    [true, true, false],
+  );
+});

@@ -1,0 +1,52 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { calmNetwork } from "../../../lib/cli/search/subject.ts";
+import { FAULT_KINDS } from "../../../lib/faults/kinds.ts";
+import { documentOf, faultsOf } from "../../../lib/search/document.ts";
+import { drawScenario } from "../../../lib/search/draw.ts";
+import { spaceOf } from "../../../lib/search/space.ts";
+import { transfers } from "../../../lib/search/themes/basic.ts";
+import { carriedThemes } from "../../../lib/search/themes/carried.ts";
+import { THEMES } from "../../../lib/search/themes/themes.ts";
+import { plannerOf, registry } from "./support.ts";
+
+const { written } = calmNetwork({ drawnSeed: "1" }, registry);
+const planner = plannerOf(written);
+const calm = planner.resolve(written.document);
+const space = spaceOf(documentOf(calm.plan, undefined, registry), calm, {}, true);
+const draw = (...mix: string[]) => drawScenario(space, { family: "1", trial: "1" }, planner, mix).document;
+
+test("every kind of fault has a theme, and themes name only themes that exist, their foundations first", () => {
+  const drawn: readonly string[] = THEMES.flatMap(({ faults = [] }) => faults);
+  assert.deepEqual(
+    Object.keys(FAULT_KINDS).filter((kind) => !drawn.includes(kind)),
+    [],
+  );
+  const names = THEMES.map(({ name }) => name);
+  assert.equal(new Set(names).size, names.length);
+  for (const [i, { name, buildsOn = [], excludes = [] }] of THEMES.entries()) {
+    assert.ok(
+      buildsOn.every((other) => names.slice(0, i).includes(other)) && excludes.every((other) => names.includes(other)),
+      name,
+    );
+  }
+});
+
+test("a trial has only the traffic and the faults of its themes, and one theme doesn't shift another's draws", () => {
+  const alone = draw("transfers");
+  assert.deepEqual([alone.workloads.map(({ kind }) => kind), faultsOf(alone)], [["transactions"], []]);
+  const mixed = draw("transfers", "messages", "bad-time");
+  assert.deepEqual(mixed.workloads[0], alone.workloads[0]);
+  assert.deepEqual(new Set(faultsOf(mixed).map(({ kind }) => kind)), new Set(["pause", "clock-offset"]));
+});
+
+test("a theme that the nodes can't carry is left out with the reason, and so is one that builds on it", () => {
+  const narrow = { name: "narrow", about: "", needs: ["link.bandwidth" as const] };
+  const { themes, leftOut } = carriedThemes(space, planner, [
+    transfers,
+    narrow,
+    { name: "top", about: "", buildsOn: ["narrow"] },
+  ]);
+  const why = "these nodes on the backend sim lack link.bandwidth";
+  assert.deepEqual([themes, leftOut], [[transfers], { narrow: why, top: why }]);
+});
