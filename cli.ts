@@ -71,6 +71,11 @@ async function dispatch(argv: readonly string[]): Promise<number> {
       const { runWorker } = await import("./lib/cli/search/worker.ts");
       return runWorker();
     }
+    case "watch-round": {
+      const { runRound } = await import("./lib/cli/running/watch/round.ts");
+      process.exitCode = await runRound();
+      return process.exitCode;
+    }
     case "find-node": {
       const { printNode } = await import("./lib/cli/find-node.ts");
       return printNode();

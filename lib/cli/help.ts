@@ -31,7 +31,7 @@ const FLAG_GROUPS: Groups = [
     ["repeat", "until-failure", "matrix", "jobs", "last-failed", "shard", "times", "baseline", "tolerance"],
   ],
   ["Output", ["out", "to", "json", "reporter", "verbose", "no-report", "ui", "metrics-port"]],
-  ["While writing", ["pause-on-failure"]],
+  ["While writing", ["watch", "pause-on-failure"]],
   ["Afterwards", ["keep", "keep-on-failure"]],
   ["Help", ["help", "debug"]],
 ];

@@ -22,11 +22,11 @@ import { processWorld, type World } from "./world.ts";
 const MOST_SHOWN = 100;
 
 /** Runs a command line and reports errors. Resolves with the exit code. */
-export async function main(argv: readonly string[]): Promise<number> {
+export async function main(argv: readonly string[], round?: World["round"]): Promise<number> {
   const exit = (code: number) => (argv[0] === "bisect" ? bisectExit(code) : code);
   try {
     heedNohup();
-    return exit(await inWorld(argv, processWorld()));
+    return exit(await inWorld(argv, { ...processWorld(), round }));
   } catch (thrown) {
     // Deno throws here if it lacks permission to access the terminal and the environment.
     const refused = thrown instanceof CodedError ? thrown : permissionError(thrown);

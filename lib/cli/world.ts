@@ -3,6 +3,7 @@ import { renderError } from "../report/error-text.ts";
 import { uncaughtError } from "../run/own-error-text.ts";
 import { EXIT, errorExit } from "./exit-codes.ts";
 import { type Output, outputOf } from "./output.ts";
+import type { Round } from "./running/watch/protocol.ts";
 
 /** The process that the command line runs in: its outputs, environment and working directory. */
 export interface World {
@@ -10,6 +11,8 @@ export interface World {
   readonly errors: Output;
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly folder: string;
+  /** Set if this process makes one round of `--watch`. */
+  readonly round?: Round | undefined;
   /**
    * Handles uncaught errors, which otherwise end the program with exit code 3. Returns a function that removes the
    * handler.

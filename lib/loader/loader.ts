@@ -326,3 +326,9 @@ export function readTarget(written: string, folder: string): ScenarioTarget {
   // If the part after `#` looks like a path, such as `b/c.scenario.ts`, it can't be an export name.
   return existsSync(split.path) || !/[./]/.test(split.name) ? split : whole;
 }
+
+/** Splits `FILE:LINE`. Editors and stack traces add a column. */
+export function withoutLine(given: string, folder: string): { readonly written: string; readonly digits?: string } {
+  const [, written, digits] = existsSync(resolve(folder, given)) ? [] : (/^(.+?):(\d+)(?::\d+)?$/s.exec(given) ?? []);
+  return written === undefined || digits === undefined ? { written: given } : { written, digits };
+}

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import nodeModule, { createRequire } from "node:module";
-import { relative } from "node:path";
+import { dirname, relative, resolve as resolvePath } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseExactly } from "../core/canonical-json.ts";
 import { CodedError, errorText, systemCode } from "../core/errors.ts";
@@ -53,12 +53,27 @@ export interface FailedImport {
  */
 const LOADED = new Map<string, Source>();
 const IMPORTS = new Map<string, Set<string>>();
+/** The paths at which a file would mend the last failed import of a module, by the URL of the module. */
+const MISSING = new Map<string, readonly string[]>();
 
 /** Returns the URL of a module and those of all that it imports, directly or not. */
 function withImports(url: string): ReadonlySet<string> {
   const reached = new Set([url]);
   for (const one of reached) for (const imported of IMPORTS.get(one) ?? []) reached.add(imported);
   return reached;
+}
+
+/** The URLs of the files that were imported directly, in that order. */
+const ROOTS: string[] = [];
+
+/** The returned function lists the user's files that were imported since this call, even if that failed. */
+export function followImports(): () => readonly string[] {
+  const from = ROOTS.length;
+  return () => {
+    const urls = new Set(ROOTS.slice(from).flatMap((root) => [...withImports(root)]));
+    const missing = [...urls].flatMap((url) => MISSING.get(url) ?? []);
+    return [...[...urls].map((url) => fileURLToPath(url)), ...missing].filter((path) => !isInPackage(path));
+  };
 }
 
 /** Registers loader hooks for one scenario. Call this once for each scenario. */
@@ -99,6 +114,10 @@ export function scenarioModules(options: {
       return errors.during(imported, () => {
         const isUrl = ours.has(specifier) || parent === undefined;
         const file = isUrl ? specifier : importedFile(specifier, parent, settings);
+        if (file === undefined && parent !== undefined && specifier.startsWith(".")) {
+          const path = resolvePath(dirname(parent), specifier);
+          MISSING.set(context.parentURL ?? "", [path, `${path.replace(/\.js$/, "")}.ts`]);
+        }
         if (file !== undefined && (isTypeScript(file) || file.endsWith(".feature"))) {
           adopt(file);
           return { url: file, format: "module", shortCircuit: true };
@@ -161,6 +180,7 @@ export function scenarioModules(options: {
     async import(path) {
       const url = moduleUrl(path);
       ours.add(url);
+      ROOTS.push(url);
       try {
         const exports = await importModule(url);
         for (const reached of withImports(url)) {

@@ -5,7 +5,7 @@ import { ownSecrets } from "../own-secrets.ts";
 import { IS_CHILD } from "../planning/idle-variables.ts";
 import { PLAN_OPTIONS } from "../planning/plan-flags.ts";
 import { type Invocation, prepareRuns } from "../planning/prepare-runs.ts";
-import { nodeBinaryOf } from "../planning/program-flags.ts";
+import { namedBinaries, nodeBinaryOf } from "../planning/program-flags.ts";
 import { SELECT_OPTIONS } from "../planning/select-tests.ts";
 import { outFolder } from "../recorded/run-places.ts";
 import { argumentError, optionError } from "../refusals.ts";
@@ -40,10 +40,13 @@ export const runCommand: CommandDetail = {
     ["run chaos.scenario.ts --repeat 20 --until-failure", "at most 20 times, each with a different seed"],
     ["run chaos.scenario.ts --matrix wallets.count=50,80", "run once for each number of wallets"],
     ["run chaos.scenario.ts --matrix nodes=5,10,20", "run once for each number of nodes"],
+    ["run scenarios --watch --backend sim", "run each file again when you save it"],
     ["run scenarios --shard 2/4", "make the second quarter of a folder's runs"],
     ["run load.scenario.ts --repeat 5 --baseline main", "exit with 1 if it is slower than the runs in main"],
   ],
   async run(args, world) {
+    const { round } = world;
+    if (args.has("watch") && !round) return (await import("../running/watch/watch.ts")).watch(args, world);
     if (args.has("phrases")) return await (await import("../planning/list-tests.ts")).listPhrases(args, world);
     if (args.has("list")) return await list(args, world);
     // With --jobs, the parent keeps the record of the command.
@@ -60,10 +63,11 @@ export const runCommand: CommandDetail = {
     if (!first) return notes.info("all runs of the previous command passed, so there is nothing to repeat");
     checkFiles(first.args);
     forgetReports(how.reporters);
+    round?.begin(args.positionals, namedBinaries(args, world));
     const parts = builtIn(nodeBinaryOf(first.args));
     const baseline = await baselineOf(args, world);
     // With one run on each side, another seed would add noise that nothing can measure.
-    const drawnSeed = batch.times === 1 ? baseline?.seed : undefined;
+    const drawnSeed = (batch.times === 1 ? baseline?.seed : undefined) ?? round?.seed;
     const tests = await prepareRuns(calls, { ...batch, drawnSeed, registry: parts.registry, world });
     const { prepared, leftOut } = tests;
     baseline?.check(
@@ -75,6 +79,10 @@ export const runCommand: CommandDetail = {
     const { runs, shard } = part
       ? takeShard(prepared, batch.times, part, world.folder, earlier)
       : { runs: prepared, shard: undefined };
+    if (round && runs.length === 0) {
+      round.ended([], []);
+      return notes.info("no test of these files is selected and can run");
+    }
     if (runs.length === 0) notes.info(`shard ${args.value("shard")} has no runs: the other shards make them all`);
     return runAll(
       runs,

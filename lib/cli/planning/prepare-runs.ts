@@ -44,7 +44,8 @@ interface Prepared {
 export async function prepareRuns(calls: readonly Invocation[], circumstances: Circumstances): Promise<Prepared> {
   const all = await allOrRefused(calls, (call) => prepareCall(call, circumstances));
   const [prepared, skipped] = [all.flatMap((one) => one.prepared), all.flatMap((one) => one.skipped)];
-  if (prepared.length > 0) return { prepared, skipped, leftOut: all.flatMap((one) => one.leftOut) };
+  if (prepared.length > 0 || circumstances.world.round?.isPartial)
+    return { prepared, skipped, leftOut: all.flatMap((one) => one.leftOut) };
   const reasons = few(skipped.map(({ title, reason }) => `${title} (${reason})`));
   const hint = "Give the tests what they need. A test that is only marked with skip runs if you name it: FILE:LINE.";
   throw noTestsError(`nothing would run, because every selected test is skipped: ${reasons}`, hint);

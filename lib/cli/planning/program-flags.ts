@@ -1,8 +1,10 @@
 import { existsSync } from "node:fs";
+import { readEnvironment } from "../../plan/environment.ts";
 import { type FilledProgram, SOURCE_FLAGS } from "../../plan/programs.ts";
 import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
 import { invalidFlag, optionError } from "../refusals.ts";
+import type { World } from "../world.ts";
 
 /** Flags that say which programs the nodes run. */
 export const PROGRAM_OPTIONS: readonly OptionSpec[] = [
@@ -31,6 +33,16 @@ function isPath(written: string): boolean {
 /** Returns the file of a `--node-bin` without a name. @throws CodedError NR-CLI-OPTION if there are several */
 export function nodeBinaryOf(args: Arguments): string | undefined {
   return unnamed(args, "node-bin", "FILE");
+}
+
+/** Returns the nodes' binaries that flags and variables name. */
+export function namedBinaries(args: Arguments, { env }: World): readonly string[] {
+  const { nodeBinary, validatorBinary, executorBinary } = readEnvironment(env).values;
+  const named = filledProgramsOf(args).flatMap(({ source }) => (source.type === "file" ? source.name : []));
+  const flag = nodeBinaryOf(args);
+  return [...(flag ? [flag] : [nodeBinary, validatorBinary]), executorBinary, ...named].filter(
+    (path) => path !== undefined,
+  );
 }
 
 /** Returns the folders of `--node-files`, and of a `--node-source` without a name. */

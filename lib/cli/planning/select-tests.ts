@@ -1,12 +1,11 @@
 /** Finds the tests that a command names, and applies its filters. It loads files, but plans nothing. */
 
-import { existsSync, realpathSync } from "node:fs";
-import { resolve } from "node:path";
+import { realpathSync } from "node:fs";
 import { CodedError } from "../../core/errors.ts";
 import { few } from "../../diagnosis/words.ts";
 import { counted } from "../../evidence/text.ts";
 import { quoteWord } from "../../host/programs/command-words.ts";
-import { readTarget } from "../../loader/loader.ts";
+import { readTarget, withoutLine } from "../../loader/loader.ts";
 import { didYouMean } from "../../plan/nearest.ts";
 import { printable } from "../../report/printable.ts";
 import { filterOf, isAtLine, tagsIn } from "../../suite/select.ts";
@@ -52,6 +51,8 @@ export async function selectTests(args: Arguments, world: World, leave: Leave): 
   const isFiltered = FILTERS.some(args.has);
   const found: Selected[] = [];
   for (const written of args.positionals) found.push(...(await testsOf(written, isFiltered, world, leave)));
+  // The other files of the watch may have the tests and the tags.
+  if (world.round?.isPartial) return found.filter(matches);
   if (found.length === 0) {
     throw noTestsError(
       "there is no test, because every file was left out",
@@ -72,14 +73,13 @@ export async function selectTests(args: Arguments, world: World, leave: Leave): 
 }
 
 async function testsOf(given: string, isFiltered: boolean, world: World, leave: Leave): Promise<Selected[]> {
-  // Editors and stack traces add a column.
-  const [, before, digits] = existsSync(resolve(world.folder, given))
-    ? []
-    : (/^(.+?):(\d+)(?::\d+)?$/s.exec(given) ?? []);
-  const written = before ?? given;
+  const { written, digits } = withoutLine(given, world.folder);
+  if (digits !== undefined && world.round?.leavesOut(written)) return [];
   const { file, name } = readTarget(written, world.folder);
   const tests: Selected[] = [];
   for (const target of targetsOf(written, world, leave)) {
+    if (world.round?.leavesOut(target.written)) continue;
+    using _reading = world.round?.loading(target.written);
     if (await isLeftOut(target, world, leave)) continue;
     const takesAll = target.isInFolder || isFiltered || digits !== undefined;
     const plans = await loadTarget(target.written, takesAll, world, leave);

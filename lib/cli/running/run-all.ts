@@ -102,6 +102,7 @@ export async function runAll(
     interrupts.release,
   );
   const { ended } = work;
+  world.round?.ended(prepared, schedule.notPassed());
   const isInterrupted = commandResult(work).verdict === "interrupted";
   const comparisons = (isInterrupted ? undefined : rounds.baseline?.compare(ended)) ?? [];
   const result = commandResult({ ...work, comparisons, leftOut: rounds.leftOut ?? [], skipped: rounds.skipped ?? [] });
@@ -193,6 +194,7 @@ async function runRounds(
 /** Opens the reporters of a run, and labels its name with the settings that distinguish it from the other runs. */
 function reporterOf(run: PreparedRun, place: RunPlace, begunAt: number, call: Call): Reporter {
   const { reporting, outlets, settings, world } = call;
+  world.round?.started(run, place.program?.program);
   const { resolved } = run;
   const { sources } = resolved;
   const { plan, fields = [] } = ownSecrets().hide({ plan: resolved.plan, fields: run.fields });

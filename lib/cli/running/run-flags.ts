@@ -121,6 +121,7 @@ function readReporter(text: string, { folder }: World): ReporterRequest {
 
 /** Flags for the time in which a person writes a test. */
 export const LOOP_OPTIONS: readonly OptionSpec[] = [
+  { flags: "-w, --watch", summary: "Stay, and run again the files that a saved file or a rebuilt node affects" },
   {
     flags: "--pause-on-failure",
     summary: "Pause at a failed step with the network up: show addresses and logs, and take typed steps",

@@ -86,6 +86,11 @@ export class Schedule {
     ];
   }
 
+  /** Returns the plans that have a run without a pass. */
+  notPassed(): readonly PreparedRun[] {
+    return [...this.#begun.keys(), ...this.#notBegun().map(({ run }) => run)];
+  }
+
   #notBegun(): readonly Waiting[] {
     // An endless search owes the rest of its round, or the next round if that one is complete.
     const isComplete = this.#begun.size === 0 && this.#waiting.every(({ next }) => next > this.#round);

@@ -1,0 +1,43 @@
+/** The messages between `--watch` and the process of one round. Scenario files are named by their absolute paths. */
+
+import type { PreparedRun } from "../prepared-run.ts";
+
+/** Starts a round. */
+export interface Order {
+  /** The command line of the watch. */
+  readonly argv: readonly string[];
+  /** The seed of plans that have none. It stays, so that only an edit can turn a failure into a pass. */
+  readonly seed: string;
+  /** The files to run; null for all. */
+  readonly only: readonly string[] | null;
+}
+
+export type News =
+  /** The scenario files of the whole command, and the files and folders that it names. */
+  | { readonly type: "found"; readonly files: readonly string[]; readonly places: readonly string[] }
+  /** Files that a scenario file depends on. Without `file`, all depend on them. */
+  | { readonly type: "uses"; readonly file?: string; readonly paths: readonly string[] }
+  /** Like `uses`, for programs. A linker takes a while to write one. */
+  | { readonly type: "runs"; readonly file?: string; readonly paths: readonly string[] }
+  | ({ readonly type: "ended" } & RoundResult);
+
+export interface RoundResult {
+  /** The files that had runs to make. */
+  readonly ran: readonly string[];
+  readonly notPassed: readonly string[];
+}
+
+/** What the command `run` asks and tells while it makes a round. Files are named as on the command line. */
+export interface Round {
+  readonly seed: string;
+  /** True if it runs only some of the command's files, which may have no selected test. */
+  readonly isPartial: boolean;
+  /** @param programs the nodes' programs that flags and variables name */
+  begin(places: readonly string[], programs: readonly string[]): void;
+  leavesOut(file: string): boolean;
+  /** Notes what a file imports until the result is disposed of. */
+  loading(file: string): Disposable;
+  /** @param program the nodes' program, if it is a known file */
+  started(run: PreparedRun, program: string | undefined): void;
+  ended(all: readonly PreparedRun[], notPassed: readonly PreparedRun[]): void;
+}
