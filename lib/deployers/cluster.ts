@@ -11,7 +11,7 @@ import type {
   RunningNode,
 } from "../model/cluster.ts";
 import type { EventSink } from "../model/events.ts";
-import { finalPanic, type Panic } from "../model/log-text.ts";
+import { finalPanics, type LoggedPanic, type Panic } from "../model/log-text.ts";
 import type { NodeStop } from "../model/node-stop.ts";
 import type { StartSettings } from "../model/start-settings.ts";
 
@@ -26,7 +26,8 @@ export abstract class BackendCluster<Member extends { view(): Node }> implements
   readonly #listeners = new Set<(end: NodeEnd) => void>();
   /** The length of each node's log at its last crash. A log covers all starts, and a panic explains only one end. */
   readonly #linesAtCrash = new Map<string, number>();
-  readonly #mayExit = new Set<string>();
+  /** The nodes that may exit, with the length that their logs had when that was allowed. */
+  readonly #mayExit = new Map<string, number>();
   readonly #disks = new Map<string, DiskCondition>();
 
   constructor(events: EventSink) {
@@ -77,7 +78,7 @@ export abstract class BackendCluster<Member extends { view(): Node }> implements
         member(name).settings = settings;
       },
       allowExit: (name) => {
-        this.#mayExit.add(name);
+        this.#mayExit.set(name, this.#logLength(name, this));
         return () => this.#mayExit.delete(name);
       },
     };
@@ -86,23 +87,35 @@ export abstract class BackendCluster<Member extends { view(): Node }> implements
   /** Records that a node has exited and notifies the listeners. */
   protected ended(exit: NodeEnd, stop?: NodeStop): void {
     if (stop) {
-      const panic = stop.code ? this.#finalPanic(exit.node, this) : undefined;
+      const [first] = stop.code ? this.#finalPanics(exit.node, this) : [];
+      const panic = first && {
+        ...(first.location !== undefined && { location: first.location }),
+        message: first.message,
+      };
       this.#events.emit("node.stopped", { node: exit.node, start: exit.start, ...stop, ...(panic && { panic }) });
     }
     // No node chooses to be killed by its backend, or to lose its port.
     const mayExit = this.#mayExit.has(exit.node) || this.#disks.get(exit.node) === "full";
     const expected = mayExit && exit.cause === undefined;
-    const end = exit.expected
-      ? exit
-      : { ...exit, expected, why: exit.why + panicText(this.#finalPanic(exit.node, this)) };
-    this.#events.emit("node.ended", { ...end, ...(!exit.expected && expected && { allowed: true }) });
+    const panics = exit.expected ? [] : this.#finalPanics(exit.node, this);
+    const end = exit.expected ? exit : { ...exit, expected, why: exit.why + panicText(panics[0]) };
+    // The panics of a full disk are told from earlier ones by their times.
+    const own = this.#mayExit.has(exit.node) && { panics };
+    this.#events.emit("node.ended", { ...end, ...(!exit.expected && expected && { allowed: true, ...own }) });
     for (const listener of this.#listeners) listener(end);
   }
 
-  #finalPanic(node: string, { log }: Cluster): Panic | undefined {
-    const { panic, lines } = finalPanic(log?.(node) ?? [], this.#linesAtCrash.get(node));
+  #finalPanics(node: string, { log }: Cluster): LoggedPanic[] {
+    const afterLine = Math.max(this.#linesAtCrash.get(node) ?? 0, this.#mayExit.get(node) ?? 0);
+    const { panics, lines } = finalPanics(log?.(node) ?? [], afterLine);
     this.#linesAtCrash.set(node, lines);
-    return panic;
+    return panics;
+  }
+
+  #logLength(node: string, { log }: Cluster): number {
+    let lines = 0;
+    for (const _ of log?.(node) ?? []) lines++;
+    return lines;
   }
 }
 

@@ -1,7 +1,7 @@
 import { noOptions } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { observeBlend } from "./chain-rules/blend.ts";
-import { collectAnswers, observeAnswers } from "./chain-rules/observe.ts";
+import { auditBeforeStop, collectAnswers, observeAnswers } from "./chain-rules/observe.ts";
 import { judgeRules } from "./chain-rules/rules.ts";
 import { keepUp } from "./keep-up.ts";
 import { liveness } from "./liveness.ts";
@@ -20,6 +20,7 @@ export const chainRules: BuiltInExpectation<typeof noOptions> = {
   kindsOfFinding: ({ violations = [] }) => [...new Set(violations.map(({ kind }) => kind))],
   describe: () => ["each node keeps the rules of consensus, and its routes agree with its chain"],
   observe: async (ctx) => void (await Promise.all([observeAnswers(ctx), observeBlend(ctx)])),
+  lookBeforeStop: (ctx, node) => auditBeforeStop(ctx, node),
   collect: (ctx) => collectAnswers(ctx),
 
   judge(evidence) {

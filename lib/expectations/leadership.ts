@@ -1,4 +1,11 @@
-import { type Drought, foldLeading, type Leading, PROVEN, whyUnknown } from "../evidence/folds/droughts.ts";
+import {
+  type Drought,
+  foldLeading,
+  type Leading,
+  PROVEN,
+  type Shortfall,
+  whyUnknown,
+} from "../evidence/folds/droughts.ts";
 import { foldLeaders, NO_LEADER } from "../evidence/folds/leaders.ts";
 import { fullOccupancy } from "../evidence/folds/stake-alive.ts";
 import { findWindow, slotStart, type Window } from "../evidence/folds/window.ts";
@@ -48,6 +55,11 @@ function judge(evidence: Evidence, window: Window): Judgement {
   const { led, droughts } = leading;
   if (led.size === 0) return notJudged(`no block of the judged slots has a known leader (${NO_LEADER})`);
   const findingOf = (drought: Drought) => droughtFinding(drought, evidence.events, window);
+  // A drought already explains why its node has too few blocks.
+  const rare = leading.shortfalls.filter(
+    ({ node }) => !droughts.some((one) => one.node === node && one.chance <= PROVEN),
+  );
+  const rareFinding = (shortfall: Shortfall) => shortfallFinding(shortfall, window);
   const staked = evidence.plan.topology.nodes.filter(({ stake }) => stake > 0);
   const without = staked.filter(({ name }) => !led.has(name)).length;
   const blocks = [...led.values()].reduce((sum, count) => sum + count, 0);
@@ -59,9 +71,14 @@ function judge(evidence: Evidence, window: Window): Judgement {
     figures: { leaders: led.size, blocks },
     violations: [
       ...droughts.filter((one) => one.chance <= PROVEN).map(findingOf),
+      ...rare.filter((one) => one.chance <= PROVEN).map(rareFinding),
       ...earlyBlocks(evidence.events, window),
     ],
-    warnings: [...droughts.filter((one) => one.isOpen && one.chance > PROVEN).map(findingOf), ...unready(leading)],
+    warnings: [
+      ...droughts.filter((one) => one.isOpen && one.chance > PROVEN).map(findingOf),
+      ...rare.filter((one) => one.chance > PROVEN && one.chance <= ODD).map(rareFinding),
+      ...unready(leading),
+    ],
   });
 }
 
@@ -88,6 +105,23 @@ function droughtFinding(drought: Drought, events: readonly RunEvent[], window: W
     atMs,
     text: `${node} made no block ${since[after]}${until}, while it followed the chain and others won ${counted(slots, "slot")} (by chance: ${chance(drought.chance)})`,
     fields: { after, slots, recovered: !isOpen },
+  };
+}
+
+/** A shortfall of this chance is a warning. */
+const ODD = 1e-4;
+
+function shortfallFinding(shortfall: Shortfall, window: Window): Finding {
+  const { node, fromSlot, toSlot, slots, led } = shortfall;
+  const expected = Math.round(shortfall.expected);
+  return {
+    kind: "leads-too-rarely",
+    node,
+    // A starved node skips turns.
+    lateSinceMs: slotStart(window, fromSlot),
+    atMs: slotStart(window, toSlot),
+    text: `${node} made a block in only ${led} of the ${slots} won slots in which it followed the chain, but its stake should win about ${expected} (by chance: ${chance(shortfall.chance)})`,
+    fields: { slots, led, expected },
   };
 }
 

@@ -1,6 +1,6 @@
-import { closeLedger, watchLedger } from "../evidence/ledger/audit.ts";
-import { counted, names } from "../evidence/text.ts";
-import type { EventOf } from "../model/events.ts";
+import { closeLedger, compareBeforeStop, watchLedger } from "../evidence/ledger/audit.ts";
+import { atTime, counted, names, seconds } from "../evidence/text.ts";
+import type { EventOf, RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Finding, Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
@@ -34,6 +34,7 @@ export const ledger: BuiltInExpectation<typeof noOptions> = {
   kindsOfFinding: ({ violations = [] }) => [...new Set(violations.map(({ kind }) => kind))],
   // The wrappers keep the model lazy: a direct reference would load it on every `plan`.
   observe: (ctx) => watchLedger(ctx),
+  lookBeforeStop: (ctx, node, stop) => compareBeforeStop(ctx, node, stop),
   collect: (ctx) => closeLedger(ctx),
   judge,
 };
@@ -53,6 +54,7 @@ function judge(evidence: Evidence): Judgement {
     return notJudged(skipped?.why ?? unread ?? "the run recorded no evidence for it", figures);
   }
   const warnings = [
+    ...events.filter((event) => event.type === "ledger.stuck").map((stuck) => stuckWarning(stuck, events)),
     ...events.filter((event) => event.type === "ledger.unknown").map(unknownWarning),
     ...(compared?.unanswered ?? []).map(({ node, why }) => ({
       kind: "not-compared",
@@ -60,9 +62,10 @@ function judge(evidence: Evidence): Judgement {
       node,
       fields: {},
     })),
-  ].slice(0, MAX_FINDINGS);
+  ];
   const facts = compared ? factsOf(compared) : "the run ended before the last look";
-  return judgeViolations(evidence, { facts, figures, violations, warnings });
+  const judgement = judgeViolations(evidence, { facts, figures, violations, warnings });
+  return { ...judgement, ...(judgement.warnings && { warnings: judgement.warnings.slice(0, MAX_FINDINGS) }) };
 }
 
 function factsOf(compared: EventOf<"ledger.compared">): string {
@@ -80,5 +83,19 @@ function unknownWarning({ operation, block, height, touches, t }: EventOf<"ledge
     text: `the model doesn't know ${operation}, which block ${block} at height ${height} has, so ${unjudged}`,
     atMs: t,
     fields: { operation, block, height },
+  };
+}
+
+/** It is no violation, because the neighbour may rightly have refused or removed the transaction. */
+function stuckWarning({ node, peer, tx, ms, t }: EventOf<"ledger.stuck">, events: readonly RunEvent[]): Finding {
+  const [, ...restarts] = events.filter((event) => event.type === "node.started" && event.node === node);
+  const restart = restarts.at(-1);
+  const when = restart ? ` after its restart ${atTime(restart.t)}` : "";
+  return {
+    kind: restart ? "mute-after-restart" : "transactions-not-passed-on",
+    text: `${node} didn't pass on a transaction${when}: it had ${tx} at the end, and ${seconds(ms)} later its neighbour ${peer} didn't know it`,
+    node,
+    atMs: t,
+    fields: { peer, tx },
   };
 }

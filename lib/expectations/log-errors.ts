@@ -1,10 +1,13 @@
 import * as v from "valibot";
-import { type FaultLife, faultsAt } from "../evidence/folds/faults.ts";
-import { atTime, counted, few, names } from "../evidence/text.ts";
+import { faultsAt } from "../evidence/folds/faults.ts";
+import { counted, few } from "../evidence/text.ts";
 import type { EventOf, RunEvent } from "../model/events.ts";
+import type { Evidence } from "../model/expectation.ts";
 import type { Finding } from "../model/verdict.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
+import { cleanStop } from "./clean-stop.ts";
 import { listed, MAX_FINDINGS, notJudged } from "./findings.ts";
+import { countOf, errorFinding, type Group, groupText, panicFinding } from "./log-errors/findings.ts";
 import { readErrors } from "./log-errors/read.ts";
 import { judgeViolations } from "./violations.ts";
 
@@ -16,9 +19,6 @@ const schema = v.strictObject({
 
 /** A node on another machine dates its lines by another clock. */
 const CLOCK_SLACK_MS = 2_000;
-
-type Group = EventOf<"log.read">["groups"][number];
-type FaultsAt = (t: number) => readonly FaultLife[];
 
 /** Expects that no node panics, and shows the errors in the nodes' logs in groups. */
 export const logErrors: BuiltInExpectation<typeof schema> = {
@@ -38,17 +38,19 @@ export const logErrors: BuiltInExpectation<typeof schema> = {
   describe: ({ failOnUnusual }) => [
     failOnUnusual ? "no node panics or logs an unusual error" : "no node panics, and errors in the logs are shown",
   ],
-  collect: async (ctx) => readErrors(ctx),
+  readLogs: (ctx) => readErrors(ctx),
 
   judge(evidence, { failOnUnusual }) {
     const { events } = evidence;
     const read = events.find((event) => event.type === "log.read");
     if (!read) return notJudged("the run read no logs");
-    if (read.lines === 0) return notJudged("the nodes' logs are empty");
+    const unread = (read.unread ?? []).map(unreadWarning);
+    if (read.lines === 0) return notJudged(unread[0]?.text ?? "the nodes' logs are empty");
     const active = faultsAt(events);
     const panics = events
       .filter((event) => event.type === "log.panicked")
       .filter(({ node, at, lastAt }) => ![at, lastAt].every((time) => wasAllowed(node, time, events)))
+      .filter((panic) => !isLeftToCleanStop(panic, evidence))
       .toSorted((a, b) => (a.at ?? a.t) - (b.at ?? b.t))
       .map((panic) => panicFinding(panic, active));
     const groups = read.groups.toSorted((a, b) => countOf(a) - countOf(b) || a.at - b.at);
@@ -64,7 +66,7 @@ export const logErrors: BuiltInExpectation<typeof schema> = {
         panics: panics.reduce((sum, { count = 1 }) => sum + count, 0),
       },
       violations: failOnUnusual ? [...panics, ...unusual] : panics,
-      warnings: failOnUnusual ? [] : unusual,
+      warnings: failOnUnusual ? unread : [...unread, ...unusual],
     });
     const { outcome, findings, warnings } = judgement;
     return {
@@ -85,50 +87,19 @@ function factsOf({ logs, lines, errors, groups, cut }: EventOf<"log.read">, usua
   return `${all}${usual.length === 0 ? "" : `, ${usual.length === groups.length ? "all" : usual.length} usual: ${kinds}`}${gone}`;
 }
 
-function countOf({ counts }: Group): number {
-  return Object.values(counts).reduce((sum, count) => sum + count, 0);
+function unreadWarning({ node, why }: { readonly node: string; readonly why: string }): Finding {
+  return { kind: "log-unread", text: `the log of ${node} could not be read: ${why}`, node, fields: {} };
 }
 
-/** The short facts come first, because a terminal cuts the end of a line. */
-function groupText(group: Group, active: FaultsAt): string {
-  const { at, counts, message, usual } = group;
-  const count = countOf(group);
-  const nodes = Object.keys(counts);
-  const when = `${count === 1 ? "" : "first "}${atTime(Math.max(0, at))}${during(active(at))}`;
-  const what = counted(count, usual === undefined ? "error" : "usual error");
-  return `${what} of ${nodes.length > 2 ? `${nodes.length} nodes` : names(nodes)}, ${when}: ${message}`;
-}
-
-function errorFinding(group: Group, active: FaultsAt): Finding {
-  const { at, counts, module, template, message } = group;
-  const [node, ...others] = Object.keys(counts);
-  const count = countOf(group);
-  return {
-    kind: "log-error",
-    text: groupText(group, active),
-    ...(others.length === 0 && { node }),
-    atMs: at,
-    count,
-    fields: { module, template, message, count, nodes: others.length + 1, fault: active(at).at(-1)?.kind ?? null },
-  };
-}
-
-function panicFinding({ node, at, location, message, count }: EventOf<"log.panicked">, active: FaultsAt): Finding {
-  const faults = at === undefined ? [] : active(at);
-  const when = at === undefined ? "" : ` ${count === 1 ? "" : "first "}${atTime(Math.max(0, at))}${during(faults)}`;
-  const where = location === undefined ? "" : ` in ${location}`;
-  return {
-    kind: "panic",
-    text: `${node} panicked${count === 1 ? "" : ` ${count} times,`}${when}${where}: ${message}`,
-    node,
-    ...(at !== undefined && { atMs: at }),
-    count,
-    fields: { location: location ?? null, message, fault: faults.at(-1)?.kind ?? null },
-  };
-}
-
-function during(faults: readonly FaultLife[]): string {
-  return faults.length === 0 ? "" : ` during ${few(faults.map(({ kind, target }) => `${kind} of ${target}`))}`;
+/** Returns true for the panic that ended a node's last stop. It is one finding, so one known fault can list it. */
+function isLeftToCleanStop(panic: EventOf<"log.panicked">, { events, judgementOf }: Evidence): boolean {
+  const { node, location, message, count, seq } = panic;
+  const stop = events.findLast((event) => event.type === "node.stopped" && event.node === node);
+  if (count > 1 || stop?.type !== "node.stopped" || stop.seq > seq) return false;
+  if (stop.panic?.message !== message || stop.panic.location !== location) return false;
+  const isLast = events.some((one) => one.type === "stage.started" && one.stage === "judge" && one.seq < stop.seq);
+  const isJudged = events.some((one) => one.type === "node.answered" && one.node === node && one.start === stop.start);
+  return isLast && isJudged && judgementOf(cleanStop.kind)?.figures["stops"] !== undefined;
 }
 
 /** Returns true if a panic at this time belongs to a start whose failure a step expected, or to its full disk. */
@@ -139,6 +110,8 @@ function wasAllowed(node: string, at: number | undefined, events: readonly RunEv
     // A full disk explains nothing that happened before it.
     if (disk?.type === "node.disk" && disk.condition === "full")
       return at !== undefined && disk.t <= at && at <= end.t + 1;
+    // Newer runs name the panics of an allowed exit, and leave them out when they read the log.
+    if (end.panics) return false;
     const began = events.find((one) => one.type === "node.started" && one.node === node && one.start === end.start);
     return at === undefined || (at >= (began?.t ?? 0) - CLOCK_SLACK_MS && at <= end.t + CLOCK_SLACK_MS);
   });

@@ -70,11 +70,11 @@ export const logs: BuiltInExpectation<typeof schema> = {
           hint: "You can only change a rule's option `must`: true requires a matching line, false forbids it.",
         },
 
-  collect: search,
+  readLogs: search,
   judge,
 };
 
-async function search({ cluster, events, plan }: RunContext, { rules }: Options): Promise<void> {
+function search({ cluster, events, plan }: RunContext, { rules }: Options): void {
   if (!cluster.log) return;
   const services = serviceNames(plan);
   for (const name of [...plan.topology.nodes.map((node) => node.name), ...services]) {

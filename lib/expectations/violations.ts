@@ -1,7 +1,8 @@
 import type { Evidence } from "../model/expectation.ts";
 import type { Finding, Judgement } from "../model/verdict.ts";
-import { listed, MAX_FINDINGS } from "./findings.ts";
+import { listed } from "./findings.ts";
 import { KnownFaults } from "./known-faults.ts";
+import { violated } from "./lateness.ts";
 
 /** What a check of rules has examined and found. */
 export interface Examined {
@@ -37,7 +38,7 @@ export function judgeViolations(evidence: Evidence, examined: Examined): Judgeme
     outcome: "failed",
     summary: violations.length === 1 ? worst.text : `${worst.text}, and ${violations.length - 1} more`,
     findings: listed(violations.slice(1).map(({ text }) => text)),
-    violations: violations.slice(0, MAX_FINDINGS),
+    ...violated(evidence, violations),
     ...rest,
   };
 }

@@ -123,6 +123,8 @@ export interface ChainBooks {
    * transaction names its block.
    */
   readonly mempoolKnowsChain: boolean;
+  /** True if all routes of a node answer from one state, so that none of them can be a block behind. */
+  readonly answersFromOneState?: boolean;
   /** True if a block without transactions can create notes. */
   readonly hasRewards?: boolean;
   /** True if nodes forget declarations that were never withdrawn. */

@@ -110,7 +110,7 @@ export interface NodeStarts {
   settingsOf(name: string): StartSettings;
   /** Replaces a node's settings. A running node gets them at its next start. */
   choose(name: string, settings: StartSettings): void;
-  /** Counts an exit of the node as expected, until the returned function is called. */
+  /** Counts an exit of the node as expected, until the returned function is called. Earlier panics still count. */
   allowExit(name: string): () => void;
 }
 

@@ -100,6 +100,10 @@ export const EVENT_SCHEMAS = {
     cause: v.optional(v.picklist(["memory", "backend"])),
     /** Set if the node ended by itself while a step expected that, or while its disk was full. */
     allowed: v.optional(v.literal(true)),
+    /** The panics that belong to an exit that a step expected. `time` is that of the line, in ms since 1970. */
+    panics: v.optional(
+      v.array(v.object({ location: v.optional(v.string()), message: v.string(), time: v.optional(v.number()) })),
+    ),
   }),
   /** A node that was asked to stop has ended after `ms`, or was killed then. Absent if the backend can't tell how. */
   "node.stopped": nodeStop,

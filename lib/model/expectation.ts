@@ -1,4 +1,5 @@
 import type * as v from "valibot";
+import type { RunningNode } from "./cluster.ts";
 import type { RunEvent } from "./events.ts";
 import type { KnownFault } from "./known-fault.ts";
 import type { NodeKind } from "./node-kind.ts";
@@ -49,6 +50,9 @@ export interface Suspicion {
   /** Set if a run whose steps have passed goes on for it too. */
   readonly alsoAfterSteps?: true;
 }
+
+/** A kill often has to come at a certain moment, so a look before it must not wait for anything. */
+export type StopKind = "stop" | "kill";
 
 /** An object schema whose keys are the option names. Authors can also write a key that ends in `Ms` as a duration. */
 export type OptionsSchema = v.GenericSchema & { readonly entries: v.ObjectEntries };
@@ -129,4 +133,8 @@ export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, O
   observe?(ctx: RunContext, options: Options): Promise<void>;
   collect?(ctx: RunContext, options: Options): Promise<void>;
   judge(evidence: Evidence, options: Options): Judgement;
+  /** Records evidence from a node that a step is about to stop, because `collect` won't see its present state. */
+  lookBeforeStop?(ctx: RunContext, node: RunningNode, stop: StopKind): Promise<void>;
+  /** Runs after the nodes' last stop, when their logs are complete. */
+  readLogs?(ctx: RunContext, options: Options): void;
 }

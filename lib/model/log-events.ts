@@ -7,7 +7,7 @@ const int = v.pipe(v.number(), v.integer());
 /** What the run found in the nodes' logs. */
 export const LOG_EVENTS = {
   /**
-   * Result of searching a node's log at the end of the settle stage. `rule` is the rule's position in the plan; `first`
+   * Result of searching a node's log after its last stop. `rule` is the rule's position in the plan; `first`
    * has the first matching lines.
    */
   "log.searched": v.object({
@@ -24,7 +24,7 @@ export const LOG_EVENTS = {
     logs: int,
     lines: int,
     errors: int,
-    /** Errors that differ only in numbers and ids, with the first of them. At most 100 groups are not `usual`. */
+    /** Errors that differ only in numbers and ids, with the first of them. At most 100 are new, and 100 known. */
     groups: v.array(
       v.object({
         module: v.string(),
@@ -37,6 +37,8 @@ export const LOG_EVENTS = {
     ),
     /** The nodes whose logs had already lost their oldest lines. */
     cut: v.array(id),
+    /** The logs that could not be read to their end. */
+    unread: v.optional(v.array(v.object({ node: id, why: v.string() }))),
   }),
   /** A node's log has this panic `count` times. `at` and `lastAt` are its first and last time, if its line has one. */
   "log.panicked": v.object({

@@ -1,3 +1,5 @@
+import { asTextLine } from "./log-json.ts";
+
 const [ESC, BELL] = [String.fromCharCode(0x1b), String.fromCharCode(0x07)];
 
 /** Control sequences of terminals (ECMA-48). Real nodes write colours even into a file. */
@@ -44,12 +46,14 @@ const LAST_LINES = 200;
 const MOST_CHARACTERS = 300;
 
 /** Real nodes log a panic as an event with these fields. One that isn't a string has no payload. */
-const PAYLOAD = /\bpanic[_.]payload="((?:[^"\\]|\\.)*)"/;
-const LOCATION = /\bpanic[_.]location="([^"]*)"/;
-/** The event's message. It must begin the line or follow its level and module, because other lines can quote it. */
-const EVENT = /^(?:.{0,40}\bERROR\s+(?:\S+: )*)?A panic occurred\b:? ?(.*)/;
-/** Rust's own report, which has its message on the next line. */
-const REPORT = /^thread '.*' (?:\(\d+\) )?panicked at (\S+):$/;
+const PAYLOAD = /\bpanic[_.]payload(?:=|": ?)"((?:[^"\\]|\\.)*)"/;
+const LOCATION = /\bpanic[_.]location(?:=|": ?)"([^"]*)"/;
+const EVENT = /A panic occurred\b:? ?/g;
+/** What precedes the event's message in a line of text, and in one that names it as a field. */
+const AS_MESSAGE = /^(?:.{0,40}\bERROR\s+(?:\S+: )*)?$|\b(?:msg|message)(?:=|": ?)"$/;
+/** Rust's own report. Its message follows, usually on the next line. Before Rust 1.73, it came first. */
+const REPORT =
+  /thread '[^']{0,200}' (?:\(\d+\) )?panicked at (?:'(.*)', (\S+:\d+)|(\S+?:\d+(?::\d+)?)(?::\s*(.*)|$)|'(.*))/;
 
 export interface Panic {
   /** The place in the node's sources; absent if the log doesn't name it. */
@@ -57,16 +61,39 @@ export interface Panic {
   readonly message: string;
 }
 
-/** Returns the panic that a line without escape sequences reports; null if it reports none. */
-export function panicIn(line: string, next = ""): Panic | null {
-  const reported = REPORT.exec(line)?.[1];
-  if (reported !== undefined) return { location: reported, message: shortened(next || "no message") };
-  const rest = EVENT.exec(line)?.[1];
-  if (rest === undefined) return null;
-  const location = LOCATION.exec(rest)?.[1];
-  const payload = PAYLOAD.exec(rest)?.[1]?.replace(/\\(["\\])/g, "$1");
-  const message = shortened((payload ?? (location === undefined ? rest : "")) || "no message");
-  return { ...(location !== undefined && { location }), message };
+/**
+ * Returns the panic that a line without escape sequences reports; null if it reports none. It may begin anywhere, because
+ * a node's two outputs share the log.
+ */
+export function panicIn(written: string, next = ""): Panic | null {
+  if (!written.includes("panic")) return null;
+  const line = asTextLine(written);
+  const report = REPORT.exec(line);
+  if (report && !(isQuoted(line, report.index) && !/\b(?:ERROR|FATAL)\b/.test(line.slice(0, report.index)))) {
+    const [, first, after, before, follows, begun] = report;
+    return panicOf(after ?? before, first ?? begun ?? (follows || asTextLine(next)));
+  }
+  for (const { index, 0: words } of line.matchAll(EVENT)) {
+    const isMessage = AS_MESSAGE.test(line.slice(0, index));
+    const rest = line.slice(index + words.length);
+    const fields = isMessage ? line : rest;
+    const location = LOCATION.exec(fields)?.[1];
+    const payload = PAYLOAD.exec(fields)?.[1]?.replace(/\\(["\\])/g, "$1");
+    // Other lines can quote the words.
+    if (isMessage || ((location ?? payload) !== undefined && !isQuoted(line, index)))
+      return panicOf(location, payload ?? (location === undefined ? rest : ""));
+  }
+  return null;
+}
+
+function panicOf(location: string | undefined, message: string): Panic {
+  return { ...(location !== undefined && { location }), message: shortened(message || "no message") };
+}
+
+/** Returns true if this place lies between two quotation marks. A line that was cut off may have only the first. */
+function isQuoted(line: string, index: number): boolean {
+  const marks = (text: string) => text.match(/(?<!\\)"/g)?.length ?? 0;
+  return marks(line.slice(0, index)) % 2 === 1 && marks(line.slice(index)) % 2 === 1;
 }
 
 /** Cuts a text from a log to the length that events and messages quote. */
@@ -74,22 +101,25 @@ export function shortened(text: string): string {
   return text.length > MOST_CHARACTERS ? `${text.slice(0, MOST_CHARACTERS)}...` : text;
 }
 
+/** A panic, with the time of its line in ms since 1970 if it has one. */
+export type LoggedPanic = Panic & { readonly time?: number };
+
 /**
- * Finds the first panic near the end of a log. Later ones usually follow from it.
+ * Finds the panics near the end of a log. Later ones usually follow from the first.
  * @param afterLine the lines up to this one are left out
- * @returns the panic if there is one, and the length of the log
+ * @returns the panics, and the length of the log
  */
-export function finalPanic(log: Iterable<string>, afterLine = 0): { readonly panic?: Panic; readonly lines: number } {
+export function finalPanics(log: Iterable<string>, afterLine = 0): { panics: LoggedPanic[]; lines: number } {
   const last: string[] = [];
   let lines = 0;
   for (const line of log) {
     if (++lines > afterLine) last.push(line);
     if (last.length > LAST_LINES) last.shift();
   }
-  const plain = last.map(plainLine);
-  for (const [i, line] of plain.entries()) {
+  const panics = last.map(plainLine).flatMap((line, i, plain) => {
     const panic = panicIn(line, plain[i + 1]);
-    if (panic) return { lines, panic };
-  }
-  return { lines };
+    const time = panic && timeOfLine(asTextLine(line));
+    return panic ? { ...panic, ...(time !== null && { time }) } : [];
+  });
+  return { panics, lines };
 }

@@ -160,6 +160,8 @@ export const TRAFFIC_EVENTS = {
   }),
   /** The first block with an operation that the model doesn't know, and the parts that it no longer judges. */
   "ledger.unknown": v.object({ operation: v.string(), block: id, height: int, touches: v.array(v.string()) }),
+  /** At the end, a node had a pending transaction for `ms`, and its neighbour `peer` didn't know it. */
+  "ledger.stuck": v.object({ node: id, peer: id, tx: id, ms }),
   /** How much the model replayed and compared in the whole run. `unanswered` lists the nodes that the last look missed. */
   "ledger.compared": v.object({
     nodes: int,

@@ -37,7 +37,7 @@ export function guardListeners(
 }
 
 /** Returns a view of an object with other methods. Its own methods stay bound, since they use private fields. */
-function overriding<Target extends object>(target: Target, methods: Partial<Target>): Target {
+export function overriding<Target extends object>(target: Target, methods: Partial<Target>): Target {
   return new Proxy(target, {
     get(_, key) {
       const value: unknown = Reflect.get(Object.hasOwn(methods, key) ? methods : target, key);

@@ -1,8 +1,9 @@
 import * as v from "valibot";
 import { must } from "../core/errors.ts";
-import type { Expectation } from "../model/expectation.ts";
+import type { Expectation, ExpectationKind } from "../model/expectation.ts";
 import type { Plan, PlannedPiece } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
+import type { RunContext } from "../model/run-context.ts";
 import { isSteps } from "../model/steps.ts";
 import type { Workload } from "../model/workload.ts";
 import type { Customs } from "../plan/written.ts";
@@ -22,6 +23,9 @@ export interface PlannedExpectation {
   /** True if a slow or stalled machine can make it fail. */
   readonly dependsOnPace: boolean;
   readonly expectation: Expectation;
+  /** Only built-in expectations have these. */
+  readonly lookBeforeStop?: ExpectationKind["lookBeforeStop"];
+  readonly readLogs?: (ctx: RunContext) => void;
 }
 
 /** Creates the plan's workloads in the plan's order, except for its steps. */
@@ -50,6 +54,13 @@ export function makeExpectations(plan: Plan, registry: Registry, customs: Custom
       collect: async (ctx) => kind.collect?.(ctx, options),
       judge: (evidence) => kind.judge(evidence, options),
     };
-    return { kind: piece.kind, custom: false, dependsOnPace: kind.dependsOnPace, expectation };
+    return {
+      kind: piece.kind,
+      custom: false,
+      dependsOnPace: kind.dependsOnPace,
+      expectation,
+      lookBeforeStop: async (ctx, node, stop) => kind.lookBeforeStop?.(ctx, node, stop),
+      readLogs: (ctx) => kind.readLogs?.(ctx, options),
+    };
   });
 }

@@ -20,6 +20,7 @@ import { problemLine } from "../plan/problem.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import type { TaskPlace } from "../tasks/prepare.ts";
 import { InventoryBook } from "./inventory.ts";
+import type { LastLook } from "./last-looks.ts";
 import type { PausedNetwork } from "./pause.ts";
 import type { CustomPieces } from "./pieces.ts";
 import { Recorder } from "./recorder.ts";
@@ -174,6 +175,8 @@ export interface Network {
   readonly leftDown: Set<string>;
   /** The files from which steps have taken a person's commands. */
   readonly commandFiles: Set<string>;
+  /** What the expectations do before a step stops a node. */
+  readonly lastLooks: LastLook[];
   /** The time of slot 0 on the run's clock. */
   readonly chainStart: number;
   readonly feed: BlockFeed;

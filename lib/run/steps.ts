@@ -8,6 +8,7 @@ import { StepRunner, type StepsFunction } from "../steps/steps.ts";
 import type { StepHost } from "../steps/tools.ts";
 import { openCommands } from "./command-file.ts";
 import { contextFor } from "./context.ts";
+import { withLastLooks } from "./last-looks.ts";
 import { userPlace } from "./own-error-text.ts";
 import { watchOwnWork } from "./own-work.ts";
 import type { Network, Run } from "./run.ts";
@@ -35,7 +36,7 @@ export function stepHost(run: Run, network: Network, driveEnds: number, signal: 
   // A program that uses the library has no drive, and can act on the network beside its steps.
   const ownsNodes = Number.isFinite(driveEnds) && network.cluster.starts !== undefined && !mayControl(run);
   return {
-    ctx: contextFor(run, network, driveEnds, STEPS, signal, true),
+    ctx: contextFor(run, { ...network, cluster: withLastLooks(run, network) }, driveEnds, STEPS, signal, true),
     bound: network.access,
     folder: folder.path,
     recorded: recorder.events,

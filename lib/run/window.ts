@@ -35,6 +35,10 @@ export function openWindow(run: Run, network: Network, driveMs: number): Window 
     const signal = AbortSignal.any([over, run.signal]);
     await Promise.all(expectations.map(({ expectation }) => observe(expectation, context(expectation.name, signal))));
   });
+  for (const { expectation, lookBeforeStop } of expectations) {
+    if (lookBeforeStop)
+      network.lastLooks.push((node, stop, signal) => lookBeforeStop(context(expectation.name, signal), node, stop));
+  }
   const settling = new AbortController();
   const resending: Promise<void>[] = [];
   const stopResending = async () => {

@@ -15,8 +15,9 @@ type Kind = Misbehaviour["kind"] | typeof HANG;
 
 /** A node that stops following, stops answering or never gets a block in. */
 const MUST: readonly Kind[] = ["stall", HANG, "withhold-blocks"];
-/** These bugs need faults, and this scenario has none. */
+/** These bugs need faults or a longer run than this scenario has. */
 const LATENT: readonly Kind[] = [
+  "lead-rarely",
   "lose-abandoned-transactions",
   "ban-peers-after-pause",
   "skip-storing-download",

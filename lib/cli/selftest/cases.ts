@@ -88,6 +88,14 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
     extend: (it) => it.enableNodeControl().chaosWith((c) => c.kill({ at: "30s", for: "2s", targets: "validator-2" })),
   },
   {
+    name: "lead-rarely",
+    what: "one node enters the lottery only in every fifth slot",
+    caught: { expectation: "leadership", names: [/validator-2 made (a block in only|no block)/] },
+    misbehaviour: { kind: "lead-rarely" },
+    nodes: [2],
+    drive: "240s",
+  },
+  {
     name: "stall",
     what: "one node stalls halfway through but still answers",
     caught: { expectation: "convergence", names: [/validator-2 fell behind/] },

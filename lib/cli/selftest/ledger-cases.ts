@@ -85,6 +85,16 @@ export const LEDGER_CASES: readonly SelftestCase[] = [
     /validator-2 counts \d+ transactions? in its mempool, but lists \d+/,
   ),
   caughtByLedger(
+    { kind: "fail-statuses" },
+    "one node answers each request for the status of a transaction with an error",
+    /validator-2 keeps answering POST \S+ with status 500/,
+  ),
+  caughtByLedger(
+    { kind: "fail-balances" },
+    "one node answers each request for a balance with an error",
+    /validator-2 can't tell the balance of/,
+  ),
+  caughtByLedger(
     { kind: "ignore-named-block" },
     "one node tells notes and balances at its tip, whichever block is asked for",
     /validator-2 is right about wallet-user-\d+ at its tip, but not at block/,

@@ -41,6 +41,14 @@ export const RULE_CASES: readonly SelftestCase[] = [
     nodes: [2],
   },
   {
+    name: "build-on-old-block",
+    what: "one leader builds on the parent of its tip in every fifth slot",
+    caught: says(/validator-2 made block \w+ of slot \d+ at height \d+, although its tip was already/),
+    misbehaviour: { kind: "build-on-old-block" },
+    nodes: [2],
+    drive: "120s",
+  },
+  {
     name: "step-back",
     what: "one node goes back by two blocks in every tenth slot",
     caught: says(/validator-2 moved to a shorter chain/),

@@ -1,6 +1,7 @@
+import { refuse } from "../../chain/http/refusal.ts";
 import { JSON_TYPE, type Route } from "../../chain/http/route.ts";
 import { formatDuration } from "../../core/duration.ts";
-import { CodedError } from "../../core/errors.ts";
+import { CodedError, errorText } from "../../core/errors.ts";
 import { type Interruptible, Interruptions } from "../../core/interruptions.ts";
 import { type ApiAnswer, type Dispatch, encodeAnswer, type Handled } from "../../devnet/io/http/dispatch.ts";
 import type { NodeRequest, NodeResponse, Transport } from "../../model/node-client.ts";
@@ -16,6 +17,8 @@ export interface SimulatedServers {
   /** If the process is paused, returns a promise that resolves when it resumes. */
   paused(): Promise<void> | undefined;
   onAnswered(status: number): void;
+  /** Called if the handler of a request throws. */
+  onError(request: string, error: unknown): void;
   /** Aborts when the process exits. */
   readonly died: AbortSignal;
 }
@@ -72,7 +75,15 @@ export function createCallTransport(node: string, servers: SimulatedServers, clo
     }
     const contentType = body === undefined ? undefined : JSON_TYPE;
     const text = typeof body === "object" ? decoder.decode(body) : (body ?? "");
-    const handled = await dispatch.handle({ method, target: path, contentType, body: text });
+    let handled: Handled;
+    try {
+      handled = await dispatch.handle({ method, target: path, contentType, body: text });
+    } catch (thrown) {
+      if (died.aborted) throw thrown;
+      // The server of a process answers in the same way.
+      servers.onError(`${method} ${path}`, thrown);
+      handled = refuse("failed", errorText(thrown));
+    }
     servers.onAnswered(handled.status);
     return handled;
   }

@@ -177,6 +177,7 @@ export class SimulatedNode extends BackendNode<Life> {
         dispatch: (server) => (network.isUp(this.#name) ? this.#dispatch(server) : null),
         paused: () => this.#paused?.promise,
         onAnswered: (status) => answered.set(status, (answered.get(status) ?? 0) + 1),
+        onError: (request, error) => this.#log("ERROR", "nomos_node::http", `${request} failed: ${errorText(error)}`),
         died: died.signal,
       },
       clock,

@@ -23,15 +23,18 @@ export class Producer {
   enterSlot(slot: number): void {
     const { chain, verifier, config } = this.#parts;
     if (slot <= this.#lastProposed || slot <= chain.tree.tip.slot) return;
+    if (config.everyFifthSlot === "leads" && slot % 5 !== 0) return;
     if (leads(this.#leader, verifier.origin.electorate, config.consensus, slot)) this.#propose(slot);
   }
 
   #propose(slot: number): void {
-    const { chain, mempool, sampler, verifier, outbox } = this.#parts;
+    const { chain, config, mempool, sampler, verifier, outbox } = this.#parts;
     this.#lastProposed = slot;
     this.proposed++;
     outbox.persist({ type: "proposed", slot });
-    const parent = chain.tree.tip;
+    const { tip, lib } = chain.tree;
+    const stepsBack = config.everyFifthSlot === "builds-on-parent" && slot % 5 === 0 && tip !== lib;
+    const parent = stepsBack ? chain.tree.parentOf(tip) : tip;
     const state = chain.tree.stateOf(parent);
     const { txs, ledger, removed } = mempool.select(state, (blob) => {
       sampler.request(blob);

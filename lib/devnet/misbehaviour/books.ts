@@ -104,6 +104,21 @@ export class HidesPending extends Disguise<MisbehaviourOf<"hide-pending">> {
   }
 }
 
+/** A node whose handler for the status of transactions throws. */
+export class FailsStatuses extends Disguise<MisbehaviourOf<"fail-statuses">> {
+  override txStatus(hashes: readonly TxHash[]): readonly TxStatus[] {
+    if (this.active) throw new Error("the index of transactions is closed");
+    return this.machine.txStatus(hashes);
+  }
+}
+
+/** A node whose wallet finds no ledger. */
+export class FailsBalances extends Disguise<MisbehaviourOf<"fail-balances">> {
+  override balance(pk: NotePublicKey, tip?: HeaderId): bigint | null {
+    return this.active ? null : this.machine.balance(pk, tip);
+  }
+}
+
 /** A node that counts one more transaction than its mempool has. */
 export class MiscountsPending extends Disguise<MisbehaviourOf<"miscount-pending">> {
   override mempoolMetrics() {

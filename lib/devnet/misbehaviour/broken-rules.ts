@@ -18,6 +18,10 @@ export function configOf(config: MachineConfig, misbehave?: Misbehaviour): Machi
       return { ...config, consensus: { ...consensus, tieBreak: "first-seen" } };
     case "run-ahead":
       return { ...config, chainStart: chainStart - consensus.slotMs };
+    case "lead-rarely":
+      return { ...config, everyFifthSlot: "leads" };
+    case "build-on-old-block":
+      return { ...config, everyFifthSlot: "builds-on-parent" };
     default:
       return config;
   }

@@ -4,6 +4,8 @@ import { createSharedMemo, type SharedMemo } from "../machine/shared-memo.ts";
 import type { Machine, MachineConfig, Snapshot } from "../machine/types.ts";
 import { Equivocates, WithholdsBlocks } from "./blocks.ts";
 import {
+  FailsBalances,
+  FailsStatuses,
   ForgetsStatuses,
   HasOtherRules,
   HidesPending,
@@ -69,6 +71,10 @@ const DISGUISES: {
   "misplace-final-block": StartsWrong,
   "step-back": StepsBack,
   "keep-first-branch": StartsWrong,
+  "lead-rarely": StartsWrong,
+  "build-on-old-block": StartsWrong,
+  "fail-statuses": FailsStatuses,
+  "fail-balances": FailsBalances,
   "run-ahead": StartsWrong,
   "misdate-block": MisdatesBlock,
   "cut-headers": CutsHeaders,

@@ -41,6 +41,14 @@ export const MisbehaviourSchema = v.variant("kind", [
   v.strictObject({ kind: v.literal("step-back"), fromSlot }),
   /** Keeps the branch that it saw first, whatever the rule for ties. */
   v.strictObject({ kind: v.literal("keep-first-branch") }),
+  /** Enters the lottery only in every fifth slot. */
+  v.strictObject({ kind: v.literal("lead-rarely") }),
+  /** Builds on the parent of its tip in every fifth slot. */
+  v.strictObject({ kind: v.literal("build-on-old-block") }),
+  /** Answers each request for the status of transactions with an error. */
+  v.strictObject({ kind: v.literal("fail-statuses"), fromSlot }),
+  /** Answers each request for a balance with an error that names its tip. */
+  v.strictObject({ kind: v.literal("fail-balances"), fromSlot }),
   /** Begins each slot one slot too soon. */
   v.strictObject({ kind: v.literal("run-ahead") }),
   /** Reports slot 0 for the first block from `fromSlot` on. */

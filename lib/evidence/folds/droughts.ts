@@ -1,4 +1,5 @@
 import { getOrMake } from "../../core/get-or-make.ts";
+import { binomialAtMost } from "../../core/statistics/binomial.ts";
 import { blendDelaySlots } from "../../model/chain-definition.ts";
 import type { EventOf, RunEvent } from "../../model/events.ts";
 import type { Evidence } from "../../model/expectation.ts";
@@ -28,7 +29,21 @@ export interface Drought {
   readonly isOpen: boolean;
 }
 
+/** A node that leads, but in far fewer slots than its stake should win. */
+export interface Shortfall {
+  readonly node: string;
+  /** The first and last slot with a winner in which the node should have entered the lottery, and their number. */
+  readonly fromSlot: number;
+  readonly toSlot: number;
+  readonly slots: number;
+  readonly led: number;
+  readonly expected: number;
+  readonly chance: number;
+}
+
 export interface Leading {
+  /** The shortfalls that are less likely than {@link UNUSUAL}. */
+  readonly shortfalls: readonly Shortfall[];
   /** The number of slots that each node won. Nodes that won none are absent. */
   readonly led: ReadonlyMap<string, number>;
   /** The droughts that are less likely than {@link UNUSUAL}, the least likely first. */
@@ -43,6 +58,9 @@ const UNUSUAL = 0.01;
 export const PROVEN = 1e-6;
 /** A node that is further below a new block is catching up or stalled. Other checks judge that. */
 const FOLLOWS_WITHIN = 4;
+
+/** A healthy node takes at least this share of its turns. Less is sure where the pace follows an estimate of the stake. */
+const TURNS_TAKEN = { steady: 0.9, withEpochs: 0.6 };
 
 type View = EventOf<"chain.view">;
 
@@ -71,11 +89,16 @@ export function foldLeading(evidence: Omit<Evidence, "judgementOf">, window: Win
   const candidates = [...shares].filter(([, share]) => chanceOf(share, slots.length) < UNUSUAL);
   const droughts: Drought[] = [];
   const bootstrapping = new Map<string, number>();
-  if (candidates.length === 0) return { led, droughts, bootstrapping };
+  const shortfalls: Shortfall[] = [];
+  if (candidates.length === 0) return { led, droughts, shortfalls, bootstrapping };
+  const hasEpochs = events.some((event) => event.type === "chain.protocol" && (event.epochs || !event.isPlanned));
+  const taken = hasEpochs ? TURNS_TAKEN.withEpochs : TURNS_TAKEN.steady;
 
   const stateOf = foldDuty(evidence, window);
   for (const [node, share] of candidates) {
     let missed: number[] = [];
+    const turns: number[] = [];
+    let won = 0;
     const end = (isOpen: boolean) => {
       const chance = chanceOf(share, missed.length);
       const [fromSlot = 0, toSlot = 0] = [missed[0], missed.at(-1)];
@@ -85,16 +108,30 @@ export function foldLeading(evidence: Omit<Evidence, "judgementOf">, window: Win
     for (const [slot, nodes] of slots) {
       // A block without a known leader may be this node's.
       if (nodes.has(node) || nodes.has(null)) {
+        turns.push(slot);
+        won++;
         end(false);
         continue;
       }
       const state = stateOf(node, slot);
-      if (state === "should lead") missed.push(slot);
+      if (state === "should lead") for (const list of [missed, turns]) list.push(slot);
       if (state === "bootstrapping") bootstrapping.set(node, (bootstrapping.get(node) ?? 0) + 1);
     }
     end(true);
+    const chance = plan.topology.nodes.length * binomialAtMost(turns.length, Math.min(1, taken * share), won);
+    const [fromSlot = 0, toSlot = 0] = [turns[0], turns.at(-1)];
+    if (chance < UNUSUAL)
+      shortfalls.push({
+        node,
+        fromSlot,
+        toSlot,
+        slots: turns.length,
+        led: won,
+        expected: share * turns.length,
+        chance,
+      });
   }
-  return { led, droughts: droughts.sort((a, b) => a.chance - b.chance), bootstrapping };
+  return { led, droughts: droughts.sort((a, b) => a.chance - b.chance), shortfalls, bootstrapping };
 }
 
 /** Returns the nodes that made a block in each slot that has one. Null stands for an unknown leader. */
@@ -154,7 +191,7 @@ function foldDuty({ events, plan }: Omit<Evidence, "judgementOf">, window: Windo
 }
 
 /** Returns the last view up to a time. */
-function viewAt(views: readonly View[], t: number): View | undefined {
+export function viewAt(views: readonly View[], t: number): View | undefined {
   let [low, high] = [0, views.length];
   while (low < high) {
     const middle = (low + high) >>> 1;

@@ -14,14 +14,18 @@ import type { Random } from "../../core/random.ts";
 import { pause } from "../../core/wait.ts";
 import type { Account, ChainBooks } from "../../model/books.ts";
 import type { RunningNode } from "../../model/cluster.ts";
+import type { StopKind } from "../../model/expectation.ts";
 import type { BlockFeed } from "../../model/feed.ts";
 import type { RunContext } from "../../model/run-context.ts";
+import { type StatusError, serverErrorOf } from "../../model/status-error.ts";
+import type { Finding } from "../../model/verdict.ts";
 import { Circumstances } from "./circumstances.ts";
 import { type Funded, leftOut, unusableNote } from "./fundings.ts";
 import { inspect, type Scope } from "./inspect.ts";
 import { AuditRecord } from "./record.ts";
 import { Replay } from "./replay.ts";
 import { genesisState } from "./rules.ts";
+import { lookForStuck } from "./spread.ts";
 import type { Doubt, Visit } from "./visit.ts";
 
 const TIMEOUT_MS = 5_000;
@@ -39,6 +43,8 @@ const NODES_PER_LOOK = 8;
 const SPARE_STATES = 64;
 /** The samples of a visit during the run. */
 const GLANCE = { accounts: 12, txs: 32, channels: 2 };
+/** The samples of a visit before a stop. */
+const FAREWELL = { accounts: 64, txs: 128, channels: 8 };
 /** The samples of the last look, for all nodes together. */
 const SURVEY = { accounts: 1_300, txs: 2_000, channels: 100 };
 /** The embedded node reads every note for a balance, so a large genesis allows fewer requests. */
@@ -54,6 +60,12 @@ function auditOf(ctx: RunContext, books: ChainBooks): Audit {
 export async function watchLedger(ctx: RunContext): Promise<void> {
   const books = await ctx.nodeKind.books?.();
   if (books) await auditOf(ctx, books).watch(ctx.signal);
+}
+
+/** Looks at a node that a step is about to stop. */
+export async function compareBeforeStop(ctx: RunContext, node: RunningNode, stop: StopKind): Promise<void> {
+  const books = await ctx.nodeKind.books?.();
+  if (books) await auditOf(ctx, books).beforeStop(node, stop, ctx.signal);
 }
 
 /** Takes the last look, at every running node. */
@@ -75,6 +87,8 @@ class Audit {
   /** The nodes that were compared, with the height of their last visit. */
   readonly #visited = new Map<string, number>();
   readonly #unanswered = new Map<string, string>();
+  /** The nodes whose last visit ended with a status of 500 or more. */
+  readonly #erred = new Map<string, StatusError["answer"]>();
   readonly #fundings = new Set<Funded>();
   #foreign: string | null | undefined;
   #watching: Promise<void> = Promise.resolve();
@@ -83,7 +97,7 @@ class Audit {
     const { feed, plan, clock, chainStart } = ctx;
     this.#ctx = ctx;
     this.#books = books;
-    this.#record = new AuditRecord(ctx.events, ctx.plan.knownFaults);
+    this.#record = new AuditRecord(ctx.events, [...(plan.knownFaults ?? []), ...(ctx.nodeKind.knownFaults ?? [])]);
     this.#random = ctx.random("samples");
     this.#accounts = new Map(books.accounts.map((account) => [account.key, account]));
     let root = feed.head();
@@ -129,6 +143,15 @@ class Audit {
     }
   }
 
+  async beforeStop(node: RunningNode, stop: StopKind, signal: AbortSignal): Promise<void> {
+    const { name } = node.planned;
+    if (!this.#answering(0).some(({ planned }) => planned.name === name)) return;
+    const accounts = Math.min(FAREWELL.accounts, Math.ceil(NOTES_READ / this.#replay.genesis.notes.size));
+    // This reason stays if the time for the look runs out.
+    this.#unanswered.set(name, `it didn't answer in time before its ${stop}`);
+    await this.#look([node], () => ({ ...FAREWELL, accounts, isHurried: stop === "kill" }), signal);
+  }
+
   async close(signal: AbortSignal): Promise<void> {
     const { clock, cluster, events } = this.#ctx;
     this.#closing.abort();
@@ -137,7 +160,8 @@ class Audit {
     const accounts = Math.min(SURVEY.accounts, Math.ceil(NOTES_READ / this.#replay.genesis.notes.size));
     const until = clock.now() + LAST_LOOK_MS;
     const share = (total: number, index: number) => Math.floor((total + nodes.length - 1 - index) / nodes.length);
-    this.#unanswered.clear();
+    // Of the nodes that are down, only those that were never compared are worth a warning.
+    for (const name of this.#visited.keys()) this.#unanswered.delete(name);
     for (const { planned } of cluster.running()) this.#unanswered.set(planned.name, "it doesn't answer");
     const sizes = (index: number) => ({
       accounts: share(accounts, index),
@@ -146,6 +170,10 @@ class Audit {
       isLate: () => clock.now() > until,
     });
     await this.#look(nodes, sizes, signal);
+    await Promise.all([
+      this.#askAgain(signal),
+      lookForStuck(this.#ctx, this.#books, nodes, this.#circumstances, signal),
+    ]);
     if (this.#foreign) return events.emit("ledger.skipped", { why: this.#foreign });
     const { limits } = this.#books;
     events.emit("ledger.compared", {
@@ -154,6 +182,26 @@ class Audit {
       unanswered: [...this.#unanswered].map(([node, why]) => ({ node, why })),
       ...(limits !== undefined && { limits }),
     });
+  }
+
+  /** A node that blames itself for a failed request, and does so again, must not pass as one that wasn't compared. */
+  async #askAgain(signal: AbortSignal): Promise<void> {
+    const { clock, plan, recorded = [] } = this.#ctx;
+    const before = new Map(this.#erred);
+    const nodes = this.#answering(0).filter(({ planned }) => before.has(planned.name));
+    if (nodes.length === 0) return;
+    await clock.sleep(SECOND_VISIT_SLOTS * plan.consensus.slotMs, signal);
+    await this.#look(nodes, () => GLANCE, signal);
+    for (const { planned, start } of nodes) {
+      const node = planned.name;
+      const answer = this.#erred.get(node);
+      // A node that starts may answer before its services do.
+      const isOnline = recorded.some((one) => one.type === "node.online" && one.node === node && one.start === start);
+      if (!answer || answer.route !== before.get(node)?.route || !isOnline) continue;
+      const { route, status } = answer;
+      const text = `${node} keeps answering ${route} with status ${status}: ${answer.text}`;
+      this.#record.violation({ kind: "server-error", text, node, fields: { route, status } });
+    }
   }
 
   /** Returns the running nodes that answer the feed, and have reached this height. */
@@ -170,6 +218,7 @@ class Audit {
     await Promise.all(
       nodes.map(async (node, index) => {
         const { name } = node.planned;
+        this.#erred.delete(name);
         try {
           await this.#examine(node, sizes(index), signal);
           this.#unanswered.delete(name);
@@ -179,6 +228,8 @@ class Audit {
           const hasEnded = now.state !== "running" || now.start !== node.start;
           if (signal.aborted || !(thrown instanceof CodedError || hasEnded)) throw thrown;
           this.#unanswered.set(name, errorText(thrown));
+          const answer = serverErrorOf(thrown);
+          if (answer) this.#erred.set(name, answer);
         }
       }),
     );
@@ -191,11 +242,13 @@ class Audit {
     }
     if (this.#foreign) return;
     const first = await this.#doubtsOf(node, (visit) => this.#sample(visit, sizes), signal);
-    if (first.length === 0) return;
+    if (first.length === 0 || sizes.isHurried) return;
     await clock.sleep(SECOND_VISIT_SLOTS * plan.consensus.slotMs, signal);
-    const subjects = new Set(first.map(({ subject }) => subject));
+    const subjects = this.#subjectsOf(first);
     const second = await this.#doubtsOf(node, () => ({ subjects, accounts: this.#accountsAmong(subjects) }), signal);
-    const identity = ({ subject, finding }: Doubt) => `${finding.kind} ${subject} ${finding.fields["said"]}`;
+    // A service that is merely behind gives another wrong answer after the next block.
+    const said = ({ fields }: Finding) => (this.#books.answersFromOneState ? "" : fields["said"]);
+    const identity = ({ subject, finding }: Doubt) => `${finding.kind} ${subject} ${said(finding)}`;
     const before = new Set(first.map(identity));
     for (const doubt of second) if (before.has(identity(doubt))) this.#record.violation(doubt.finding);
   }
@@ -209,7 +262,7 @@ class Audit {
       this.#visited.set(visit.name, visit.state.block.height);
       this.#checkFundings(visit);
       if (doubts.length === 0 || (await node.client.info(visit.options)).tip === visit.info.tip) return doubts;
-      const subjects = new Set(doubts.map(({ subject }) => subject));
+      const subjects = this.#subjectsOf(doubts);
       scope = { subjects, accounts: this.#accountsAmong(subjects) };
     }
     return [];
@@ -259,6 +312,12 @@ class Audit {
     return { ...sizes, accounts: [...chosen] };
   }
 
+  /** A second visit asks about only so many, so the doubts of known faults come last. */
+  #subjectsOf(doubts: readonly Doubt[]): ReadonlySet<string> {
+    const rank = ({ finding }: Doubt) => Number(this.#record.isKnown(finding));
+    return new Set(doubts.toSorted((a, b) => rank(a) - rank(b)).map(({ subject }) => subject));
+  }
+
   #accountsAmong(subjects: ReadonlySet<string>): Account[] {
     return [...subjects].flatMap((key) => this.#accounts.get(key) ?? []).slice(0, GLANCE.accounts);
   }
@@ -278,5 +337,5 @@ class Audit {
   }
 }
 
-/** How much one visit asks. */
-type Sizes = typeof GLANCE & { readonly isLate?: () => boolean };
+/** How much one visit asks. A hurried one can't wait for a second, so only its proofs count. */
+type Sizes = typeof GLANCE & { readonly isLate?: () => boolean; readonly isHurried?: boolean };

@@ -9,7 +9,7 @@ import type { Doubt, Visit } from "./visit.ts";
 
 /** The number of parallel requests for balances to one node. */
 const READERS = 8;
-/** The search for the first wrong block follows this many of the wrong keys. */
+/** The search for the first wrong block follows this many of the wrong keys at a time. */
 const MOST_EXPLAINED = 8;
 /** A second visit asks about at most this many of the first one's doubts. */
 const MOST_DOUBTS = 200;
@@ -76,10 +76,15 @@ async function inspectAccounts(visit: Visit, scope: Scope, record: AuditRecord):
     if (older) record.violation(older);
     return doubts;
   }
-  const suspects = scope.accounts.filter((account) => wrong.has(account)).slice(0, MOST_EXPLAINED);
-  const explained = await Promise.all(suspects.map((account) => explainHoldings(visit, account, wrong.size - 1)));
+  const suspects = scope.accounts.filter((account) => wrong.has(account));
   const heightOf = ({ fields }: Finding) => Number(fields["height"]);
-  const [earliest] = explained.filter((one) => one !== null).sort((a, b) => heightOf(a) - heightOf(b));
-  if (earliest) record.wrongWallet(visit.name, earliest);
+  // The search goes on for as long as it finds only known faults.
+  while (suspects.length > 0 && !record.hasWrongWallet(visit.name)) {
+    const some = suspects.splice(0, MOST_EXPLAINED);
+    const explained = await Promise.all(some.map((account) => explainHoldings(visit, account, wrong.size - 1)));
+    for (const finding of explained.filter((one) => one !== null).sort((a, b) => heightOf(a) - heightOf(b))) {
+      if (!record.hasWrongWallet(visit.name)) record.wrongWallet(visit.name, finding);
+    }
+  }
   return doubts;
 }

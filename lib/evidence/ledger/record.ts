@@ -29,7 +29,7 @@ export class AuditRecord {
 
   readonly #listed: readonly KnownFault[];
 
-  /** @param listed the known faults of the scenario */
+  /** @param listed the known faults of the scenario and of the nodes' kind */
   constructor(events: EventSink, listed: readonly KnownFault[] = []) {
     this.#listed = listed;
     this.#events = events;
@@ -38,8 +38,8 @@ export class AuditRecord {
   /** Records the first violation of its kind on its node. */
   violation(finding: Finding): void {
     const { kind, node, text, fields } = finding;
-    // A known fault is recognised by this field, and must not use up the room of an unknown one.
-    const key = `${kind} ${fields["after"]} ${this.#listed.find((fault) => recognises(fault, finding))?.id}`;
+    // A known fault must not use up the room of an unknown one.
+    const key = `${kind} ${fields["after"]} ${this.#listed.map((fault) => recognises(fault, finding)).join()}`;
     const nodes = this.#accused.get(key) ?? new Set();
     if (nodes.has(node) || nodes.size >= NODES_PER_KIND) return;
     this.#accused.set(key, nodes.add(node));
@@ -48,24 +48,31 @@ export class AuditRecord {
 
   /** Records a node's first wrong balance. Later ones are likely to follow from it, and are costly to explain. */
   wrongWallet(node: string, finding: Finding): void {
-    if (!this.#listed.some((fault) => recognises(fault, finding))) this.#wrongWallets.add(node);
+    if (!this.isKnown(finding)) this.#wrongWallets.add(node);
     this.violation(finding);
+  }
+
+  isKnown(finding: Finding): boolean {
+    return this.#listed.some((fault) => fault.expectation === "ledger" && recognises(fault, finding));
   }
 
   hasWrongWallet(node: string): boolean {
     return this.#wrongWallets.has(node);
   }
 
-  /** Counts a block of a node's chain, and records the first rule that each of its transactions breaks. */
+  /** Counts a block of a node's chain, and records the rules that each of its transactions breaks, up to a new finding. */
   replayed(name: string, leader: string | null, { state, breaches, unknown }: Replayed): void {
     const { block, last } = state;
     this.counts.blocks++;
     this.counts.transactions += last.txs.length;
-    for (const [index, { kind, tx, does }] of breaches.entries()) {
-      if (breaches[index - 1]?.tx === tx) continue;
+    let accused: string | null | undefined;
+    for (const { kind, tx, does } of breaches) {
+      if (accused === tx) continue;
       const made = leader === null ? "" : `, made by ${leader},`;
       const text = `accepted ${blockText(block)}${made} ${tx === null ? "which" : `in which transaction ${tx}`} ${does}`;
-      this.violation(findingOn({ name }, kind, text, block, { tx, leader }));
+      const finding = findingOn({ name }, kind, text, block, { tx, leader });
+      if (!this.isKnown(finding)) accused = tx;
+      this.violation(finding);
     }
     for (const { name: operation, touches } of unknown) {
       if (this.#unknown.has(operation)) continue;

@@ -84,7 +84,7 @@ export class Auditor {
     } catch (thrown) {
       if (!(thrown instanceof CodedError) && !signal.aborted) throw thrown;
       const answer = serverErrorOf(thrown);
-      if (answer && this.#isNew(node, answer.route))
+      if (answer && this.#isNew(node, `${answer.route} ${answer.status}`))
         this.#ctx.events.emit("node.erred", { ...startOf(node), ...answer });
       return undefined;
     }

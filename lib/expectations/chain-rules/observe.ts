@@ -122,6 +122,12 @@ async function readFinals({ events, feed, signal: over }: RunContext, { auditor,
   if (!over.aborted) events.emit("finals.closed", startOf(node));
 }
 
+/** Audits a node that the last audit won't find in its present state. */
+export async function auditBeforeStop(ctx: RunContext, node: RunningNode): Promise<void> {
+  if (!answering(ctx).some(({ planned }) => planned.name === node.planned.name)) return;
+  await watches.get(ctx.feed)?.auditor.audit(node, BLOCKS.thorough, ctx.signal);
+}
+
 /** Audits the nodes once more, lets their streams catch up, and reads their logs. */
 export async function collectAnswers(ctx: RunContext): Promise<void> {
   const { clock, events, feed, nodeKind, signal } = ctx;

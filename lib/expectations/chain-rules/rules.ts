@@ -18,7 +18,7 @@ import { type Facts, factsOf, type Rule } from "./facts.ts";
 import { pricesFollowUse } from "./prices.ts";
 import { noServerErrors, routesAgree, streamsAreWhole, streamsStayOpen } from "./routes.ts";
 import { estimatesCarryOver, estimatesFollowBlocks } from "./stake.ts";
-import { chainMoves, tipsAreNotAhead } from "./time.ts";
+import { chainMoves, leadersBuildOnTheirTips, tipsAreNotAhead } from "./time.ts";
 
 /** The rules whose breach fails the run, the gravest first. */
 const RULES: readonly Rule[] = [
@@ -29,6 +29,7 @@ const RULES: readonly Rule[] = [
   finalBlocksAreDeep,
   slotsRise,
   tipsAreNotAhead,
+  leadersBuildOnTheirTips,
   pricesFollowUse,
   estimatesCarryOver,
   estimatesFollowBlocks,

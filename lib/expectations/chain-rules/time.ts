@@ -1,6 +1,8 @@
 /** Rules that compare the chain with the time. */
 
 import { awayTimes, NOTICE_MS } from "../../evidence/folds/away.ts";
+import { viewAt } from "../../evidence/folds/droughts.ts";
+import { foldLeaders } from "../../evidence/folds/leaders.ts";
 import { foldStakeless } from "../../evidence/folds/restores.ts";
 import { foldStakeAlive, stakeOf } from "../../evidence/folds/stake-alive.ts";
 import { findWindow, slotAt, slotStart, slotsOf } from "../../evidence/folds/window.ts";
@@ -11,7 +13,7 @@ import { blendDelaySlots } from "../../model/chain-definition.ts";
 import { hasSteps } from "../../model/steps.ts";
 import type { Finding } from "../../model/verdict.ts";
 import { keepsPlan } from "./consensus.ts";
-import { breach, type Facts, type Life, moves, short } from "./facts.ts";
+import { breach, type Facts, isOnlineAt, type Life, moves, short } from "./facts.ts";
 
 /** The clock of a container or a pod may be another machine's, and differ from the runner's by this much. */
 const OTHER_CLOCK_MS = 2_000;
@@ -22,10 +24,9 @@ const CONFIRMED_MS = 10_000;
 
 /** A node takes no block into its chain before its own clock has reached that block's slot. */
 export function* tipsAreNotAhead(facts: Facts): Iterable<Finding> {
-  const { all, slots } = facts;
-  if (all("machine.clock").length > 0 || all("machine.stalled").some(({ asleep }) => asleep)) return;
-  const isElsewhere = all("node.started").some(({ machine, process }) => machine ?? process?.kind === "container");
-  const allowedMs = Math.max(slots.slotMs / 2, SAME_CLOCK_MS) + (isElsewhere ? OTHER_CLOCK_MS : 0);
+  const { slots } = facts;
+  const allowedMs = clockErrorMs(facts);
+  if (allowedMs === null) return;
   const clockOf = clocksOf(facts);
   for (const life of facts.lives.filter((one) => keepsPlan(facts, one))) {
     const latestAt = clockOf(life.node);
@@ -35,6 +36,36 @@ export function* tipsAreNotAhead(facts: Facts): Iterable<Finding> {
       const did = `had block ${short(view.tip)} as its tip ${atTime(view.t)}, ${seconds(aheadMs)} before its clock reached that block's slot ${view.slot}`;
       yield breach("tip-ahead-of-clock", view, did, { block: view.tip, slot: view.slot, aheadMs });
     }
+  }
+}
+
+/** Returns by how much a node's clock may differ from the runner's without a fault; null if nobody can tell. */
+function clockErrorMs({ all, slots }: Facts): number | null {
+  if (all("machine.clock").length > 0 || all("machine.stalled").some(({ asleep }) => asleep)) return null;
+  const isElsewhere = all("node.started").some(({ machine, process }) => machine ?? process?.kind === "container");
+  return Math.max(slots.slotMs / 2, SAME_CLOCK_MS) + (isElsewhere ? OTHER_CLOCK_MS : 0);
+}
+
+/** A leader's block is higher than the tip that it had shown before that block's slot. */
+export function* leadersBuildOnTheirTips(facts: Facts): Iterable<Finding> {
+  const { all, blocks, events, slots } = facts;
+  const errorMs = clockErrorMs(facts);
+  if (errorMs === null) return;
+  const made = foldLeaders(events);
+  const shifted = new Set(all("node.clock").map(({ node }) => node));
+  const lives = Map.groupBy(facts.lives, ({ node }) => node);
+  for (const { block, height, slot, t } of blocks.values()) {
+    const [node, ...others] = made.get(block)?.leaders ?? [];
+    if (node === undefined || others.length > 0 || shifted.has(node)) continue;
+    const before = slotStart(slots, slot) - errorMs;
+    // A later start may have lost blocks, which another rule reports.
+    const life = lives.get(node)?.findLast(({ online }) => online && online.t < before);
+    if (!life || !keepsPlan(facts, life) || (life.ended?.t ?? t) < t) continue;
+    const view = viewAt(life.views, before);
+    const tip = view && isOnlineAt(life, view) ? blocks.get(view.tip) : undefined;
+    if (!tip || tip.height < height || tip.slot >= slot) continue;
+    const did = `made block ${short(block)} of slot ${slot} at height ${height}, although its tip was already at height ${tip.height} before that slot`;
+    yield breach("built-on-old-block", { node, t }, did, { block, height, slot, tipHeight: tip.height });
   }
 }
 

@@ -1,104 +1,154 @@
+import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
-import { addToGroup, complaintIn, type LineGroup, linesIn } from "../../evidence/log-groups.ts";
+import { faultsAt } from "../../evidence/folds/faults.ts";
+import { addToGroup, complaintIn, type LineGroup } from "../../evidence/log-groups.ts";
 import { fingerprint } from "../../evidence/text.ts";
 import type { EventData } from "../../model/events.ts";
+import { asTextLine } from "../../model/log-json.ts";
 import { isCutNote } from "../../model/log-limit.ts";
-import { type Panic, panicIn, plainLine, shortened, timeOfLine } from "../../model/log-text.ts";
-import type { UsualError } from "../../model/node-program.ts";
+import { type LoggedPanic, panicIn, plainLine, shortened, timeOfLine } from "../../model/log-text.ts";
 import type { RunContext } from "../../model/run-context.ts";
+import type { Finding } from "../../model/verdict.ts";
+import { KnownFaults, knownFaultsFor } from "../known-faults.ts";
+import { countOf, errorFinding, type FaultsAt, type Group, panicFinding } from "./findings.ts";
 
-/** The most unusual groups of a run, and the most different panics of a node, that are recorded. */
+/**
+ * The most groups of a run, and the most different panics of a node, that are recorded. New ones and those of known faults
+ * each have this much room.
+ */
 const MOST_GROUPS = 100;
 const MOST_PANICS = 5;
 /** Most lines are no errors, and this test is much cheaper than reading them. */
-const MAY_MATTER = /ERROR|FATAL|panic/;
+const MAY_MATTER = /ERROR|FATAL|panic|^\{/;
 
 type Panicked = EventData<"log.panicked">;
+type Allowed = NonNullable<EventData<"node.ended">["panics"]>[number];
 
 /** Reads the log of every node, and records its panics and the groups of its errors. */
-export function readErrors({ cluster, events, nodeKind, plan, wallAtStart }: RunContext): void {
+export function readErrors(ctx: RunContext): void {
+  const { cluster, events, plan } = ctx;
   if (!cluster.log) return;
-  // The logs of nodes that this run didn't start go back further than the run.
-  const errors = new Errors(nodeKind.usualErrors ?? [], wallAtStart, cluster.starts ? Number.NEGATIVE_INFINITY : 0);
+  const errors = new Errors(ctx);
+  const unread: { node: string; why: string }[] = [];
   for (const { name } of plan.topology.nodes) {
-    for (const panic of errors.read(name, cluster.log(name))) events.emit("log.panicked", panic);
+    try {
+      errors.read(name, cluster.log(name));
+    } catch (thrown) {
+      if (!(thrown instanceof CodedError) && systemCode(thrown) === undefined) throw thrown;
+      unread.push({ node: name, why: errorText(thrown) });
+    }
   }
-  events.emit("log.read", errors.summary());
+  for (const panic of errors.panics()) events.emit("log.panicked", panic);
+  events.emit("log.read", { ...errors.summary(), ...(unread.length > 0 && { unread }) });
 }
 
-/** The errors in the logs of several nodes. */
+/**
+ * The errors in the logs of several nodes. A group keeps only its first line, so lines share one only if they also fit the
+ * same known faults.
+ */
 class Errors {
-  readonly #usual: readonly UsualError[];
-  readonly #wallAtStart: number;
-  readonly #since: number;
+  readonly #ctx: RunContext;
+  readonly #active: FaultsAt;
+  readonly #known: KnownFaults;
+  /** Each known fault by itself, without the conditions that only a whole group can meet. */
+  readonly #ofLines: readonly KnownFaults[];
   readonly #usualGroups = new Map<string, LineGroup>();
-  readonly #otherGroups = new Map<string, LineGroup>();
+  /** Both have the known faults that their lines fit as the outer key. */
+  readonly #otherGroups = new Map<string, Map<string, LineGroup>>();
+  readonly #panics = new Map<string, Map<string, Panicked>>();
   readonly #cut: string[] = [];
   #logs = 0;
   #lines = 0;
   #errors = 0;
 
-  constructor(usual: readonly UsualError[], wallAtStart: number, since: number) {
-    this.#usual = usual;
-    this.#wallAtStart = wallAtStart;
-    this.#since = since;
+  constructor(ctx: RunContext) {
+    const { plan, nodeKind, recorded: events = [] } = ctx;
+    const knownFaults = knownFaultsFor({ plan, events, knownFaults: nodeKind.knownFaults }, "log-errors");
+    this.#ctx = ctx;
+    this.#active = faultsAt(events);
+    this.#known = new KnownFaults({ plan, events, knownFaults });
+    this.#ofLines = knownFaults.map(
+      ({ where: { count: _count, nodes: _nodes, ...where }, ...fault }) =>
+        new KnownFaults({ plan, events, knownFaults: [{ ...fault, where }] }),
+    );
   }
 
-  /** Adds a node's errors to the groups, and returns its panics. */
-  read(node: string, log: Iterable<string>): readonly Panicked[] {
-    const panics = new Map<string, Panicked>();
-    let lines = 0;
+  read(node: string, log: Iterable<string>): void {
+    const { cluster, recorded = [], wallAtStart } = this.#ctx;
+    const allowed = recorded.flatMap((one) => (one.type === "node.ended" && one.node === node && one.panics) || []);
+    let isFirst = true;
     let dated = "";
     for (const [written, next] of withNext(log)) {
-      if (lines++ === 0 && isCutNote(written)) this.#cut.push(node);
+      this.#lines++;
+      if (isFirst) this.#logs++;
+      if (isFirst && isCutNote(written)) this.#cut.push(node);
+      isFirst = false;
       if (/^\d{4}-/.test(written)) dated = written;
       if (!MAY_MATTER.test(written)) continue;
-      const line = plainLine(written);
-      const at = this.#timeOf(line);
-      const t = at ?? this.#timeOf(dated) ?? 0;
-      if (t < this.#since) continue;
+      const line = asTextLine(plainLine(written));
+      const time = timeOfLine(line);
+      if (time !== null) dated = line;
+      const t = Math.round((time ?? timeOfLine(dated) ?? wallAtStart) - wallAtStart);
+      // The logs of nodes that this run didn't start go back further than the run.
+      if (t < 0 && !cluster.starts) continue;
       const panic = panicIn(line, plainLine(next));
-      if (panic) notePanic(panics, { node, ...panic, ...(at !== null && { at }) });
-      else this.#noteError(line, node, t);
+      if (!panic) this.#noteError(line, node, t);
+      else if (!takeFrom(allowed, { ...panic, ...(time !== null && { time }) }))
+        this.#notePanic({ node, ...panic, ...(time !== null && { at: t }), count: 1 });
     }
-    this.#lines += lines;
-    if (lines > 0) this.#logs++;
-    return [...panics.values()];
+  }
+
+  panics(): readonly Panicked[] {
+    return [...this.#panics.values()].flatMap((panics) => [...panics.values()]);
   }
 
   summary(): EventData<"log.read"> {
-    const others = [...this.#otherGroups.values()].sort((a, b) => linesIn(a) - linesIn(b) || a.firstAt - b.firstAt);
+    const others = [...this.#otherGroups.values()]
+      .flatMap((groups) => [...groups.values()].map(recorded))
+      .sort((a, b) => countOf(a) - countOf(b) || a.at - b.at);
+    const byFault = Map.groupBy(others, (group) => this.#known.take(errorFinding(group, this.#active)));
     const groups = [
-      ...others.slice(0, MOST_GROUPS).map(recorded),
+      ...[...byFault.values()].flatMap((alike) => alike.slice(0, MOST_GROUPS)),
       ...[...this.#usualGroups].map(([usual, group]) => ({ ...recorded(group), usual })),
     ];
     return { logs: this.#logs, lines: this.#lines, errors: this.#errors, groups, cut: this.#cut };
   }
 
   #noteError(line: string, node: string, t: number): void {
-    const complaint = complaintIn(line);
-    if (!complaint?.isError) return;
+    const first = complaintIn(line);
+    if (!first?.isError) return;
     this.#errors++;
-    const usual = this.#usual.find(({ pattern }) => pattern.test(complaint.message));
-    if (usual) addToGroup(this.#usualGroups, complaint, { node, t }, usual.name);
-    else addToGroup(this.#otherGroups, complaint, { node, t }, `${complaint.module} ${complaint.template}`);
+    const usual = this.#ctx.nodeKind.usualErrors?.find(({ pattern }) => pattern.test(first.message));
+    if (usual) return addToGroup(this.#usualGroups, first, { node, t }, usual.name);
+    const alone = () => recorded({ first, firstAt: t, pieces: [], counts: new Map([[node, 1]]) });
+    const fits = this.#fits(() => errorFinding(alone(), this.#active));
+    const groups = getOrMake(this.#otherGroups, fits, () => new Map<string, LineGroup>());
+    addToGroup(groups, first, { node, t }, `${first.module} ${first.template}`);
   }
 
-  #timeOf(line: string): number | null {
-    const time = timeOfLine(line);
-    return time === null ? null : Math.round(time - this.#wallAtStart);
+  #notePanic(panic: Panicked): void {
+    const fits = this.#fits(() => panicFinding(panic, this.#active));
+    const panics = getOrMake(this.#panics, `${panic.node} ${fits}`, () => new Map<string, Panicked>());
+    const key = `${panic.location} ${fingerprint(panic.message)}`;
+    if (!panics.has(key) && panics.size >= MOST_PANICS) return;
+    const noted = getOrMake(panics, key, (): Panicked => ({ ...panic, count: 0 }));
+    noted.count++;
+    if (panic.at !== undefined) noted.lastAt = panic.at;
+  }
+
+  /** Returns a key for the known faults that a single line fits. */
+  #fits(findingOf: () => Finding): string {
+    return this.#ofLines.map((fault) => fault.take(findingOf()) !== undefined).join();
   }
 }
 
-function notePanic(panics: Map<string, Panicked>, panic: Panic & Omit<Panicked, "count">): void {
-  const key = `${panic.location} ${fingerprint(panic.message)}`;
-  if (!panics.has(key) && panics.size >= MOST_PANICS) return;
-  const noted = getOrMake(panics, key, (): Panicked => ({ ...panic, count: 0 }));
-  noted.count++;
-  if (panic.at !== undefined) noted.lastAt = panic.at;
+/** Removes one panic that equals this one from a list. Returns false if the list has none. */
+function takeFrom(panics: Allowed[], { location, message, time }: LoggedPanic): boolean {
+  const index = panics.findIndex((one) => one.location === location && one.message === message && one.time === time);
+  return index >= 0 && panics.splice(index, 1).length > 0;
 }
 
-function recorded({ first, firstAt, counts }: LineGroup): EventData<"log.read">["groups"][number] {
+function recorded({ first, firstAt, counts }: LineGroup): Group {
   const { module, message, template } = first;
   return {
     module,

@@ -26,6 +26,7 @@ export function bookedAccess(plan: Plan, genesis: Genesis): Required<Pick<NodeAc
     genesis: genesisEffects(genesis),
     accounts: accountsOf(plan, genesis),
     mempoolKnowsChain: true,
+    answersFromOneState: true,
     readerOf: ({ planned, client }) => ({
       ...embeddedReader(planned.name, client),
       async block(id, _isLive, options) {

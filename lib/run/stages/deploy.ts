@@ -38,7 +38,19 @@ export async function deploy(run: Run, reserved: Reserved): Promise<Network> {
   const wallets = found?.wallets ?? ownWallets();
   const leftDown = new Set(plan.topology.startedBySteps ? plan.topology.nodes.map(({ name }) => name) : []);
   const commandFiles = new Set<string>();
-  return { access: nodes, needs, cluster, dead, leftDown, commandFiles, chainStart, ...followed, health, wallets };
+  return {
+    access: nodes,
+    needs,
+    cluster,
+    dead,
+    leftDown,
+    commandFiles,
+    lastLooks: [],
+    chainStart,
+    ...followed,
+    health,
+    wallets,
+  };
 }
 
 /**

@@ -1,6 +1,6 @@
 import * as v from "valibot";
 import { copyOf } from "../../core/copy.ts";
-import { must } from "../../core/errors.ts";
+import { errorText, must } from "../../core/errors.ts";
 import { tallyText } from "../../diagnosis/culprit-text.ts";
 import { talliesOf } from "../../diagnosis/culprits.ts";
 import { foldHistory } from "../../diagnosis/fold-history.ts";
@@ -47,23 +47,46 @@ export interface Conducted {
  * Judges a snapshot of the events so far, so that no expectation sees the events of earlier judgements. A recheck sees
  * the same snapshot.
  */
-export async function judge(run: Run, { cluster }: Network, { expectations }: Window): Promise<Conducted> {
+export async function judge(run: Run, { cluster }: Network, window: Window): Promise<Conducted> {
+  const { expectations } = window;
   const { nodeKind, plan, recorder, stages } = run;
   const occupancy = lotteryOf(nodeKind, plan);
   const { knownFaults } = nodeKind;
   const judged = await stages.run("judge", async (signal) => {
     if (stopsNodes(run, cluster)) await stopNodes(run, cluster, signal);
     signal.throwIfAborted();
+    readLogs(window, recorder, signal);
     return judgeAll(expectations, { plan, events: eventsToJudge(recorder.events), occupancy, knownFaults }, recorder);
   });
   return { ...verdictOf(judged, recorder.events), expectations: judged };
 }
 
-const AFTER_THE_RUN: readonly RunEvent["type"][] = ["node.stopped", "machine.stalled", "machine.waits", "backend.away"];
+function readLogs({ context, expectations }: Window, events: EventSink, signal: AbortSignal): void {
+  for (const planned of expectations) {
+    const { name } = planned.expectation;
+    try {
+      planned.readLogs?.(context(name, signal));
+    } catch (thrown) {
+      events.emit("warning", {
+        text: `expectation ${name} failed to read the logs: ${errorText(thrown)}`,
+        gaveUp: true,
+      });
+    }
+  }
+}
+
+const FROM_LOGS: readonly RunEvent["type"][] = ["log.read", "log.panicked", "log.searched"];
+const AFTER_THE_RUN: readonly RunEvent["type"][] = [
+  ...FROM_LOGS,
+  "node.stopped",
+  "machine.stalled",
+  "machine.waits",
+  "backend.away",
+];
 
 /**
- * Returns the events up to the judge stage. Of the last stops, it adds only how they went and what may have slowed them,
- * so that no expectation takes them for an outage.
+ * Returns the events up to the judge stage. Of the last stops, it adds only how they went, what may have slowed them
+ * and what the logs then had, so that no expectation takes them for an outage.
  */
 export function eventsToJudge(events: readonly RunEvent[]): readonly RunEvent[] {
   const start = judgeStart(events);
@@ -129,8 +152,10 @@ function withCulprits(judgement: Judgement, kind: string, history: () => History
 
 /** Copies the evidence for custom code, which may sort and change it without affecting other judgements. */
 function copyOfEvidence({ plan, events, occupancy, judgementOf }: Evidence): Evidence {
-  // For custom code, the events end where the stage begins.
-  const before = events.slice(0, judgeStart(events) || undefined);
+  // For custom code, the events end where the stage begins. What the logs had comes just before that.
+  const end = judgeStart(events) || events.length;
+  const fromLogs = events.slice(end).filter(({ type }) => FROM_LOGS.includes(type));
+  const before = events.slice(0, end).toSpliced(-1, 0, ...fromLogs);
   return { plan: copyOf(plan), events: copyOf(before), occupancy, judgementOf: (name) => copyOf(judgementOf(name)) };
 }
 

@@ -32,8 +32,7 @@ export async function settle(
   };
   await stages.runForEvidence("settle", work, () => waitingFor);
   early?.stop();
-  // A run that doesn't wait for finality judges only what has happened so far.
-  if (plannedMs > 0 && !early?.signal.aborted) await watchSuspects(run, network);
+  if (!early?.signal.aborted) await watchSuspects(run, network, plannedMs > 0);
   const slot = currentSlot(run, network) - 1;
   await network.health.catchUp(signal);
   recorder.emit("window.closed", { slot, height: network.feed.head().height });

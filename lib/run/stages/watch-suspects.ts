@@ -2,6 +2,7 @@ import { names } from "../../evidence/text.ts";
 import type { RunEvent } from "../../model/events.ts";
 import type { Evidence, Suspicion } from "../../model/expectation.ts";
 import { lotteryOf } from "../../model/node-kind.ts";
+import { hasSteps } from "../../model/steps.ts";
 import { knownExpectations } from "../../plan/pieces.ts";
 import { currentSlot, type Network, type Run } from "../run.ts";
 
@@ -12,15 +13,21 @@ const LOOK_SLOTS = 2;
 /**
  * Keeps the window open while an expectation suspects a node, until the node is cleared or fails. Otherwise a node that
  * breaks shortly before the end would pass. Healthy runs hardly ever wait here.
+ * @param awaitsFinality false if the run judges only what has happened so far. It then goes on only after steps that passed.
  */
-export async function watchSuspects(run: Run, network: Network): Promise<void> {
+export async function watchSuspects(run: Run, network: Network, awaitsFinality: boolean): Promise<void> {
   const { clock, plan, recorder, signal, stages } = run;
   // The stage `heal` has already watched the nodes for longer than this would.
   if (stages.timings.some(({ stage, outcome }) => stage === "heal" && outcome === "late")) return;
+  const hasFailed = recorder.events.some((event) => event.type === "step.ended" && event.outcome === "failed");
+  if (!awaitsFinality && (!hasSteps(plan) || hasFailed)) return;
+  // Nothing starts a node that the steps have left down.
+  const canBeDecided = ({ nodes, alsoAfterSteps }: Suspicion) =>
+    awaitsFinality || (alsoAfterSteps && nodes.some((node) => network.cluster.node(node).state === "running"));
   const began = clock.now();
   const named = new Set<string>();
   for (;;) {
-    const open = suspicions(run, network).filter(({ forMs }) => clock.now() - began < forMs);
+    const open = suspicions(run, network).filter((one) => canBeDecided(one) && clock.now() - began < one.forMs);
     if (open.length === 0) return;
     const fresh = open.flatMap(({ nodes }) => nodes).filter((node) => !named.has(node));
     if (fresh.length > 0) {

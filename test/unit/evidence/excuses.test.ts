@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { Excuses, type Lateness } from "../../../lib/evidence/judgement/excuses.ts";
+import { judgeViolations } from "../../../lib/expectations/violations.ts";
 import { verdictOf } from "../../../lib/run/stages/judge.ts";
 import { planOf, Recording } from "../../support/recording.ts";
 
@@ -52,4 +53,15 @@ test("a failed workload is excused only by trouble shortly before its end", () =
   const verdictAt = (t: number) =>
     verdictOf([], starved().at(t, "workload.ended", ended).closed(200, 0).events).verdict;
   assert.deepEqual([130_000, 300_000].map(verdictAt), ["inconclusive", "failed"]);
+});
+
+test("many violations that the machine explains don't crowd out a proof", () => {
+  const violations = [...new Array<Lateness>(30).fill(late(95, 115)), {}].map((one) => ({
+    kind: "k",
+    text: "t",
+    fields: {},
+    ...one,
+  }));
+  const judgement = judgeViolations(starved().closed(200, 0).evidence(), { facts: "", figures: {}, violations });
+  assert.equal(excuses.weigh(judgement, false).outcome, "failed");
 });

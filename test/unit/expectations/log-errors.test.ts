@@ -15,6 +15,9 @@ const line = (second: number, text: string, level = "ERROR") =>
 const panic = (second: number) =>
   line(second, 'A panic occurred panic_payload="no key 7" panic_location="src/lib.rs:9:14"');
 
+/** Returns a word that no template erases. */
+const word = (n: number) => String(n).replaceAll(/\d/g, (digit) => "ghijklmnop"[Number(digit)] ?? "");
+
 interface Setting {
   readonly before?: (recording: Recording) => unknown;
   readonly failOnUnusual?: boolean;
@@ -23,19 +26,20 @@ interface Setting {
 }
 
 /** Judges the logs of the first nodes. */
-async function judge(logs: readonly (readonly string[])[], setting: Setting = {}) {
+function judge(logs: readonly Iterable<string>[], setting: Setting = {}) {
   const { before, failOnUnusual, isAttached, knownFaults = [] } = setting;
   const recording = new Recording(plan).boot();
   before?.(recording);
   const context = {
     plan,
     wallAtStart: START,
-    nodeKind: { usualErrors: LOGOS_USUAL_ERRORS },
+    nodeKind: { usualErrors: LOGOS_USUAL_ERRORS, knownFaults },
+    recorded: recording.evidence().events,
     events: { emit: recording.at.bind(recording, 90_000) },
     cluster: { log: (name: string) => logs[Number(name.at(-1))] ?? [], ...(!isAttached && { starts: {} }) },
   } as unknown as RunContext;
   const options = optionsOf(logErrors, { failOnUnusual });
-  await logErrors.collect?.(context, options);
+  logErrors.readLogs?.(context, options);
   return logErrors.judge({ ...recording.evidence(), knownFaults }, options);
 }
 
@@ -50,8 +54,8 @@ function restart(recording: Recording): void {
   recording.at(20_000, "fault.healed", { ...fault, seen: "" } as never);
 }
 
-test("errors are grouped by template, rarest first, and only unusual groups are warnings", async () => {
-  const { outcome, summary, findings, warnings = [] } = await judge(MIXED, { before: restart });
+test("errors are grouped by template, rarest first, and only unusual groups are warnings", () => {
+  const { outcome, summary, findings, warnings = [] } = judge(MIXED, { before: restart });
   assert.equal(outcome, "passed");
   assert.equal(summary, "4 errors in 3 groups, 1 usual: failed dial 1");
   assert.deepEqual(findings, [
@@ -68,23 +72,23 @@ test("errors are grouped by template, rarest first, and only unusual groups are 
   );
 });
 
-test("an option makes unusual groups fail, unless they are known faults", async () => {
+test("an option makes unusual groups fail, unless they are known faults", () => {
   const where = { template: "disk full" };
   const knownFaults = [{ id: "full", title: "full", expectation: "log-errors", kind: "log-error", where }];
-  const { outcome, violations, known } = await judge(MIXED, { failOnUnusual: true, knownFaults });
+  const { outcome, violations, known } = judge(MIXED, { failOnUnusual: true, knownFaults });
   assert.deepEqual([outcome, violations?.length, known?.[0]?.id], ["failed", 1, "full"]);
 });
 
-test("a usual message with another cause is unusual", async () => {
+test("a usual message with another cause is unusual", () => {
   const causes = ["I/O error: sending stopped by peer: error 0", "message too large"];
-  const { warnings } = await judge([causes.map((cause) => line(5, `Sending response failed: Peer 12D3: ${cause}`))]);
+  const { warnings } = judge([causes.map((cause) => line(5, `Sending response failed: Peer 12D3: ${cause}`))]);
   assert.equal(warnings?.length, 1);
   assert.match(warnings[0]?.text ?? "", /too large/);
 });
 
-test("a panic fails the run in each of its forms, however long the node lives on", async () => {
+test("a panic fails the run in each of its forms, however long the node lives on", () => {
   const rest = new Array<string>(300).fill(line(60, "on", "INFO"));
-  const { outcome, summary, findings } = await judge([
+  const { outcome, summary, findings } = judge([
     [panic(7), panic(9), ...rest],
     ["thread 'Overwatch' (17) panicked at src/a.rs:1:2:", "overflow", ...rest],
     [line(8, 'A panic occurred panic.payload="closed" panic.location="b.rs:3:4"'), ...rest],
@@ -97,47 +101,132 @@ test("a panic fails the run in each of its forms, however long the node lives on
   ]);
 });
 
-test("a line that only quotes a panic is no panic", async () => {
+test("a line that only quotes a panic is no panic", () => {
   const quote = 'inscribed "A panic occurred panic_payload="x""';
-  assert.equal((await judge([[line(5, quote, "INFO"), line(6, quote)]])).outcome, "passed");
+  assert.equal(judge([[line(5, quote, "INFO"), line(6, quote)]]).outcome, "passed");
 });
 
-test("a panic is excused only in the start that a step expected to fail", async () => {
+test("in an older run, a panic is excused only in the start that a step expected to fail", () => {
   const before = (recording: Recording) =>
     recording.at(8_000, "node.ended", { node: "validator-0", start: 1, expected: true, why: "", allowed: true });
-  assert.equal((await judge([[panic(7)]], { before })).outcome, "passed");
-  assert.equal((await judge([[panic(30)]], { before })).outcome, "failed");
-  assert.equal((await judge([[panic(7), panic(30)]], { before })).outcome, "failed");
-  assert.equal((await judge([[], [panic(7)]], { before })).outcome, "failed");
+  assert.equal(judge([[panic(7)]], { before }).outcome, "passed");
+  assert.equal(judge([[panic(30)]], { before }).outcome, "failed");
+  assert.equal(judge([[panic(7), panic(30)]], { before }).outcome, "failed");
+  assert.equal(judge([[], [panic(7)]], { before }).outcome, "failed");
 });
 
-test("a full disk excuses the panic that it causes, but no earlier one", async () => {
+test("a full disk excuses the panic that it causes, but no earlier one", () => {
   const before = (recording: Recording) =>
     recording
       .at(6_500, "node.disk", { node: "validator-0", condition: "full" })
       .at(8_000, "node.ended", { node: "validator-0", start: 1, expected: true, why: "", allowed: true });
-  assert.equal((await judge([[panic(7)]], { before })).outcome, "passed");
-  assert.equal((await judge([[panic(6)]], { before })).outcome, "failed");
-  assert.equal((await judge([[panic(6), panic(7)]], { before })).outcome, "failed");
+  assert.equal(judge([[panic(7)]], { before }).outcome, "passed");
+  assert.equal(judge([[panic(6)]], { before }).outcome, "failed");
+  assert.equal(judge([[panic(6), panic(7)]], { before }).outcome, "failed");
 });
 
-test("an attached run ignores what was logged before it began", async () => {
+test("an attached run ignores what was logged before it began", () => {
   const old = [panic(-60), "thread 'main' panicked at src/a.rs:1:2:", "overflow", line(-50, "disk full")];
-  const { summary } = await judge([[...old, line(1, "on", "INFO")]], { isAttached: true });
+  const { summary } = judge([[...old, line(1, "on", "INFO")]], { isAttached: true });
   assert.equal(summary, "no error in 5 lines of 1 log");
 });
 
-test("missing logs are not judged, and a cut log is named", async () => {
+test("missing logs are not judged, and a cut log is named", () => {
   assert.equal(logErrors.judge(new Recording(plan).boot().evidence(), optionsOf(logErrors)).notJudged, true);
-  assert.equal((await judge([])).notJudged, true);
-  assert.match((await judge([[cutNote()]])).summary, /the oldest lines of validator-0 are gone/);
+  assert.equal(judge([]).notJudged, true);
+  assert.match(judge([[cutNote()]]).summary, /the oldest lines of validator-0 are gone/);
 });
 
-test("a log in which every error differs gives a bounded result that keeps the rarest", async () => {
-  const word = (n: number) => String(n).replaceAll(/\d/g, (digit) => "ghijklmnop"[Number(digit)] ?? "");
+test("a log in which every error differs gives a bounded result that keeps the rarest", () => {
   const noise = Array.from({ length: 600 }, (_, i) => line(5, `no ${word(i >> 1)}`));
-  const { summary, warnings = [] } = await judge([[...noise, line(80, "disk full")]]);
+  const { summary, warnings = [] } = judge([[...noise, line(80, "disk full")]]);
   assert.equal(summary, "601 errors in more than 100 groups");
   assert.equal(warnings.length, 20);
   assert.match(warnings[0]?.text ?? "", /disk full/);
+});
+
+const known = (kind: string, where: KnownFault["where"]): readonly KnownFault[] => [
+  { id: "old", title: "old", expectation: "log-errors", kind, where },
+];
+const panicAt = (second: number, message: string, location = "a.rs:1:2") =>
+  line(second, `A panic occurred panic_payload="${message}" panic_location="${location}"`);
+
+test("many known panics don't hide a new one", () => {
+  const old = Array.from({ length: 12 }, (_, i) => panicAt(i, `old ${word(i)}`));
+  const knownFaults = known("panic", { message: { pattern: "^old" } });
+  assert.equal(judge([old], { knownFaults }).outcome, "passed");
+  assert.match(judge([[...old, panicAt(50, "new")]], { knownFaults }).summary, /panicked at 50s in a.rs:1:2: new$/);
+});
+
+test("many known groups of errors don't hide a new one", () => {
+  const old = Array.from({ length: 10_050 }, (_, i) => line(5, `old ${word(i)}`));
+  const knownFaults = known("log-error", { template: { pattern: "^old" } });
+  assert.equal(judge([old], { knownFaults, failOnUnusual: true }).outcome, "passed");
+  const logs = [[...old, line(70, "disk full"), line(71, "disk full")]];
+  assert.match(judge(logs, { knownFaults, failOnUnusual: true }).summary, /^2 errors .* disk full$/);
+});
+
+test("a known fault with a limit on its count doesn't hide the group that exceeds it", () => {
+  const old = Array.from({ length: 150 }, (_, i) => line(5, `old ${word(i)}`));
+  const knownFaults = known("log-error", { template: { pattern: "^old" }, count: { atMost: 1 } });
+  const logs = [[...old, line(70, "old again"), line(71, "old again")]];
+  assert.match(judge(logs, { knownFaults, failOnUnusual: true }).summary, /^2 errors .* old again$/);
+});
+
+test("a known fault doesn't cover a line with another number", () => {
+  const errors = [[line(5, "os error 11"), line(6, "os error 28"), line(7, "os error 11")]];
+  const judged = judge(errors, { knownFaults: known("log-error", { message: "os error 11" }), failOnUnusual: true });
+  assert.deepEqual([judged.summary, judged.known?.[0]?.count], ["1 error of validator-0, at 6s: os error 28", 2]);
+  const panics = [[panicAt(5, "code 11"), panicAt(6, "code 28")]];
+  assert.match(judge(panics, { knownFaults: known("panic", { message: "code 11" }) }).summary, /code 28$/);
+});
+
+test("a known fault of restarts doesn't cover the same panic at a calm time", () => {
+  const setting = { before: restart, knownFaults: known("panic", { fault: "restart" }) };
+  assert.equal(judge([[panic(15)]], setting).outcome, "passed");
+  assert.match(judge([[panic(15), panic(40)]], setting).summary, /^validator-0 panicked at 40s in/);
+});
+
+const EVENT = { message: "A panic occurred", panic_payload: "boom", panic_location: "a.rs:1:2" };
+const REPORT = "thread 'main' panicked at a.rs:1:2:";
+for (const [form, lines] of Object.entries({
+  "JSON with nested fields": [JSON.stringify({ level: "ERROR", fields: EVENT, target: "node" })],
+  "flat JSON with a numeric level": [JSON.stringify({ ...EVENT, level: 50 })],
+  "JSON that is cut off": [JSON.stringify({ level: "ERROR", fields: EVENT }).slice(0, -1)],
+  "JSON around Rust's report": [JSON.stringify({ log: `${REPORT}\nboom\nnote: run with RUST_BACKTRACE=1` })],
+  "JSON for each line of Rust's report": [`${REPORT}\n`, "boom\n"].map((log) => JSON.stringify({ log })),
+  logfmt: ['level=error msg="A panic occurred" panic_payload="boom" panic_location="a.rs:1:2"'],
+  "a span before the event": [line(5, `run{id=1 peer="a b"}: task: ${panicAt(5, "boom").split("service: ")[1]}`)],
+  "half a line before the event": [line(5, "imported blo", "INFO") + panicAt(5, "boom")],
+  "half a line before Rust's report": [line(5, `read "bl${REPORT}`, "INFO"), "boom"],
+  "Rust's report in one line": [line(5, `${REPORT} boom`)],
+  "the report of Rust before 1.73": ["thread 'main' panicked at 'boom', a.rs:1:2"],
+})) {
+  test(`a panic is found in ${form}`, () => {
+    const { location, message } = judge([lines]).violations?.[0]?.fields ?? {};
+    assert.deepEqual([location, message], ["a.rs:1:2", "boom"]);
+  });
+}
+
+test("errors in JSON are grouped and dated like others, and JSON that quotes a panic is none", () => {
+  const json = (level: string, message: string) =>
+    JSON.stringify({ fields: { message, slot: 7 }, level, target: "store", timestamp: "2026-01-01T00:00:09Z" });
+  const { outcome, warnings } = judge([[json("error", "disk full"), json("INFO", `inscribed "${REPORT} x"`)]]);
+  assert.deepEqual(
+    [outcome, warnings?.map(({ text, fields }) => [text, fields["module"]])],
+    ["passed", [["1 error of validator-0, at 9s: disk full slot=7", "store"]]],
+  );
+});
+
+test("a log that can't be read is named, and doesn't hide the panic in another", () => {
+  const broken = {
+    [Symbol.iterator]() {
+      throw Object.assign(new Error("EIO: i/o error, read"), { code: "EIO" });
+    },
+  };
+  const { outcome, warnings } = judge([broken, [panic(7)]]);
+  assert.deepEqual(
+    [outcome, warnings?.map(({ kind, node }) => [kind, node])],
+    ["failed", [["log-unread", "validator-0"]]],
+  );
 });

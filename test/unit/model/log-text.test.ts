@@ -1,25 +1,25 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { finalPanic, plainLine } from "../../../lib/model/log-text.ts";
+import { finalPanics, plainLine } from "../../../lib/model/log-text.ts";
 
 const field = (name: string, value: string) => `\u001b[3m${name}\u001b[0m\u001b[2m=\u001b[0m${JSON.stringify(value)}`;
 const LOGGED = `\u001b[31mERROR\u001b[0m A panic occurred ${field("panic_payload", 'no key: "a"')} ${field("panic_location", "src/lib.rs:9:14")}\r`;
 
 test("finds a panic that a node logged with colours", () => {
-  assert.deepEqual(finalPanic(["INFO ready", LOGGED]), {
+  assert.deepEqual(finalPanics(["INFO ready", LOGGED]), {
     lines: 2,
-    panic: { location: "src/lib.rs:9:14", message: 'no key: "a"' },
+    panics: [{ location: "src/lib.rs:9:14", message: 'no key: "a"' }],
   });
 });
 
 test("finds the first of Rust's own reports of a panic", () => {
   const log = ["thread 'main' (92) panicked at src/a.rs:1:2:", "overflow", "thread 'b' panicked at b.rs:3:4:", "gone"];
-  assert.deepEqual(finalPanic(log).panic, { location: "src/a.rs:1:2", message: "overflow" });
+  assert.deepEqual(finalPanics(log).panics[0], { location: "src/a.rs:1:2", message: "overflow" });
 });
 
 test("ignores a panic that the node survived for long, or that ended an earlier start", () => {
-  assert.equal(finalPanic([LOGGED, ...new Array<string>(200).fill("INFO on")]).panic, undefined);
-  assert.equal(finalPanic([LOGGED, "INFO starting"], 1).panic, undefined);
+  assert.equal(finalPanics([LOGGED, ...new Array<string>(200).fill("INFO on")]).panics[0], undefined);
+  assert.equal(finalPanics([LOGGED, "INFO starting"], 1).panics[0], undefined);
 });
 
 for (const [kind, line] of Object.entries({

@@ -1,0 +1,80 @@
+/** Traffic traces its own transactions. Those of steps are only seen where they got stuck: in a mempool, at the end. */
+
+import type { TxHash } from "../../chain/types.ts";
+import { CodedError } from "../../core/errors.ts";
+import type { ChainBooks } from "../../model/books.ts";
+import { isLinked, type RunningNode } from "../../model/cluster.ts";
+import type { RunContext } from "../../model/run-context.ts";
+import type { Circumstances } from "./circumstances.ts";
+
+const TIMEOUT_MS = 2_000;
+/** So many nodes are asked, each about so many transactions, and so many of its neighbours. */
+const MOST = { nodes: 8, txs: 4, peers: 3 };
+
+interface Stuck {
+  readonly node: string;
+  readonly peer: string;
+  readonly tx: TxHash;
+}
+
+/** Records the nodes that keep a transaction which a neighbour doesn't get, although nothing is in its way. */
+export async function lookForStuck(
+  ctx: RunContext,
+  books: ChainBooks,
+  nodes: readonly RunningNode[],
+  circumstances: Circumstances,
+  signal: AbortSignal,
+): Promise<void> {
+  const { clock, events, nodeKind, recorded = [] } = ctx;
+  const rules = nodeKind.chain?.mempool;
+  if (!rules || recorded.some(({ type }) => type === "mempool.rules")) return;
+  // A restart is the likeliest cause.
+  const asked = nodes.toSorted((a, b) => b.start - a.start).slice(0, MOST.nodes);
+  const look = async () => (await Promise.all(asked.map((node) => stuckOn(ctx, books, node, nodes, signal)))).flat();
+  const since = clock.now();
+  const isCalm = () => {
+    circumstances.update(recorded);
+    return circumstances.isCalmSince(since);
+  };
+  const first = isCalm() ? await look() : [];
+  if (first.length === 0) return;
+  await clock.sleep(rules.spreadMs, signal);
+  const still = (await look()).filter((one) =>
+    first.some(({ node, peer, tx }) => node === one.node && peer === one.peer && tx === one.tx),
+  );
+  for (const [stuck] of isCalm() ? Map.groupBy(still, ({ node }) => node).values() : []) {
+    if (stuck) events.emit("ledger.stuck", { ...stuck, ms: rules.spreadMs });
+  }
+}
+
+async function stuckOn(
+  { cluster, recorded = [] }: RunContext,
+  books: ChainBooks,
+  node: RunningNode,
+  nodes: readonly RunningNode[],
+  signal: AbortSignal,
+): Promise<Stuck[]> {
+  const options = { signal, timeoutMs: TIMEOUT_MS };
+  const { name, neighbours } = node.planned;
+  const peers = nodes.filter(
+    ({ planned }) => neighbours.includes(planned.name) && isLinked(cluster, name, planned.name),
+  );
+  try {
+    const listed = (peers.length > 0 && (await books.readerOf(node).pending?.(options))) || [];
+    if (listed.length === 0) return [];
+    // A block takes its transactions out of the mempools, and then nobody passes them on.
+    const inBlocks = new Set(recorded.flatMap((event) => (event.type === "block.seen" ? event.txs : [])));
+    const txs = listed.filter((tx) => !inBlocks.has(tx)).slice(0, MOST.txs);
+    const found: Stuck[] = [];
+    for (const { client, planned } of txs.length > 0 ? peers.slice(0, MOST.peers) : []) {
+      const statuses = await client.txStatus(txs, options);
+      const unknown = txs.filter((_, index) => statuses[index]?.type === "unknown");
+      found.push(...unknown.map((tx) => ({ node: name, peer: planned.name, tx })));
+    }
+    return found;
+  } catch (thrown) {
+    // The last look has already reported a node that doesn't answer.
+    if (thrown instanceof CodedError && !signal.aborted) return [];
+    throw thrown;
+  }
+}

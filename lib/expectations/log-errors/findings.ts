@@ -1,0 +1,56 @@
+import type { FaultLife } from "../../evidence/folds/faults.ts";
+import { atTime, counted, few, names } from "../../evidence/text.ts";
+import type { EventData } from "../../model/events.ts";
+import type { Finding } from "../../model/verdict.ts";
+
+export type Group = EventData<"log.read">["groups"][number];
+export type FaultsAt = (t: number) => readonly FaultLife[];
+
+export function countOf({ counts }: Group): number {
+  return Object.values(counts).reduce((sum, count) => sum + count, 0);
+}
+
+/** The short facts come first, because a terminal cuts the end of a line. */
+export function groupText(group: Group, active: FaultsAt): string {
+  const { at, counts, message, usual } = group;
+  const count = countOf(group);
+  const nodes = Object.keys(counts);
+  const when = `${count === 1 ? "" : "first "}${atTime(Math.max(0, at))}${during(active(at))}`;
+  const what = counted(count, usual === undefined ? "error" : "usual error");
+  return `${what} of ${nodes.length > 2 ? `${nodes.length} nodes` : names(nodes)}, ${when}: ${message}`;
+}
+
+export function errorFinding(group: Group, active: FaultsAt): Finding {
+  const { at, counts, module, template, message } = group;
+  const [node, ...others] = Object.keys(counts);
+  const count = countOf(group);
+  return {
+    kind: "log-error",
+    text: groupText(group, active),
+    ...(others.length === 0 && { node }),
+    atMs: at,
+    count,
+    fields: { module, template, message, count, nodes: others.length + 1, fault: active(at).at(-1)?.kind ?? null },
+  };
+}
+
+export function panicFinding(
+  { node, at, location, message, count }: EventData<"log.panicked">,
+  active: FaultsAt,
+): Finding {
+  const faults = at === undefined ? [] : active(at);
+  const when = at === undefined ? "" : ` ${count === 1 ? "" : "first "}${atTime(Math.max(0, at))}${during(faults)}`;
+  const where = location === undefined ? "" : ` in ${location}`;
+  return {
+    kind: "panic",
+    text: `${node} panicked${count === 1 ? "" : ` ${count} times,`}${when}${where}: ${message}`,
+    node,
+    ...(at !== undefined && { atMs: at }),
+    count,
+    fields: { location: location ?? null, message, fault: faults.at(-1)?.kind ?? null },
+  };
+}
+
+function during(faults: readonly FaultLife[]): string {
+  return faults.length === 0 ? "" : ` during ${few(faults.map(({ kind, target }) => `${kind} of ${target}`))}`;
+}
