@@ -23,6 +23,8 @@ import { logErrors } from "./log-errors.ts";
 import { logs } from "./logs.ts";
 import { noContradiction } from "./no-contradiction.ts";
 import { noUnexpectedExit } from "./no-unexpected-exit.ts";
+import { oddRequests } from "./odd-requests.ts";
+import { operations } from "./operations.ts";
 import { promql } from "./promql.ts";
 import { arrivalSamples, propagation } from "./propagation.ts";
 import { resources } from "./resources.ts";
@@ -63,6 +65,8 @@ const WITH_FIGURES = {
   leadership,
   "log-errors": logErrors,
   "clean-stop": cleanStop,
+  operations,
+  "odd-requests": oddRequests,
 } as const;
 
 const thresholds = createThresholds(

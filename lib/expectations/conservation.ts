@@ -65,7 +65,9 @@ function judge({ events }: Evidence): Judgement {
   // A named wallet has an entry for each of its notes.
   const owners = [...new Map(funded.map((one) => [one.wallet, one])).values()];
   const wrong = readings.flatMap((reading) => wrongBalances(reading, owners));
-  const invalid = foldTransactions(events).filter((life) => life.invalid && life.acceptances.length > 0).length;
+  const invalid =
+    foldTransactions(events).filter((life) => life.invalid && life.acceptances.length > 0).length +
+    events.filter((event) => event.type === "operation.made" && event.role !== "valid").length;
   const full = mempools.flatMap(({ node, pending }) =>
     pending > invalid ? [{ node, pending: pending - invalid }] : [],
   );

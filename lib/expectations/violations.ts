@@ -42,3 +42,10 @@ export function judgeViolations(evidence: Evidence, examined: Examined): Judgeme
     ...rest,
   };
 }
+
+/** Keeps the first finding of each cause, with the number of all. */
+export function merged(findings: readonly Finding[], causeOf: (finding: Finding) => string): Finding[] {
+  return [...Map.groupBy(findings, causeOf).values()].flatMap(([first, ...more]) =>
+    first ? { ...first, ...(more.length > 0 && { count: more.length + 1 }) } : [],
+  );
+}

@@ -3,6 +3,8 @@ import type { ChainProtocol } from "./chain-rules.ts";
 import type { LedgerClient } from "./ledger.ts";
 import type { NodeClient, Transport } from "./node-client.ts";
 import type { ServiceClient } from "./node-services.ts";
+import type { RouteSample } from "./odd-requests.ts";
+import type { ChainOperations } from "./operations.ts";
 import type { Plan } from "./plan.ts";
 
 export type Consensus = Readonly<Plan["consensus"]>;
@@ -91,6 +93,10 @@ export interface NodeChain {
   keptWallets?(plan: Plan): KeptWallets;
   /** Returns the wallets of steps. Absent if steps can't use any on this chain. */
   namedWallets?(plan: Plan): NamedWallets;
+  /** Returns all operations that the named wallets can send. Absent if clients can't write transactions. */
+  operations?(plan: Plan): ChainOperations;
+  /** Returns the routes of the nodes' API, for odd requests. Absent if they aren't described. */
+  routes?(): readonly RouteSample[];
   /** Returns the calls of steps to a node's own wallet and services. Absent if nodes have none. */
   readonly services?: (node: string, transport: Transport, signal: AbortSignal) => ServiceClient;
   /** Maps the leader key in block headers to the node's name. Absent if headers don't identify the leader. */

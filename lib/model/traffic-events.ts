@@ -127,6 +127,59 @@ export const TRAFFIC_EVENTS = {
   "blob.read": v.object(blobRead),
   /** Like `blob.read`, but during the drive, when faults may make holders unreachable. */
   "blob.sampled": v.object(blobRead),
+  /** The workload `operations` began its operation number `n`. */
+  "operation.started": v.object({ n: int, kind: v.string() }),
+  /** No operation could begin at the time of number `n`. */
+  "operation.missed": v.object({ n: int, why: v.string() }),
+  /** An operation ended before it had sent all its transactions. */
+  "operation.abandoned": v.object({ n: int, why: v.string() }),
+  /**
+   * An operation made a transaction. A `valid` one must get into the chain, and a `wrong` one never may. Of the `rival`
+   * ones of an operation, exactly one must. `what` describes it, and `flaw` names what is wrong with it.
+   */
+  "operation.made": v.object({
+    n: int,
+    tx: id,
+    role: v.picklist(["valid", "rival", "wrong", "optional"]),
+    what: v.string(),
+    flaw: v.optional(v.string()),
+    /** Set if it is wrong in every state of the ledger, so that a node must refuse it. */
+    mustRefuse: v.optional(v.literal(true)),
+  }),
+  /** A node was offered a transaction. `again` is set if that node had accepted it before. */
+  "operation.offered": v.object({
+    tx: id,
+    node: id,
+    answer: v.picklist(["accepted", "busy", "refused", "unread", "failed", "none"]),
+    status: v.optional(int),
+    said: v.optional(v.string()),
+    again: v.optional(v.literal(true)),
+    /** Set if it goes to this node because its own running node didn't get it into the chain. */
+    handedOver: v.optional(v.literal(true)),
+  }),
+  /** Nodes kept accepting a transaction whose inputs the chain has, but this many blocks left it out. */
+  "operation.stuck": v.object({ tx: id, blocks: int, nodes: v.array(id), since: ms }),
+  /** The workload `odd-requests` has this many different requests, for this many routes. */
+  "requests.planned": v.object({ routes: int, requests: int }),
+  /** An odd request has ended. `status` is null if no answer came; `said` is the start of the answer, or the error. */
+  "request.answered": v.object({
+    node: id,
+    route: v.string(),
+    field: v.string(),
+    oddity: v.string(),
+    /** The start of the request, to repeat it by hand. */
+    request: v.string(),
+    sentAt: ms,
+    status: v.nullable(int),
+    said: v.string(),
+    /** Set if no node can read it. */
+    isMalformed: v.optional(v.literal(true)),
+    /** Set if the status is the one with which this API refuses by design. */
+    isRefusal: v.optional(v.literal(true)),
+    timedOut: v.optional(v.literal(true)),
+    /** Whether the node answered a plain request afterwards. It did so just before. */
+    isUpAfter: v.boolean(),
+  }),
   /** The wallets' notes in the genesis. Amounts are decimal text. */
   "wallets.funded": v.object({
     wallets: v.array(v.object({ wallet: v.string(), pk: id, note: id, value: v.string() })),

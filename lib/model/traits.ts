@@ -33,6 +33,7 @@ const WORKLOADS = {
   transactions: ["pays"],
   inscriptions: ["inscribes", "sendsTexts"],
   "data-availability": ["inscribes", "sendsBlobs"],
+  operations: ["sendsOperations"],
   chaos: ["injectsFaults"],
 } as const;
 

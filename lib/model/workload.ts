@@ -108,6 +108,8 @@ export interface WorkloadKind<Options = unknown> {
   readonly options: v.GenericSchema<unknown, Options>;
   /** If set, the plan needs `enableNodeControl()`. The text gives the reason, such as `chaos adds faults`. */
   readonly controlsNodes?: string;
+  /** The named wallets that it adds to a scenario, so that no other traffic spends their notes. */
+  readonly wallets?: NonNullable<Plan["wallets"]["named"]>;
   /** Paths in the plan that `checkWritten` relies on. It is skipped if a value there was refused. */
   readonly reads: readonly string[];
   /** Returns the capabilities that backend and node kind must have. */

@@ -17,6 +17,11 @@ import type { StepsFunction } from "../steps/steps.ts";
 import type { StepWallet } from "../steps/wallets/wallet.ts";
 import { dataAvailability } from "../traffic/data-availability/data-availability.ts";
 import { inscriptions } from "../traffic/inscriptions/inscriptions.ts";
+import { oddRequests } from "../traffic/odd-requests/odd-requests.ts";
+import { REQUEST_WALLET } from "../traffic/odd-requests/options.ts";
+import { operations } from "../traffic/operations/operations.ts";
+import { OPERATION_WALLETS } from "../traffic/operations/options.ts";
+import { withOwnWallets } from "../traffic/own-wallets.ts";
 import { transactions } from "../traffic/transactions/transactions.ts";
 import { type ChainOptions, takeChain } from "./chain.ts";
 import { ChaosBuilder, type ChaosRestartBuilder } from "./chaos.ts";
@@ -30,6 +35,7 @@ import { InscriptionsBuilder } from "./inscriptions.ts";
 import { type KubernetesOptions, takeKubernetes } from "./kubernetes.ts";
 import { addMark, addNeeds, addTags, type FailOptions, setTitle, spansOf, takeName } from "./marks.ts";
 import { addWallet, setNodeWallets, type WalletOptions } from "./named-wallets.ts";
+import { OddRequestsBuilder, OperationsBuilder } from "./operations.ts";
 import type { Site } from "./part.ts";
 import { type PartOptions, takePartsOf } from "./parts-of.ts";
 import { addProgram, type ProgramOptions } from "./programs.ts";
@@ -246,6 +252,26 @@ export class ScenarioBuilder<Wallets extends object = object> extends Expectatio
    */
   inscriptionsWith(closure: (inscriptions: InscriptionsBuilder) => InscriptionsBuilder | ScenarioBuilder | void): this {
     return this.#workloadWith(this.inscriptionsWith, inscriptions, InscriptionsBuilder, closure);
+  }
+
+  /**
+   * Adds transactions of every kind and size that the chain has, wrong ones among them, and the expectation `operations`.
+   * They come from wallets of their own, and go only to nodes that the run starts.
+   * @example .operationsWith((ops) => ops.rate(2).kinds(["split", "join", "rivals", "wrong"]))
+   */
+  operationsWith(closure: (operations: OperationsBuilder) => OperationsBuilder | ScenarioBuilder | void): this {
+    this.draft.document.wallets = withOwnWallets(this.draft.document.wallets, OPERATION_WALLETS);
+    return this.#workloadWith(this.operationsWith, operations, OperationsBuilder, closure);
+  }
+
+  /**
+   * Adds requests with odd values to every route, and the expectation `odd-requests`. They go only to nodes that the run
+   * starts.
+   * @example .oddRequestsWith((requests) => requests.ratePerSecond(10))
+   */
+  oddRequestsWith(closure: (requests: OddRequestsBuilder) => OddRequestsBuilder | ScenarioBuilder | void): this {
+    this.draft.document.wallets = withOwnWallets(this.draft.document.wallets, [REQUEST_WALLET]);
+    return this.#workloadWith(this.oddRequestsWith, oddRequests, OddRequestsBuilder, closure);
   }
 
   /** Allows workloads to restart, stop and kill nodes. Refused if the backend or node kind can't do that. */

@@ -152,9 +152,18 @@ export function withFaults(
   return { ...document, nodeControl: true, workloads: customLast(all) };
 }
 
-/** Removes a built-in workload, and the settings of the expectations that came with it. */
+/** Returns the named wallets that these workloads add by themselves. */
+export function walletsOfWorkloads(workloads: readonly WrittenPiece[]): NonNullable<Plan["wallets"]["named"]> {
+  return workloads.flatMap(({ kind, custom }) => (custom ? [] : (BUILT_IN.workloads.get(kind)?.wallets ?? [])));
+}
+
+/** Removes a built-in workload with its wallets, and the settings of the expectations that came with it. */
 export function withoutWorkload(document: WrittenDocument, name: string): WrittenDocument {
-  const smaller = { ...document, workloads: document.workloads.filter((one) => one.custom || one.name !== name) };
+  const workloads = document.workloads.filter((one) => one.custom || one.name !== name);
+  const own = walletsOfWorkloads(document.workloads.filter((one) => !workloads.includes(one)));
+  const { named = [], ...unnamed } = document.wallets;
+  const others = named.filter((wallet) => !own.some((one) => one.name === wallet.name));
+  const smaller = { ...document, workloads, wallets: { ...unnamed, ...(others.length > 0 && { named: others }) } };
   const left = automaticExpectations(smaller).map((one) => one.name);
   const stays = (kind: string) => left.includes(kind) || BUILT_IN.expectations.get(kind)?.comes !== "with-workload";
   const expectations = document.expectations.filter(({ kind }) => stays(kind));

@@ -5,6 +5,7 @@ import { faultMethod, kindOf } from "../faults/kinds.ts";
 import { ChaosOptionsSchema, type FaultOptions } from "../faults/options.ts";
 import type { Json } from "../model/plan.ts";
 import type { JsonObject } from "../plan/written.ts";
+import { OperationsOptionsSchema } from "../traffic/operations/options.ts";
 import {
   LimitOptionsSchema,
   type TransactionsOptions,
@@ -39,6 +40,13 @@ export function transactionCalls(written: JsonObject): string[] {
         ]),
     ...("invalid" in written ? [call("invalid", invalid)] : []),
   ];
+}
+
+export function operationCalls({ idle, ...others }: JsonObject): string[] {
+  const times = v
+    .parse(OperationsOptionsSchema.entries.idle, idle)
+    .map(({ atMs, forMs }) => call("idle", { ...(atMs > 0 && { at: durationText(atMs) }), for: durationText(forMs) }));
+  return [...setters(others), ...times];
 }
 
 function loadCall({ rate, per, stages, limit }: TransactionsOptions): string {

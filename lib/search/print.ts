@@ -4,7 +4,7 @@ import { hasSteps } from "../model/steps.ts";
 import { isExpectationThat } from "../model/traits.ts";
 import { DEFAULT_FUNDS_PER_WALLET, DEFAULT_STEPS_MS } from "../plan/bounds.ts";
 import type { JsonObject, WrittenDocument, WrittenPiece } from "../plan/written.ts";
-import { changed } from "./document.ts";
+import { changed, isEqual, walletsOfWorkloads } from "./document.ts";
 import { call, closureCall, comment, durationText, literal, withDurations } from "./source-text.ts";
 import { ownOptions, searched } from "./workloads.ts";
 
@@ -101,8 +101,11 @@ function topologyCalls({ topology, consensus: { slotMs, k, f, tieBreak } }: Writ
   ];
 }
 
-function walletCalls({ wallets: { count, totalFunds, named = [], ofNodes } }: WrittenDocument): string[] {
-  const own = named.map(({ name, notes }) => {
+function walletCalls({ wallets: { count, totalFunds, named = [], ofNodes }, workloads }: WrittenDocument): string[] {
+  // Workloads add their own wallets after all others, and the order decides the genesis.
+  const implied = walletsOfWorkloads(workloads);
+  const at = named.length - implied.length;
+  const own = (isEqual(named.slice(at), implied) ? named.slice(0, at) : named).map(({ name, notes }) => {
     const [value] = notes;
     if (value === undefined) return call("wallet", name);
     const areEqual = notes.length > 2 && notes.every((note) => note === value);

@@ -2,8 +2,9 @@ import { must } from "../core/errors.ts";
 import type { Json } from "../model/plan.ts";
 import type { JsonObject, WrittenPiece } from "../plan/written.ts";
 import { BUILT_IN_WORKLOADS, type WorkloadName } from "../scenario/workloads.ts";
+import { BURSTS, FLAWS, OPERATION_KINDS } from "../traffic/operations/options.ts";
 import { changed, defaultsOf } from "./document.ts";
-import { chaosCalls, rateName, setters, transactionCalls } from "./print-workloads.ts";
+import { chaosCalls, operationCalls, rateName, setters, transactionCalls } from "./print-workloads.ts";
 import { closureCall } from "./source-text.ts";
 
 /** What a search must be able to do with a built-in workload. */
@@ -39,6 +40,30 @@ const SEARCHED: Readonly<Record<WorkloadName, SearchedWorkload>> = {
       closureCall("inscriptionsWith", "messages", setters({ [rateName(per)]: rate, ...others })),
     cut: resetting("size"),
   },
+  operations: {
+    draw: scaling("rate"),
+    print: (options) => closureCall("operationsWith", "ops", operationCalls(options)),
+    *cut(options) {
+      yield* narrowing(
+        options,
+        "kinds",
+        OPERATION_KINDS.filter((kind) => !BURSTS.includes(kind)),
+      );
+      const { kinds } = options;
+      if (!Array.isArray(kinds) || kinds.includes("wrong")) yield* narrowing(options, "flaws", FLAWS);
+      yield* resetting("idle", "rate")(options);
+    },
+  },
+  "odd-requests": {
+    draw: scaling("rate"),
+    print: ({ rate, ...others }) =>
+      closureCall(
+        "oddRequestsWith",
+        "requests",
+        setters({ ...(rate !== undefined && { ratePerSecond: rate }), ...others }),
+      ),
+    cut: (options) => narrowing(options, "routes", []),
+  },
 };
 
 export function searched({ kind }: Pick<WrittenPiece, "kind">): SearchedWorkload {
@@ -64,4 +89,15 @@ function resetting(...keys: readonly string[]): SearchedWorkload["cut"] {
     keys
       .filter((key) => key in options)
       .map((key) => [`usual ${key}`, Object.fromEntries(Object.entries(options).filter(([other]) => other !== key))]);
+}
+
+/** Yields the options with each half of a list of names, and then without single names. @param all stands for null */
+function* narrowing(options: JsonObject, key: string, all: readonly string[]): ReturnType<SearchedWorkload["cut"]> {
+  const written = options[key];
+  const names: readonly Json[] = Array.isArray(written) ? written : all;
+  if (names.length < 2) return;
+  const half = names.length >> 1;
+  const parts = [names.slice(0, half), names.slice(half)];
+  if (names.length <= 4) parts.push(...names.map((name) => names.filter((other) => other !== name)));
+  for (const part of parts) yield [`${key} ${JSON.stringify(part)}`, { ...options, [key]: part }];
 }

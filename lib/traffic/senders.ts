@@ -57,8 +57,17 @@ export class Senders {
     this.#queue = [...senders];
   }
 
-  /** Runs the schedule until the drive ends. @param what the word for a sender in messages, such as `wallet` */
-  async drive(ctx: RunContext, schedule: Schedule, what: string): Promise<void> {
+  /**
+   * Runs the schedule until the drive ends.
+   * @param what the word for a sender in messages, such as `wallet`
+   * @param instead sends something else for a start, or returns null
+   */
+  async drive(
+    ctx: RunContext,
+    schedule: Schedule,
+    what: string,
+    instead?: (start: PlannedStart) => Promise<void> | null,
+  ): Promise<void> {
     const stage = new WorkloadStage(this.#workload, ctx);
     recordMempoolRules(ctx);
     const loop = transactionLoop(ctx, this.#workload, {
@@ -68,6 +77,11 @@ export class Senders {
       // Only a block frees a sender, and where few slots have one, the next is many slots away.
       blockedPatienceMs: hasOwnPace(ctx.nodeKind) ? WAIT_BLOCKS * blockIntervalMs(ctx.plan, ctx.nodeKind) : undefined,
       begin: (start) => {
+        const other = instead?.(start);
+        if (other) {
+          stage.tasks.add(other);
+          return null;
+        }
         const sender = this.#next();
         if (!sender)
           return `no ${what} is free: all ${this.#queue.length} have a transaction that isn't in the chain yet`;

@@ -51,6 +51,21 @@ const ROWS: Readonly<Record<string, Row>> = {
     inconclusive: { run: runs.quiet, says: /info of (validator-0) under load has 0 samples/ },
     tighter: { set: "p95Ms", value: "0.001", to: "failed" },
   },
+  operations: {
+    passes: { run: runs.operated, says: /^\d+ operations of \d+ kinds, (?:\d+) of \d+ valid transactions included/ },
+    fails: {
+      run: runs.operatedTwice,
+      says: /^block ([0-9a-f]{64}) at height \d+ has the wrong transaction ([0-9a-f]{64})/,
+    },
+    inconclusive: { run: runs.quiet, says: /no node answered a transaction/ },
+    tighter: "it has no limit",
+  },
+  "odd-requests": {
+    passes: { run: runs.operated, says: /^\d+ of \d+ odd requests sent to 21 of 21 routes$/ },
+    fails: { run: runs.erring, says: /^(validator-\d) answered \w+ \S+ \(.*\) with 503/ },
+    inconclusive: { run: runs.quiet, says: /no odd request was sent/ },
+    tighter: "it has no limit",
+  },
   promql: {
     passes: { run: runs.queried, says: /it was 5 at worst/ },
     fails: {

@@ -289,6 +289,30 @@ export const spentTwice = simulated("spent-twice", (written) =>
     .withRunDuration("60s"),
 );
 
+const varied = (written: ScenarioBuilder) =>
+  written
+    .operationsWith((ops) => ops.maxBytes(5_000))
+    .oddRequestsWith((requests) => requests.ratePerSecond(2))
+    .withRunDuration("40s");
+
+/** Every kind of transaction, and odd requests, on healthy nodes. */
+export const operated = simulated("operated", (written) => varied(written).topologyWith((t) => t.validators(2)));
+
+/** The same on a node that lets a note be spent twice. */
+export const operatedTwice = simulated("operated-twice", (written) =>
+  written
+    .topologyWith((t) => t.validators(1).nodeConfigPatch(0, { misbehave: { kind: "accept-double-spends" } }))
+    .operationsWith((ops) => ops.kinds(["wrong"]).flaws(["spent-input"]))
+    .withRunDuration("20s"),
+);
+
+/** The same as {@link operated}, as if the nodes had answered their refusals with status 503. */
+export const erring = once(async () => {
+  const { plan, events } = await operated();
+  const isRefusal = (event: RunEvent) => event.type === "request.answered" && event.status === 422;
+  return { plan, events: events.map((event) => (isRefusal(event) ? { ...event, status: 503 } : event)) };
+});
+
 /** Searches for the highest rate between two that the network carries with ease. */
 export const searched = simulated("searched", (written) =>
   written

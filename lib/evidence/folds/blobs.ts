@@ -55,7 +55,7 @@ export function foldBlobs(
     }
     if (event.type === "inscription.accepted") channelOf(event).accepted = true;
     if (event.type === "inscription.failed") channelOf(event).failed = event.why;
-    if (!event.type.startsWith("blob.") || !("n" in event)) continue;
+    if (!event.type.startsWith("blob.") || !("n" in event && "workload" in event)) continue;
     const key = `${event.workload}/${event.n}`;
     if (event.type === "blob.planned") blobs.set(key, draftBlob(event));
     const blob = blobs.get(key);

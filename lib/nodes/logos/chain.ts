@@ -4,10 +4,12 @@ import type { KeptWallets, NodeChain } from "../../model/node-chain.ts";
 import type { Plan } from "../../model/plan.ts";
 import { occupancy } from "../real/lottery.ts";
 import { proposalIn } from "../real/proposals.ts";
+import { logosOperations } from "./acts.ts";
 import { createLogosServices } from "./client.ts";
 import type { KeyRule } from "./dialect.ts";
 import { nodeKeys, underRule } from "./keys.ts";
 import { logosProtocol } from "./protocol.ts";
+import { LOGOS_SAMPLES } from "./samples.ts";
 import { feeNotes, INPUTS_PER_TRANSFER, namedKey, walletKeys } from "./wallets.ts";
 
 /** The chain of `logos-blockchain-node`. */
@@ -35,6 +37,8 @@ export const logosChain: NodeChain = {
     feeKeyOf: (name) => nodeKeys(seed, name).fees.public,
     at: (client) => must(client.ledger, "the ledger of a logos node"),
   }),
+  operations: (plan) => logosOperations(plan),
+  routes: () => LOGOS_SAMPLES,
   // The client is loaded on first access, which a plan must not cause.
   services: (node, transport, signal) => createLogosServices(node, transport, signal),
 };

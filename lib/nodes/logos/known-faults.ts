@@ -4,6 +4,19 @@ import type { BuildFault } from "../../model/known-fault.ts";
 const AUGUST_2026 = ["3ae4ba9f4"];
 const ISSUES = "logos-blockchain/logos-blockchain";
 
+/** The reasons with which the node refuses a client's mistake. Its handlers turn every error into status 500. */
+const MISTAKES = [
+  "does not have enough funds",
+  "No claimable voucher found",
+  "Ledger state corresponding to block \\w+ not found",
+  "wallet state for unknown block",
+  "Parent header ID not found",
+  "exceeds max_tx_fee",
+  "is missing in ledger",
+  "KMS API error: Failed to get (?:signature\\.|multiple signature: (?:NotRegisteredKeyId|KeyError\\(UnsupportedKey))",
+  "to_slot must be greater or equal",
+];
+
 /**
  * The faults of the unchanged node. A row needs the node's own evidence, and conditions that only this fault meets. Rows
  * stay when the fault is fixed, with `fixedIn`, so that stored runs keep their verdicts.
@@ -45,6 +58,56 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     kind: "included-but-pending",
     where: { after: "fork" },
     upstream: `${ISSUES}#2796`,
+    confirmedIn: AUGUST_2026,
+  },
+  {
+    id: "zero-transfer",
+    title: "a transfer of 0 makes the node panic and exit",
+    expectation: "odd-requests",
+    kind: "exit-on-request",
+    where: { route: "POST /wallet/transactions/transfer-funds", field: "amount", oddity: "0" },
+    confirmedIn: AUGUST_2026,
+  },
+  {
+    id: "block-range-overflow",
+    title:
+      "a range of slots that is reversed or has all slots ends a build with overflow checks, such as a debug build",
+    expectation: "odd-requests",
+    kind: "exit-on-request",
+    where: { route: "GET /cryptarchia/blocks", said: { pattern: "attempt to (?:add|subtract) with overflow" } },
+    confirmedIn: AUGUST_2026,
+  },
+  {
+    id: "refusals-are-500",
+    title: "too little money, an unknown block, key or note, and a claim without a reward get status 500",
+    expectation: "odd-requests",
+    kind: "status-5xx",
+    where: { status: 500, said: { pattern: MISTAKES.join("|") } },
+    upstream: `${ISSUES}#3336`,
+    confirmedIn: AUGUST_2026,
+  },
+  {
+    id: "too-large-is-500",
+    title: "a transaction that is larger than a block gets status 500",
+    expectation: "operations",
+    kind: "status-5xx",
+    where: { flaw: "larger-than-block", said: { pattern: "Item is too large" } },
+    confirmedIn: AUGUST_2026,
+  },
+  {
+    id: "transaction-lookup",
+    title: "the node can't return an included transaction, because it stores it in binary and reads it as JSON",
+    expectation: "odd-requests",
+    kind: "status-5xx",
+    where: { route: "GET /cryptarchia/transaction/{id}", oddity: "as it is", status: 500 },
+    confirmedIn: AUGUST_2026,
+  },
+  {
+    id: "dial-nobody",
+    title: "a dial that can't succeed gets no answer until the request times out",
+    expectation: "odd-requests",
+    kind: "no-answer",
+    where: { route: "POST /network/dial_peer" },
     confirmedIn: AUGUST_2026,
   },
 ];

@@ -24,6 +24,7 @@ import { programOf } from "../../model/programs.ts";
 import type { StartSettings } from "../../model/start-settings.ts";
 import { createNodeClient } from "../client/node-client.ts";
 import { walletTokens } from "../wallet-tokens.ts";
+import { embeddedOperations } from "./acts.ts";
 import { bookedAccess } from "./books.ts";
 import { daLayout } from "./da-layout.ts";
 import { embeddedWallets, namedNotes } from "./named-wallets.ts";
@@ -37,6 +38,7 @@ import {
   STORE_FILE,
   withSettings,
 } from "./render.ts";
+import { EMBEDDED_SAMPLES } from "./samples.ts";
 
 /** The names of all metrics that the embedded node serves at `/metrics`. */
 export const METRIC_NAMES: readonly string[] = [
@@ -141,6 +143,9 @@ const chain: NodeChain = {
   },
 
   namedWallets: (plan) => embeddedWallets(plan, chain.genesis(plan)),
+
+  operations: (plan) => embeddedOperations(plan),
+  routes: () => EMBEDDED_SAMPLES,
 
   leaders: (plan) => new Map(plan.topology.nodes.map(({ name }) => [leaderKey(plan.seed, name), name])),
 };

@@ -10,6 +10,17 @@ import {
 } from "./operations.ts";
 import { blend, longChain, oddGenesis, otherSettings, shortEpochs } from "./settings.ts";
 import type { Theme } from "./theme.ts";
+import {
+  bursts,
+  channels,
+  idleTimes,
+  largeMessages,
+  nodeWallets,
+  oddRequests,
+  payments,
+  rivalsAcrossCuts,
+  wrongTransactions,
+} from "./traffic.ts";
 
 /** All themes, in the order in which they add themselves to a trial. `theme.ts` says how to add one. */
 export const THEMES: readonly Theme[] = [
@@ -23,6 +34,15 @@ export const THEMES: readonly Theme[] = [
   // Traffic.
   transfers,
   messages,
+  payments,
+  rivalsAcrossCuts,
+  channels,
+  nodeWallets,
+  largeMessages,
+  bursts,
+  idleTimes,
+  wrongTransactions,
+  oddRequests,
 
   // Faults. Each kind of fault belongs to a theme.
   restarts,

@@ -16,20 +16,29 @@ export interface Forgery {
   readonly signed: SignedTx;
 }
 
+/** Returns a function that tells whether transaction `n` is invalid, with its kind and its own random values. */
+export function invalidTurns({ invalid: { percent, kinds } }: TransactionsOptions, ctx: Pick<RunContext, "random">) {
+  let forged = 0;
+  return (n: number): { readonly kind: InvalidKind; readonly random: Random } | null => {
+    if (percent === 0) return null;
+    const random = ctx.random(`invalid ${n}`);
+    return random.float() * 100 < percent ? { kind: kinds[forged++ % kinds.length] as InvalidKind, random } : null;
+  };
+}
+
 /** Chooses the content of each transaction. The seed alone decides which transactions are invalid. */
 export class Content {
   readonly #options: TransactionsOptions;
   readonly #lanes: Lanes;
-  readonly #ctx: Pick<RunContext, "random">;
+  readonly #invalidAt: ReturnType<typeof invalidTurns>;
   readonly #recipients: Random;
   /** Percentage of transfers that go to others, for each wallet in a group. */
   readonly #grouped: ReadonlyMap<NotePublicKey, number>;
-  #forged = 0;
 
   constructor(options: TransactionsOptions, lanes: Lanes, ctx: Pick<RunContext, "random">) {
     this.#options = options;
     this.#lanes = lanes;
-    this.#ctx = ctx;
+    this.#invalidAt = invalidTurns(options, ctx);
     this.#recipients = ctx.random("recipients");
     const shares = groupedShares(options);
     const wallets = lanes.wallets().slice(0, shares.length);
@@ -38,11 +47,9 @@ export class Content {
 
   /** Returns an invalid transaction to send as number `n`, or null if a normal transfer is due. */
   invalid(n: number): Forgery | null {
-    const { percent, kinds } = this.#options.invalid;
-    if (percent === 0) return null;
-    const random = this.#ctx.random(`invalid ${n}`);
-    if (random.float() * 100 >= percent) return null;
-    const kind = kinds[this.#forged++ % kinds.length] as InvalidKind;
+    const due = this.#invalidAt(n);
+    if (!due) return null;
+    const { kind, random } = due;
     const material = this.#lanes.material(random);
     return { kind, refusedFrom: refusedFrom(kind, material), signed: invalidTransaction(kind, material, random) };
   }

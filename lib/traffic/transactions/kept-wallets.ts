@@ -54,15 +54,20 @@ export function keptTxRate(users: number): number {
   return users / SENDERS_PER_TX;
 }
 
-/** Checks the options against the limits of node-managed wallets. */
-export function checkKeptWallets(options: TransactionsOptions, plan: Plan, blockIntervalMs: number): Objection[] {
+/** Checks the options against the limits of node-managed wallets. @param canSign true if they sign what a client writes */
+export function checkKeptWallets(
+  options: TransactionsOptions,
+  plan: Plan,
+  blockIntervalMs: number,
+  canSign: boolean,
+): Objection[] {
   const { nodeKind: kind, workloads } = plan;
   const wallets = plan.wallets.count;
   const spare = workloads.some(isWorkloadThat("injectsFaults")) ? FAULT_FACTOR : 1;
   const found: Objection[] = [];
   const refuse = (path: string, message: string, hint: string) =>
     found.push({ code: "NR-PLAN-NODE-KIND", path, message, hint });
-  if (options.invalid.percent > 0) {
+  if (options.invalid.percent > 0 && !canSign) {
     const message = `${kind} nodes build the transactions themselves, so invalid ones can't be sent`;
     refuse("options.invalid", message, "Remove invalid(...).");
   }

@@ -2,9 +2,11 @@ import * as v from "valibot";
 import { formatDuration } from "../../core/duration.ts";
 import { duration } from "../../evidence/text.ts";
 import type { Plan } from "../../model/plan.ts";
+import { nodeKindHas } from "../../model/traits.ts";
 import type { WorkloadKind } from "../../model/workload.ts";
 import { blockIntervalMs } from "../../plan/forecast.ts";
 import { figure } from "../../plan/shown.ts";
+import { onlyOwnNodes } from "../own-wallets.ts";
 import { checkLoad, checkWallets } from "./checks.ts";
 import { checkKeptWallets, keptTxRate } from "./kept-wallets.ts";
 import {
@@ -32,13 +34,17 @@ export const transactions: WorkloadKind<TransactionsOptions> = {
   check(options, plan, nodeKind) {
     const interval = blockIntervalMs(plan, nodeKind);
     const wallets = plan.wallets.count;
-    const kept = nodeKind.chain?.keptWallets ? checkKeptWallets(options, plan, interval) : [];
+    const kept = nodeKind.chain?.keptWallets
+      ? checkKeptWallets(options, plan, interval, nodeKind.chain.operations !== undefined)
+      : [];
     if (kept.length > 0) return kept;
     const found = checkWallets(options, wallets, interval);
     return found.length > 0 ? found : checkLoad(options, plan, interval);
   },
 
-  attach({ users }, plan, { wallets }) {
+  attach({ users, invalid }, plan, { wallets }) {
+    if (invalid.percent > 0 && nodeKindHas(plan.nodeKind, "isReal"))
+      return onlyOwnNodes("transactions with invalid(...)");
     const needed = users ?? plan.wallets.count;
     if (wallets >= needed) return [];
     const message = `the workload transactions sends from ${needed} wallets, but there are keys for only ${wallets}`;

@@ -6,6 +6,7 @@ import { Senders } from "../senders.ts";
 import { allIncluded, untilOver } from "../stage.ts";
 import { recordMempoolRules } from "../tracing.ts";
 import { Content } from "./content.ts";
+import { keptForgeries } from "./kept-forgeries.ts";
 import { walletSenders } from "./kept-wallets.ts";
 import { Lanes } from "./lanes.ts";
 import { LimitTrials, type ProbeWatch } from "./limit-trials.ts";
@@ -34,7 +35,12 @@ export class TransactionsWorkload implements Workload {
     if (kept) {
       const senders = walletSenders(kept.keys.slice(0, users ?? kept.keys.length), this.#options, ctx);
       this.#senders = new Senders(this.name, senders);
-      await this.#senders.drive(ctx, staged(loadStages(this.#options), interval), "wallet");
+      await this.#senders.drive(
+        ctx,
+        staged(loadStages(this.#options), interval),
+        "wallet",
+        keptForgeries(this.name, this.#options, kept, ctx),
+      );
       return;
     }
     recordMempoolRules(ctx);

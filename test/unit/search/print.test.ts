@@ -73,6 +73,8 @@ test("rare options and the values of --set survive printing", () => {
         .invalid({ percent: 5 }),
     )
     .inscriptionsWith((messages) => messages.ratePerSecond(1).size(7))
+    .operationsWith((ops) => ops.rate(2).kinds(["wrong"]).flaws(["overspend"]).maxBytes(9).idle({ for: "3s" }))
+    .oddRequestsWith((requests) => requests.ratePerSecond(3).routes(["GET /cryptarchia/info"]))
     .enableNodeControl()
     .chaosWith((chaos) =>
       chaos

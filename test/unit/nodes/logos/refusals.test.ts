@@ -58,10 +58,6 @@ const REFUSED: Readonly<Record<string, readonly [Write, ...texts: string[]]>> = 
     "NR-PLAN-NODE-KIND the plan has 1 executor, but logos nodes can only be validators | Use validators(3) without executors and inscriptionsWith(...) for the blobs, or --node-kind reference.",
     "NR-PLAN-NODE-KIND logos nodes don't store blobs | Use inscriptionsWith(...) to write data to channels, or --node-kind reference.",
   ],
-  "invalid transactions": [
-    (r) => r.wallets(20).transactionsWith((txs) => txs.rate(1).invalid({ percent: 10 })),
-    "NR-PLAN-NODE-KIND logos nodes build the transactions themselves, so invalid ones can't be sent | Remove invalid(...).",
-  ],
   "a search for the highest rate": [
     (r) =>
       r

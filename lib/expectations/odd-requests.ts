@@ -1,0 +1,89 @@
+import { formatDuration } from "../core/duration.ts";
+import { foldNodeTroubles } from "../evidence/folds/node-troubles.ts";
+import { atTime, counted, fingerprint } from "../evidence/text.ts";
+import type { EventOf } from "../model/events.ts";
+import type { Evidence } from "../model/expectation.ts";
+import type { Finding, Judgement } from "../model/verdict.ts";
+import { noOptions } from "../plan/bounds.ts";
+import { ANSWER_MS } from "../traffic/odd-requests/options.ts";
+import type { BuiltInExpectation } from "./built-in.ts";
+import { undecided } from "./findings.ts";
+import { judgeViolations, merged } from "./violations.ts";
+
+/** The run notices the exit of a node within this time, in ms. */
+const NOTICE_MS = 5_000;
+
+type Asked = EventOf<"request.answered">;
+
+/** Expects that nodes answer odd requests in time, refuse mistakes with a status of 4xx, and stay up. */
+export const oddRequests: BuiltInExpectation<typeof noOptions> = {
+  kind: "odd-requests",
+  options: noOptions,
+  comes: "with-workload",
+  hasKnownFaults: true,
+  needsChain: true,
+  dependsOnPace: true,
+  figures: () => ["requests", "distinct", "routes", "refused", "excused"],
+  describe: () => [`nodes answer odd requests within ${formatDuration(ANSWER_MS)}, never with 5xx, and stay up`],
+  kindsOfFinding: ({ violations = [] }) => [
+    ...new Set(violations.map(({ kind, fields }) => `${kind} ${fields["route"]}`)),
+  ],
+  testedLess: () => true,
+  judge,
+};
+
+function judge(evidence: Evidence): Judgement {
+  const { events } = evidence;
+  const planned = events.find((event) => event.type === "requests.planned");
+  const all = events.filter((event) => event.type === "request.answered");
+  if (!planned || all.length === 0) return undecided("no odd request was sent");
+  const isTroubled = foldNodeTroubles(events);
+  const ends = events.filter((event) => event.type === "node.ended");
+  const judged = all.filter(({ node, sentAt, t }) => !isTroubled(node, sentAt, t));
+  if (judged.length === 0) return undecided(`all ${counted(all.length, "odd request")} met a node under a fault`);
+  const violations = judged.flatMap((asked) => {
+    const end = ends.find(({ node, t }) => node === asked.node && t >= asked.sentAt && t <= asked.t + NOTICE_MS);
+    return findingOf(asked, end) ?? [];
+  });
+  const figures = {
+    requests: judged.length,
+    distinct: new Set(judged.map(({ route, field, oddity }) => `${route} ${field} ${oddity}`)).size,
+    routes: new Set(judged.map(({ route }) => route)).size,
+    refused: judged.filter(({ status }) => status !== null && status >= 400).length,
+    excused: all.length - judged.length,
+  };
+  const facts = [
+    `${figures.distinct} of ${counted(planned.requests, "odd request")} sent to ${figures.routes} of ${counted(planned.routes, "route")}`,
+    ...(figures.excused > 0 ? [`${figures.excused} not judged, because they met a fault`] : []),
+  ].join("; ");
+  const cause = ({ kind, fields }: Finding) => `${kind} ${fields["route"]} ${fingerprint(String(fields["said"]))}`;
+  const exitsFirst = violations.toSorted((a, b) => Number(b.kind === EXIT) - Number(a.kind === EXIT));
+  return judgeViolations(evidence, { facts, figures, violations: merged(exitsFirst, cause) });
+}
+
+const EXIT = "exit-on-request";
+
+function findingOf(asked: Asked, end: EventOf<"node.ended"> | undefined): Finding | null {
+  const { node, route, field, oddity, status, said, sentAt, t, request } = asked;
+  const what = `${route} (${field === "" ? oddity : `${field}: ${oddity}`})`;
+  const finding = (kind: string, does: string, more: Partial<Finding> = {}): Finding => ({
+    kind,
+    text: `${node} ${does}; the request ${atTime(sentAt)} was ${request}`,
+    node,
+    atMs: t,
+    fields: { route, field, oddity, status, said },
+    ...more,
+  });
+  // A node that gave a proper answer may have ended for any reason, which `no-unexpected-exit` reports.
+  if (end && (status === null || (status >= 500 && !asked.isUpAfter))) {
+    return finding(EXIT, `ended on ${what}: ${end.why}`, { fields: { route, field, oddity, status, said: end.why } });
+  }
+  if (status === 408 || asked.timedOut) {
+    if (!asked.isUpAfter) return null;
+    return finding("no-answer", `didn't answer ${what} within ${formatDuration(ANSWER_MS)}`, { lateSinceMs: sentAt });
+  }
+  if (status === null)
+    return asked.isUpAfter ? finding("connection-dropped", `dropped the connection on ${what}`) : null;
+  if (status >= 500 && !asked.isRefusal) return finding("status-5xx", `answered ${what} with ${status}: ${said}`);
+  return status < 400 && asked.isMalformed ? finding("malformed-accepted", `answered ${what} with ${status}`) : null;
+}

@@ -1,0 +1,177 @@
+import { getOrMake } from "../core/get-or-make.ts";
+import { foldChain } from "../evidence/folds/chain.ts";
+import { foldNodeTroubles } from "../evidence/folds/node-troubles.ts";
+import type { Window } from "../evidence/folds/window.ts";
+import { atTime, counted, fingerprint, names } from "../evidence/text.ts";
+import type { EventOf, RunEvent } from "../model/events.ts";
+import type { Evidence } from "../model/expectation.ts";
+import type { Finding, Judgement } from "../model/verdict.ts";
+import { noOptions } from "../plan/bounds.ts";
+import type { BuiltInExpectation } from "./built-in.ts";
+import { inWindow } from "./findings.ts";
+import { judgeViolations, merged } from "./violations.ts";
+
+/** Expects that valid transactions of every kind get into the chain, and that wrong ones never do. */
+export const operations: BuiltInExpectation<typeof noOptions> = {
+  kind: "operations",
+  options: noOptions,
+  comes: "with-workload",
+  hasKnownFaults: true,
+  needsChain: true,
+  dependsOnPace: true,
+  figures: () => ["operations", "kinds", "missed", "abandoned", "valid", "included", "wrong", "resent", "handedOver"],
+  describe: () => ["valid transactions are accepted and included, wrong ones never, and one of two rivals"],
+  kindsOfFinding: ({ violations = [] }) => [...new Set(violations.map(({ kind }) => kind))],
+  testedLess: () => true,
+  judge: inWindow(judge),
+};
+
+/** All that the events say about one transaction. */
+interface Life {
+  readonly made: EventOf<"operation.made">;
+  /** The kind of its operation. */
+  readonly operation: string;
+  readonly offers: EventOf<"operation.offered">[];
+  /** The blocks that have it, on any branch. */
+  readonly blocks: EventOf<"block.seen">[];
+  isIncluded: boolean;
+  stuck?: EventOf<"operation.stuck">;
+}
+
+function foldLives(events: readonly RunEvent[], untilSeq: number): Life[] {
+  const kinds = new Map<number, string>();
+  const lives = new Map<string, Life>();
+  for (const event of events) {
+    if (event.type === "operation.started") kinds.set(event.n, event.kind);
+    if (event.type === "operation.made") {
+      const operation = kinds.get(event.n) ?? "";
+      getOrMake(lives, event.tx, () => ({ made: event, operation, offers: [], blocks: [], isIncluded: false }));
+    }
+    if (event.type === "operation.offered") lives.get(event.tx)?.offers.push(event);
+    if (event.type === "operation.stuck") Object.assign(lives.get(event.tx) ?? {}, { stuck: event });
+  }
+  const chain = foldChain(events, untilSeq);
+  for (const block of chain.blocks.values()) {
+    for (const life of block.txs.flatMap((tx) => lives.get(tx) ?? [])) {
+      life.blocks.push(block);
+      life.isIncluded ||= chain.isCanonical(block.block);
+    }
+  }
+  return [...lives.values()];
+}
+
+function judge(evidence: Evidence, window: Window): Judgement {
+  const { events } = evidence;
+  const lives = foldLives(events, window.closedSeq);
+  const isTroubled = foldNodeTroubles(events);
+  const withRole = (wanted: string) => lives.filter(({ made }) => made.role === wanted);
+  const isAccepted = ({ offers }: Life) => offers.some(({ answer }) => answer === "accepted");
+  // Each group needs exactly one of its transactions in the chain.
+  const groups = [
+    ...withRole("valid").map((life) => [life]),
+    ...Map.groupBy(withRole("rival"), ({ made }) => made.n).values(),
+  ].filter((group) => group.some((life) => life.isIncluded || isAccepted(life)));
+  const missing = groups.filter((group) => !group.some(({ isIncluded }) => isIncluded));
+  const violations = [
+    ...withRole("wrong").flatMap(wronglyIncluded),
+    ...groups.flatMap(bothIncluded),
+    ...missing.flat().flatMap(leftOut),
+    ...lives.flatMap((life) =>
+      life.offers.flatMap((one) => (isTroubled(one.node, one.t, one.t) ? [] : misanswered(life, one))),
+    ),
+  ];
+  const count = (type: RunEvent["type"]) => events.filter((event) => event.type === type).length;
+  const offered = (has: (offer: EventOf<"operation.offered">) => unknown) =>
+    lives.filter(({ offers }) => offers.some(has));
+  const figures = {
+    operations: count("operation.started"),
+    kinds: new Set(lives.map(({ operation }) => operation)).size,
+    missed: count("operation.missed"),
+    abandoned: count("operation.abandoned"),
+    valid: groups.length,
+    included: groups.length - missing.length,
+    wrong: withRole("wrong").filter(({ offers }) => offers.some(({ answer }) => answer !== "none")).length,
+    resent: offered(({ again }) => again).length,
+    handedOver: offered(({ handedOver }) => handedOver).length,
+  };
+  const facts = [
+    `${counted(figures.operations, "operation")} of ${counted(figures.kinds, "kind")}`,
+    `${figures.included} of ${counted(figures.valid, "valid transaction")} included`,
+    ...(figures.wrong > 0 ? [`${figures.wrong} wrong ones kept out`] : []),
+    ...(figures.handedOver > 0 ? [`${figures.handedOver} handed to another node`] : []),
+  ].join(", ");
+  const cause = ({ kind, fields }: Finding) => `${kind} ${fields["flaw"]} ${fingerprint(String(fields["said"]))}`;
+  const warnings = merged(
+    offered(({ answer }) => answer === "unread")
+      .filter(({ made }) => made.role !== "wrong")
+      .map(unread),
+    ({ fields }) => String(fields["operation"]),
+  );
+  const judgement = judgeViolations(evidence, { facts, figures, violations: merged(violations, cause), warnings });
+  const doubt =
+    figures.valid + figures.wrong === 0
+      ? "no node answered a transaction"
+      : missing.length > 0 && "the chain made too few blocks to judge the rest";
+  if (judgement.outcome === "failed" || !doubt || missing.flat().some(({ stuck }) => stuck)) return judgement;
+  return { ...judgement, outcome: "inconclusive", summary: `${facts}; ${doubt}` };
+}
+
+function named({ made, operation }: Life): string {
+  return `transaction ${made.tx} (${operation}: ${made.what})`;
+}
+
+function findingOn(life: Life, kind: string, text: string, more: Partial<Finding> = {}): Finding {
+  const { operation, made } = life;
+  const fields = { operation, tx: made.tx, what: made.what, flaw: made.flaw ?? null, ...more.fields };
+  return { kind, text, atMs: made.t, ...more, fields };
+}
+
+function wronglyIncluded(life: Life): Finding[] {
+  return life.blocks.slice(0, 1).map(({ block, height, t }) => {
+    const text = `block ${block} at height ${height} has the wrong ${named(life)}`;
+    return findingOn(life, "wrong-included", text, { atMs: t });
+  });
+}
+
+function bothIncluded(group: readonly Life[]): Finding[] {
+  const [first, second] = group.filter(({ isIncluded }) => isIncluded);
+  if (!first || !second) return [];
+  return [findingOn(first, "both-rivals-included", `the chain has ${named(first)} and its rival ${second.made.tx}`)];
+}
+
+function leftOut(life: Life): Finding[] {
+  const { stuck } = life;
+  if (!stuck) return [];
+  const text = `${names(stuck.nodes)} accepted the valid ${named(life)} again and again, but ${counted(stuck.blocks, "block")} left it out`;
+  return [findingOn(life, "valid-left-out", text, { atMs: stuck.t, lateSinceMs: stuck.since })];
+}
+
+function misanswered(
+  life: Life,
+  { node, answer, status, said = "", again, t }: EventOf<"operation.offered">,
+): Finding[] {
+  const { role, mustRefuse } = life.made;
+  const on = (kind: string, does: string) => [
+    findingOn(life, kind, `${node} ${does}`, { node, atMs: t, fields: { status: status ?? null, said } }),
+  ];
+  const reason = `${atTime(t)} with ${status}: ${said}`;
+  if (role === "wrong" && answer === "accepted" && mustRefuse) {
+    return on("wrong-accepted", `accepted ${named(life)}, which is wrong in every state of the ledger`);
+  }
+  // A node may refuse what its chain already has, or has ruled out.
+  const isOpen = role === "valid" && !life.blocks.some((block) => block.t <= t);
+  if (isOpen && again && (answer === "refused" || answer === "failed")) {
+    return on("resend-refused", `had accepted the valid ${named(life)}, but refused it ${reason}`);
+  }
+  if (isOpen && answer === "refused") return on("valid-refused", `refused the valid ${named(life)} ${reason}`);
+  return answer === "failed" ? on("status-5xx", `answered ${named(life)} ${reason}`) : [];
+}
+
+function unread(life: Life): Finding {
+  const said = life.offers.find(({ answer }) => answer === "unread")?.said;
+  return findingOn(
+    life,
+    "unknown-form",
+    `this build writes ${named(life)} in another form, so it wasn't tested: ${said}`,
+  );
+}

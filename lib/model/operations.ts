@@ -1,0 +1,106 @@
+/** The terms in which workloads write any transaction. A node kind only prices, encodes and signs them. */
+
+import type { Signer } from "../chain/keys.ts";
+import type { ChannelId, Hex32, MessageId, NotePublicKey, TxHash } from "../chain/types.ts";
+import type { RunningNode } from "./cluster.ts";
+import type { Output, OwnedNote } from "./ledger.ts";
+import type { NodeResponse } from "./node-client.ts";
+
+/** A signature by one of a channel's keys. `index` is that key's place in the channel's configuration. */
+export interface ChannelSignature {
+  readonly index: number;
+  readonly signer: Signer;
+}
+
+interface InChannel {
+  readonly channel: ChannelId;
+  readonly signatures: readonly ChannelSignature[];
+}
+
+/** One operation of a transaction. The key that a note names signs for it. */
+export type Act =
+  | { readonly type: "transfer"; readonly inputs: readonly OwnedNote[]; readonly outputs: readonly Output[] }
+  | {
+      readonly type: "message";
+      readonly channel: ChannelId;
+      readonly parent: MessageId;
+      readonly inscription: Uint8Array;
+      readonly signer: Signer;
+    }
+  /** Gives a channel its keys. `threshold` of them must sign each later change and each move of its notes. */
+  | ({ readonly type: "configure"; readonly keys: readonly Hex32[]; readonly threshold: number } & InChannel)
+  | { readonly type: "deposit"; readonly channel: ChannelId; readonly inputs: readonly OwnedNote[] }
+  | ({ readonly type: "move"; readonly inputs: readonly OwnedNote[]; readonly outputs: readonly Output[] } & InChannel)
+  | ({ readonly type: "withdraw"; readonly inputs: readonly OwnedNote[] } & InChannel)
+  /** Locks a note for a provider, or withdraws that declaration. The provider has the address of the node `at`. */
+  | {
+      readonly type: "declare" | "retire";
+      readonly note: OwnedNote;
+      readonly provider: Signer;
+      readonly at: RunningNode["bound"];
+    };
+
+/** What a chain has beyond transfers and messages, which all have. */
+export type ChainFeature =
+  | "fees"
+  /** Channels have configurations and notes. */
+  | "channel-notes"
+  | "declarations"
+  /** A node funds payments and claims rewards. */
+  | "node-wallet"
+  /** A client can write a transaction that exceeds the limits. */
+  | "excess";
+
+export interface ChainLimits {
+  /** The most notes that one transfer spends or makes. */
+  readonly inputs: number;
+  readonly outputs: number;
+  /** The most messages in a transaction that also has a transfer. */
+  readonly messages: number;
+  readonly messageBytes: number;
+  readonly blockBytes: number;
+  readonly blockTxs: number;
+}
+
+/** A signed transaction. */
+export interface BuiltTx {
+  readonly id: TxHash;
+  /** The transaction in the form of its node kind. */
+  readonly body: unknown;
+  /** Returns a note that one of the acts makes. That costs a hash. */
+  noteOf(act: number, output: number): OwnedNote;
+}
+
+/** A node's answer to a transaction. */
+export type TxAnswer =
+  | { readonly type: "accepted" }
+  /**
+   * `busy`: it has no room or time now. `refused`: it blames the transaction, with the status that its API has for that.
+   * `unread`: it doesn't know this form. `failed`: it reports an error of its own.
+   */
+  | ({ readonly type: "busy" | "refused" | "unread" | "failed" } & NodeResponse);
+
+/** Writes transactions through one node. Its methods throw as those of the node's client do. */
+export interface OperationsClient {
+  /** Returns a function that tells a fee which covers several rises of the prices. */
+  prices(signal: AbortSignal): Promise<(acts: readonly Act[]) => number>;
+  build(acts: readonly Act[], signal: AbortSignal): Promise<BuiltTx>;
+  submit(tx: BuiltTx, signal: AbortSignal): Promise<TxAnswer>;
+  /** Lets the node's wallet choose the notes of a payment. Returns null if it refuses. */
+  fund?(
+    from: NotePublicKey,
+    output: Output,
+    signal: AbortSignal,
+  ): Promise<{ readonly tx: BuiltTx; readonly inputs: readonly OwnedNote[]; readonly change: OwnedNote } | null>;
+  /** Lets the node claim the reward for one of its blocks. Returns null if it refuses. */
+  claim?(signal: AbortSignal): Promise<TxHash | null>;
+}
+
+/** The operations of one chain, for the named wallets. */
+export interface ChainOperations {
+  readonly features: readonly ChainFeature[];
+  readonly limits: ChainLimits;
+  /** Returns the id of a message or a configuration, which is the parent of the channel's next message. */
+  tipAfter(act: Extract<Act, { type: "message" | "configure" }>): MessageId;
+  at(node: RunningNode): OperationsClient;
+}

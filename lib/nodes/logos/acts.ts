@@ -1,0 +1,135 @@
+import * as v from "valibot";
+import { blake2b256 } from "../../chain/blake2b.ts";
+import type { Signer } from "../../chain/keys.ts";
+import type { TxHash } from "../../chain/types.ts";
+import { bytesToHex, hexToBytes } from "../../core/bytes.ts";
+import { must } from "../../core/errors.ts";
+import type { RunningNode } from "../../model/cluster.ts";
+import type { ChainOperations, OperationsClient, TxAnswer } from "../../model/operations.ts";
+import type { Plan } from "../../model/plan.ts";
+import { Caller } from "../client/node-client.ts";
+import { type EncodedAct, encodeAct, sizeOf } from "./act-encoding.ts";
+import { ECONOMY } from "./economy.ts";
+import { reasonOf, WALLET_TIMEOUT_MS } from "./ledger.ts";
+import { noteId, outputId } from "./note-id.ts";
+import { LOGOS_ROUTES } from "./routes.ts";
+import { NO_PROOF } from "./samples.ts";
+import { servicesOf } from "./service-client.ts";
+import { domainHash, headBytes } from "./transaction.ts";
+import { INPUTS_PER_TRANSFER } from "./wallets.ts";
+
+/** A price rises by an eighth in an epoch, rounded up. This reserve covers four such rises. */
+const reserved = (price: number) => 2 * price + 3;
+const RESERVE_PERCENT = 400;
+/** A node needs some seconds to read a request of several megabytes. */
+const SUBMIT_MS = 25_000;
+
+/** Returns all operations of `logos-blockchain-node`. */
+export function logosOperations({ chain }: Plan): ChainOperations {
+  const blockBytes = ECONOMY.max_transactions_size;
+  return {
+    // Blend would wait for the providers that a wallet declares, and no node serves them.
+    features: ["fees", "channel-notes", "node-wallet", "excess", ...(chain?.blend ? [] : (["declarations"] as const))],
+    limits: {
+      inputs: INPUTS_PER_TRANSFER,
+      outputs: 255,
+      messages: 254,
+      messageBytes: (blockBytes * 7) / 8,
+      blockBytes,
+      blockTxs: ECONOMY.max_transactions,
+    },
+    tipAfter: (act) => bytesToHex(blake2b256(encodeAct(act).bytes)),
+    at: clientOf,
+  };
+}
+
+const transferSchema = v.object({
+  inputs: v.array(v.string()),
+  outputs: v.array(v.object({ value: v.number(), pk: v.string() })),
+});
+/** Releases write these operations in different ways. Transfers, messages and deposits are the same in all. */
+const CHANGING_OPCODES = [16, 19, 20, 32, 33];
+const changingSchema = v.object({
+  mantle_tx: v.object({ ops: v.looseTuple([v.object({ opcode: v.picklist(CHANGING_OPCODES) })]) }),
+});
+const paymentSchema = v.object({ mantle_tx: v.object({ ops: v.tuple([v.object({ payload: transferSchema })]) }) });
+
+function clientOf({ planned, client }: RunningNode): OperationsClient {
+  const caller = new Caller(planned.name, client.transport);
+  const slowly = (signal: AbortSignal) => ({ signal, timeoutMs: WALLET_TIMEOUT_MS });
+  let digest: string | null | undefined;
+
+  async function proofOf({ owners, signer, signatures }: EncodedAct, id: TxHash, signal: AbortSignal) {
+    const by = (key: Signer) => bytesToHex(key.sign(hexToBytes(id)));
+    if (signatures) {
+      const indexed = signatures.map((one) => ({ signature: by(one.signer), channel_key_index: one.index }));
+      return { ChannelMultiSigProof: { signatures: indexed } };
+    }
+    if (!owners) return { Ed25519Sig: by(must(signer, "the signer of a message")) };
+    // No wallet proves for an empty list of keys.
+    if (owners.length === 0) return { ZkSig: NO_PROOF };
+    const { sig } = await caller.call(LOGOS_ROUTES.sign, { tx_hash: id, pks: owners }, slowly(signal));
+    return signer ? { ZkAndEd25519Sigs: { zk_sig: sig, ed25519_sig: by(signer) } } : { ZkSig: sig };
+  }
+
+  return {
+    async prices(signal) {
+      const prices = await caller.call(LOGOS_ROUTES.prices, {}, slowly(signal));
+      const [execution, storage] = [reserved(prices.execution_base_gas_price), reserved(prices.storage_gas_price)];
+      const head = headBytes({ fork_digest: "" }) * storage;
+      return (acts) =>
+        acts.map(encodeAct).reduce((sum, one) => sum + one.gas * execution + sizeOf(one) * storage, head);
+    },
+
+    async build(acts, signal) {
+      if (digest === undefined)
+        digest = (await caller.find(LOGOS_ROUTES.fork, {}, slowly(signal)))?.fork_digest ?? null;
+      const encoded = acts.map(encodeAct);
+      const parts = encoded.flatMap(({ opcode, bytes }) => [Uint8Array.of(opcode), bytes]);
+      const id = domainHash("MANTLE_TXHASH_V1", hexToBytes(digest ?? ""), Uint8Array.of(acts.length), ...parts);
+      const ops_proofs: object[] = [];
+      for (const one of encoded) ops_proofs.push(await proofOf(one, id, signal));
+      const ops = encoded.map(({ opcode, payload }) => ({ opcode, payload: payload() }));
+      const origins: string[] = [];
+      return {
+        id,
+        body: { mantle_tx: { ...(digest && { fork_digest: digest }), ops }, ops_proofs },
+        noteOf(act, index) {
+          const { bytes, outputs } = must(encoded[act], `operation ${act}`);
+          const { value, pk } = must(outputs?.[index], `output ${index}`);
+          const origin = (origins[act] ??= domainHash("OPERATION_ID_V1", bytes));
+          return { id: outputId(origin, index, { value, pk }), value, pk };
+        },
+      };
+    },
+
+    async submit({ body }, signal): Promise<TxAnswer> {
+      const answer = await caller.tryCall(LOGOS_ROUTES.submit, body, { signal, timeoutMs: SUBMIT_MS });
+      if ("value" in answer) return { type: "accepted" };
+      const { status } = answer.refused;
+      const text = reasonOf(answer.refused);
+      if (status === 408 || status === 429) return { type: "busy", status, text };
+      if (status === 422 && v.is(changingSchema, body)) return { type: "unread", status, text };
+      return { type: status >= 500 ? "failed" : "refused", status, text };
+    },
+
+    async fund(from, output, signal) {
+      const order = { from, alsoFrom: [], outputs: [output], reservePercent: RESERVE_PERCENT };
+      const reply = await servicesOf(caller, signal).fund(order);
+      if ("refusal" in reply) return null;
+      const { sealed, draft } = reply.value;
+      const [{ payload }] = v.parse(paymentSchema, sealed.body).mantle_tx.ops;
+      const noteOf = (_act: number, index: number) => ({
+        ...must(payload.outputs[index], `output ${index}`),
+        id: noteId(payload, index),
+      });
+      const change = payload.outputs.findLastIndex(({ pk }) => pk === from);
+      return change < 0 ? null : { tx: { ...sealed, noteOf }, inputs: draft.inputs, change: noteOf(0, change) };
+    },
+
+    async claim(signal) {
+      const reply = await servicesOf(caller, signal).claimReward();
+      return "value" in reply ? reply.value : null;
+    },
+  };
+}

@@ -1,0 +1,71 @@
+import { MAX_COUNT } from "../../chain/encoding.ts";
+import { MAX_BLOCK_BYTES, MAX_BLOCK_TXS } from "../../chain/ledger.ts";
+import { ledgerHash, messageId, noteId, txHash } from "../../chain/suite.ts";
+import type { Op, SignedTx } from "../../chain/types.ts";
+import { channelSigner, signTx, type Wallet } from "../../chain/wallet.ts";
+import { must } from "../../core/errors.ts";
+import type { Act, BuiltTx, ChainOperations } from "../../model/operations.ts";
+import type { Plan } from "../../model/plan.ts";
+import { walletNamed } from "./named-keys.ts";
+
+/** A request holds 10 MiB, and JSON needs up to four characters for a byte. */
+const MESSAGE_BYTES = 2 * 2 ** 20;
+const SUBMIT_MS = 15_000;
+const NO_ROOM = /^Mempool is (half )?full/;
+
+/** The embedded chain has transfers and messages. A transaction has one transfer, whose inputs have one owner. */
+export function embeddedOperations({ seed, wallets }: Plan): ChainOperations {
+  const owners = new Map((wallets.named ?? []).map(({ name }) => walletNamed(seed, name)).map((one) => [one.pk, one]));
+  return {
+    features: [],
+    limits: {
+      inputs: MAX_COUNT,
+      outputs: MAX_COUNT,
+      messages: MAX_COUNT,
+      messageBytes: MESSAGE_BYTES,
+      blockBytes: MAX_BLOCK_BYTES,
+      blockTxs: MAX_BLOCK_TXS,
+    },
+    tipAfter: (act) => messageId(must(opsOf(act)[0], "a message")),
+    at: ({ client }) => ({
+      prices: async () => () => 0,
+      build: async (acts) => build(acts, owners),
+      async submit({ body }, signal) {
+        const answer = await client.submit(body as SignedTx, { signal, timeoutMs: SUBMIT_MS });
+        if (answer.accepted) return { type: "accepted" };
+        const { status, reason: text } = answer;
+        // Like the nodes that it imitates, the embedded node refuses with status 500.
+        return { type: NO_ROOM.test(text) || status === 408 || status === 429 ? "busy" : "refused", status, text };
+      },
+    }),
+  };
+}
+
+function opsOf(act: Act): Op[] {
+  if (act.type !== "message") return [];
+  const { channel, parent, inscription, signer } = act;
+  return [{ type: "inscribe", channel, parent, inscription, signer: signer.key }];
+}
+
+function build(acts: readonly Act[], owners: ReadonlyMap<string, Wallet>): BuiltTx {
+  const { inputs, outputs } = must(
+    acts.find((act) => act.type === "transfer"),
+    "the transfer of a transaction",
+  );
+  const ledger = {
+    inputs: inputs.map(({ id }) => id),
+    outputs: outputs.map(({ value, pk }) => ({ value: BigInt(value), pk })),
+  };
+  const author = acts.find((act) => act.type === "message")?.signer ?? channelSigner();
+  const owner = owners.get(inputs[0]?.pk ?? "")?.signer ?? author;
+  const body = signTx(acts.flatMap(opsOf), author, ledger, owner);
+  let hash: string | undefined;
+  return {
+    id: txHash(body.tx),
+    body,
+    noteOf(_act, index) {
+      const { value, pk } = must(outputs[index], `output ${index}`);
+      return { id: noteId((hash ??= ledgerHash(ledger)), index, BigInt(value), pk), value, pk };
+    },
+  };
+}

@@ -1,0 +1,127 @@
+/** The themes of varied and wrong traffic. All but the odd requests add their kinds to one workload. */
+import * as v from "valibot";
+import type { Random } from "../../core/random.ts";
+import type { ChainFeature } from "../../model/operations.ts";
+import { isWorkloadThat } from "../../model/traits.ts";
+import type { JsonObject, WrittenDocument } from "../../plan/written.ts";
+import { REQUEST_WALLET, routeName } from "../../traffic/odd-requests/options.ts";
+import {
+  carried,
+  OPERATION_NEEDS,
+  OPERATION_WALLETS,
+  type OperationKind,
+  OperationsOptionsSchema,
+} from "../../traffic/operations/options.ts";
+import { withOwnWallets } from "../../traffic/own-wallets.ts";
+import { type Subject, type Theme, type ThemeDraw, withDrive, withWorkload } from "./theme.ts";
+
+/** In this many blocks, each of a theme's kinds has some turns. */
+const DRIVE_BLOCKS = 40;
+/** Megabytes keep a debug build busy for many slots, and take most of the CPU time of a simulated trial. */
+const MAX_BYTES = 200_000;
+
+const featuresOf = ({ nodeKind, resolved }: Subject) => nodeKind.chain?.operations?.(resolved.plan).features;
+
+const lacking =
+  (feature?: ChainFeature, what = "") =>
+  (subject: Subject) => {
+    const features = featuresOf(subject);
+    if (!features) return "clients can't write the transactions of these nodes";
+    return feature && !features.includes(feature) ? `these nodes have no ${what}` : null;
+  };
+
+function withKinds(document: WrittenDocument, draw: ThemeDraw, added: readonly OperationKind[], more: JsonObject = {}) {
+  const earlier = document.workloads.find(isWorkloadThat("sendsOperations"))?.options;
+  const possible = carried(OPERATION_NEEDS, featuresOf(draw) ?? []);
+  const all = [...(v.parse(OperationsOptionsSchema, earlier ?? {}).kinds ?? []), ...added];
+  const kinds = possible.filter((kind) => all.includes(kind));
+  const funded = { ...document, wallets: withOwnWallets(document.wallets, OPERATION_WALLETS) };
+  const longer = withDrive(funded, DRIVE_BLOCKS * draw.resolved.forecast.blockIntervalMs);
+  return withWorkload(longer, "operations", { kinds, ...more });
+}
+
+/** Half of the trials have all kinds. The others leave some out, so that each of the rest comes more often. */
+function someOf(random: Random, kinds: readonly OperationKind[]): readonly OperationKind[] {
+  return random.int(0, 1) === 0 ? kinds : random.shuffle(kinds).slice(0, random.int(2, kinds.length));
+}
+
+export const payments: Theme = {
+  name: "payments",
+  about: "splits, joins, chains of payments, rivals for one note, and transactions that are sent twice",
+  lacks: lacking(),
+  add: (document, draw) =>
+    withKinds(document, draw, someOf(draw.random, ["payment", "split", "join", "chain", "rivals", "repeat"])),
+};
+
+export const rivalsAcrossCuts: Theme = {
+  name: "rivals-across-cuts",
+  about: "both sides of a partition spend one note",
+  lacks: lacking(),
+  faults: ["partition"],
+  add: (document, draw) => withKinds(document, draw, ["rivals", "repeat"], { rate: 0.5 }),
+};
+
+export const channels: Theme = {
+  name: "channels",
+  about: "channels get messages, other keys, deposits and withdrawals",
+  lacks: lacking("channel-notes", "configurations of channels"),
+  add: (document, draw) =>
+    withKinds(document, draw, someOf(draw.random, ["message", "configuration", "deposit", "withdrawal"])),
+};
+
+export const nodeWallets: Theme = {
+  name: "node-wallets",
+  about: "nodes fund payments from wallets with locked, deposited and fresh notes, and claim rewards",
+  lacks: lacking("node-wallet", "wallets of their own"),
+  add: (document, draw) =>
+    withKinds(document, draw, ["funded", "declaration", "chain", draw.random.pick(["deposit", "claim"] as const)]),
+};
+
+export const largeMessages: Theme = {
+  name: "large-messages",
+  about: "long messages, which nodes that join or lose their state must download",
+  lacks: lacking(),
+  faults: ["join", "wipe"],
+  add: (document, draw) => withKinds(document, draw, ["message", "large-message"], { rate: 0.5, maxBytes: MAX_BYTES }),
+};
+
+export const bursts: Theme = {
+  name: "bursts",
+  about: "more bytes or transactions at once than a block holds",
+  lacks: lacking(),
+  // Full blocks delay steady traffic beyond what its checks allow.
+  excludes: ["transfers", "messages"],
+  add: (document, draw) =>
+    withKinds(document, draw, ["payment", draw.random.pick(["byte-burst", "byte-burst", "count-burst"] as const)]),
+};
+
+export const idleTimes: Theme = {
+  name: "idle-times",
+  about: "traffic stops for half of the trial, so that short epochs stay empty",
+  lacks: lacking(),
+  excludes: ["transfers", "messages"],
+  add(document, draw) {
+    const busy = withKinds(document, draw, ["payment", "message"]);
+    const quarterMs = 1_000 * Math.ceil((busy.durationMs ?? 0) / 4_000);
+    return withWorkload(busy, "operations", { idle: [{ atMs: quarterMs, forMs: 2 * quarterMs }] });
+  },
+};
+
+export const wrongTransactions: Theme = {
+  name: "wrong-transactions",
+  about: "transactions with one flaw each, such as a wrong signature or a size beyond a limit",
+  lacks: lacking(),
+  add: (document, draw) => withKinds(document, draw, ["wrong"], { rate: 2 }),
+};
+
+export const oddRequests: Theme = {
+  name: "odd-requests",
+  about: "requests to every route, with values that are empty, repeated, or at or past a bound",
+  lacks: ({ nodeKind }) => (nodeKind.chain?.routes ? null : "the routes of these nodes aren't described"),
+  add(document, { nodeKind, isSimulated }) {
+    // `shrink` can only narrow a list that the scenario has.
+    const routes = nodeKind.chain?.routes?.().map(routeName) ?? null;
+    const funded = { ...document, wallets: withOwnWallets(document.wallets, [REQUEST_WALLET]) };
+    return withWorkload(funded, "odd-requests", { rate: isSimulated ? 2 : 10, routes });
+  },
+};

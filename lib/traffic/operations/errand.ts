@@ -1,0 +1,173 @@
+import { type Signer, signerOf } from "../../chain/keys.ts";
+import { type NotePublicKey, ZERO_ID } from "../../chain/types.ts";
+import type { Random } from "../../core/random.ts";
+import type { RunningNode } from "../../model/cluster.ts";
+import type { EventData } from "../../model/events.ts";
+import type { Output, OwnedNote } from "../../model/ledger.ts";
+import type { Act, BuiltTx, ChainOperations, OperationsClient } from "../../model/operations.ts";
+import type { RunContext } from "../../model/run-context.ts";
+import { unknownId } from "../draws.ts";
+import type { OperationsOptions } from "./options.ts";
+import { type Outbox, offer, type Posted } from "./outbox.ts";
+
+/** One of the workload's wallets. It keeps its money in one note, which each of its transactions spends and renews. */
+export interface Purse {
+  readonly key: NotePublicKey;
+  readonly outbox: Outbox;
+  /** Undefined until a node has listed it. */
+  note?: OwnedNote | undefined;
+  /** A key can have only one declaration. */
+  hasDeclared?: true;
+}
+
+/** Ends an operation that can't go on. Whatever it has sent is still judged. */
+export class Abandoned extends Error {}
+
+/** What a transaction does besides paying its fee from the purse. */
+export interface Order {
+  readonly acts?: readonly Act[];
+  readonly inputs?: readonly OwnedNote[];
+  readonly outputs?: readonly Output[];
+}
+
+/** The number of requests of a burst that are under way together. */
+const AT_ONCE = 16;
+
+type Made = Omit<EventData<"operation.made">, "n" | "tx">;
+
+/** The means of one operation: a wallet, a node, and its own random values. */
+export class Errand {
+  readonly ctx: RunContext;
+  readonly chain: ChainOperations;
+  readonly options: OperationsOptions;
+  readonly purse: Purse;
+  /** The keys of the workload's other wallets. */
+  readonly others: readonly NotePublicKey[];
+  readonly node: RunningNode;
+  readonly client: OperationsClient;
+  readonly random: Random;
+  readonly #n: number;
+  #prices: Promise<(acts: readonly Act[]) => number> | undefined;
+
+  constructor(n: number, given: Pick<Errand, "ctx" | "chain" | "options" | "purse" | "others" | "node">) {
+    this.#n = n;
+    this.ctx = given.ctx;
+    this.chain = given.chain;
+    this.options = given.options;
+    this.purse = given.purse;
+    this.others = given.others;
+    this.node = given.node;
+    this.client = given.chain.at(given.node);
+    this.random = given.ctx.random(`operation ${n}`);
+  }
+
+  /** The note with the wallet's money. */
+  get note(): OwnedNote {
+    if (this.purse.note) return this.purse.note;
+    throw new Abandoned("the wallet has no note");
+  }
+
+  /** Draws a size. Each order of magnitude is equally likely, and a third of the draws are at a bound. */
+  size(least: number, most: number): number {
+    const { random } = this;
+    if (least >= most) return most;
+    if (random.int(0, 2) === 0) return random.pick([least, most - 1, most]);
+    return Math.min(most, least - 1 + Math.floor((most - least + 2) ** random.float()));
+  }
+
+  unknownId(): string {
+    return unknownId(this.random);
+  }
+
+  newSigner(): Signer {
+    return signerOf(this.random.bytes(32));
+  }
+
+  /** Returns the first message of a new channel. */
+  opening(bytes: number, signer = this.newSigner()): Extract<Act, { type: "message" }> {
+    const pattern = this.random.bytes(32);
+    const inscription = new Uint8Array(bytes).map((_, index) => pattern[index % 32] ?? 0);
+    // A run that starts from a snapshot has the same seed, but another note.
+    const channel = this.unknownId().slice(0, 32) + this.note.id.slice(0, 32);
+    return { type: "message", channel, parent: ZERO_ID, inscription, signer };
+  }
+
+  async fee(acts: readonly Act[]): Promise<number> {
+    return (await (this.#prices ??= this.client.prices(this.ctx.signal)))(acts);
+  }
+
+  /** Adds the transfer that pays. It is the last act, and the change is its last output. */
+  async paid({ acts = [], inputs = [], outputs = [] }: Order, from = this.note, changeTo = from.pk): Promise<Act[]> {
+    const withChange = (value: number): Act[] => [
+      ...acts,
+      { type: "transfer", inputs: [from, ...inputs], outputs: [...outputs, { value, pk: changeTo }] },
+    ];
+    const change = sumOf([from, ...inputs]) - sumOf(outputs) - (await this.fee(withChange(1)));
+    if (change < 1) throw new Abandoned("the wallet has run out of money");
+    return withChange(change);
+  }
+
+  build(acts: readonly Act[]): Promise<BuiltTx> {
+    return this.client.build(acts, this.ctx.signal);
+  }
+
+  record(tx: string, made: Made): void {
+    this.ctx.events.emit("operation.made", { n: this.#n, tx, ...made });
+  }
+
+  /** Sends a valid transaction that the purse pays. @param what completes "the transaction with ..." */
+  async send(what: string, order: Order): Promise<Posted> {
+    const tx = await this.build(await this.paid(order));
+    return await this.post(what, tx, tx.noteOf(order.acts?.length ?? 0, order.outputs?.length ?? 0));
+  }
+
+  /** Offers a valid transaction, and keeps it until it is final. @param change becomes the purse's note */
+  async post(what: string, tx: BuiltTx, change?: OwnedNote): Promise<Posted> {
+    const posted = { tx, node: this.node.planned.name, takers: new Set<string>() };
+    const entry = [posted];
+    const { purse } = this;
+    const { note } = purse;
+    this.record(tx.id, { role: "valid", what });
+    // The drive may end during the request, and the node may have got it all the same.
+    purse.outbox.add(entry);
+    if (change) purse.note = change;
+    const answer = await this.offer(posted, this.node);
+    if (answer === "accepted") return posted;
+    if (answer === "refused" || answer === "unread") {
+      purse.outbox.remove(entry);
+      purse.note = note;
+    }
+    throw new Abandoned(`${posted.node} didn't accept a transaction`);
+  }
+
+  /** Offers independent transactions, several at a time. A failure ends the operation once its group is answered. */
+  async postAll(what: string, txs: readonly BuiltTx[]): Promise<void> {
+    for (let from = 0; from < txs.length; from += AT_ONCE) {
+      const results = await Promise.allSettled(txs.slice(from, from + AT_ONCE).map((tx) => this.post(what, tx)));
+      for (const result of results) if (result.status === "rejected") throw result.reason;
+    }
+  }
+
+  offer(posted: Posted, node: RunningNode): ReturnType<typeof offer> {
+    return offer(this.ctx, this.chain, posted, node);
+  }
+
+  /** Waits until the chain has all that the wallet has sent. The end of the drive limits this wait. */
+  async included(): Promise<void> {
+    const { ctx } = this;
+    while (this.purse.outbox.missing(ctx).length > 0) await ctx.clock.sleep(ctx.plan.consensus.slotMs / 2, ctx.signal);
+  }
+
+  /** Lets the next transaction follow in the same block or in a later one, with equal chances. */
+  async perhapsIncluded(): Promise<void> {
+    if (this.random.int(0, 1) === 0) await this.included();
+  }
+}
+
+export function sumOf(notes: readonly Output[]): number {
+  return notes.reduce((sum, { value }) => sum + value, 0);
+}
+
+export function times<T>(count: number, make: (index: number) => T): T[] {
+  return Array.from({ length: count }, (_, index) => make(index));
+}

@@ -1,0 +1,97 @@
+import * as v from "valibot";
+import type { ChainFeature } from "../../model/operations.ts";
+import { notNegative, positive, wholeFromOne } from "../../plan/bounds.ts";
+
+/** The kinds of operation, each with what a chain needs for it. */
+export const OPERATION_NEEDS = {
+  payment: null,
+  split: null,
+  join: null,
+  chain: null,
+  rivals: null,
+  repeat: null,
+  message: null,
+  "large-message": null,
+  configuration: "channel-notes",
+  deposit: "channel-notes",
+  withdrawal: "channel-notes",
+  declaration: "declarations",
+  funded: "node-wallet",
+  claim: "node-wallet",
+  wrong: null,
+  "byte-burst": null,
+  "count-burst": null,
+} as const satisfies Record<string, ChainFeature | null>;
+export type OperationKind = keyof typeof OPERATION_NEEDS;
+export const OPERATION_KINDS = Object.keys(OPERATION_NEEDS) as OperationKind[];
+
+/** These fill whole blocks, which delays all other traffic. So a scenario must ask for them. */
+export const BURSTS: readonly OperationKind[] = ["byte-burst", "count-burst"];
+
+/** The ways in which a transaction can be wrong, each with what a chain needs for it. */
+export const FLAW_NEEDS = {
+  "wrong-owner": null,
+  overspend: null,
+  "input-twice": null,
+  "spent-input": null,
+  "unknown-input": null,
+  "no-inputs": null,
+  "zero-output": null,
+  "forged-message": null,
+  "foreign-author": null,
+  "unknown-parent": null,
+  "no-fee": "fees",
+  "too-many-outputs": "excess",
+  "too-many-messages": "excess",
+  "message-too-long": "excess",
+  "larger-than-block": "excess",
+  "zero-threshold": "channel-notes",
+  "no-keys": "channel-notes",
+  "too-few-signatures": "channel-notes",
+  "foreign-signature": "channel-notes",
+  "index-twice": "channel-notes",
+  "index-beyond-keys": "channel-notes",
+  "unknown-channel": "channel-notes",
+  "spend-deposit": "channel-notes",
+} as const satisfies Record<string, ChainFeature | null>;
+export type Flaw = keyof typeof FLAW_NEEDS;
+export const FLAWS = Object.keys(FLAW_NEEDS) as Flaw[];
+
+const someOf = <T extends string>(all: readonly T[]) =>
+  v.optional(v.nullable(v.pipe(v.array(v.picklist(all)), v.minLength(1))), null);
+
+/** Options of the workload that sends all kinds of transaction, in all sizes. */
+export const OperationsOptionsSchema = v.strictObject({
+  /** Operations per block. One operation can have several transactions. */
+  rate: v.optional(positive, 1),
+  /** The kinds to send. null means all that the chain has, except bursts. */
+  kinds: someOf(OPERATION_KINDS),
+  /** The flaws of the kind `wrong`. null means all that the chain can have. */
+  flaws: someOf(FLAWS),
+  /** The size of the longest valid message in bytes. null means the node's limit. */
+  maxBytes: v.optional(v.nullable(wholeFromOne), null),
+  /** Times in which no operation begins, counted from the start of the drive. */
+  idle: v.optional(v.array(v.strictObject({ atMs: notNegative, forMs: positive })), []),
+});
+export type OperationsOptions = v.InferOutput<typeof OperationsOptionsSchema>;
+
+/** Returns the names that a chain with these features can carry. */
+export function carried<Name extends string>(
+  needs: Readonly<Record<Name, ChainFeature | null>>,
+  features: readonly ChainFeature[],
+): Name[] {
+  return (Object.keys(needs) as Name[]).filter((name) => {
+    const need: ChainFeature | null = needs[name];
+    return need === null || features.includes(need);
+  });
+}
+
+export function kindsOf({ kinds }: OperationsOptions, features: readonly ChainFeature[]): readonly OperationKind[] {
+  return kinds ?? carried(OPERATION_NEEDS, features).filter((kind) => !BURSTS.includes(kind));
+}
+
+/** The workload's own wallets. Each carries one operation at a time, and can pay for some bursts. */
+export const OPERATION_WALLETS = Array.from({ length: 8 }, (_, index) => ({
+  name: `operations-${index}`,
+  notes: [100_000_000],
+}));

@@ -1,0 +1,156 @@
+import { CodedError, must } from "../../core/errors.ts";
+import { pause } from "../../core/wait.ts";
+import type { RunningNode } from "../../model/cluster.ts";
+import type { RunContext } from "../../model/run-context.ts";
+import type { Workload } from "../../model/workload.ts";
+import { blockIntervalMs } from "../../plan/forecast.ts";
+import { deckOf } from "../draws.ts";
+import { allIncluded, untilOver, WorkloadStage } from "../stage.ts";
+import { byteBurst, configuration, deposit, largeMessage, message, withdrawal } from "./channels.ts";
+import { Abandoned, Errand, type Purse } from "./errand.ts";
+import {
+  BURSTS,
+  carried,
+  FLAW_NEEDS,
+  kindsOf,
+  OPERATION_WALLETS,
+  type OperationKind,
+  type OperationsOptions,
+} from "./options.ts";
+import { Outbox } from "./outbox.ts";
+import { chain, claim, countBurst, declaration, funded, join, payment, repeat, rivals, split } from "./payments.ts";
+import { wrong } from "./wrong.ts";
+
+const SCRIPTS: Readonly<Record<Exclude<OperationKind, "wrong">, (errand: Errand) => Promise<void>>> = {
+  payment,
+  split,
+  join,
+  chain,
+  rivals,
+  repeat,
+  message,
+  "large-message": largeMessage,
+  configuration,
+  deposit,
+  withdrawal,
+  declaration,
+  funded,
+  claim,
+  "byte-burst": byteBurst,
+  "count-burst": countBurst,
+};
+
+/** There are many flaws, so `wrong` has this many turns for each turn of another kind. */
+const WRONG_TURNS = 4;
+/** A burst begins at most once in this many blocks, so that the chain can catch up. */
+const BURST_BLOCKS = 20;
+
+/** Begins operations at a steady rate, each with a free wallet at a node that is drawn. */
+export class OperationsWorkload implements Workload {
+  readonly name: string;
+  readonly #options: OperationsOptions;
+  #purses: readonly Purse[] = [];
+
+  constructor(name: string, options: OperationsOptions) {
+    this.name = name;
+    this.#options = options;
+  }
+
+  async start(ctx: RunContext): Promise<void> {
+    const { clock, events, nodeKind, plan, signal } = ctx;
+    const options = this.#options;
+    const operations = must(nodeKind.chain?.operations?.(plan), "the operations of the chain");
+    const named = must(nodeKind.chain?.namedWallets?.(plan), "the named wallets");
+    const purses: Purse[] = OPERATION_WALLETS.map(({ name }) => ({
+      key: named.keyOf(name),
+      outbox: new Outbox(operations),
+    }));
+    this.#purses = purses;
+    const random = ctx.random("turns");
+    const turns = kindsOf(options, operations.features).flatMap((kind) =>
+      Array<OperationKind>(kind === "wrong" ? WRONG_TURNS : 1).fill(kind),
+    );
+    const nextKind = deckOf(turns, ctx.random("kinds"));
+    const nextFlaw = deckOf(options.flaws ?? carried(FLAW_NEEDS, operations.features), ctx.random("flaws"));
+    const intervalMs = blockIntervalMs(plan, nodeKind);
+    const busy = new Set<Purse>();
+
+    const perform = async (n: number, kind: OperationKind, purse: Purse, node: RunningNode) => {
+      const others = purses.filter((other) => other !== purse).map(({ key }) => key);
+      const errand = new Errand(n, { ctx, chain: operations, options, purse, others, node });
+      try {
+        purse.note ??= (await named.at(node.client).notes(purse.key, signal)).toSorted((a, b) => b.value - a.value)[0];
+        await (kind === "wrong" ? wrong(errand, nextFlaw()) : SCRIPTS[kind](errand));
+      } catch (thrown) {
+        // Faults take nodes away in the middle of an operation, and other expectations judge a node that fails.
+        if (signal.aborted || !(thrown instanceof Abandoned || thrown instanceof CodedError)) throw thrown;
+        events.emit("operation.abandoned", { n, why: thrown.message });
+      } finally {
+        busy.delete(purse);
+      }
+    };
+
+    await this.#repairing(ctx, async ({ tasks }) => {
+      const from = clock.now();
+      let burstFrom = from;
+      for (let n = 0, at = from; at < ctx.driveEnds; at = from + (++n * intervalMs) / options.rate) {
+        await clock.sleep(Math.max(0, at - clock.now()), signal);
+        if (options.idle.some(({ atMs, forMs }) => at - from >= atMs && at - from < atMs + forMs)) continue;
+        const free = purses.filter((purse) => !busy.has(purse) && purse.outbox.missing(ctx).length === 0);
+        const nodes = answering(ctx);
+        // A kind keeps its turn until it can begin.
+        if (free.length === 0 || nodes.length === 0) {
+          events.emit("operation.missed", { n, why: free.length === 0 ? "no wallet is free" : "no node answers" });
+          continue;
+        }
+        const kind = nextKind();
+        if (BURSTS.includes(kind) && at < burstFrom) continue;
+        if (BURSTS.includes(kind)) burstFrom = at + BURST_BLOCKS * intervalMs;
+        const purse = random.pick(free);
+        busy.add(purse);
+        events.emit("operation.started", { n, kind });
+        tasks.add(perform(n, kind, purse, random.pick(nodes)));
+      }
+      await untilOver(ctx);
+    });
+  }
+
+  resend(ctx: RunContext): Promise<void> {
+    return this.#repairing(ctx, () => untilOver(ctx));
+  }
+
+  settle(ctx: RunContext): Promise<void> {
+    const pending = () => {
+      const missing = this.#purses.flatMap(({ outbox }) => outbox.missing(ctx)).flat();
+      return missing[0] ? `${missing.length} are missing, the first is ${missing[0].tx.id}` : null;
+    };
+    return this.#repairing(ctx, () => allIncluded(ctx, "transaction", pending));
+  }
+
+  /** Runs `main`. Meanwhile, each wallet sends again what gets lost. */
+  async #repairing(ctx: RunContext, main: (stage: WorkloadStage) => Promise<void>): Promise<void> {
+    const done = new AbortController();
+    // A copy would read `ctx.$`, which opens a shell.
+    const inner: RunContext = Object.create(ctx, { signal: { value: AbortSignal.any([ctx.signal, done.signal]) } });
+    const stage = new WorkloadStage(this.name, inner);
+    const repair = async ({ outbox }: Purse) => {
+      while (!inner.signal.aborted) {
+        await outbox.repair(inner);
+        await pause(ctx.clock, ctx.plan.consensus.slotMs, inner.signal);
+      }
+    };
+    for (const purse of this.#purses) stage.tasks.add(repair(purse));
+    const work = main(stage).finally(() => done.abort());
+    await stage.tasks.within(work);
+    if (!ctx.signal.aborted) await work;
+  }
+}
+
+function answering({ cluster, feed }: RunContext): readonly RunningNode[] {
+  const views = feed.views();
+  return cluster
+    .running()
+    .filter(({ planned, start }) =>
+      views.some((view) => view.node === planned.name && view.start === start && view.silence === undefined),
+    );
+}

@@ -1,0 +1,128 @@
+/** Transactions that no block may have. Each has one flaw, and is right in all else. */
+
+import { must } from "../../core/errors.ts";
+import type { Act, ChannelSignature } from "../../model/operations.ts";
+import { type Channel, depositInto, openChannel, signaturesOf, thread } from "./channels.ts";
+import { type Errand, times } from "./errand.ts";
+import type { Flaw } from "./options.ts";
+import { gift } from "./payments.ts";
+
+type Forge = (errand: Errand) => Promise<readonly Act[]>;
+
+/** The change goes to a stranger. Proofs are no part of an id, so it might otherwise equal that of a valid one. */
+const paying = (errand: Errand, order: Parameters<Errand["paid"]>[0], from = errand.note) =>
+  errand.paid(order, from, errand.unknownId());
+
+const configuring =
+  (keys: number, threshold: number): Forge =>
+  (errand) => {
+    const { channel } = errand.opening(0);
+    const all = times(keys, () => errand.newSigner().key);
+    return paying(errand, { acts: [{ type: "configure", channel, keys: all, threshold, signatures: [] }] });
+  };
+
+/** Returns one of the operations that a channel's keys sign, with spoilt signatures. */
+const missigned =
+  (spoil: (right: ChannelSignature[], errand: Errand, channel: Channel) => ChannelSignature[]): Forge =>
+  async (errand) => {
+    const opened = await openChannel(errand);
+    const signed = { channel: opened.channel, signatures: spoil(signaturesOf(errand, opened), errand, opened) };
+    // Half are configurations, because each of the other two needs a deposit first.
+    const type = errand.random.pick(["configure", "configure", "withdraw", "move"] as const);
+    const inputs = type === "configure" ? [] : await depositInto(errand, opened, 1);
+    const keys = [errand.newSigner().key];
+    const act: Act =
+      type === "configure" ? { type, keys, threshold: 1, ...signed } : { type, inputs, outputs: inputs, ...signed };
+    return await paying(errand, { acts: [act] });
+  };
+
+const lastOf = (signatures: readonly ChannelSignature[]) => must(signatures.at(-1), "a signature");
+
+const FORGES: Readonly<Record<Flaw, Forge>> = {
+  "wrong-owner": (errand) => paying(errand, {}, { ...errand.note, pk: errand.random.pick(errand.others) }),
+  async overspend(errand) {
+    const { note } = errand;
+    const value = errand.random.pick([note.value + 1, 2 * note.value, Number.MAX_SAFE_INTEGER]);
+    return [{ type: "transfer", inputs: [note], outputs: [{ value, pk: errand.unknownId() }] }];
+  },
+  "input-twice": (errand) => paying(errand, { inputs: [errand.note] }),
+  // With an input that only its spender makes, it is wrong on every branch.
+  async "spent-input"(errand) {
+    const spent = errand.note;
+    await errand.send("a payment", { outputs: [gift(errand)] });
+    await errand.perhapsIncluded();
+    return await paying(errand, { inputs: [spent] });
+  },
+  "unknown-input": (errand) => paying(errand, {}, { ...errand.note, id: errand.unknownId() }),
+  "no-inputs": async (errand) => [{ type: "transfer", inputs: [], outputs: [{ value: 1, pk: errand.unknownId() }] }],
+  "zero-output": (errand) => paying(errand, { outputs: [{ value: 0, pk: errand.purse.key }] }),
+  "forged-message"(errand) {
+    const [claimed, forger] = [errand.newSigner(), errand.newSigner()];
+    return paying(errand, { acts: [errand.opening(8, { key: claimed.key, sign: (bytes) => forger.sign(bytes) })] });
+  },
+  async "foreign-author"(errand) {
+    const first = errand.opening(8);
+    await errand.send("the first message of a channel", { acts: [first] });
+    const next = { ...first, parent: errand.chain.tipAfter(first), signer: errand.newSigner() };
+    return await paying(errand, { acts: [next] });
+  },
+  "unknown-parent": (errand) => paying(errand, { acts: [{ ...errand.opening(8), parent: errand.unknownId() }] }),
+  async "no-fee"({ note, random, others }) {
+    return [{ type: "transfer", inputs: [note], outputs: [{ value: note.value, pk: random.pick(others) }] }];
+  },
+  "too-many-outputs": (errand) =>
+    paying(errand, { outputs: times(errand.chain.limits.outputs, () => ({ value: 1, pk: errand.purse.key })) }),
+  "too-many-messages": (errand) => paying(errand, { acts: thread(errand, errand.chain.limits.messages + 1, 1) }),
+  "message-too-long": (errand) => paying(errand, { acts: [errand.opening(errand.chain.limits.messageBytes + 1)] }),
+  "larger-than-block": (errand) => paying(errand, { acts: thread(errand, 2, errand.chain.limits.blockBytes / 2) }),
+  "zero-threshold": configuring(1, 0),
+  "no-keys": configuring(0, 1),
+  "too-few-signatures": missigned((right) => right.slice(1)),
+  "foreign-signature": missigned((right, errand) => [
+    ...right.slice(0, -1),
+    { ...lastOf(right), signer: errand.newSigner() },
+  ]),
+  "index-twice": missigned((right) => [...right.slice(right.length > 1 ? 1 : 0), lastOf(right)]),
+  "index-beyond-keys": missigned((right, { random }, { signers }) => [
+    ...right.slice(0, -1),
+    { ...lastOf(right), index: random.pick([signers.length, 65_535]) },
+  ]),
+  async "unknown-channel"(errand) {
+    const { key: pk } = errand.purse;
+    const { tx } = await errand.send("2 outputs", { outputs: [{ value: 1, pk }] });
+    return await paying(errand, {
+      acts: [{ type: "deposit", channel: errand.unknownId(), inputs: [tx.noteOf(0, 0)] }],
+    });
+  },
+  async "spend-deposit"(errand) {
+    const inputs = await depositInto(errand, await openChannel(errand, false), 1);
+    return await paying(errand, { inputs });
+  },
+};
+
+/** A node needs no ledger to see these flaws. It may accept the others, which only a block's maker must notice. */
+const ALWAYS_REFUSED: ReadonlySet<Flaw> = new Set<Flaw>([
+  "no-inputs",
+  "zero-output",
+  "forged-message",
+  "too-many-outputs",
+  "too-many-messages",
+  "message-too-long",
+  "larger-than-block",
+  "zero-threshold",
+  "no-keys",
+  "index-twice",
+]);
+
+/** Sends a wrong transaction. The wallet then rests for some blocks, so that the flaw is all that keeps it out. */
+export async function wrong(errand: Errand, flaw: Flaw): Promise<void> {
+  const { ctx, node } = errand;
+  const tx = await errand.build(await FORGES[flaw](errand));
+  await errand.included();
+  const mustRefuse = ALWAYS_REFUSED.has(flaw) && { mustRefuse: true as const };
+  errand.record(tx.id, { role: "wrong", what: `the flaw ${flaw}`, flaw, ...mustRefuse });
+  const answer = await errand.offer({ tx, node: node.planned.name, takers: new Set() }, node);
+  const until = ctx.feed.head().height + (answer === "accepted" ? 3 : 0);
+  // The end of the drive limits this wait.
+  while (ctx.feed.head().height < until) await ctx.clock.sleep(ctx.plan.consensus.slotMs / 2, ctx.signal);
+}

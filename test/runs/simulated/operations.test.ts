@@ -1,0 +1,120 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { must } from "../../../lib/core/errors.ts";
+import { oddRequests } from "../../../lib/expectations/odd-requests.ts";
+import { minority, scenario } from "../../../lib/index.ts";
+import type { RunEvent } from "../../../lib/model/events.ts";
+import type { Json } from "../../../lib/model/plan.ts";
+import { LOGOS_KNOWN_FAULTS } from "../../../lib/nodes/logos/known-faults.ts";
+import { type SimulatedRun, simulate } from "../../support/simulate.ts";
+
+function judged({ report }: SimulatedRun, kind: string) {
+  return must(
+    report.expectations.find((one) => one.kind === kind),
+    kind,
+  );
+}
+
+const kindsOf = (run: SimulatedRun) => judged(run, "operations").violations?.map(({ kind }) => kind);
+
+/** Two nodes that both misbehave in this way. */
+const broken = (misbehave: Json) =>
+  scenario("broken").topologyWith((t) =>
+    t.validators(2).nodeConfigPatch(0, { misbehave }).nodeConfigPatch(1, { misbehave }),
+  );
+
+test("healthy nodes pass every kind and flaw through a partition, and nothing begins while it is idle", async () => {
+  const plan = scenario("operations")
+    .topologyWith((t) => t.networkFull().validators(3))
+    .operationsWith((ops) => ops.rate(2).maxBytes(5_000).idle({ at: "50s", for: "10s" }))
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.partition({ at: "20s", for: "8s", targets: minority() }))
+    .expectConservation()
+    .withRunDuration("70s")
+    .build();
+  const run = await simulate(plan, { seed: "operations" });
+  assert.equal(run.report.verdict, "passed", run.report.why);
+  assert.equal(judged(run, "operations").figures["kinds"], 9);
+  const flaws = run.events.flatMap((event) => (event.type === "operation.made" && event.flaw) || []);
+  assert.equal(new Set(flaws).size, 10);
+  const opened = must(
+    run.events.find(({ type }) => type === "window.opened"),
+    "the window",
+  ).t;
+  const idle = run.events.filter(
+    ({ type, t }) => type === "operation.started" && t > opened + 50_100 && t < opened + 59_900,
+  );
+  assert.deepEqual(idle, []);
+});
+
+test("a burst fills a block, and the rest follows", async () => {
+  const plan = scenario("burst")
+    .topologyWith((t) => t.validators(1))
+    .operationsWith((ops) => ops.kinds(["count-burst"]))
+    .withRunDuration("20s")
+    .build();
+  const run = await simulate(plan, { seed: "burst" });
+  assert.equal(judged(run, "operations").outcome, "passed");
+  assert.ok(run.events.some((event) => event.type === "block.seen" && event.txs.length === 1_024));
+});
+
+test("nodes that include both rivals for a note fail", async () => {
+  const plan = broken({ kind: "accept-double-spends" }).operationsWith((ops) => ops.kinds(["rivals"]));
+  assert.deepEqual(kindsOf(await simulate(plan.withRunDuration("20s").build(), { seed: "rivals" })), [
+    "both-rivals-included",
+  ]);
+});
+
+test("nodes that drop transactions fail, after the same node got them again", async () => {
+  const plan = broken({ kind: "drop-transactions" }).operationsWith((ops) => ops.kinds(["payment"]));
+  const run = await simulate(plan.withRunDuration("40s").build(), { seed: "dropped" });
+  assert.deepEqual(kindsOf(run), ["valid-left-out"]);
+  const offers = run.events.filter((event) => event.type === "operation.offered");
+  const ofFirst = offers.filter(({ tx }) => tx === offers[0]?.tx).map(({ node }) => node);
+  assert.equal(new Set(ofFirst.slice(0, 3)).size, 1);
+  assert.equal(new Set(ofFirst).size, 2);
+});
+
+test("an exit is blamed on the request that got no answer, unless a fault had hit the node", async () => {
+  const written = scenario("exit")
+    .topologyWith((t) => t.validators(1))
+    .oddRequestsWith((requests) => requests);
+  const { plan, events } = await simulate(written.withRunDuration("5s").build(), { seed: "exit" });
+  const last = must(
+    events.findLast((event) => event.type === "request.answered"),
+    "a request",
+  );
+  const { node, t, seq } = last;
+  const fatal = { route: "POST /wallet/transactions/transfer-funds", field: "amount", oddity: "1" };
+  const judge = (request: object, ...more: readonly RunEvent[]) => {
+    const unanswered = { ...last, ...request, status: null, isUpAfter: false };
+    const end: RunEvent = { v: 1, seq, t, type: "node.ended", node, start: 1, expected: false, why: "exit code 1" };
+    const all = [...events.filter((event) => event.seq < seq), ...more, unanswered, end];
+    const evidence = {
+      plan,
+      events: all,
+      knownFaults: LOGOS_KNOWN_FAULTS,
+      occupancy: () => 1,
+      judgementOf: () => undefined,
+    };
+    return oddRequests.judge(evidence, {});
+  };
+  assert.deepEqual(
+    judge(fatal).violations?.map(({ kind, fields }) => [kind, fields["route"]]),
+    [["exit-on-request", fatal.route]],
+  );
+  const known = judge({ ...fatal, oddity: "0" });
+  assert.deepEqual([known.outcome, known.known?.map(({ id }) => id)], ["passed", ["zero-transfer"]]);
+  const fault: RunEvent = {
+    v: 1,
+    seq,
+    t: t - 50,
+    type: "fault.started",
+    fault: "f",
+    kind: "disk",
+    target: node,
+    targets: [node],
+  };
+  const excused = judge(fatal, fault);
+  assert.deepEqual([excused.outcome, excused.figures["excused"]], ["passed", 1]);
+});
