@@ -6,6 +6,7 @@ import {
 } from "@cucumber/cucumber-expressions";
 import { closest } from "fastest-levenshtein";
 import { CodedError, errorText } from "../core/errors.ts";
+import type { Problem } from "../plan/problem.ts";
 import { isPlainObject } from "../plan/read.ts";
 import { shown } from "../plan/shown.ts";
 import type { FeatureTable, PhraseDefinition, Phrases } from "./own-phrases.ts";
@@ -106,7 +107,7 @@ export class Glossary {
   }
 
   /** Returns the hint for an unknown sentence: the nearest phrase, and a definition to paste. */
-  adviceFor({ text, table, docString }: Sentence): string {
+  adviceFor({ text, table, docString }: Sentence): Pick<Problem, "hint" | "toPaste"> {
     const [generated] = new CucumberExpressionGenerator(() => this.#registry.parameterTypes).generateExpressions(text);
     const source = generated?.source ?? text;
     const plain = (phrase: string) => phrase.replace(new RegExp(`\\{(${NAMES.join("|")})\\}`, "g"), "{string}");
@@ -115,13 +116,15 @@ export class Glossary {
       name === "string" ? `text${count}: string` : `${name}${count}: number`,
     );
     const last = [...(table ? ["table: FeatureTable"] : []), ...(docString === undefined ? [] : ["text: string"])];
-    return [
-      `The nearest phrase is: ${known.get(closest(source, [...known.keys()]))}`,
-      `To define this one, add it to phrases in ${this.#home}:`,
-      `  ${JSON.stringify(source)}: async (${["{ expect }", ...values, ...last].join(", ")}) => {`,
-      '    throw new Error("write its steps here");',
-      "  },",
-    ].join("\n    ");
+    const nearest = known.get(closest(source, [...known.keys()]));
+    return {
+      hint: `The nearest phrase is: ${nearest}. To define a new one, add this to phrases in ${this.#home}:`,
+      toPaste: [
+        `${JSON.stringify(source)}: async (${["{ expect }: FeatureWorld", ...values, ...last].join(", ")}) => {`,
+        '  throw new Error("write its steps here");',
+        "},",
+      ],
+    };
   }
 }
 

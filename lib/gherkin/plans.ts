@@ -89,7 +89,7 @@ function planOf(name: string, at: string, scenario: FeatureScenario, glossary: G
     const here = `${sentence.place.file}:${sentence.place.line}`;
     if (!match) {
       const message = `no phrase matches: ${sentence.text}`;
-      problems.push({ code: "NR-FEATURE-UNKNOWN", at: here, message, hint: glossary.adviceFor(sentence) });
+      problems.push({ code: "NR-FEATURE-UNKNOWN", at: here, message, ...glossary.adviceFor(sentence) });
     } else if (other) {
       const message = `two phrases match this sentence: "${match.phrase.text}" and "${other.phrase.text}"`;
       problems.push({ code: "NR-FEATURE-PHRASE", at: here, message, hint: "Change one of them." });

@@ -12,6 +12,8 @@ export interface Problem {
   readonly at?: string;
   /** How to fix the problem. */
   readonly hint: string;
+  /** Lines of code that the hint offers. */
+  readonly toPaste?: readonly string[];
 }
 
 /** Prefixes the paths of objections with the path of the part that they are about. */
@@ -60,10 +62,11 @@ export function allRefused(refused: readonly RefusedPlan[]): RefusedPlan {
   return new RefusedPlan(what, [...problems.values()]);
 }
 
-/** Formats a problem in three lines: its place and code, the message and the hint. */
+/** Formats a problem in three lines: its place and code, the message and the hint. Code to paste follows. */
 export function problemText(problem: Problem): string {
   const place = problem.at === undefined ? problem.code : `${problem.at}  ${problem.code}`;
-  return [`  ${place}`, `    ${problem.message}`, `    ${problem.hint}`].join("\n");
+  const code = (problem.toPaste ?? []).map((line) => `      ${line}`);
+  return [`  ${place}`, `    ${problem.message}`, `    ${problem.hint}`, ...code].join("\n");
 }
 
 /** Formats a problem in one line, for the events of a run. */

@@ -59,3 +59,12 @@ test("--version and the about command mention Deno", async (t) => {
     assert.match(stdout, /linux-\w+,? Deno \d+\.\d+\.\d+$/m);
   }
 });
+
+test("Deno and Node produce the same plan for a feature file", async (t) => {
+  const cwd = scratch(t);
+  const feature = join(import.meta.dirname, "../../features/money.feature#a-guest-pays-the-baker");
+  const args = ["plan", feature, "--seed", "7", "--json"];
+  const ours = await nomosRun(t, args, { cwd, env: denoAlone(cwd), program: UNDER_DENO });
+  assert.deepEqual([ours.code, ours.stderr], [0, ""]);
+  assert.equal(ours.stdout, (await nomosRun(t, args, { cwd, program: UNDER_NODE })).stdout);
+});

@@ -78,12 +78,12 @@ test("a timed run becomes a plan with traffic and without steps", () => {
 });
 
 test("an unknown sentence is refused with its line, the nearest phrase and a definition", () => {
-  const { code, at, hint } = problemOf([...ONE_NODE, 'node "A" is at hight 5 in 9 seconds']);
+  const { code, at, hint, toPaste } = problemOf([...ONE_NODE, 'node "A" is at hight 5 in 9 seconds']);
   assert.deepEqual([code, at], ["NR-FEATURE-UNKNOWN", `${FILE}:5`]);
   assert.match(hint, /nearest phrase is: node \{node\} is at height \{int\} in \{int\} seconds/);
-  assert.match(
-    hint,
-    /"node \{string\} is at hight \{int\} in \{int\} seconds": async \(\{ expect \}, text1: string, int1: number, int2/,
+  assert.equal(
+    toPaste?.[0],
+    '"node {string} is at hight {int} in {int} seconds": async ({ expect }: FeatureWorld, text1: string, int1: number, int2: number) => {',
   );
 });
 
@@ -182,4 +182,38 @@ test("the last value of a key is read from a write-ahead log, also across its bl
   assert.equal(lastWritten(log, "key")?.toString(), "n".repeat(32_768));
   assert.equal(lastWritten(log.subarray(0, -1), "key"), undefined);
   assert.equal(lastWritten(log, "other"), undefined);
+});
+
+test("a scenario has its title, tags, lines and needs, and an example also those of its outline", () => {
+  const text = `@a
+Feature: F
+  @b(1,2)
+  Scenario Outline: Prices
+    Given I have a cluster with capacity of <n> nodes
+    And I start node "A"
+    Then gas prices on node "A" equal the genesis gas prices
+    @c
+    Examples:
+      | n |
+      | 2 |`;
+  const { title, tags, needs, spans = [] } = plansOf(text)[0]?.marks ?? {};
+  assert.deepEqual([title, tags, needs], ["Prices (2)", ["@a", "@b(1,2)", "@c"], [{ nodeKind: ["logos"] }]]);
+  assert.deepEqual(
+    spans.map(({ from, to }) => [from, to]),
+    [
+      [11, 11],
+      [3, 7],
+    ],
+  );
+});
+
+test("a scenario that no run can honour is skipped, and refused if it is named", () => {
+  const plan = planOf(["we join an external network", "a sentence that only Rust knows"]);
+  assert.deepEqual(plan.marks?.skips, [{ reason: "it needs a public network", when: {} }]);
+  assert.match(refusalOf(plan)?.message ?? "", /can't run, because it needs a public network/);
+});
+
+test("a wrong scenario has no needs, so that no run skips it instead of refusing it", () => {
+  const plan = planOf([...ONE_NODE, 'gas prices on node "A" equal the genesis gas prices', "a typo"]);
+  assert.deepEqual([plan.marks?.needs, refusalOf(plan)?.problems.length], [[], 1]);
 });
