@@ -126,3 +126,14 @@ export function blameForLoss({ slot, leader, seenBy, isShared }: BlockHistory, k
 export function faultsOf(one: Pick<Blame, "fault"> | undefined, { faults }: Pick<History, "faults">) {
   return one?.fault ? faults.filter(({ name }) => name === one.fault) : [];
 }
+
+/** Returns true if a node was making a proof for a transaction at this time. */
+export function wasProving({ proving }: NodeHistory, t: number): boolean {
+  return proving?.some(({ from, to }) => from <= t && t < to) ?? false;
+}
+
+/** Blames the prover if a node's proofs, and those that it had to make first, took most of a wait for its answer. */
+export function blameProver({ from, to }: Span, name: string, { nodes }: Known): Blame | undefined {
+  const node = nodes.find((one) => one.name === name);
+  return node && wasProving(node, from) && wasProving(node, (from + to) / 2) ? blame("prover", from) : undefined;
+}

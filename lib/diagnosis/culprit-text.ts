@@ -26,6 +26,7 @@ const CAUSES: Readonly<Record<Exclude<Cause, "fault">, (node: string) => string>
   contradicted: (node) => `because ${node} contradicted itself`,
   "missed-step": (node) => `because ${node} didn't do what the step expected`,
   machine: () => "while the machine was overloaded or stood still",
+  prover: () => "while the nodes' provers were busy",
   cluster: () => "while the runner couldn't reach the pods",
   generator: () => "because the workload sent them late",
   "full-blocks": () => "because blocks were full",

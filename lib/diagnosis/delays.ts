@@ -1,6 +1,6 @@
 import { getOrMake } from "../core/get-or-make.ts";
 import { atTime, counted, duration } from "../evidence/text.ts";
-import { blame, blameForLoss, faultsOf, instant, troubleOf, whyUnanswered } from "./blame.ts";
+import { blame, blameForLoss, blameProver, faultsOf, instant, troubleOf, whyUnanswered } from "./blame.ts";
 import {
   type Blame,
   type BlobHistory,
@@ -38,12 +38,16 @@ export function txDelays(tx: TxHistory, history: History): readonly Delay[] {
   const askingMs = asking.to - asking.from;
   const [refusal] = refusals;
   const asked = refusal?.node ?? askedOf[0] ?? "";
-  const unanswered = whyUnanswered(asking, [asked], history) ?? blame(refusal ? "refused" : "slow", sentAt, asked);
+  const unanswered =
+    whyUnanswered(asking, [asked], history) ??
+    blameProver(asking, asked, history) ??
+    blame(refusal ? "refused" : "slow", sentAt, asked);
+  const busy = unanswered.cause === "prover" ? ", because its prover was busy" : "";
   const delays = [
     delay(askingMs, unanswered, history, (fault) =>
       refusal
         ? `${asked} refused it (${refusal.reason})${fault}`
-        : `${asked} took ${duration(askingMs)} to answer${fault}`,
+        : `${asked} took ${duration(askingMs)} to answer${fault}${busy}`,
     ),
   ];
   if (!first) return longestFirst(tx, delays, history);

@@ -5,7 +5,17 @@ import { slotStart, slotsOf, type Window } from "../evidence/folds/window.ts";
 import type { RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { chance } from "../plan/shown.ts";
-import { blame, blameFault, blameForLoss, faultBehind, faultsOf, instant, stallOf, troubleOf } from "./blame.ts";
+import {
+  blame,
+  blameFault,
+  blameForLoss,
+  faultBehind,
+  faultsOf,
+  instant,
+  stallOf,
+  troubleOf,
+  wasProving,
+} from "./blame.ts";
 import type { BlockHistory, Gap, History } from "./history.ts";
 import { blockName, during, few } from "./words.ts";
 
@@ -35,6 +45,8 @@ interface Case {
   readonly missing: readonly ReadonlyMap<string, string>[];
   /** True if the missing stake made the gap much more likely. */
   readonly lacksStake: boolean;
+  /** For each slot, the nodes that were making a proof when it began. Empty unless that made the gap much more likely. */
+  readonly proving: readonly (readonly string[])[];
 }
 
 /** Finds the gaps between blocks in the judged window, and the cause of each. */
@@ -77,9 +89,13 @@ export function foldGaps({ plan, events, occupancy }: Recorded, known: Known, wi
     const slots = slotsOf(gap);
     const missing = slots.map(missingIn);
     const pEmpty = slots.reduce((p, slot) => p * emptyWith((node) => alive.counts(slot, node)), 1);
-    const likelier = missing
-      .filter(({ size }) => size > 0)
-      .reduce((times, absent) => (times * emptyWith((node) => !absent.has(node))) / (1 - whole), 1);
+    const likelier = (without: readonly (readonly string[])[]) =>
+      without
+        .filter(({ length }) => length > 0)
+        .reduce((times, absent) => (times * emptyWith((node) => !absent.includes(node))) / (1 - whole), 1);
+    const proving = slots.map((slot) =>
+      known.nodes.filter((node) => wasProving(node, slotStart(window, slot))).map(({ name }) => name),
+    );
     const found: Case = {
       gap,
       known,
@@ -89,16 +105,36 @@ export function foldGaps({ plan, events, occupancy }: Recorded, known: Known, wi
       // Compute the chance of such a gap anywhere in the run: one can begin after any block.
       inSomeRun: -Math.expm1(-pEmpty * whole * (window.toSlot - window.fromSlot + 1)),
       missing,
-      lacksStake: likelier >= DECISIVE || slots.some((slot) => idleAt(slotStart(window, slot), known)),
+      lacksStake:
+        likelier(missing.map((absent) => [...absent.keys()])) >= DECISIVE ||
+        slots.some((slot) => idleAt(slotStart(window, slot), known)),
+      proving: likelier(proving) >= DECISIVE ? proving : [],
     };
-    const { text, ...explained } = byMachine(found) ?? byLostBlock(found) ?? byMissingStake(found) ?? byLength(found);
+    const { text, ...explained } = byMachine(found) ?? byLostBlock(found) ?? byLottery(found);
     const name = gap.fromSlot === gap.toSlot ? `slot ${gap.fromSlot}` : `slots ${gap.fromSlot} to ${gap.toSlot}`;
     return { ...gap, ...explained, text: `${name} had no block: ${text}` };
   });
 }
 
-function byMachine({ trouble, starts }: Case): Explained | undefined {
+/** Explains slots in which no node made a block. */
+function byLottery(found: Case): Explained {
+  return byMissingStake(found) ?? byProver(found) ?? byLength(found);
+}
+
+/** A node checks its lottery only between two proofs, so it can miss the slots that begin during one. */
+function byProver({ proving, starts }: Case): Explained | undefined {
+  const busy = proving.filter(({ length }) => length > 0);
+  if (busy.length === 0) return undefined;
+  const text = `the prover was busy in ${busy.length} of them, on ${few([...new Set(busy.flat())].sort())}`;
+  return { cause: "prover", text, blames: starts.map((t, i) => blame(proving[i]?.length ? "prover" : "chance", t)) };
+}
+
+function byMachine(found: Case): Explained | undefined {
+  const { trouble, starts } = found;
   if (trouble === undefined) return undefined;
+  // Busy provers are what starves such a machine.
+  const prover = byProver(found);
+  if (prover) return { ...prover, text: `${prover.text}, and ${trouble}` };
   return { cause: "machine", text: trouble, blames: starts.map((t) => blame("machine", t)) };
 }
 
@@ -106,7 +142,7 @@ function byLostBlock(found: Case): Explained | undefined {
   const { gap, known, lost } = found;
   const [first] = lost;
   if (!first) return undefined;
-  const blames = (byMissingStake(found) ?? byLength(found)).blames.map((other, i) => {
+  const blames = byLottery(found).blames.map((other, i) => {
     const block = lost.find(({ slot }) => slot === gap.fromSlot + i);
     return block ? blameForLoss(block, known) : other;
   });

@@ -5,6 +5,7 @@ import { type ChainEvidence, foldChain } from "../evidence/folds/chain.ts";
 import { foldLeading, PROVEN, whyUnknown } from "../evidence/folds/droughts.ts";
 import { foldFinality } from "../evidence/folds/finality.ts";
 import { foldLeaders } from "../evidence/folds/leaders.ts";
+import { foldProving } from "../evidence/folds/proving.ts";
 import { stakeOf } from "../evidence/folds/stake-alive.ts";
 import type { Start } from "../evidence/folds/start.ts";
 import { failedStep } from "../evidence/folds/steps.ts";
@@ -34,7 +35,10 @@ export function foldHistory(recorded: Recorded): History {
       nodes.map(({ stake }) => stake),
       stakeOf(nodes),
     ),
-    nodes: withDroughts(foldNodes(events, nodes, chain, window), { ...recorded, events }, window),
+    nodes: withProving(
+      withDroughts(foldNodes(events, nodes, chain, window), { ...recorded, events }, window),
+      recorded,
+    ),
     blocks: blocksOf(events, chain, closedSeq),
     faults: foldFaultHistories(events, plan, closedAt),
   };
@@ -147,4 +151,12 @@ function failedStepIn(events: readonly RunEvent[]): FailedStep | null {
     nodes: failure?.nodes.length ? failure.nodes : step.nodes,
     failure: failure ? { expected: failure.expected, seen: failure.seen } : null,
   };
+}
+
+function withProving(nodes: readonly NodeHistory[], { events }: Recorded): readonly NodeHistory[] {
+  const spans = foldProving(events);
+  return nodes.map((node) => {
+    const proving = spans.get(node.name);
+    return proving ? { ...node, proving } : node;
+  });
 }

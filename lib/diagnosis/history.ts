@@ -64,6 +64,8 @@ export interface NodeHistory {
   readonly lag: (Span & { readonly height: number }) | null;
   /** The times in which it followed the chain but made no block, for longer than chance explains. */
   readonly droughts?: readonly Span[];
+  /** The times in which it made proofs for transactions. Absent if those take no time to speak of. */
+  readonly proving?: readonly Span[];
   /** Set if the node ended on a branch of its own. `t` is when the first block of that branch was made. */
   readonly fork?: { readonly t: number; readonly height: number };
 }
@@ -157,7 +159,7 @@ export interface Harm {
 export interface Gap extends Span {
   readonly fromSlot: number;
   readonly toSlot: number;
-  readonly cause: "machine" | "withheld" | "fault" | "missing stake" | "fork" | "chance" | "unknown";
+  readonly cause: "machine" | "withheld" | "fault" | "missing stake" | "prover" | "fork" | "chance" | "unknown";
   /** A sentence that names the slots and the cause. */
   readonly text: string;
   /** The cause of each slot. */
@@ -187,6 +189,7 @@ export type Cause =
   | "fault"
   | NodeCause
   | "machine"
+  | "prover"
   | "cluster"
   | "generator"
   | "full-blocks"

@@ -4,6 +4,7 @@ import {
   blame,
   blameFault,
   blameForLoss,
+  blameProver,
   faultBehind,
   faultBehindLag,
   instant,
@@ -123,7 +124,11 @@ export function keyOf({ cause, node, fault }: Blame): string {
 
 function whyRefused({ refusals, askedOf, sentAt, intended }: TxHistory, history: History): Blame {
   const [{ node, t } = { node: askedOf[0] ?? "", t: sentAt ?? intended }] = refusals;
-  return whyUnanswered(instant(t), [node], history) ?? blame("refused", t, node);
+  return (
+    whyUnanswered(instant(t), [node], history) ??
+    blameProver({ from: sentAt ?? intended, to: t }, node, history) ??
+    blame("refused", t, node)
+  );
 }
 
 function whyLost(blob: BlobHistory, history: History): Blame {

@@ -142,6 +142,8 @@ export interface NodeWallet {
     },
     options?: CallOptions,
   ): Promise<Made>;
+  /** Makes the node prove that it owns a key, as it does for each transaction. Absent if the node makes no proofs. */
+  prove?(key: NotePublicKey, options?: CallOptions): Promise<void>;
 }
 
 /**

@@ -18,6 +18,17 @@ const blobRead = {
 
 /** The events of transactions, inscriptions and blobs. `EVENT_SCHEMAS` includes them. */
 export const TRAFFIC_EVENTS = {
+  /** A real node's wallet needs `ms` for one proof. `cores` is absent if the nodes run on other machines. */
+  "proof.timed": v.object({ ms, cores: v.optional(int) }),
+  /** A workload sends only this `share` of its load, because proofs are slow. The other fields are as in a plan's `fitted`. */
+  "load.fitted": v.object({
+    workload: v.string(),
+    share: v.number(),
+    path: v.string(),
+    from: v.union([v.number(), v.string()]),
+    to: v.union([v.number(), v.string()]),
+    reason: v.string(),
+  }),
   /** A workload scheduled a transaction for the time `intended`. */
   "tx.planned": v.object({ workload: v.string(), n: int, intended: ms }),
   /**

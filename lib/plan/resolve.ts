@@ -45,6 +45,8 @@ export interface ResolvedPlan {
   readonly writtenMs: ReadonlyMap<string, number>;
   /** Maps each part of the plan to the `file:line`, flag or variable that set it. */
   readonly sources: Sources;
+  /** Set if the run may fit nothing either. */
+  readonly isStrict?: true;
 }
 
 /**
@@ -135,7 +137,7 @@ function examine(
   const warnings = [...consensus.warnings, ...choice.warnings, ...found.warnings].map((one) => sources.locate(one));
   for (const [path, warning] of written.warnings ?? []) if (!sources.overrideOf(path)) warnings.push(warning);
   const resolved = { ...found.sound, plan, digest: digestOf(plan), warnings, customs, marks, writtenMs, sources };
-  return { problems, resolved };
+  return { problems, resolved: inputs.settings.strict ? { ...resolved, isStrict: true } : resolved };
 }
 
 /** Each round removes at least one objection, so only fits that undo each other could need this many. */

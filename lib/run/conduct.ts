@@ -7,7 +7,11 @@ import { hasLoad, hasSteps } from "../model/steps.ts";
 import { hasCode } from "./coded.ts";
 import { type EarlyEnd, untilEarlyEnd, watchForCertainFailure } from "./early-end.ts";
 import { endGuardian } from "./part-from-guardian.ts";
+
 import { pauseAfterFailure } from "./pause.ts";
+
+import { fitToProofs } from "./proof-time.ts";
+
 import type { Network, Run } from "./run.ts";
 import { restartServices, startServices } from "./services/start.ts";
 import { withUnspentNotes } from "./snapshots/origin.ts";
@@ -38,6 +42,7 @@ export async function conduct(run: Run): Promise<Conducted> {
     });
   }
   const network = await boot(run);
+  await fitToProofs(run, network);
   const window = openWindow(run, network, plan.durationMs);
   const early = watchForCertainFailure(run, network);
   await drive(run, network, window, early);

@@ -6,6 +6,7 @@ import { hasCode } from "./coded.ts";
 import { conduct } from "./conduct.ts";
 import { leftovers } from "./inventory.ts";
 import { leaveToGuardian } from "./part-from-guardian.ts";
+import { fittedLoads } from "./proof-time.ts";
 import { beginRun, type Run, type RunOptions } from "./run.ts";
 import { deciding, describeError, type ReportedError, type RunReport } from "./run-report.ts";
 import { stageDeadlines } from "./stage-runner.ts";
@@ -65,6 +66,7 @@ async function execute(options: RunOptions): Promise<RunReport> {
     profile: plan.profile,
     version: nodeProgram?.version,
   };
+  const fitted = [...(plan.fitted ?? []), ...fittedLoads(run.recorder.events)];
   return await writeReport(run, {
     v: 1,
     runId: run.runId,
@@ -79,7 +81,7 @@ async function execute(options: RunOptions): Promise<RunReport> {
     deployer: plan.deployer,
     nodeKind: plan.nodeKind,
     ...(nodeProgram && { nodeProgram }),
-    ...(plan.fitted && { fitted: plan.fitted }),
+    ...(fitted.length > 0 && { fitted }),
     profile: plan.profile,
     planDigest: run.digest,
     build: run.build,

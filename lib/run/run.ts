@@ -33,7 +33,7 @@ export type Keep = "never" | "on-failure" | "always" | "on-success";
 
 /** The inputs and dependencies of a run. */
 export interface RunOptions
-  extends Pick<ResolvedPlan, "plan" | "digest" | "forecast" | "warnings" | "sources" | "marks"> {
+  extends Pick<ResolvedPlan, "plan" | "digest" | "forecast" | "warnings" | "sources" | "marks" | "isStrict"> {
   readonly runId: string;
   readonly customs: CustomPieces;
   readonly registry: Registry;

@@ -70,10 +70,12 @@ export class Senders {
   ): Promise<void> {
     const stage = new WorkloadStage(this.#workload, ctx);
     recordMempoolRules(ctx);
+    const fits = ctx.recorded?.filter((event) => event.type === "load.fitted");
+    const share = fits?.find(({ workload }) => workload === this.#workload)?.share ?? 1;
     const loop = transactionLoop(ctx, this.#workload, {
       from: ctx.clock.now(),
       until: ctx.driveEnds,
-      schedule,
+      schedule: (n) => schedule(n / share),
       // Only a block frees a sender, and where few slots have one, the next is many slots away.
       blockedPatienceMs: hasOwnPace(ctx.nodeKind) ? WAIT_BLOCKS * blockIntervalMs(ctx.plan, ctx.nodeKind) : undefined,
       begin: (start) => {

@@ -3,6 +3,7 @@ import { withFirst } from "../../model/details.ts";
 import type { EventOf, RunEvent } from "../../model/events.ts";
 import type { Judgement } from "../../model/verdict.ts";
 import { seconds } from "../text.ts";
+import { foldProverTrouble } from "./proving.ts";
 
 /** A stall of this length is always reported. Shorter ones are added up. */
 const LONG_STALL_MS = 1_000;
@@ -32,7 +33,10 @@ export function foldMachineTrouble(events: readonly RunEvent[], last?: RunEvent)
   const wholeMs = (closed?.t ?? 0) - scheduled.t;
   const load = events.find((event) => event.type === "machine.load");
   const jumps = since.filter((event) => event.type === "machine.clock");
+  const prover = foldProverTrouble(events);
   return [
+    // A slow prover also starves the nodes, so it comes first.
+    ...(prover ? [prover.text] : []),
     ...stalls(since, wholeMs),
     ...[...Map.groupBy(jumps, ({ machine }) => machine).values()].flatMap((own) => steps(own, scheduled.slotMs)),
     // The runner also needs the nodes after the window, to read their state.

@@ -3,6 +3,7 @@ import type { Finding, Judgement } from "../../model/verdict.ts";
 import { NOTICE_MS, type Span } from "../folds/away.ts";
 import { foldFinalConflict } from "../folds/final-conflict.ts";
 import { excused, foldMachineTrouble, STARVED_PERCENT } from "../folds/machine-trouble.ts";
+import { foldProverTrouble } from "../folds/proving.ts";
 
 /** After trouble, nodes work off their backlog for as long as it lasted, and then need this long to reconnect. */
 const AFTERMATH_MS = 5_000;
@@ -78,6 +79,7 @@ function troubledTimes(events: readonly RunEvent[]): readonly Span[] {
   const spans = merged([
     ...merged(slowed).map(({ from, to }) => ({ from, to: to + (to - from) + AFTERMATH_MS })),
     ...events.flatMap(lastingTrouble),
+    ...(foldProverTrouble(events)?.spans ?? []),
   ]);
   // Nodes that trouble has split below their final blocks never meet again.
   const conflict = foldFinalConflict(events);

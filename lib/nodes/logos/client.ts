@@ -1,3 +1,4 @@
+import { writeRequest } from "../../chain/http/route.ts";
 import { ZERO_ID } from "../../chain/types.ts";
 import { channelSigner } from "../../chain/wallet.ts";
 import { bytesToHex, hexToBytes } from "../../core/bytes.ts";
@@ -83,6 +84,14 @@ function walletOf(caller: Caller): NodeWallet {
       };
       const answer = await caller.tryCall(LOGOS_ROUTES.pay, request, { timeoutMs: WALLET_TIMEOUT_MS, ...options });
       return "value" in answer ? { accepted: true, tx: answer.value.hash } : refused(answer.refused);
+    },
+
+    // Only the time of the answer matters, so its form isn't checked. No transaction has this id.
+    async prove(key, options) {
+      const { method, target: path, body } = writeRequest(LOGOS_ROUTES.sign, { tx_hash: ZERO_ID, pks: [key] });
+      const request = { server: "api", method, path, body: body ?? undefined, timeoutMs: WALLET_TIMEOUT_MS } as const;
+      const answer = await caller.transport.request({ ...request, signal: options?.signal });
+      if (answer.status !== 200) throw caller.refusal(LOGOS_ROUTES.sign, answer);
     },
 
     async inscribe({ from, channel, parent: known, inscription }, options) {

@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { writeStandIn } from "../../support/planted-builds.ts";
-import { latestRun, nomosRun, readReport, scratch } from "../../support/program.ts";
+import { latestRun, nomosRun, readEvents, readReport, scratch } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 
 const SCENARIO = `import { scenario } from "nomos-run";
@@ -28,6 +28,15 @@ export default scenario("restore")
     await b.start();
     await expect(b).toReachHeight(5);
   })
+  .build();
+`;
+
+const LOAD = `import { scenario } from "nomos-run";
+export default scenario("load")
+  .topologyWith((t) => t.networkFull().validators(2).activeSlotCoeff(0.9).securityParam(12).stake(0, 1_000_000))
+  .wallets(60)
+  .transactionsWith((txs) => txs.rate(10))
+  .steps(({ nodes, expect }) => expect(nodes).toAdvance(6))
   .build();
 `;
 
@@ -56,6 +65,15 @@ describe("versions of real nodes", { concurrency: 3 }, () => {
       assert.match(stdout, /tested +logos nodes,\s+\S+\s+0\.4\.7\s+\(an\s+untried\s+version\)/);
       assert.equal(readReport(latestRun(cwd)).nodeProgram?.isUntried, true);
     }));
+
+  it("a rate is fitted to the time of a proof, and the verdict says so", async (t) => {
+    const cwd = scratch(t);
+    const { stdout } = await nomosRun(t, prepared(cwd, { STAND_IN_PROOF_MS: "400" }, LOAD), { cwd });
+    assert.match(stdout, /fitted +transactions\.rate from 10 to [\d.]+: a proof takes \d+ms, so the planned load/);
+    const [first, second] = readEvents(latestRun(cwd)).filter((event) => event.type === "tx.planned");
+    // The planned rate has a transaction every 0.1 s, and two provers carry one every 0.4 s.
+    assert.ok(first && second && second.intended - first.intended >= 400, stdout);
+  });
 
   it("an answer of an unknown form is an error that names route, field and version", async (t) => {
     const cwd = scratch(t);

@@ -7,6 +7,7 @@ import { any, list, optional, or, struct, u64 } from "../config/decode.ts";
 import { operations, output } from "../config/transaction.ts";
 import { ed25519Sign } from "../crypto/keys.ts";
 import type { Node } from "../node/node.ts";
+import { prove } from "../node/prover.ts";
 import { WalletError } from "../node/wallet.ts";
 import { failure, json, mislabelled } from "./answer.ts";
 import { type Request, readBody, readId, readQuery } from "./input.ts";
@@ -44,7 +45,7 @@ function pay(...[{ wallet }, payment, at]: [Node, Parameters<Node["wallet"]["pay
   }
 }
 
-function transfer(node: Node, request: Request) {
+async function transfer(node: Node, request: Request) {
   const body = readBody(request, TRANSFER);
   const at = ledgerAt(node, body.tip);
   const outputs = [{ value: body.amount, pk: body.recipient_public_key }];
@@ -54,11 +55,12 @@ function transfer(node: Node, request: Request) {
     const payload = "Preverification should not fail.: TransferVerificationError(Outputs(ZeroValueNote))";
     node.log.panic(payload, "services/wallet/src/lib.rs:974:14");
   }
+  await prove();
   node.submit({ hash, ops, proofs: [{ ZkSig: ZERO_PROOF }] });
   return mislabelled({ hash }, 201);
 }
 
-function fund(node: Node, request: Request) {
+async function fund(node: Node, request: Request) {
   const body = readBody(request, FUND);
   const at = ledgerAt(node, body.tip);
   const { mantle_tx, pending_transfer } = body.tx_builder;
@@ -75,6 +77,7 @@ function fund(node: Node, request: Request) {
     },
     at,
   );
+  await prove();
   return json({ tip: at.id, funded_tx: { ...forkField(), ops }, transfer_proof: { ZkSig: ZERO_PROOF } });
 }
 
@@ -98,11 +101,12 @@ export const walletRoutes: Routes = {
     if (key?.kind !== "Ed25519") throw failure(500, "KMS API error: Failed to get signature.");
     return json({ sig: ed25519Sign(key.secret, tx_hash) });
   },
-  "POST /wallet/sign/zk": ({ user }, request) => {
+  "POST /wallet/sign/zk": async ({ user }, request) => {
     const { pks } = readBody(request, struct({ tx_hash: hex(), pks: list(fieldElement) }));
     const missing = pks.find((pk) => user.kms.backend.keys[pk]?.kind !== "Zk");
     const reason = `Failed to get multiple signature: NotRegisteredKeyId("${missing}")`;
     if (missing) throw failure(500, `KMS API error: ${reason}`);
+    await prove();
     return json({ sig: ZERO_PROOF });
   },
 };

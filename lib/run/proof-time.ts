@@ -1,0 +1,117 @@
+/** Real nodes make a proof for each transaction, one at a time. So the run times a proof before it sends any load. */
+
+import { availableParallelism } from "node:os";
+import { CodedError, errorText } from "../core/errors.ts";
+import { COSTLY_PROOF_MS, MOST_PROVING } from "../evidence/folds/proving.ts";
+import { counted, duration } from "../evidence/text.ts";
+import { providersOf } from "../model/chain-definition.ts";
+import type { RunEvent } from "../model/events.ts";
+import type { Fitted, PlannedPiece } from "../model/plan.ts";
+import { isWorkloadThat } from "../model/traits.ts";
+import { knownExpectations, knownWorkloads } from "../plan/pieces.ts";
+import { figure } from "../plan/shown.ts";
+import type { Network, Run } from "./run.ts";
+
+/** The quickest of these proofs counts, because whatever else the machine does can only slow one down. */
+const TRIALS = 4;
+/** Transactions keep this share of the cores, even if the proofs of blocks need all the rest. */
+const LEAST_CORES = 0.1;
+
+const proves = (piece: PlannedPiece) => isWorkloadThat("pays")(piece) || isWorkloadThat("inscribes")(piece);
+
+/** Times a proof, and lowers the rates of the workloads to what the provers carry. Warns where a rate must stay. */
+export async function fitToProofs(run: Run, network: Network): Promise<void> {
+  const { deployer, forecast, plan, recorder, registry, sources } = run;
+  const loads = knownWorkloads(plan, registry).filter(({ piece }) => proves(piece));
+  // The nodes of a foreign network have other keys, and other machines.
+  if (deployer.attaches || (loads.length === 0 && providersOf(plan).length === 0)) return;
+  const ms = await timeProof(run, network);
+  if (ms === null) return;
+  const cores = deployer.hasPods ? undefined : availableParallelism();
+  recorder.emit("proof.timed", { ms, ...(cores && { cores }) });
+  if (ms < COSTLY_PROOF_MS) return;
+
+  const sent = loads.reduce(
+    (sum, { kind, options }) => sum + (kind.volume?.(options, plan, forecast).transactions ?? 0),
+    0,
+  );
+  const { share, of } = shareCarried({
+    proofMs: ms,
+    txsPerMs: sent / plan.durationMs,
+    blocksPerMs: 1 / forecast.blockIntervalMs,
+    nodes: plan.topology.nodes.length,
+    cores,
+  });
+  if (share >= 1) return;
+  const reason = `a proof takes ${duration(ms)}, so the planned load needs more than half of ${of}`;
+  // As in a plan, a rate stays if a flag set it, or if it is what the scenario judges.
+  const isMeant =
+    run.isStrict ||
+    knownExpectations(plan, registry).some(({ kind, options }) => kind.judgesThroughput?.(options)) ||
+    loads.some(({ piece }) => sources.overrideOf(ratePath(piece)) !== undefined);
+  if (isMeant) {
+    const text = `${reason}. Busy provers delay the nodes' own blocks; they carry ${figure(100 * share)} % of this load`;
+    return recorder.emit("warning", { text });
+  }
+  for (const { piece } of loads) {
+    const rate = Number(piece.options["rate"]);
+    const [from, to] = hasStages(piece) ? ["100 %", `${figure(100 * share)} %`] : [rate, Number(figure(rate * share))];
+    recorder.emit("load.fitted", { workload: piece.name, share, path: ratePath(piece), from, to, reason });
+  }
+}
+
+const hasStages = ({ options: { stages } }: PlannedPiece) => Array.isArray(stages) && stages.length > 0;
+const ratePath = (piece: PlannedPiece) => `workloads.${piece.name}.options.${hasStages(piece) ? "stages" : "rate"}`;
+
+/** Returns the changes that a run made to its plan's rates. */
+export function fittedLoads(events: readonly RunEvent[]): Fitted[] {
+  return events
+    .filter((event) => event.type === "load.fitted")
+    .map(({ path, from, to, reason }) => ({ path, from, to, reason }));
+}
+
+interface Demand {
+  readonly proofMs: number;
+  readonly txsPerMs: number;
+  readonly blocksPerMs: number;
+  readonly nodes: number;
+  /** Undefined if the nodes run on other machines. */
+  readonly cores: number | undefined;
+}
+
+/** Returns the share of the transactions that the provers carry, and what limits it. */
+export function shareCarried({ proofMs, txsPerMs, blocksPerMs, nodes, cores }: Demand): { share: number; of: string } {
+  const ofNodes = MOST_PROVING * nodes;
+  const ofCores =
+    cores === undefined ? ofNodes : Math.max(LEAST_CORES * cores, MOST_PROVING * cores - blocksPerMs * proofMs);
+  const exact = Math.min(ofNodes, ofCores) / (txsPerMs * proofMs);
+  const of = ofCores < ofNodes ? `this machine's ${counted(cores ?? 0, "core")}` : "each node's time";
+  if (exact >= 1) return { share: 1, of };
+  // One digit, so that most runs on one machine get the same rates.
+  const scale = 10 ** -Math.floor(Math.log10(exact));
+  return { share: Math.floor(exact * scale) / scale, of };
+}
+
+/** Returns the time of one proof in ms; null if the nodes make none, or if none succeeded. */
+async function timeProof({ clock, nodeKind, plan, recorder, signal }: Run, { cluster }: Network) {
+  const kept = nodeKind.chain?.keptWallets?.(plan);
+  const nodes = cluster.running();
+  let least: number | null = null;
+  for (let trial = 0; trial < TRIALS && (least ?? COSTLY_PROOF_MS) >= COSTLY_PROOF_MS; trial++) {
+    const node = nodes[trial % nodes.length];
+    const wallet = node?.client.wallet;
+    if (!kept || !node || !wallet?.prove) return null;
+    const start = clock.now();
+    try {
+      await wallet.prove(kept.payerOf(node.planned.name), { signal });
+    } catch (thrown) {
+      signal.throwIfAborted();
+      if (!(thrown instanceof CodedError)) throw thrown;
+      const text = `the time of a proof is unknown, so the load isn't fitted to it: ${errorText(thrown)}`;
+      if (least === null && plan.nodeFiles === undefined) recorder.emit("warning", { text });
+      return least;
+    }
+    least = Math.min(least ?? Number.POSITIVE_INFINITY, Math.round(clock.now() - start));
+  }
+  return least;
+}
