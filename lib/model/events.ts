@@ -13,7 +13,12 @@ const nodeProcess = v.object({ kind: v.picklist(["pid", "container"]), id });
 /** The process or container in which a node runs. */
 export type NodeProcess = v.InferOutput<typeof nodeProcess>;
 
-const programBuild = v.object({ name: v.string(), version: v.string(), sha256: v.optional(v.string()) });
+const programBuild = v.object({
+  name: v.string(),
+  version: v.string(),
+  sha256: v.optional(v.string()),
+  isUntried: v.optional(v.boolean()),
+});
 /** A named program, its version, and the checksum of its file or image. A simulation has no file to take one of. */
 export type ProgramBuild = v.InferOutput<typeof programBuild>;
 

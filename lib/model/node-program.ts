@@ -183,8 +183,9 @@ export interface NodeProgram {
   /**
    * Returns the access to nodes that were running before this run.
    * @param isForeign true if nomos-run didn't start them, so they may have another version
+   * @param giveUp ends the run with an error, because a node answers in a form that its kind doesn't know
    */
-  attach(isForeign: boolean): NodeAccess;
+  attach(isForeign: boolean, giveUp?: (error: CodedError) => void): NodeAccess;
 }
 
 /** The nodes of a plan whose program was found. */

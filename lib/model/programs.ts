@@ -29,6 +29,6 @@ export function programsIn(cluster: Cluster): NodePrograms {
 }
 
 /** Names a program with its version and the start of its checksum: `new 0.3.2 [1f2e3d4c]`. */
-export function buildText({ name, version, sha256 }: ProgramBuild): string {
-  return `${name} ${version}${sha256 === undefined ? "" : ` [${sha256.slice(0, 8)}]`}`;
+export function buildText({ name, version, sha256, isUntried }: ProgramBuild): string {
+  return `${name} ${version}${isUntried ? " (an untried version)" : ""}${sha256 === undefined ? "" : ` [${sha256.slice(0, 8)}]`}`;
 }

@@ -9,20 +9,21 @@ import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { notesTo } from "../notes.ts";
 import type { Output } from "../output.ts";
-import { outFolder } from "../recorded/run-places.ts";
+import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
 import { argumentError } from "../refusals.ts";
 
 /** Checks what each backend needs on this machine, and how to fix what is missing. */
 export const doctorCommand: CommandDetail = {
   options: [
     { flags: "--node-bin <file>", summary: "Instead, try what nomos-run assumes about this logos-blockchain-node" },
+    OUT_OPTION,
     JSON_OPTION,
   ],
   examples: [
     ["doctor", "check all backends; exits with 0 if nodes can run as local processes"],
     ["doctor compose", "check all backends; exits with 0 if nodes can run in containers"],
     ["doctor k8s --json", "the same for Kubernetes, with a trial pod, as JSON"],
-    ["doctor --node-bin ./logos-blockchain-node", "boot two nodes, and show where this build differs"],
+    ["doctor --node-bin ./logos-blockchain-node", "boot a few nodes, and show where this build differs"],
   ],
   async run(args, world) {
     readEnvironment(world.env); // Invalid variables are refused first.

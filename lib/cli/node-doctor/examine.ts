@@ -8,100 +8,91 @@ import { reserveAddresses } from "../../deployers/local/reserve.ts";
 import { temporaryFolder } from "../../host/files/temporary-folder.ts";
 import type { Guardian } from "../../host/guardian/client.ts";
 import { systemClock, wallNow } from "../../host/machine/system-clock.ts";
-import { type BoundNode, boundNode } from "../../model/binding.ts";
+import { timeServer } from "../../host/machine/time-server.ts";
+import { type Binding, boundNode } from "../../model/binding.ts";
+import { epochSlots } from "../../model/chain-definition.ts";
 import { plainLine } from "../../model/log-text.ts";
-import type { Transport } from "../../model/node-client.ts";
 import type { Exit, SpawnedProcess } from "../../model/spawner.ts";
-import { Caller } from "../../nodes/client/node-client.ts";
 import { createUndiciTransport } from "../../nodes/client/undici-transport.ts";
-import { type BenchNode, FOLLOWER, LEADER, NODES, PLAN } from "../../nodes/logos/assumptions/bench.ts";
-import { type Tried, tryAll } from "../../nodes/logos/assumptions/try-all.ts";
-import { createLogosClient } from "../../nodes/logos/client.ts";
-import type { ChainFiles } from "../../nodes/logos/definition.ts";
+import { type BenchProcess, FOLLOWER, LEADER, PLAN, SOLO, soloPlan } from "../../nodes/logos/assumptions/bench.ts";
+import { type Trial, tryAll } from "../../nodes/logos/assumptions/try-all.ts";
 import { START } from "../../nodes/logos/files.ts";
-import { overlaid } from "../../nodes/logos/overlaid.ts";
 import type { LogosProgram } from "../../nodes/logos/program.ts";
+import type { NetworkPlan } from "../../nodes/real/network.ts";
 import { refusalOf } from "../../nodes/real/program.ts";
 import { endGuardian, startGuardianIn } from "../../run/part-from-guardian.ts";
 
-/** A request to a node and its answer. Neither has a secret: nodes are asked by public keys. */
-export interface Exchange {
-  readonly method: string;
-  readonly path: string;
-  readonly body?: string;
-  readonly status: number;
-  readonly answer: string;
-}
-
 interface Place {
   readonly program: LogosProgram;
-  readonly chain: ChainFiles;
   readonly guardian: Guardian;
   readonly folder: string;
-  /** The last answer to each request. Waits repeat theirs many times. */
-  readonly exchanges: Map<string, Exchange>;
+  readonly signal: AbortSignal;
 }
 
-/** Boots two nodes of a program on loopback addresses, tries all assumptions on them, and removes them. */
+/** Boots three nodes of a program on loopback addresses, tries all assumptions on them, and removes them. */
 export async function examine(
   program: LogosProgram,
   runId: string,
-  signal: AbortSignal,
-  onTried: (tried: Tried, total: number) => void,
-): Promise<{ readonly assumptions: readonly Tried[]; readonly exchanges: readonly Exchange[] }> {
+  interrupt: AbortSignal,
+  onTried: (total: number) => void,
+): Promise<Trial> {
   await using cleanup = new DisposalStack();
   const work = temporaryFolder("nomos-run-doctor-");
   cleanup.defer(() => work[Symbol.dispose]());
   const folder = work.path;
-  const addresses = await reserveAddresses(SYSTEM_ADDRESSES.candidates(runId, NODES), signal);
+  const addresses = await reserveAddresses(SYSTEM_ADDRESSES.candidates(runId, [LEADER, FOLLOWER, SOLO]), interrupt);
   cleanup.defer(() => addresses.release());
   const guardian = await startGuardianIn(folder, runId);
   cleanup.defer(() => endGuardian(guardian));
-
-  const binding = { runId, chainStartMs: 1_000 * Math.ceil(wallNow() / 1_000), nodes: [...addresses.nodes] };
-  const withBlend = await program.define(PLAN, binding);
-  const blendRefusal = await refusalOf(program.ask, START, withBlend.filesOf(LEADER));
-  const { blend: _, ...plain } = must(PLAN.chain, "the chain");
-  const chain = blendRefusal === null ? withBlend : await program.define({ ...PLAN, chain: plain }, { ...binding });
-  const place = { program, chain, guardian, folder, exchanges: new Map<string, Exchange>() };
-  const nodeOf = (name: string) => benchNode(boundNode(binding, name), place);
-  const nodes = { leader: nodeOf(LEADER), follower: nodeOf(FOLLOWER) };
-  for (const { client } of Object.values(nodes)) cleanup.defer(() => client.close());
   const over = new AbortController();
-  cleanup.defer(() => over.abort("the trial is over"));
-  const time = {
-    chainStartMs: binding.chainStartMs,
-    clock: systemClock,
-    signal: AbortSignal.any([signal, over.signal]),
+  const signal = AbortSignal.any([interrupt, over.signal]);
+
+  const chainStartMs = 1_000 * Math.ceil(wallNow() / 1_000);
+  const binding = { runId, chainStartMs, nodes: addresses.nodes.filter(({ name }) => name !== SOLO) };
+  const blendRefusal = await refusalOf(program.ask, START, (await program.define(PLAN, binding)).filesOf(LEADER));
+  const { blend: _, ...plain } = must(PLAN.chain, "the chain");
+  const plan = blendRefusal === null ? PLAN : { ...PLAN, chain: plain };
+  const alone = soloPlan(program);
+  const longAgo = {
+    runId,
+    chainStartMs: chainStartMs - 2 * epochSlots(alone) * alone.consensus.slotMs,
+    nodes: addresses.nodes.filter(({ name }) => name === SOLO),
   };
-  const assumptions = await tryAll({ program, chain, blendRefusal, ...nodes, ...time }, onTried);
-  return { assumptions, exchanges: [...place.exchanges.values()] };
+  const place = { program, guardian, folder, signal };
+  const nodes = {
+    leader: benchProcess(LEADER, plan, binding, place),
+    follower: benchProcess(FOLLOWER, plan, binding, place),
+    solo: benchProcess(SOLO, alone, longAgo, place),
+  };
+  for (const { transport } of Object.values(nodes)) cleanup.defer(() => transport.close());
+  cleanup.defer(() => over.abort("the trial is over"));
+  const files = { chain: await program.define(plan, binding), binding, blendRefusal };
+  const time = { timeServer: await timeServer("127.0.0.1"), clock: systemClock, wallNow, signal };
+  return await tryAll({ program, ...files, ...nodes, ...time }, onTried);
 }
 
-function benchNode(bound: BoundNode, { program, chain, guardian, folder, exchanges }: Place): BenchNode {
-  const { name } = bound;
-  const transport = recording(createUndiciTransport(bound, systemClock), exchanges);
+function benchProcess(name: string, plan: NetworkPlan, binding: Binding, place: Place): BenchProcess {
+  const { program, guardian, folder, signal } = place;
+  const bound = boundNode(binding, name);
   const logFile = join(folder, `${name}.log`);
+  let cwd = join(folder, name);
   let process: SpawnedProcess | undefined;
   let exit: Exit | null = null;
   return {
-    client: createLogosClient(name, transport),
-    caller: new Caller(name, transport),
+    bound,
+    transport: createUndiciTransport(bound, systemClock),
 
-    async start(from) {
-      const cwd = join(folder, from ? `${name}-${from}` : name);
+    async start({ state, patch, laterByMs = 0 } = {}) {
+      const before = cwd;
+      if (state) cwd = `${before}-${state}`;
       await mkdir(cwd, { recursive: true });
-      for (const { path, content } of chain.filesOf(name)) await writeFile(join(cwd, path), content);
-      if (from) await cp(join(folder, name, "state"), join(cwd, "state"), { recursive: true });
+      const moved = laterByMs > 0 ? { ...binding, chainStartMs: binding.chainStartMs + laterByMs } : binding;
+      const files = (await program.define(plan, moved)).filesOf(name, patch);
+      for (const { path, content } of files) await writeFile(join(cwd, path), content);
+      if (state === "copy") await cp(join(before, "state"), join(cwd, "state"), { recursive: true });
       exit = null;
-      process = await guardian.spawn({
-        name,
-        command: program.path,
-        args: START,
-        cwd,
-        env: { NO_COLOR: "1" },
-        logFile,
-      });
+      const env = { NO_COLOR: "1" };
+      process = await guardian.spawn({ name, command: program.path, args: START, cwd, env, logFile });
       void process.exited.then((ended) => (exit = ended));
     },
 
@@ -110,25 +101,19 @@ function benchNode(bound: BoundNode, { program, chain, guardian, folder, exchang
       const ended = new AbortController();
       void process.exited.then(() => ended.abort("the node has ended"));
       if (graceMs > 0) await guardian.signal(process.pid, "SIGINT");
-      await pause(systemClock, graceMs, ended.signal);
+      await pause(systemClock, graceMs, AbortSignal.any([ended.signal, signal]));
       if (!ended.signal.aborted) await guardian.signal(process.pid, "SIGKILL");
       return await process.exited;
+    },
+
+    async pause(ms) {
+      const { pid } = must(process, "the node's process");
+      await guardian.signal(pid, "SIGSTOP");
+      await pause(systemClock, ms, signal);
+      await guardian.signal(pid, "SIGCONT");
     },
 
     exit: () => exit,
     log: async () => (await readFile(logFile, "utf8")).split("\n").filter(Boolean).map(plainLine),
   };
-}
-
-function recording(transport: Transport, exchanges: Map<string, Exchange>): Transport {
-  return overlaid(transport, {
-    async request(sent) {
-      const response = await transport.request(sent);
-      const { method, path } = sent;
-      const body = sent.body instanceof Uint8Array ? new TextDecoder().decode(sent.body) : sent.body;
-      const exchange = { method, path, ...(body && { body }), status: response.status, answer: response.text };
-      exchanges.set(`${method} ${path} ${body}`, exchange);
-      return response;
-    },
-  });
 }

@@ -42,7 +42,9 @@ export function createAttachedDeployer(options: AttachOptions): Deployer {
 
 function open(context: DeployContext, options: AttachOptions): Deployment {
   const { runId, plan, nodeKind, genesis, clock } = context;
-  const access = nodeKind.program.attach(options.own === null);
+  const lost = Promise.withResolvers<CodedError>();
+  // Until the chain is found, the checks of the addresses say better what is wrong.
+  const access = nodeKind.program.attach(options.own === null, (error) => chain && lost.resolve(error));
   const nodes = plan.topology.nodes.map((planned) => {
     const bound = must(
       options.nodes.find(({ name }) => name === planned.name),
@@ -58,6 +60,8 @@ function open(context: DeployContext, options: AttachOptions): Deployment {
   let watching: Promise<void> | undefined;
 
   return {
+    lost: lost.promise,
+
     prepare: async () => ({
       executableOf: neverStarted,
       bind: async (binding) => ({ ...access, binding, render: neverStarted }),

@@ -24,7 +24,7 @@ export function finalStreamOf(caller: Caller): Pick<NodeClient, "finalBlocks"> {
       if (rest.length > MOST_CHARACTERS) throw caller.malformed(route, "a line that doesn't end");
       for (const line of lines.filter((one) => one.trim() !== "")) {
         const read = v.safeParse(lineSchema, line);
-        if (!read.success) throw caller.malformed(route, read.issues[0].message);
+        if (!read.success) throw caller.malformed(route, caller.tellForm(route, line) ?? read.issues[0].message);
         yield { height: read.output.height, block: read.output.header_id };
       }
     }

@@ -8,7 +8,7 @@ import { StatusError } from "../../model/status-error.ts";
 import { finalStreamOf } from "./final-stream.ts";
 import { FOREIGN_BLOCK } from "./foreign-block.ts";
 import { outlineOf, wholeTx } from "./outline.ts";
-import { unknownForm } from "./unknown-form.ts";
+import { type AnswerForm, unknownForm } from "./unknown-form.ts";
 
 const DEFAULT_TIMEOUT_MS = 5_000;
 /** A node responds once every subnetwork has its share. With the default slot length, it gives up after 20 s. */
@@ -156,12 +156,14 @@ export class Caller {
     };
     const response = await (this.transport.requestValue?.(sent, route) ?? this.transport.request(sent));
     if ("value" in response) return response;
-    if (response.status < 200 || response.status > 299) return { refused: response };
+    if (response.status < 200 || response.status > 299) {
+      this.transport.onRefusal?.(`${method} ${route.path}`, response);
+      return { refused: response };
+    }
     try {
       return { value: readAnswer(route, response.text) };
     } catch (error) {
-      const difference = unknownForm(route, response.text);
-      if (difference) this.transport.onUnknownForm?.(`${method} ${route.path}`, difference);
+      const difference = this.tellForm(route, response.text);
       // Of a route with several forms, the schema's own error names no field.
       const problem =
         route.answer.type === "json" && route.answer.codec.schema.type === "union" && difference
@@ -169,6 +171,13 @@ export class Caller {
           : errorText(error);
       throw this.malformed(route, `${problem}; received ${quote(response.text)}`);
     }
+  }
+
+  /** Tells the transport if an answer, or a line of a stream, has an unknown form. Returns how it differs. */
+  tellForm(route: AnswerForm, text: string): string | null {
+    const difference = unknownForm(route, text);
+    if (difference) this.transport.onUnknownForm?.(`${route.method} ${route.path}`, difference);
+    return difference;
   }
 
   /** Creates the error for a response whose status isn't 2xx. */

@@ -1,5 +1,11 @@
 import * as v from "valibot";
-import type { Route } from "../../chain/http/route.ts";
+
+/** What any route says about its answers. */
+export interface AnswerForm {
+  readonly method: string;
+  readonly path: string;
+  readonly answer: { readonly type: string; readonly codec?: { readonly schema: v.GenericSchema } };
+}
 
 type Issue = v.BaseIssue<unknown>;
 interface Located {
@@ -8,17 +14,20 @@ interface Located {
 }
 
 /**
- * Describes how an answer's form differs from the known ones. Returns null if its form is known and only a value is
- * wrong, or if it has no form at all: no release explains those.
+ * Describes how the form of an answer, or of a stream's line, differs from the known ones. Returns null if its form is
+ * known, even if a value is out of range: no release explains that.
  */
-export function unknownForm<Q, A>({ answer }: Route<Q, A>, text: string): string | null {
+export function unknownForm({ answer }: AnswerForm, text: string): string | null {
+  if (!answer.codec) return null;
   const json = v.safeParse(v.pipe(v.string(), v.parseJson()), text);
-  if (answer.type !== "json" || !json.success || json.output === null) return null;
+  if (!json.success) return text === "" ? "the answer is empty" : "the answer is not JSON";
   const [first] = v.safeParse(answer.codec.schema, json.output, { abortEarly: true }).issues ?? [];
   const found = first && deepest(first, []);
-  if (found?.issue.kind !== "schema") return null;
-  const { expected, input, received } = found.issue;
+  if (!found) return null;
+  const { kind, type, expected, input, received, message } = found.issue;
   const field = found.path.length === 0 ? "the answer" : `the field ${found.path.join(".")}`;
+  if (type === "regex") return `${field} is ${received.slice(0, 80)}: ${message}`;
+  if (kind !== "schema") return null;
   return input === undefined ? `${field} is missing` : `${field} is ${received.slice(0, 80)}, not ${expected}`;
 }
 

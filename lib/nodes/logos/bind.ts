@@ -1,4 +1,4 @@
-import { CodedError, must } from "../../core/errors.ts";
+import { must } from "../../core/errors.ts";
 import { type Binding, boundNode } from "../../model/binding.ts";
 import type { ChainBooks, Funding } from "../../model/books.ts";
 import type { BindContext, BoundNodes } from "../../model/node-program.ts";
@@ -12,12 +12,12 @@ import { type Tracing, tracingOfNode } from "../real/tracing.ts";
 import { logosBooks } from "./books.ts";
 import { type Build, labelOf } from "./builds.ts";
 import { createLogosClient } from "./client.ts";
-import { machineConfig } from "./config.ts";
+import { clockConfig, machineConfig } from "./config.ts";
 import { START } from "./files.ts";
 import { withFundings } from "./fundings.ts";
 import { nodeKeys } from "./keys.ts";
-import { overlaid } from "./overlaid.ts";
 import { addressOf, blendAddressOf, dialConfig, downloadConfig, isConfined, peeringConfig } from "./peering.ts";
+import { givingUp } from "./request-forms.ts";
 import { returnConfig, timersConfig } from "./settings.ts";
 
 /** A plan, and the programs that were found for it. */
@@ -51,12 +51,6 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
   };
   /** The build with which each node was last started. */
   const running = new Map<string, Build>();
-  const unknownFormOf = (node: string) => (route: string, difference: string) => {
-    const build = labelOf(running.get(node) ?? first.build);
-    const message = `${build} answers ${route} in an unknown form: ${difference} (asked of ${node})`;
-    const hint = "This says nothing about the node. nomos-run doctor --node-bin FILE shows all that differs.";
-    context.giveUp?.(new CodedError("NR-NODE-FORM", message, { hint }));
-  };
   return {
     binding: startMs === undefined ? binding : { ...binding, chainStartMs: startMs },
     genesisId,
@@ -113,18 +107,15 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
     },
 
     connect({ name }, transport) {
-      const watched = overlaid(withFundings(name, transport, tell), { onUnknownForm: unknownFormOf(name) });
+      const speaker = () => {
+        const build = running.get(name) ?? first.build;
+        const { dialect } = build;
+        return { label: labelOf(build), explains404: !("layout" in dialect) || dialect.layout.hasUncles === true };
+      };
+      const watched = givingUp(withFundings(name, transport, tell), name, speaker, (error) => context.giveUp?.(error));
       return createLogosClient(name, watched, idOf(name));
     },
 
     books: async () => (books ??= logosBooks({ plan, dialect: first.build.dialect, chain: first.chain, onFunded })),
   };
-}
-
-/**
- * A node asks for the time every 15 s by default. That is too seldom for a fault that shifts its clock. And on a busy
- * machine, an answer that it reads late stops its clock until the next one.
- */
-function clockConfig(server: string | null, { dialect }: Build): Json | undefined {
-  return server === null ? undefined : { time: { backend: { update_interval: dialect.second } } };
 }

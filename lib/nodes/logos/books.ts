@@ -14,17 +14,18 @@ import type { ChainFiles } from "./definition.ts";
 import type { Dialect, KeyRule, NodeDialect } from "./dialect.ts";
 import { nodeKeys, underRule } from "./keys.ts";
 import { reasonOf } from "./ledger.ts";
+import { patchesGas } from "./protocol.ts";
 import { LOGOS_ROUTES } from "./routes.ts";
 import { BLOCK_EVENTS, PRICES } from "./service-client.ts";
 import { DECLARATIONS } from "./services.ts";
 import { parseYaml } from "./unknown/document.ts";
 import { walletKeys } from "./wallets.ts";
 
-const HOLDINGS = get(
+export const HOLDINGS = get(
   "/wallet/{pk}/balance",
   v.object({ tip: hex32Schema, balance: u64Schema, notes: v.optional(v.record(hex32Schema, u64Schema)) }),
 );
-const PENDING = get("/mempool/view", v.array(hex32Schema));
+export const PENDING = get("/mempool/view", v.array(hex32Schema));
 const genesisSchema = v.object({
   mantle_tx: v.object({ ops: v.array(v.object({ opcode: v.number(), payload: v.unknown() })) }),
 });
@@ -46,6 +47,7 @@ export function logosBooks({ plan, dialect, chain, onFunded }: Network): ChainBo
   const accounts = accountsOf(plan, dialect.keyRule);
   const prices: Prices = new BoundedMap(PRICED_BLOCKS);
   const isKnownBuild = chain.genesisId !== null;
+  const hasUsualGas = isKnownBuild && !patchesGas(plan);
   // The sources of releases with eras don't show how they derive the id of a declaration.
   const aliases = "layout" in dialect && !dialect.layout.hasEras ? null : new Map<string, string>();
   return {
@@ -54,10 +56,10 @@ export function logosBooks({ plan, dialect, chain, onFunded }: Network): ChainBo
     mempoolKnowsChain: false,
     hasRewards: true,
     declarationsLapse: !("layout" in dialect) || dialect.layout.hasRetention === true,
-    ...(!isKnownBuild && { limits: "fees are not judged, because this build may count gas differently" }),
+    ...(!hasUsualGas && { limits: "fees are not judged, because this build may count gas differently" }),
     onFunded,
     readerOf(node) {
-      const asked = readerOf(node, isKnownBuild ? prices : null);
+      const asked = readerOf(node, hasUsualGas ? prices : null);
       const reader = aliases ? withOwnIds(asked, new Caller(node.planned.name, node.client.transport), aliases) : asked;
       const own = accounts.filter(({ keeper }) => keeper === node.planned.name);
       return isKnownBuild ? reader : { ...reader, whyForeign: (options) => whyForeign(reader, own, minted, options) };

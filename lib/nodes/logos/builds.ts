@@ -40,7 +40,13 @@ export async function findBuilds(request: PrepareRequest, env: Variables, usual:
       const settings = { path: pathOf(place, env), image, version: nodeVersion, keepsKnown: name !== undefined };
       const program = await findProgram({ ...settings, source: await sourceFor(place) }, env);
       const executable = { path: program.path, ...(image && { image: image.name }) };
-      const named = name && { name, version: program.fullVersion, ...(await checksumOf(program.path, image, env)) };
+      const untried = program.treatedAs === undefined ? {} : { isUntried: true };
+      const named = name && {
+        name,
+        version: program.fullVersion,
+        ...untried,
+        ...(await checksumOf(program.path, image, env)),
+      };
       builds.push({ ...program, executable, ...(named && { named }) });
     } catch (thrown) {
       throw name === undefined ? thrown : inProgram(name, thrown, builds);

@@ -114,3 +114,11 @@ export function metricsConfig(form: MetricsForm, endpoint: string, node: string)
   const otlp = { endpoint, service_name: node, protocol: "Http" };
   return { metrics: form === "mapping" ? { otlp } : tagged("Otlp", otlp) };
 }
+
+/**
+ * A node asks for the time every 15 s by default. That is too seldom for a fault that shifts its clock. And on a busy
+ * machine, an answer that it reads late stops its clock until the next one.
+ */
+export function clockConfig(server: string | null, { dialect }: ProgramForms): Json | undefined {
+  return server === null ? undefined : { time: { backend: { update_interval: dialect.second } } };
+}

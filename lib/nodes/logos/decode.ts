@@ -133,7 +133,7 @@ function rewardsOf(events: readonly LedgerEvent[], tx: TxHash | null): Operation
     });
 }
 
-const blockSchema = v.object({
+export const blockSchema = v.object({
   header: v.object({ id: hex32Schema, parent_block: hex32Schema }),
   transactions: transactionsSchema,
 });

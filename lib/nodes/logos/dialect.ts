@@ -123,13 +123,15 @@ const withoutSuffix = (version: string) => version.replace(/[-+].*$/, "");
 
 /** Returns the dialects of a version; undefined if it is unknown. A candidate counts as its release, if that is known. */
 export function dialectsOf(version: string): readonly Dialect[] | undefined {
-  if (withoutSuffix(version) === FROM_SOURCE) return [UNCLES, REWARDS, ...ERAS, ...ECONOMY, ...FORKS];
+  if (withoutSuffix(version) === FROM_SOURCE) return [UNCLES];
   return RELEASES.get(version.replace(/\+.*$/, "")) ?? RELEASES.get(withoutSuffix(version));
 }
 
 /** Returns all dialects with a release that has them: first those up to this version, the nearest first, then the later. */
 export function dialectsNear(version: string): ReadonlyMap<Dialect, string> {
   const isLater = (release: string) =>
+    // A build from source is most likely new.
+    withoutSuffix(version) !== FROM_SOURCE &&
     withoutSuffix(release).localeCompare(withoutSuffix(version), "en", { numeric: true }) > 0;
   const all = [...RELEASES];
   const ordered = [...all.filter(([one]) => !isLater(one)).reverse(), ...all.filter(([one]) => isLater(one))];

@@ -8,10 +8,13 @@ import { LOGOS_FAULTS } from "./faults.ts";
 import { LOGOS_KNOWN_FAULTS } from "./known-faults.ts";
 import { plannedKeyObjections } from "./planned-keys.ts";
 import { logosTasks, prepareLogos } from "./prepare.ts";
+import { givingUp } from "./request-forms.ts";
 import { logosObjections, logosSuggestions } from "./restrictions.ts";
 import { LOGOS_SETTINGS, logosRanges, settingsObjections } from "./settings.ts";
 import { logosSource } from "./source.ts";
 import { LOGOS_USUAL_ERRORS } from "./usual-errors.ts";
+
+const ATTACHED = { label: "an attached logos-blockchain-node, whose version is unknown,", explains404: false };
 
 /**
  * Creates the node kind for `logos-blockchain-node`, the real node since 2026.
@@ -52,7 +55,13 @@ export function createLogosKind(env: Variables, path?: string): ChainKind {
         keyRules.set(request.plan, prepared.keyRule);
         return prepared;
       },
-      attach: () => ({ connect: (node, transport) => createLogosClient(node.name, transport) }),
+      attach: (_isForeign, giveUp = () => undefined) => ({
+        connect: ({ name }, transport) =>
+          createLogosClient(
+            name,
+            givingUp(transport, name, () => ATTACHED, giveUp),
+          ),
+      }),
     },
   };
 }

@@ -33,7 +33,7 @@ const costSchema: v.GenericSchema<unknown, Cost | null> = v.union([
   ),
 ]);
 
-const USAGE = get<BlockUsage>(
+export const USAGE = get<BlockUsage>(
   "/cryptarchia/blocks/{id}",
   v.pipe(
     v.object({

@@ -99,11 +99,12 @@ interface Guess extends Pick<LogosProgram, "treatedAs"> {
 function guessesFor(reported: string, { version, keepsKnown }: ProgramSettings): Guess[] {
   const own = dialectsOf(reported);
   if (version === undefined || (own && keepsKnown && reported !== FROM_SOURCE)) {
-    if (own) return own.map((dialect) => ({ definition: ownDefinition(dialect) }));
-    return [...dialectsNear(reported)].map(([dialect, treatedAs]) => ({
-      definition: ownDefinition(dialect),
-      treatedAs,
-    }));
+    // A version is only the first guess. A build that needs the files of another release is untried.
+    const others = [...dialectsNear(reported)].filter(([dialect]) => !own?.includes(dialect));
+    return [
+      ...(own ?? []).map((dialect) => ({ definition: ownDefinition(dialect) })),
+      ...others.map(([dialect, treatedAs]) => ({ definition: ownDefinition(dialect), treatedAs })),
+    ];
   }
   const named = dialectsOf(version);
   if (named)

@@ -7,7 +7,7 @@ import type { Plan } from "../../model/plan.ts";
 export const LEARNING_RATE = 0.5;
 
 const CONSENSUS_KEYS =
-  /"(?:security_param|slot_activation_coeff|epoch_config|slot_duration\w*|genesis_block|faucet_pk|execution_market|storage_market)"/;
+  /"(?:security_param|slot_activation_coeff|epoch_config|slot_duration\w*|genesis_block|faucet_pk|execution_market|storage_market|gas_profile)"/;
 const PATCHED_RATE = /"learning_rate":([\d.e-]+)/;
 
 const WORTH_READING = /blocks to replay|Error processing block: |recovery finished|epoch transition|skipped epochs/;
@@ -18,6 +18,9 @@ const ESTIMATE =
   / old_epoch=Epoch\((\d+)\) new_epoch=Epoch\((\d+)\).* old_total_stake=(\d+) new_total_stake=(\d+) slot=Slot\((\d+)\)/;
 
 const patchOf = ({ chain }: Plan) => JSON.stringify(chain?.deploymentPatch ?? {});
+
+/** Returns true if the operations of this chain don't cost the gas that wallets and judges count. */
+export const patchesGas = (plan: Plan) => patchOf(plan).includes('"gas_profile"');
 
 export const logosProtocol: ChainProtocol = {
   // A task in the background saves the tip, after the node has moved to it.

@@ -71,7 +71,7 @@ const declaredSchema = v.union([
 export const PRICES = get("/mantle/gas-prices", pricesSchema);
 export const BLOCK_EVENTS = get("/cryptarchia/blocks/{id}/events", v.array(eventSchema));
 
-const ROUTES = {
+export const SERVICE_ROUTES = {
   fund: post("/wallet/fund", v.object({ ...fundedSchema.entries, tip: hex32Schema })),
   claim: post("/leader/claim", v.object({ tx_hash: hex32Schema })),
   join: post("/blend/join", v.nullable(declaredSchema)),
@@ -105,18 +105,21 @@ export function servicesOf(caller: Caller, signal: AbortSignal): ServiceClient {
     // Releases 0.2 take the reserve in units, so it is estimated for one input and its change.
     const note = { id: ZERO_ID, value: 1, pk: from };
     const likely = await leastFee({ inputs: [note], outputs: [...outputs, note], ...(message && { message }) }, {});
-    const reply = await ask(ROUTES.fund, { ...request, priority_fee: Math.ceil((likely * reservePercent) / 100) });
+    const reply = await ask(SERVICE_ROUTES.fund, {
+      ...request,
+      priority_fee: Math.ceil((likely * reservePercent) / 100),
+    });
     if ("refusal" in reply) return reply;
 
     const { tip, funded_tx, transfer_proof } = reply.value;
     const transfer = funded_tx.ops.find((one) => one.opcode === 0)?.payload;
-    if (!transfer || !transfer_proof) throw caller.malformed(ROUTES.fund, "no transfer with a proof");
+    if (!transfer || !transfer_proof) throw caller.malformed(SERVICE_ROUTES.fund, "no transfer with a proof");
     // The answer has neither the fee nor the values of the inputs.
     const notes = (await Promise.all([from, ...alsoFrom].map((pk) => notesAt(tip, pk)))).flat();
     const inputs = transfer.inputs.map((id) => {
       const spent = notes.find((one) => one.id === id);
       if (spent) return spent;
-      throw caller.malformed(ROUTES.fund, `it spends the note ${id}, which the wallet doesn't have`);
+      throw caller.malformed(SERVICE_ROUTES.fund, `it spends the note ${id}, which the wallet doesn't have`);
     });
     const made = transfer.outputs.map(({ value, pk }) => ({ value: Number(value), pk }));
     const draft = { inputs, outputs: made, ...(message && { message }) };
@@ -131,13 +134,13 @@ export function servicesOf(caller: Caller, signal: AbortSignal): ServiceClient {
     fund,
 
     async claimReward() {
-      const reply = await ask(ROUTES.claim, {});
+      const reply = await ask(SERVICE_ROUTES.claim, {});
       return "value" in reply ? { value: reply.value.tx_hash } : reply;
     },
 
     // Each release reads one of the two names of the note, and ignores the other.
     async declare(node, note) {
-      const reply = await ask(ROUTES.join, {
+      const reply = await ask(SERVICE_ROUTES.join, {
         locator: blendAddressOf(node),
         locked_note_id: note,
         service_note_id: note,
@@ -147,12 +150,12 @@ export function servicesOf(caller: Caller, signal: AbortSignal): ServiceClient {
     },
 
     async withdraw(declaration) {
-      const reply = await ask(ROUTES.withdraw, declaration);
+      const reply = await ask(SERVICE_ROUTES.withdraw, declaration);
       return "refusal" in reply ? reply : { value: null };
     },
 
     async disperse({ body }) {
-      const reply = await ask(ROUTES.disperse, body);
+      const reply = await ask(SERVICE_ROUTES.disperse, body);
       return "value" in reply ? null : reply.refusal;
     },
 
@@ -172,9 +175,12 @@ export function servicesOf(caller: Caller, signal: AbortSignal): ServiceClient {
     },
 
     blockStream: {
-      path: ROUTES.accepted.path,
+      path: SERVICE_ROUTES.accepted.path,
       read(line) {
-        if (!v.is(acceptedSchema, line)) throw caller.malformed(ROUTES.accepted, "a line without a block");
+        if (!v.is(acceptedSchema, line)) {
+          caller.tellForm(SERVICE_ROUTES.accepted, JSON.stringify(line));
+          throw caller.malformed(SERVICE_ROUTES.accepted, "a line without a block");
+        }
         const { id, parent_block: parent, slot, proof_of_leadership: proof } = line.block.header;
         const txs = line.block.transactions.map(({ mantle_tx }) => mantle_tx.hash);
         // The entropy follows from the slot and the winning note alone, whereas a leader is free to change its key.
@@ -197,13 +203,13 @@ export function servicesOf(caller: Caller, signal: AbortSignal): ServiceClient {
     async mining() {
       // A busy miner is slow to answer.
       const options = { signal, timeoutMs: PROVING_MS };
-      const { is_mining, auto_claim } = await caller.call(ROUTES.miner, {}, options);
-      const { claimable_tickets } = await caller.call(ROUTES.mined, {}, options);
+      const { is_mining, auto_claim } = await caller.call(SERVICE_ROUTES.miner, {}, options);
+      const { claimable_tickets } = await caller.call(SERVICE_ROUTES.mined, {}, options);
       return { isMining: is_mining, rewards: claimable_tickets, claimsByItself: auto_claim.is_armed };
     },
 
     async claimMined(to) {
-      const reply = await ask(ROUTES.claimMined, { claim_address: to });
+      const reply = await ask(SERVICE_ROUTES.claimMined, { claim_address: to });
       if ("refusal" in reply) return reply;
       const { tx_hash } = reply.value;
       return tx_hash === null ? { refusal: "it has no mined reward", isEarly: true } : { value: tx_hash };

@@ -15,9 +15,9 @@ const declarationSchema = v.object({
   nonce: u64Schema,
 });
 export const DECLARATIONS = get("/mantle/sdp/declarations", v.record(hex32Schema, declarationSchema));
-const BLEND_INFO = get("/blend/info", v.nullable(v.object({ core_info: v.nullish(v.object({}), null) })));
+export const BLEND_INFO = get("/blend/info", v.nullable(v.object({ core_info: v.nullish(v.object({}), null) })));
 /** Older releases name no phase. */
-const PHASE = get("/cryptarchia/info", v.object({ phase: v.optional(v.string()) }));
+export const PHASE = get("/cryptarchia/info", v.object({ phase: v.optional(v.string()) }));
 
 /** Returns the calls of a client that concern the chain's definition: its providers and its genesis. */
 export function definitionCalls(

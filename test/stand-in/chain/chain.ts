@@ -64,14 +64,14 @@ export class Chain extends EventEmitter<Events> {
 
   /** Selects the pending transactions that fit into the next block, and those that can never be included. */
   choose(parent: Entry, slot: number, waiting: Iterable<Transaction>) {
-    const { storagePrice } = this.after(parent, slot);
+    const state = this.after(parent, slot);
     const ledger = parent.ledger.copy();
     const chosen: Transaction[] = [];
     let rest = [...waiting];
     for (let before = -1; before !== chosen.length && chosen.length < 1_024; ) {
       before = chosen.length;
       rest = rest.filter((transaction) => {
-        if (chosen.length === 1_024 || ledger.apply(transaction, slot, storagePrice)) return true;
+        if (chosen.length === 1_024 || ledger.apply(transaction, slot, state)) return true;
         chosen.push(transaction);
         return false;
       });
@@ -91,7 +91,7 @@ export class Chain extends EventEmitter<Events> {
     const state = this.after(parent, header.slot);
     const ledger = transactions.length ? parent.ledger.copy() : parent.ledger;
     for (const transaction of transactions) {
-      const reason = ledger.apply(transaction, header.slot, state.storagePrice);
+      const reason = ledger.apply(transaction, header.slot, state);
       if (reason) return reason;
     }
     for (const transaction of transactions) state.epochBytes += sizeOf(transaction);

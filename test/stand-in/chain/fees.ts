@@ -5,9 +5,10 @@ import type { Operation, Transaction } from "./types.ts";
 /** Each operation's gas and proof size in bytes. These figures reproduce the fees in the recordings. */
 const COSTS: Record<Operation["opcode"], { gas: number; proof: number }> = {
   0: { gas: isChanged("cheaper-transfer") ? 500 : 590, proof: 128 },
-  17: { gas: 56, proof: 64 },
+  17: { gas: isChanged("cheaper-inscription") ? 50 : 56, proof: 64 },
   18: { gas: 590, proof: 128 },
   32: { gas: 646, proof: 192 },
+  33: { gas: 590, proof: 128 },
 };
 
 /** Returns the minimum fee of a transaction. The price of execution gas is fixed at 1. */

@@ -44,6 +44,8 @@ export function payloadBytes({ opcode, payload }: Operation): Buffer {
       const { locators, provider_id, zk_id } = payload;
       return Buffer.concat([u8(0), locatorBytes(locators), fromHex(provider_id + zk_id + payload[noteField()])]);
     }
+    case 33:
+      return Buffer.concat([fromHex(payload.declaration_id), u64(payload.nonce), fromHex(payload[noteField()] ?? "")]);
   }
 }
 

@@ -1,8 +1,9 @@
+import { isSince, noteField } from "../command/version.ts";
 import { hash, ZERO } from "../crypto/bytes.ts";
 import { leastFeeOf } from "./fees.ts";
 import { fork } from "./fork.ts";
-import { noteIds, payloadBytes } from "./hashes.ts";
-import type { Operation, Output, Transaction } from "./types.ts";
+import { declarationId, noteIds, payloadBytes } from "./hashes.ts";
+import type { Declaration, Operation, Output, Transaction } from "./types.ts";
 
 export interface Channel {
   key: string;
@@ -10,6 +11,20 @@ export interface Channel {
   message: string;
   slot: number;
   startingSlot: number;
+}
+
+export interface Provider {
+  declared: Declaration["payload"];
+  created: number;
+  nonce: number;
+  withdraw_at: number | null;
+}
+
+/** A declaration, and its withdrawal, take effect after this many epochs. */
+export const DELAY_EPOCHS = 2;
+
+function provider({ payload }: Declaration, epoch: number): Provider {
+  return { declared: payload, created: epoch, nonce: isSince("0.4.0") ? epoch * 2 ** 32 : 0, withdraw_at: null };
 }
 
 const notesOf = new WeakMap<Operation, string[]>();
@@ -28,30 +43,51 @@ function newNotes(op: Operation & { opcode: 0 }): [string, Output][] {
 export class Ledger {
   readonly notes: Map<string, Output>;
   readonly channels: Map<string, Channel>;
+  readonly providers: Map<string, Provider>;
 
-  constructor(notes = new Map<string, Output>(), channels = new Map<string, Channel>()) {
+  constructor(notes: Map<string, Output>, channels: Map<string, Channel>, providers: Map<string, Provider>) {
+    this.providers = providers;
     this.notes = notes;
     this.channels = channels;
   }
 
   static genesis(transaction: Transaction): Ledger {
     const transfer = transaction.ops.find((op) => op.opcode === 0);
-    return new Ledger(new Map(transfer ? newNotes(transfer) : []));
+    const declared = transaction.ops.filter((op) => op.opcode === 32);
+    const providers = new Map(declared.map((op) => [declarationId(op), provider(op, 0)]));
+    return new Ledger(new Map(transfer ? newNotes(transfer) : []), new Map(), providers);
   }
 
   copy(): Ledger {
-    return new Ledger(new Map(this.notes), new Map(this.channels));
+    return new Ledger(new Map(this.notes), new Map(this.channels), new Map(this.providers));
   }
 
   /** Applies a transaction. If it is invalid, returns the reason and leaves the ledger unchanged. */
-  apply(transaction: Transaction, slot: number, storagePrice: number): string | null {
+  apply(
+    transaction: Transaction,
+    slot: number,
+    { storagePrice, epoch }: { storagePrice: number; epoch: number },
+  ): string | null {
     if ((transaction.digest ?? fork.digest) !== fork.digest) return "ForkDigestMismatch";
     const spent = new Set<string>();
     const made: [string, Output][] = [];
     const channels = new Map<string, Channel>();
+    const providers = new Map<string, Provider>();
     let balance = 0;
     for (const op of transaction.ops) {
-      if (op.opcode === 32) return "UnsupportedOperation";
+      if (op.opcode === 32) {
+        if (this.providers.has(declarationId(op))) return "DuplicateDeclaration";
+        if (!this.notes.has(op.payload[noteField()] ?? "")) return "InvalidNote";
+        providers.set(declarationId(op), provider(op, epoch));
+        continue;
+      }
+      if (op.opcode === 33) {
+        const { declaration_id: id, nonce } = op.payload;
+        const before = this.providers.get(id);
+        if (before?.withdraw_at !== null || nonce <= before.nonce) return "InvalidWithdrawal";
+        providers.set(id, { ...before, nonce, withdraw_at: epoch + DELAY_EPOCHS });
+        continue;
+      }
       if (op.opcode === 17) {
         const { channel_id: id, parent, signer } = op.payload;
         const channel = channels.get(id) ?? this.channels.get(id);
@@ -78,6 +114,7 @@ export class Ledger {
     for (const id of spent) this.notes.delete(id);
     for (const [id, note] of made) this.notes.set(id, note);
     for (const [id, channel] of channels) this.channels.set(id, channel);
+    for (const [id, one] of providers) this.providers.set(id, one);
     return null;
   }
 }

@@ -27,12 +27,17 @@ export interface Declaration {
   };
 }
 
+interface Withdrawal {
+  opcode: 33;
+  payload: { declaration_id: string; nonce: number; locked_note_id?: string; service_note_id?: string };
+}
+
 export interface Output {
   value: number;
   pk: string;
 }
 
-export type Operation = Transfer | Inscription | Deposit | Declaration;
+export type Operation = Transfer | Inscription | Deposit | Declaration | Withdrawal;
 
 export interface ZkSignature {
   pi_a: string;

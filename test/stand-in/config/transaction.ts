@@ -22,6 +22,7 @@ const PAYLOADS: Record<number, Decoder<unknown>> = {
   17: struct({ channel_id: hex(), inscription: bytes, parent: hex(), signer: hex() }),
   18: struct({ channel_id: hex(), inputs: list(fieldElement), metadata: list(u8) }),
   32: (value, place) => struct({ ...provider, [noteField()]: fieldElement })(value, place),
+  33: (value, place) => struct({ declaration_id: hex(), nonce: u64, [noteField()]: fieldElement })(value, place),
 };
 
 const operation: Decoder<Operation> = (value, place) => {

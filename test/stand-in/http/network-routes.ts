@@ -1,6 +1,6 @@
 import { declarationId } from "../chain/hashes.ts";
 import type { Declaration } from "../chain/types.ts";
-import { noteField, version } from "../command/version.ts";
+import { version } from "../command/version.ts";
 import { hex, multiaddr } from "../config/common.ts";
 import { any, string, struct, wrongType } from "../config/decode.ts";
 import { fromHex } from "../crypto/bytes.ts";
@@ -14,16 +14,6 @@ import type { Routes } from "./server.ts";
 function declarations({ chain }: Node) {
   const ops = chain.genesis.block.transactions.flatMap((transaction) => transaction.ops);
   return ops.filter((op): op is Declaration => op.opcode === 32);
-}
-
-function showDeclarations(node: Node) {
-  const shown = declarations(node).map((op) => {
-    const { service_type, provider_id, locators, zk_id } = op.payload;
-    const note = { [noteField()]: op.payload[noteField()] };
-    const times = { created: 0, active: 2, withdraw_at: null, nonce: 0 };
-    return [declarationId(op), { service_type, provider_id, ...note, locators, zk_id, ...times }] as const;
-  });
-  return json(Object.fromEntries(shown));
 }
 
 function blendInfo(node: Node) {
@@ -65,12 +55,6 @@ export const networkRoutes: Routes = {
   },
   "GET /blend/info": blendInfo,
   "GET /blend/transactions/pending": () => json([]),
-  "POST /blend/join": (_, request) => {
-    readBody(request, struct({ locator: multiaddr, [noteField()]: hex() }));
-    throw failure(500, "Failed to receive a message from the SDP service: channel closed");
-  },
-  "GET /mantle/sdp/declarations": showDeclarations,
-  "GET /mantle/sdp/snapshot": showDeclarations,
   "POST /sdp/declaration": (_, request) => {
     readBody(request, struct({ service_type: string, locators: any, provider_id: hex(), zk_id: hex() }));
     throw failure(500, "Failed to receive a message from the SDP service: channel closed");

@@ -8,6 +8,7 @@ import { chainRoutes } from "./chain-routes.ts";
 import type { Request } from "./input.ts";
 import { miningRoutes } from "./mining-routes.ts";
 import { networkRoutes } from "./network-routes.ts";
+import { providerRoutes } from "./provider-routes.ts";
 import { transactionRoutes } from "./transaction-routes.ts";
 import { walletRoutes } from "./wallet-routes.ts";
 
@@ -20,6 +21,7 @@ const ROUTES: Routes = {
   ...walletRoutes,
   ...(isSince("0.3.0") && miningRoutes),
   ...networkRoutes,
+  ...providerRoutes,
   "GET /api-docs/openapi.json": () => {
     const paths: Record<string, Record<string, unknown>> = {};
     for (const { method, path } of TABLE) (paths[path] ??= {})[method.toLowerCase()] = { responses: {} };
@@ -101,7 +103,9 @@ async function find(node: Node, incoming: IncomingMessage): Promise<Answer | nul
     body: Buffer.concat(chunks).toString(),
     type: incoming.headers["content-type"],
   });
-  return typeof answer.body === "string" ? { ...answer, body: renamedIn(route.path, answer.body) } : answer;
+  const { body } = answer;
+  if (typeof body === "string") return { ...answer, body: renamedIn(route.path, body) };
+  return { ...answer, body: (send) => body((line) => send(JSON.parse(renamedIn(route.path, JSON.stringify(line))))) };
 }
 
 function write({ status, type, headers, body }: Answer, response: ServerResponse): void {

@@ -32,6 +32,12 @@ export const transactionRoutes: Routes = {
     node.submit(added);
     return json(null);
   },
+  "POST /blend/transactions/disperse": (node, request) => {
+    const added = readBody(request, transaction);
+    checkProofs(added);
+    node.submit(added);
+    return json(added.hash);
+  },
   "GET /mempool/view": ({ mempool }) => json([...mempool.waiting.keys()]),
   "GET /mantle/metrics": ({ mempool }) =>
     json({ pending_items: mempool.waiting.size, last_item_timestamp: mempool.lastArrival }),

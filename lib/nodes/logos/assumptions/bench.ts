@@ -1,27 +1,38 @@
 /** The small network on which the assumptions about a build are tried. */
 
+import type * as v from "valibot";
+import type { HeaderId } from "../../../chain/types.ts";
 import type { Clock } from "../../../core/clock.ts";
 import { CodedError, errorText } from "../../../core/errors.ts";
 import { waitFor } from "../../../core/wait.ts";
-import type { NodeClient } from "../../../model/node-client.ts";
+import type { Binding, BoundNode } from "../../../model/binding.ts";
+import { DEFAULT_EPOCH, DEFAULT_MINING } from "../../../model/chain-definition.ts";
+import type { NodeClient, Transport } from "../../../model/node-client.ts";
+import type { Reply, ServiceClient } from "../../../model/node-services.ts";
+import type { Json } from "../../../model/plan.ts";
 import type { Exit } from "../../../model/spawner.ts";
 import type { Caller } from "../../client/node-client.ts";
+import { peerId } from "../../real/keys.ts";
 import { type NetworkPlan, sampleNetwork } from "../../real/network.ts";
+import type { blockSchema } from "../decode.ts";
 import type { ChainFiles } from "../definition.ts";
 import { NO_BLEND } from "../deployment.ts";
+import type { Dialect } from "../dialect.ts";
+import { nodeKeys } from "../keys.ts";
 import type { LogosProgram } from "../program.ts";
 
 /** The first node has nearly all stake, so the chain has no forks. */
 export const LEADER = "validator-0";
 export const FOLLOWER = "validator-1";
-export const NODES = [LEADER, FOLLOWER];
+/** This node has a chain of its own, whose first epochs passed without a block. */
+export const SOLO = "validator-2";
 
+export const EVERY_RUN = "every run";
+
+const SLOTS = { slotMs: 1_000, f: 0.9, chainStartMs: 0 };
 /** Prices change between epochs, so the first one outlasts the trial. */
 const PHASE = 100;
-const SAMPLE = sampleNetwork(
-  { [LEADER]: "validator", [FOLLOWER]: "validator" },
-  { slotMs: 1_000, f: 0.9, chainStartMs: 0 },
-).plan;
+const SAMPLE = sampleNetwork({ [LEADER]: "validator", [FOLLOWER]: "validator" }, SLOTS).plan;
 export const PLAN: NetworkPlan = {
   seed: "doctor",
   consensus: { ...SAMPLE.consensus, k: 5 },
@@ -29,32 +40,74 @@ export const PLAN: NetworkPlan = {
     ...SAMPLE.topology,
     nodes: SAMPLE.topology.nodes.map((node) => ({ ...node, stake: node.name === LEADER ? 100_000 : 1 })),
   },
-  wallets: { count: 8, totalFunds: 80 },
-  chain: { blend: NO_BLEND, epoch: { stakeStabilization: PHASE, nonceBuffer: PHASE, nonceStabilization: PHASE } },
+  wallets: { count: 24, totalFunds: 240 },
+  chain: {
+    blend: { ...NO_BLEND, providers: 1 },
+    epoch: { stakeStabilization: PHASE, nonceBuffer: PHASE, nonceStabilization: PHASE },
+  },
 };
 
-export interface BenchNode {
-  readonly client: NodeClient;
-  readonly caller: Caller;
-  /** Starts it in its usual folder, or in a new one with a copy of its state. */
-  start(from?: "copy"): Promise<void>;
+export function soloPlan(program: LogosProgram): NetworkPlan {
+  return {
+    ...PLAN,
+    topology: sampleNetwork({ [SOLO]: "validator" }, SLOTS).plan.topology,
+    wallets: { count: 0, totalFunds: 0 },
+    chain: { epoch: DEFAULT_EPOCH, ...(layoutOf({ program }).hasRewards && { mining: DEFAULT_MINING }) },
+  };
+}
+
+export const peerIdOf = (node: string) => peerId(nodeKeys(PLAN.seed, node).peer.public);
+
+export function layoutOf({ program: { dialect } }: Pick<Site, "program">): Partial<Dialect["layout"]> {
+  return "layout" in dialect ? dialect.layout : {};
+}
+
+export interface Start {
+  /** Starts it in a new folder, with a copy of its state or with none. */
+  readonly state?: "copy" | "none";
+  readonly patch?: Json;
+  /** Moves slot 0. */
+  readonly laterByMs?: number;
+}
+
+export interface BenchProcess {
+  readonly bound: BoundNode;
+  readonly transport: Transport;
+  start(start?: Start): Promise<void>;
   /** Sends SIGINT, and kills it if that doesn't end it in time. */
   stop(graceMs: number): Promise<Exit | null>;
+  pause(ms: number): Promise<void>;
   /** Returns how it ended; null while it runs. */
   exit(): Exit | null;
   log(): Promise<string[]>;
 }
 
-export interface Bench {
+export interface BenchNode extends BenchProcess {
+  readonly client: NodeClient;
+  readonly caller: Caller;
+  readonly services: ServiceClient;
+}
+
+/** The nodes and their files. */
+export interface Site<Node = BenchProcess> {
   readonly program: LogosProgram;
   readonly chain: ChainFiles;
-  readonly chainStartMs: number;
-  /** The program's refusal of the files with Blend providers. The network then has none. */
+  readonly binding: Binding;
+  /** The program's refusal of the files with a Blend provider. The network then has none. */
   readonly blendRefusal: string | null;
-  readonly leader: BenchNode;
-  readonly follower: BenchNode;
+  readonly timeServer: string | null;
+  readonly leader: Node;
+  readonly follower: Node;
+  readonly solo: Node;
   readonly clock: Clock;
+  readonly wallNow: () => number;
   readonly signal: AbortSignal;
+}
+
+/** The site as one trial sees it. */
+export interface Bench extends Site<BenchNode> {
+  /** The blocks that any trial has read. */
+  readonly blocks: Map<HeaderId, v.InferOutput<typeof blockSchema>>;
 }
 
 /** Something that nomos-run relies on. */
@@ -66,6 +119,8 @@ export interface Assumption {
   readonly needs: readonly Assumption[];
   /** Set if it stops nodes. It then waits for all that stand before it. */
   readonly disturbs?: true;
+  /** Absent if nomos-run assumes it of every release. */
+  readonly appliesTo?: (site: Site) => boolean;
   /** Throws what differs. */
   try(bench: Bench): Promise<unknown>;
 }
@@ -77,6 +132,16 @@ export function assume(
   attempt: Assumption["try"],
 ): Assumption {
   return { name, usedBy, needs, try: attempt };
+}
+
+/** Creates the assumption about a route that the trial of another one calls. */
+export function shownBy(other: Assumption, route: string, usedBy: string): Assumption {
+  return assume(route, usedBy, [other], async () => undefined);
+}
+
+export function valueOf<T>(reply: Reply<T>): T {
+  if ("refusal" in reply) throw differs(`the node refuses it: ${reply.refusal}`);
+  return reply.value;
 }
 
 export function differs(how: string): CodedError {

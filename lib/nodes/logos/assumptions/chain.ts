@@ -1,25 +1,26 @@
-/** What nomos-run assumes about a node's files, its start, and the routes that show its chain. */
+/** What nomos-run assumes about a node's start, and the routes that show its chain. */
 
 import { must } from "../../../core/errors.ts";
 import { withDeadline } from "../../../core/wait.ts";
-import { nodeKeys } from "../keys.ts";
+import { quic } from "../../real/network.ts";
 import { LOGOS_ROUTES } from "../routes.ts";
 import { BLOCK_EVENTS, PRICES } from "../service-client.ts";
+import { PHASE } from "../services.ts";
 import {
   type Assumption,
   assume,
   type Bench,
   type BenchNode,
   differs,
+  EVERY_RUN,
   LEADER,
-  NODES,
+  layoutOf,
   PATIENCE_MS,
   PLAN,
+  peerIdOf,
   same,
   until,
 } from "./bench.ts";
-
-const ALL = "every run";
 
 /** Waits for any answer of a node's API. */
 export function answers(bench: Bench, node: BenchNode): Promise<unknown> {
@@ -32,18 +33,18 @@ export function answers(bench: Bench, node: BenchNode): Promise<unknown> {
   });
 }
 
-export const starts = assume("a node starts from our files", ALL, [], async (bench) => {
+export const starts = assume("a node starts from our files", EVERY_RUN, [], async (bench) => {
   for (const node of [bench.leader, bench.follower]) await node.start();
   for (const node of [bench.leader, bench.follower]) await answers(bench, node);
 });
 
-export const info = assume("GET /cryptarchia/info", ALL, [starts], ({ leader }) => leader.client.info());
+export const info = assume("GET /cryptarchia/info", EVERY_RUN, [starts], ({ leader }) => leader.client.info());
 
-export const grows = assume("the stake makes blocks", ALL, [info], (bench) =>
+export const grows = assume("the stake makes blocks", EVERY_RUN, [info], (bench) =>
   until(bench, "two blocks", async () => (await bench.leader.client.info()).height >= 2),
 );
 
-export const blocks = assume("GET /cryptarchia/blocks/{id}", ALL, [grows], async ({ leader: { client } }) => {
+export const blocks = assume("GET /cryptarchia/blocks/{id}", EVERY_RUN, [grows], async ({ leader: { client } }) => {
   if (!(await client.outline((await client.info()).tip))) throw differs("it answers 404 for the node's own tip");
 });
 
@@ -54,32 +55,46 @@ export const finality = assume("blocks become final", "agreement, settling", [gr
   }),
 );
 
-const genesis = assume("the id of the genesis", ALL, [blocks], async ({ leader: { client }, chain }) => {
+const genesis = assume("the id of the genesis", EVERY_RUN, [blocks], async ({ leader: { client }, chain }) => {
   let { tip: id, height } = await client.info();
   for (; height > 0; height--) id = must((await client.outline(id)) ?? undefined, `the block ${id}`).parent;
   same("it", id, chain.genesisId);
 });
 
-const network = assume("GET /network/info", ALL, [starts], (bench) =>
+const network = assume("GET /network/info", EVERY_RUN, [starts], (bench) =>
   until(bench, "a peer", async () => {
     await bench.follower.client.networkInfo();
     return (await bench.follower.client.peerIds?.())?.length;
   }),
 );
 
-export const prices = assume("GET /mantle/gas-prices", "named wallets, chain-rules", [grows], ({ leader }) =>
-  leader.caller.call(PRICES, {}),
+export const follows = assume("blocks reach a peer", EVERY_RUN, [grows], (bench) =>
+  until(bench, "a block on the second node", async () => (await bench.follower.client.info()).height > 0),
 );
 
-const providers = assume("the setting of a Blend provider", "Blend", [], async ({ blendRefusal }) => {
-  if (blendRefusal !== null) throw differs(blendRefusal);
+export const slots = assume("GET /time/info", "attach, waits for slots", [grows], async ({ leader, binding }) => {
+  const said = await leader.client.slots?.();
+  same("the time of slot 0", said?.chainStartMs, binding.chainStartMs);
+  same("the length of a slot", said?.slotMs ?? PLAN.consensus.slotMs, PLAN.consensus.slotMs);
+});
+
+export const digest = assume("GET /chain/fork", "named wallets, ledger", [grows], async (bench) => {
+  const answer = await bench.leader.caller.find(LOGOS_ROUTES.fork, {});
+  if (layoutOf(bench).eraTag && !answer?.fork_digest) throw differs("it tells no fork digest, but its genesis has one");
+});
+
+export const soloGrows = assume("a chain goes on after empty epochs", "old snapshots", [grows], async (bench) => {
+  await bench.solo.start();
+  await answers(bench, bench.solo);
+  await until(bench, "a block", async () => (await bench.solo.client.info()).height > 0);
+});
+
+export const prices = assume("GET /mantle/gas-prices", "named wallets, chain-rules", [grows], async ({ leader }) => {
+  const { lib } = await leader.client.info();
+  same("the block that it is about", (await leader.caller.call(PRICES, { tip: lib })).tip, lib);
 });
 
 export const OF_CHAIN: readonly Assumption[] = [
-  assume("the setting for metrics", "metrics, thresholds on them", [], async ({ program }) => {
-    if (program.metricsForm === null) throw differs("it accepts no known form");
-  }),
-  providers,
   starts,
   info,
   grows,
@@ -87,13 +102,33 @@ export const OF_CHAIN: readonly Assumption[] = [
   genesis,
   finality,
   network,
-  assume("blocks reach a peer", ALL, [grows], (bench) =>
-    until(bench, "a block on the second node", async () => (await bench.follower.client.info()).height > 0),
+  assume("the id of a peer", EVERY_RUN, [network], async ({ follower }) =>
+    same("the list of peers", await follower.client.peerIds?.(), [peerIdOf(LEADER)]),
   ),
-  assume("GET /time/info", "attach, waits for slots", [grows], async ({ leader: { client }, chainStartMs }) => {
-    same("the time of slot 0", (await client.slots?.())?.chainStartMs, chainStartMs);
-    await client.currentSlot?.();
-  }),
+  assume("POST /network/dial_peer", "stars, chains, connect", [network], ({ leader: { bound }, follower }) =>
+    must(follower.client.dial?.(quic(bound.host, bound.peerPort)), "the call"),
+  ),
+  follows,
+  slots,
+  digest,
+  soloGrows,
+  {
+    ...assume("the phase of a start", "delayed genesis, waits for readiness", [finality], async ({ leader }) =>
+      same("the phase", (await leader.caller.call(PHASE, {})).phase, "Following"),
+    ),
+    appliesTo: (site) => layoutOf(site).hasUncles === true,
+  },
+  assume("GET /cryptarchia/events/blocks/stream", "watchBlocks", [grows], ({ leader, clock, signal }) =>
+    withDeadline({ clock, signal, what: "a line of the stream", timeoutMs: PATIENCE_MS }, async (inner) => {
+      const { path, read } = leader.services.blockStream;
+      const request = { server: "api", method: "GET", path, timeoutMs: PATIENCE_MS, signal: inner } as const;
+      const { status, chunks } = await must(leader.caller.transport.open?.(request), "a stream");
+      let text = "";
+      for await (const chunk of chunks) if ((text += chunk).includes("\n")) break;
+      same("its status", status, 200);
+      read(JSON.parse(text.split("\n")[0] ?? ""));
+    }),
+  ),
   assume("GET /cryptarchia/headers", "chain-rules", [grows], async ({ leader: { client } }) => {
     const { tip } = await client.info();
     same("the first header", (await client.headers({ from: tip }))[0], tip);
@@ -113,10 +148,4 @@ export const OF_CHAIN: readonly Assumption[] = [
   ),
   prices,
   assume("GET /mantle/metrics", "waits for the mempool", [grows], ({ leader }) => leader.client.mempool()),
-  assume("GET /mantle/sdp/declarations", "Blend, ledger", [grows, providers], async ({ leader }) => {
-    const listed = (await leader.client.declarations?.()) ?? [];
-    same("the number of providers", listed.length, NODES.length);
-    const { blend } = nodeKeys(PLAN.seed, LEADER);
-    if (!listed.some(({ zkId }) => zkId === blend.public)) throw differs("it lacks a provider of the genesis");
-  }),
 ];

@@ -1,47 +1,103 @@
 /** What nomos-run assumes about a node's log, its signals and its state. */
 
+import { complaintIn } from "../../../evidence/log-groups.ts";
+import type { ChainLine } from "../../../model/chain-rules.ts";
 import { proposalIn } from "../../real/proposals.ts";
 import { logosProtocol } from "../protocol.ts";
-import { type Assumption, assume, type Bench, differs, same } from "./bench.ts";
-import { answers, finality, grows, starts } from "./chain.ts";
+import { type Assumption, assume, type Bench, differs, layoutOf, PLAN, type Start, same, until } from "./bench.ts";
+import { answers, finality, follows, grows, slots, soloGrows, starts } from "./chain.ts";
+import { time, timeSettings } from "./files.ts";
 
 const GRACE_MS = 30_000;
+const PAUSE_MS = 3_000;
+const { slotMs } = PLAN.consensus;
+
+const disturbing = (...assumption: Parameters<typeof assume>): Assumption => ({
+  ...assume(...assumption),
+  disturbs: true,
+});
 
 /** Starts the leader again without its peer, which could give it the blocks that it has lost. */
-async function goesOn(bench: Bench, from?: "copy"): Promise<void> {
+async function goesOn(bench: Bench, start: Start = {}): Promise<void> {
   const { leader, follower, clock, signal } = bench;
   const { tip, height } = await leader.client.info();
   await Promise.all([follower.stop(0), clock.sleep(logosProtocol.storesWithinMs, signal)]);
   await leader.stop(0);
-  await leader.start(from);
+  // A node refuses its own blocks if they lie ahead.
+  await clock.sleep(start.laterByMs ?? 0, signal);
+  await leader.start(start);
   await answers(bench, leader);
   const now = await leader.client.info();
   if (now.height < height) throw differs(`it has height ${now.height}, but had ${height} with the block ${tip}`);
 }
 
-const restart = assume("a restart keeps the chain", "faults that stop nodes, snapshots", [finality], (bench) =>
+function logs(node: "leader" | "solo", type: ChainLine["type"], words: string) {
+  return async (bench: Bench) => {
+    const lines = await bench[node].log();
+    if (!lines.some((line) => logosProtocol.readLine?.(line)?.type === type)) throw differs(`no line has \`${words}\``);
+  };
+}
+
+const restart = disturbing("a start after SIGKILL keeps the chain", "faults, snapshots", [finality], (bench) =>
   goesOn(bench),
+);
+const copy = disturbing("a copy of the state works elsewhere", "snapshots", [restart], (bench) =>
+  goesOn(bench, { state: "copy" }),
 );
 
 export const OF_PROCESS: readonly Assumption[] = [
+  assume("the level in each log line", "log-errors, why", [grows], async ({ leader }) => {
+    const asError = (line: string) => complaintIn(line.replace(/\bINFO\b/, "ERROR"));
+    if (!(await leader.log()).some((line) => asError(line)?.module)) throw differs("no line has `INFO MODULE: TEXT`");
+  }),
   assume("the log line for a node's own block", "fair-share, propagation, leadership", [grows], async ({ leader }) => {
     if (!(await leader.log()).some(proposalIn)) throw differs("no line has `proposed block HeaderId(HEX)`");
   }),
-  assume("the log line for a loaded chain", "chain-rules after restarts", [grows], async ({ leader }) => {
-    const isLoaded = (line: string) => logosProtocol.readLine?.(line)?.type === "loaded";
-    if (!(await leader.log()).some(isLoaded)) throw differs("no line has `Chain recovery finished tip_height=N`");
+  assume(
+    "the log line for a loaded chain",
+    "chain-rules after restarts",
+    [grows],
+    logs("leader", "loaded", "Chain recovery finished tip_height=N"),
+  ),
+  assume(
+    "the log line for skipped epochs",
+    "chain-rules over epochs",
+    [soloGrows],
+    logs(
+      "solo",
+      "estimate",
+      "skipped epochs old_epoch=Epoch(N) new_epoch=Epoch(N) old_total_stake=N new_total_stake=N",
+    ),
+  ),
+  disturbing("SIGINT ends a node", "clean-stop", [starts], async ({ follower, solo }) => {
+    const [exit] = await Promise.all([follower.stop(GRACE_MS), solo.stop(0)]);
+    if (exit?.signal === "SIGKILL") throw differs(`it still runs after ${GRACE_MS / 1_000} s`);
+    if (exit?.code !== 0) same("its end", exit?.signal ?? exit?.code, 1);
+  }),
+  restart,
+  disturbing("a node without a state fetches the chain", "wipe, join", [restart, follows], async (bench) => {
+    const { height } = await bench.leader.client.info();
+    await bench.follower.start({ state: "none" });
+    await answers(bench, bench.follower);
+    await until(bench, `height ${height}`, async () => (await bench.follower.client.info()).height >= height);
+  }),
+  copy,
+  disturbing("a node has the time after SIGSTOP", "pause, clock", [restart, time, slots], async (bench) => {
+    const { leader, binding, wallNow } = bench;
+    await leader.stop(0);
+    await leader.start({ patch: timeSettings(bench) });
+    await answers(bench, leader);
+    await leader.pause(PAUSE_MS);
+    await until(bench, "the slot of this machine's time", async () => {
+      const due = Math.floor((wallNow() - binding.chainStartMs) / slotMs);
+      return ((await leader.client.currentSlot?.()) ?? 0) >= due;
+    });
   }),
   {
-    ...assume("SIGINT ends a node", "clean-stop", [starts], async ({ follower }) => {
-      const exit = await follower.stop(GRACE_MS);
-      if (exit?.signal === "SIGKILL") throw differs(`it still runs after ${GRACE_MS / 1_000} s`);
-      if (exit?.code !== 0) same("its end", exit?.signal ?? exit?.code, 1);
-    }),
-    disturbs: true,
-  },
-  { ...restart, disturbs: true },
-  {
-    ...assume("a copy of the state works elsewhere", "snapshots", [restart], (bench) => goesOn(bench, "copy")),
-    disturbs: true,
+    ...disturbing("a state works with a later slot 0", "snapshots that skip a gap", [copy], (bench) =>
+      goesOn(bench, { laterByMs: slotMs }),
+    ),
+    // A fork digest covers the time of slot 0, so runs never move it there.
+    appliesTo: (site) => layoutOf(site).eraTag === undefined,
   },
 ];

@@ -1,130 +1,181 @@
-/** What nomos-run assumes about wallets, and about the ids and fees of transactions. Each trial has its own wallet. */
+/** What nomos-run assumes about wallets, and about the ids and fees of transactions. Each trial has its own wallets. */
 
-import { type TxHash, ZERO_ID } from "../../../chain/types.ts";
+import { ZERO_ID } from "../../../chain/types.ts";
 import { must } from "../../../core/errors.ts";
-import type { LedgerClient, TxDraft } from "../../../model/ledger.ts";
-import { genesisOps } from "../books.ts";
+import type { Operation } from "../../../model/books.ts";
+import type { TxDraft } from "../../../model/ledger.ts";
+import { genesisOps, PENDING } from "../books.ts";
 import { decodeGenesis } from "../decode.ts";
-import { BLOCK_OPERATIONS } from "../operations.ts";
 import { LOGOS_ROUTES } from "../routes.ts";
 import { parseYaml } from "../unknown/document.ts";
 import { walletKeys } from "../wallets.ts";
-import { type Assumption, assume, type Bench, differs, PLAN, same, until } from "./bench.ts";
-import { blocks, grows, prices } from "./chain.ts";
+import { type Assumption, assume, type Bench, differs, PLAN, same, shownBy, until, valueOf } from "./bench.ts";
+import { blocks, digest, follows, grows, prices } from "./chain.ts";
+import { included, naming, noteOf } from "./included.ts";
 
 const NAMED = "named wallets";
-const CHANNEL = "11".repeat(32);
 /** Far more than any of these transactions costs. */
 const AMPLE_FEE = 100_000;
 
-const keyOf = (wallet: number) => must(walletKeys(PLAN)[wallet], "a wallet").public;
-const ledgerOf = ({ leader }: Bench): LedgerClient => must(leader.client.ledger, "a ledger");
-
-async function noteOf(bench: Bench, wallet: number) {
-  const { notes } = await bench.leader.caller.call(LOGOS_ROUTES.notes, { pk: keyOf(wallet) });
-  const [first] = Object.entries(notes);
-  if (!first) throw differs("a wallet of the genesis has no note");
-  return { id: first[0], value: first[1], pk: keyOf(wallet) };
+let taken = 0;
+/** Returns the key of a wallet that no other trial has. */
+function newWallet(): () => string {
+  const index = taken++;
+  return () => must(walletKeys(PLAN)[index], "a wallet").public;
 }
 
-/** Returns the id under which the chain has the transaction that spends a note. */
-async function spenderOf({ leader: { client, caller } }: Bench, note: string): Promise<TxHash | undefined> {
-  let { tip: id, height } = await client.info();
-  for (; height > 0; height--) {
-    const block = must((await client.outline(id)) ?? undefined, `the block ${id}`);
-    const operations = block.txs.length > 0 ? await caller.call(BLOCK_OPERATIONS, { id }) : [];
-    const spending = operations.find(({ payload }) => JSON.stringify(payload).includes(note));
-    if (spending) return spending.tx;
-    id = block.parent;
-  }
-  return undefined;
+type Extra = Pick<TxDraft, "message" | "deposit">;
+
+const channelOf = (byte: string) => byte.repeat(32);
+const messageTo = (byte: string): Extra => ({
+  message: { channel: channelOf(byte), parent: ZERO_ID, inscription: new Uint8Array(100) },
+});
+
+/** Signs a transaction that returns a wallet's note to it, less the fee. @param offBy the fee minus the least fee */
+async function signed({ leader, signal }: Bench, pk: string, extra: Extra = {}, offBy?: number) {
+  const [ledger, note] = [must(leader.client.ledger, "a ledger"), await noteOf(leader, pk)];
+  const draft = (paid: number) => ({ inputs: [note], outputs: [{ value: note.value - paid, pk }], ...extra });
+  const paid = offBy === undefined ? AMPLE_FEE : (await ledger.prices(signal))(draft(0)).least + offBy;
+  const sealed = await ledger.sign(draft(paid), pk, signal);
+  return { sealed, note: note.id, paid, submit: () => ledger.submit(sealed, signal) };
 }
 
-/** Sends a wallet's note back to it, less the fee. @param fee by the least fee; ample by default */
-async function submit(bench: Bench, wallet: number, rest: Partial<TxDraft> = {}, fee?: (least: number) => number) {
-  const [ledger, note] = [ledgerOf(bench), await noteOf(bench, wallet)];
-  const draft = (paid: number) => ({ inputs: [note], outputs: [{ value: note.value - paid, pk: note.pk }], ...rest });
-  const paid = fee ? fee((await ledger.prices(bench.signal))(draft(0)).least) : AMPLE_FEE;
-  const sealed = await ledger.sign(draft(paid), note.pk, bench.signal);
-  return { sealed, note: note.id, paid, refusal: await ledger.submit(sealed, bench.signal) };
-}
-
-async function include(
-  bench: Bench,
-  ...what: [wallet: number, rest?: Partial<TxDraft>, fee?: (least: number) => number]
-) {
-  const { sealed, note, paid, refusal } = await submit(bench, ...what);
+async function include(bench: Bench, pk: string, extra: Extra = {}, offBy?: number) {
+  const { sealed, note, paid, submit } = await signed(bench, pk, extra, offBy);
+  const refusal = await submit();
   if (refusal !== null) throw differs(`the node refuses it: ${refusal}`);
-  same("its id", await until(bench, `a block with it, for a fee of ${paid}`, () => spenderOf(bench, note)), sealed.id);
+  const types: Operation["type"][] = ["transfer"];
+  if (extra.message) types.push("message");
+  if (extra.deposit) types.push("deposit");
+  const what = offBy === undefined ? undefined : `a block with it, for a fee of ${paid}`;
+  same("its id", (await included(bench, note, types, what)).id, sealed.id);
   return sealed;
 }
 
-const exact = (least: number) => least;
+/** The least fee must be enough, and one unit less must not. */
+function fee(of: string, needs: readonly Assumption[], extraOf: (bench: Bench, n: 0 | 1) => Promise<Extra>) {
+  const [poor, exact] = [newWallet(), newWallet()];
+  return assume(`the fee of ${of}`, `${NAMED}, ledger, chain-rules`, [...needs, prices], async (bench) => {
+    const short = await signed(bench, poor(), await extraOf(bench, 0), -1);
+    await short.submit();
+    await include(bench, exact(), await extraOf(bench, 1), 0);
+    if (await naming(bench, short.note)) throw differs(`it takes ${short.paid}, which should be 1 too little`);
+  });
+}
 
-const balance = assume("GET /wallet/{pk}/balance", "transactions, named wallets, ledger", [grows], async (bench) => {
-  const { value } = await noteOf(bench, 0);
-  same("the balance", Number(await bench.leader.client.balance(keyOf(0))), value);
-});
+/** Creates an assumption whose trial pays from a wallet of its own. */
+function paying(
+  name: string,
+  usedBy: string,
+  needs: readonly Assumption[],
+  attempt: (bench: Bench, pk: string) => Promise<unknown>,
+): Assumption {
+  const key = newWallet();
+  return assume(name, usedBy, needs, (bench) => attempt(bench, key()));
+}
 
-const noteIds = assume("the ids of notes", "ledger, conservation, Blend", [balance], async (bench) => {
+export const balance = paying(
+  "GET /wallet/{pk}/balance",
+  `transactions, ${NAMED}, ledger`,
+  [grows],
+  async (bench, pk) =>
+    same("the balance", Number(await bench.leader.client.balance(pk)), (await noteOf(bench.leader, pk)).value),
+);
+
+const noteIds = paying("the ids of notes", "ledger, conservation, Blend", [balance], async (bench, pk) => {
   const genesis = decodeGenesis(genesisOps(parseYaml(bench.chain.deployment, "the deployment file")));
   const minted = genesis.flatMap((operation) => (operation.type === "mint" ? operation.outputs : []));
-  same("the id", (await noteOf(bench, 7)).id, minted.find(({ owner }) => owner === keyOf(7))?.id);
+  same("the id", (await noteOf(bench.leader, pk)).id, minted.find(({ owner }) => owner === pk)?.id);
 });
 
-const transfer = assume("a transfer and its id", "named wallets, inscriptions", [balance, blocks], (bench) =>
-  include(bench, 1),
+export const transfer = paying("a transfer and its id", `${NAMED}, inscriptions`, [balance, blocks, digest], include);
+const transferFee = fee("a transfer", [transfer], async () => ({}));
+
+const inscription = paying("an inscription and its id", "inscriptions", [transfer], (bench, pk) =>
+  include(bench, pk, messageTo("11")),
+);
+const inscriptionFee = fee("an inscription", [inscription, transferFee], async (_, n) => messageTo(`2${n}`));
+
+const channel = assume("GET /channel/{id}", "inscriptions, ledger", [inscription], async ({ leader: { caller } }) => {
+  await caller.call(LOGOS_ROUTES.channel, { id: channelOf("11") });
+  same("an unknown channel", await caller.find(LOGOS_ROUTES.channel, { id: channelOf("ee") }), null);
+});
+
+const deposited = [newWallet(), newWallet(), newWallet()] as const;
+const depositOf = async ({ leader }: Bench, n: 0 | 1 | 2): Promise<Extra> => ({
+  deposit: { channel: channelOf("11"), note: await noteOf(leader, deposited[n]()) },
+});
+const deposit = paying("a deposit and its id", `deposits of ${NAMED}`, [inscription], async (bench, pk) =>
+  include(bench, pk, await depositOf(bench, 2)),
 );
 
-const transferFee = assume("the fee of a transfer", "named wallets, ledger", [transfer, prices], async (bench) => {
-  const short = await submit(bench, 2, {}, (least) => least - 1);
-  await include(bench, 3, {}, exact);
-  if (await spenderOf(bench, short.note)) throw differs(`it takes ${short.paid}, which should be 1 too little`);
-});
-
-const inscription = assume("an inscription and its fee", NAMED, [transferFee], async (bench) => {
-  await include(bench, 4, { message: { channel: CHANNEL, parent: ZERO_ID, inscription: new Uint8Array(100) } }, exact);
-});
-
-const channel = assume(
-  "GET /channel/{id}, and the ids of messages",
-  "inscriptions, ledger",
-  [transfer],
-  async (bench) => {
-    const id = "22".repeat(32);
-    const { message } = await include(bench, 1, {
-      message: { channel: id, parent: ZERO_ID, inscription: new Uint8Array(1) },
-    });
-    same("the channel's tip", (await bench.leader.caller.call(LOGOS_ROUTES.channel, { id })).tip_message, message);
-  },
-);
-
-/** Lets the node's wallet pay from a wallet, and expects the id that it, or its client, has named. */
-async function paidBy(bench: Bench, wallet: number, how: "pay" | "inscribe"): Promise<void> {
-  const { id, pk } = await noteOf(bench, wallet);
-  const own = must(bench.leader.client.wallet, "a wallet");
-  const made = await (how === "pay"
-    ? own.pay({ from: pk, to: pk, amount: 1_000n })
-    : own.inscribe({ from: pk, channel: "33".repeat(32), parent: ZERO_ID, inscription: new Uint8Array(1) }));
+const fund = paying("POST /wallet/fund", "inscriptions", [inscription], async (bench, from) => {
+  const { id } = await noteOf(bench.leader, from);
+  const order = { from, channel: channelOf("33"), parent: ZERO_ID, inscription: new Uint8Array(1) };
+  const made = await must(bench.leader.client.wallet, "a wallet").inscribe(order);
   if (!made.accepted) throw differs(`it answers ${made.status} ${made.reason}`.trim());
-  same("its id", await until(bench, "a block with it", () => spenderOf(bench, id)), made.tx);
-}
+  same("its id", (await included(bench, id, ["message", "transfer"])).id, made.tx);
+});
+
+const status = assume("POST /mantle/status", "transaction-inclusion, ledger", [grows], async ({ leader }) =>
+  same("an unknown transaction", await leader.client.txStatus([ZERO_ID]), [{ type: "unknown" }]),
+);
+const view = assume("GET /mempool/view", "ledger", [grows], ({ leader }) => leader.caller.call(PENDING, {}));
 
 export const OF_TRANSACTIONS: readonly Assumption[] = [
   balance,
   noteIds,
   transfer,
+  shownBy(transfer, "POST /wallet/sign/zk", `${NAMED}, the time of proofs`),
+  shownBy(transfer, "POST /mempool/add/tx", `${NAMED}, inscriptions`),
   transferFee,
+  paying("the id of a new note", "ledger, conservation", [transfer, noteIds], async (bench, pk) => {
+    const sealed = await include(bench, pk);
+    const isNew = async () => (await noteOf(bench.leader, pk)).id === sealed.lastOutputId?.();
+    await until(bench, "the wallet to list the id that we derive", isNew);
+  }),
   inscription,
+  inscriptionFee,
   channel,
-  assume("a deposit and its fee", "deposits of named wallets", [inscription], async (bench) =>
-    include(bench, 3, { deposit: { channel: CHANNEL, note: await noteOf(bench, 4) } }, exact),
+  paying("the id of a message", "inscriptions, ledger", [channel], async (bench, pk) => {
+    const { message } = await include(bench, pk, messageTo("44"));
+    const { tip_message } = await bench.leader.caller.call(LOGOS_ROUTES.channel, { id: channelOf("44") });
+    same("the channel's tip", tip_message, message);
+  }),
+  deposit,
+  fee("a deposit", [deposit, transferFee], depositOf),
+  paying("POST /wallet/transactions/transfer-funds", "transactions", [balance, blocks], async (bench, pk) => {
+    const { id } = await noteOf(bench.leader, pk);
+    const made = await must(bench.leader.client.wallet, "a wallet").pay({ from: pk, to: pk, amount: 1_000n });
+    if (!made.accepted) throw differs(`it answers ${made.status} ${made.reason}`.trim());
+    same("its id", (await until(bench, "a block with it", () => naming(bench, id))).id, made.tx);
+  }),
+  fund,
+  paying("the reserve in a funded fee", "inscriptions, steps", [fund, inscriptionFee], async ({ leader }, from) => {
+    const order = { from, alsoFrom: [], outputs: [], reservePercent: 50, ...messageTo("55") };
+    const { draft, minFee } = valueOf(await leader.services.fund(order));
+    const sum = (notes: readonly { value: number }[]) => notes.reduce((total, { value }) => total + value, 0);
+    const paid = sum(draft.inputs) - sum(draft.outputs);
+    if (Math.abs(paid / minFee - 1.5) > 0.05) throw differs(`it pays ${paid}, and not 50 % more than ${minFee}`);
+  }),
+  status,
+  view,
+  // The second node makes no blocks, so it keeps what the first one throws away.
+  paying(
+    "a pending transaction",
+    "transaction-inclusion, ledger",
+    [transferFee, status, view, follows],
+    async (bench, pk) => {
+      const { client, caller } = bench.follower;
+      const { sealed } = await signed(bench, pk, {}, -500);
+      const refusal = await client.ledger?.submit(sealed, bench.signal);
+      if (refusal) throw differs(`the node refuses a fee that is too low, although only a leader should: ${refusal}`);
+      await until(bench, "it in the mempool", async () => (await caller.call(PENDING, {})).includes(sealed.id));
+      same("its status", await client.txStatus([sealed.id]), [{ type: "pending" }]);
+    },
   ),
-  assume("POST /wallet/transactions/transfer-funds", "transactions", [balance, blocks], (bench) =>
-    paidBy(bench, 5, "pay"),
-  ),
-  assume("POST /wallet/fund", "inscriptions", [transfer], (bench) => paidBy(bench, 6, "inscribe")),
-  assume("POST /mantle/status", "transaction-inclusion, ledger", [grows], async ({ leader }) =>
-    same("an unknown transaction", await leader.client.txStatus([ZERO_ID]), [{ type: "unknown" }]),
-  ),
+  paying("POST /blend/transactions/disperse", "payments through Blend", [transfer], async (bench, pk) => {
+    const refusal = await bench.leader.services.disperse((await signed(bench, pk)).sealed);
+    if (refusal !== null) throw differs(`the node refuses it: ${refusal}`);
+  }),
 ];

@@ -1,11 +1,16 @@
 import { errorText } from "../../../core/errors.ts";
-import type { Assumption, Bench } from "./bench.ts";
+import { Caller } from "../../client/node-client.ts";
+import { createLogosClient, createLogosServices } from "../client.ts";
+import { type Difference, differenceIn, type Exchange, recording } from "./answers.ts";
+import type { Assumption, Bench, BenchNode, BenchProcess, Site } from "./bench.ts";
 import { OF_CHAIN } from "./chain.ts";
+import { files, OF_FILES } from "./files.ts";
 import { OF_PROCESS } from "./process.ts";
+import { OF_SERVICES } from "./services.ts";
 import { OF_TRANSACTIONS } from "./transactions.ts";
 
 /** Each stands after those that it needs. The stand-in of the tests must meet them all too. */
-const ASSUMPTIONS = [...OF_CHAIN, ...OF_TRANSACTIONS, ...OF_PROCESS];
+const ASSUMPTIONS = [...OF_FILES, ...OF_CHAIN, ...OF_TRANSACTIONS, ...OF_SERVICES, ...OF_PROCESS];
 
 export type Tried = Pick<Assumption, "name" | "usedBy"> &
   (
@@ -15,9 +20,29 @@ export type Tried = Pick<Assumption, "name" | "usedBy"> &
     | { readonly outcome: "untried"; readonly because: string }
   );
 
-/** Tries all assumptions, side by side where they allow that. Rejects only if the signal aborts. */
-export async function tryAll(bench: Bench, onTried: (tried: Tried, total: number) => void): Promise<Tried[]> {
+export interface Trial {
+  readonly assumptions: readonly Tried[];
+  /** The last answer to each request, or the first that differs. Waits repeat theirs many times. */
+  readonly exchanges: readonly Exchange[];
+}
+
+/** Returns the trial of a program that refuses the files of all releases. */
+export function refusedTrial(how: string): Trial {
+  const { name, usedBy } = files;
+  return { assumptions: [{ name, usedBy, outcome: "differs", how }], exchanges: [] };
+}
+
+/**
+ * Tries all assumptions, side by side where they allow that. An answer of an unknown form counts against its route,
+ * whichever assumption got it, so that one difference shows only once. Rejects only if the signal aborts.
+ */
+export async function tryAll(site: Site, onTried: (total: number) => void): Promise<Trial> {
+  const assumptions = ASSUMPTIONS.filter(({ appliesTo }) => appliesTo?.(site) ?? true);
+  const exchanges = new Map<string, Exchange>();
+  const ofRoutes = new Map<string, string>();
   const results = new Map<string, Promise<Tried>>();
+  const blocks: Bench["blocks"] = new Map();
+
   const tryOne = async (assumption: Assumption): Promise<Tried> => {
     const { name, usedBy, needs, disturbs } = assumption;
     if (disturbs) await Promise.all([...results.values()]);
@@ -26,20 +51,40 @@ export async function tryAll(bench: Bench, onTried: (tried: Tried, total: number
       if (before?.outcome === "differs") return { name, usedBy, outcome: "untried", because: before.name };
       if (before?.outcome === "untried") return { ...before, name, usedBy };
     }
+    let met: Difference | undefined;
+    const note = (exchange: Exchange) => {
+      const key = `${exchange.method} ${exchange.path} ${exchange.body}`;
+      const found = differenceIn(exchange);
+      const earlier = exchanges.get(key);
+      if (!earlier || !ofRoutes.size || !differenceIn(earlier)) exchanges.set(key, exchange);
+      if (found && !ofRoutes.has(found.route)) ofRoutes.set(found.route, found.how);
+      met = found ?? met;
+    };
+    const asked = (node: BenchProcess): BenchNode => {
+      const [who, transport] = [node.bound.name, recording(node.transport, note)];
+      const services = createLogosServices(who, transport, site.signal);
+      return { ...node, client: createLogosClient(who, transport), caller: new Caller(who, transport), services };
+    };
+    const nodes = { leader: asked(site.leader), follower: asked(site.follower), solo: asked(site.solo) };
     try {
-      await assumption.try(bench);
+      await assumption.try({ ...site, ...nodes, blocks });
       return { name, usedBy, outcome: "holds" };
     } catch (thrown) {
-      bench.signal.throwIfAborted();
+      site.signal.throwIfAborted();
+      if (met && met.route !== name) return { name, usedBy, outcome: "untried", because: met.route };
       return { name, usedBy, outcome: "differs", how: errorText(thrown) };
     }
   };
-  for (const assumption of ASSUMPTIONS) {
-    const result = tryOne(assumption).then((tried) => {
-      onTried(tried, ASSUMPTIONS.length);
-      return tried;
-    });
-    results.set(assumption.name, result);
+
+  for (const assumption of assumptions) {
+    results.set(
+      assumption.name,
+      tryOne(assumption).finally(() => onTried(assumptions.length)),
+    );
   }
-  return await Promise.all(results.values());
+  const tried = new Map((await Promise.all(results.values())).map((one) => [one.name, one]));
+  for (const [name, how] of ofRoutes) {
+    tried.set(name, { name, usedBy: tried.get(name)?.usedBy ?? "steps", outcome: "differs", how });
+  }
+  return { assumptions: [...tried.values()], exchanges: [...exchanges.values()] };
 }

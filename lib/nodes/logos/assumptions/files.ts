@@ -1,0 +1,56 @@
+/** What nomos-run assumes about a node's own file. The program checks each setting without starting. */
+
+import type { Json } from "../../../model/plan.ts";
+import { merge } from "../../merge.ts";
+import { refusalOf } from "../../real/program.ts";
+import type { Tracing } from "../../real/tracing.ts";
+import { clockConfig, machineConfig } from "../config.ts";
+import { START } from "../files.ts";
+import { downloadConfig, peeringConfig } from "../peering.ts";
+import { type Assumption, assume, type Bench, differs, EVERY_RUN, FOLLOWER, LEADER, peerIdOf } from "./bench.ts";
+
+const PLAIN: Tracing = {
+  level: "INFO",
+  filters: undefined,
+  tracesUrl: undefined,
+  tracesProtocol: undefined,
+  metricsUrl: undefined,
+  hasPlainNames: false,
+  env: {},
+};
+
+/** Returns the settings with which a node follows the time server. */
+export function timeSettings({ leader, timeServer, program }: Bench): Json {
+  return merge(machineConfig(leader.bound, timeServer, PLAIN, program), clockConfig(timeServer, program));
+}
+
+function setting(name: string, usedBy: string, patchOf: (bench: Bench) => Json): Assumption {
+  return assume(`the settings for ${name}`, usedBy, [], async (bench) => {
+    const refusal = await refusalOf(bench.program.ask, START, bench.chain.filesOf(LEADER, patchOf(bench)));
+    if (refusal !== null) throw differs(refusal);
+  });
+}
+
+/** A program that refuses them all gets no bench. */
+export const files = assume("the files of a known release", EVERY_RUN, [], async () => undefined);
+
+export const providers = assume("the setting of a Blend provider", "Blend", [], async ({ blendRefusal }) => {
+  if (blendRefusal !== null) throw differs(blendRefusal);
+});
+
+export const time = setting("a time server", EVERY_RUN, timeSettings);
+
+export const OF_FILES: readonly Assumption[] = [
+  files,
+  providers,
+  time,
+  assume("the setting for metrics", "metrics, thresholds on them", [], async ({ program }) => {
+    if (program.metricsForm === null) throw differs("it accepts no known form");
+  }),
+  setting("log filters and traces", "NOMOS_LOG_FILTER, traces", ({ leader, program }) => {
+    const tracing: Tracing = { ...PLAIN, filters: { libp2p: "DEBUG" }, tracesUrl: "http://127.0.0.1:1" };
+    return machineConfig(leader.bound, null, tracing, program);
+  }),
+  setting("fixed peers", "stars, chains, faults of links", ({ binding }) => peeringConfig(binding, LEADER, [FOLLOWER])),
+  setting("an initial download", "start({ downloadFrom })", () => downloadConfig([peerIdOf(FOLLOWER)])),
+];

@@ -1,0 +1,41 @@
+/** Finds transactions in the bench's chain, and reads them as the model of the ledger does. */
+
+import { must } from "../../../core/errors.ts";
+import type { DecodedTx, Operation } from "../../../model/books.ts";
+import type { OwnedNote } from "../../../model/ledger.ts";
+import { decodeBlock, WHOLE_BLOCK } from "../decode.ts";
+import { LOGOS_ROUTES } from "../routes.ts";
+import { type Bench, type BenchNode, differs, same, until } from "./bench.ts";
+
+export async function noteOf({ caller }: BenchNode, pk: string): Promise<OwnedNote> {
+  const [first] = Object.entries((await caller.call(LOGOS_ROUTES.notes, { pk })).notes);
+  if (!first) throw differs("a key of the genesis has no note");
+  return { id: first[0], value: first[1], pk };
+}
+
+/** Returns the newest transaction of the leader's chain whose operations name this id. Its own id may be unknown. */
+export async function naming({ leader: { client, caller }, blocks }: Bench, named: string) {
+  let { tip: id, height } = await client.info();
+  for (; height > 0; height--) {
+    const block = blocks.get(id) ?? (await caller.call(WHOLE_BLOCK, { id }));
+    blocks.set(id, block);
+    const at = block.transactions.findIndex(({ mantle_tx }) => JSON.stringify(mantle_tx.ops).includes(named));
+    if (at >= 0) return must(decodeBlock(block, [], undefined).txs[at], "the transaction");
+    id = block.header.parent_block;
+  }
+  return undefined;
+}
+
+/** Waits for a transaction that names an id, and expects these operations. */
+export async function included(
+  bench: Bench,
+  named: string,
+  types: readonly Operation["type"][],
+  what = "a block with it",
+): Promise<DecodedTx> {
+  const tx = await until(bench, what, () => naming(bench, named));
+  const unknown = tx.operations.find((one) => one.type === "unknown");
+  if (unknown) throw differs(`the model of the ledger doesn't know ${unknown.name}`);
+  same("the list of its operations", tx.operations.map(({ type }) => type).toSorted(), types.toSorted());
+  return tx;
+}

@@ -1,0 +1,107 @@
+/** What nomos-run assumes about the services of a node: Blend's declarations, rewards and mining. */
+
+import { must } from "../../../core/errors.ts";
+import { nodeKeys } from "../keys.ts";
+import { SERVICE_ROUTES } from "../service-client.ts";
+import {
+  type Assumption,
+  assume,
+  type Bench,
+  differs,
+  FOLLOWER,
+  LEADER,
+  layoutOf,
+  PLAN,
+  SOLO,
+  same,
+  shownBy,
+  until,
+  valueOf,
+} from "./bench.ts";
+import { finality, follows, grows, soloGrows } from "./chain.ts";
+import { providers } from "./files.ts";
+import { included, noteOf } from "./included.ts";
+import { balance, transfer } from "./transactions.ts";
+
+const keysOf = (name: string) => nodeKeys(PLAN.seed, name);
+
+async function declarationOf({ leader }: Bench, node: string) {
+  return (await leader.client.declarations?.())?.find(({ zkId }) => zkId === keysOf(node).blend.public);
+}
+
+const listed = assume("GET /mantle/sdp/declarations", "Blend, ledger", [grows, providers], async (bench) => {
+  const found = await declarationOf(bench, LEADER);
+  if (!found) throw differs("it lacks the provider of the genesis");
+  same("its provider", found.providerId, keysOf(LEADER).blendSigning.public);
+});
+
+const declares = assume(
+  "a declaration and its id",
+  "declare",
+  [listed, transfer, balance, follows, finality],
+  async (bench) => {
+    const { follower } = bench;
+    const note = await noteOf(follower, keysOf(FOLLOWER).stake.public);
+    const id = valueOf(await follower.services.declare(follower.bound, note.id));
+    const { operations } = await included(bench, note.id, ["declare", "transfer"]);
+    same("the listed id", (await until(bench, "it in the list", () => declarationOf(bench, FOLLOWER))).id, id);
+    // Of releases with eras, the model learns the ids from the list.
+    if (!layoutOf(bench).hasEras) same("its id", id, operations.find((one) => one.type === "declare")?.declaration);
+  },
+);
+
+const withdraws = assume("a withdrawal", "withdraw", [declares], async (bench) => {
+  const { id } = must(await declarationOf(bench, FOLLOWER), "the declaration");
+  const { client, services } = bench.follower;
+  // The node drops the request without a word if its own ledger lacks the declaration.
+  await until(bench, "it on its own node", async () => (await client.declarations?.())?.some((one) => one.id === id));
+  valueOf(await services.withdraw(id));
+  await included(bench, id, ["withdraw", "transfer"]);
+  same("the type of withdraw_at", typeof (await declarationOf(bench, FOLLOWER))?.withdrawnEpoch, "number");
+});
+
+const ofMining = (assumption: Assumption): Assumption => ({
+  ...assumption,
+  appliesTo: (site) => layoutOf(site).hasRewards === true,
+});
+const miner = ofMining(
+  assume("GET /pow/status", "mining", [soloGrows], ({ solo }) => solo.caller.call(SERVICE_ROUTES.miner, {})),
+);
+const switching = (to: "start" | "stop", needs: readonly Assumption[]) =>
+  ofMining(
+    assume(`PUT /pow/mining/${to}`, "mining", needs, async (bench) => {
+      const { services, caller } = bench.solo;
+      valueOf(await services.switchMining(to));
+      const isSwitched = async () => (await caller.call(SERVICE_ROUTES.miner, {})).is_mining === (to === "start");
+      await until(bench, `the miner to ${to}`, isSwitched);
+    }),
+  );
+const mines = switching("start", [miner]);
+const mined = ofMining(
+  assume("GET /pow/rewards/claimable", "mining", [mines], ({ solo }) => solo.caller.call(SERVICE_ROUTES.mined, {})),
+);
+
+export const OF_SERVICES: readonly Assumption[] = [
+  listed,
+  assume("GET /blend/info", "Blend", [finality], async ({ leader }) => leader.client.isBlendCore?.()),
+  declares,
+  shownBy(declares, "POST /blend/join", "declare"),
+  withdraws,
+  shownBy(withdraws, "POST /sdp/withdrawal", "withdraw"),
+  // A reward can be claimed only after its epoch.
+  assume("POST /leader/claim", "claims of rewards", [finality], async ({ leader }) => {
+    const reply = await leader.services.claimReward();
+    if ("refusal" in reply && !reply.isEarly)
+      throw differs(`it refuses an early claim in unknown words: ${reply.refusal}`);
+  }),
+  miner,
+  mines,
+  mined,
+  switching("stop", [mines]),
+  ofMining(
+    assume("POST /pow/claim", "mining", [mined], async ({ solo }) => {
+      const reply = await solo.services.claimMined(keysOf(SOLO).fees.public);
+      if ("refusal" in reply && !reply.isEarly) throw differs(`the node refuses it: ${reply.refusal}`);
+    }),
+  ),
+];

@@ -1,0 +1,66 @@
+import { declarationId } from "../chain/hashes.ts";
+import { DELAY_EPOCHS } from "../chain/ledger.ts";
+import { type Declaration, type Operation, type Proof, ZERO_PROOF } from "../chain/types.ts";
+import { isSince, noteField } from "../command/version.ts";
+import { hex, multiaddr } from "../config/common.ts";
+import { optional, or, struct } from "../config/decode.ts";
+import type { Node } from "../node/node.ts";
+import { failure, json } from "./answer.ts";
+import { type Request, readBody } from "./input.ts";
+import type { Routes } from "./server.ts";
+
+function showDeclarations({ chain: { tip } }: Node) {
+  const standing = [...tip.ledger.providers].filter(([, { withdraw_at }]) => tip.epoch <= (withdraw_at ?? tip.epoch));
+  const shown = standing.map(([id, { declared, created, withdraw_at, nonce }]) => {
+    const { service_type, provider_id, locators, zk_id } = declared;
+    const note = { [noteField()]: declared[noteField()] };
+    const times = { created, active: created + DELAY_EPOCHS, withdraw_at, nonce };
+    return [id, { service_type, provider_id, ...note, locators, zk_id, ...times }] as const;
+  });
+  return json(Object.fromEntries(shown));
+}
+
+/** Lets the node's wallet pay for an operation, and submits it. Returns the transaction's id. */
+function send(node: Node, op: Operation, proof: Proof): string {
+  const payer = node.user.sdp.wallet.funding_pk;
+  const payment = { ops: [op], outputs: [], change: payer, from: [payer] };
+  const fees = { maxFee: 2 ** 64, priorityPercent: 12, priorityUnits: 0 };
+  const { ops, hash } = node.wallet.pay({ ...payment, ...fees }, node.chain.tip);
+  node.submit({ hash, ops, proofs: [proof, { ZkSig: ZERO_PROOF }] });
+  return hash;
+}
+
+function join(node: Node, request: Request) {
+  const { user, chain, wallet } = node;
+  const zk_id = user.blend.core.zk.secret_key_kms_id;
+  const named = isSince("0.4.0") ? or(optional(hex()), null) : hex();
+  const body = readBody(request, struct({ locator: multiaddr, [noteField()]: named }));
+  const note = body[noteField()] ?? wallet.notes(zk_id, chain.tip)[0]?.[0];
+  if (note === undefined) throw failure(404, "The Blend key has no note");
+  if (!wallet.keys.has(chain.tip.ledger.notes.get(note)?.pk ?? ""))
+    throw failure(500, "Failed to receive a message from the SDP service: channel closed");
+  const keys = { provider_id: user.blend.non_ephemeral_signing_key_id, zk_id };
+  const payload = { service_type: "BN", locators: [String(body["locator"])], ...keys, [noteField()]: note };
+  const op = { opcode: 32, payload } as Declaration;
+  const declaration_id = declarationId(op);
+  const proof = { ZkAndEd25519Sigs: { zk_sig: ZERO_PROOF, ed25519_sig: "00".repeat(64) } };
+  const tx_id = chain.tip.ledger.providers.has(declaration_id) ? null : send(node, op, proof);
+  if (isSince("0.4.0")) return json({ declaration_id, tx_id });
+  return json(tx_id === null && isSince("0.3.1") ? null : declaration_id);
+}
+
+function withdraw(node: Node, request: Request) {
+  const declaration_id = readBody(request, hex());
+  const own = node.chain.tip.ledger.providers.get(declaration_id);
+  const payload = own && { declaration_id, nonce: own.nonce + 1, [noteField()]: own.declared[noteField()] };
+  const tx_id = payload ? send(node, { opcode: 33, payload }, { ZkSig: ZERO_PROOF }) : null;
+  return json(isSince("0.4.0") ? { declaration_id, tx_id } : null);
+}
+
+/** Providers come and go in the ledger, but the stand-in sends nothing through Blend. */
+export const providerRoutes: Routes = {
+  "POST /blend/join": join,
+  "POST /sdp/withdrawal": withdraw,
+  "GET /mantle/sdp/declarations": showDeclarations,
+  "GET /mantle/sdp/snapshot": showDeclarations,
+};

@@ -1,0 +1,64 @@
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import test from "node:test";
+import { ZERO_ID } from "../../../../lib/chain/types.ts";
+import type { NodeClient, Transport } from "../../../../lib/model/node-client.ts";
+import { createLogosClient } from "../../../../lib/nodes/logos/client.ts";
+import { givingUp } from "../../../../lib/nodes/logos/request-forms.ts";
+import { replay } from "../../../support/doctor.ts";
+
+/** Returns the message with which a run gives up if a node answers so; undefined if it goes on. */
+async function givenUp(status: number, text: string, ask: (client: NodeClient) => unknown, explains404 = true) {
+  const node: Transport = {
+    request: async () => ({ status, text }),
+    open: async () => ({ status, chunks: ReadableStream.from([`${text}\n`]) }),
+    close: async () => undefined,
+  };
+  let message: string | undefined;
+  const watched = givingUp(
+    node,
+    "validator-0",
+    () => ({ label: "node 0.4.7", explains404 }),
+    (error) => (message = error.message),
+  );
+  await Promise.allSettled([ask(createLogosClient("validator-0", watched))]);
+  return message?.replace(/^node 0\.4\.7 answers (.*) in an unknown form(.*) \(asked of validator-0\)$/, "$1$2");
+}
+
+const PAY = "POST /wallet/transactions/transfer-funds";
+const pay = (client: NodeClient) => client.wallet?.pay({ from: ZERO_ID, to: ZERO_ID, amount: 1n });
+const balance = (client: NodeClient) => client.balance(ZERO_ID);
+
+test("a route that is gone, or that can't read our request, is an error and no refused transaction", async () => {
+  assert.equal(await givenUp(404, "", pay), `${PAY}: the node has no such route (status 404)`);
+  assert.equal(
+    await givenUp(422, "missing field `fee`", pay),
+    `${PAY}: it can't read our request: missing field \`fee\``,
+  );
+  assert.equal(await givenUp(500, "Wallet does not have enough funds", pay), undefined);
+});
+
+test("a route that is gone is no empty wallet, except on releases that answer both alike", async () => {
+  assert.match((await givenUp(404, "", balance)) ?? "", /^GET \/wallet\/\{pk\}\/balance: the node has no such route/);
+  assert.equal(await givenUp(404, '{"message":"not found"}', balance), undefined);
+  assert.equal(await givenUp(404, "", balance, false), undefined);
+});
+
+test("an answer that is empty, is no JSON, or spells an id differently has an unknown form", async () => {
+  assert.equal(await givenUp(200, "", pay), `${PAY}: the answer is empty`);
+  assert.equal(await givenUp(200, "sent", pay), `${PAY}: the answer is not JSON`);
+  assert.equal(await givenUp(200, '{"hash":"3vQB"}', pay), `${PAY}: the field hash is "3vQB": not 64 hex digits`);
+});
+
+test("a line of a stream can have an unknown form too", async () => {
+  const read = async (client: NodeClient) =>
+    (await client.finalBlocks?.(new AbortController().signal))?.[Symbol.asyncIterator]().next();
+  assert.equal(await givenUp(200, '{"height":1}', read), "GET /cryptarchia/lib-stream: the field header_id is missing");
+});
+
+const TRIALS = join(import.meta.dirname, "recorded/trials");
+for (const name of readdirSync(TRIALS)) {
+  test(`every answer in the saved trial ${name} can be read`, () =>
+    assert.deepEqual(replay(readFileSync(join(TRIALS, name), "utf8")), []));
+}
