@@ -47,6 +47,8 @@ interface Case {
   readonly lacksStake: boolean;
   /** For each slot, the nodes that were making a proof when it began. Empty unless that made the gap much more likely. */
   readonly proving: readonly (readonly string[])[];
+  /** The number of slots that pass before a block's proof is ready. No leader of those can build on that block. */
+  readonly unready: number;
 }
 
 /** Finds the gaps between blocks in the judged window, and the cause of each. */
@@ -62,6 +64,7 @@ export function foldGaps({ plan, events, occupancy }: Recorded, known: Known, wi
       total,
     );
   const alive = foldStakeAlive(events, nodes, window);
+  const unready = Math.floor((events.find((event) => event.type === "proof.timed")?.ms ?? 0) / window.slotMs);
   const troubles = events.flatMap(machineTrouble);
   const outside = Map.groupBy(
     known.blocks.filter(({ isCanonical }) => !isCanonical),
@@ -108,6 +111,7 @@ export function foldGaps({ plan, events, occupancy }: Recorded, known: Known, wi
       lacksStake:
         likelier(missing.map((absent) => [...absent.keys()])) >= DECISIVE ||
         slots.some((slot) => idleAt(slotStart(window, slot), known)),
+      unready,
       proving: likelier(proving) >= DECISIVE ? proving : [],
     };
     const { text, ...explained } = byMachine(found) ?? byLostBlock(found) ?? byLottery(found);
@@ -118,7 +122,16 @@ export function foldGaps({ plan, events, occupancy }: Recorded, known: Known, wi
 
 /** Explains slots in which no node made a block. */
 function byLottery(found: Case): Explained {
-  return byMissingStake(found) ?? byProver(found) ?? byLength(found);
+  return byMissingStake(found) ?? byProver(found) ?? afterLateBlock(found, byLength(found));
+}
+
+/** Takes from chance the slots in which the block before the gap still lacked its proof. */
+function afterLateBlock({ unready, starts }: Case, explained: Explained): Explained {
+  if (unready === 0 || explained.cause !== "chance") return explained;
+  const blames = starts.map((t, i) => blame(i < unready ? "prover" : "chance", t));
+  const text = "the prover hadn't finished the block before";
+  if (starts.length <= unready) return { cause: "prover", text, blames };
+  return { cause: "chance", text: `${text} in ${unready} of them; for the rest, ${explained.text}`, blames };
 }
 
 /** A node checks its lottery only between two proofs, so it can miss the slots that begin during one. */

@@ -42,6 +42,11 @@ test("a gap is chance if the provers were busy at another time, or are quick", (
   assert.equal(recorded(20, [11, 14]).history.gaps[0]?.cause, "chance");
 });
 
+test("a slot that begins before the last block has its proof is put down to the prover", () => {
+  const causes = recorded(2_100, [0, 0]).history.gaps[0]?.blames.map(({ cause }) => cause);
+  assert.deepEqual(causes, ["prover", "chance", "chance", "chance"]);
+});
+
 test("a slow answer is put down to the prover only if its proofs took that long", () => {
   const causeOf = ({ history }: ReturnType<typeof recorded>) =>
     history.transactions

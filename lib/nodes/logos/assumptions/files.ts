@@ -7,6 +7,7 @@ import type { Tracing } from "../../real/tracing.ts";
 import { clockConfig, machineConfig } from "../config.ts";
 import { START } from "../files.ts";
 import { downloadConfig, peeringConfig } from "../peering.ts";
+import { returnConfig, timersConfig } from "../settings.ts";
 import { type Assumption, assume, type Bench, differs, EVERY_RUN, FOLLOWER, LEADER, peerIdOf } from "./bench.ts";
 
 const PLAIN: Tracing = {
@@ -52,5 +53,9 @@ export const OF_FILES: readonly Assumption[] = [
     return machineConfig(leader.bound, null, tracing, program);
   }),
   setting("fixed peers", "stars, chains, faults of links", ({ binding }) => peeringConfig(binding, LEADER, [FOLLOWER])),
+  setting("timers and returns", "node settings, explore", ({ program: { dialect } }) => {
+    const timers = timersConfig({ offlineGraceMs: 60_000, peerSearchMs: 60_000, timeRequestMs: 2_000 }, dialect);
+    return merge(timers, returnConfig({ initialDownload: true, bootstrapPeriodMs: 5_000 }, dialect, []));
+  }),
   setting("an initial download", "start({ downloadFrom })", () => downloadConfig([peerIdOf(FOLLOWER)])),
 ];
