@@ -26,7 +26,16 @@ export type Operation =
       readonly signer?: NotePublicKey;
     }
   /** Moves notes from their wallet into a channel. */
-  | { readonly type: "deposit"; readonly inputs: readonly NoteId[] }
+  | {
+      readonly type: "deposit";
+      readonly inputs: readonly NoteId[];
+      /** Returns the id that an input has inside the channel. */
+      readonly heldAs?: (index: number, note: NewNote) => NoteId;
+    }
+  /** Replaces notes inside a channel. */
+  | { readonly type: "move"; readonly inputs: readonly NoteId[]; readonly outputs: readonly NewNote[] }
+  /** Gives notes of a channel back to their owners. They keep their ids. */
+  | { readonly type: "release"; readonly inputs: readonly NoteId[] }
   /** Creates value, as the genesis and rewards do. */
   | { readonly type: "mint"; readonly outputs: readonly NewNote[] }
   /** Makes a note unspendable for ever. */

@@ -58,6 +58,7 @@ class Draft {
   readonly #breaches: Breach[] = [];
   readonly #unknownOperations: Of<"unknown">[] = [];
   #locked: ModelState["locked"];
+  #held: ModelState["held"];
   #channels: ModelState["channels"];
   #declarations: ModelState["declarations"];
   #unknown: ReadonlySet<LedgerPart>;
@@ -73,6 +74,7 @@ class Draft {
     this.#notes = parent.notes.asMutable();
     this.#totals = { ...parent.totals };
     this.#locked = parent.locked;
+    this.#held = parent.held;
     this.#channels = parent.channels;
     this.#declarations = parent.declarations;
     this.#unknown = parent.unknown;
@@ -103,8 +105,14 @@ class Draft {
         for (const note of operation.outputs) this.#outgoing += this.#create(note);
         return;
       case "deposit":
-        for (const id of operation.inputs) this.#totals.deposited += this.#spend(id);
+        return this.#deposit(operation);
+      case "move":
+        this.#held = this.#held
+          .deleteAll(operation.inputs)
+          .merge(operation.outputs.map((note) => [note.id, note] as const));
         return;
+      case "release":
+        return this.#release(operation);
       case "mint":
         for (const note of operation.outputs) this.#totals.minted += this.#create(note);
         return;
@@ -159,6 +167,25 @@ class Draft {
     if (gains) gains.push(note);
     else this.#gains.set(owner, [note]);
     return value;
+  }
+
+  #deposit({ inputs, heldAs }: Of<"deposit">): void {
+    for (const [index, input] of inputs.entries()) {
+      const note = this.#notes.get(input);
+      this.#totals.deposited += this.#spend(input);
+      const id = note && heldAs?.(index, note);
+      if (note && id !== undefined) this.#held = this.#held.set(id, { ...note, id });
+    }
+  }
+
+  #release({ inputs }: Of<"release">): void {
+    for (const id of inputs) {
+      const note = this.#held.get(id);
+      // Another build may give a deposited note another id.
+      if (!note) return this.apply({ type: "unknown", name: "a withdrawal of this note", touches: ["notes"] });
+      this.#held = this.#held.delete(id);
+      this.#totals.deposited -= this.#create(note);
+    }
   }
 
   #write({ channel, id, parent, signer }: Of<"message">): void {
@@ -221,6 +248,7 @@ class Draft {
       notes,
       wallets,
       locked: this.#locked,
+      held: this.#held,
       spent: parent.spent.with(this.#spent),
       included: parent.included.with(this.#included),
       channels: this.#channels,

@@ -76,6 +76,8 @@ export interface ModelState {
   /** The same notes by owner. A list is the same object for as long as it doesn't change. */
   readonly wallets: ImmutableMap<NotePublicKey, readonly ModelNote[]>;
   readonly locked: ImmutableMap<NoteId, BlockPlace>;
+  /** The notes inside channels. */
+  readonly held: ImmutableMap<NoteId, NewNote>;
   readonly spent: Recent<Spending>;
   readonly included: Recent<Inclusion>;
   readonly channels: ImmutableMap<ChannelId, ModelChannel>;
@@ -105,6 +107,7 @@ export function emptyState(): ModelState {
     notes: ImmutableMap(),
     wallets: ImmutableMap(),
     locked: ImmutableMap(),
+    held: ImmutableMap(),
     spent: new Recent(),
     included: new Recent(),
     channels: ImmutableMap(),

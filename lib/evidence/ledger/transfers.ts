@@ -18,7 +18,11 @@ const newNote = ({ note, pk, value }: RecordedNote): NewNote => ({ id: note, own
 export function transfersOf({ id, effects, txs }: DecodedBlock): Transfers | null {
   const all = [...effects, ...txs.flatMap(({ operations }) => operations)];
   const rewards = all.flatMap((one) => (one.type === "mint" ? one.outputs.map(recordedNote) : []));
-  const [unknown] = all.flatMap((one) => (one.type === "unknown" && one.touches.includes("notes") ? [one.name] : []));
+  const [unknown] = all.flatMap((one) => {
+    // The events have no notes inside channels.
+    if (one.type === "release") return ["a withdrawal from a channel"];
+    return one.type === "unknown" && one.touches.includes("notes") ? [one.name] : [];
+  });
   if (txs.length === 0 && rewards.length === 0 && unknown === undefined) return null;
   const transfers = txs.map(({ id: tx, operations, fee }) => {
     const moves = operations.filter((one) => one.type === "transfer");

@@ -11,7 +11,7 @@ import { Caller } from "../client/node-client.ts";
 import { type EncodedAct, encodeAct, sizeOf } from "./act-encoding.ts";
 import { ECONOMY } from "./economy.ts";
 import { reasonOf, WALLET_TIMEOUT_MS } from "./ledger.ts";
-import { noteId, outputId } from "./note-id.ts";
+import { noteId, operationId, outputId } from "./note-id.ts";
 import { LOGOS_ROUTES } from "./routes.ts";
 import { NO_PROOF } from "./samples.ts";
 import { servicesOf } from "./service-client.ts";
@@ -97,7 +97,7 @@ function clientOf({ planned, client }: RunningNode): OperationsClient {
         noteOf(act, index) {
           const { bytes, outputs } = must(encoded[act], `operation ${act}`);
           const { value, pk } = must(outputs?.[index], `output ${index}`);
-          const origin = (origins[act] ??= domainHash("OPERATION_ID_V1", bytes));
+          const origin = (origins[act] ??= operationId(bytes));
           return { id: outputId(origin, index, { value, pk }), value, pk };
         },
       };

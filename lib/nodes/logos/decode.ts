@@ -1,15 +1,17 @@
 /** Decodes the blocks of `logos-blockchain-node` into the operations that the model of the ledger knows. */
 
 import * as v from "valibot";
+import { Writer } from "../../chain/encoding.ts";
 import { bytesSchema, hex32Schema, u64Schema } from "../../chain/json.ts";
-import type { TxHash } from "../../chain/types.ts";
+import { type TxHash, ZERO_ID } from "../../chain/types.ts";
 import { bytesToHex } from "../../core/bytes.ts";
 import { type DecodedBlock, type DecodedTx, LEDGER_PARTS, type NewNote, type Operation } from "../../model/books.ts";
 import type { LedgerEvent } from "../../model/node-services.ts";
 import { get } from "../real/client.ts";
+import { encodeLedgerTx } from "../real/transaction.ts";
 import { idOfDeclaration } from "./declarations.ts";
 import { DEPOSIT, INPUT_BYTES, INSCRIPTION, OUTPUT_BYTES, TRANSFER } from "./ledger.ts";
-import { createdNotes, outputId } from "./note-id.ts";
+import { createdNotes, operationId, outputId } from "./note-id.ts";
 import { transactionsSchema } from "./operations.ts";
 import { headBytes, inscriptionId } from "./transaction.ts";
 
@@ -27,6 +29,12 @@ const amount = v.union([
 const ids = v.array(hex32Schema);
 const noteSchema = v.object({ value: amount, pk: hex32Schema });
 const transferSchema = v.object({ inputs: ids, outputs: v.array(noteSchema) });
+const depositSchema = v.object({
+  channel_id: v.fallback(hex32Schema, ZERO_ID),
+  inputs: ids,
+  // With another form of these fields, only the id inside the channel is wrong.
+  metadata: v.fallback(bytesSchema(), new Uint8Array()),
+});
 const inscribeSchema = v.object({
   channel_id: hex32Schema,
   inscription: v.string(),
@@ -89,10 +97,18 @@ const READERS: Readonly<Record<number, (payload: unknown) => Priced | null>> = {
       bytes: INSCRIPTION.bytes + inscription.length / 2,
     };
   }),
-  18: reading(v.object({ inputs: ids }), ({ inputs }) => ({ operation: { type: "deposit", inputs }, ...DEPOSIT })),
-  // The model doesn't follow notes inside channels. One that leaves a channel is new to it.
-  19: () => ({ operation: { type: "unknown", name: "a withdrawal from a channel", touches: ["notes"] } }),
-  20: () => ({ operation: { type: "unknown", name: "a transfer inside a channel", touches: [] } }),
+  18: reading(depositSchema, ({ channel_id, inputs, metadata }) => {
+    const out = new Writer().id(channel_id).count(inputs.length, "inputs");
+    for (const input of inputs) out.id(input);
+    const origin = operationId(out.u32(metadata.length).bytes(metadata).finish());
+    const heldAs = (index: number, { value, owner }: NewNote) => outputId(origin, index, { value, pk: owner });
+    return { operation: { type: "deposit", inputs, heldAs }, ...DEPOSIT };
+  }),
+  19: reading(v.object({ inputs: ids }), ({ inputs }) => ({ operation: { type: "release", inputs } })),
+  20: reading(v.object({ channel_id: hex32Schema, ...transferSchema.entries }), (move) => {
+    const origin = operationId(new Writer().id(move.channel_id).bytes(encodeLedgerTx(move)).finish());
+    return { operation: { type: "move", inputs: move.inputs, outputs: createdNotes(move, origin) } };
+  }),
   32: reading(declareSchema, (declared) => {
     const note = declared.locked_note_id ?? declared.service_note_id;
     return note === undefined ? null : { operation: { type: "declare", declaration: idOfDeclaration(declared), note } };

@@ -12,6 +12,7 @@ const MISTAKES = [
   "wallet state for unknown block",
   "Parent header ID not found",
   "exceeds max_tx_fee",
+  "Transaction builder error: Invalid ledger input bounds",
   "is missing in ledger",
   "KMS API error: Failed to get (?:signature\\.|multiple signature: (?:NotRegisteredKeyId|KeyError\\(UnsupportedKey))",
   "to_slot must be greater or equal",

@@ -6,8 +6,9 @@ import { FIELD, poseidon2 } from "../real/poseidon2.ts";
 import { encodeLedgerTx, type JsonLedgerTx, type JsonNote } from "../real/transaction.ts";
 import { domainHash } from "./transaction.ts";
 
-function operationId(transfer: JsonLedgerTx): Hex32 {
-  return domainHash("OPERATION_ID_V1", encodeLedgerTx(transfer));
+/** Returns the id of an operation from its bytes, without the opcode. */
+export function operationId(payload: Uint8Array): Hex32 {
+  return domainHash("OPERATION_ID_V1", payload);
 }
 
 /** Returns the id of a note that the operation with this id creates. */
@@ -18,11 +19,14 @@ export function outputId(operation: Hex32, index: number, { value, pk }: JsonNot
 
 /** Returns the id of one of a transfer's outputs. */
 export function noteId(transfer: JsonLedgerTx, index: number): NoteId {
-  return outputId(operationId(transfer), index, must(transfer.outputs[index], `output ${index} of a transfer`));
+  return outputId(
+    operationId(encodeLedgerTx(transfer)),
+    index,
+    must(transfer.outputs[index], `output ${index} of a transfer`),
+  );
 }
 
-export function createdNotes(transfer: JsonLedgerTx): NewNote[] {
-  const operation = operationId(transfer);
+export function createdNotes(transfer: JsonLedgerTx, operation = operationId(encodeLedgerTx(transfer))): NewNote[] {
   return transfer.outputs.map((note, index) => ({
     id: outputId(operation, index, note),
     owner: note.pk,

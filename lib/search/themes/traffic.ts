@@ -1,6 +1,7 @@
 /** The themes of varied and wrong traffic. All but the odd requests add their kinds to one workload. */
 import * as v from "valibot";
 import type { Random } from "../../core/random.ts";
+import { hasOwnPace } from "../../model/node-kind.ts";
 import type { ChainFeature } from "../../model/operations.ts";
 import { isWorkloadThat } from "../../model/traits.ts";
 import type { JsonObject, WrittenDocument } from "../../plan/written.ts";
@@ -91,8 +92,11 @@ export const bursts: Theme = {
   lacks: lacking(),
   // Full blocks delay steady traffic beyond what its checks allow.
   excludes: ["transfers", "messages"],
-  add: (document, draw) =>
-    withKinds(document, draw, ["payment", draw.random.pick(["byte-burst", "byte-burst", "count-burst"] as const)]),
+  add(document, draw) {
+    // Each note costs a real node many slow hashes, so a debug build would be silent for minutes.
+    const isCounted = !hasOwnPace(draw.nodeKind) && draw.random.int(0, 2) === 0;
+    return withKinds(document, draw, ["payment", isCounted ? "count-burst" : "byte-burst"]);
+  },
 };
 
 export const idleTimes: Theme = {

@@ -43,7 +43,7 @@ const SCRIPTS: Readonly<Record<Exclude<OperationKind, "wrong">, (errand: Errand)
 /** There are many flaws, so `wrong` has this many turns for each turn of another kind. */
 const WRONG_TURNS = 4;
 /** A burst begins at most once in this many blocks, so that the chain can catch up. */
-const BURST_BLOCKS = 20;
+const BURST_BLOCKS = 50;
 
 /** Begins operations at a steady rate, each with a free wallet at a node that is drawn. */
 export class OperationsWorkload implements Workload {
