@@ -3,7 +3,7 @@
 import * as v from "valibot";
 import type { NodeKind } from "../model/node-kind.ts";
 import type { Plan } from "../model/plan.ts";
-import { faultHas, runsIn } from "../model/traits.ts";
+import { faultHas, kindName, runsIn } from "../model/traits.ts";
 import type { Objection } from "../model/workload.ts";
 import { nearestOrAll } from "../plan/nearest.ts";
 import { isNot, type Read } from "../plan/read.ts";
@@ -77,7 +77,7 @@ export function checkMoment(fault: Timed, hit: Hit, plan: Plan, nodeKind: NodeKi
 function whyNever({ kind, when }: Timed, { isService, joins }: Hit, plan: Plan, nodeKind: NodeKind): string | null {
   if (isService || !nodeKind.chain) return "its targets have no chain";
   if (when === "epoch-change") {
-    return nodeKind.chainSettings?.includes("epoch") ? null : `${nodeKind.name} nodes have no epochs`;
+    return nodeKind.chainSettings?.includes("epoch") ? null : `${kindName(nodeKind.name)} nodes have no epochs`;
   }
   if (joins) return "its targets don't run yet";
   if (when === "proposed") {

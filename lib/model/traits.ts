@@ -105,3 +105,8 @@ export function faultsThat(trait: TraitOf<typeof FAULTS>): string[] {
 export function runsIn(backend: string | undefined, way: (typeof BACKENDS)[keyof typeof BACKENDS]): boolean {
   return Object.entries(BACKENDS).some(([name, own]) => name === backend && own === way);
 }
+
+/** Returns the name of a node kind for people. Stored plans know the embedded node by its former name. */
+export function kindName(stored: string): string {
+  return nodeKindHas(stored, "isEmbedded") ? "embedded" : stored;
+}

@@ -2,6 +2,7 @@ import { CodedError } from "../core/errors.ts";
 import type { NodeKind } from "../model/node-kind.ts";
 import type { FoundProgram, PreparedNodes } from "../model/node-program.ts";
 import type { Plan } from "../model/plan.ts";
+import { kindName } from "../model/traits.ts";
 import { checkBuilds } from "./checks/programs.ts";
 import { type Problem, RefusedPlan } from "./problem.ts";
 import type { ResolvedPlan } from "./resolve.ts";
@@ -54,6 +55,6 @@ function refusal({ name }: Plan, problems: readonly Problem[]): RefusedPlan {
 
 /** Names the nodes of a run, such as `logos nodes, /usr/bin/logos-blockchain-node 0.3.6`. */
 export function nodesText(kind: string, found: FoundProgram | undefined): string {
-  if (!found) return `${kind} nodes`;
-  return `${kind} nodes, ${found.program} ${found.version}${found.isUntried ? " (an untried version)" : ""}`;
+  if (!found) return `${kindName(kind)} nodes`;
+  return `${kindName(kind)} nodes, ${found.program} ${found.version}${found.isUntried ? " (an untried version)" : ""}`;
 }

@@ -4,7 +4,7 @@ import type { NodeKind } from "../model/node-kind.ts";
 import type { FastProfile } from "../model/node-program.ts";
 import { type Plan, PROFILES } from "../model/plan.ts";
 import type { Backend, Registry } from "../model/registry.ts";
-import { nodeKindHas, runsIn } from "../model/traits.ts";
+import { kindName, nodeKindHas, runsIn } from "../model/traits.ts";
 import type { Objection } from "../model/workload.ts";
 import { DEFAULT_RUN_MS } from "./bounds.ts";
 import type { Environment } from "./environment.ts";
@@ -100,7 +100,7 @@ export function choose(inputs: Inputs): Choice & { readonly objections: readonly
     if (known.has(name)) return known.get(name);
     const code = path === "profile" ? "NR-PLAN-PROFILE" : "NR-PLAN-UNKNOWN";
     const message = `there is no ${NOUNS[path]} ${shown(name)}`;
-    objections.push({ code, path, message, hint: available(name, [...known.keys()]) });
+    objections.push({ code, path, message, hint: available(name, [...known.keys()].map(kindName)) });
     return undefined;
   };
 
@@ -113,11 +113,11 @@ export function choose(inputs: Inputs): Choice & { readonly objections: readonly
   const deployerName = pick("deployer") ?? DEFAULT_DEPLOYER;
   const deployer = lookUp("deployer", deployerName, registry.deployers);
   if (settings.nodeKind !== undefined) sources.override("nodeKind", "--node-kind");
-  const kindName =
+  const wantedKind =
     settings.nodeKind ?? customs.nodeKind?.name ?? kindOfPrograms(inputs) ?? kindOfProgram(inputs, deployerName);
   // Stored plans know the embedded node by its former name, so that stays the kind's key.
-  const isEmbedded = kindName === "embedded" && !registry.nodeKinds.has(kindName);
-  const nodeKind = lookUp("nodeKind", isEmbedded ? DEFAULT_NODE_KIND : kindName, registry.nodeKinds);
+  const isEmbedded = wantedKind === "embedded" && !registry.nodeKinds.has(wantedKind);
+  const nodeKind = lookUp("nodeKind", isEmbedded ? DEFAULT_NODE_KIND : wantedKind, registry.nodeKinds);
   if (deployer?.nodeKinds && nodeKind && !deployer.nodeKinds.includes(nodeKind.name)) {
     const message = `${nodeKind.name} nodes can't run on the backend ${deployer.name}, which only runs embedded nodes`;
     const hint = `It runs ${deployer.nodeKinds.join(", ")} nodes only; use --backend ${DEFAULT_DEPLOYER}.`;
@@ -129,7 +129,7 @@ export function choose(inputs: Inputs): Choice & { readonly objections: readonly
     profile: profile ?? "default",
     seed,
     objections,
-    warnings: nodeKindHas(kindName, "isEmbedded") && !settings.nodeKind ? unusedPrograms(inputs, deployerName) : [],
+    warnings: nodeKindHas(wantedKind, "isEmbedded") && !settings.nodeKind ? unusedPrograms(inputs, deployerName) : [],
   };
 }
 

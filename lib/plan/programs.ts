@@ -1,7 +1,7 @@
 /** Resolves the programs that a scenario names: where each comes from, and which nodes start with it. */
 
 import type { PlannedProgram, PlannedTask } from "../model/plan.ts";
-import { nodeKindHas } from "../model/traits.ts";
+import { kindName, nodeKindHas } from "../model/traits.ts";
 import type { Objection, RosterEntry } from "../model/workload.ts";
 import type { Inputs } from "./choose.ts";
 import { available } from "./nearest.ts";
@@ -127,7 +127,7 @@ function checkKinds(programs: readonly WrittenProgram[], nodeKind: string, input
   return programs.flatMap(({ name, source }): Objection[] => {
     const kind = source && kindOfSource(source, inputs);
     if (!source || kind === undefined || kind === nodeKind) return [];
-    const message = `the program ${name} (${source.name}) is a ${kind} node, which can't share a chain with ${nodeKind} nodes`;
+    const message = `the program ${name} (${source.name}) is a ${kind} node, which can't share a chain with ${kindName(nodeKind)} nodes`;
     return [{ code: "NR-PLAN-PROGRAM", path: `programs.${name}`, message, hint: "Use builds of the same node." }];
   });
 }

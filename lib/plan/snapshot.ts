@@ -7,6 +7,7 @@ import type { NodeKind } from "../model/node-kind.ts";
 import type { FoundProgram } from "../model/node-program.ts";
 import type { Plan } from "../model/plan.ts";
 import { type Manifest, networkOfPlan, type StoredSnapshot } from "../model/snapshot.ts";
+import { kindName } from "../model/traits.ts";
 import type { Objection } from "../model/workload.ts";
 import { type Choice, choose, type Inputs } from "./choose.ts";
 import type { WrongParts } from "./problem.ts";
@@ -81,8 +82,8 @@ function misfitOf(manifest: Manifest, { deployer, nodeKind }: Choice): Reason | 
       hint: "Remove fromSnapshot.",
     };
   }
-  const message = `the snapshot is of ${manifest.nodeKind} nodes, but the plan has ${nodeKind.name} nodes`;
-  const hint = `Add --node-kind ${manifest.nodeKind}, and name a real node's program with --node-bin.`;
+  const message = `the snapshot is of ${kindName(manifest.nodeKind)} nodes, but the plan has ${kindName(nodeKind.name)} nodes`;
+  const hint = `Add --node-kind ${kindName(manifest.nodeKind)}, and name a real node's program with --node-bin.`;
   return whyNoSnapshots(nodeKind) ?? (manifest.nodeKind === nodeKind.name ? null : { message, hint });
 }
 

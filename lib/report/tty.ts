@@ -1,4 +1,5 @@
 import type { Clock } from "../core/clock.ts";
+import { kindName } from "../model/traits.ts";
 import { LiveRun, leftText } from "./live-run.ts";
 import type { Weight } from "./narrator.ts";
 import { printable } from "./printable.ts";
@@ -50,7 +51,7 @@ export function createTtyReporter(header: RunHeader, screen: Screen, clock: Cloc
       ...(faults.length === 0 ? [] : [["now", faults.join("; ")] as const]),
     ];
     return [
-      `${plan.name}  ${plan.deployer}, ${nodes} ${plan.nodeKind} nodes, seed ${plan.seed}`,
+      `${plan.name}  ${plan.deployer}, ${nodes} ${kindName(plan.nodeKind)} nodes, seed ${plan.seed}`,
       progress(),
       ...rows.map(([title, text]) => `  ${title.padEnd(13)}${text}`),
     ];

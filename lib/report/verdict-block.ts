@@ -7,6 +7,7 @@ import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
 import { quoteWord } from "../host/programs/command-words.ts";
 import type { RunEvent } from "../model/events.ts";
 import { isSteps } from "../model/steps.ts";
+import { kindName } from "../model/traits.ts";
 import { nodesText } from "../plan/check-program.ts";
 import { fieldLabel, fittedTexts } from "../plan/fit.ts";
 import type { RunReport } from "../run/run-report.ts";
@@ -171,7 +172,7 @@ function factLines(
   const changes = left > 0 ? [...fitted.slice(0, 1), `… ${left + 1} more: nomos-run report ${view.run}`] : fitted;
   const tested =
     versions.length > 0
-      ? `${report.nodeKind} nodes: ${versions.join("; ")}`
+      ? `${kindName(report.nodeKind)} nodes: ${versions.join("; ")}`
       : nodesText(report.nodeKind, report.nodeProgram);
   const page = join(folder, PAGE_FILE);
   const hasPage = existsSync(page);

@@ -2,7 +2,7 @@ import { randomStream } from "../core/random.ts";
 import { FAULT_KINDS, type FaultName, faultMethod, kindOf } from "../faults/kinds.ts";
 import { LAYOUTS } from "../model/plan.ts";
 import { hasSteps } from "../model/steps.ts";
-import { isExpectationThat } from "../model/traits.ts";
+import { isExpectationThat, kindName } from "../model/traits.ts";
 import { RefusedPlan } from "../plan/problem.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import { chance } from "../plan/shown.ts";
@@ -92,7 +92,7 @@ function faultKinds(resolved: ResolvedPlan, { faults }: SearchBounds): readonly 
   const problems = (faults ?? [])
     .filter((method) => !methods.includes(method))
     .map((method) => {
-      const message = `${method} can't be drawn for these ${plan.nodeKind} nodes on the backend ${plan.deployer}`;
+      const message = `${method} can't be drawn for these ${kindName(plan.nodeKind)} nodes on the backend ${plan.deployer}`;
       const hint = `Available: ${methods.join(", ")}.`;
       return sources.locate({ code: "NR-PLAN-CAPABILITY", path: "explore.faults", message, hint });
     });

@@ -28,7 +28,7 @@ import { checkServiceTargets } from "../faults/services.ts";
 import { DISK_FAULTS } from "../model/capability.ts";
 import { programsIn } from "../model/programs.ts";
 import { STEPS } from "../model/steps.ts";
-import { faultHas, isExpectationThat } from "../model/traits.ts";
+import { faultHas, isExpectationThat, kindName } from "../model/traits.ts";
 import type { Objection } from "../model/workload.ts";
 import { checkKeys } from "./check.ts";
 import { argument, StepFailure, wrongUse } from "./failure.ts";
@@ -127,7 +127,10 @@ function readFault(tools: StepTools, kind: FaultName, written: object): FaultOpt
   const call = `faults.${faultMethod(kind)}`;
   const { needs, fields, joins, checkWritten, check } = kindOf({ kind });
   if (!needs.every((need) => nodeKind.program.capabilities.includes(need))) {
-    throw wrongUse(`${nodeKind.name} nodes can't take the fault ${kind}`, "Remove it, or use another node kind.");
+    throw wrongUse(
+      `${kindName(nodeKind.name)} nodes can't take the fault ${kind}`,
+      "Remove it, or use another node kind.",
+    );
   }
   // The network may need relays or packet filters for these, and it gets them before it starts.
   if (

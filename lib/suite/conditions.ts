@@ -1,7 +1,7 @@
 import coerce from "semver/functions/coerce.js";
 import satisfies from "semver/functions/satisfies.js";
 import type { Capability } from "../model/capability.ts";
-import { nodeKindHas } from "../model/traits.ts";
+import { kindName, nodeKindHas } from "../model/traits.ts";
 import { supportOf } from "../plan/checks/capabilities.ts";
 import type { Choice } from "../plan/choose.ts";
 import type { Marks, RunCondition, TestNeed } from "../plan/marks.ts";
@@ -24,7 +24,7 @@ export function holds(when: RunCondition, facts: RunFacts): boolean | undefined 
   const isOneOf = (wanted: string | readonly string[] | undefined, ...own: readonly string[]) =>
     wanted === undefined || [wanted].flat().some((name) => own.includes(name));
   const fits =
-    isOneOf(when.nodeKind, facts.nodeKind, kindText(facts.nodeKind)) &&
+    isOneOf(when.nodeKind, facts.nodeKind, kindName(facts.nodeKind)) &&
     isOneOf(when.backend, facts.backend) &&
     isOneOf(when.profile, facts.profile);
   if (!fits || when.version === undefined) return fits;
@@ -32,10 +32,6 @@ export function holds(when: RunCondition, facts: RunFacts): boolean | undefined 
   // A release candidate counts as its release.
   const version = coerce(facts.version);
   return version ? satisfies(version, when.version) : undefined;
-}
-
-function kindText(nodeKind: string): string {
-  return nodeKindHas(nodeKind, "isEmbedded") ? "embedded" : nodeKind;
 }
 
 /** Returns true if only the nodes' version can tell whether a test is skipped. */
@@ -65,7 +61,7 @@ interface Lack {
 
 function lackOf(need: TestNeed, { nodeKind, deployer }: Choice): Lack[] {
   const ofNodes = (wanted: string, has: boolean | undefined) =>
-    has ? [] : [{ wanted, found: `the nodes are ${kindText(nodeKind.name)}` }];
+    has ? [] : [{ wanted, found: `the nodes are ${kindName(nodeKind.name)}` }];
   const ofBackend = (wanted: string, has: boolean) =>
     has ? [] : [{ wanted, found: `the backend is ${deployer.name}` }];
   const settings = (nodeKind.chain && nodeKind.chainSettings) ?? [];
@@ -80,7 +76,7 @@ function lackOf(need: TestNeed, { nodeKind, deployer }: Choice): Lack[] {
 }
 
 function unmet(need: RunCondition, facts: RunFacts): Lack[] {
-  const nodes = `the nodes are ${kindText(facts.nodeKind)}`;
+  const nodes = `the nodes are ${kindName(facts.nodeKind)}`;
   const isReal = nodeKindHas(facts.nodeKind, "isReal");
   const texts: Readonly<Record<keyof RunCondition, (names: string) => Lack>> = {
     nodeKind: (names) => ({ wanted: `${names} nodes`, found: nodes }),

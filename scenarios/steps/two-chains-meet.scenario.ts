@@ -5,7 +5,7 @@ export default scenario("two-chains-meet")
   // One group must give up its whole chain, so no block may be final before they meet.
   .topologyWith((t) => t.validators(8).startedBySteps().securityParam(100).activeSlotCoeff(0.5))
   // The founders hold most of the stake, so both chains grow soon.
-  .mapTopology((t) => t.stake(0, 10_000).stake(4, 5_000))
+  .topologyWith((t) => t.stake(0, 10_000).stake(4, 5_000))
   .steps(async ({ nodes: [a1, companion, a2, a3, b1, b2, b3, bridge], expect }) => {
     await a1.start();
     await companion.start({ peers: [a1] });

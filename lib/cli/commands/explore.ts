@@ -5,7 +5,7 @@ import { counted } from "../../evidence/text.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { readTarget } from "../../loader/loader.ts";
 import type { Registry } from "../../model/registry.ts";
-import { nodeKindHas } from "../../model/traits.ts";
+import { kindName, nodeKindHas } from "../../model/traits.ts";
 import { type Settings } from "../../plan/choose.ts";
 import { problemLine, RefusedPlan } from "../../plan/problem.ts";
 import { type ResolvedPlan, resolve } from "../../plan/resolve.ts";
@@ -98,7 +98,9 @@ export const exploreCommand: CommandDetail = {
     await using session = new Session(common, args, world, pace);
     const what = carried ? counted(carried.themes.length, "theme") : plan.name;
     const atOnce = `${pace.admit && jobs > 1 ? "up to " : ""}${jobs} at a time`;
-    session.note(`exploring ${what}: ${plan.nodeKind} nodes on ${plan.deployer}, ${atOnce}, seed ${plan.seed}`);
+    session.note(
+      `exploring ${what}: ${kindName(plan.nodeKind)} nodes on ${plan.deployer}, ${atOnce}, seed ${plan.seed}`,
+    );
     const search = new Exploration({
       session,
       setting,

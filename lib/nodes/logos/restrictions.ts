@@ -12,7 +12,7 @@ import { MAX_INSCRIPTION_BYTES } from "../../traffic/inscriptions/options.ts";
 import { consensusObjections, MAX_NOTES, UNITS_PER_STAKE, UNITS_PER_TOKEN, unsupported } from "../real/restrictions.ts";
 
 /** Selects embedded nodes even if the environment names a real node's program. */
-const EMBEDDED = "--node-kind reference";
+const EMBEDDED = "--node-kind embedded";
 
 /** The usual time from the stop of a node until it follows the chain again. */
 const RESTART_MS = 20_000;

@@ -87,7 +87,7 @@ function prepared(plan: Plan, programs: readonly PreparedProgram[] | undefined):
     found:
       first && first.executable !== "self"
         ? { program: first.executable.path, version: first.build.version }
-        : { program: "embedded in nomos-run", version: VERSION },
+        : { program: "nomos-run", version: VERSION },
     ...(programs && { programs }),
     executableOf: (node) => named(node)?.executable ?? "self",
     bind: async (binding, { genesis }) => ({

@@ -2,6 +2,7 @@ import { CAPABILITIES, type Capability } from "../../model/capability.ts";
 import type { NodeLimits, Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import { STEPS } from "../../model/steps.ts";
+import { kindName } from "../../model/traits.ts";
 import type { Objection } from "../../model/workload.ts";
 import { knownWorkloads } from "../pieces.ts";
 import { figure } from "../shown.ts";
@@ -80,7 +81,7 @@ export function checkCapabilities(
 function whyUnsupported({ capability, ...has }: CapabilityRow, { deployer, nodeKind, registry }: CheckContext) {
   const backends = [...registry.deployers.values()].filter((other) => other.capabilities().includes(capability));
   if (has.backend && nodeKind.program.capabilities.includes(capability)) {
-    const why = `which the backend ${deployer.name} leaves to the nodes, but ${nodeKind.name} nodes can't do that`;
+    const why = `which the backend ${deployer.name} leaves to the nodes, but ${kindName(nodeKind.name)} nodes can't do that`;
     const others = backends.filter((other) => !other.needsNodes.includes(capability) && !other.nodeKinds);
     return { why, hint: useInstead("backend", others, "does it for them") };
   }
@@ -91,12 +92,12 @@ function whyUnsupported({ capability, ...has }: CapabilityRow, { deployer, nodeK
   if (!has.backend)
     return { why: `but the backend ${deployer.name} can't do that`, hint: useInstead("backend", backends) };
   const kinds = [...registry.nodeKinds.values()].filter((kind) => kind.program.capabilities.includes(capability));
-  return { why: `but the node kind ${nodeKind.name} can't do that`, hint: useInstead("node kind", kinds) };
+  return { why: `but the node kind ${kindName(nodeKind.name)} can't do that`, hint: useInstead("node kind", kinds) };
 }
 
 function useInstead(noun: string, others: readonly { readonly name: string }[], verb = "can"): string {
   if (others.length === 0) return `No ${noun} ${verb}: remove it.`;
-  return `Use a ${noun} that ${verb}: ${others.map(({ name }) => name).join(", ")}.`;
+  return `Use a ${noun} that ${verb}: ${others.map(({ name }) => kindName(name)).join(", ")}.`;
 }
 
 /** Formats limits for display: `512 MiB of memory, 0.5 processors`. */
@@ -119,7 +120,7 @@ export function limitsWithoutEffect({ plan, deployer, registry }: CheckContext):
 /** Warns if an OTLP ingest URL is set although the nodes don't push metrics. */
 export function ingestWithoutEffect({ plan, nodeKind }: CheckContext): Objection[] {
   if (plan.observability?.metricsOtlpIngestUrl === undefined || nodeKind.program.pushesMetrics) return [];
-  const message = `${nodeKind.name} nodes push no metrics, so the OTLP ingest URL has no effect`;
+  const message = `${kindName(nodeKind.name)} nodes push no metrics, so the OTLP ingest URL has no effect`;
   const hint = "Let Prometheus scrape them, or use real nodes.";
   return [{ code: "NR-PLAN-NODE-KIND", path: "observability.metricsOtlpIngestUrl", message, hint }];
 }

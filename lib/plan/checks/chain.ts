@@ -2,7 +2,7 @@ import { formatDuration } from "../../core/duration.ts";
 import { counted } from "../../evidence/text.ts";
 import { type ChainDefinition, providersOf } from "../../model/chain-definition.ts";
 import { optionOf } from "../../model/node-settings.ts";
-import { runsIn } from "../../model/traits.ts";
+import { kindName, runsIn } from "../../model/traits.ts";
 import type { Fit, Objection } from "../../model/workload.ts";
 import type { CapabilityRow } from "./capabilities.ts";
 import type { CheckContext } from "./context.ts";
@@ -47,7 +47,7 @@ function checkSettings({ plan, nodeKind, wrong }: CheckContext): Objection[] {
   return lacking.map((setting) => ({
     code: "NR-PLAN-NODE-KIND",
     path: `chain.settings.${setting}`,
-    message: `chainWith sets ${optionOf(setting)}, but ${nodeKind.name} nodes have no such setting`,
+    message: `chainWith sets ${optionOf(setting)}, but ${kindName(nodeKind.name)} nodes have no such setting`,
     hint: `Remove ${optionOf(setting)}, or run logos-blockchain-node with --node-bin.`,
   }));
 }
@@ -65,7 +65,7 @@ export function outsideSafeRanges({ plan, nodeKind }: CheckContext): Objection[]
     if (value === undefined || (least <= value && value <= most)) return [];
     const text = path.endsWith("Ms") ? formatDuration : String;
     const limit = value < least ? `at least ${text(least)}` : `at most ${text(most)}`;
-    const message = `${option} is ${text(value)}, but ${limit} is safe for ${nodeKind.name} nodes: ${risk}`;
+    const message = `${option} is ${text(value)}, but ${limit} is safe for ${kindName(nodeKind.name)} nodes: ${risk}`;
     return [{ code: "NR-PLAN-NODE-KIND", path, message, hint: `Use ${limit}, unless you test that very case.` }];
   });
 }
@@ -80,7 +80,7 @@ function checkFeatures({ plan, nodeKind, wrong }: CheckContext): Objection[] {
       return {
         code: "NR-PLAN-NODE-KIND",
         path: `chain.${key}`,
-        message: `chainWith sets ${option}, but ${nodeKind.name} nodes ${lack}`,
+        message: `chainWith sets ${option}, but ${kindName(nodeKind.name)} nodes ${lack}`,
         hint: `Remove ${option}, or run logos-blockchain-node with --node-bin.`,
         ...(key === "blend" && { fits: [WITHOUT_BLEND] }),
       };

@@ -1,7 +1,7 @@
 import { digestOf } from "../../core/canonical-json.ts";
 import type { PreparedProgram } from "../../model/node-program.ts";
 import type { Plan, PlannedProgram } from "../../model/plan.ts";
-import { runsIn } from "../../model/traits.ts";
+import { kindName, runsIn } from "../../model/traits.ts";
 import type { Objection } from "../../model/workload.ts";
 import { DEFAULT_DEPLOYER } from "../choose.ts";
 import { unknownProgram } from "../programs.ts";
@@ -19,7 +19,7 @@ export function checkPrograms(context: CheckContext): Objection[] {
   }
   if (!nodeKind.program.programSources) {
     const hint = "Use embedded or logos nodes, or remove program().";
-    return [objection(first, `${nodeKind.name} nodes can't run programs by name`, hint)];
+    return [objection(first, `${kindName(nodeKind.name)} nodes can't run programs by name`, hint)];
   }
   return [
     ...programs.flatMap((program) => checkSource(program, context)),
@@ -68,7 +68,7 @@ function checkSource(program: PlannedProgram, { deployer, nodeKind }: CheckConte
   }
   const giveFile = `a file with --node-bin ${name}=FILE.`;
   if (!nodeKind.program.programSources?.includes(source.type)) {
-    return refuse(`${nodeKind.name} nodes can't come from one`, `Name ${giveFile}`);
+    return refuse(`${kindName(nodeKind.name)} nodes can't come from one`, `Name ${giveFile}`);
   }
   if (source.type !== "image" || !runsIn(deployer.name, "processes")) return [];
   return refuse("local processes can't use an image", `Use --backend compose, or name ${giveFile}`);

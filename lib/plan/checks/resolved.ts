@@ -4,6 +4,7 @@ import { formatDuration } from "../../core/duration.ts";
 import { withoutUrlPasswords } from "../../core/redaction.ts";
 import type { NodeKind } from "../../model/node-kind.ts";
 import { fraction, type Plan, PlanSchema, wholeFromOne } from "../../model/plan.ts";
+import { kindName } from "../../model/traits.ts";
 import type { Objection } from "../../model/workload.ts";
 import { MAX_WINDOW_SLOTS, MIN_OCCUPANCY, MIN_RUN_SLOTS } from "../bounds.ts";
 import { defaultConsensus, FAST_CONSENSUS } from "../choose.ts";
@@ -68,9 +69,9 @@ function checkConsensus({ consensus, profile }: Plan, nodeKind: NodeKind): Objec
   const step = nodeKind.chain?.slotStepMs ?? 1;
   const usual = defaultConsensus(nodeKind);
   if (!v.is(wholeFromOne, slotMs) || slotMs % step !== 0) {
-    const slots = `slots of ${shown(slotMs)} ms, but ${nodeKind.name} nodes need a multiple of ${step} ms`;
+    const slots = `slots of ${shown(slotMs)} ms, but ${kindName(nodeKind.name)} nodes need a multiple of ${step} ms`;
     if (profile === "fast" && slotMs === FAST_CONSENSUS.slotMs) {
-      const hint = "Remove the profile, or use the node kind reference.";
+      const hint = "Remove the profile, or use the node kind embedded.";
       objections.push({ code: "NR-PLAN-PROFILE", path: "profile", message: `the profile fast has ${slots}`, hint });
     } else {
       const hint = `Use a slot of ${nearestStep(slotMs, usual.slotMs, step)} ms.`;

@@ -6,6 +6,7 @@ import type { Plan, PlannedNode, PlannedPiece } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import { startsWithRun } from "../../model/service.ts";
 import { FALSE_ALARM, hasLoad, hasSteps, isSteps } from "../../model/steps.ts";
+import { kindName } from "../../model/traits.ts";
 import { type CapabilityRow, limitsText } from "../checks/capabilities.ts";
 import { fieldLabel, fittedTexts } from "../fit.ts";
 import { shortestRunMs } from "../forecast.ts";
@@ -30,11 +31,11 @@ export function describePlan(resolved: ResolvedPlan, registry: Registry, found?:
   const by = overrides(resolved);
   const scaled = `durations, scaled by ${figure(plan.timeScale)} for the profile ${plan.profile}`;
   const lines = [
-    `${plan.name} on ${plan.deployer}${by("deployer")}, node kind ${plan.nodeKind}${by("nodeKind")}`,
+    `${plan.name} on ${plan.deployer}${by("deployer")}, node kind ${kindName(plan.nodeKind)}${by("nodeKind")}`,
     `seed ${plan.seed}${by("seed")}, digest ${digest}`,
     ...(found && !plan.programs ? [`program ${found.program}, version ${found.version}`] : []),
     ...(plan.snapshot ? [`starts from the snapshot ${plan.snapshot.path}${by("snapshot")}`] : []),
-    ...section(`fitted to ${plan.nodeKind} nodes (--strict refuses instead)`, fittedEntries(plan)),
+    ...section(`fitted to ${kindName(plan.nodeKind)} nodes (--strict refuses instead)`, fittedEntries(plan)),
     ...section("network", [
       ...networkEntries(resolved),
       ...forecastEntries(resolved),
@@ -46,7 +47,7 @@ export function describePlan(resolved: ResolvedPlan, registry: Registry, found?:
     ...section("workloads", workloadEntries(resolved, registry)),
     ...section("expectations", expectationEntries(resolved, registry)),
     ...section(scaled, durationEntries(resolved)),
-    ...section(`capabilities of ${plan.deployer} with ${plan.nodeKind} nodes`, capabilityEntries(resolved)),
+    ...section(`capabilities of ${plan.deployer} with ${kindName(plan.nodeKind)} nodes`, capabilityEntries(resolved)),
     ...(warnings.length > 0 ? ["", "warnings", ...warnings.map(problemText)] : []),
   ];
   return `${lines.join("\n")}\n`;

@@ -2,7 +2,7 @@ import type { History } from "../../diagnosis/history.ts";
 import { counted, names, seconds } from "../../evidence/text.ts";
 import type { Plan } from "../../model/plan.ts";
 import { hasSteps, isSteps } from "../../model/steps.ts";
-import { isWorkloadThat } from "../../model/traits.ts";
+import { isWorkloadThat, kindName } from "../../model/traits.ts";
 import type { RunRecord } from "../../run/start.ts";
 import { loadStages } from "../../traffic/transactions/load.ts";
 import { transactionsIn } from "../../traffic/transactions/options.ts";
@@ -36,10 +36,10 @@ function softwareOf({ plan, report, program }: RunRecord & Pick<RunHeader, "prog
   const named = new Set(
     nodes.flatMap(({ programs = [] }) => programs.map(({ name, version }) => `${name} ${version}`)),
   );
-  if (named.size > 0) return { text: `${plan.nodeKind} nodes`, detail: [...named].join(", ") };
+  if (named.size > 0) return { text: `${kindName(plan.nodeKind)} nodes`, detail: [...named].join(", ") };
   const found = (report && "nodeProgram" in report ? report.nodeProgram : undefined) ?? program;
   const detail = found ? `${found.program.split("/").at(-1)} ${found.version}` : "version not recorded";
-  return { text: `${plan.nodeKind} nodes`, detail };
+  return { text: `${kindName(plan.nodeKind)} nodes`, detail };
 }
 
 function loadOf(plan: Plan, { transactions, blobs }: History): Words {

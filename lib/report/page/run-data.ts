@@ -5,6 +5,7 @@ import { foldMachineTrouble } from "../../evidence/folds/machine-trouble.ts";
 import { quoteWord } from "../../host/programs/command-words.ts";
 import { byTime, LogReader, logNames } from "../../host/run-folder/node-logs.ts";
 import type { Registry } from "../../model/registry.ts";
+import { kindName } from "../../model/traits.ts";
 import { evidenceOf } from "../../run/recheck.ts";
 import type { RunRecord } from "../../run/start.ts";
 import { isUnfinished } from "../../run/unfinished.ts";
@@ -88,7 +89,7 @@ function factsOf({ folder, plan, events, command, report }: RunRecord): RunData[
     Started: started?.wallTime,
     Seed: plan.seed,
     Backend: plan.deployer,
-    "Node kind": plan.nodeKind,
+    "Node kind": kindName(plan.nodeKind),
     Profile: plan.profile,
     Build: started?.build,
     Machine: load && `${load.cores} CPUs, ${load.busyPercent} % busy; ${load.stolenPercent} % stolen by the hypervisor`,

@@ -23,7 +23,7 @@ export interface LibraryOptions {
   readonly profile?: "default" | "fast";
   /** Backend that the nodes run on; `local` by default. */
   readonly deployer?: string;
-  /** Kind of node; by default `reference`, the embedded node. */
+  /** Kind of node; by default `embedded`. */
   readonly nodeKind?: string;
   /** True to refuse a plan that its nodes can't carry, instead of fitting it to them. */
   readonly strict?: boolean;

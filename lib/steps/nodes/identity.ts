@@ -1,4 +1,5 @@
 import type { NodeIdentity } from "../../model/start-settings.ts";
+import { kindName } from "../../model/traits.ts";
 import { wrongUse } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
 
@@ -34,7 +35,7 @@ export function withIdentity<Node extends { readonly name: string }>(tools: Step
     const value = identity && pick(identity);
     if (value !== undefined) return value;
     throw wrongUse(
-      `${ctx.nodeKind.name} nodes have no ${property}`,
+      `${kindName(ctx.nodeKind.name)} nodes have no ${property}`,
       "See docs/reference/steps-nodes.md for what each kind has.",
     );
   };

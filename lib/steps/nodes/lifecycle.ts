@@ -4,6 +4,7 @@ import { lookForProgram } from "../../faults/kinds/upgrade.ts";
 import type { RunningNode } from "../../model/cluster.ts";
 import { programsIn } from "../../model/programs.ts";
 import type { StartSettings } from "../../model/start-settings.ts";
+import { kindName } from "../../model/traits.ts";
 import { readDuration } from "../../plan/read.ts";
 import { checkKeys, type Sight } from "../check.ts";
 import { argument, StepFailure, wrongUse } from "../failure.ts";
@@ -122,7 +123,10 @@ function connect(tools: StepTools, name: string, other: unknown, options: Pick<S
   return tools.step({ title: `connect ${name} to ${peer}`, nodes, withinMs }, async () => {
     const identity = bound.identityOf?.(peer);
     if (!identity || !runningNode(tools, name).client.dial) {
-      throw wrongUse(`${ctx.nodeKind.name} nodes can't connect while they run`, "Restart the node with other options.");
+      throw wrongUse(
+        `${kindName(ctx.nodeKind.name)} nodes can't connect while they run`,
+        "Restart the node with other options.",
+      );
     }
     const address = bound.contactOf?.(name, peer).address ?? identity.address;
     const call = { signal: ctx.signal, timeoutMs: DIAL_TIMEOUT_MS };

@@ -2,8 +2,7 @@ import { REFUSALS } from "../../chain/http/refusal.ts";
 import { type Duration } from "../../core/duration.ts";
 import { CodedError, errorText } from "../../core/errors.ts";
 import type { NodeRequest, NodeResponse, Transport } from "../../model/node-client.ts";
-import { nodeKindHas } from "../../model/traits.ts";
-import { DEFAULT_NODE_KIND } from "../../plan/choose.ts";
+import { kindName, nodeKindHas } from "../../model/traits.ts";
 import { isPlainObject, readDuration } from "../../plan/read.ts";
 import { shown } from "../../plan/shown.ts";
 import { checkKeys } from "../check.ts";
@@ -66,7 +65,7 @@ export function nodeRoutes(tools: StepTools, name: string): NodeRoutes {
     if (nodeKindHas(tools.ctx.nodeKind.name, "isEmbedded") && text === REFUSALS.noRoute.text(route)) {
       const hint =
         "Correct the path, or run real nodes with --node-bin. docs/background/embedded-node.md lists the routes.";
-      return wrongUse(`${DEFAULT_NODE_KIND} nodes such as ${name} have no route ${route}`, hint);
+      return wrongUse(`embedded nodes such as ${name} have no route ${route}`, hint);
     }
     return failure(
       request,
@@ -141,7 +140,7 @@ function requestOf({ ctx: { nodeKind, signal } }: StepTools, path: unknown, opti
   if (method !== "GET" && method !== "POST")
     throw wrongUse(`nodes have no method ${shown(method)}`, "Use GET or POST.");
   if (testing && nodeKind.program.hasTestingApi === false) {
-    throw wrongUse(`${nodeKind.name} nodes have no testing API`, "Remove the option testing.");
+    throw wrongUse(`${kindName(nodeKind.name)} nodes have no testing API`, "Remove the option testing.");
   }
   const search = searchOf(query);
   return {

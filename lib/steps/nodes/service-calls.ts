@@ -1,5 +1,6 @@
 import { type Duration, formatDuration } from "../../core/duration.ts";
 import type { Reply, ServiceClient } from "../../model/node-services.ts";
+import { kindName } from "../../model/traits.ts";
 import { readDuration } from "../../plan/read.ts";
 import { argument, StepFailure, wrongUse } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
@@ -15,7 +16,8 @@ import { runningNode } from "./views.ts";
 export function servicesFor(tools: StepTools, call: string): (node: string) => ServiceClient {
   const { nodeKind, signal } = tools.ctx;
   const services = nodeKind.chain?.services;
-  if (!services) throw wrongUse(`${call} needs logos nodes, but these are ${nodeKind.name} nodes`, NEEDS_LOGOS);
+  if (!services)
+    throw wrongUse(`${call} needs logos nodes, but these are ${kindName(nodeKind.name)} nodes`, NEEDS_LOGOS);
   // The client's transport refuses writes to a network that is attached read-only.
   return (node) => services(node, runningNode(tools, node).client.transport, signal);
 }

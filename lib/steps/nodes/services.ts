@@ -1,4 +1,5 @@
 import type { Declaration } from "../../model/node-client.ts";
+import { kindName } from "../../model/traits.ts";
 import { wrongUse } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
 import { runningNode } from "./views.ts";
@@ -16,7 +17,7 @@ export function serviceReads(tools: StepTools, name: string): ServiceReads {
   const { signal, nodeKind } = ctx;
   const lacking = (call: string) =>
     wrongUse(
-      `${call} needs Blend, but ${nodeKind.name} nodes can't use it`,
+      `${call} needs Blend, but ${kindName(nodeKind.name)} nodes can't use it`,
       "Run logos-blockchain-node with --node-bin.",
     );
   return {

@@ -1,6 +1,7 @@
 import type { Duration } from "../../core/duration.ts";
 import type { NodeStarts } from "../../model/cluster.ts";
 import type { StartSettings } from "../../model/start-settings.ts";
+import { kindName } from "../../model/traits.ts";
 import { unknownProgram } from "../../plan/programs.ts";
 import { readJsonObject, readName } from "../../plan/read.ts";
 import { shown } from "../../plan/shown.ts";
@@ -40,7 +41,10 @@ export function settingsWith(tools: StepTools, call: string, name: string, optio
   const known = bound.startSettings ?? [];
   const unknown = SETTINGS.find((option) => options[option] !== undefined && !known.includes(option));
   if (unknown) {
-    throw wrongUse(`${ctx.nodeKind.name} nodes can't start with ${unknown}`, `They take ${known.join(", ")}.`);
+    throw wrongUse(
+      `${kindName(ctx.nodeKind.name)} nodes can't start with ${unknown}`,
+      `They take ${known.join(", ")}.`,
+    );
   }
   const { downloadFrom: sources, ...earlier } = startsOf(tools, call).settingsOf(name);
   const given = (option: "peers" | "downloadFrom") =>

@@ -2,6 +2,7 @@ import { formatDuration } from "../../core/duration.ts";
 import { gauge } from "../../faults/run/processes.ts";
 import { epochSlots } from "../../model/chain-definition.ts";
 import type { RunningNode } from "../../model/cluster.ts";
+import { kindName } from "../../model/traits.ts";
 import { readWhole } from "../../plan/read.ts";
 import type { Check, WaitOptions } from "../check.ts";
 import { argument, wrongUse } from "../failure.ts";
@@ -108,5 +109,8 @@ async function slotOf({ ctx }: StepTools, { client }: RunningNode): Promise<numb
 
 function slotsInEpoch({ ctx: { nodeKind, plan } }: StepTools, call: string): number {
   if (nodeKind.chain && nodeKind.chainSettings?.includes("epoch")) return epochSlots(plan);
-  throw wrongUse(`${call} needs epochs, but ${nodeKind.name} nodes have none`, "Use slots, or run real nodes.");
+  throw wrongUse(
+    `${call} needs epochs, but ${kindName(nodeKind.name)} nodes have none`,
+    "Use slots, or run real nodes.",
+  );
 }

@@ -3,6 +3,7 @@ import { MAX_BLOB_BYTES } from "../../chain/blob.ts";
 import { counted, duration } from "../../evidence/text.ts";
 import type { NodeKind } from "../../model/node-kind.ts";
 import type { Plan } from "../../model/plan.ts";
+import { kindName } from "../../model/traits.ts";
 import type { Objection, RosterEntry, WorkloadKind } from "../../model/workload.ts";
 import { blockIntervalMs, healthyNetwork } from "../../plan/forecast.ts";
 import { figure } from "../../plan/shown.ts";
@@ -57,7 +58,7 @@ export const dataAvailability: WorkloadKind<DataAvailabilityOptions> = {
     return [
       `${channelsOpened(options)} channels (${headroom} of them spare), ${options.blobRate} blobs of ${options.blobSize} bytes per block ` +
         `across all channels, about ${count} during the run`,
-      `on ${plan.nodeKind} nodes the channels carry up to ${figure(most)} blobs per block`,
+      `on ${kindName(plan.nodeKind)} nodes the channels carry up to ${figure(most)} blobs per block`,
     ];
   },
 
@@ -108,7 +109,7 @@ function checkBlobs({ blobRate, blobSize }: DataAvailabilityOptions, plan: Plan,
   }
   const step = nodeKind.chain?.blobStep ?? 1;
   if (blobSize % step !== 0) {
-    const message = `${nodeKind.name} nodes need a blob size that is a multiple of ${step} bytes, not ${blobSize}`;
+    const message = `${kindName(nodeKind.name)} nodes need a blob size that is a multiple of ${step} bytes, not ${blobSize}`;
     const to = step * Math.min(Math.ceil(blobSize / step), Math.floor(MAX_BLOB_BYTES / step));
     const fits = blobSize > MAX_BLOB_BYTES ? {} : { fits: [{ path: "options.blobSize", to }] };
     found.push({ code: "NR-PLAN-NODE-KIND", path: "options.blobSize", message, hint: `Use blobSize(${to}).`, ...fits });

@@ -146,7 +146,7 @@ test("warns when traces and metrics can't be delivered, and prints the endpoints
   });
   assert.equal(code, 0);
   assert.match(stderr, /the trace of sim-\w+ didn't reach http/);
-  assert.match(stdout, /reference nodes push no metrics/);
+  assert.match(stdout, /embedded nodes push no metrics/);
   assert.ok(
     stdout.includes(`\nTESTNET_ENDPOINTS prometheus=<disabled> grafana=${url}\nTESTNET_PPROF validator_0=http://`),
   );

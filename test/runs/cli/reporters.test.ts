@@ -46,7 +46,7 @@ test("writes plain, JSON, JUnit and GitHub reports for the same run", (t) =>
     const [result, ...events] = lines.map((line) => JSON.parse(line)).toReversed();
     const folder = latestRun(cwd);
     const first = ((readEvents(folder)[0]?.t ?? Number.NaN) / 1_000).toFixed(3).padStart(8);
-    assert.ok(stdout.startsWith(`[${first}s] reference nodes, `), stdout.slice(0, 100));
+    assert.ok(stdout.startsWith(`[${first}s] embedded nodes, `), stdout.slice(0, 100));
     assert.deepEqual(events.toReversed(), readEvents(folder));
     assert.deepEqual(result, { type: "result", ...readReport(folder) });
     assert.match(

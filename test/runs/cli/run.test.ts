@@ -222,7 +222,7 @@ describe("plan", () => {
     assert.equal(text.code, 0, text.stderr);
     assert.match(
       text.stdout,
-      /^quick on local, node kind reference\nseed cli \(--seed\), digest blake2b-256:[0-9a-f]{64}\n/,
+      /^quick on local, node kind embedded\nseed cli \(--seed\), digest blake2b-256:[0-9a-f]{64}\n/,
     );
     const json = await nomosRun(t, ["plan", "quick.scenario.ts", ...FAST, "--json"], { cwd });
     const document = JSON.parse(json.stdout) as { plan: { seed: string }; digest: string };

@@ -82,9 +82,9 @@ describe("real nodes", { concurrency: 3 }, () => {
     const texts = stderr.split("\n").filter((line) => line.startsWith("    "));
     assert.deepEqual(texts, [
       "    the plan has 2 executors, but logos nodes can only be validators",
-      "    Use validators(5) without executors and inscriptionsWith(...) for the blobs, or --node-kind reference.",
+      "    Use validators(5) without executors and inscriptionsWith(...) for the blobs, or --node-kind embedded.",
       "    logos nodes don't store blobs",
-      "    Use inscriptionsWith(...) to write data to channels, or --node-kind reference.",
+      "    Use inscriptionsWith(...) to write data to channels, or --node-kind embedded.",
     ]);
     const planned = await nomosRun(t, ["plan", scenario("data-availability"), "--node-kind", "reference"], {
       cwd,

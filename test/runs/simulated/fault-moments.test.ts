@@ -93,7 +93,7 @@ test("plan refuses what can never happen", async () => {
       async () => await simulate(network(faults).build(), { seed: "moments" }),
       (thrown) => thrown instanceof RefusedPlan && thrown.problems.some(({ message }) => says.test(message)),
     );
-  await refused((c) => c.kill({ when: "epoch-change" }), /reference nodes have no epochs/);
+  await refused((c) => c.kill({ when: "epoch-change" }), /embedded nodes have no epochs/);
   await refused((c) => c.pause({ when: "writing" }), /only kill can fall there/);
   await refused((c) => c.join({ when: "proposed", targets: node }), /don't run yet/);
   await refused((c) => c.kill({ when: "propose" as never }), /a state of a node/);

@@ -24,7 +24,7 @@ test("the plan output for the chaos scenario fits on one screen", () => {
   const resolved = resolve(chaos, { drawnSeed: "7" }, registry);
   const text = describePlan(resolved, registry);
   const lines = text.trimEnd().split("\n");
-  assert.equal(lines[0], "chaos on local, node kind reference");
+  assert.equal(lines[0], "chaos on local, node kind embedded");
   assert.equal(lines[1], `seed 7, digest ${resolved.digest}`);
   assert.ok(lines.length <= 42, `${lines.length} lines`);
   assert.ok(Math.max(...lines.map((line) => line.length)) <= 110);
@@ -46,7 +46,7 @@ test("the plan output for the chaos scenario fits on one screen", () => {
   for (const name of ["transactions", "data-availability", "chaos"]) {
     assert.ok(section(text, "workloads").some((line) => line.startsWith(name)));
   }
-  assert.ok(section(text, "workloads").includes("on reference nodes the channels carry up to 4.06 blobs per block"));
+  assert.ok(section(text, "workloads").includes("on embedded nodes the channels carry up to 4.06 blobs per block"));
   assert.doesNotMatch(text, /durations|warnings/);
 });
 

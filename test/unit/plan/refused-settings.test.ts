@@ -79,11 +79,11 @@ const cases: readonly Case[] = [
   },
   {
     what: "an unknown backend, node kind and profile",
-    settings: { deployer: "lokal", nodeKind: "referense", profile: "quick" },
+    settings: { deployer: "lokal", nodeKind: "embeded", profile: "quick" },
     problems: [
       '--profile NR-PLAN-PROFILE there is no profile "quick" | Available: default, fast.',
       '--backend NR-PLAN-UNKNOWN there is no backend "lokal" | Did you mean local? Available: local, rigid.',
-      '--node-kind NR-PLAN-UNKNOWN there is no node kind "referense" | Did you mean reference? Available: reference, strict.',
+      '--node-kind NR-PLAN-UNKNOWN there is no node kind "embeded" | Did you mean embedded? Available: embedded, strict.',
     ],
   },
   {
@@ -179,7 +179,7 @@ const cases: readonly Case[] = [
     settings: { nodeKind: "strict" },
     problems: [
       ":7 NR-PLAN-BLOB-RATE 2 blobs per block are more than 2 channels can carry: each carries one blob in 14.38s, which allows 0.309 | Use channelRate(11), or blobRate(0.309).",
-      ":9 NR-PLAN-CAPABILITY the workload chaos needs node.restart, but the node kind strict can't do that | Use a node kind that can: reference.",
+      ":9 NR-PLAN-CAPABILITY the workload chaos needs node.restart, but the node kind strict can't do that | Use a node kind that can: embedded.",
     ],
   },
   {
@@ -213,7 +213,7 @@ const cases: readonly Case[] = [
     calls: [".topologyWith((t) => t.validators(2))"],
     settings: { nodeKind: "strict", profile: "fast" },
     problems: [
-      "--profile NR-PLAN-PROFILE the profile fast has slots of 250 ms, but strict nodes need a multiple of 1000 ms | Remove the profile, or use the node kind reference.",
+      "--profile NR-PLAN-PROFILE the profile fast has slots of 250 ms, but strict nodes need a multiple of 1000 ms | Remove the profile, or use the node kind embedded.",
     ],
   },
   {
@@ -354,7 +354,7 @@ const cases: readonly Case[] = [
       "topology.nodes.executor-1.stake=0",
     ],
     problems: [
-      "--set consensus.slotMs=0 NR-PLAN-SLOT the plan has slots of 0 ms, but reference nodes need a multiple of 1 ms | Use a slot of 2000 ms.",
+      "--set consensus.slotMs=0 NR-PLAN-SLOT the plan has slots of 0 ms, but embedded nodes need a multiple of 1 ms | Use a slot of 2000 ms.",
       "--set consensus.k=0.5 NR-PLAN-CONSENSUS the security parameter must be a whole number of at least 1, not 0.5 | Use 10, the default, or another whole number.",
       "--set consensus.f=1.5 NR-PLAN-CONSENSUS the active slot coefficient must be above 0 and at most 1, not 1.5 | Use 0.9, the default, or another number in that range.",
       "--set workloads.data-availability.options.pipeline=0 NR-PLAN-VALUE pipeline is 0 | pipeline must be at least 1.",

@@ -54,7 +54,7 @@ test("the plain reporter prints a line for each notable event, then the verdict"
   error NR-RUN-STAGE in heal: stage heal failed
     Look.
 
-  tested  reference nodes
+  tested  embedded nodes
   folder  /tmp/runs/run-1-2
   again   --seed s33d
 

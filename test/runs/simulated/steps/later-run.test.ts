@@ -133,7 +133,7 @@ test("a plan that doesn't fit its snapshot is refused at the line or flag that d
       {},
       /FIT .* the wallets 8 with 800 tokens, alice \(500\), bob \(\), but the plan has 3 with 300 /,
     ],
-    [network(), { nodeKind: "logos" }, /FIT --snapshot: the snapshot is of reference nodes, but the plan has logos/],
+    [network(), { nodeKind: "logos" }, /FIT --snapshot: the snapshot is of embedded nodes, but the plan has logos/],
     [network(), { nodeKind: "nomos" }, /FIT --snapshot: nomos nodes have no snapshots$/],
   ];
   for (const [builder, settings, text] of cases) assert.match(problemsOf(builder, settings), text);

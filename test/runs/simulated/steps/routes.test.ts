@@ -80,7 +80,7 @@ for (const [what, [steps, expected, seen]] of Object.entries(FAILING)) {
 
 const WRONG: readonly (readonly [StepsFunction, RegExp])[] = [
   [({ nodes: [a] }) => a.get("cryptarchia/info"), /^"cryptarchia\/info" is not the path of a route$/],
-  [({ nodes: [a] }) => a.get("/no", { a: 1 }), /^reference nodes such as validator-0 have no route \/no$/],
+  [({ nodes: [a] }) => a.get("/no", { a: 1 }), /^embedded nodes such as validator-0 have no route \/no$/],
   [({ nodes: [a] }) => a.get("/a b"), /is not the path of a route$/],
   [({ nodes: [a] }) => a.get("/a", { list: [1] as never }), /^the query's list is /],
   [({ nodes: [a] }) => a.post("/a", () => 1), /^the body is a function/],

@@ -29,7 +29,7 @@ test("a failed wait for a hash doesn't claim that it was never submitted", async
   assert.match(seen, /^validator-0 has transaction abababab neither in its mempool nor in its chain of height \d+$/);
 });
 
-const needsLogos = (call: string) => `${call} needs logos nodes, but these are reference nodes`;
+const needsLogos = (call: string) => `${call} needs logos nodes, but these are embedded nodes`;
 
 test("embedded nodes refuse to send a transaction through Blend", async () => {
   const steps = funded().steps(async ({ wallets: { alice } }) => {

@@ -28,7 +28,7 @@ for (const path of globSync(join(import.meta.dirname, "../../../../scenarios/ste
         ({ report }) => (report.verdict === "error" ? report.why : report.verdict),
         (thrown: unknown) => (thrown instanceof RefusedPlan ? thrown.message : String(thrown)),
       );
-      assert.match(why, /reference nodes|embedded/);
+      assert.match(why, /embedded/);
     });
     continue;
   }

@@ -157,8 +157,8 @@ test("a node's ids are known before it starts", async () => {
 
 test("a wrong use ends the run with an error that names it", async () => {
   const cases: readonly (readonly [string, StepsFunction, "networkStar"?])[] = [
-    ["reference nodes can't start with args", ({ nodes: [a] }) => a.start({ args: ["--fast"] })],
-    ["reference nodes have no feeKey", async ({ nodes: [a] }) => a.feeKey],
+    ["embedded nodes can't start with args", ({ nodes: [a] }) => a.start({ args: ["--fast"] })],
+    ["embedded nodes have no feeKey", async ({ nodes: [a] }) => a.feeKey],
     ['start has no option "peer"', ({ nodes: [a, b] }) => a.start({ peer: b } as object)],
     ["peers: validator-0 can't be its own peer", ({ nodes: [a] }) => a.start({ peers: [a] })],
     ["downloadFrom: undefined is not a node", ({ nodes }) => nodes[0].start({ downloadFrom: [nodes[3]] })],

@@ -76,10 +76,10 @@ test("a node's slot follows its own clock", async () => {
 });
 
 const REFUSED: readonly (readonly [StepsFunction, string])[] = [
-  [({ nodes: [a], expect }) => expect(a).toReachEpoch(1), "toReachEpoch needs epochs, but reference nodes have none"],
-  [({ nodes: [a] }) => a.epoch(), "epoch needs epochs, but reference nodes have none"],
-  [({ nodes: [a] }) => a.declarations(), "declarations needs Blend, but reference nodes can't use it"],
-  [({ nodes: [a] }) => a.blendBalance(), "blendBalance needs Blend, but reference nodes can't use it"],
+  [({ nodes: [a], expect }) => expect(a).toReachEpoch(1), "toReachEpoch needs epochs, but embedded nodes have none"],
+  [({ nodes: [a] }) => a.epoch(), "epoch needs epochs, but embedded nodes have none"],
+  [({ nodes: [a] }) => a.declarations(), "declarations needs Blend, but embedded nodes can't use it"],
+  [({ nodes: [a] }) => a.blendBalance(), "blendBalance needs Blend, but embedded nodes can't use it"],
   [({ nodes: [a], expect }) => expect(a).toReachSlot(-1), "toReachSlot: -1 is not a whole number of at least 0"],
 ];
 for (const [steps, message] of REFUSED) {

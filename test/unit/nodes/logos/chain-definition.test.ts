@@ -139,9 +139,9 @@ for (const [options, message] of REFUSED) {
 test("embedded nodes refuse each setting that they lack by its name", async () => {
   const plan = written({ blend: {}, epoch: {}, genesisIn: "5s", deploymentPatch: {} });
   assert.deepEqual(await refusals(() => simulate(plan, { seed: "1" })), [
-    "chainWith sets blend, but reference nodes can't use Blend",
-    "chainWith sets epoch, but reference nodes have no epochs",
-    "chainWith sets deploymentPatch, but reference nodes have no deployment file",
+    "chainWith sets blend, but embedded nodes can't use Blend",
+    "chainWith sets epoch, but embedded nodes have no epochs",
+    "chainWith sets deploymentPatch, but embedded nodes have no deployment file",
   ]);
 });
 
@@ -217,7 +217,7 @@ test("settings that can't work are refused", async () => {
   assert.match(await said(() => planned({ settings: { bootstrapPeriod: "1500ms" } })), /whole seconds/);
   assert.match(await said(() => planned({ genesisIn: "5s", genesisAgo: "5s" })), /so does genesisIn/);
   const embedded = () => simulate(written({ settings: { initialDownload: true } }), { seed: "1" });
-  assert.match(await said(embedded), /reference nodes have no such setting/);
+  assert.match(await said(embedded), /embedded nodes have no such setting/);
   for (const fault of ["kill", "diskFull", "powerCut"] as const) {
     const stopped = scenario("all")
       .topologyWith((t) => t.networkFull().validators(3))

@@ -23,7 +23,7 @@ function refusals(write: Write): string[] {
 const REFUSED: Readonly<Record<string, readonly [Write, ...texts: string[]]>> = {
   "an executor": [
     (r) => r.topologyWith((t) => t.validators(2).executors(1)),
-    "NR-PLAN-NODE-KIND the plan has 1 executor, but logos nodes can only be validators | Use validators(3) without executors, or --node-kind reference.",
+    "NR-PLAN-NODE-KIND the plan has 1 executor, but logos nodes can only be validators | Use validators(3) without executors, or --node-kind embedded.",
   ],
   "an active slot coefficient of 1": [
     (r) => r.topologyWith((t) => t.activeSlotCoeff(1)),
@@ -55,8 +55,8 @@ const REFUSED: Readonly<Record<string, readonly [Write, ...texts: string[]]>> = 
   ],
   blobs: [
     (r) => r.topologyWith((t) => t.validators(2).executors(1)).daWith((blobs) => blobs.blobRate(1)),
-    "NR-PLAN-NODE-KIND the plan has 1 executor, but logos nodes can only be validators | Use validators(3) without executors and inscriptionsWith(...) for the blobs, or --node-kind reference.",
-    "NR-PLAN-NODE-KIND logos nodes don't store blobs | Use inscriptionsWith(...) to write data to channels, or --node-kind reference.",
+    "NR-PLAN-NODE-KIND the plan has 1 executor, but logos nodes can only be validators | Use validators(3) without executors and inscriptionsWith(...) for the blobs, or --node-kind embedded.",
+    "NR-PLAN-NODE-KIND logos nodes don't store blobs | Use inscriptionsWith(...) to write data to channels, or --node-kind embedded.",
   ],
   "a search for the highest rate": [
     (r) =>

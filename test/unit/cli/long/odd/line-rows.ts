@@ -128,7 +128,7 @@ export const LINE_ROWS: readonly OddInput[] = [
     says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 1 problem
   --node-kind  NR-PLAN-UNKNOWN
     there is no node kind "__proto__"
-    Available: reference, logos, nomos.`,
+    Available: embedded, logos, nomos.`,
   },
   {
     what: "a backend named constructor",

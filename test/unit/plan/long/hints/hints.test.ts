@@ -29,7 +29,7 @@ const wallets = (now: Choices, count: number) => ({
 
 /** The advice that hints give. A hint with several alternatives matches several rows. */
 const ADVICE: readonly (readonly [RegExp, Change])[] = [
-  [/--node-kind reference|node kind that can: .*reference/, () => ({ nodeKind: "reference" })],
+  [/--node-kind embedded|node kind that can: .*embedded/, () => ({ nodeKind: "reference" })],
   [/backend that .*compose/, () => ({ deployer: "compose" })],
   [/validators\((\d+)\) without executors,/, (_, count) => ({ validators: Number(count), executors: 0 })],
   [
