@@ -26,13 +26,13 @@ export const ERROR_PAGES: Readonly<Partial<Record<ErrorCode, string>>> = {
   "NR-DOCKER-KERNEL":
     "Partitions need nf_tables or ip_tables, packet loss needs xt_statistic, delays need sch_netem, and bandwidth limits need sch_htb, cls_u32 and sch_tbf. Load a module on the engine's machine with modprobe.",
   "NR-DOCKER-LIMITS":
-    "Processor limits need a kernel with CONFIG_CFS_BANDWIDTH, and memory limits need one that was started with cgroup_enable=memory.",
+    "CPU limits need a kernel with CONFIG_CFS_BANDWIDTH, and memory limits need one that was started with cgroup_enable=memory.",
   "NR-DOCKER-OLD":
     "The engine is older than Docker 20.10, or no longer has the API versions that nomos-run uses. Upgrade the older of the two programs.",
   "NR-DOCKER-OTHER":
     "DOCKER_HOST probably points to Podman's Docker-compatible socket, which lacks features that runs need.",
   "NR-DOCKER-PROGRAM":
-    "This needs Linux, ldd, an engine with this machine's processor, and the nomos-run executable. From source, build that first: node build.mjs. Other machines need the image from the release.",
+    "This needs Linux, ldd, an engine with this machine's CPU, and the nomos-run executable. From source, build that first: node build.mjs. Other machines need the image from the release.",
   "NR-DOCKER-REMOVED":
     "docker compose down, docker rm or docker system prune was run on this engine. The inventory in run.json marks what was removed.",
   "NR-DOCKER-SERVICE":

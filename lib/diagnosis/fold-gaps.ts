@@ -232,7 +232,7 @@ function machineTrouble(event: RunEvent): readonly (Span & { readonly text: stri
   if (event.type === "machine.clock")
     return [{ from: t, to: t + Math.abs(event.stepMs), text: "the machine's clock jumped" }];
   if (event.type !== "machine.waits" || event.percent < STARVED_PERCENT) return [];
-  return [{ from: t - event.ms, to: t, text: `the nodes waited ${event.percent} % of the time for a processor` }];
+  return [{ from: t - event.ms, to: t, text: `the nodes waited ${event.percent} % of the time for a CPU` }];
 }
 
 const ABSENT: Readonly<Record<Cause, string>> = {

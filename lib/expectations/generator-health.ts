@@ -40,5 +40,5 @@ function machineText(events: readonly RunEvent[]): string {
   const { cores, busyPercent, stolenPercent } = load;
   const stolen = stolenPercent >= STOLEN_PERCENT ? ` and steal time was ${stolenPercent} %` : "";
   if (busyPercent + stolenPercent < BUSY_PERCENT && stolen === "") return "";
-  return `; during the drive this machine's processors (${cores}) were ${busyPercent} % busy${stolen}`;
+  return `; during the drive this machine's CPUs (${cores}) were ${busyPercent} % busy${stolen}`;
 }

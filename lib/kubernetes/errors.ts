@@ -105,7 +105,7 @@ export function connectionError({ name, server }: KubeContext, cause: unknown): 
 /** @param what completes "can't ..." */
 export function silentPodError(what: string, cause: unknown): CodedError {
   return new CodedError("NR-K8S-POD", `can't ${what}: the cluster answers, but the pod doesn't`, {
-    hint: "The pod may get too little processor time. Raise the nodes' limits and requests.",
+    hint: "The pod may get too little CPU time. Raise the nodes' limits and requests.",
     cause,
   });
 }

@@ -188,7 +188,7 @@ export interface FilteredPeer {
 
 /** Resource use of one process. */
 export interface ProcessUsage {
-  /** Processor time since its start, user and system. */
+  /** CPU time since its start, user and system. */
   readonly cpuSeconds: number;
   readonly residentBytes: number;
   /** Memory that no other process shares. */

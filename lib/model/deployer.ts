@@ -107,7 +107,7 @@ export interface Deployer {
   readonly nodeKinds?: readonly string[];
   /** Maximum number of nodes that it has addresses for; absent when it has no limit. */
   readonly mostNodes?: number;
-  /** Set when it enforces the plan's limits on memory and processor time. */
+  /** Set when it enforces the plan's limits on memory and CPU time. */
   readonly holdsLimits?: true;
   /** Set if nodes run in pods. Plans then have Kubernetes settings, and the deployment prepares the nodes itself. */
   readonly hasPods?: true;

@@ -220,7 +220,7 @@ export const EVENT_SCHEMAS = {
     cores: int,
     busyPercent: v.number(),
     stolenPercent: v.number(),
-    /** Average share of the time that the nodes waited for a processor; null if unknown. Absent in older runs. */
+    /** Average share of the time that the nodes waited for a CPU; null if unknown. Absent in older runs. */
     waitedPercent: v.optional(v.nullable(v.number())),
     /** The run's CPU quota, and how long the quota throttled it. */
     quotaCpus: v.optional(v.number()),
@@ -236,7 +236,7 @@ export const EVENT_SCHEMAS = {
   /** The wall clock of this machine, or of a cluster's `machine`, has jumped by `stepMs` since the last such event. */
   "machine.clock": v.object({ stepMs: v.number(), machine: v.optional(id) }),
   /**
-   * Average share of the last `ms` that the nodes' processes waited for a processor. For this machine it is omitted
+   * Average share of the last `ms` that the nodes' processes waited for a CPU. For this machine it is omitted
    * when it is small. For a cluster it is that of the `machine` on which they waited longest.
    */
   "machine.waits": v.object({ ms, percent: v.number(), machine: v.optional(id) }),

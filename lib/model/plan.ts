@@ -74,13 +74,13 @@ export type PlannedService = v.InferOutput<typeof plannedService>;
 export const LEAST_MEMORY_MIB = 6;
 /** The highest memory limit, in MiB. At one pebibyte, it is more than any machine has. */
 export const MOST_MEMORY_MIB = 2 ** 30;
-/** Minimum number of processors for a container. */
+/** Minimum number of CPUs for a container. */
 export const LEAST_CPUS = 0.01;
 
 const nodeLimits = v.object({
   /** Maximum memory of each node, in MiB. */
   memoryMiB: v.optional(v.pipe(v.number(), v.minValue(LEAST_MEMORY_MIB), v.maxValue(MOST_MEMORY_MIB))),
-  /** Maximum number of processors that each node may use at a time. */
+  /** Maximum number of CPUs that each node may use at a time. */
   cpus: v.optional(v.pipe(v.number(), v.minValue(LEAST_CPUS))),
 });
 /** The resource limits of each node. Omitted limits are left to the backend. */

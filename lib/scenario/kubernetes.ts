@@ -16,7 +16,7 @@ export interface KubernetesOptions {
   readonly pullPolicy?: "Always" | "IfNotPresent" | "Never";
   /** Names of Secrets for private registries. A run's own namespace gets copies from the context's namespace. */
   readonly pullSecrets?: readonly string[];
-  /** The resources that the scheduler reserves for each node; `"128MiB"` and 0.05 processors by default. */
+  /** The resources that the scheduler reserves for each node; `"128MiB"` and 0.05 CPUs by default. */
   readonly requests?: Limits;
   /** The topology key that pods are spread across; `"kubernetes.io/hostname"` by default. Null disables spreading. */
   readonly spread?: string | null;

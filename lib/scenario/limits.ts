@@ -10,7 +10,7 @@ export type MemorySize = `${number}${"MiB" | "GiB"}`;
 export interface Limits {
   /** Memory, at least `"6MiB"`. A node that uses more is killed. */
   readonly memory?: MemorySize;
-  /** Processors, at least 0.01; 0.5 is half of one processor's time. A node that needs more is slowed down. */
+  /** CPUs, at least 0.01; 0.5 is half of one CPU's time. A node that needs more is slowed down. */
   readonly cpus?: number;
 }
 
@@ -37,7 +37,7 @@ function readLimits(call: string, limits: Limits): Read<NodeLimits> {
     return isNot(`${call} memory`, memory, `an amount ${range}`, 'Write an amount such as "512MiB" or "1.5GiB".');
   }
   if (cpus !== undefined && !(Number.isFinite(cpus) && cpus >= LEAST_CPUS)) {
-    const hint = "Write a number such as 0.5 for half of one processor's time.";
+    const hint = "Write a number such as 0.5 for half of one CPU's time.";
     return isNot(`${call} cpus`, cpus, `a number of at least ${LEAST_CPUS}`, hint);
   }
   return { value: { ...(memoryMiB !== undefined && { memoryMiB }), ...(cpus !== undefined && { cpus }) } };

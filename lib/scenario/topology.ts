@@ -98,7 +98,7 @@ export class TopologyBuilder {
 
   /**
    * Limits the resources of each node. Only compose and k8s can enforce this; with the others, `plan` warns.
-   * @param limits memory, processors or both; a second call replaces the first
+   * @param limits memory, CPUs or both; a second call replaces the first
    * @example .limits({ memory: "512MiB", cpus: 0.5 })
    */
   limits(limits: Limits): this {

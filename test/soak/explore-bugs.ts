@@ -36,9 +36,7 @@ for (const [kind, minutes, trace] of BUGS) {
       const seconds = Math.round(childSeconds() - before);
       const [failure] = (JSON.parse(stdout) as ExploreResult).failures;
       const logs = await nomosRun(t, ["logs", "latest"], { cwd });
-      t.diagnostic(
-        `seed ${seed}: ${failure?.expectation} in trial ${failure?.trial}, after ${seconds} s of processor time`,
-      );
+      t.diagnostic(`seed ${seed}: ${failure?.expectation} in trial ${failure?.trial}, after ${seconds} s of CPU time`);
       if (trace.test(`${failure?.expectation}\n${logs.stdout}`) && seconds <= 60 * minutes * CORES) found++;
     }
     assert.ok(found >= 4, `found with ${found} seeds`);

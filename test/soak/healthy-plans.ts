@@ -35,7 +35,7 @@ for (let index = 0; index < PLANS; index++) {
       if (outcome === "inconclusive") t.diagnostic(text);
       else if (outcome !== "passed") wrong.push(text);
     }
-    t.diagnostic(`${title}; ${(process.cpuUsage(began).user / 1e6).toFixed(1)} s of processor time`);
+    t.diagnostic(`${title}; ${(process.cpuUsage(began).user / 1e6).toFixed(1)} s of CPU time`);
     assert.ok(wrong.length === 0, [title, ...wrong].join("\n"));
   });
 }

@@ -144,7 +144,7 @@ const TRIALS: Record<string, (t: TestContext) => Promise<void>> = {
     const calls = `${load}.withKubernetes(${JSON.stringify(options)})`;
     const { verdict, trouble } = await run(t, { calls, flags: ["--in-cluster"] });
     assert.match(verdict, /passed|inconclusive/);
-    assert.match(trouble, /too little processor time.*machine-9/);
+    assert.match(trouble, /too little CPU time.*machine-9/);
   },
 
   async "a gateway that answers 502 is named"(t) {

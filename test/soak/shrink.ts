@@ -10,7 +10,7 @@ async function shrinkLatest(t: TestContext, cwd: string) {
   assert.equal(code, 0, stdout + stderr);
   const shrunk = JSON.parse(stdout) as Shrunk & { file: string; expectation: string };
   const seconds = Math.round(childSeconds() - before);
-  t.diagnostic(`${seconds} s of processor time: ${JSON.stringify(shrunk)}`);
+  t.diagnostic(`${seconds} s of CPU time: ${JSON.stringify(shrunk)}`);
   return { ...shrunk, seconds };
 }
 

@@ -46,7 +46,7 @@ export function jobsFor(
     throw optionError(`${flag} shows one run at a time`, `Leave out --jobs or ${flag}.`);
   }
   const most = availableParallelism();
-  if (wanted > most) notes.warn(`--jobs was reduced to ${most}, the number of processors on this machine`);
+  if (wanted > most) notes.warn(`--jobs was reduced to ${most}, the number of CPUs on this machine`);
   return { jobs: Math.min(wanted, most) };
 }
 

@@ -193,14 +193,14 @@ export async function checkLimits(engine: Engine, { memoryMiB, cpus }: NodeLimit
   const machine = await engine.does<EngineMachine>("read the details of the Docker host", (docker) => docker.info());
   const at = `the Docker Engine at ${engine.address.url}`;
   if (cpus !== undefined && cpus > machine.NCPU) {
-    const message = `each node's limit is ${cpus} processors, but ${at} has only ${machine.NCPU}`;
+    const message = `each node's limit is ${cpus} CPUs, but ${at} has only ${machine.NCPU}`;
     throw new CodedError("NR-DOCKER-LIMITS", message, {
       hint: `Use limits({ cpus: ${machine.NCPU} }) or less, or --set topology.limits.cpus=${machine.NCPU}.`,
     });
   }
   const lacks = [
     ...(memoryMiB !== undefined && !machine.MemoryLimit ? ["memory"] : []),
-    ...(cpus !== undefined && !machine.CpuCfsQuota ? ["processor time"] : []),
+    ...(cpus !== undefined && !machine.CpuCfsQuota ? ["CPU time"] : []),
   ];
   if (lacks.length === 0) return;
   throw new CodedError("NR-DOCKER-LIMITS", `the kernel of ${at} can't limit ${lacks.join(" and ")}`, {

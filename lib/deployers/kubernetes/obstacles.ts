@@ -75,7 +75,7 @@ export function obstacleOf(
     const end = state?.terminated ?? lastState?.terminated;
     if (end && end.exitCode !== 0) {
       const why = `exit code ${end.exitCode}, ${end.message?.trim() || end.reason}`;
-      const hint = "Check that the nomos-run image matches this version and the cluster's processor architecture.";
+      const hint = "Check that the nomos-run image matches this version and the cluster's CPU architecture.";
       return found("NR-K8S-POD", `keeps crashing: ${why}`, hint);
     }
     if (reason.endsWith("Error")) return notSetUp(message);

@@ -123,7 +123,7 @@ async function libraryPaths(file: string, clock: Clock): Promise<readonly string
   if (answer?.code !== 0 || missing !== undefined) {
     const why = missing?.trim() ?? (answer?.stderr.trim() || "ldd didn't finish");
     throw new CodedError("NR-DOCKER-PROGRAM", `can't find out which C libraries ${file} needs: ${why}`, {
-      hint: "Build the image on a Linux machine, from a Linux executable for the same processor.",
+      hint: "Build the image on a Linux machine, from a Linux executable for the same CPU.",
     });
   }
   // `libc.so.6 => /lib/x86_64-linux-gnu/libc.so.6 (0x...)`, and the loader alone as `/lib64/ld-linux-x86-64.so.2 (0x...)`.

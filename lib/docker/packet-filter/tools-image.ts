@@ -38,7 +38,7 @@ async function ownFiles(engine: Engine, clock: Clock): Promise<ToolsFiles> {
   if (process.platform !== "linux") return { lacks: `this machine runs ${process.platform}` };
   const processor = processorOf(engine.architecture);
   if (process.arch !== processor) {
-    return { lacks: `this machine's processor is ${process.arch}, but the engine's is ${processor}` };
+    return { lacks: `this machine's CPU is ${process.arch}, but the engine's is ${processor}` };
   }
   return await toolsFiles(clock);
 }

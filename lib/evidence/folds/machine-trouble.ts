@@ -121,7 +121,7 @@ function starvation(
   const starvedMs = starved.reduce((sum, { ms }) => sum + ms, 0);
   if (starvedMs < MAX_STARVED_MS || starvedMs < MAX_STARVED_SLOTS * slotMs) return [];
   const percent = Math.round(starved.reduce((sum, one) => sum + one.percent * one.ms, 0) / starvedMs);
-  const text = `the nodes had too little processor time: for ${seconds(starvedMs)} of ${seconds(wholeMs)} they waited ${percent} % of the time for a processor`;
+  const text = `the nodes had too little CPU time: for ${seconds(starvedMs)} of ${seconds(wholeMs)} they waited ${percent} % of the time for a CPU`;
   const machines = starved.flatMap(({ machine }) => machine ?? []);
   if (machines.length > 0) return [`${text} (on ${machinesText(machines)}; raise kubernetes.requests.cpus)`];
   return [text + (load ? loadText(load) : "")];
@@ -130,7 +130,7 @@ function starvation(
 function unwatchedLoad(load: EventOf<"machine.load"> | undefined): string[] {
   if (!load || load.waitedPercent !== undefined) return [];
   if (load.busyPercent + load.stolenPercent < MAX_BUSY_PERCENT) return [];
-  return [`the processors were fully busy${loadText(load)}`];
+  return [`the CPUs were fully busy${loadText(load)}`];
 }
 
 /** Describes the processor load, the steal time, and how long a CPU quota throttled the run. */
@@ -138,7 +138,7 @@ function loadText({ cores, busyPercent, stolenPercent, quotaCpus, heldBackMs = 0
   const quota =
     quotaCpus === undefined || heldBackMs === 0
       ? []
-      : [`a quota of ${Number(quotaCpus.toFixed(2))} processors throttled the run for ${seconds(heldBackMs)}`];
+      : [`a quota of ${Number(quotaCpus.toFixed(2))} CPUs throttled the run for ${seconds(heldBackMs)}`];
   const stolen = stolenPercent >= 1 ? [`steal time was ${stolenPercent} %`] : [];
-  return ` (this machine's ${cores} processors were ${[`${busyPercent} % busy`, ...stolen, ...quota].join(", ")})`;
+  return ` (this machine's ${cores} CPUs were ${[`${busyPercent} % busy`, ...stolen, ...quota].join(", ")})`;
 }

@@ -77,7 +77,7 @@ async function diagnose(path: string, answer: ToolAnswer, { name, givePath }: Wa
   }
   const file = system === "linux" ? await linuxProgram(path) : null;
   if (file && file.processor !== OWN_PROCESSOR) {
-    const other = file.processor === "other" ? "another processor" : file.processor;
+    const other = file.processor === "other" ? "another CPU" : file.processor;
     return refuse(`was built for ${other}, but this machine is ${OWN_PROCESSOR}`, release);
   }
   // ENOENT means that the dynamic loader is missing, which is part of the C library.

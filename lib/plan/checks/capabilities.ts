@@ -103,7 +103,7 @@ function useInstead(noun: string, others: readonly { readonly name: string }[], 
 /** Formats limits for display: `512 MiB of memory, 0.5 processors`. */
 export function limitsText({ memoryMiB, cpus }: NodeLimits): string {
   const memory = memoryMiB === undefined ? [] : [`${figure(memoryMiB)} MiB of memory`];
-  const processors = cpus === undefined ? [] : [`${figure(cpus)} ${cpus === 1 ? "processor" : "processors"}`];
+  const processors = cpus === undefined ? [] : [`${figure(cpus)} ${cpus === 1 ? "CPU" : "CPUs"}`];
   return [...memory, ...processors].join(", ");
 }
 

@@ -78,7 +78,7 @@ async function disk({ out }: Surroundings): Promise<CheckResult> {
 function memory(): CheckResult {
   // On Linux, this includes caches that the kernel can reclaim.
   const free = freemem();
-  const detail = `${Math.floor(free / MIB)} MiB available, ${availableParallelism()} processors`;
+  const detail = `${Math.floor(free / MIB)} MiB available, ${availableParallelism()} CPUs`;
   if (free >= MIN_MEMORY) return found("memory", detail);
   return missing("memory", `${detail}; that may be too little memory for a testnet`, null);
 }

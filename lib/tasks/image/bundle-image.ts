@@ -84,7 +84,7 @@ async function checkProgram({ architecture }: Engine, file: string, what: string
   if (ARCHITECTURES[program.processor] === architecture) return;
   throw noBundle(
     `${what} is for ${program.processor}, but the engine's machine is ${architecture}`,
-    "Use a bundle that was built for that processor.",
+    "Use a bundle that was built for that CPU.",
   );
 }
 

@@ -95,7 +95,7 @@ test("explains why an image can't be built from an unusable bundle", async (t) =
       /NR-TASK-BUNDLE: nomos-node in \S*script.tar is not a Linux program/,
     ],
     [
-      "another processor's program",
+      "another CPU's program",
       [`tar=${bundle(cwd, "foreign.tar", (at) => copyFileSync(FOREIGN, join(at, "nomos-node")))}`],
       /NR-TASK-BUNDLE: nomos-node in \S*foreign.tar is for (aarch64|x86_64), but the engine's machine is (amd64|arm64)/,
     ],

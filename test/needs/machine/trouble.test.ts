@@ -95,10 +95,10 @@ test("host problems are not blamed on the network", { concurrency: true }, async
       assert.equal(code, 2, stdout);
       assert.match(
         readReport(latestRun(cwd)).why,
-        /the nodes had too little processor time: .* waited \d+ % .* a quota of 1\.5 processors throttled the run for/,
+        /the nodes had too little CPU time: .* waited \d+ % .* a quota of 1\.5 CPUs throttled the run for/,
       );
       const { reasons } = JSON.parse((await start(t, ["why", "latest", "--json"], { cwd }).finished).stdout);
-      assert.match(reasons[0].culprits.join(), /the nodes had too little processor time/);
+      assert.match(reasons[0].culprits.join(), /the nodes had too little CPU time/);
     }),
 
     t.test("a run ends with an error when the machine runs out of memory", async (t) => {

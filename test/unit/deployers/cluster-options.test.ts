@@ -28,7 +28,7 @@ function planOf(options: KubernetesOptions, ...sets: string[]) {
   return resolve(written, settings, builtIn().registry).plan;
 }
 
-test("a pod takes the user's patch and its image's processor, but keeps the run's labels", async () => {
+test("a pod takes the user's patch and its image's CPU, but keeps the run's labels", async () => {
   const env = [{ name: "A", value: "b" }];
   const podTemplate = {
     metadata: { labels: { team: "chain", "nomos-run.pod": "other" } },

@@ -37,7 +37,7 @@ const TROUBLE: readonly [string, RunEvent[], RegExp][] = [
   [
     "a crowded machine of a cluster",
     run(250, [14_000, "machine.waits", { ms: 3_000, percent: 80, machine: "spot-1" }]),
-    /waited 80 % of the time for a processor \(on the cluster's machine spot-1;/,
+    /waited 80 % of the time for a CPU \(on the cluster's machine spot-1;/,
   ],
   ["a suspend", run(2_000, stalled(20_000, 3_600_000, true)), /^this machine was asleep for 60m \(until 20s\)$/],
   [
@@ -53,13 +53,13 @@ const TROUBLE: readonly [string, RunEvent[], RegExp][] = [
     /clock was set forward by 400ms \(at 5s\)$/,
   ],
   [
-    "too little processor time",
+    "too little CPU time",
     run(250, ...waits(10_000, 30, 80), [
       50_000,
       "machine.load",
       { cores: 2, busyPercent: 99, stolenPercent: 0, waitedPercent: 60 },
     ]),
-    /^the nodes had too little processor time: for 30s of 60s they waited 80 % .* \(this machine's 2 processors were 99 % busy\)$/,
+    /^the nodes had too little CPU time: for 30s of 60s they waited 80 % .* \(this machine's 2 CPUs were 99 % busy\)$/,
   ],
   [
     "throttling by a CPU quota",
@@ -68,12 +68,12 @@ const TROUBLE: readonly [string, RunEvent[], RegExp][] = [
       "machine.load",
       { cores: 64, busyPercent: 3, stolenPercent: 0, waitedPercent: 60, quotaCpus: 0.5, heldBackMs: 21_000 },
     ]),
-    /\(this machine's 64 processors were 3 % busy, a quota of 0.5 processors throttled the run for 21s\)$/,
+    /\(this machine's 64 CPUs were 3 % busy, a quota of 0.5 CPUs throttled the run for 21s\)$/,
   ],
   [
-    "full processor load in a run that recorded no waiting times",
+    "full CPU load in a run that recorded no waiting times",
     run(250, [50_000, "machine.load", { cores: 2, busyPercent: 99, stolenPercent: 0 }]),
-    /^the processors were fully busy \(this machine's 2 processors were 99 % busy\)$/,
+    /^the CPUs were fully busy \(this machine's 2 CPUs were 99 % busy\)$/,
   ],
 ];
 
@@ -89,12 +89,12 @@ const NONE: readonly [string, RunEvent[]][] = [
   ["an uneventful run", run(250)],
   ["a single 400 ms freeze", run(250, stalled(20_000, 400))],
   ["a clock that is corrected by less than half a slot", run(2_000, stepped(14_000, 600))],
-  ["a brief wait for a processor while a node starts", run(250, ...waits(10_000, 1, 90))],
+  ["a brief wait for a CPU while a node starts", run(250, ...waits(10_000, 1, 90))],
   [
     "a machine that is busy with low-priority programs",
     run(250, [50_000, "machine.load", { cores: 2, busyPercent: 99, stolenPercent: 0, waitedPercent: 4 }]),
   ],
-  ["constant but moderate waiting for a processor", run(250, ...waits(10_000, 40, 35))],
+  ["constant but moderate waiting for a CPU", run(250, ...waits(10_000, 40, 35))],
 ];
 
 for (const [what, events] of NONE) {

@@ -144,11 +144,8 @@ test("the transaction-inclusion check names a busy machine or host as the cause 
     recording.at(29_000, "machine.load", { cores: 2, busyPercent, stolenPercent });
     return judge(closed(recording, 9, 30)).findings[0] ?? "";
   };
-  assert.match(
-    findingAt(61.5, 37),
-    /no wallet is free; .* processors \(2\) were 61\.5 % busy and steal time was 37 %$/,
-  );
-  assert.match(findingAt(97, 0.4), /processors \(2\) were 97 % busy$/);
+  assert.match(findingAt(61.5, 37), /no wallet is free; .* CPUs \(2\) were 61\.5 % busy and steal time was 37 %$/);
+  assert.match(findingAt(97, 0.4), /CPUs \(2\) were 97 % busy$/);
   assert.match(findingAt(60, 4.9), /mostly: no wallet is free$/);
 });
 

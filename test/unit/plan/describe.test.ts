@@ -93,7 +93,7 @@ test("the plan output shows non-default settings and the flag or variable that s
   assert.equal(network[0], "nodes 1 validator (validator-0), 2 executors (executor-0 to executor-1), chain");
   assert.equal(network[1], "stake validator-0 60 %, executor-0 20 %, executor-1 20 %");
   assert.equal(network[2], "patched executor-1 (logLevel)");
-  assert.equal(network[3], "limits each node 512 MiB of memory, 0.5 processors (--set topology.limits.cpus=0.5)");
+  assert.equal(network[3], "limits each node 512 MiB of memory, 0.5 CPUs (--set topology.limits.cpus=0.5)");
   assert.equal(
     network[4],
     "consensus slot 1s (CONSENSUS_SLOT_TIME), k 10, f 0.5 (--set consensus.f=0.5), ties by smaller-id",
@@ -104,7 +104,7 @@ test("the plan output shows non-default settings and the flag or variable that s
   assert.match(text, /NR-PLAN-WINDOW/);
   assert.match(
     text,
-    /NR-PLAN-LIMITS\n +the backend local can't limit nodes to 512 MiB of memory, 0.5 processors, so the limits have no effect\n +Remove them\.\n/,
+    /NR-PLAN-LIMITS\n +the backend local can't limit nodes to 512 MiB of memory, 0.5 CPUs, so the limits have no effect\n +Remove them\.\n/,
   );
 });
 

@@ -51,9 +51,6 @@ test("a run with a CPU limit above the Docker host's capacity fails before creat
   assert.equal(code, 3, stdout + stderr);
   const { errors, inventory } = readReport(latestRun(cwd));
   assert.equal(errors[0]?.code, "NR-DOCKER-LIMITS", JSON.stringify(errors));
-  assert.match(
-    errors[0]?.message ?? "",
-    /^each node's limit is 4000 processors, but the Docker Engine at \S+ has only \d+$/,
-  );
+  assert.match(errors[0]?.message ?? "", /^each node's limit is 4000 CPUs, but the Docker Engine at \S+ has only \d+$/);
   assert.equal(inventory.created, 0);
 });

@@ -10,7 +10,7 @@ import { measureProcessors } from "../../../../lib/host/machine/machine-load.ts"
 import { watchMachine } from "../../../../lib/host/machine/machine-watch.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 
-test("reports load as the share of processor time spent working", async () => {
+test("reports load as the share of CPU time spent working", async () => {
   const begun = systemClock.now();
   const load = measureProcessors();
   // Burn one second of CPU time, however long that takes.

@@ -108,7 +108,7 @@ describe("findProgram", { concurrency: 2 }, () => {
     const riscv = program(t, elf(243));
     await refuses(
       find(riscv),
-      `NR-NODE-PROGRAM ${riscv} was built for another processor, but this machine is ${OWN} | Use the release for linux-${OWN}.`,
+      `NR-NODE-PROGRAM ${riscv} was built for another CPU, but this machine is ${OWN} | Use the release for linux-${OWN}.`,
     );
   });
 
