@@ -10,6 +10,7 @@ import { foldLeaders, NO_LEADER } from "../evidence/folds/leaders.ts";
 import { fullOccupancy } from "../evidence/folds/stake-alive.ts";
 import { findWindow, slotStart, type Window } from "../evidence/folds/window.ts";
 import { atTime, counted, names } from "../evidence/text.ts";
+import { bootstrapMs } from "../model/chain-definition.ts";
 import type { RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Finding, Judgement } from "../model/verdict.ts";
@@ -77,7 +78,7 @@ function judge(evidence: Evidence, window: Window): Judgement {
     warnings: [
       ...droughts.filter((one) => one.isOpen && one.chance > PROVEN).map(findingOf),
       ...rare.filter((one) => one.chance > PROVEN && one.chance <= ODD).map(rareFinding),
-      ...unready(leading),
+      ...(bootstrapMs(evidence.plan) > 0 ? [] : unready(leading)),
     ],
   });
 }

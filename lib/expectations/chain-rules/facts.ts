@@ -67,11 +67,15 @@ export function foldLives(events: readonly RunEvent[]): readonly Life[] {
   const programs = new Map<string, string | undefined>();
   /** The nodes whose next start needn't go on from their last one. */
   const renewed = new Set<string>();
+  /** A power cut can begin before a node has answered for the first time since its start. */
+  const volatileFrom = new Map<string, number | undefined>();
   for (const event of events) {
     if (!("node" in event) || typeof event.node !== "string") continue;
     const { node } = event;
     const life = current.get(node);
     if (event.type === "node.wiped" || event.type === "node.restored") renewed.add(node);
+    if (event.type === "node.disk") volatileFrom.set(node, event.condition === "volatile" ? event.t : undefined);
+    if (event.type === "node.ended" && life && !life.ended) life.volatileFrom = volatileFrom.get(node);
     if (event.type === "node.started") {
       // A pod that the cluster has replaced may have a new disk. `compatibility` judges a change of program.
       const program = event.program?.name;
@@ -93,8 +97,6 @@ function note(life: Life, event: RunEvent): void {
   if (event.type === "chain.view") life.views.push(event);
   if (event.type === "node.online") life.online = event;
   if (event.type === "node.altered") life.isAltered = true;
-  if (event.type === "node.disk" && !life.ended)
-    life.volatileFrom = event.condition === "volatile" ? event.t : undefined;
   if (event.type === "node.ended") life.ended ??= event;
   if (event.type !== "node.paused" || life.ended) return;
   const last = life.pauses.at(-1);

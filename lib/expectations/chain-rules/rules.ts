@@ -18,6 +18,7 @@ import { type Facts, factsOf, type Rule } from "./facts.ts";
 import { pricesFollowUse } from "./prices.ts";
 import { noServerErrors, routesAgree, streamsAreWhole, streamsStayOpen } from "./routes.ts";
 import { estimatesCarryOver, estimatesFollowBlocks } from "./stake.ts";
+import { bootstrapsLast } from "./start-up.ts";
 import { chainMoves, leadersBuildOnTheirTips, tipsAreNotAhead } from "./time.ts";
 
 /** The rules whose breach fails the run, the gravest first. */
@@ -33,6 +34,7 @@ const RULES: readonly Rule[] = [
   pricesFollowUse,
   estimatesCarryOver,
   estimatesFollowBlocks,
+  bootstrapsLast,
   membersMatchLedger,
   providersStayActive,
   routesAgree,

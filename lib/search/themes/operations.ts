@@ -166,7 +166,7 @@ export const providers: Theme = {
   name: "providers",
   about: "providers of Blend come, go and fail",
   buildsOn: ["blend"],
-  faults: ["stop", "kill", "partition"],
+  faults: ["declare", "withdraw", "stop", "kill", "partition"],
   add(document, draw) {
     const { plan } = draw.resolved;
     const epochMs = epochSlots(plan) * plan.consensus.slotMs;

@@ -82,6 +82,11 @@ test("a power cut of all nodes takes the newest blocks from the chain", async ()
   assert.ok(before && after && after.height < before.height, `from ${before?.height} to ${after?.height}`);
 });
 
+test("a power cut that begins while its node boots takes the blocks that the node then catches up on", async () => {
+  const cut = { targets: node, loses: "2s", for: "2s" } as const;
+  await passed(network((c) => c.powerCut({ ...cut, at: "6s" }).powerCut({ ...cut, at: "10.42s" })));
+});
+
 test("a network can start long after its genesis", async () => {
   const events = await passed(network((c) => c.restart({ at: "9s" })).chainWith({ genesisAgo: "1h" }));
   assert.ok((ofType(events, "block.seen")[0]?.slot ?? 0) >= 1_800);

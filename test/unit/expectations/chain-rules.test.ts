@@ -67,6 +67,17 @@ test("a power cut may take only the blocks that came after it began", () => {
   assert.deepEqual(left(2), ["final-block-fell-back", "height-fell-over-restart"]);
 });
 
+test("a wiped node must bootstrap for the plan's period, but one that kept its disk needn't", () => {
+  const back = (afterMs: number, wipes: boolean) => {
+    const chain = { settings: { bootstrapPeriodMs: 30_000 } };
+    const run = new Recording(planOf({ validators: 2, executors: 0 }, { consensus, chain })).boot();
+    grown(run.at(100, "chain.protocol", { isPlanned: true, storesWithinMs: 0 }), [1, 2]);
+    restarted(run, 5_000, () => (wipes ? run.at(5_000, "node.wiped", { node }) : run));
+    return kinds(run.at(5_100 + afterMs, "node.online", { node, start: 2 })).includes("online-too-early");
+  };
+  assert.deepEqual([back(3_000, true), back(31_000, true), back(3_000, false)], [true, false, false]);
+});
+
 test("a node that stores in the background may lose the blocks of its last running seconds", () => {
   const after = (endsAt: number, pauses: boolean) => {
     const run = grown(begun({ storesWithinMs: 2_000 }), [1, 2, 3, 4]);

@@ -1,0 +1,30 @@
+import { formatDuration } from "../../core/duration.ts";
+import { seconds } from "../../evidence/text.ts";
+import { bootstrapMs } from "../../model/chain-definition.ts";
+import { hasSteps } from "../../model/steps.ts";
+import type { Finding } from "../../model/verdict.ts";
+import { breach, type Facts } from "./facts.ts";
+
+/** A start is recorded a moment after the process has begun, in ms. */
+const RECORDED_WITHIN_MS = 2_000;
+
+/** A node that comes with an empty disk, or says that it bootstraps, does so for the whole period of the plan. */
+export function* bootstrapsLast({ all, lives, plan }: Facts): Iterable<Finding> {
+  const periodMs = bootstrapMs(plan);
+  // A step or a patch may give a node another period.
+  if (periodMs === 0 || hasSteps(plan) || plan.programs) return;
+  for (const { node, start, online } of lives) {
+    const starts = all("node.started").filter((one) => one.node === node);
+    const [before, started] = [start - 1, start].map((number) => starts.find((one) => one.start === number));
+    const planned = plan.topology.nodes.find(({ name }) => name === node);
+    if (!online || !started || planned?.configPatch) continue;
+    const isEmpty = before
+      ? all("node.wiped").some((one) => one.node === node && before.seq < one.seq && one.seq < started.seq)
+      : planned?.joinsLate && !plan.snapshot;
+    const bootstraps = isEmpty || all("node.bootstrapping").some((one) => one.node === node && one.start === start);
+    const tookMs = online.t - started.t;
+    if (!bootstraps || tookMs + RECORDED_WITHIN_MS >= periodMs) continue;
+    const did = `went online ${seconds(tookMs)} after its start, but its bootstrap period is ${formatDuration(periodMs)}`;
+    yield breach("online-too-early", online, did, { tookMs: Math.round(tookMs), periodMs });
+  }
+}
