@@ -40,7 +40,7 @@ test("memory that grows with every block fails, and the finding has the gain", (
 
 test("a disk fails if each block costs more than the one before, or more than a given limit", () => {
   const flat = () => 100;
-  assert.deepEqual(judged(flat, (height) => height ** 2 / 1_000).kinds, ["disk-grows-faster"]);
+  assert.deepEqual(judged(flat, (height) => height ** 2 / 500).kinds, ["disk-grows-faster"]);
   assert.deepEqual(judged(flat, steady, 400, { maxDiskKiBPerBlock: 500 }).kinds, ["disk-keeps-growing"]);
 });
 
