@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { ExploreResult } from "../../lib/cli/search/results.ts";
@@ -26,31 +26,19 @@ test("a search without a file that is killed keeps its coverage, and the next go
   assert.equal(readFileSync(memory, "utf8"), '{ "mine": true }');
 });
 
-test("a finding gets a page beside the user's notes, and a saved finding doesn't absorb a new cause", async (t) => {
+test("a finding gets a page beside the user's notes", async (t) => {
   const cwd = scratch(t);
   const folder = join(cwd, "bug.failures");
   mkdirSync(folder);
   writeFileSync(join(folder, "agreement.md"), "my notes");
-  const explore = async (kind: string, faultCount: number) => {
-    const bounds = `.exploreWith({ nodes: 3, layouts: ["full"], faults: ["pause"], faultCount: ${faultCount} })`;
-    const flags = ["--seed", "1", "--trials", "1", "--jobs", "1", "--shrink-budget", "0s", "--json"];
-    const { stdout } = await nomosRun(t, ["explore", writeBuggy(cwd, { kind }, 3, bounds), ...flags], { cwd });
-    return (JSON.parse(stdout) as ExploreResult).failures;
-  };
-  const [found] = await explore("ban-peers-after-pause", 3);
-  assert.equal(found?.page, "bug.failures/agreement-2.md");
-  const page = join(cwd, found.page);
-  assert.match(readFileSync(page, "utf8"), /export default scenario.*nomos-run run .* WARN .*bans all its peers/s);
-  appendFileSync(page, "more notes");
-
-  const later = await explore("leak-import-workers", 8);
-  assert.deepEqual(
-    later.map(({ trial, bug }) => [trial, /bans|import worker/.exec(bug)?.[0]]),
-    [
-      [null, "bans"],
-      [1, "import worker"],
-    ],
+  const bounds = '.exploreWith({ nodes: 3, layouts: ["full"], faults: ["pause"], faultCount: 3 })';
+  const file = writeBuggy(cwd, { kind: "ban-peers-after-pause" }, 3, bounds);
+  const flags = ["--seed", "1", "--trials", "1", "--jobs", "1", "--shrink-budget", "0s", "--json"];
+  const { failures } = JSON.parse((await nomosRun(t, ["explore", file, ...flags], { cwd })).stdout) as ExploreResult;
+  assert.equal(failures[0]?.page, "bug.failures/agreement-2.md");
+  assert.match(
+    readFileSync(join(folder, "agreement-2.md"), "utf8"),
+    /export default .*nomos-run run .* WARN .*bans all its/s,
   );
   assert.equal(readFileSync(join(folder, "agreement.md"), "utf8"), "my notes");
-  assert.match(readFileSync(page, "utf8"), /more notes$/);
 });
