@@ -26,16 +26,34 @@ test("a search without a file that is killed keeps its coverage, and the next go
   assert.equal(readFileSync(memory, "utf8"), '{ "mine": true }');
 });
 
-test("a finding gets a page beside the user's notes", async (t) => {
+test("a finding gets a page beside the user's notes, and a saved finding doesn't absorb a new cause", async (t) => {
   const cwd = scratch(t);
   const folder = join(cwd, "bug.failures");
   mkdirSync(folder);
   writeFileSync(join(folder, "agreement.md"), "my notes");
+  const faults = [
+    "restart({ at: '10s', AT })",
+    "pause({ at: '25s', for: '12s', AT })",
+    "partition({ at: '50s', for: '8s', AT })",
+  ];
+  const chaos = `.chaosWith((c) => c.${faults.join(".").replaceAll("AT", "targets: 'validator-2'")})`;
+  writeBuggy(folder, { kind: "leak-import-workers" }, 3, `${chaos}.withRunDuration("150s").seed("1")`);
   const bounds = '.exploreWith({ nodes: 3, layouts: ["full"], faults: ["pause"], faultCount: 3 })';
   const file = writeBuggy(cwd, { kind: "ban-peers-after-pause" }, 3, bounds);
   const flags = ["--seed", "1", "--trials", "1", "--jobs", "1", "--shrink-budget", "0s", "--json"];
   const { failures } = JSON.parse((await nomosRun(t, ["explore", file, ...flags], { cwd })).stdout) as ExploreResult;
-  assert.equal(failures[0]?.page, "bug.failures/agreement-2.md");
+  assert.deepEqual(
+    failures.map(({ trial, expectation, bug, page }) => [
+      trial,
+      expectation,
+      /bans|import worker/.exec(bug)?.[0],
+      page,
+    ]),
+    [
+      [null, "agreement", "import worker", null],
+      [1, "agreement", "bans", "bug.failures/agreement-2.md"],
+    ],
+  );
   assert.match(
     readFileSync(join(folder, "agreement-2.md"), "utf8"),
     /export default .*nomos-run run .* WARN .*bans all its/s,
