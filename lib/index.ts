@@ -19,6 +19,7 @@ export {
   type TargetRole,
 } from "./faults/targets.ts";
 export type { FeatureTable, FeatureWorld, Phrases } from "./gherkin/own-phrases.ts";
+export { defineConfig, type ProjectConfig, type ProjectDefaults } from "./loader/project/config.ts";
 export type { Capability } from "./model/capability.ts";
 export type { Cluster, LinkCondition, Node, NodeControl, RunningNode, StoppedNode } from "./model/cluster.ts";
 export type { EventOf, EventSink, EventType, RunEvent } from "./model/events.ts";

@@ -21,6 +21,8 @@ const GROUPS: Groups = [
 
 /** Flags by what they are about. Those in no group are their command's own, and come first. */
 const FLAG_GROUPS: Groups = [
+  ["Selection", ["grep", "grep-invert", "tag", "list"]],
+  ["Project", ["setup", "config", "no-config"]],
   ["Scenario", ["seed", "duration", "profile", "set", "snapshot", "strict"]],
   [
     "Nodes",
@@ -28,7 +30,19 @@ const FLAG_GROUPS: Groups = [
   ],
   [
     "Many runs",
-    ["repeat", "until-failure", "matrix", "jobs", "last-failed", "shard", "times", "baseline", "tolerance"],
+    [
+      "repeat",
+      "until-failure",
+      "max-failures",
+      "retries",
+      "matrix",
+      "jobs",
+      "last-failed",
+      "shard",
+      "times",
+      "baseline",
+      "tolerance",
+    ],
   ],
   ["Output", ["out", "to", "json", "reporter", "verbose", "no-report", "ui", "metrics-port"]],
   ["While writing", ["watch", "pause-on-failure"]],

@@ -15,6 +15,7 @@ import { COMMANDS } from "./commands.ts";
 import { bisectExit, EXIT, errorExit } from "./exit-codes.ts";
 import { printCommandHelp, printHelp } from "./help.ts";
 import { heedNohup } from "./interrupts.ts";
+import { withProject } from "./project/find.ts";
 import { VERSION_LINE } from "./version.ts";
 import { processWorld, type World } from "./world.ts";
 
@@ -116,7 +117,15 @@ async function dispatch(argv: readonly string[], world: World): Promise<number> 
     printCommandHelp(command, world.output);
     return EXIT.passed;
   }
-  return (await command.run(args, world, COMMANDS)) ?? EXIT.passed;
+  const configured = await withProject(command, args, world).catch((thrown: unknown) => {
+    command.onBadProject?.(args, world);
+    throw thrown;
+  });
+  try {
+    return (await command.run(configured.args, world, COMMANDS)) ?? EXIT.passed;
+  } catch (thrown) {
+    throw configured.placed(thrown);
+  }
 }
 
 /** Finds the command that the first word names. A file or a flag means `run`. */

@@ -30,6 +30,7 @@ export const ERROR_CODES = {
   "NR-CLI-NODE-UNKNOWN": { class: "refused", title: "The run has no log of that node" },
   "NR-CLI-NO-TESTS": { class: "refused", title: "The selection has no test that can run" },
   "NR-CLI-OPTION": { class: "refused", title: "A command-line option can't be used" },
+  "NR-CLI-PROJECT": { class: "refused", title: "The project file has a mistake" },
   "NR-CLI-RUN-ALIVE": { class: "refused", title: "The run is still in progress" },
   "NR-CLI-RUN-UNKNOWN": { class: "refused", title: "Unknown or ambiguous run" },
   "NR-CLI-TYPES": { class: "refused", title: "A scenario file has type errors" },

@@ -38,7 +38,10 @@ export const steps: BuiltInExpectation<typeof noOptions> = {
       const { expected, seen } = failed.ended.failure;
       const text = `${stepText(failed)} failed: expected ${expected}; last seen: ${seen}`;
       const late = lateIn({ from: failed.startedAt, to: failed.startedAt + failed.ended.ms });
-      return { ...result("failed", text), violations: [violation("step-failed", text, late)] };
+      return {
+        ...result("failed", text),
+        violations: [violation("step-failed", text, failed.ended.isProof ? {} : late)],
+      };
     }
     // byHand cancels a line with a mistake, goes on, and passes.
     const settled = new Set(passed.map(({ step }) => step));

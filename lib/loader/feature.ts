@@ -10,6 +10,7 @@ import { decodeText, LINE_BREAK } from "../host/files/text-file.ts";
 import type { Exports } from "./exported-plans.ts";
 import type { Opening } from "./formats.ts";
 import type { ScenarioModules } from "./modules.ts";
+import { PROJECT_FILE } from "./project/config.ts";
 
 /** Returns the plans of a feature file by their names. The only one of a file is its default. */
 export async function openFeature(opening: Opening): Promise<Exports> {
@@ -48,8 +49,6 @@ async function glossaryFor({ path, modules, importScript, otherModules }: Openin
   const hasPhrases = (await phrasesIn(otherModules())) !== undefined;
   return new Glossary((hasPhrases && (await phrasesIn(modules))) || {}, project);
 }
-
-const PROJECT_FILE = "nomos.config.ts";
 
 /** The file is code, and anybody can put one into a shared folder such as /tmp. So its owner must be a known one. */
 function projectFileAbove(path: string): string | undefined {

@@ -291,6 +291,11 @@ export async function loadTasks(
   return tasksAmong(await exportsOf(path, path, scenarioModules(options), options), path);
 }
 
+/** Returns the exports of a file that is no scenario, such as the project file. @throws as `loadTasks` */
+export async function loadModule(options: LoadOptions): Promise<Exports> {
+  return await exportsOf(options.written, options.written, scenarioModules(options), options);
+}
+
 /** Imports a file, with a timeout. @param shown the file's name in messages */
 async function exportsOf(
   path: string,

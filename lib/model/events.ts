@@ -326,6 +326,8 @@ export const EVENT_SCHEMAS = {
     ms,
     /** The failure. `nodes` are those that didn't do what was expected. */
     failure: v.optional(v.object({ nodes: v.array(id), expected: v.string(), seen: v.string() })),
+    /** Set if a check without a deadline failed, which no trouble of the machine explains. */
+    isProof: v.optional(v.literal(true)),
   }),
   /** A custom workload's `settle` failed, so what it sent may not be ready to judge. */
   "workload.unsettled": v.object({ workload: v.string(), why: v.string() }),

@@ -59,13 +59,23 @@ export interface Work {
   readonly searches: readonly Searched[];
   readonly leftOut: readonly LeftOut[];
   readonly skipped: readonly Skipped[];
+  /** The inconclusive runs that `--retries` has repeated. They aren't among `ended`. */
+  readonly repeated: readonly Ended[];
 }
 
 export interface CommandResult extends Work {
   readonly verdict: Verdict;
 }
 
-const NO_WORK = { unfinished: [], absent: [], comparisons: [], searches: [], leftOut: [], skipped: [] } as const;
+const NO_WORK = {
+  unfinished: [],
+  absent: [],
+  comparisons: [],
+  searches: [],
+  leftOut: [],
+  skipped: [],
+  repeated: [],
+} as const;
 
 export function commandResult(given: Pick<Work, "ended" | "planned"> & Partial<Work>): CommandResult {
   const work = { ...NO_WORK, ...given };
@@ -89,4 +99,13 @@ export function verdictOfRuns({ ended, unfinished, stoppedBy, error, absent }: W
 
 export function countRuns(unfinished: readonly Unfinished[]): number {
   return unfinished.reduce((sum, { runs }) => sum + runs, 0);
+}
+
+/** Adds the fields to a run's name: `chaos [wallets.count=50]`. */
+export function labelled(name: string, fields: Fields): string {
+  return fields.length === 0 ? name : `${name} [${fieldsText(fields)}]`;
+}
+
+export function fieldsText(fields: Fields): string {
+  return fields.map((field) => field.join("=")).join(" ");
 }

@@ -6,16 +6,16 @@ import { every, type Screen } from "./screen.ts";
 import { createTtyReporter } from "./tty.ts";
 import { verdictBlock } from "./verdict-block.ts";
 
-export const REPORTERS = ["tty", "plain", "json", "junit", "github"] as const;
-/** Format of a report: for a terminal, a log, a program, a build server or GitHub Actions. */
+export const REPORTERS = ["list", "tty", "plain", "json", "junit", "github"] as const;
+/** Format of a report: for a suite, a terminal, a log, a program, a build server or GitHub Actions. */
 export type ReporterName = (typeof REPORTERS)[number];
 
 /**
- * Creates a reporter for one run. The `junit` and `github` reporters have their own factories, because they take
+ * Creates a reporter for one run. The `list`, `junit` and `github` reporters have their own factories, because they take
  * different inputs.
  */
 export function createReporter(
-  name: Exclude<ReporterName, "junit" | "github">,
+  name: Exclude<ReporterName, "list" | "junit" | "github">,
   header: RunHeader,
   screen: Screen,
   clock: Clock,

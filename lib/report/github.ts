@@ -149,7 +149,7 @@ function annotations(report: WatchedRun, { siteOf }: Pick<RunHeader, "siteOf">):
   const { step, workloads = [] } = report;
   const marked = markedEnd(report);
   if (marked) {
-    const kind = marked.state === "failed as expected" ? "notice" : "error";
+    const kind = marked.state === "passed unexpectedly" ? "error" : "notice";
     return [command(kind, `${report.name}: ${marked.state}`, undefined, `${markedText(marked)}\n${report.why}`)];
   }
   const lineAt = (site: Site | undefined) => site && `${site.file}:${site.line}`;

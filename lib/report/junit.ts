@@ -81,10 +81,12 @@ export function junitDocument(
 
 function suiteOf(report: WatchedRun): Suite {
   const { name, runId, verdict, seed, deployer, nodeKind, profile, build, startedAt, endedAt } = report;
+  // The repeat has the same title, and build servers drop a suite whose name they have seen.
+  const suffix = markedEnd(report)?.state === "repeated" ? ` (repeated, ${runId}, ${startedAt})` : "";
   const tags = report.tags && { tags: report.tags.join(" ") };
   const properties = { runId, verdict, seed, deployer, nodeKind, profile, build, ...tags };
   const ms = Date.parse(endedAt) - Date.parse(startedAt) || 0;
-  return { name, timestamp: startedAt, ms, properties, cases: markedCases(report) };
+  return { name: name + suffix, timestamp: startedAt, ms, properties, cases: markedCases(report) };
 }
 
 /** JUnit has no expected failures. Like pytest, this reports them as skipped, and an unexpected pass as a failure. */

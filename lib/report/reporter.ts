@@ -18,6 +18,8 @@ export interface RunHeader {
   readonly program?: FoundProgram | undefined;
   /** A name that tells the run from the command's other runs, and has no random seed in it. */
   readonly title?: string | undefined;
+  /** `title` is the same for all repeats of a test, and `place` is its `FILE:LINE`. */
+  readonly test?: { readonly title: string; readonly place: string; readonly isRepeated: boolean } | undefined;
   /** The real time at which the command began the run, in ms since 1970. */
   readonly begunAt?: number | undefined;
   readonly forecast?: Forecast | undefined;
@@ -41,8 +43,8 @@ export interface Reporter {
   note(text: string): void;
   /** Stops showing progress until the returned function is called, so that a person can type. */
   hold?(): () => void;
-  /** Called once, after the last event, with the contents of `run.json`. */
-  end(report: RunReport): void;
+  /** Called once, after the last event, with the contents of `run.json`. `isRepeated` says that a repeat replaces it. */
+  end(report: RunReport & { readonly isRepeated?: true }): void;
   /** Called instead of `end` when there will be no report. */
   abandon(): void;
 }
@@ -50,10 +52,12 @@ export interface Reporter {
 /** Reports all runs of one command. It can be killed at any time, so its output must always show what is missing. */
 export interface CallReporter {
   open(header: RunHeader): Reporter;
+  /** Announces a run of another process, which is opened only when it has ended. The returned function takes that back. */
+  begin?(title: string): () => void;
   /** Called before the first run and after the end of each. */
   progress(unfinished: readonly Unfinished[]): void;
-  /** Called after the last run, with the result that the exit code comes from. */
-  finish(result: CommandResult): void;
+  /** Called after the last run, with the result that the exit code comes from, and the path of its page. */
+  finish(result: CommandResult, page?: string): void;
   /** Called once, last. @throws CodedError if the output couldn't be written */
   close(): void;
 }

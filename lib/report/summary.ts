@@ -2,8 +2,8 @@ import { basename, relative, sep } from "node:path";
 import { counted } from "../evidence/text.ts";
 import { VERDICTS_WORST_FIRST, type Verdict } from "../model/verdict.ts";
 import type { RunReport } from "../run/run-report.ts";
-import { markedEnd, type State, stateOf } from "../suite/outcome.ts";
-import { type CommandResult, countRuns, type Ended, type Fields, verdictOfRuns } from "./command-result.ts";
+import { countsAs, markedEnd, type State, stateOf } from "../suite/outcome.ts";
+import { type CommandResult, countRuns, type Ended, fieldsText, verdictOfRuns } from "./command-result.ts";
 import { type Comparison, isOneSided, outcomeOf } from "./comparison.ts";
 import {
   changeRows,
@@ -19,6 +19,8 @@ import { caveatsOf } from "./remarks.ts";
 import { PAGE_FILE } from "./reporter.ts";
 import { STYLES } from "./result-lines.ts";
 import { fit, paintFor, type Screen, tableText } from "./screen.ts";
+import { testCounts, testsOf } from "./suite/tests.ts";
+import { testsHtml } from "./suite/tests-html.ts";
 
 /** The key figures that the summary shows for each run: title, expectation kind, figure name and unit. */
 const HEADLINES = [
@@ -48,28 +50,23 @@ export function highlightsOf(report: RunReport): Omit<Ended, "test" | "folder" |
   };
 }
 
-/** Adds the fields to a run's name: `chaos [wallets.count=50]`. */
-export function labelled(name: string, fields: Fields): string {
-  return fields.length === 0 ? name : `${name} [${fieldsText(fields)}]`;
-}
-
-function fieldsText(fields: Fields): string {
-  return fields.map((field) => field.join("=")).join(" ");
-}
-
 /**
  * Formats the end of a command for the terminal. Its last line never says anything but the command's verdict.
- * @param shown `lists` is true if each run gets a line; `searches` has the text of each search, which ends with its verdict
+ * @param shown `lists` is true if each run gets a line, and `counts` if the tests have had theirs;
+ *   `searches` has the text of each search, which ends with its verdict
  */
 export function resultText(
   result: CommandResult,
   screen: Omit<Screen, "write">,
-  shown: { readonly lists: boolean; readonly searches?: readonly string[] },
+  shown: { readonly lists: boolean | "counts"; readonly searches?: readonly string[] },
 ): string {
   const { verdict, comparisons, searches, leftOut, skipped } = result;
+  const table = shown.lists === true ? runsTable(result) : "";
   const compared = () => `\n${comparisonTables(comparisons)}\n${comparisonVerdict(comparisons, screen)}`;
   const parts: { readonly text: string; readonly verdict: Verdict }[] = [
-    ...(shown.lists ? [{ text: runsText(result, screen.columns()), verdict: verdictOfRuns(result) }] : []),
+    ...(shown.lists
+      ? [{ text: table + countsText(result, screen, shown.lists === "counts"), verdict: verdictOfRuns(result) }]
+      : []),
     ...(comparisons.length > 0 ? [{ text: compared(), verdict: outcomeOf(comparisons) }] : []),
     ...searches.map((search, i) => ({ text: shown.searches?.[i] ?? "", verdict: search.verdict })),
   ];
@@ -77,14 +74,13 @@ export function resultText(
   const isSaid = (parts.at(-1)?.verdict ?? verdict) === verdict;
   return [
     ...printable(leftOut).map(({ path, why }) => `left out: ${path}: ${why}\n`),
-    ...printable(skipped).map(({ title, reason }) => `skipped: ${title}: ${reason}\n`),
+    ...printable(shown.lists === "counts" ? [] : skipped).map(({ title, reason }) => `skipped: ${title}: ${reason}\n`),
     ...parts.map(({ text }) => text),
     isSaid ? "" : `\n${word}  ${tally(result)}\n`,
   ].join("");
 }
 
-/** Formats a line for each run, and the number of runs per verdict. */
-function runsText(result: CommandResult, columns: number): string {
+function runsTable(result: CommandResult): string {
   const rows = result.ended.map(({ name, fields, seed, folder, headlines, ...run }) => [
     stateOf(run),
     name,
@@ -93,12 +89,21 @@ function runsText(result: CommandResult, columns: number): string {
     basename(folder),
     headlines.map((headline) => headline.join(" ")).join(", "),
   ]);
-  const table = tableText(rows.some((row) => row[2] !== "") ? rows : rows.map((row) => row.toSpliced(2, 1)));
+  return tableText(rows.some((row) => row[2] !== "") ? rows : rows.map((row) => row.toSpliced(2, 1)));
+}
+
+/** Formats the caveats, and the number of runs per verdict. @param byTest true to count tests too, if they were repeated */
+function countsText(result: CommandResult, screen: Omit<Screen, "write">, byTest: boolean): string {
   const caveats = caveatGroups(result).map(({ label, items }) => {
     const names = printable(items.map(({ expectation }) => expectation));
-    return `${fit(`${label}: ${[...new Set(names)].join(", ")}`, columns)}\n`;
+    return `${fit(`${label}: ${[...new Set(names)].join(", ")}`, screen.columns())}\n`;
   });
-  return `${table}${caveats.join("")}${runCounts(result).join(", ")}\n`;
+  const runs = runCounts(result).join(", ");
+  if (!byTest) return `${caveats.join("")}${runs}\n`;
+  const tests = testsOf(result);
+  const painted = (text: string) => paintFor(screen)(["bold", STYLES[verdictOfRuns(result)]], text);
+  const isRepeated = tests.some((test) => test.runs.length > 1);
+  return `${caveats.join("")}${isRepeated ? `runs: ${runs}\n${painted(`tests: ${testCounts(tests)}`)}` : painted(runs)}\n`;
 }
 
 const CAVEAT_LABELS = [
@@ -126,13 +131,18 @@ function caveatsHtml({ label, items }: ReturnType<typeof caveatGroups>[number]):
   return listHtml(label.charAt(0).toUpperCase() + label.slice(1), lines);
 }
 
-function runCounts({ ended, planned, absent, unfinished, stoppedBy, skipped }: CommandResult): string[] {
+function runCounts({ ended, planned, absent, unfinished, stoppedBy, skipped, repeated }: CommandResult): string[] {
   const states: readonly State[] = ["passed unexpectedly", ...VERDICTS_WORST_FIRST, "failed as expected"];
   const counts = states.map((each) => [ended.filter((run) => stateOf(run) === each).length, each] as const);
   // An endless command plans no number of runs, but it can lose some.
   const lost = stoppedBy === undefined ? countRuns(unfinished) : 0;
   const notRun = Number.isFinite(planned) ? planned - ended.length : lost;
-  return [...counts, [skipped.length, "skipped"] as const, [notRun, "not run"] as const]
+  return [
+    ...counts,
+    [skipped.length, "skipped"] as const,
+    [notRun, "not run"] as const,
+    [repeated.length, "inconclusive and repeated"] as const,
+  ]
     .filter(([count]) => count > 0)
     .map((each) => each.join(" "))
     .concat(absent.map((shard) => `${shard} is missing`));
@@ -151,30 +161,24 @@ function tally(result: CommandResult): string {
   ].join(", ");
 }
 
-/** Renders a page with a row for each run, and all else that decides the verdict. @param folder the page's folder */
+/** Renders a page with the tests, a row for each run, and all else that decides the verdict. @param folder the page's folder */
 export function summaryHtml(result: CommandResult, folder: string): string {
   const { verdict, ended, unfinished, error, comparisons, searches, leftOut } = result;
   const pathTo = (run: string) => relative(folder, run).split(sep).map(encodeURIComponent).join("/") || ".";
   const columns = (["fields", "headlines"] as const).flatMap((part) =>
     [...new Set(ended.flatMap((run) => run[part].map(([name]) => name)))].map((name) => ({ part, name })),
   );
-  const link = (run: Ended) => `<a class="${run.verdict}" href="${pathTo(run.folder)}/${PAGE_FILE}">${run.verdict}</a>`;
+  const link = (run: Ended, text: string) =>
+    `<a class="${run.marked?.state === "repeated" ? run.verdict : countsAs(run)}" href="${pathTo(run.folder)}/${PAGE_FILE}">${text}</a>`;
   const rows = ended.map((run) => [
-    link(run),
+    link(run, stateOf(run)),
     ...[run.name, ...columns.map(({ part, name }) => new Map(run[part]).get(name) ?? "-")].map(escapeHtml),
   ]);
-  const reasons = ended
-    .filter((run) => run.verdict !== "passed")
-    .map(
-      (run) =>
-        `<h2>${link(run)} ${escapeHtml(`${run.name} ${fieldsText(run.fields)}`)}</h2><p>${escapeHtml(run.why)}</p><pre>${escapeHtml(run.command)}</pre>`,
-    );
   const title = tally(result);
   const parts = [
     `<h1>${escapeHtml(title)}</h1>`,
     `<p>The verdict is ${stateHtml(verdict)}.</p>`,
-    ended.length === 0 ? "" : tableHtml(["verdict", "scenario", ...columns.map(({ name }) => name)], rows),
-    ...reasons,
+    testsHtml(testsOf(result), link),
     listHtml("The command broke off", error ? [`${error.code}: ${error.message}`] : []),
     listHtml(
       "No verdict",
@@ -189,11 +193,15 @@ export function summaryHtml(result: CommandResult, folder: string): string {
       (one) =>
         `<h2>${stateHtml(one.verdict)} search ${escapeHtml(one.name)}</h2>${itemsHtml([one.why, ...one.failures])}`,
     ),
+    ...result.repeated.map((run) => `<h2>${link(run, "repeated")} ${escapeHtml(run.name)}</h2>${itemsHtml([run.why])}`),
     ...caveatGroups(result).map(caveatsHtml),
     listHtml(
       "Left out",
       leftOut.map(({ path, why }) => `${path}: ${why}`),
     ),
+    ended.length === 0
+      ? ""
+      : `<h2>All runs</h2>${tableHtml(["verdict", "scenario", ...columns.map(({ name }) => name)], rows)}`,
   ];
   return htmlDocument(title, `<main>${parts.filter((part) => part !== "").join("\n")}</main>`);
 }

@@ -51,7 +51,7 @@ export function createTtyReporter(header: RunHeader, screen: Screen, clock: Cloc
       ...(faults.length === 0 ? [] : [["now", faults.join("; ")] as const]),
     ];
     return [
-      `${plan.name}  ${plan.deployer}, ${nodes} ${kindName(plan.nodeKind)} nodes, seed ${plan.seed}`,
+      `${header.test?.title ?? plan.name}  ${plan.deployer}, ${nodes} ${kindName(plan.nodeKind)} nodes, seed ${plan.seed}`,
       progress(),
       ...rows.map(([title, text]) => `  ${title.padEnd(13)}${text}`),
     ];

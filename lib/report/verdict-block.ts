@@ -228,16 +228,16 @@ function verdictLines(report: RunReport, results: Results, events: readonly RunE
   ];
 }
 
-/** Says how a run counts if its test was expected to fail. */
+/** Says how a run counts if its test was expected to fail, or if it is repeated. */
 function markedLines(report: RunReport, { paint, columns }: View): string[] {
-  if (!report.expectedFailure) return [];
   const marked = markedEnd(report);
+  if (!marked && !report.expectedFailure) return [];
   const text = marked
     ? markedText(marked)
-    : `this is not the failure that the test expects: ${report.expectedFailure.reason}`;
+    : `this is not the failure that the test expects: ${report.expectedFailure?.reason}`;
   const style = STYLES[countsAs({ ...report, marked })];
   return clamp(printable(text), columns - 10, 3).map(
-    (line, i) => `  ${paint("dim", (i === 0 ? "marked" : "").padEnd(8))}${paint(style, line)}`,
+    (line, i) => `  ${paint("dim", (i === 0 ? "counts" : "").padEnd(8))}${paint(style, line)}`,
   );
 }
 

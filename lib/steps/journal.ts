@@ -46,7 +46,7 @@ export class Journal {
     try {
       work();
     } catch (thrown) {
-      throw this.#forgives(open, thrown) ? thrown : this.#fail(open, thrown);
+      throw this.#forgives(open, thrown) ? thrown : this.#fail(open, thrown, true);
     }
     this.#end(open, { outcome: "passed" });
   }
@@ -68,7 +68,7 @@ export class Journal {
   thrown(thrown: unknown): unknown {
     if (this.signal.aborted) return this.signal.reason;
     const source = thrown instanceof Error ? this.#host.sourceOf(thrown) : undefined;
-    return this.#fail(this.#begin(BETWEEN, source), thrown);
+    return this.#fail(this.#begin(BETWEEN, source), thrown, isAssertion(thrown));
   }
 
   /** @throws CodedError NR-STEP-USE if nobody waits for a step that still runs, or a check was never made */
@@ -136,7 +136,7 @@ export class Journal {
     this.branches.apart(() => this.#host.ctx.events.emit(type, data));
   }
 
-  #end(open: OpenStep, result: Pick<EventData<"step.ended">, "outcome" | "failure">): void {
+  #end(open: OpenStep, result: Pick<EventData<"step.ended">, "outcome" | "failure" | "isProof">): void {
     if (!this.#open.delete(open)) return;
     this.#emit("step.ended", { step: open.step, ms: this.#host.ctx.clock.now() - open.startedAt, ...result });
   }
@@ -151,11 +151,11 @@ export class Journal {
   }
 
   /** Fails a step and the groups around it. Returns the error with the step's line. */
-  #fail(open: OpenStep, cause: unknown): CodedError {
+  #fail(open: OpenStep, cause: unknown, isProof = false): CodedError {
     const thrown = asWrongUse(cause, this.#host.ctx.plan);
     const failure = failureOf(thrown, open);
     for (let step: OpenStep | undefined = open; step; step = step.parent) {
-      this.#end(step, { outcome: "failed", failure });
+      this.#end(step, { outcome: "failed", failure, ...(isProof && { isProof }) });
     }
     this.#cancelAll();
     const at = open.source && `${open.source.file}:${open.source.line}`;
@@ -172,4 +172,9 @@ export class Journal {
 
 function placed({ code, message, hint, at: own, quoted }: CodedError, at: string | undefined): CodedError {
   return new CodedError(code, message, { ...(hint !== undefined && { hint }), at: own ?? at, quoted });
+}
+
+/** Recognises the errors of `node:assert`, Chai and their like. Any other error of the user's code may be a timeout. */
+function isAssertion(thrown: unknown): boolean {
+  return thrown instanceof Error && thrown.name === "AssertionError";
 }

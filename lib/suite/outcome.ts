@@ -32,20 +32,28 @@ export function testFields({ title, tags, fails }: Marks, facts: RunFacts): Test
   };
 }
 
-/** The end of a run whose test was expected to fail, if that changes how it counts. */
+/** The end of a run that doesn't count as its verdict says: its test was expected to fail, or a repeat replaces it. */
 export interface MarkedEnd {
-  readonly state: "failed as expected" | "passed unexpectedly";
+  readonly state: "failed as expected" | "passed unexpectedly" | "repeated";
   readonly reason: string;
 }
 
 interface Judged extends TestFields {
   readonly verdict: Verdict;
   readonly errors: readonly unknown[];
+  readonly isRepeated?: true;
   readonly decidedBy?: readonly string[] | undefined;
 }
 
 /** Only a failure is expected. An error of the run or its teardown counts, even if the verdict is `failed`. */
-export function markedEnd({ verdict, errors, decidedBy = [], expectedFailure }: Judged): MarkedEnd | undefined {
+export function markedEnd({
+  verdict,
+  errors,
+  decidedBy = [],
+  expectedFailure,
+  isRepeated,
+}: Judged): MarkedEnd | undefined {
+  if (isRepeated) return { state: "repeated", reason: "the run is inconclusive" };
   if (!expectedFailure) return undefined;
   const { reason, expectations } = expectedFailure;
   if (verdict === "passed") return { state: "passed unexpectedly", reason };
@@ -68,11 +76,12 @@ export function stateOf({ verdict, marked }: MarkedRun): State {
 /** Returns the verdict that a run has for the command's exit code. */
 export function countsAs({ verdict, marked }: MarkedRun): Verdict {
   if (!marked) return verdict;
-  return marked.state === "failed as expected" ? "passed" : "failed";
+  return marked.state === "passed unexpectedly" ? "failed" : "passed";
 }
 
 /** Words a marked end for a line of its own. */
 export function markedText({ state, reason }: MarkedEnd): string {
+  if (state === "repeated") return `${reason}, so --retries repeats it with the same seed`;
   return state === "failed as expected"
     ? `failed as expected: ${reason}`
     : `passed, but it is marked to fail: ${reason}. Remove the mark if that is mended`;

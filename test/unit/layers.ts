@@ -66,7 +66,7 @@ export const LAYERS: readonly Layer[] = [
   {
     name: "suite",
     content: "tests in a suite: their selection, conditions and expected results",
-    packages: ["@cucumber/tag-expressions", "semver", "valibot"],
+    packages: ["@cucumber/tag-expressions", "semver"],
     pure: [],
   },
   { name: "scenario", content: "the builder that scenario files call", packages: ["semver", "valibot"], pure: [] },

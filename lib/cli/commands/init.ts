@@ -7,6 +7,7 @@ import { orWriteError, writeError } from "../../host/files/disk-errors.ts";
 import { foldersAbove, makeFolder } from "../../host/files/paths.ts";
 import { DECLARATIONS_FOLDER, writeDeclarations } from "../../loader/declarations.ts";
 import { folderContent } from "../../loader/folder.ts";
+import { PROJECT_FILE } from "../../loader/project/config.ts";
 import type { CommandDetail } from "../command.ts";
 import { invalidFlag, valueError } from "../refusals.ts";
 import { PIPELINES, type Pipeline } from "../setup/pipelines.ts";
@@ -15,7 +16,7 @@ import { PIPELINES, type Pipeline } from "../setup/pipelines.ts";
 export const initCommand: CommandDetail = {
   options: [{ flags: "--ci <service>", summary: "Also write a pipeline that runs the scenarios: github or gitlab" }],
   examples: [
-    ["init", "create a first scenario and type declarations in this folder"],
+    ["init", "create a first scenario, a project file and type declarations in this folder"],
     ["init tests/network", "do the same in another folder, creating it if necessary"],
     ["init --ci github", "also write a workflow for GitHub Actions"],
   ],
@@ -37,7 +38,11 @@ export const initCommand: CommandDetail = {
     const shown = (name: string) => relative(folder, join(target, name));
     // The pipeline would run the example beside the user's own scenarios.
     const starter = pipeline && folderContent(target).files.length > 0 ? [] : [[STARTER_NAME, STARTER] as const];
-    for (const [name, content] of [...starter, ["tsconfig.json", TSCONFIG] as const]) {
+    for (const [name, content] of [
+      ...starter,
+      [PROJECT_FILE, PROJECT] as const,
+      ["tsconfig.json", TSCONFIG] as const,
+    ]) {
       const made = await writeNew(join(target, name), content);
       output.write(made ? `wrote ${shown(name)}\n` : `kept  ${shown(name)}, which already existed\n`);
       if (!made && name === "tsconfig.json") output.write(TSCONFIG_ADVICE);
@@ -107,6 +112,21 @@ export default scenario("first")
   .expectConsensusLiveness()
   .withRunDuration("90s")
   .build();
+`;
+
+const PROJECT = `import { defineConfig } from "nomos-run";
+
+/** Defaults for \`nomos-run run\`. A flag beats the environment, which beats this file. */
+export default defineConfig({
+  tests: ".",
+  // Choose one with --setup, or name one as defaultSetup.
+  setups: {
+    sim: { backend: "sim" },
+    // This finds logos-blockchain-node on the PATH. nodeBin names another file.
+    real: { nodeKind: "logos", profile: "fast", jobs: "auto" },
+    cluster: { backend: "k8s", retries: 1 },
+  },
+});
 `;
 
 /**

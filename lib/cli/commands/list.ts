@@ -75,7 +75,13 @@ function namesIn(folder: string): string[] {
 function readRun(folder: string, isAlive: boolean): Omit<ListedRun, "run"> {
   try {
     const report = readReport(folder);
-    if (report) return { verdict: report.verdict, name: report.name, startedAt: report.startedAt, seed: report.seed };
+    if (report)
+      return {
+        verdict: report.verdict,
+        name: report.title ?? report.name,
+        startedAt: report.startedAt,
+        seed: report.seed,
+      };
   } catch (thrown) {
     if (!(thrown instanceof CodedError)) throw thrown;
     return { verdict: "unreadable", ...readBeginning(folder) };

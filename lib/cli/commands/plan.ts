@@ -12,10 +12,15 @@ import { warnOfIdleVariables } from "../planning/idle-variables.ts";
 import { loadPlanFor } from "../planning/load-plans.ts";
 import { PLAN_OPTIONS, planSettings } from "../planning/plan-flags.ts";
 import { nodeBinaryOf } from "../planning/program-flags.ts";
+import { PROJECT_OPTIONS } from "../project/find.ts";
 import { builtIn } from "../registry.ts";
 
 export const planCommand: CommandDetail = {
-  options: [...PLAN_OPTIONS, { flags: "--json", summary: "Print one JSON document with the paths for --set" }],
+  options: [
+    ...PLAN_OPTIONS,
+    ...PROJECT_OPTIONS,
+    { flags: "--json", summary: "Print one JSON document with the paths for --set" },
+  ],
   examples: [
     ["plan scenarios/chaos.scenario.ts", "show expected blocks, sustainable rates and expectations"],
     ["plan chaos.scenario.ts --duration 30s", "check whether 30 seconds are enough"],

@@ -7,6 +7,7 @@ import { PLAN_OPTIONS } from "../planning/plan-flags.ts";
 import { type Invocation, prepareRuns } from "../planning/prepare-runs.ts";
 import { namedBinaries, nodeBinaryOf } from "../planning/program-flags.ts";
 import { SELECT_OPTIONS } from "../planning/select-tests.ts";
+import { PROJECT_OPTIONS, withProject } from "../project/find.ts";
 import { outFolder } from "../recorded/run-places.ts";
 import { argumentError, optionError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
@@ -24,6 +25,7 @@ import type { World } from "../world.ts";
 export const runCommand: CommandDetail = {
   options: [
     ...SELECT_OPTIONS,
+    ...PROJECT_OPTIONS,
     ...PLAN_OPTIONS,
     ...RUN_OPTIONS,
     ...BATCH_OPTIONS,
@@ -44,6 +46,7 @@ export const runCommand: CommandDetail = {
     ["run scenarios --shard 2/4", "make the second quarter of a folder's runs"],
     ["run load.scenario.ts --repeat 5 --baseline main", "exit with 1 if it is slower than the runs in main"],
   ],
+  onBadProject: (args, world) => args.has("list") || forgetEarlier(args, world),
   async run(args, world) {
     const { round } = world;
     if (args.has("watch") && !round) return (await import("../running/watch/watch.ts")).watch(args, world);
@@ -51,14 +54,12 @@ export const runCommand: CommandDetail = {
     if (args.has("list")) return await list(args, world);
     // With --jobs, the parent keeps the record of the command.
     const isChild = world.env[IS_CHILD] !== undefined;
-    if (!isChild && !args.has("last-failed") && args.positionals.length > 0) forgetLastSuccess(outFolder(args, world));
-    if (args.positionals.length > 0) forgetReports(readReporters(args.values("reporter"), world));
+    if (args.positionals.length > 0) forgetEarlier(args, world);
     const part = readShard(args);
-    if (part && !args.has("last-failed")) forgetShardRecord(outFolder(args, world), part);
     const how = runSettings(args, world);
     const batch = readBatch(args);
     const earlier = givenTimes(args, world);
-    const calls = args.has("last-failed") ? failedCalls(args, how.out) : [{ args, fields: [] }];
+    const calls = args.has("last-failed") ? await failedCalls(args, how.out, world) : [{ args, fields: [] }];
     const [first] = calls;
     if (!first) return notes.info("all runs of the previous command passed, so there is nothing to repeat");
     checkFiles(first.args);
@@ -86,13 +87,22 @@ export const runCommand: CommandDetail = {
     if (runs.length === 0) notes.info(`shard ${args.value("shard")} has no runs: the other shards make them all`);
     return runAll(
       runs,
-      how,
+      { ...how, inCluster: how.inCluster || first.args.has("in-cluster") },
       parts,
       world,
       isChild ? undefined : { ...batch, shard, baseline, leftOut, skipped, earlier },
     );
   },
 };
+
+/** Takes back the results of an earlier command, which would stand in for this one if it is refused. */
+function forgetEarlier(args: Arguments, world: World): void {
+  const isNew = !args.has("last-failed");
+  if (isNew && world.env[IS_CHILD] === undefined) forgetLastSuccess(outFolder(args, world));
+  forgetReports(readReporters(args.values("reporter"), world));
+  const part = readShard(args);
+  if (part && isNew) forgetShardRecord(outFolder(args, world), part);
+}
 
 function checkFiles({ positionals }: Arguments): void {
   if (positionals.length === 0) throw argumentError("<...files> is missing", "Usage: nomos-run run <...files>");
@@ -113,9 +123,9 @@ async function baselineOf(args: Arguments, world: World): Promise<Baseline | und
   throw optionError("--tolerance needs --baseline", "Name the runs to compare with: --baseline RUN.");
 }
 
-function failedCalls(args: Arguments, out: string): readonly Invocation[] {
+async function failedCalls(args: Arguments, out: string, world: World): Promise<readonly Invocation[]> {
   const planFlags = [...PLAN_OPTIONS, ...SELECT_OPTIONS].map((option) => readFlag(option).long);
-  const flag = ["matrix", "repeat", "until-failure", "shard", ...planFlags].find(args.has);
+  const flag = ["matrix", "repeat", "until-failure", "shard", "setup", ...planFlags].find(args.has);
   const other = flag === undefined ? args.positionals[0] : `--${flag}`;
   if (other !== undefined) {
     throw optionError(
@@ -125,5 +135,11 @@ function failedCalls(args: Arguments, out: string): readonly Invocation[] {
   }
   const command = { ...runCommand, name: "run", parameters: "<file>", summary: "" };
   const owed = ownSecrets().reveal(readLastFailed(out), "the previous command");
-  return owed.map(({ again, ...rest }) => ({ ...rest, args: readArguments(command, again.slice(1)) }));
+  const calls: Invocation[] = [];
+  for (const { again, ...rest } of owed) {
+    // The set-up's variables are in no flag.
+    const configured = await withProject(command, readArguments(command, again.slice(1)), world);
+    calls.push({ ...rest, args: configured.args });
+  }
+  return calls;
 }

@@ -6,10 +6,10 @@ import { isSummaryPage, removeOwnFile, replaceable } from "../../host/files/own-
 import { isRunFolder } from "../../host/run-folder/copied-runs.ts";
 import { logLines } from "../../host/run-folder/log-lines.ts";
 import type { RunEvent } from "../../model/events.ts";
-import { commandResult, countRuns, type Ended } from "../../report/command-result.ts";
+import { commandResult, countRuns, type Ended, labelled } from "../../report/command-result.ts";
 import { printable } from "../../report/printable.ts";
 import { shortPath } from "../../report/result-lines.ts";
-import { highlightsOf, labelled, resultText, summaryHtml } from "../../report/summary.ts";
+import { highlightsOf, resultText, summaryHtml } from "../../report/summary.ts";
 import { WATCHED_EVENTS } from "../../report/watched-run.ts";
 import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";

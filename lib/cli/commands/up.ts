@@ -16,6 +16,7 @@ import { notes } from "../notes.ts";
 import { loadPlan } from "../planning/load-plans.ts";
 import { PLAN_OPTIONS, planSettings } from "../planning/plan-flags.ts";
 import { nodeBinaryOf } from "../planning/program-flags.ts";
+import { PROJECT_OPTIONS } from "../project/find.ts";
 import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
 import { optionError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
@@ -24,6 +25,7 @@ import { interruptNotice, startInterruptible } from "../running/run-all.ts";
 /** Deploys a network that stays up after this program ends. */
 export const upCommand: CommandDetail = {
   options: [
+    ...PROJECT_OPTIONS,
     ...without(PLAN_OPTIONS, "duration"),
     OUT_OPTION,
     { flags: "--json", summary: "Print one JSON document with the run, its folder and each node's addresses" },

@@ -42,7 +42,8 @@ export const whyCommand: CommandDetail = {
       const found = runCulprits(report.expectations, history);
       const warnings = culpritWarnings(folder, found, history, events);
       const isCopy = verdict === "cut off" && events.at(-1)?.type === "run.ended";
-      const title = printable(`${isCopy ? "INCOMPLETE" : verdict.toUpperCase()}  ${lock.plan.name}, run ${runId}`);
+      const name = (!isUnfinished(report) && report.title) || lock.plan.name;
+      const title = printable(`${isCopy ? "INCOMPLETE" : verdict.toUpperCase()}  ${name}, run ${runId}`);
       const decidedBy = isUnfinished(report) ? [] : (report.decidedBy ?? []);
       // The reasons already cover the expectations, so the head has only what else has a share in the verdict.
       const rest = decidedBy.length > 0 ? worstOf([], events) : { verdict, why };

@@ -9,6 +9,7 @@ import { formatOf } from "../../loader/formats.ts";
 import {
   type LoadedScenario,
   type LoadOptions,
+  loadModule,
   loadPhrases,
   loadScenario,
   loadScenarios,
@@ -33,6 +34,11 @@ export interface LoadedPlan extends LoadedScenario {
 /** Loads the plan that `FILE` or `FILE#name` names. @throws CodedError NR-HOST-SCENARIO-*, or the plan's own errors */
 export async function loadPlan(written: string, world: World): Promise<LoadedPlan> {
   return withScenario(await guarded(written, world, loadScenario));
+}
+
+/** Returns the exports of the file at an absolute path. @throws as `loadPlan` */
+export async function loadExports(path: string, world: World): Promise<Readonly<Record<string, unknown>>> {
+  return await guarded(path, world, loadModule);
 }
 
 function withScenario(loaded: LoadedScenario): LoadedPlan {

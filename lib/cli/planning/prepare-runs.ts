@@ -12,6 +12,7 @@ import { printable } from "../../report/printable.ts";
 import type { Skipped } from "../../suite/test.ts";
 import type { Arguments } from "../arguments.ts";
 import { notesTo } from "../notes.ts";
+import { PROJECT_OPTIONS } from "../project/find.ts";
 import { decidingWords, flagWords } from "../running/again.ts";
 import type { Batch } from "../running/batch.ts";
 import type { OwedRun } from "../running/last-call.ts";
@@ -104,7 +105,12 @@ async function runsOf(
     const sets = [...(settings.sets ?? []), ...varied];
     const withSeed = (seed: string | undefined) => {
       const resolved = resolve(loaded.plan, { ...settings, seed, sets }, registry);
-      const again = ["run", target, ...decidingWords(args, PLAN_OPTIONS, resolved.plan.seed), ...variedWords];
+      const again = [
+        "run",
+        target,
+        ...decidingWords(args, [...PROJECT_OPTIONS, ...PLAN_OPTIONS], resolved.plan.seed),
+        ...variedWords,
+      ];
       return { resolved, again };
     };
     const seed = cell.find(({ path }) => path === "seed")?.value ?? settings.seed;

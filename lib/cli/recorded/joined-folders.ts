@@ -18,7 +18,7 @@ export interface Listed extends Partial<Pick<Ended, "fields" | "command">> {
   readonly title?: string;
 }
 
-interface Joined extends Pick<Work, "unfinished" | "absent" | "comparisons" | "leftOut"> {
+interface Joined extends Pick<Work, "unfinished" | "absent" | "comparisons" | "leftOut" | "skipped"> {
   readonly listed: readonly Listed[];
   /** The paths of the results that shards of searches have stored. */
   readonly searched: readonly string[];
@@ -55,7 +55,17 @@ export function joinFolders(folders: readonly string[]): Joined {
     const folder = join(dirname(shard.path), "runs");
     begunAt.set(folder, Math.min(begun(shard), begunAt.get(folder) ?? Infinity));
   }
-  const others = all("runs").filter((folder) => !inShards.has(folder));
+  const jobs = all("jobs").map((path) => ({ ...readJobRecord(path), path }));
+  const records = [
+    ...shards.map((shard) => ({ ...shard, label: `shard ${shard.index}/${shard.count}` })),
+    ...jobs.map((job) => ({ ...job, label: basename(dirname(job.path)) })),
+  ];
+  const replaced = records.flatMap(({ path, repeated = [] }) =>
+    repeated.map((run) => join(dirname(path), "runs", run)),
+  );
+  const isRepeated = (folder: string) =>
+    replaced.includes(folder) && !named.has(folder) && readReport(folder)?.verdict === "inconclusive";
+  const others = all("runs").filter((folder) => !inShards.has(folder) && !isRepeated(folder));
   const isEarlier = (folder: string) => {
     // Nothing dates a shard without runs, so every run beside it counts.
     const since = begunAt.get(dirname(folder)) ?? Infinity;
@@ -67,11 +77,6 @@ export function joinFolders(folders: readonly string[]): Joined {
   ];
   const lost = new Set(runs.filter(({ folder }) => readReport(folder) === null));
 
-  const jobs = all("jobs").map((path) => ({ ...readJobRecord(path), path }));
-  const records = [
-    ...shards.map((shard) => ({ ...shard, label: `shard ${shard.index}/${shard.count}` })),
-    ...jobs.map((job) => ({ ...job, label: basename(dirname(job.path)) })),
-  ];
   // The record of a killed command already counts the run that it was making.
   const owing = new Set(
     records.filter((one) => countRuns(one.unfinished) > 0).map(({ path }) => join(dirname(path), "runs")),
@@ -87,7 +92,11 @@ export function joinFolders(folders: readonly string[]): Joined {
     absent,
     comparisons: comparisonsOf(records),
     searched: all("searches"),
+    skipped: records.flatMap(({ skipped = [] }) => skipped),
     leftOut: [
+      ...all("runs")
+        .filter(isRepeated)
+        .map((path) => ({ path, why: "it is inconclusive, and was repeated" })),
       ...others.filter(isEarlier).map((path) => ({ path, why: earlierText(path) })),
       ...stored
         .flatMap(({ unread }) => unread)

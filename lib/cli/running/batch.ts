@@ -14,6 +14,8 @@ export const TOLERANCE_OPTION: OptionSpec = {
 export const BATCH_OPTIONS: readonly OptionSpec[] = [
   { flags: "--repeat <n>", summary: "Run n times, each with its own seed: <seed>-1, <seed>-2 ..." },
   { flags: "--until-failure", summary: "Repeat until a run doesn't pass, at most --repeat times if given" },
+  { flags: "--max-failures <n>", summary: "Begin no more runs after n have not passed" },
+  { flags: "--retries <n>", summary: "Repeat an inconclusive run up to n times; a failure is never repeated" },
   {
     flags: "--matrix <path=values>",
     summary: "Run once per value of a plan field: nodes=3,10; several flags give all combinations",
@@ -45,6 +47,9 @@ export interface Batch {
   /** Number of runs per combination; infinite for `--until-failure` without `--repeat`. */
   readonly times: number;
   readonly untilFailure: boolean;
+  readonly maxFailures?: number | undefined;
+  /** How often an inconclusive run may be repeated. */
+  readonly retries?: number | undefined;
   /** Maximum number of concurrent runs. */
   readonly jobs: number | "auto";
 }
@@ -68,7 +73,15 @@ export function readBatch(args: Arguments): Batch {
   if (count > MOST_RUNS) throw optionError(`the matrix has ${count} combinations`, `The limit is ${MOST_RUNS}.`);
   let cells: Batch["cells"] = [[]];
   for (const axis of axes) cells = cells.flatMap((cell) => axis.map((field) => [...cell, field]));
-  return { cells, times, untilFailure, jobs: readJobCount(args) ?? 1 };
+  const retries = args.value("retries") === "0" ? 0 : readCount(args, "retries", ", or 0");
+  return {
+    cells,
+    times,
+    untilFailure,
+    retries,
+    maxFailures: readCount(args, "max-failures"),
+    jobs: readJobCount(args) ?? 1,
+  };
 }
 
 /** @throws CodedError NR-CLI-VALUE */

@@ -7,9 +7,10 @@ import { isSummaryPage, removeOwnFile, replaceable } from "../../host/files/own-
 import { makeFolderSync } from "../../host/files/paths.ts";
 import type { CommandResult, Ended } from "../../report/command-result.ts";
 import { summaryHtml } from "../../report/summary.ts";
+import type { Skipped } from "../../suite/test.ts";
 import { notes } from "../notes.ts";
 import { ownSecrets } from "../own-secrets.ts";
-import { earlierComparisons, type JobRecord, saveJobRecord } from "./job-record.ts";
+import { earlierComparisons, earlierRepeats, type JobRecord, saveJobRecord } from "./job-record.ts";
 import { forgetLastFailed, SUMMARY_FILE, writeLastFailed } from "./last-call.ts";
 import type { RunSettings } from "./run-flags.ts";
 import type { Schedule } from "./schedule.ts";
@@ -28,6 +29,7 @@ interface Circumstances {
   /** True if other processes make the run folders. */
   readonly hasJobs: boolean;
   readonly hasBaseline: boolean;
+  readonly skipped: readonly Skipped[];
   readonly shard: ChosenShard | undefined;
 }
 
@@ -35,7 +37,7 @@ interface Circumstances {
 export function openCallRecord(
   { out, page }: RunSettings,
   schedule: Schedule,
-  { hasJobs, hasBaseline, shard }: Circumstances,
+  { hasJobs, hasBaseline, shard, skipped }: Circumstances,
 ): CallRecord {
   const summary = join(out, SUMMARY_FILE);
   const runs: ShardRecord["runs"] = [];
@@ -45,15 +47,17 @@ export function openCallRecord(
     const kept = earlier.filter(({ title }) => !own?.some((one) => one.title === title));
     return own === null || kept.length === 0 ? own : [...kept, ...(own ?? [])];
   };
+  const repeated = [...earlierRepeats(out)];
   const write = () => {
+    const more = { ...(skipped.length > 0 && { skipped }), ...(repeated.length > 0 && { repeated }) };
     try {
       // The folder of a single run shows by itself whether the run has finished.
       const unfinished = shard || schedule.planned > 1 ? schedule.unfinished() : [];
-      if (shard) writeShardRecord(out, { v: 1, ...shard, runs, unfinished, comparisons });
+      if (shard) writeShardRecord(out, { v: 1, ...shard, runs, unfinished, comparisons, ...more });
       writeLastFailed(out, schedule.owed());
       saveJobRecord(
         out,
-        shard ? { v: 1, unfinished: [] } : { v: 1, unfinished, comparisons: withEarlier(comparisons) },
+        shard ? { v: 1, unfinished: [] } : { v: 1, unfinished, comparisons: withEarlier(comparisons), ...more },
       );
       return null;
     } catch (thrown) {
@@ -76,7 +80,8 @@ export function openCallRecord(
   };
   return {
     save(ended) {
-      if (ended && shard) {
+      if (ended?.marked?.state === "repeated") repeated.push(basename(ended.folder));
+      else if (ended && shard) {
         const { folder, title, fields, command } = ended;
         runs.push({ run: basename(folder), title, fields: fields.map((field) => [...field]), command });
       }
@@ -87,7 +92,7 @@ export function openCallRecord(
         comparisons = result.comparisons;
         writeOrWarn();
       }
-      const isOneRun = schedule.planned === 1 && result.comparisons.length === 0;
+      const isOneRun = schedule.planned + skipped.length === 1 && result.comparisons.length === 0;
       if (isOneRun || result.ended.length === 0 || !page) return undefined;
       try {
         await writeFileAtomically(replaceable(summary, isSummaryPage), summaryHtml(ownSecrets().hide(result), out));

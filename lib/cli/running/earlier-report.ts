@@ -15,6 +15,7 @@ const PROOFS: Readonly<Record<ReporterName, (head: string, tail: string) => bool
   junit: (head) => /^<\?xml [^\n]*\n<testsuites name="nomos-run" /.test(head),
   json: (head) => /^\{"v":1,"seq":0,"t":[\d.]+,"type":"run\.started",/.test(head),
   github: (head) => /^::(error|warning|notice) (file=[^,\n]*,line=\d+,)?title=[^\n]*::/.test(head),
+  list: (head, tail) => /^ {2}[a-z ]{7,19} {2}.+ {2}\d[\d.hm]*s\b/.test(head) || /\n\ntested: .* on \w+\n/.test(tail),
   plain: isLog,
   tty: isLog,
 };

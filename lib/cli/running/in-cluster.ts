@@ -91,7 +91,10 @@ export async function runInCluster(
 ): Promise<Outcome> {
   const { env, errors } = world;
   checkSettings(env);
-  const [, target = "", ...flags] = again;
+  const [, target = "", ...words] = again;
+  // The Job has no project file. The other flags and its variables already have all values from there.
+  const isOfProject = (word = "") => word === "--config" || word === "--setup";
+  const flags = words.filter((word, i) => !isOfProject(word.split("=")[0]) && !isOfProject(words[i - 1]));
   const { content, name } = await packed(target, world);
   const { runId, path: folder } = await createRunFolder({ root: settings.out, nextId: () => newRunId(wallNow()) });
   const guardian = await startGuardianIn(folder, runId);

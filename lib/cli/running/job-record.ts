@@ -11,6 +11,7 @@ import { documentIn } from "../../host/run-folder/regular-file.ts";
 import type { Unfinished } from "../../report/command-result.ts";
 import type { Comparison } from "../../report/comparison.ts";
 import { readRunFile } from "../../run/run-report.ts";
+import type { Skipped } from "../../suite/test.ts";
 import { ownSecrets } from "../own-secrets.ts";
 import { valueError } from "../refusals.ts";
 
@@ -41,6 +42,15 @@ const comparison: v.GenericSchema<unknown, Comparison> = v.object({
   changes: v.array(change),
 });
 
+const skippedTest: v.GenericSchema<unknown, Skipped> = v.object({
+  id: v.string(),
+  title: v.string(),
+  tags: v.array(v.string()),
+  file: v.string(),
+  line: v.optional(v.number()),
+  reason: v.string(),
+});
+
 export const JOB_ENTRIES = {
   v: v.literal(1),
   unfinished: v.pipe(
@@ -48,6 +58,8 @@ export const JOB_ENTRIES = {
     v.readonly(),
   ),
   comparisons: v.optional(v.nullable(v.pipe(v.array(comparison), v.readonly()))),
+  skipped: v.optional(v.pipe(v.array(skippedTest), v.readonly())),
+  repeated: v.optional(v.pipe(v.array(v.string()), v.readonly())),
 };
 const schema = v.strictObject(JOB_ENTRIES);
 const isRecord: Proof = (text) => v.is(schema, jsonOrNull(text));
@@ -57,12 +69,17 @@ export interface JobRecord {
   readonly unfinished: readonly Unfinished[];
   /** Absent without a baseline, and null until the command has compared its runs with it. */
   readonly comparisons?: readonly Comparison[] | null | undefined;
+  readonly skipped?: readonly Skipped[] | undefined;
+  /** The folders in `runs` whose runs `--retries` has repeated. */
+  readonly repeated?: readonly string[] | undefined;
 }
 
 /** Writes the record of a command without shards, or removes it if it is empty. @throws CodedError NR-HOST-* */
 export function saveJobRecord(out: string, record: JobRecord): void {
   const path = join(out, JOB_FILE);
-  if (record.unfinished.length === 0 && record.comparisons === undefined) return removeOwnFile(path, isRecord);
+  const { unfinished, comparisons, skipped, repeated } = record;
+  if (unfinished.length === 0 && comparisons === undefined && !skipped && !repeated)
+    return removeOwnFile(path, isRecord);
   const text = withoutUrlPasswords(JSON.stringify(ownSecrets().hide(record), null, 2));
   writeFileAtomicallySync(replaceable(path, isRecord), `${text}\n`);
 }
@@ -71,6 +88,11 @@ export function saveJobRecord(out: string, record: JobRecord): void {
 export function earlierComparisons(out: string): readonly Comparison[] {
   const isThere = (run: string) => existsSync(join(out, "runs", basename(run)));
   return documentIn(join(out, JOB_FILE), schema)?.comparisons?.filter(({ runs }) => runs.after.some(isThere)) ?? [];
+}
+
+/** Returns the repeated runs of earlier commands that are still there. */
+export function earlierRepeats(out: string): readonly string[] {
+  return documentIn(join(out, JOB_FILE), schema)?.repeated?.filter((run) => existsSync(join(out, "runs", run))) ?? [];
 }
 
 /** @throws CodedError NR-CLI-VALUE, NR-EVIDENCE-ALTERED */

@@ -13,6 +13,8 @@ export interface PreparedRun
     Pick<OwedRun, "again" | "title" | "rounds"> {
   /** Absent if the plan doesn't come from a scenario file. */
   readonly test?: Test;
+  /** Set if it is one of several rounds of its plan. */
+  readonly isRound?: true;
   readonly fields?: Fields;
   /** Resolves the same plan with another seed, for repeats. */
   withSeed?(seed: string): Pick<PreparedRun, "resolved" | "again">;

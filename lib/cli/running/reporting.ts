@@ -10,6 +10,8 @@ import { createJunitReporter } from "../../report/junit.ts";
 import { printableJson } from "../../report/printable.ts";
 import type { CallReporter, Reporter, RunHeader } from "../../report/reporter.ts";
 import { isDumb } from "../../report/screen.ts";
+import { createListReporter } from "../../report/suite/list.ts";
+import { isCi } from "../ci.ts";
 import { valueError } from "../refusals.ts";
 import type { World } from "../world.ts";
 import { openJobSummary } from "./job-summary.ts";
@@ -20,12 +22,16 @@ export interface ReporterRequest {
   readonly name: ReporterName;
   /** Absolute path of the file; null for standard output. */
   readonly file: string | null;
+  /** Set if nobody asked for it, so that `list` replaces it when there are several runs. */
+  readonly isDefault?: true;
 }
 
 /** The reporters that all runs of one command share. */
 export interface Reporting extends CallReporter {
   /** True if standard output carries JSON or XML, which other text would corrupt. */
   readonly isDocument: boolean;
+  /** True if standard output carries the list, which shows the end of the command by itself. */
+  readonly isList: boolean;
 }
 
 /** Width of reports in files. */
@@ -46,11 +52,21 @@ export function openReporting(asked: readonly ReporterRequest[], world: World): 
     }
   }
   const channels = requests.map((request) => openChannel(request, world));
+  const isList = (channel: CallReporter) => Number(requests[channels.indexOf(channel)]?.name === "list");
+  const listLast = channels.toSorted((a, b) => isList(a) - isList(b));
   return {
     isDocument: requests.some(({ name, file }) => file === null && (name === "json" || name === "junit")),
     open: (header) => together(channels.map((channel) => channel.open(header))),
-    finish(result) {
-      for (const channel of channels) channel.finish(result);
+    isList: requests.some(({ name, file }) => file === null && name === "list"),
+    begin(title) {
+      const ends = channels.map((channel) => channel.begin?.(title));
+      return () => {
+        for (const end of ends) end?.();
+      };
+    },
+    finish(result, page) {
+      // The list comes last, because it ends with the verdict.
+      for (const channel of listLast) channel.finish(result, page);
     },
     progress(unfinished) {
       for (const channel of channels) channel.progress(unfinished);
@@ -100,6 +116,17 @@ function openChannel({ name, file }: ReporterRequest, world: World): CallReporte
     };
   }
   const screen = file === null ? world.output : { write: append, columns: () => FILE_COLUMNS, color: false };
+  if (name === "list") {
+    const isLive = file === null && world.output.isTerminal && !isCi(world.env) && !isDumb(world.env);
+    const list = createListReporter({ screen, isLive, clock: systemClock, now: wallNow });
+    return {
+      ...list,
+      close() {
+        list.close();
+        close();
+      },
+    };
+  }
   // The panel needs a terminal that can move its cursor.
   const drawn = name === "tty" && isDumb(world.env) ? "plain" : name;
   const open = (header: RunHeader) => createReporter(drawn, header, screen, systemClock);

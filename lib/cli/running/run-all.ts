@@ -7,16 +7,17 @@ import { logLines } from "../../host/run-folder/log-lines.ts";
 import { JOB_RUN_ID } from "../../host/run-folder/run-id.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import type { LeftOut } from "../../report/command-result.ts";
-import { commandResult, type Ended, type Work } from "../../report/command-result.ts";
+import { commandResult, type Ended, labelled, type Work } from "../../report/command-result.ts";
 import { renderError } from "../../report/error-text.ts";
 import type { PageServer } from "../../report/page/server.ts";
 import { printable } from "../../report/printable.ts";
 import type { Reporter } from "../../report/reporter.ts";
-import { highlightsOf, labelled, resultText } from "../../report/summary.ts";
+import { testTitle } from "../../report/suite/tests.ts";
+import { highlightsOf, resultText } from "../../report/summary.ts";
 import type { RunReport } from "../../run/run-report.ts";
 import { type Parts, type RunPlace, type StartedRun, type StartOptions, startRun } from "../../run/start.ts";
 import { countsAs } from "../../suite/outcome.ts";
-import type { Skipped } from "../../suite/test.ts";
+import { placeOf, type Skipped } from "../../suite/test.ts";
 import { isCi } from "../ci.ts";
 import { type EndSignal, verdictExit } from "../exit-codes.ts";
 import { type Interrupts, listenForInterrupts } from "../interrupts.ts";
@@ -35,6 +36,7 @@ import { nextRun } from "./next-run.ts";
 import { openOutlets } from "./outlets.ts";
 import type { PreparedRun } from "./prepared-run.ts";
 import { openReporting, together } from "./reporting.ts";
+import { mayBeRepeated } from "./retries.ts";
 import { askPrometheus, checkPause, checkSimulated, jobsFor } from "./run-checks.ts";
 import type { RunSettings } from "./run-flags.ts";
 import { Schedule, titleOf } from "./schedule.ts";
@@ -82,10 +84,19 @@ export async function runAll(
   const { planned } = schedule;
   const { jobs, capacity } = jobsFor(rounds.jobs, prepared, planned, settings);
   await askPrometheus(prepared, settings, world);
-  const reporting = openReporting(settings.reporters, world);
+  const isSuite = planned + (rounds.skipped?.length ?? 0) > 1 && !settings.verbose;
+  const reporters = settings.reporters.map((one) =>
+    one.isDefault && isSuite ? { ...one, name: "list" as const } : one,
+  );
+  const reporting = openReporting(reporters, world);
   reporting.progress(schedule.unfinished());
   const record = batch
-    ? openCallRecord(settings, schedule, { hasJobs: jobs > 1, hasBaseline: !!batch.baseline, shard: batch.shard })
+    ? openCallRecord(settings, schedule, {
+        hasJobs: jobs > 1,
+        skipped: batch.skipped ?? [],
+        hasBaseline: !!batch.baseline,
+        shard: batch.shard,
+      })
     : null;
   // With --jobs, each child process sends its traces itself.
   const others = jobs > 1 ? [] : await openOutlets(settings, world, reporting.isDocument ? world.errors : world.output);
@@ -107,17 +118,17 @@ export async function runAll(
   const comparisons = (isInterrupted ? undefined : rounds.baseline?.compare(ended)) ?? [];
   const result = commandResult({ ...work, comparisons, leftOut: rounds.leftOut ?? [], skipped: rounds.skipped ?? [] });
   const page = await record?.finish(result);
-  reporting.finish(ownSecrets().hide(result));
+  reporting.finish(ownSecrets().hide(result), page);
   try {
     reporting.close();
   } catch (thrown) {
     if (!failure) throw thrown;
     notes.warn(errorText(thrown));
   }
-  if (page && !reporting.isDocument) world.output.write(`\nsummary: ${printable(page)}\n`);
+  if (page && !reporting.isDocument && !reporting.isList) world.output.write(`\nsummary: ${printable(page)}\n`);
   const screen = reporting.isDocument ? world.errors : world.output;
   const text = resultText(result, screen, { lists: planned > 1 && ended.length > 0 && !reporting.isDocument });
-  if (text !== "") screen.write(text);
+  if (text !== "" && !reporting.isList) screen.write(text);
   // An error has its own exit code, but a failure is worse.
   if (failure && result.verdict !== "failed") throw failure.reason;
   if (failure) world.errors.write(renderError(failure.reason, { debug: settings.debug }));
@@ -147,27 +158,41 @@ async function runRounds(
   rounds: Rounds & { readonly jobs: number; readonly capacity: Capacity | undefined },
   call: Call,
 ): Promise<
-  Pick<Work, "ended" | "planned" | "unfinished" | "stoppedBy" | "error"> & {
+  Pick<Work, "ended" | "repeated" | "planned" | "unfinished" | "stoppedBy" | "error"> & {
     readonly failure?: PromiseRejectedResult | undefined;
   }
 > {
   const { interrupts, record, reporting, world } = call;
   const started: Promise<Ended>[] = [];
   const taken = new TimeRecord();
+  const repeated: Ended[] = [];
   let isStopped = false;
+  let failures = 0;
+  const { maxFailures = Number.POSITIVE_INFINITY, retries = 0 } = rounds;
+  const attempts = async (run: PreparedRun): Promise<Ended> => {
+    for (let left = retries; ; left--) {
+      const marking: Marking = (report) =>
+        left > 0 && !interrupts.first.aborted && mayBeRepeated(report) ? { ...report, isRepeated: true } : report;
+      const ended = await (rounds.jobs > 1 ? runConcurrently : runHere)(run, call, marking);
+      if (ended.marked?.state !== "repeated") return ended;
+      repeated.push(ended);
+      record?.save({ ...ended, title: titleOf(run) });
+    }
+  };
   const work = async () => {
     for (;;) {
       using turn = await nextRun(schedule, rounds.capacity, () => isStopped, interrupts.first);
       if (!turn) return;
       const { run } = turn;
       const begunAt = wallNow();
-      const running = rounds.jobs > 1 ? runConcurrently(run, call) : runHere(run, call);
+      const running = attempts(run);
       started.push(running);
       const ended = await running;
       const verdict = countsAs(ended);
       schedule.end(run, verdict);
       if (verdict === "passed" || verdict === "failed") taken.add(run, begunAt, wallNow());
-      isStopped ||= rounds.untilFailure && verdict !== "passed";
+      if (verdict !== "passed") failures++;
+      isStopped ||= (rounds.untilFailure && verdict !== "passed") || failures >= maxFailures;
       if (rounds.untilFailure && verdict !== "passed" && verdict !== "interrupted") schedule.dropLaterRounds();
       reporting.progress(schedule.unfinished());
       record?.save({ ...ended, title: titleOf(run) });
@@ -181,14 +206,14 @@ async function runRounds(
   const errors = workers.filter((worker) => worker.status === "rejected");
   const failure = interrupts.signal ? undefined : errors.shift();
   for (const { reason } of errors) world.errors.write(renderError(reason, { debug: false }));
-  const isOnPurpose = rounds.untilFailure && !failure && !interrupts.first.aborted;
+  const isOnPurpose = (rounds.untilFailure || failures >= maxFailures) && !failure && !interrupts.first.aborted;
   const stoppedBy = interrupts.signal ? "signal" : isOnPurpose ? "verdict" : undefined;
   const error = failure && {
     code: failure.reason instanceof CodedError ? failure.reason.code : "NR-CORE-INTERNAL",
     message: errorText(failure.reason),
   };
   const ended = (await Promise.allSettled(started)).flatMap((run) => (run.status === "fulfilled" ? [run.value] : []));
-  return { ended, planned: schedule.planned, unfinished: schedule.unfinished(), stoppedBy, error, failure };
+  return { ended, repeated, planned: schedule.planned, unfinished: schedule.unfinished(), stoppedBy, error, failure };
 }
 
 /** Opens the reporters of a run, and labels its name with the settings that distinguish it from the other runs. */
@@ -199,7 +224,9 @@ function reporterOf(run: PreparedRun, place: RunPlace, begunAt: number, call: Ca
   const { sources } = resolved;
   const { plan, fields = [] } = ownSecrets().hide({ plan: resolved.plan, fields: run.fields });
   const siteOf = (expectation: string) => sources.at(`expectations.${expectation}`);
-  const header = { ...place, plan, siteOf, title: titleOf(run), begunAt, command: commandOf(run, call) };
+  const name = ownSecrets().hide(resolved.marks?.title ?? plan.name);
+  const test = run.test && { title: testTitle({ name, fields }), place: placeOf(run.test), isRepeated: !!run.isRound };
+  const header = { ...place, plan, test, siteOf, title: titleOf(run), begunAt, command: commandOf(run, call) };
   const shown = { forecast: resolved.forecast, cwd: world.folder, verbose: settings.verbose };
   const reporter = together([reporting, ...outlets].map((each) => each.open({ ...header, ...shown })));
   return {
@@ -218,7 +245,10 @@ function finished(run: PreparedRun, report: RunReport, folder: string, call: Cal
   return { test, folder, fields, command: commandOf(run, call), ...highlightsOf(report) };
 }
 
-async function runHere(run: PreparedRun, call: Call): Promise<Ended> {
+/** Adds `isRepeated` to the report of a run that a repeat replaces. */
+type Marking = (report: RunReport) => Parameters<Reporter["end"]>[0];
+
+async function runHere(run: PreparedRun, call: Call, marking: Marking): Promise<Ended> {
   const { settings, parts, world } = call;
   const begunAt = wallNow();
   const onStart: StartOptions["onStart"] = (place) => {
@@ -237,7 +267,8 @@ async function runHere(run: PreparedRun, call: Call): Promise<Ended> {
   };
   const there = async () => (await import("./in-cluster.ts")).runInCluster(run, call, onStart);
   try {
-    const { report, folder } = await (settings.inCluster ? there() : here());
+    const { folder, ...outcome } = await (settings.inCluster ? there() : here());
+    const report = marking(outcome.report);
     must(call.watched, "the reporter of a run").end(report);
     return finished(run, report, folder, call);
   } catch (thrown) {
@@ -252,11 +283,13 @@ async function runHere(run: PreparedRun, call: Call): Promise<Ended> {
  * Executes a run in a child process. Its events are replayed after it ends, so that the output of concurrent runs
  * doesn't interleave.
  */
-async function runConcurrently(run: PreparedRun, call: Call): Promise<Ended> {
-  const { world } = call;
-  notes.info(`started: ${printable(commandLine(run.again, world.env))}`);
+async function runConcurrently(run: PreparedRun, call: Call, marking: Marking): Promise<Ended> {
+  const { world, reporting } = call;
+  if (!reporting.isList) notes.info(`started: ${printable(commandLine(run.again, world.env))}`);
   const begunAt = wallNow();
-  const { report, folder } = await runAsJob(run.again, call);
+  const end = reporting.begin?.(titleOf(run));
+  const { folder, ...outcome } = await runAsJob(run.again, call).finally(end);
+  const report = marking(outcome.report);
   const reporter = reporterOf(run, { runId: report.runId, folder, program: report.nodeProgram }, begunAt, call);
   for (const line of logLines(join(folder, "events.ndjson"))) if (line.endsWith("}")) reporter.event(JSON.parse(line));
   reporter.end(report);

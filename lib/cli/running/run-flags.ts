@@ -17,7 +17,8 @@ export const RUN_OPTIONS: readonly OptionSpec[] = [
   { flags: "--keep-on-failure", summary: "Leave the nodes up after a run that doesn't pass" },
   {
     flags: "--reporter <name[=file]>",
-    summary: "tty, plain, json, junit or github; by default tty on a terminal, else plain. To a file: junit=report.xml",
+    summary:
+      "list, tty, plain, json, junit or github; list for several runs, else tty or plain. To a file: junit=report.xml",
     repeatable: true,
   },
   VERBOSE_OPTION,
@@ -94,7 +95,7 @@ export function readReporters(written: readonly string[], world: World): readonl
   }
   // CI systems often provide a terminal, but their logs can't redraw the live panel.
   const isWatched = world.output.isTerminal && !isCi(world.env);
-  return first ? asked : [{ name: isWatched ? "tty" : "plain", file: null }, ...asked];
+  return first ? asked : [{ name: isWatched ? "tty" : "plain", file: null, isDefault: true }, ...asked];
 }
 
 function readReporter(text: string, { folder }: World): ReporterRequest {

@@ -1,6 +1,6 @@
 import type { Verdict } from "../../model/verdict.ts";
 import type { Fields, Unfinished } from "../../report/command-result.ts";
-import { labelled } from "../../report/summary.ts";
+import { labelled } from "../../report/command-result.ts";
 import { ownSecrets } from "../own-secrets.ts";
 import type { OwedRun } from "./last-call.ts";
 import type { PreparedRun } from "./prepared-run.ts";
@@ -111,5 +111,5 @@ function inRound(run: PreparedRun, round: number): PreparedRun {
   const seed = `${run.resolved.plan.seed}-${round}`;
   const others = (run.fields ?? []).filter(([name]) => name !== "seed");
   const title = titleOf(run, [["repeat", `${round}`]]);
-  return { ...run, ...run.withSeed?.(seed), fields: [...others, ["seed", seed]], title };
+  return { ...run, ...run.withSeed?.(seed), fields: [...others, ["seed", seed]], title, isRound: true };
 }

@@ -18,7 +18,11 @@ export function foldSteps(events: readonly RunEvent[]): readonly StepLife[] {
     } else if (event.type === "step.ended") {
       const { step, outcome, ms, failure } = event;
       const life = steps.get(step);
-      if (life) steps.set(step, { ...life, ended: { outcome, ms, ...(failure && { failure }) } });
+      if (life)
+        steps.set(step, {
+          ...life,
+          ended: { outcome, ms, ...(failure && { failure }), ...(event.isProof && { isProof: true }) },
+        });
     }
   }
   return [...steps.values()];

@@ -55,7 +55,7 @@ export function runData(record: RunRecord, registry: Registry): RunData {
   const { rows, failures } = resultsOf({ expectations: [], ...report, verdict }, events);
   return {
     ...printable({
-      name: plan.name,
+      name: (report && !isUnfinished(report) && report.title) || plan.name,
       why: sentenceOf(record, failures, trouble),
       description: descriptionOf(shown, history),
       keyFigures: tilesOf(record, history, series),

@@ -195,7 +195,7 @@ test("report and bundle create the folders of their files", async (t) => {
 
 test("a matrix varies the number of nodes, and prune deletes only the old runs that it was asked to", async (t) => {
   const { cwd, run, say } = folderWith(t, { "a.scenario.ts": `export default ${tiny("a")};` });
-  const { code, stdout } = await run("a.scenario.ts --matrix nodes=1,3");
+  const { code, stdout } = await run("a.scenario.ts --matrix nodes=1,3 --reporter plain");
   assert.equal(code, 0);
   assert.match(stdout, /^passed +a +nodes=1 .*\npassed +a +nodes=3 /m);
   assert.equal(readdirSync(join(latestRun(cwd), "logs")).length, 3);

@@ -27,7 +27,7 @@ export default scenario("tiny")
   return cwd;
 }
 
-const SIM = ["--deployer", "sim", "--profile", "fast", "--seed", "m"];
+const SIM = ["--reporter", "plain", "--deployer", "sim", "--profile", "fast", "--seed", "m"];
 
 /** Returns the last lines of the summary, without the runs' ids. */
 const summary = (stdout: string, lines: number) =>

@@ -47,7 +47,7 @@ test("prints a command that repeats the run in a shell", async (t) => {
 test("labels matrix runs with their values, prints a summary, and reruns the failed ones", async (t) => {
   const cwd = withScenario(scratch(t));
   const matrix = ["--matrix", "seed=<good>,bad", "--matrix", "consensus.k=10,11", "--jobs", "2"];
-  const reporters = ["junit=junit.xml", "json=all.json", "github"].flatMap((name) => ["--reporter", name]);
+  const reporters = ["plain", "junit=junit.xml", "json=all.json", "github"].flatMap((name) => ["--reporter", name]);
   const { code, stdout, stderr } = await nomosRun(t, [...RUN, ...matrix, ...reporters], { cwd });
   assert.equal(code, 1, stderr);
   assert.match(stdout, /\n2 failed, 2 passed\n$/);
@@ -69,7 +69,7 @@ test("labels matrix runs with their values, prints a summary, and reruns the fai
   for (const [, page = ""] of rows) assert.ok(existsSync(join(cwd, ".nomos-run", page)), page);
 
   writeFileSync(join(cwd, "parts/seed.ts"), 'export const BAD = "none";');
-  const repeated = await nomosRun(t, ["--last-failed"], { cwd });
+  const repeated = await nomosRun(t, ["--last-failed", "--reporter", "plain"], { cwd });
   assert.equal(repeated.code, 0, repeated.stderr);
   assert.match(
     repeated.stdout,
@@ -89,7 +89,7 @@ test("forwards Ctrl-C to running jobs and starts no new ones", async (t) => {
   child.kill("SIGINT");
   const { code, stdout } = await finished;
   assert.equal(code, 130);
-  assert.match(stdout, /\n[12] interrupted, [34] not run\n$/);
+  assert.match(stdout, /\n(runs: )?[12] interrupted, [34] not run\n(tests: 1 interrupted\n)?$/);
   assert.ok(readdirSync(join(cwd, ".nomos-run/runs")).length <= 2);
 });
 

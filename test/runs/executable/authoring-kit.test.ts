@@ -36,13 +36,16 @@ function initialised(t: TestContext): string {
   const folder = scratch(t);
   const { status, stdout, stderr } = nomosRun(folder, ["init"]);
   assert.deepEqual([status, stderr], [0, ""]);
-  assert.match(stdout, /^wrote first\.scenario\.ts\nwrote tsconfig\.json\nwrote \.nomos\/node_modules: \d+ files/);
+  assert.match(
+    stdout,
+    /^wrote first\.scenario\.ts\nwrote nomos\.config\.ts\nwrote tsconfig\.json\nwrote \.nomos\/node_modules: \d+ files/,
+  );
   return folder;
 }
 
 test("init writes a scenario that plan accepts", (t) => {
   const folder = initialised(t);
-  assert.deepEqual(readdirSync(folder).toSorted(), [".nomos", "first.scenario.ts", "tsconfig.json"]);
+  assert.deepEqual(readdirSync(folder).toSorted(), [".nomos", "first.scenario.ts", "nomos.config.ts", "tsconfig.json"]);
   const { status, stdout } = nomosRun(folder, ["plan", "first.scenario.ts"]);
   assert.equal(status, 0);
   assert.match(stdout, /^first/);
@@ -92,7 +95,7 @@ test("init overwrites nothing", (t) => {
   assert.equal(status, 0);
   assert.match(
     stdout,
-    /kept {2}first\.scenario\.ts, which already existed\nkept {2}tsconfig\.json, which already existed\n/,
+    /kept {2}first\.scenario\.ts, which already existed\nwrote nomos\.config\.ts\nkept {2}tsconfig\.json, which already existed\n/,
   );
   assert.match(stdout, /"paths": \{ "nomos-run": \["\.\/\.nomos\/node_modules\/nomos-run\/lib\/index\.d\.ts"\] \}/);
   assert.equal(readFileSync(join(folder, "tsconfig.json"), "utf8"), "{}");
@@ -201,7 +204,7 @@ compopt() { :; }; _nomos_run; printf '%s\\n' "\${COMPREPLY[@]}"`;
   assert.deepEqual(complete("nomos-run rec"), ["recheck"]);
   assert.deepEqual(complete("nomos-run cha"), ["chaos.scenario.ts"]);
   assert.deepEqual(complete("nomos-run plan cha"), ["chaos.scenario.ts"]);
-  assert.deepEqual(complete("nomos-run plan --se"), ["--seed", "--set"]);
+  assert.deepEqual(complete("nomos-run plan --se"), ["--seed", "--set", "--setup"]);
   assert.deepEqual(complete("nomos-run chaos.scenario.ts --rep"), ["--repeat", "--reporter"]);
   assert.ok(complete("nomos-run n").includes("net"));
 });

@@ -205,7 +205,7 @@ const REFUSALS: readonly Refusal[] = [
     what: "an unknown reporter",
     line: "ok.scenario.ts --reporter html",
     says: `error NR-CLI-VALUE: --reporter can't be "html"
-  Use one of tty, plain, json, junit, github, optionally with a file: junit=report.xml.`,
+  Use one of list, tty, plain, json, junit, github, optionally with a file: junit=report.xml.`,
   },
   {
     what: "two reporters on standard output",

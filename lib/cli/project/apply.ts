@@ -1,0 +1,216 @@
+/** Turns a project file into default flags and variables, so that the rest of a command needn't know about it. */
+
+import { statSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import { CodedError } from "../../core/errors.ts";
+import { attempt } from "../../host/files/attempt.ts";
+import { setupsHint } from "../../loader/project/check.ts";
+import type { ProjectDefaults } from "../../loader/project/config.ts";
+import { ENVIRONMENT, type Environment, valueInForce } from "../../plan/environment.ts";
+import { twinOf } from "../../plan/original-variables.ts";
+import { RefusedPlan } from "../../plan/problem.ts";
+import { shortPath } from "../../report/result-lines.ts";
+import type { Arguments } from "../arguments.ts";
+import { forgetOwnSecrets } from "../own-secrets.ts";
+import { valueError } from "../refusals.ts";
+import { readReporters } from "../running/run-flags.ts";
+import type { World } from "../world.ts";
+import type { Configured } from "./find.ts";
+import type { Project } from "./load.ts";
+
+type Key = Exclude<keyof ProjectDefaults, "tests" | "env"> | "out";
+
+interface Entry {
+  /** `plan` describes a run, `choice` says which runs a suite makes, and `command` how they are made. */
+  readonly about: "plan" | "choice" | "command";
+  readonly isPath?: true;
+  /** The other flags and the variables that decide the same thing, and so beat it. */
+  readonly flags?: readonly string[];
+  readonly variables?: readonly (keyof Environment["values"])[];
+}
+
+const NODE_VARIABLES = ["nodeBinary", "nodeImage", "validatorBinary", "binariesTar"] as const;
+
+/** The flag of an entry has its name, with dashes. */
+const ENTRIES: Readonly<Record<Key, Entry>> = {
+  tag: { about: "choice" },
+  grep: { about: "choice" },
+  grepInvert: { about: "choice" },
+  repeat: { about: "choice", flags: ["until-failure"] },
+  backend: { about: "plan", variables: ["deployer"] },
+  profile: { about: "plan", variables: ["profile"] },
+  seed: { about: "plan", variables: ["seed"] },
+  duration: { about: "plan" },
+  nodeKind: { about: "plan", flags: ["node-bin", "node-source", "node-files"], variables: NODE_VARIABLES },
+  nodeBin: { about: "plan", isPath: true },
+  nodeSource: { about: "plan", isPath: true },
+  nodeImage: { about: "plan" },
+  nodeRelease: { about: "plan" },
+  set: { about: "plan" },
+  strict: { about: "plan" },
+  failOnKnownFaults: { about: "plan" },
+  jobs: { about: "command", flags: ["ui", "metrics-port", "in-cluster", "pause-on-failure"] },
+  retries: { about: "command" },
+  maxFailures: { about: "command" },
+  reporter: { about: "command", isPath: true },
+  keepOnFailure: { about: "command", flags: ["keep", "in-cluster"], variables: ["keep"] },
+  inCluster: { about: "plan" },
+  out: { about: "command", isPath: true, variables: ["out"] },
+};
+
+/** Their values are `name=value`, and each name is decided by itself. Without a name, it is the nodes' program. */
+const PROGRAM_FLAGS = ["node-bin", "node-source", "node-image", "node-release"];
+/** The variables that set a field of the plan. */
+const FIELD_VARIABLES = new Map<string | undefined, string>(
+  ["slotMs", "k", "f"].map((key) => [`consensus.${key}`, key] as const),
+);
+
+/** One value of a flag, and where the project file has it. */
+interface Default {
+  readonly key: Key;
+  readonly flag: string;
+  /** Set if the file gives it under a name. */
+  readonly name: string | undefined;
+  readonly value: string;
+  readonly at: string;
+}
+
+/** @param flags the long names of the command's flags */
+export function applyProject(project: Project, flags: readonly string[], args: Arguments, world: World): Configured {
+  // `--last-failed` applies the project again for each run, with the set-up that the run had.
+  const isWhole = flags.includes("config") && !args.has("last-failed");
+  const setup = isWhole ? chosenSetup(project, args) : undefined;
+  const layers = [
+    { values: project.config, keys: [] },
+    ...(setup === undefined ? [] : [{ values: project.config.setups?.[setup] ?? {}, keys: ["setups", setup] }]),
+  ];
+  const near = (path: string) => nearPath(resolve(dirname(project.path), path), world.folder);
+  const isSuite = args.positionals.every((path) => attempt(() => statSync(resolve(world.folder, path)))?.isDirectory());
+  const applies = ({ key, flag }: Default) =>
+    flags.includes(flag) &&
+    (isWhole || key === "out" || (flags.includes("config") && ENTRIES[key].about === "command")) &&
+    // The reporters of a suite write its results, which `up` must not replace.
+    (key !== "reporter" || flags.includes("last-failed")) &&
+    (isSuite || ENTRIES[key].about !== "choice");
+  const defaults = defaultsOf(layers, project, near).filter((one) => applies(one) && !isBeaten(one, args, world.env));
+  for (const one of defaults.filter(({ key }) => key === "reporter")) checkReporter(one, world);
+
+  const places = new Map(
+    defaults.flatMap(({ flag, value, at }) => [[`--${flag}`, at] as const, [`--${flag} ${value}`, at]]),
+  );
+  // Each round of a watch reads the file again, and an inherited value would beat it.
+  const variables =
+    isWhole && (!args.has("watch") || world.round)
+      ? layers
+          .toReversed()
+          .flatMap(({ values, keys }) =>
+            Object.entries(values.env ?? {}).map(([name, value]) => ({ name, value, keys })),
+          )
+      : [];
+  for (const { name, value, keys } of variables) {
+    if (value === undefined || isSet(name, world.env)) continue;
+    Object.assign(world.env, { [name]: value });
+    places.set(name, project.placeOf([...keys, "env", name]));
+  }
+  forgetOwnSecrets();
+
+  const own = (flag: string) => defaults.filter((one) => one.flag === flag).map(({ value }) => value);
+  // The command that repeats a run names the set-up, so that a later change of the default doesn't change it.
+  const values = (flag: string) =>
+    flag === "setup" && setup !== undefined ? [setup] : [...own(flag), ...args.values(flag)];
+  const tests = layers.findLast((layer) => layer.values.tests !== undefined);
+  const takesTests = isWhole && args.positionals.length === 0;
+  const positionals = takesTests ? [tests?.values.tests ?? "."].flat().map(near) : args.positionals;
+  const testsAt = takesTests && tests ? project.placeOf([...tests.keys, "tests"]) : undefined;
+  return {
+    args: { ...args, positionals, values, value: (flag) => values(flag)[0], has: (flag) => values(flag).length > 0 },
+    placed(thrown) {
+      if (thrown instanceof RefusedPlan) {
+        const problems = thrown.problems.map((one) => {
+          const at = places.get(one.at ?? "");
+          return at === undefined ? one : { ...one, at };
+        });
+        return new RefusedPlan(thrown.what, problems, thrown.draft);
+      }
+      if (!(thrown instanceof CodedError) || thrown.code !== "NR-HOST-SCENARIO-FILE" || !testsAt) return thrown;
+      return new CodedError(thrown.code, thrown.message, { hint: thrown.hint ?? "", at: testsAt, cause: thrown });
+    },
+  };
+}
+
+function chosenSetup({ config: { setups = {}, defaultSetup }, path }: Project, args: Arguments): string | undefined {
+  const name = args.value("setup") ?? defaultSetup;
+  if (name === undefined || Object.hasOwn(setups, name)) return name;
+  throw valueError(`${path} has no set-up ${JSON.stringify(name)}`, setupsHint(name, setups));
+}
+
+/** Returns the path as a user would type it. A leading dash would be a flag, and an equals sign a program's name. */
+function nearPath(path: string, folder: string): string {
+  return path === folder ? "." : shortPath(path, folder).replace(/^(?=-|[\w-]+=)/, "./");
+}
+
+interface Layer {
+  readonly values: ProjectDefaults & { readonly out?: string | undefined };
+  readonly keys: readonly string[];
+}
+
+function defaultsOf(layers: readonly Layer[], project: Project, near: (path: string) => string): readonly Default[] {
+  let all: readonly Default[] = [];
+  for (const { values, keys } of layers) {
+    for (const key of Object.keys(ENTRIES) as Key[]) {
+      const written = values[key];
+      if (written === undefined) continue;
+      const flag = key.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+      const placed = (text: string) =>
+        key === "reporter" ? text.replace(/(?<==)(?!-$).+/s, near) : ENTRIES[key].isPath ? near(text) : text;
+      const pairs: readonly (readonly [string | undefined, unknown])[] =
+        typeof written === "object" && !Array.isArray(written)
+          ? Object.entries(written)
+          : [written].flat().map((value) => [undefined, value]);
+      const own = pairs
+        .filter(([name, value]) => name !== undefined || value !== false)
+        .map(([name, value]): Default => {
+          const text = name === undefined && value === true ? "" : placed(String(value));
+          const at = project.placeOf([...keys, key, ...(name === undefined ? [] : [name])]);
+          return { key, flag, name, value: name === undefined ? text : `${name}=${text}`, at };
+        });
+      const isReplaced = (one: Default) =>
+        one.key === key && (key !== "set" || own.some(({ name }) => name === one.name));
+      all = [...all.filter((one) => !isReplaced(one)), ...own];
+    }
+  }
+  return all;
+}
+
+function isBeaten({ key, flag, name }: Default, args: Arguments, env: World["env"]): boolean {
+  const isGiven = (variable: string | undefined) =>
+    ENVIRONMENT.some((one) => one.key === variable && valueInForce(one, env) !== null);
+  const nameOf = (written: string) => /^([^=/]+)=/.exec(written)?.[1];
+  if (key === "set") {
+    const isDuration = name === "durationMs" && args.has("duration");
+    const byFlags = [...args.values("set"), ...args.values("matrix")].map(nameOf);
+    return isDuration || byFlags.includes(name) || isGiven(FIELD_VARIABLES.get(name));
+  }
+  if (PROGRAM_FLAGS.includes(flag)) {
+    if (PROGRAM_FLAGS.flatMap(args.values).map(nameOf).includes(name)) return true;
+    return name === undefined && (args.has("node-files") || NODE_VARIABLES.some(isGiven));
+  }
+  const { flags = [], variables = [] } = ENTRIES[key];
+  return [flag, ...flags].some(args.has) || variables.some(isGiven);
+}
+
+/** A variable also counts as set under its alias. */
+function isSet(name: string, env: World["env"]): boolean {
+  const aliases = ENVIRONMENT.filter(({ twin }) => twin === name).map((variable) => variable.name);
+  return [name, twinOf(name) ?? name, ...aliases].some((one) => env[one] !== undefined);
+}
+
+function checkReporter({ value, at }: Default, world: World): void {
+  try {
+    readReporters([value], world);
+  } catch (thrown) {
+    if (!(thrown instanceof CodedError)) throw thrown;
+    const message = `reporter can't be ${JSON.stringify(value)}`;
+    throw new RefusedPlan("the project file", [{ code: "NR-CLI-PROJECT", message, hint: thrown.hint ?? "", at }]);
+  }
+}

@@ -1,0 +1,36 @@
+import { readText } from "../../host/files/text-file.ts";
+import { mistakesIn } from "../../loader/project/check.ts";
+import type { ProjectConfig } from "../../loader/project/config.ts";
+import { keysIn, lineOf, repeatedKeys } from "../../loader/project/key-lines.ts";
+import { RefusedPlan } from "../../plan/problem.ts";
+import { loadExports } from "../planning/load-plans.ts";
+import type { World } from "../world.ts";
+
+export interface Project {
+  /** The absolute path of its file. */
+  readonly path: string;
+  readonly config: ProjectConfig;
+  /** Returns `file:line` of a path of keys. */
+  placeOf(keys: readonly string[]): string;
+}
+
+/** @throws RefusedPlan with all mistakes and their lines; CodedError NR-HOST-SCENARIO-* */
+export async function loadProject(path: string, world: World): Promise<Project> {
+  const config = (await loadExports(path, world))["default"];
+  const keys = keysIn(readText(path).replace(/\r\n?/g, "\n"));
+  const at = (line: number | undefined) => (line === undefined ? path : `${path}:${line}`);
+  const placeOf = (inner: readonly string[]) => at(lineOf(keys, inner));
+  // Phrases are functions, in whose code a word between commas is no key.
+  const twice = repeatedKeys(keys).filter((key) => key.path[0] !== "phrases" && isIn(config, key.path));
+  const problems = [
+    ...mistakesIn(config).map(({ path: inner, ...mistake }) => ({ ...mistake, at: placeOf(inner) })),
+    ...twice.map((key) => ({ message: `${key.path.join(".")} is given twice`, hint: "Keep one.", at: at(key.line) })),
+  ].map((problem) => ({ ...problem, code: "NR-CLI-PROJECT" as const }));
+  if (problems.length > 0) throw new RefusedPlan("the project file", problems);
+  return { path, config: config as ProjectConfig, placeOf };
+}
+
+function isIn(value: unknown, [key, ...rest]: readonly string[]): boolean {
+  if (key === undefined) return true;
+  return typeof value === "object" && value !== null && key in value && isIn(Reflect.get(value, key), rest);
+}

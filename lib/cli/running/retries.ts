@@ -1,0 +1,11 @@
+import type { RunReport } from "../../run/run-report.ts";
+import { notes } from "../notes.ts";
+
+/**
+ * Returns true if `--retries` may repeat a run. It must have found nothing wrong, or the repeat could turn a failure green.
+ */
+export function mayBeRepeated({ verdict, errors, kept, runId }: RunReport): boolean {
+  if (verdict !== "inconclusive" || errors.length > 0) return false;
+  if (kept) notes.warn(`run ${runId} is inconclusive, but it isn't repeated, because its nodes are kept`);
+  return !kept;
+}

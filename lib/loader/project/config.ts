@@ -1,0 +1,80 @@
+/** The content of the project file, `nomos.config.ts`. */
+
+import type { Phrases } from "../../gherkin/own-phrases.ts";
+
+export const PROJECT_FILE = "nomos.config.ts";
+
+type OneOrMore = string | readonly string[];
+type ByName = Readonly<Record<string, string>>;
+
+/** Default flags and variables. A flag beats the environment, which beats these. Paths start at the project file. */
+export interface ProjectDefaults {
+  /** The files and folders that `run` takes if you name none; the project file's folder by default. */
+  readonly tests?: OneOrMore | undefined;
+  /** Like `--tag`. It doesn't apply if you name a file. */
+  readonly tag?: string | undefined;
+  /** Like `--grep`. It doesn't apply if you name a file. */
+  readonly grep?: OneOrMore | undefined;
+  /** Like `--grep-invert`. It doesn't apply if you name a file. */
+  readonly grepInvert?: OneOrMore | undefined;
+  /** Like `--repeat`. It doesn't apply if you name a file. */
+  readonly repeat?: number | undefined;
+  /** Like `--backend`. */
+  readonly backend?: "local" | "compose" | "k8s" | "sim" | undefined;
+  /** Like `--profile`. */
+  readonly profile?: "default" | "fast" | undefined;
+  /** Like `--seed`. */
+  readonly seed?: string | undefined;
+  /** Like `--duration`, such as `"90s"`. */
+  readonly duration?: string | undefined;
+  /** Like `--node-kind`. */
+  readonly nodeKind?: "embedded" | "logos" | "nomos" | undefined;
+  /** Like `--node-bin`: a file, or a file for each named program. */
+  readonly nodeBin?: string | ByName | undefined;
+  /** Like `--node-source`: a checkout, or one for each named program. */
+  readonly nodeSource?: string | ByName | undefined;
+  /** Like `--node-image`: an image for each named program. */
+  readonly nodeImage?: ByName | undefined;
+  /** Like `--node-release`: a release for each named program. */
+  readonly nodeRelease?: ByName | undefined;
+  /** Like `--set`: `{ "wallets.count": 80 }`. A flag replaces only the value of its own path. */
+  readonly set?: Readonly<Record<string, string | number | boolean>> | undefined;
+  /** Like `--strict`. */
+  readonly strict?: boolean | undefined;
+  /** Like `--fail-on-known-faults`. */
+  readonly failOnKnownFaults?: boolean | undefined;
+  /** Like `--jobs`. */
+  readonly jobs?: number | "auto" | undefined;
+  /** Like `--retries`. */
+  readonly retries?: number | undefined;
+  /** Like `--max-failures`. */
+  readonly maxFailures?: number | undefined;
+  /** Like `--reporter`: `["list", "junit=results/junit.xml"]`. Any `--reporter` replaces them all. */
+  readonly reporter?: OneOrMore | undefined;
+  /** Like `--keep-on-failure`. */
+  readonly keepOnFailure?: boolean | undefined;
+  /** Like `--in-cluster`. */
+  readonly inCluster?: boolean | undefined;
+  /** Values for the variables that the environment doesn't set. Scenario files see them too. */
+  readonly env?: Readonly<Record<string, string | undefined>> | undefined;
+}
+
+/** The default export of `nomos.config.ts`. */
+export interface ProjectConfig extends ProjectDefaults {
+  /** Like `--out`, for all commands. */
+  readonly out?: string | undefined;
+  /** Named groups of defaults, which `--setup` chooses. They beat the defaults above; `set` and `env` are merged. */
+  readonly setups?: Readonly<Record<string, ProjectDefaults>> | undefined;
+  /** The set-up to use without `--setup`. */
+  readonly defaultSetup?: string | undefined;
+  /** Your own phrases for the feature files in this folder and below it. */
+  readonly phrases?: Phrases | undefined;
+}
+
+/**
+ * Gives the content of `nomos.config.ts` its type. It is checked when a command loads the file.
+ * @example export default defineConfig({ tests: "scenarios", setups: { sim: { backend: "sim" } } });
+ */
+export function defineConfig(config: ProjectConfig): ProjectConfig {
+  return config;
+}

@@ -1,0 +1,92 @@
+import assert from "node:assert/strict";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import test, { type TestContext } from "node:test";
+import { ask } from "../../../support/ask.ts";
+import { scratch } from "../../../support/program.ts";
+
+const CONFIG = `import { defineConfig } from "nomos-run";
+const shared = { profile: "fast" };
+export default defineConfig({
+  tests: "tests", // backend: "local",
+  out: "results",
+  seed: "of-file",
+  tag: "@smoke",
+  set: { "wallets.count": 2, "wallets.totalFunds": 500, "consensus.k": 12 },
+  defaultSetup: "sim",
+  setups: {
+    sim: { ...shared, backend: "sim", set: { "wallets.count": 3 }, env: { CONSENSUS_ACTIVE_SLOT_COEFF: "0.5" } },
+    plain: {
+      backend: "local",
+    },
+  },
+});
+`;
+
+function project(t: TestContext, config: string | Buffer = CONFIG) {
+  const root = scratch(t);
+  mkdirSync(join(root, "tests"));
+  writeFileSync(join(root, "nomos.config.ts"), config);
+  writeFileSync(
+    join(root, "tests/a.scenario.ts"),
+    `import { scenario } from "nomos-run";
+const network = (name) => scenario(name).topologyWith((t) => t.validators(1));
+export default network("untagged").build();
+export const tagged = network("tagged").tag("smoke").build();`,
+  );
+  const say = (line: string, env = {}, cwd = root) => ask(line.split(" "), { cwd, env });
+  const planned = async (flags: string, env = {}) => {
+    const { stdout, stderr } = await say(`plan tests/a.scenario.ts --json ${flags}`.trim(), env);
+    const { deployer, seed, wallets, consensus } = JSON.parse(stdout || assert.fail(stderr)).plan;
+    return [deployer, seed, wallets.count, consensus.k, consensus.f].join(" ");
+  };
+  return { root, say, planned };
+}
+
+test("a flag beats the environment, which beats the set-up, which beats the project's defaults", async (t) => {
+  const { planned } = project(t);
+  assert.equal(await planned(""), "sim of-file 3 12 0.5");
+  assert.equal(await planned("--setup plain"), "local of-file 2 12 0.9");
+  const env = { NOMOS_RUN_SEED: "of-env", CONSENSUS_SECURITY_PARAM: "13", CONSENSUS_ACTIVE_SLOT_COEFF: "0.7" };
+  assert.equal(await planned("--setup plain", env), "local of-env 2 13 0.7");
+  assert.equal(await planned("--profile default --seed of-flag --set wallets.count=4", env), "sim of-flag 4 13 0.7");
+  assert.equal(await planned("--no-config --seed s"), "local s 0 10 0.9");
+});
+
+test("paths start at the project file, and its tag doesn't hide a file that is named", async (t) => {
+  const { root, say } = project(t);
+  const below = join(root, "tests");
+  assert.match((await say("run --list")).stdout, /^tests\/a\.scenario\.ts:4 {2}tagged {2}@smoke\n1 test /);
+  assert.match((await say("run --list", {}, below)).stdout, /^a\.scenario\.ts:4 /);
+  assert.match((await say("run tests/a.scenario.ts --list")).stdout, /untagged\n1 test /);
+  assert.equal((await say("list", {}, below)).stdout, `there are no runs in ${root}/results\n`);
+});
+
+test("a mistake in the project file is refused with its line, also in a set-up that isn't used", async (t) => {
+  for (const [right, wrong, line, says] of [
+    ["tests:", "test:", 4, /"test" is not an option of the project file\n\s+Did you mean tests\?/],
+    ['      backend: "local"', '      backend: "lokal"', 13, /setups\.plain\.backend can't be "lokal"/],
+    ["{ profile:", "{ profil:", 2, /Did you mean profile\?/],
+    ['"@smoke"', '"@smoke and"', 7, /not a tag expression/],
+    ['defaultSetup: "sim"', 'defaultSetup: "sin"', 9, /there is no set-up "sin"/],
+    ['seed: "of-file"', 'out: "again"', 6, /out is given twice/],
+    ['seed: "of-file"', 'reporter: "junitt"', 6, /reporter can't be "junitt"/],
+    ['"consensus.k"', '"consensus.kk"', 8, /consensus\.kk/],
+    ['"0.5"', '"half"', 11, /CONSENSUS_ACTIVE_SLOT_COEFF is "half"/],
+    ['tests: "tests"', 'tests: "test"', 4, /there is no file test/],
+  ] as const) {
+    const { code, stderr } = await project(t, CONFIG.replace(right, wrong)).say("run");
+    assert.match(stderr, says);
+    assert.match(stderr, new RegExp(`nomos\\.config\\.ts:${line}\\b`));
+    assert.equal(code, 64);
+  }
+  assert.match((await project(t).say("run --setup plan")).stderr, /has no set-up "plan"\n\s+Did you mean plain\?/);
+});
+
+test("a file that Windows has saved keeps its lines, and its refusal takes back an earlier report", async (t) => {
+  const text = `\ufeff${CONFIG.replace("seed:", "sead:").replaceAll("\n", "\r\n")}`;
+  const { root, say } = project(t, Buffer.from(text, "utf16le"));
+  writeFileSync(join(root, "junit.xml"), '<?xml version="1.0"?>\n<testsuites name="nomos-run" tests="1"/>');
+  assert.match((await say("run --reporter junit=junit.xml")).stderr, /nomos\.config\.ts:6 /);
+  assert.equal(readFileSync(join(root, "junit.xml"), "utf8"), "");
+});
