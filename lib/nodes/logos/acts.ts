@@ -12,6 +12,7 @@ import { type EncodedAct, encodeAct, sizeOf } from "./act-encoding.ts";
 import { ECONOMY } from "./economy.ts";
 import { reasonOf, WALLET_TIMEOUT_MS } from "./ledger.ts";
 import { noteId, operationId, outputId } from "./note-id.ts";
+import { overlaid } from "./overlaid.ts";
 import { LOGOS_ROUTES } from "./routes.ts";
 import { NO_PROOF } from "./samples.ts";
 import { servicesOf } from "./service-client.ts";
@@ -56,6 +57,8 @@ const paymentSchema = v.object({ mantle_tx: v.object({ ops: v.tuple([v.object({ 
 
 function clientOf({ planned, client }: RunningNode): OperationsClient {
   const caller = new Caller(planned.name, client.transport);
+  // A release that can't read a changing operation only leaves that operation untested, so the run goes on.
+  const tolerant = new Caller(planned.name, overlaid(client.transport, { onRefusal: () => undefined }));
   const slowly = (signal: AbortSignal) => ({ signal, timeoutMs: WALLET_TIMEOUT_MS });
   let digest: string | null | undefined;
 
@@ -104,12 +107,14 @@ function clientOf({ planned, client }: RunningNode): OperationsClient {
     },
 
     async submit({ body }, signal): Promise<TxAnswer> {
-      const answer = await caller.tryCall(LOGOS_ROUTES.submit, body, { signal, timeoutMs: SUBMIT_MS });
+      const isChanging = v.is(changingSchema, body);
+      const options = { signal, timeoutMs: SUBMIT_MS };
+      const answer = await (isChanging ? tolerant : caller).tryCall(LOGOS_ROUTES.submit, body, options);
       if ("value" in answer) return { type: "accepted" };
       const { status } = answer.refused;
       const text = reasonOf(answer.refused);
       if (status === 408 || status === 429) return { type: "busy", status, text };
-      if (status === 422 && v.is(changingSchema, body)) return { type: "unread", status, text };
+      if (status === 422 && isChanging) return { type: "unread", status, text };
       return { type: status >= 500 ? "failed" : "refused", status, text };
     },
 

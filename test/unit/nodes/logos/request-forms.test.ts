@@ -3,10 +3,13 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
 import { ZERO_ID } from "../../../../lib/chain/types.ts";
+import type { RunningNode } from "../../../../lib/model/cluster.ts";
 import type { NodeClient, Transport } from "../../../../lib/model/node-client.ts";
+import { logosOperations } from "../../../../lib/nodes/logos/acts.ts";
 import { createLogosClient } from "../../../../lib/nodes/logos/client.ts";
 import { givingUp } from "../../../../lib/nodes/logos/request-forms.ts";
 import { replay } from "../../../support/doctor.ts";
+import { planOf } from "../../../support/recording.ts";
 
 /** Returns the message with which a run gives up if a node answers so; undefined if it goes on. */
 async function givenUp(status: number, text: string, ask: (client: NodeClient) => unknown, explains404 = true) {
@@ -55,6 +58,17 @@ test("a line of a stream can have an unknown form too", async () => {
   const read = async (client: NodeClient) =>
     (await client.finalBlocks?.(new AbortController().signal))?.[Symbol.asyncIterator]().next();
   assert.equal(await givenUp(200, '{"height":1}', read), "GET /cryptarchia/lib-stream: the field header_id is missing");
+});
+
+test("a release that can't read an operation which releases write differently goes on", async () => {
+  const operations = logosOperations(planOf({ validators: 1, executors: 0 }));
+  const submitting = (opcode: number) => (client: NodeClient) => {
+    const at = operations.at({ planned: { name: "validator-0" }, client } as RunningNode);
+    const sealed = { body: { mantle_tx: { ops: [{ opcode }] } } } as unknown as Parameters<typeof at.submit>[0];
+    return at.submit(sealed, new AbortController().signal);
+  };
+  assert.equal(await givenUp(422, "missing field `parent`", submitting(16)), undefined);
+  assert.match((await givenUp(422, "missing field `parent`", submitting(0))) ?? "", /missing field `parent`/);
 });
 
 const TRIALS = join(import.meta.dirname, "recorded/trials");
