@@ -2,6 +2,7 @@ import { scenario } from "nomos-run";
 
 /** A node keeps its mempool over a restart. This needs logos nodes, because embedded ones keep it only in memory. */
 export default scenario("pending-over-restart")
+  .needs({ nodeKind: "logos" })
   .topologyWith((t) => t.validators(1).slotDuration("60s").activeSlotCoeff(0.9))
   .wallet("alice", { notes: [10_000] })
   .wallet("bob")
