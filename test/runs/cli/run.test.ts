@@ -200,7 +200,7 @@ describe("run", { concurrency: 2 }, () => {
           .replace("quick", "bad")
           .replace(".without(", `.withExpectation({ name: "own", judge: () => (${judgement}) })\n  .without(`),
       );
-      const args = ["run", "bad.scenario.ts", "quick.scenario.ts", ...FAST];
+      const args = ["run", "bad.scenario.ts", "quick.scenario.ts", "--reporter", "plain", ...FAST];
       const { code, stdout } = await nomosRun(t, args, { cwd });
       assert.equal(code, 1, stdout);
       assert.match(
