@@ -14,7 +14,7 @@ const PRINTED = [
   [/^FAILED/m, /p95 [^\n]*\b(9|10)\.\d+s[^\n]*\b8s/],
   [/while validator-0 was down/, /didn't\s+forward/],
   [/report\.html/],
-  [/^5 passed\n$/m],
+  [/\nruns: 5 passed\ntests: 1 passed\n$/],
   [/^throughput .* -20 % +regressed/m, /^REGRESSED first: /m],
   [/wrote \.github\/workflows\/nomos-run\.yml/],
 ];
