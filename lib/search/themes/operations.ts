@@ -124,10 +124,16 @@ export const troubledDownload: Theme = {
     const story = new Story(document, draw);
     const { blockMs } = story;
     const kind = draw.random.pick(possible(draw, ["kill", "pause", "bandwidth", "delay", "loss"]));
-    story.wait(blockMs * draw.random.int(15, 40)).hit(story.arrival, blockMs);
-    // A link that is bad from before the start can't miss even the shortest download.
-    if (FAULT_KINDS[kind].links) story.wait(1_000).hit(kind, (draw.isSimulated ? 0 : RECONNECT_MS) + 4 * blockMs);
-    else story.wait(1_000).hit(kind, 2 * blockMs, { when: "downloading" });
+    story.wait(blockMs * draw.random.int(15, 40));
+    // A link that is bad from before the wipe can't miss even the shortest download. A node that is down has no links.
+    if (FAULT_KINDS[kind].links) {
+      story.hit(kind, (draw.isSimulated ? 0 : RECONNECT_MS) + 6 * blockMs);
+      story.wait(1_000).hit("wipe", blockMs);
+    } else
+      story
+        .hit(story.arrival, blockMs)
+        .wait(1_000)
+        .hit(kind, 2 * blockMs, { when: "downloading" });
     return story.end((draw.isSimulated ? 0 : RECONNECT_MS) + 5 * blockMs);
   },
 };
