@@ -41,9 +41,17 @@ function judge(evidence: Evidence): Judgement {
   const ends = events.filter((event) => event.type === "node.ended");
   const judged = all.filter(({ node, sentAt, t }) => !isTroubled(node, sentAt, t));
   if (judged.length === 0) return undecided(`all ${counted(all.length, "odd request")} met a node under a fault`);
+  // Only the request that is known to end a node gets an exit that names its panics. It is that node's last.
+  const allowed = new Map(
+    ends
+      .filter(({ panics }) => panics)
+      .map((end) => [all.findLast(({ node, sentAt }) => node === end.node && sentAt <= end.t), end]),
+  );
   const violations = judged.flatMap((asked) => {
+    const own = allowed.get(asked);
+    if (own && own.t <= asked.t + 2 * NOTICE_MS) return findingOf(asked, own, true) ?? [];
     const end = ends.find(({ node, t }) => node === asked.node && t >= asked.sentAt && t <= asked.t + NOTICE_MS);
-    return findingOf(asked, end) ?? [];
+    return findingOf(asked, end, false) ?? [];
   });
   const figures = {
     requests: judged.length,
@@ -63,7 +71,8 @@ function judge(evidence: Evidence): Judgement {
 
 const EXIT = "exit-on-request";
 
-function findingOf(asked: Asked, end: EventOf<"node.ended"> | undefined): Finding | null {
+/** @param isAllowed true if the run allowed the exit for this request, so that no other check reports it */
+function findingOf(asked: Asked, end: EventOf<"node.ended"> | undefined, isAllowed: boolean): Finding | null {
   const { node, route, field, oddity, status, said, sentAt, t, request } = asked;
   const what = `${route} (${field === "" ? oddity : `${field}: ${oddity}`})`;
   const finding = (kind: string, does: string, more: Partial<Finding> = {}): Finding => ({
@@ -75,7 +84,7 @@ function findingOf(asked: Asked, end: EventOf<"node.ended"> | undefined): Findin
     ...more,
   });
   // A node that gave a proper answer may have ended for any reason, which `no-unexpected-exit` reports.
-  if (end && (status === null || (status >= 500 && !asked.isUpAfter))) {
+  if (end && (isAllowed || status === null || (status >= 500 && !asked.isUpAfter))) {
     return finding(EXIT, `ended on ${what}: ${end.why}`, { fields: { route, field, oddity, status, said: end.why } });
   }
   if (status === 408 || asked.timedOut) {

@@ -118,3 +118,25 @@ test("an exit is blamed on the request that got no answer, unless a fault had hi
   const excused = judge(fatal, fault);
   assert.deepEqual([excused.outcome, excused.figures["excused"]], ["passed", 1]);
 });
+
+test("an exit that the run allowed for a request is blamed on it, even after a proper answer", async () => {
+  const written = scenario("late-exit")
+    .topologyWith((t) => t.validators(1))
+    .oddRequestsWith((requests) => requests);
+  const { plan, events } = await simulate(written.withRunDuration("5s").build(), { seed: "exit" });
+  const { node, t, seq, route } = must(
+    events.findLast((event) => event.type === "request.answered"),
+    "a request",
+  );
+  const blamed = (more: object) => {
+    const end = { v: 1, seq, t: t + 5_200, type: "node.ended", node, start: 1, why: "exit code 1" } as const;
+    const all = [...events.filter((event) => event.seq <= seq), { ...end, expected: true, ...more }];
+    const { violations = [] } = oddRequests.judge(
+      { plan, events: all, occupancy: () => 1, judgementOf: () => undefined },
+      {},
+    );
+    return violations.map(({ kind, fields, count = 1 }) => [kind, fields["route"], count]);
+  };
+  assert.deepEqual(blamed({ allowed: true, panics: [] }), [["exit-on-request", route, 1]]);
+  assert.deepEqual(blamed({ allowed: true }), [], "a full disk allowed this one");
+});
