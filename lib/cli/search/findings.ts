@@ -1,4 +1,4 @@
-import { basename } from "node:path";
+import { basename, relative } from "node:path";
 import type { WrittenDocument } from "../../plan/written.ts";
 import { bugOf, type Failure, identityOf, leadsOf } from "../../search/failure.ts";
 import { inParallel, type Trial } from "../../search/trial.ts";
@@ -60,19 +60,22 @@ export class Findings {
     const bug = bugOf(failure);
     const trial = "number" in origin ? origin.number : null;
     // A file that was saved for one bug may now show another, which needs a file of its own.
-    const isOther = "path" in origin && (memory?.bugIn(basename(origin.path)) ?? bug) !== bug;
-    const earlier = "path" in origin && !isOther ? origin.path : memory?.savedFor(bug);
+    const fileFor = (path: string) =>
+      (memory?.bugIn(relative(saved, path)) ?? bug) === bug ? path : memory?.savedFor(bug);
+    // The saved files have all run before the first trial. None of them showed a trial's new bug, whatever its name.
+    const earlier = "path" in origin ? fileFor(origin.path) : undefined;
     const path = earlier ?? freePath(saved, identityOf(failure));
     const file = new FailureFile(path, failure, setting, session);
     const folder = run.folder && session.shown(run.folder);
-    const isWaiting = memory?.awaitsShrinking(basename(path)) === true && memory.bugIn(basename(path)) === bug;
+    const name = relative(saved, path);
+    const isWaiting = memory?.awaitsShrinking(name) === true && memory.bugIn(name) === bug;
     const mayShrink = earlier === undefined || isWaiting;
     const group = { ...run, folder, file, trial, seconds: session.seconds, runs: 1, mayShrink };
     this.groups.set(bug, group);
     if (earlier === undefined) {
       file.write(run.document);
       file.writePage(group);
-      memory?.addFinding(basename(path), bug, false);
+      memory?.addFinding(name, bug, false);
     }
     const who = trial === null ? `${session.shown("path" in origin ? origin.path : path)} still` : `trial ${trial}`;
     session.note(`${who} fails ${identityOf(failure)}${bug === identityOf(failure) ? "" : `: ${bug}`}`);

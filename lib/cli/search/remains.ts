@@ -11,6 +11,7 @@ import type { RunEvent } from "../../model/events.ts";
 import { plainLine, shortened } from "../../model/log-text.ts";
 import { lotteryOf, type NodeKind } from "../../model/node-kind.ts";
 import type { Plan } from "../../model/plan.ts";
+import { isExpectationThat } from "../../model/traits.ts";
 import type { RunReport } from "../../run/run-report.ts";
 import { traced } from "../../search/causes.ts";
 import { type Failure, failuresOf, type Trace } from "../../search/failure.ts";
@@ -70,10 +71,14 @@ function lastWords(folder: string, { node }: Trace): string[] {
   return words.map((line) => plainLine(line).slice(0, 1_000));
 }
 
-/** Removes the state of the nodes that no failure points at. It stays whole if a failure points at none. */
+/**
+ * Removes the state of the nodes that no failure points at. It stays whole if a failure points at none, and after a
+ * disagreement, whose evidence is on both sides.
+ */
 export function dropIdleState(folder: string, plan: Plan, failures: readonly Failure[]): void {
   const suspects = failures.map(({ trace }) => trace?.node);
-  if (suspects.includes(undefined)) return;
+  const disagree = failures.some(({ expectation: kind }) => isExpectationThat("forbidsForks")({ kind }));
+  if (disagree || suspects.includes(undefined)) return;
   for (const { name } of plan.topology.nodes.filter((node) => !suspects.includes(node.name))) {
     attempt(() => rmSync(join(nodeFolder(folder, name), "state"), { recursive: true }));
   }
