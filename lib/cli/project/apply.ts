@@ -12,6 +12,7 @@ import { RefusedPlan } from "../../plan/problem.ts";
 import { shortPath } from "../../report/result-lines.ts";
 import type { Arguments } from "../arguments.ts";
 import { forgetOwnSecrets } from "../own-secrets.ts";
+import { IS_CHILD } from "../planning/idle-variables.ts";
 import { valueError } from "../refusals.ts";
 import { readReporters } from "../running/run-flags.ts";
 import type { World } from "../world.ts";
@@ -53,7 +54,7 @@ const ENTRIES: Readonly<Record<Key, Entry>> = {
   retries: { about: "command" },
   maxFailures: { about: "command" },
   reporter: { about: "command", isPath: true },
-  keepOnFailure: { about: "command", flags: ["keep", "in-cluster"], variables: ["keep"] },
+  keepOnFailure: { about: "command", flags: ["keep", "in-cluster", "watch"], variables: ["keep"] },
   inCluster: { about: "plan" },
   out: { about: "command", isPath: true, variables: ["out"] },
 };
@@ -91,6 +92,8 @@ export function applyProject(project: Project, flags: readonly string[], args: A
     (isWhole || key === "out" || (flags.includes("config") && ENTRIES[key].about === "command")) &&
     // The reporters of a suite write its results, which `up` must not replace.
     (key !== "reporter" || flags.includes("last-failed")) &&
+    // The parent of a job has decided these, and no flag could take `keepOnFailure` back.
+    (world.env[IS_CHILD] === undefined || ENTRIES[key].about !== "command") &&
     (isSuite || ENTRIES[key].about !== "choice");
   const defaults = defaultsOf(layers, project, near).filter((one) => applies(one) && !isBeaten(one, args, world.env));
   for (const one of defaults.filter(({ key }) => key === "reporter")) checkReporter(one, world);

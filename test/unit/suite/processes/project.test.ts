@@ -62,6 +62,12 @@ test("paths start at the project file, and its tag doesn't hide a file that is n
   assert.equal((await say("list", {}, below)).stdout, `there are no runs in ${root}/results\n`);
 });
 
+test("the project's keepOnFailure doesn't refuse --watch", async (t) => {
+  const { say } = project(t, "export default { keepOnFailure: true };");
+  // That conflict would be reported before the one with --ui, which ends the command here.
+  assert.match((await say("run --watch --ui")).stderr, /--watch can't be used with --ui/);
+});
+
 test("a mistake in the project file is refused with its line, also in a set-up that isn't used", async (t) => {
   for (const [right, wrong, line, says] of [
     ["tests:", "test:", 4, /"test" is not an option of the project file\n\s+Did you mean tests\?/],
