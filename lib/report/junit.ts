@@ -3,7 +3,8 @@ import { isSteps } from "../model/steps.ts";
 import type { RunReport } from "../run/run-report.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
 import { markedEnd, markedText } from "../suite/outcome.ts";
-import type { CommandResult, Unfinished } from "./command-result.ts";
+import type { Skipped } from "../suite/test.ts";
+import { type CommandResult, labelled, type Unfinished } from "./command-result.ts";
 import { type Comparison, isOneSided, newlyFails, outcomeOf } from "./comparison.ts";
 import { changeSentence, NOTHING_COMPARED, oneSidedText, regressionsOf } from "./comparison-text.ts";
 import { remarksOf, remarkText } from "./remarks.ts";
@@ -115,13 +116,17 @@ function plainSuite(name: string, cases: readonly TestCase[]): Suite[] {
 }
 
 /** Returns suites for the parts of a command's result that aren't runs. */
-function commandSuites({ absent, error, unfinished, comparisons, searches, leftOut, skipped }: CommandResult): Suite[] {
+function commandSuites(result: CommandResult): Suite[] {
+  const { absent, ended, error, unfinished, comparisons, searches, leftOut, skipped } = result;
+  // Build servers keep only one of the suites with a name, so a skipped test could hide a failed one.
+  const byName = Map.groupBy([...ended.map(({ name }) => name), ...skipped.map(({ title }) => title)], (name) => name);
+  const nameOf = ({ title, id }: Skipped) => (byName.get(title)?.[1] ? labelled(title, [["file", id]]) : title);
   // An error that leaves a run without a verdict is already that run's error.
   const errors = error && unfinished.length === 0 ? [plainCase("command", error.code, error.message)] : [];
   return [
     ...absent.flatMap((shard) => plainSuite(shard, [plainCase("run", "unfinished", `${shard} is missing`)])),
     ...plainSuite("nomos-run", errors),
-    ...skipped.flatMap(({ title, reason }) => plainSuite(title, [plainCase("run", "not judged", reason)])),
+    ...skipped.flatMap((test) => plainSuite(nameOf(test), [plainCase("run", "not judged", test.reason)])),
     ...baselineSuites(comparisons),
     ...searches.flatMap(({ name, verdict, why, failures }) =>
       plainSuite(`search ${name}`, [plainCase("search", verdict, why, failures.join("\n"))]),

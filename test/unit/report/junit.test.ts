@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { XMLParser, XMLValidator } from "fast-xml-parser";
+import { commandResult } from "../../../lib/report/command-result.ts";
 import { createJunitReporter, junitDocument } from "../../../lib/report/junit.ts";
+import { highlightsOf } from "../../../lib/report/summary.ts";
 import { header, report } from "./fixture.ts";
 
 const parser = new XMLParser({
@@ -54,6 +56,16 @@ test("JUnit XML reports inconclusive and interrupted runs as errors", () => {
     message: "by SIGINT",
     "#text": "by SIGINT",
   });
+});
+
+test("a skipped test doesn't share its suite's name with a run", () => {
+  const ended = [{ ...highlightsOf(report), folder: "", fields: [], command: "" }];
+  const skipped = [report.name, "other"].map((title) => ({ id: "b.ts", file: "b.ts", title, tags: [], reason: "no" }));
+  const { testsuites } = parser.parse(junitDocument([report], [], commandResult({ ended, planned: 1, skipped })));
+  assert.deepEqual(
+    testsuites.testsuite.map(({ name }: { name: string }) => name),
+    [report.name, `${report.name} [file=b.ts]`, "other"],
+  );
 });
 
 test("JUnit XML escapes arbitrary text, and preserves every character that XML allows", () => {
