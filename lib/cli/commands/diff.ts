@@ -1,5 +1,8 @@
-import { counted } from "../../evidence/text.ts";
+import { resolve } from "node:path";
+import { counted, few } from "../../evidence/text.ts";
+import { codedErrorOf } from "../../host/files/attempt.ts";
 import { standingOf } from "../../model/standing.ts";
+import { countRuns } from "../../report/command-result.ts";
 import { compareRuns, outcomeOf } from "../../report/comparison.ts";
 import { changeRows, comparisonTables, comparisonVerdict, percentText } from "../../report/comparison-text.ts";
 import { cellOf, type Difference, documentDifferences } from "../../report/differences.ts";
@@ -9,10 +12,13 @@ import { tableText } from "../../report/screen.ts";
 import type { RunReport } from "../../run/run-report.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
+import { notesTo } from "../notes.ts";
+import { joinFolders } from "../recorded/joined-folders.ts";
 import { readRunDocuments } from "../recorded/recorded-run.ts";
 import { OUT_OPTION } from "../recorded/run-places.ts";
 import { findSide, readTolerances, type Side, samplesOf } from "../running/baseline.ts";
 import { TOLERANCE_OPTION } from "../running/batch.ts";
+import type { World } from "../world.ts";
 
 /** Compares two recorded runs, or two folders of runs. */
 export const diffCommand: CommandDetail = {
@@ -33,7 +39,8 @@ export const diffCommand: CommandDetail = {
     const ofJudged = tolerances && outcomeOf(comparisons);
     // A run may have broken off because of the very change that is being measured.
     const broken = ofJudged === "passed" ? after.folders.length - judged.length : 0;
-    const outcome = broken > 0 ? "inconclusive" : ofJudged;
+    const lacking = ofJudged === "passed" && broken === 0 && !after.isRun ? lackingIn(second, first, world) : [];
+    const outcome = broken > 0 || lacking.length > 0 ? "inconclusive" : ofJudged;
     if (args.has("json")) {
       const { reports: _, ...documents } = details ?? {};
       output.write(`${printableJson({ v: 1, ...documents, comparisons, outcome }, 2)}\n`);
@@ -42,11 +49,29 @@ export const diffCommand: CommandDetail = {
       output.write(details ? detailsText(details, rows) : comparisonTables(comparisons) || "no run was judged\n");
       if (broken > 0)
         output.write(`\nINCONCLUSIVE because ${counted(broken, "run")} of ${printable(second)} broke off\n`);
+      else if (lacking.length > 0) output.write(`\nINCONCLUSIVE because ${printable(second)} lacks ${few(lacking)}\n`);
       else if (tolerances) output.write(`\n${comparisonVerdict(comparisons, output)}`);
     }
     return EXIT[outcome ?? "passed"];
   },
 };
+
+/** Names the shards and runs that the records in a folder promise, but that aren't there. They may hold a regression. */
+function lackingIn(written: string, baseline: string, world: World): readonly string[] {
+  const joined = (folder: string) => joinFolders([resolve(world.folder, folder)]);
+  // One shard can be compared with the same shard of the baseline.
+  let spared: readonly string[] = [];
+  codedErrorOf(() => (spared = joined(baseline).absent));
+  let lacking: readonly string[] = [];
+  const refused = codedErrorOf(() => {
+    const { absent, unfinished } = joined(written);
+    const runs = countRuns(unfinished);
+    lacking = [...absent.filter((shard) => !spared.includes(shard)), ...(runs > 0 ? [counted(runs, "run")] : [])];
+  });
+  // Unlike `summary`, a comparison takes the runs of several commands.
+  if (refused) notesTo(world.errors).warn(printable(`${written} may lack runs: ${refused.message}`));
+  return lacking;
+}
 
 /** Everything in which two single runs differ. */
 interface Details {

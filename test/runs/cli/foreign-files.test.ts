@@ -149,3 +149,24 @@ test("diff isn't green if a run of the second side broke off", async (t) => {
   assert.match(stdout, /INCONCLUSIVE because 1 run of \.\/branch broke off/);
   assert.equal(code, EXIT.inconclusive);
 });
+
+test("diff isn't green if the second side lacks a shard, or runs that a shard has made", async (t) => {
+  const cwd = scratch(t);
+  writeFileSync(join(cwd, "a.scenario.ts"), SCENARIO);
+  for (const i of [1, 2]) {
+    const line = `run ${SIM} --seed s --repeat 2 --no-report --shard ${i}/2 --out main/${i}`;
+    assert.equal((await nomosRun(t, line.split(" "), { cwd })).code, 0);
+  }
+  cpSync(join(cwd, "main"), join(cwd, "branch"), { recursive: true });
+  const diff = async (first: string, second: string) => {
+    const { code, stdout } = await ask(["diff", first, second, "--tolerance", "1000%"], { cwd });
+    return [code, stdout.split("\n").at(-2)];
+  };
+  const green = [0, "NO REGRESSION beyond the tolerance"];
+  assert.deepEqual(await diff("main", "branch"), green);
+  rmSync(join(cwd, "branch/2/runs"), { recursive: true });
+  assert.deepEqual(await diff("main", "branch"), [EXIT.inconclusive, "INCONCLUSIVE because branch lacks 1 run"]);
+  rmSync(join(cwd, "branch/2"), { recursive: true });
+  assert.deepEqual(await diff("main", "branch"), [EXIT.inconclusive, "INCONCLUSIVE because branch lacks shard 2/2"]);
+  assert.deepEqual(await diff("main/1", "branch/1"), green, "one shard can be compared with the same shard");
+});
