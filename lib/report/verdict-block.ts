@@ -210,7 +210,11 @@ function verdictLines(report: RunReport, results: Results, events: readonly RunE
   const { verdict, name, errors } = report;
   const took = seconds(Date.parse(report.endedAt) - Date.parse(report.startedAt));
   const reason = printable(reasonOf(report, results, events));
-  const indent = " ".repeat(verdict.length + 2);
+  // Such a pass fails the command, so it must not look green.
+  const isUnexpected = markedEnd(report)?.state === "passed unexpectedly";
+  const word = isUnexpected ? "PASSED UNEXPECTEDLY" : verdict.toUpperCase();
+  const style = STYLES[isUnexpected ? "failed" : verdict];
+  const indent = " ".repeat(word.length + 2);
   const text = `${printable(name)}, ${took}: ${verbose ? reason : shortIds(reason)}`;
   const [first, ...more] = clamp(text, columns - indent.length, verbose ? ALL : 3);
   const [error] = errors;
@@ -221,8 +225,8 @@ function verdictLines(report: RunReport, results: Results, events: readonly RunE
         ? `explain ${printable(error.code)}`
         : `why ${run}`;
   return [
-    paint(["bold", STYLES[verdict]], `${verdict.toUpperCase()}  ${first}`),
-    ...more.map((line) => indent + paint(STYLES[verdict], line)),
+    paint(["bold", style], `${word}  ${first}`),
+    ...more.map((line) => indent + paint(style, line)),
     ...markedLines(report, view),
     `  ${paint("dim", "next    ")}${paint("bold", `nomos-run ${next}`)}`,
   ];

@@ -48,7 +48,8 @@ export const pruneCommand: CommandDetail = {
     for (const { folder, at } of runs.slice(keep)) {
       if (olderThanMs !== undefined && now - at <= olderThanMs) continue;
       const report = reportOf(folder);
-      if (args.has("passed") && report?.verdict !== "passed") continue;
+      // The pass of a test that is marked to fail has failed its command.
+      if (args.has("passed") && (report?.verdict !== "passed" || report.expectedFailure)) continue;
       const name = printable(basename(folder));
       const reason = reasonToKeep(report, alive.has(basename(folder)), now - madeOrWritten(folder));
       if (reason !== undefined) {

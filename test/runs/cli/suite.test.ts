@@ -73,6 +73,15 @@ export const a = judged("later", () => "passed").build();`,
   assert.match(read("junit.xml"), /<failure type="failed" message="passed, but it is marked to fail/);
 });
 
+test("an unexpected pass isn't shown as a plain pass, and prune --passed keeps it", async (t) => {
+  const { cwd, run } = project(t, `export const b = judged("mended", () => "passed").fail("it forgets").build();`);
+  const { code, stdout } = await run("--reporter", "plain");
+  const pruned = await ask(["prune", "--keep", "0", "--passed"], { cwd });
+  assert.match(pruned.stdout, /^0 runs deleted, 1 kept/);
+  assert.equal(code, 1);
+  assert.match(stdout, /^PASSED UNEXPECTEDLY {2}mended, /m);
+});
+
 test("repeats give each test one line, with the seeds that made it flaky", async (t) => {
   const { run, read } = project(
     t,
