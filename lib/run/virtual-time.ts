@@ -58,7 +58,9 @@ const OUTSIDE: Readonly<Record<string, string>> = {
   FSREQCALLBACK: "a file",
   FSREQPROMISE: "a file",
   TCPWRAP: "a socket",
-  PIPEWRAP: "a socket or another process",
+  // Not PIPEWRAP: the first `console.log` makes one if the output is piped, and waits for nothing.
+  PIPECONNECTWRAP: "a socket",
+  PIPESERVERWRAP: "a socket",
   UDPWRAP: "a socket",
   PROCESSWRAP: "another process",
   GETADDRINFOREQWRAP: "a DNS lookup",

@@ -101,3 +101,12 @@ test("--phrases lists the user's phrases before the built-in ones", async (t) =>
   const { stdout } = await nomosRun(t, ["run", "--list", "--phrases"], { cwd: project(t) });
   assert.match(stdout, /^Your own\n {2}node \{node\} grows by \{int\} blocks\n.*I stop all nodes/s);
 });
+
+test("a step may print in a simulation whose output is piped", async (t) => {
+  const cwd = project(t);
+  const phrase = '"node {node} grows by {int} blocks": () => { console.log("printed"); console.error("too"); }';
+  writeFileSync(join(cwd, PROJECT_FILE), `export default { phrases: { ${phrase} } };`);
+  const { code, stdout, stderr } = await nomosRun(t, ["run", "tests/growth.feature:7", ...SIM], { cwd });
+  assert.equal(code, 0, stdout + stderr);
+  assert.match(stdout + stderr, /^printed$/m);
+});
