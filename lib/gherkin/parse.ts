@@ -75,14 +75,25 @@ export function parseFeature(file: string, text: string): Feature {
   };
 }
 
-function spansOf(file: string, { astNodeIds: [own], location }: Pickle, scenarios: readonly Scenario[]): LineSpan[] {
+function spansOf(
+  file: string,
+  { astNodeIds: [own, example], location }: Pickle,
+  scenarios: readonly Scenario[],
+): LineSpan[] {
   const scenario = scenarios.find(({ id }) => id === own) as Scenario;
   const last = scenario.steps.at(-1);
   const end = (last?.dataTable?.rows.at(-1) ?? last ?? scenario).location.line;
   const line = location?.line ?? scenario.location.line;
+  const table = scenario.examples.find(({ tableBody }) => tableBody.some(({ id }) => id === example));
+  const head = table?.tableHeader && {
+    file,
+    from: (table.tags[0] ?? table).location.line,
+    to: table.tableHeader.location.line,
+  };
   return [
     { file, from: line, to: line },
     { file, from: (scenario.tags[0] ?? scenario).location.line, to: end },
+    ...(head ? [head] : []),
   ];
 }
 

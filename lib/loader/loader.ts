@@ -1,10 +1,11 @@
-import { accessSync, constants, existsSync, readdirSync, type Stats, statSync } from "node:fs";
+import { accessSync, constants, existsSync, readdirSync, readFileSync, type Stats, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import type { Clock } from "../core/clock.ts";
 import { CodedError, must, systemCode } from "../core/errors.ts";
 import { withDeadline } from "../core/wait.ts";
 import { attempt } from "../host/files/attempt.ts";
 import { spelledPath } from "../host/files/paths.ts";
+import { LINE_BREAK } from "../host/files/text-file.ts";
 import { permissionError } from "../host/runtime/permission.ts";
 import type { Task } from "../model/task.ts";
 import { meant, nearestOrAll } from "../plan/nearest.ts";
@@ -332,8 +333,15 @@ export function readTarget(written: string, folder: string): ScenarioTarget {
   return existsSync(split.path) || !/[./]/.test(split.name) ? split : whole;
 }
 
-/** Splits `FILE:LINE`. Editors and stack traces add a column. */
-export function withoutLine(given: string, folder: string): { readonly written: string; readonly digits?: string } {
-  const [, written, digits] = existsSync(resolve(folder, given)) ? [] : (/^(.+?):(\d+)(?::\d+)?$/s.exec(given) ?? []);
-  return written === undefined || digits === undefined ? { written: given } : { written, digits };
+/** Splits `FILE:LINE`. Editors and stack traces add a column, and Cucumber's users add more lines of a feature. */
+export function withoutLine(given: string, folder: string): { readonly written: string; readonly lines: string[] } {
+  const form = /^(.+?\.feature)((?::\d+)+)$|^(.+?):(\d+)(?::\d+)?$/s;
+  const [, feature, numbers, written, line] = existsSync(resolve(folder, given)) ? [] : (form.exec(given) ?? []);
+  if (feature === undefined || numbers === undefined) return { written: written ?? given, lines: line ? [line] : [] };
+  const lines = numbers.slice(1).split(":");
+  // A code frame gives the column in which the sentence begins.
+  const text =
+    attempt(() => readFileSync(resolve(folder, feature), "utf8"))?.split(LINE_BREAK)[Number(lines[0]) - 1] ?? "";
+  const hasColumn = lines.length === 2 && Number(lines[1]) === text.search(/\S/) + 1;
+  return { written: feature, lines: hasColumn ? lines.slice(0, 1) : lines };
 }

@@ -56,8 +56,10 @@ export function tagMatcher(written: string): (tags: readonly string[]) => boolea
 
 /** Returns the tags that an expression names. */
 export function tagsIn(expression: string): readonly string[] {
-  const words = expression.split(/[\s()]+/).filter((word) => !["", "and", "or", "not"].includes(word));
-  return words.map(asTag);
+  const words = expression.match(/(?:\\.|[^\s()])+/g) ?? [];
+  return words
+    .filter((word) => !["and", "or", "not"].includes(word))
+    .map((word) => asTag(word.replace(/\\(.)/g, "$1")));
 }
 
 export function asTag(word: string): string {

@@ -73,15 +73,15 @@ export async function selectTests(args: Arguments, world: World, leave: Leave): 
 }
 
 async function testsOf(given: string, isFiltered: boolean, world: World, leave: Leave): Promise<Selected[]> {
-  const { written, digits } = withoutLine(given, world.folder);
-  if (digits !== undefined && world.round?.leavesOut(written)) return [];
+  const { written, lines } = withoutLine(given, world.folder);
+  if (lines.length > 0 && world.round?.leavesOut(written)) return [];
   const { file, name } = readTarget(written, world.folder);
   const tests: Selected[] = [];
   for (const target of targetsOf(written, world, leave)) {
     if (world.round?.leavesOut(target.written)) continue;
     using _reading = world.round?.loading(target.written);
     if (await isLeftOut(target, world, leave)) continue;
-    const takesAll = target.isInFolder || isFiltered || digits !== undefined;
+    const takesAll = target.isInFolder || isFiltered || lines.length > 0;
     const plans = await loadTarget(target.written, takesAll, world, leave);
     const paths = plans.slice(0, 1).flatMap(({ path }) => [path, realpathSync(path)]);
     const own = plans.map((loaded) => ({
@@ -92,7 +92,12 @@ async function testsOf(given: string, isFiltered: boolean, world: World, leave: 
     // A module lists its exports by name.
     tests.push(...own.toSorted((a, b) => (a.test.line ?? 0) - (b.test.line ?? 0)));
   }
-  if (digits === undefined) return tests;
+  if (lines.length === 0) return tests;
+  const atLines = lines.flatMap((digits) => testsAt(digits, tests, file));
+  return [...new Map(atLines.map((one) => [one.test.id, one])).values()];
+}
+
+function testsAt(digits: string, tests: readonly Selected[], file: string): Selected[] {
   const atLine = tests.filter((one) => isAtLine(one, Number(digits)));
   if (atLine.length > 0) return atLine.map((one) => ({ ...one, isNamed: atLine.length === 1 }));
   const lines = [...new Set(tests.flatMap(({ test }) => (test.line === undefined ? [] : `${test.line}`)))];

@@ -68,6 +68,26 @@ test("the project's keepOnFailure doesn't refuse --watch", async (t) => {
   assert.match((await say("run --watch --ui")).stderr, /--watch can't be used with --ui/);
 });
 
+test("phrases in a project file that features don't read are refused, unless it inherits them", async (t) => {
+  const { root, say } = project(t, 'export default { phrases: { "all is well": () => {} } };');
+  writeFileSync(join(root, "own.ts"), 'export default {\n  phrases: { "all is well": () => {} },\n};');
+  writeFileSync(join(root, "heir.ts"), 'import base from "./nomos.config.ts";\nexport default { ...base };');
+  assert.match((await say("run --list --config own.ts")).stderr, /own\.ts:2 .*\n\s+no feature would use these/);
+  assert.match((await say("run --list --config heir.ts")).stdout, /2 tests/);
+});
+
+test("a feature takes several lines as in Cucumber, and a tag with brackets", async (t) => {
+  const { root, say } = project(t, "export default {};");
+  const scenario = (title: string) => `  @a(b)\n  Scenario: ${title}\n    Given I start node "A"\n`;
+  writeFileSync(join(root, "a.feature"), `Feature: F\n${["one", "two", "three"].map(scenario).join("")}`);
+  const titles = async (lines: string) => (await say(`run a.feature:${lines} --list`)).stdout.match(/one|two|three/g);
+  assert.deepEqual(await titles("3:9"), ["one", "three"]);
+  assert.deepEqual(await titles("3:4:6"), ["one", "two"]);
+  assert.deepEqual(await titles("10:5"), ["three"], "5 is the column of that sentence");
+  assert.match((await say("run a.feature:3:99 --list")).stderr, /no test in line 99/);
+  assert.equal((await say("run a.feature --list --tag @a\\(b\\)")).stderr, "");
+});
+
 test("a mistake in the project file is refused with its line, also in a set-up that isn't used", async (t) => {
   for (const [right, wrong, line, says] of [
     ["tests:", "test:", 4, /"test" is not an option of the project file\n\s+Did you mean tests\?/],
