@@ -32,7 +32,7 @@ export interface GasRecord {
 }
 
 /** The time that a wallet's nodes get to agree on a tip, and that a payment gets to find its notes, in seconds. */
-const READY_SECONDS = 180;
+export const READY_SECONDS = 180;
 
 /** The network of one run, by the names of a feature, and what its sentences have done. */
 export class Stage {

@@ -30,6 +30,8 @@ export interface Sight {
   readonly isFinal?: boolean;
   /** Set if it can't change by itself. A wait for the opposite fails early if no such thing is under way. */
   readonly needs?: Need | undefined;
+  /** While it is seen, the wait goes on for up to this long after its deadline, in ms. */
+  readonly graceMs?: number;
 }
 
 /** Something that a step waits for. */
@@ -120,10 +122,12 @@ class Watch {
       if (wrong.length === 0) return outlook.end();
       const crashes = this.#crashes();
       if (crashes.length > 0) throw this.#failure(expected, crashes);
-      const left = deadline - clock.now();
+      const ends =
+        deadline + wrong.reduce((least, { graceMs = 0 }) => Math.min(least, graceMs), Number.POSITIVE_INFINITY);
+      const left = ends - clock.now();
       if (left <= 0 || wrong.some(({ isFinal }) => isFinal)) throw this.#failure(expected, wrong);
       await this.#checkHope(outlook, expected, wrong);
-      await clock.sleep(Math.min(this.#tools.lookMs, Math.max(0, deadline - clock.now())), signal);
+      await clock.sleep(Math.min(this.#tools.lookMs, Math.max(0, ends - clock.now())), signal);
     }
   }
 

@@ -4,7 +4,7 @@ import { StepTransaction } from "../../steps/wallets/transaction.ts";
 import { known } from "../cast.ts";
 import { SPONSOR } from "../network.ts";
 import { acting, type Phrase, planning, within, wrongSentence } from "../phrase.ts";
-import type { Holder, Stage } from "../stage.ts";
+import { type Holder, READY_SECONDS, type Stage } from "../stage.ts";
 
 type Relation = "at least" | "at most" | "exactly";
 
@@ -121,7 +121,8 @@ async function holds(
     (relation === "at most" || found >= limit) && (relation === "at least" || found <= limit);
   const look = async () => {
     const majority = stage.majority(holder);
-    if (!majority.node) return majority;
+    // Only a look at a shared tip can fail the check, so the nodes get their time to agree at every look.
+    if (!majority.node) return { ...majority, graceMs: 1_000 * READY_SECONDS };
     const on = holder.isOwn ? holder.home : majority.node;
     const notes = await holder.wallet.notes({ on, ...STATES[state] });
     const seen = `on ${stage.nameOf(on)}, it has ${amountOf(notes.length, noun)} with ${total(notes)} LGO`;

@@ -85,6 +85,37 @@ test("a check of a wallet waits for a majority of nodes, unless groups keep them
   assertPassed(await run([...groups, ...split, check]));
 });
 
+test("a check of a wallet outlasts its deadline while no tip has a majority, and then looks once more", async () => {
+  const phrases: Phrases = {
+    "the nodes may part, and the branch of A wins": {
+      plan: (scenario: ScenarioBuilder) => scenario.allowFaults("partition").topology().stake(1, 1),
+    },
+    "the nodes part for a minute, and {wallet} pays {wallet}": async (
+      { faults, memory, node }: FeatureWorld,
+      from: StepWallet,
+      to: StepWallet,
+    ) => {
+      const parted = Promise.withResolvers<void>();
+      const groups = [[node("A")], [node("B")]];
+      const fault = faults.partition({ groups, for: "60s" }, async () => parted.resolve());
+      memory.set("fault", fault);
+      await Promise.race([parted.promise, fault]);
+      // Only one side gets the payment, so no majority can show it before the sides meet.
+      await from.pay(to, 9, { via: node("A") });
+    },
+    "the nodes have met": ({ memory }) => memory.get("fault"),
+  };
+  const check = (units: number) => [
+    "the nodes may part, and the branch of A wins",
+    ...TWO_WALLETS,
+    'the nodes part for a minute, and "RICH" pays "POOR"',
+    `wallet "POOR" has exactly ${units} LGO in 30 seconds`,
+    "the nodes have met",
+  ];
+  assertPassed(await run(check(9), phrases));
+  assert.match(failureIn(await run(check(8), phrases)).seen, /it has 1 output with 9 LGO$/);
+});
+
 test("the blocks for which a transaction stays out of the mempools count on the lowest node", async () => {
   const slowPeer = {
     "B has almost no stake": { plan: (scenario: ScenarioBuilder) => scenario.topology().stake(1, 1) },
