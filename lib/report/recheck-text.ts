@@ -18,6 +18,8 @@ export interface RecheckReport extends Judged, Pick<RunReport, "runId" | "name">
   readonly reasons: readonly Reason[];
   /** One line for each outcome, figure and limit that has changed since the run. */
   readonly changed: readonly string[];
+  /** The standing checks of this version for which the run of another version gathered no evidence. */
+  readonly notJudged?: readonly string[];
 }
 
 /** Lines for the details of each failure. */
@@ -32,6 +34,9 @@ export function recheckText(written: RecheckReport, events: readonly RunEvent[],
     `${report.verdict.toUpperCase()}  ${report.name}, run ${report.runId} judged again`,
     "",
     ...rowLines(rows, view),
+    ...(report.notJudged?.length
+      ? [wrap(`- not judged, because the run has no evidence for them: ${report.notJudged.join(", ")}`, columns, "  ")]
+      : []),
     ...remarkLines(remarks, ALL, view),
     ...failures.flatMap((failure) => ["", ...failureLines(failure, verbose ? ALL : ROOM, view)]),
     "",

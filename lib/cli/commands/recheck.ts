@@ -3,6 +3,7 @@ import { BUILD } from "../../host/runtime/build-stamp.ts";
 import { keepYoungGenerationSmall } from "../../host/runtime/lean-heap.ts";
 import type { RunEvent } from "../../model/events.ts";
 import type { Plan } from "../../model/plan.ts";
+import type { Registry } from "../../model/registry.ts";
 import type { SetField } from "../../plan/choose.ts";
 import { withLaterOptions, withOtherLimits } from "../../plan/later-options.ts";
 import { printableJson } from "../../report/printable.ts";
@@ -73,6 +74,7 @@ export const recheckCommand: CommandDetail = {
         ...(otherCode ? [`custom expectations come from ${otherCode.file}, which differs from the file that ran`] : []),
         ...judgementChanges(report.expectations, judged.expectations),
       ],
+      notJudged: report.build === BUILD ? [] : lackingChecks(plan, registry),
     };
     const view = viewOf({ folder, cwd: world.folder, verbose: args.has("verbose") }, world.output);
     world.output.write(
@@ -81,6 +83,17 @@ export const recheckCommand: CommandDetail = {
     return verdictExit(judged.verdict, null);
   },
 };
+
+/** Returns the standing checks that a plan would get today, but doesn't have. */
+function lackingChecks({ customNodeKind, expectations, wallets }: Plan, registry: Registry): string[] {
+  const hasWallets = wallets.count > 0 || Boolean(wallets.named?.length);
+  return [...registry.expectations.values()]
+    .filter(({ comes }) => comes === "always" || (comes === "with-wallets" && hasWallets))
+    .filter(
+      ({ kind, needsChain }) => !(needsChain && customNodeKind) && !expectations.some(({ name }) => name === kind),
+    )
+    .map(({ kind }) => kind);
+}
 
 /** Built-in expectations can compare placeholders as well as secrets, but custom code may need the values. */
 function needsSecrets({ expectations }: Plan, events: readonly RunEvent[]): boolean {

@@ -107,6 +107,14 @@ test("a stored run that failed because of a planted fault still fails on recheck
   assert.match(stdout, /no-contradiction: validator-2 signed two blocks for one slot, 22 slots/);
 });
 
+test("checks that came after a stored run are named as not judged, and leave its verdict alone", async (t) => {
+  const { code, stdout } = await ask(["recheck", "sim-additions"], { cwd: stored(t) });
+  assert.equal(code, 0);
+  const [, names = ""] = /not judged, because the run has no evidence for them: ([^]*?)\n\n/.exec(stdout) ?? [];
+  for (const name of ["chain-rules", "leadership", "ledger"]) assert.ok(names.includes(name), stdout);
+  assert.ok(!names.includes("agreement"), stdout);
+});
+
 test("recheck names the missing file of a custom expectation", async (t) => {
   const { code, stderr } = await nomosRun(t, ["recheck", "sim-chaos"], { cwd: stored(t) });
   assert.equal(code, 64);
