@@ -4,6 +4,7 @@ import { blendDelaySlots } from "../../model/chain-definition.ts";
 import type { EventOf, RunEvent } from "../../model/events.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import { foldLeaders } from "./leaders.ts";
+import { foldProving } from "./proving.ts";
 import { foldStakeless } from "./restores.ts";
 import { foldStakeAlive, stakeOf } from "./stake-alive.ts";
 import { slotAt, slotStart, type Window } from "./window.ts";
@@ -169,6 +170,7 @@ function sharesOf({ events, plan, occupancy }: Omit<Evidence, "judgementOf">): R
 function foldDuty({ events, plan }: Omit<Evidence, "judgementOf">, window: Window) {
   const alive = foldStakeAlive(events, plan.topology.nodes, window);
   const isStakeless = foldStakeless(events);
+  const proving = foldProving(events);
   const views = Map.groupBy(
     events.filter((event) => event.type === "chain.view"),
     ({ node }) => node,
@@ -186,7 +188,9 @@ function foldDuty({ events, plan }: Omit<Evidence, "judgementOf">, window: Windo
     const hasStake = !isStakeless(node, t) && !spent.some((event) => event.node === node && event.t <= t);
     if (!follows || !hasStake || !alive.counts(slot, node)) return "excused";
     const last = phases.get(node)?.findLast((event) => event.t <= t);
-    return last?.type === "node.online" ? "should lead" : "bootstrapping";
+    if (last?.type !== "node.online") return "bootstrapping";
+    // A real node checks its lottery only between two proofs.
+    return proving.get(node)?.some(({ from, to }) => from <= t && t < to) ? "excused" : "should lead";
   };
 }
 

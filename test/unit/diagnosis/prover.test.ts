@@ -4,6 +4,7 @@ import { txDelays } from "../../../lib/diagnosis/delays.ts";
 import { foldHistory } from "../../../lib/diagnosis/fold-history.ts";
 import { foldMachineTrouble } from "../../../lib/evidence/folds/machine-trouble.ts";
 import { Excuses } from "../../../lib/evidence/judgement/excuses.ts";
+import { leadership } from "../../../lib/expectations/leadership.ts";
 import { shareCarried } from "../../../lib/run/proof-time.ts";
 import { planOf, Recording } from "../../support/recording.ts";
 
@@ -81,4 +82,21 @@ test("the load is cut to half of the nodes' time, or of the cores beside the pro
   assert.deepEqual(shareCarried({ ...demand, cores: 2 }), { share: 0.2, of: "this machine's 2 cores" });
   assert.equal(shareCarried({ ...demand, nodes: 8, cores: 16 }).share, 1);
   assert.equal(shareCarried({ ...demand, blocksPerMs: 0.001, cores: 1 }).share, 0.02);
+});
+
+test("a node isn't accused of the turns that began while it made a proof", () => {
+  const outcomeWith = (proofMs: number) => {
+    const run = new Recording(planOf({ validators: 2, executors: 0 })).boot();
+    for (const node of NODES) run.at(150, "node.online", { node, start: 1 });
+    run.at(200, "proof.timed", { ms: proofMs, cores: 8 }).opened(1, 0);
+    for (let slot = 1; slot <= 80; slot++) {
+      const start = { workload: "transactions", n: slot, intended: 2_000 * slot - 100 };
+      const sent = { ...start, tx: `request ${slot}`, node: "validator-1" };
+      // Both nodes lead at first. Then one of them gets all the load.
+      if (slot > 20) run.at(start.intended, "tx.planned", start).at(start.intended, "tx.submitted", sent);
+      run.block(slot, { leader: `validator-${slot > 20 ? 0 : slot % 2}` });
+    }
+    return leadership.judge(run.closed(80, 80).evidence(), {}).outcome;
+  };
+  assert.deepEqual([outcomeWith(1_900), outcomeWith(20)], ["passed", "failed"]);
 });
