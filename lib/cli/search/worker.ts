@@ -5,7 +5,7 @@ import { createInterface } from "node:readline";
 import { CodedError, errorText, must } from "../../core/errors.ts";
 import { sourcesOf } from "../../loader/kept-sources.ts";
 import type { RunEvent } from "../../model/events.ts";
-import { nodeKindHas } from "../../model/traits.ts";
+import { kindName, nodeKindHas } from "../../model/traits.ts";
 import { withCustomNodeKind } from "../../plan/custom-node-kind.ts";
 import { RefusedPlan } from "../../plan/problem.ts";
 import { type ResolvedPlan, resolve } from "../../plan/resolve.ts";
@@ -161,6 +161,7 @@ async function runJob(
 }
 
 function buildText({ nodeKind, nodeProgram, build }: RunReport): string {
-  if (!nodeProgram || nodeKindHas(nodeKind, "isEmbedded")) return `${nodeKind} nodes, run by nomos-run ${build}`;
+  if (!nodeProgram || nodeKindHas(nodeKind, "isEmbedded"))
+    return `${kindName(nodeKind)} nodes, run by nomos-run ${build}`;
   return `${nodeKind} node ${nodeProgram.version}, ${nodeProgram.program}`;
 }

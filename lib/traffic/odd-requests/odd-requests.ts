@@ -1,5 +1,6 @@
 import * as v from "valibot";
 import { counted } from "../../evidence/text.ts";
+import { kindName } from "../../model/traits.ts";
 import type { Objection, WorkloadKind } from "../../model/workload.ts";
 import { available } from "../../plan/nearest.ts";
 import { figure, shown } from "../../plan/shown.ts";
@@ -20,13 +21,13 @@ export const oddRequests: WorkloadKind<OddRequestsOptions> = {
   check({ routes }, plan, nodeKind) {
     const known = nodeKind.chain?.routes?.().map(routeName);
     if (!known) {
-      const message = `nomos-run doesn't know all routes of ${plan.nodeKind} nodes, so it can't send them odd requests`;
+      const message = `nomos-run doesn't know all routes of ${kindName(plan.nodeKind)} nodes, so it can't send them odd requests`;
       return [{ code: "NR-PLAN-NODE-KIND", path: "", message, hint: "Use embedded or logos nodes." }];
     }
     const unknown = (routes ?? []).filter((route) => !known.includes(route));
     return [
       ...unknown.map((route): Objection => {
-        const message = `${plan.nodeKind} nodes have no route ${shown(route)}`;
+        const message = `${kindName(plan.nodeKind)} nodes have no route ${shown(route)}`;
         return { code: "NR-PLAN-NODE-KIND", path: "options.routes", message, hint: available(route, known) };
       }),
       ...missingWallets(plan, [REQUEST_WALLET], "odd-requests"),

@@ -2,6 +2,7 @@ import * as v from "valibot";
 import { formatDuration } from "../../core/duration.ts";
 import { names } from "../../evidence/text.ts";
 import type { ChainFeature } from "../../model/operations.ts";
+import { kindName } from "../../model/traits.ts";
 import type { Objection, WorkloadKind } from "../../model/workload.ts";
 import { blockIntervalMs } from "../../plan/forecast.ts";
 import { figure } from "../../plan/shown.ts";
@@ -34,7 +35,7 @@ export const operations: WorkloadKind<OperationsOptions> = {
   check(options, plan, nodeKind) {
     const features = nodeKind.chain?.operations?.(plan).features;
     if (!features) {
-      const message = `${plan.nodeKind} nodes build their transactions themselves, so the workload operations can't write any`;
+      const message = `${kindName(plan.nodeKind)} nodes build their transactions themselves, so the workload operations can't write any`;
       return [{ code: "NR-PLAN-NODE-KIND", path: "", message, hint: "Use embedded or logos nodes." }];
     }
     const lacking = (option: "kinds" | "flaws", needs: Readonly<Record<string, ChainFeature | null>>): Objection[] => {
@@ -42,7 +43,7 @@ export const operations: WorkloadKind<OperationsOptions> = {
       const asked: readonly string[] = options[option] ?? [];
       const others = asked.filter((name) => !possible.includes(name));
       if (others.length === 0) return [];
-      const message = `this chain of ${plan.nodeKind} nodes can't carry ${names(others)}`;
+      const message = `this chain of ${kindName(plan.nodeKind)} nodes can't carry ${names(others)}`;
       const path = `options.${option}`;
       const to = asked.filter((name) => possible.includes(name));
       const hint = `Choose from: ${possible.join(", ")}.`;

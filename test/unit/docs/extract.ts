@@ -43,7 +43,7 @@ function blocksOf(page: string): Block[] {
 export function wholeScenarios(): Code[] {
   return pages()
     .flatMap(blocksOf)
-    .filter(({ language, text }) => language === "ts" && /^export default/m.test(text));
+    .filter(({ language, text }) => language === "ts" && /^export default (?!defineConfig)/m.test(text));
 }
 
 /** Builder calls that the docs show outside a scenario: `.wallets(10)`. */
