@@ -61,3 +61,7 @@ export const NO_MARKS: Marks = { tags: [], needs: [], skips: [], fails: [], span
 
 /** The path under which a refused call of `tag`, `skip`, `fail`, `needs` or `title` is recorded. */
 export const MARKS_PATH = "marks";
+
+export function asTag(word: string): string {
+  return word.startsWith("@") ? word : `@${word}`;
+}

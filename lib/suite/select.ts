@@ -1,5 +1,6 @@
 import { parse } from "@cucumber/tag-expressions";
 import { CodedError, errorText } from "../core/errors.ts";
+import { asTag } from "../plan/marks.ts";
 import type { Candidate } from "./test.ts";
 
 /** The values of `--grep`, `--grep-invert` and `--tag`. */
@@ -60,10 +61,6 @@ export function tagsIn(expression: string): readonly string[] {
   return words
     .filter((word) => !["and", "or", "not"].includes(word))
     .map((word) => asTag(word.replace(/\\(.)/g, "$1")));
-}
-
-export function asTag(word: string): string {
-  return word.startsWith("@") ? word : `@${word}`;
 }
 
 /** Returns true if a line of its file belongs to a test. A line of a helper belongs to all tests that it makes. */

@@ -58,6 +58,8 @@ test("plan loads only the packages that it uses", () => {
     "fastest-levenshtein",
     "nomos-run",
     "pure-rand",
+    // The builder checks the ranges of versions in `skip`, `fail` and `needs`.
+    "semver",
     "valibot",
   ]);
 });
