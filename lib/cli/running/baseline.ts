@@ -68,11 +68,13 @@ export function samplesOf({ folders, isRun }: Side): Sample[] {
     left.push(basename(folder));
     return [];
   };
+  const origins: Origin[] = [];
   const samples = folders.flatMap((folder): Sample[] => {
     if (!isRun && readReport(folder) === null) return leave(folder);
     const { lock, report } = readRunDocuments(folder);
     const { runId, verdict } = report;
     if (verdict === "error" || verdict === "interrupted") return leave(folder);
+    origins.push({ plan: lock.plan, scenario: lock.environment.scenario });
     // A baseline in a repository can do without its large event stream, and then has fewer figures.
     const stream = join(folder, "events.ndjson");
     const events = existsSync(stream) ? readEventsSoFar(stream).events : [];
@@ -81,7 +83,24 @@ export function samplesOf({ folders, isRun }: Side): Sample[] {
   if (left.length > 0 && !isRun) {
     notes.warn(printable(`the comparison leaves out ${counted(left.length, "run")} that broke off: ${few(left)}`));
   }
+  warnOfTwins(origins);
   return samples;
+}
+
+interface Origin {
+  readonly plan: Sample["plan"];
+  readonly scenario: string | null | undefined;
+}
+
+/** A plan doesn't show its steps, so tests with one name and one network look like repeats of one test. */
+function warnOfTwins(origins: readonly Origin[]): void {
+  for (const runs of Map.groupBy(origins, ({ plan }) => JSON.stringify({ ...plan, seed: "" })).values()) {
+    // The folder of a checkout may differ from machine to machine.
+    const tests = new Set(runs.flatMap(({ scenario }) => (scenario ? [basename(scenario)] : [])));
+    if (tests.size < 2) continue;
+    const fact = `${few([...tests].sort())} are compared as one test, ${runs[0]?.plan.name}`;
+    notes.warn(printable(`${fact}, which can hide a regression; give each its own name`));
+  }
 }
 
 /** The runs that a command compares its own with. */

@@ -82,6 +82,17 @@ test("an unexpected pass isn't shown as a plain pass, and prune --passed keeps i
   assert.match(stdout, /^PASSED UNEXPECTEDLY {2}mended, /m);
 });
 
+test("a comparison warns of tests that it can't tell apart", async (t) => {
+  const { cwd, run } = project(
+    t,
+    `export const a = judged("twin", () => "passed").build();
+export const b = judged("twin", () => "passed").build();`,
+  );
+  assert.equal((await run("--seed", "1", "--out", "main")).code, 0);
+  const { stderr } = await nomosRun(t, ["diff", "main", "main"], { cwd });
+  assert.match(stderr, /a\.scenario\.ts#a and a\.scenario\.ts#b are compared as one test, twin/);
+});
+
 test("repeats give each test one line, with the seeds that made it flaky", async (t) => {
   const { run, read } = project(
     t,
