@@ -62,7 +62,8 @@ test("fragments in README and docs can be planned", async (t) => {
     if (/\bchaos\b|withNodeKind/.test(text)) continue;
     // Each has its own name, because a process imports a file only once.
     writeFileSync(join(cwd, `${i}.scenario.ts`), around(text));
-    const { code, stderr } = await ask(["plan", `${i}.scenario.ts`], { cwd });
+    const nodes = text.includes(".chainWith(") ? ["--node-kind", "logos"] : [];
+    const { code, stderr } = await ask(["plan", `${i}.scenario.ts`, ...nodes], { cwd });
     // A fragment may need more, such as a workload for its expectation to judge. The page's reader adds that.
     const lacks = /NR-PLAN-EXPECTATION|NR-PLAN-VALUE .*there is no/.test(stderr);
     assert.ok(code === 0 || lacks, `${at}: ${stderr}`);
