@@ -22,7 +22,9 @@ function answerTo({ pathname, searchParams }: URL, startMs: number, hasLists: bo
   if (path === "/cryptarchia/info") {
     return { cryptarchia_info: { lib: id(tip - K), tip: id(tip), slot: tip, height: tip, state: "Online" } };
   }
-  if (path === "/time/info") return { slot_duration_ms: 1_000, genesis_time_unix_ms: startMs };
+  if (path === "/time/info") {
+    return { slot_duration_ms: 1_000, genesis_time_unix_ms: startMs, current_slot: tip, current_epoch: 0 };
+  }
   if (path === "/network/info") {
     return { listen_addresses: [], peer_id: "p", n_peers: 8, n_connections: 8, n_pending_connections: 0 };
   }
