@@ -1,4 +1,5 @@
 import validRange from "semver/ranges/valid.js";
+import { getOrMake } from "../core/get-or-make.ts";
 import { PROFILES } from "../model/plan.ts";
 import { BACKEND_NAMES, NODE_KIND_NAMES } from "../model/traits.ts";
 import type { Objection } from "../model/workload.ts";
@@ -137,7 +138,9 @@ export function checkMarks({ marks, customNodeKind }: Draft): Objection[] {
 
 /** Pairs the calls that led to `scenario` with those that led to `build`. Each pair spans a statement or a helper. */
 export function spansOf(begun: readonly Place[], build: () => unknown): LineSpan[] {
-  const ended = Map.groupBy(callStack(build).toReversed(), ({ file }) => file);
+  // Node 20 has no Map.groupBy, and must get far enough to be told that it is too old.
+  const ended = new Map<string, Place[]>();
+  for (const place of callStack(build).toReversed()) getOrMake(ended, place.file, () => []).push(place);
   return begun.toReversed().map(({ file, line }) => {
     const other = ended.get(file)?.shift()?.line ?? line;
     return { file, from: line, to: Math.max(line, other) };
