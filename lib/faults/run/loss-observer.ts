@@ -6,6 +6,11 @@ import { type LinkBook, type LinkObserver, linksInUse } from "./links.ts";
 import { bothWays, peersOf, probeAll, type Trip } from "./probes.ts";
 import { CALL_TIMEOUT_MS, doneIf, everyLook, orNotYet } from "./processes.ts";
 
+/** Enough probes to tell a loss of a few percent from none. */
+const LARGE_SAMPLE = 400;
+/** Each probe on a link takes a request to its node. */
+const MOST_PER_LINK = 32;
+
 /**
  * Verifies packet loss from the counters of the kernel or of relays if they are available, and otherwise by sending probes. With total
  * loss, no probe may return. With partial loss, the observed rate must be closer to the rate expected with this fault
@@ -14,6 +19,7 @@ import { CALL_TIMEOUT_MS, doneIf, everyLook, orNotYet } from "./processes.ts";
 export function createLossObserver(book: LinkBook, oneWay: boolean): LinkObserver {
   let others: Pairs = new Map();
   const tally = { sent: 0, lost: 0, expected: 0, withoutIt: 0 };
+  let perLink = 1;
   return {
     /** Records the packet loss that other faults already cause, as a baseline. */
     async before() {
@@ -24,11 +30,14 @@ export function createLossObserver(book: LinkBook, oneWay: boolean): LinkObserve
       if (ctx.cluster.filtered) return lookAtFilters(ctx, conditions);
       const total = conditions.every(({ loss }) => loss === 1);
       if (!oneWay && total) return lookForCut(ctx, conditions);
-      const round = await probeAll(ctx, conditions, book);
+      const round = await probeAll(ctx, conditions, book, perLink);
       if ("failed" in round) return { done: false, seen: round.failed };
       const lost = round.trips.filter(({ ms }) => ms === null).length;
       tally.sent += round.trips.length;
       tally.lost += lost;
+      // A round with a lost probe lasts until its timeout. A short fault has time for few such rounds, so they must be large.
+      if (!total && lost > 0)
+        perLink = Math.min(MOST_PER_LINK, Math.ceil((perLink * LARGE_SAMPLE) / round.trips.length));
       const all = byPair(round.inForce);
       for (const trip of round.trips) {
         tally.expected += chanceOfLoss(trip, all);

@@ -21,14 +21,21 @@ export type Round =
   | { readonly failed: string };
 
 /**
- * Sends one probe over every connected link that these conditions affect, from the affected sender. Leaves out links to
+ * Sends probes over every connected link that these conditions affect, from the affected sender. Leaves out links to
  * nodes that were frozen, stopped or restarted during the round, because their silence says nothing about the link.
+ * @param perLink how many probes travel over each link at once
  */
-export async function probeAll(ctx: RunContext, conditions: readonly LinkCondition[], book: LinkBook): Promise<Round> {
+export async function probeAll(
+  ctx: RunContext,
+  conditions: readonly LinkCondition[],
+  book: LinkBook,
+  perLink = 1,
+): Promise<Round> {
   const peers = peersOf(conditions);
   const inForce = book.inForce();
   const longest = inForce.reduce((most, { delayMs, jitterMs }) => Math.max(most, delayMs + jitterMs), 0);
-  const nodes = ctx.cluster.running().filter(({ planned }) => peers.has(planned.name));
+  const senders = ctx.cluster.running().filter(({ planned }) => peers.has(planned.name));
+  const nodes = senders.flatMap((node) => Array.from({ length: perLink }, () => node));
   const before = await awake(ctx, conditions);
   const answers = await Promise.all(nodes.map((node) => roundTrips(ctx, node, 2 * longest + PROBE_SLACK_MS)));
   const after = await awake(ctx, conditions);
