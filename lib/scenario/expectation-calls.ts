@@ -137,7 +137,7 @@ export class ExpectationCalls {
   /**
    * Lists a fault of your nodes that you already know. It becomes one line of the verdict, and doesn't fail the run. The
    * verdict warns if it doesn't occur.
-   * @example .knownFault("slow-stop", { title: "it hangs at SIGTERM", expectation: "clean-stop", kind: "stop-late", where: { node: "validator-0" } })
+   * @example .knownFault("hangs", { title: "it hangs at SIGTERM", expectation: "clean-stop", kind: "no-stop", where: { node: "validator-0" } })
    */
   knownFault(name: string, options: KnownFaultOptions): this {
     addKnownFault(this.draft, name, options, callSite(this.knownFault));

@@ -27,7 +27,7 @@ export async function commandsPage(): Promise<string> {
     "<!-- Made by scripts/generate.ts from lib/cli/commands.ts and lib/cli/commands/. -->",
     "# Commands",
     "",
-    "`nomos-run COMMAND --help` prints the same text. See also [exit codes](../verdicts.md#verdicts), [reporters](reporters.md) and",
+    "`nomos-run COMMAND --help` prints the same text. See also [exit codes](verdicts.md#verdicts), [reporters](reporters.md) and",
     "[environment variables](environment.md), which flags override.",
     "",
     "| Command | |",

@@ -2,7 +2,7 @@ import { builtIn } from "../../lib/cli/registry.ts";
 import type { BuildFault, FieldCondition } from "../../lib/model/known-fault.ts";
 import { pageWithTables, table } from "./marked-tables.ts";
 
-/** Returns `docs/real-nodes.md` with the known faults of each kind of node. */
+/** Returns `docs/reference/known-faults.md` with the known faults of each kind of node. */
 export function knownFaultsPage() {
   const rows = [...builtIn().registry.nodeKinds.values()].flatMap(({ name, knownFaults = [] }) =>
     knownFaults.map((fault) => [
@@ -13,14 +13,14 @@ export function knownFaultsPage() {
       fault.upstream ?? "",
     ]),
   );
-  return pageWithTables("docs/real-nodes.md", {
+  return pageWithTables("docs/reference/known-faults.md", {
     "known-faults": () => table(["Name", "Fault", "Finding", "Confirmed in", "Upstream"], rows),
   });
 }
 
 function recognition({ expectation, kind, where }: BuildFault): string {
   const conditions = Object.entries(where).map(([field, condition]) => `\`${field}\` ${conditionText(condition)}`);
-  return `\`${kind}\` of [\`${expectation}\`](reference/expectations.md#${expectation}): ${conditions.join(", ")}`;
+  return `\`${kind}\` of [\`${expectation}\`](expectations.md#${expectation}): ${conditions.join(", ")}`;
 }
 
 function conditionText(condition: FieldCondition): string {
