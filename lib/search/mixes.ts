@@ -1,6 +1,7 @@
 /** Chooses the themes of each trial of a search without a file. */
 import { type Random, randomStream } from "../core/random.ts";
 import { count, pairsOf } from "./coverage.ts";
+import type { PlacedTheme } from "./themes/opening.ts";
 import type { Theme } from "./themes/theme.ts";
 
 /** What trials have covered. */
@@ -30,23 +31,25 @@ export function withFoundations(theme: Theme, themes: readonly Theme[]): readonl
 }
 
 /**
- * Gives each theme that this build hasn't met a trial of its own. Then it mixes them: each mix leaves most themes out,
+ * Gives each theme that this build hasn't met a first trial. Then it mixes them: each mix leaves most themes out,
  * because one can hide the bugs of another, and favours the pairs that have met least often.
  */
 export class Mixes {
   readonly #themes: readonly Theme[];
   readonly #seed: string;
-  readonly #untried: Theme[];
+  readonly #firstTrials: (readonly Theme[])[];
   /** Counts the mixes that were handed out, so that the choice doesn't depend on which trial ends first. */
   readonly #pairs: Map<string, number>;
   readonly #trials: Map<string, number>;
   readonly #repeats: Map<string, number>;
   #number = 0;
 
-  constructor(themes: readonly Theme[], seed: string, earlier: Covered) {
+  constructor(themes: readonly PlacedTheme[], seed: string, earlier: Covered) {
     this.#themes = themes;
     this.#seed = seed;
-    this.#untried = themes.filter(({ name }) => !earlier.themes[name]);
+    const untried = themes.filter(({ name }) => !earlier.themes[name]);
+    const inOrder = untried.toSorted((a, b) => (a.opening ?? themes.length) - (b.opening ?? themes.length));
+    this.#firstTrials = [...Map.groupBy(inOrder, ({ name, opening }) => opening ?? name).values()];
     this.#pairs = new Map(Object.entries(earlier.pairs));
     this.#trials = new Map(Object.entries(earlier.themes));
     this.#repeats = new Map(Object.entries(earlier.repeats));
@@ -57,8 +60,8 @@ export class Mixes {
     let mix: readonly Theme[] = [];
     while (this.#number < number) {
       const random = randomStream(`${this.#seed}-${++this.#number}`, "explore", "mix");
-      const single = this.#untried.shift();
-      mix = single ? this.#joined([], single) : this.#best(random);
+      const first = this.#firstTrials.shift();
+      mix = first?.reduce<readonly Theme[]>((some, theme) => this.#joined(some, theme), []) ?? this.#best(random);
       for (const pair of pairsOf(namesOf(mix))) count(this.#pairs, pair);
     }
     return namesOf(this.#themes.filter((theme) => mix.includes(theme)));
@@ -79,7 +82,7 @@ export class Mixes {
   }
 
   #drawn(size: number, random: Random): readonly Theme[] {
-    const isWanted = ({ name }: Theme) => random.float() < this.#freshness(name);
+    const isWanted = (theme: Theme) => random.float() < this.#weight(theme);
     const order = random.shuffle(this.#themes);
     const wanted = order.filter(isWanted);
     // A theme that is spared still comes with those that build on it.
@@ -95,8 +98,8 @@ export class Mixes {
     return clashes ? mix : more;
   }
 
-  #freshness(name: string): number {
-    return 1 - (this.#repeats.get(name) ?? 0) / (1 + (this.#trials.get(name) ?? 0));
+  #weight({ name, share = 1 }: Theme): number {
+    return share * (1 - (this.#repeats.get(name) ?? 0) / (1 + (this.#trials.get(name) ?? 0)));
   }
 
   #novelty(mix: readonly Theme[]): number {
@@ -104,7 +107,7 @@ export class Mixes {
     const rarity = pairs.reduce((sum, pair) => sum + 1 / (1 + (this.#pairs.get(pair) ?? 0)), 0);
     // A spared theme has the rarest pairs, which must not bring it back. As a foundation, it doesn't count.
     const chosen = mix.filter(({ name }) => !mix.some(({ buildsOn }) => buildsOn?.includes(name)));
-    return (rarity / Math.max(1, pairs.length)) * Math.min(...chosen.map(({ name }) => this.#freshness(name)));
+    return (rarity / Math.max(1, pairs.length)) * Math.min(...chosen.map((theme) => this.#weight(theme)));
   }
 }
 

@@ -4,12 +4,13 @@ import { drawScenario } from "../draw.ts";
 import { withFoundations } from "../mixes.ts";
 import type { Planner } from "../planner.ts";
 import { possibleFaults, type Space } from "../space.ts";
+import { type PlacedTheme, placed } from "./opening.ts";
 import type { Subject, Theme } from "./theme.ts";
 import { THEMES } from "./themes.ts";
 
 /** The themes that a search can use, and why it can't use the others. */
 export interface Carried {
-  readonly themes: readonly Theme[];
+  readonly themes: readonly PlacedTheme[];
   readonly leftOut: Readonly<Record<string, string>>;
 }
 
@@ -27,7 +28,7 @@ export function carriedThemes(space: Space, planner: Planner, offered = THEMES):
     if (why === null) themes.push(theme);
     else leftOut[theme.name] = why;
   }
-  return { themes, leftOut };
+  return { themes: space.isSimulated ? themes : themes.map(placed), leftOut };
 }
 
 function whyBaseless({ buildsOn = [] }: Theme, leftOut: Carried["leftOut"]): string {

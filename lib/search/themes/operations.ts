@@ -11,6 +11,8 @@ import { type Theme, type ThemeDraw, withDrive } from "./theme.ts";
 
 /** A node with a third of the stake that makes none of this many blocks is suspect, and the run then watches it. */
 const LEADING_BLOCKS = 35;
+/** Blocks come by chance, so the time of k blocks often has fewer. */
+const SPARE_BLOCKS = 8;
 /** A real node that comes back is alone for this long, in ms. */
 const RECONNECT_MS = 20_000;
 
@@ -110,7 +112,7 @@ export const longAbsence: Theme = {
     const { k } = resolved.plan.consensus;
     const story = new Story(document, draw);
     // Only a simulation can afford to wait for a large k.
-    const finalityMs = story.blockMs * Math.min(k + 3, draw.isSimulated ? Number.POSITIVE_INFINITY : 25);
+    const finalityMs = story.blockMs * (draw.isSimulated ? k + 3 : Math.min(k + SPARE_BLOCKS, 30));
     story.wait(finalityMs).hit(random.pick(["stop", "kill"]), finalityMs * random.pick([0.3, 1, 2]));
     return story.end(LEADING_BLOCKS * story.blockMs);
   },

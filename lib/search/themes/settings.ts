@@ -17,10 +17,10 @@ export const shortEpochs: Theme = {
   name: "short-epochs",
   about: "five epochs or more pass",
   lacks: (subject) => lacksFeature(subject, "epoch", "epochs"),
-  add(document, { random, resolved: { plan } }) {
+  add(document, { isSimulated, random, resolved: { plan } }) {
     // With the plan's own k, the stakes can stay as they are, but a trial takes three times as long.
-    const epochal =
-      random.int(1, 4) === 1 ? withChain(document, { epoch: SHORTEST_EPOCH }) : withQuickEpochs(document, plan);
+    const keepsK = random.int(1, isSimulated ? 4 : 8) === 1;
+    const epochal = keepsK ? withChain(document, { epoch: SHORTEST_EPOCH }) : withQuickEpochs(document, plan);
     return withDrive(epochal, EPOCHS * epochMs(epochal, plan));
   },
   cut: (document) => without(document, "epoch"),
@@ -82,6 +82,7 @@ export const longChain: Theme = {
   name: "long-chain",
   about: "the chain gets long, and memory and disk use per block must level off",
   lacks: ({ isSimulated }) => (isSimulated ? "simulated nodes have no process to measure" : null),
+  share: 0.5,
   add: (document, { resolved: { forecast } }) =>
     withDrive(withExpectation(document, "growth"), LONG_BLOCKS * forecast.blockIntervalMs),
 };

@@ -1,7 +1,7 @@
 /**
  * A theme is one way to strain a network. `explore` without a file gives each theme a trial, and then mixes them.
  *
- * To add one, write a {@link Theme} in a file of this folder, and list it in `THEMES` of `themes.ts`.
+ * To add one, write a {@link Theme} in a file of this folder, and list it in `THEMES` of `themes.ts` and in `OPENING`.
  * - Use only what a scenario can say, so that a failing trial can be printed and run again.
  * - Expect other themes before and after yours: add to the document, and don't replace what it has.
  * - Don't check the result. A draw that `plan` refuses, or warns about, is drawn again.
@@ -43,6 +43,8 @@ export interface Theme {
   readonly buildsOn?: readonly string[];
   /** The themes that can't share a trial with it. One of the two has to say so. */
   readonly excludes?: readonly string[];
+  /** The share of its usual mixes that it gets. Only a theme whose trials take very long has less than 1. */
+  readonly share?: number;
   /** The kinds of fault that are drawn for its trials, after all themes have added themselves. */
   readonly faults?: readonly FaultName[];
   /** Adds its settings, workloads, expectations or fixed faults (`withFaults`) to a trial. Drawn faults come after these. */

@@ -4,7 +4,7 @@ import type { Random } from "../../core/random.ts";
 import { hasOwnPace } from "../../model/node-kind.ts";
 import type { ChainFeature } from "../../model/operations.ts";
 import { isWorkloadThat } from "../../model/traits.ts";
-import type { JsonObject, WrittenDocument } from "../../plan/written.ts";
+import type { WrittenDocument } from "../../plan/written.ts";
 import { REQUEST_WALLET, routeName } from "../../traffic/odd-requests/options.ts";
 import {
   carried,
@@ -20,6 +20,8 @@ import { type Subject, type Theme, type ThemeDraw, withDrive, withWorkload } fro
 const DRIVE_BLOCKS = 40;
 /** Megabytes keep a debug build busy for many slots, and take most of the CPU time of a simulated trial. */
 const MAX_BYTES = 200_000;
+/** The workload's wallets can't begin more operations than this in a block. */
+const MAX_RATE = 3;
 
 const featuresOf = ({ nodeKind, resolved }: Subject) => nodeKind.chain?.operations?.(resolved.plan).features;
 
@@ -31,14 +33,22 @@ const lacking =
     return feature && !features.includes(feature) ? `these nodes have no ${what}` : null;
   };
 
-function withKinds(document: WrittenDocument, draw: ThemeDraw, added: readonly OperationKind[], more: JsonObject = {}) {
+function withKinds(
+  document: WrittenDocument,
+  draw: ThemeDraw,
+  added: readonly OperationKind[],
+  own: { readonly rate?: number; readonly maxBytes?: number } = {},
+) {
   const earlier = document.workloads.find(isWorkloadThat("sendsOperations"))?.options;
+  const before = v.parse(OperationsOptionsSchema, earlier ?? {});
   const possible = carried(OPERATION_NEEDS, featuresOf(draw) ?? []);
-  const all = [...(v.parse(OperationsOptionsSchema, earlier ?? {}).kinds ?? []), ...added];
+  const all = [...(before.kinds ?? []), ...added];
   const kinds = possible.filter((kind) => all.includes(kind));
   const funded = { ...document, wallets: withOwnWallets(document.wallets, OPERATION_WALLETS) };
   const longer = withDrive(funded, DRIVE_BLOCKS * draw.resolved.forecast.blockIntervalMs);
-  return withWorkload(longer, "operations", { kinds, ...more });
+  // Real trials are few, so a kind must not get fewer turns for sharing its trial.
+  const shared = earlier && !draw.isSimulated && { rate: Math.min(MAX_RATE, before.rate + (own.rate ?? 1)) };
+  return withWorkload(longer, "operations", { kinds, ...own, ...shared });
 }
 
 /** Half of the trials have all kinds. The others leave some out, so that each of the rest comes more often. */
@@ -83,7 +93,14 @@ export const largeMessages: Theme = {
   about: "long messages, which nodes that join or lose their state must download",
   lacks: lacking(),
   faults: ["join", "wipe"],
-  add: (document, draw) => withKinds(document, draw, ["message", "large-message"], { rate: 0.5, maxBytes: MAX_BYTES }),
+  add(document, draw) {
+    // Each limit on the way of a block, in gossip, download or storage, shows only with a block beyond it.
+    const isUnbounded = !draw.isSimulated && draw.random.int(0, 1) === 0;
+    return withKinds(document, draw, ["message", "large-message"], {
+      rate: 0.5,
+      ...(!isUnbounded && { maxBytes: MAX_BYTES }),
+    });
+  },
 };
 
 export const bursts: Theme = {

@@ -28,6 +28,21 @@ test("each theme gets a trial first, then mixes leave themes out until all pairs
   );
 });
 
+test("themes with one place in the opening share their first trial, unless this build has met them", () => {
+  const places: Record<string, number> = { disk: 0, kills: 1, cuts: 1, blend: 2 };
+  const themes = THEMES.map((one) => ({ ...one, ...(one.name in places && { opening: places[one.name] ?? 0 }) }));
+  const all = first(4, new Mixes(themes, "1", NOTHING_COVERED));
+  assert.deepEqual(all, [["disk"], ["kills", "cuts"], ["epochs", "blend"], ["epochs"]]);
+  assert.deepEqual(new Mixes(themes, "1", { ...NOTHING_COVERED, themes: { disk: 1, kills: 1 } }).of(1), ["cuts"]);
+});
+
+test("a theme with a small share gets fewer mixes", () => {
+  const themes = THEMES.map((theme) => (theme.name === "disk" ? { ...theme, share: 0.5 } : theme));
+  const all = first(200, new Mixes(themes, "1", { ...NOTHING_COVERED, themes: ONCE })).flat();
+  const times = (name: string) => all.filter((one) => one === name).length;
+  assert.ok(times("disk") > 10 && times("disk") < times("cuts") * 0.75, `${times("disk")} of ${times("cuts")}`);
+});
+
 test("a shard that skips trials gives the others the same themes", () => {
   assert.deepEqual(
     new Mixes(THEMES, "1", NOTHING_COVERED).of(20),

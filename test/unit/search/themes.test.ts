@@ -7,6 +7,7 @@ import { drawScenario } from "../../../lib/search/draw.ts";
 import { spaceOf } from "../../../lib/search/space.ts";
 import { transfers } from "../../../lib/search/themes/basic.ts";
 import { carriedThemes } from "../../../lib/search/themes/carried.ts";
+import { OPENING } from "../../../lib/search/themes/opening.ts";
 import { THEMES } from "../../../lib/search/themes/themes.ts";
 import { plannerOf, registry } from "./support.ts";
 
@@ -30,6 +31,14 @@ test("every kind of fault has a theme, and themes name only themes that exist, t
       buildsOn.every((other) => names.slice(0, i).includes(other)) && excludes.every((other) => names.includes(other)),
       name,
     );
+  }
+});
+
+test("the first trials in real time name each theme at most once, and never two that exclude each other", () => {
+  const named = OPENING.flat();
+  assert.deepEqual(named.toSorted(), THEMES.flatMap(({ name }) => (named.includes(name) ? name : [])).sort());
+  for (const { name, excludes = [] } of THEMES) {
+    assert.ok(!OPENING.some((trial) => trial.includes(name) && excludes.some((other) => trial.includes(other))), name);
   }
 });
 

@@ -1,0 +1,35 @@
+import type { Theme } from "./theme.ts";
+
+/**
+ * The first trials in real time, where a search may have room for only a dozen. Themes that don't disturb each other
+ * share one, and the long ones come last. Bursts and odd requests often end a trial, so they stay alone.
+ */
+export const OPENING: readonly (readonly string[])[] = [
+  ["payments", "rivals-across-cuts", "partitions"],
+  ["odd-genesis", "wrong-transactions"],
+  ["node-wallets", "long-absence"],
+  ["large-messages", "newcomers"],
+  ["channels", "initial-download"],
+  ["bursts"],
+  ["messages", "bootstrap"],
+  ["short-epochs", "idle-times"],
+  ["odd-requests"],
+  ["other-settings", "transfers", "restarts"],
+  ["blend"],
+  ["bad-disks", "troubled-download"],
+  ["bad-links", "bad-time"],
+  ["bad-moments"],
+  ["providers"],
+  ["long-chain"],
+];
+
+/** A theme, and its place in a search in real time. */
+export interface PlacedTheme extends Theme {
+  /** Themes with the same number share their first trial. Without it, a theme has its own, after those. */
+  readonly opening?: number;
+}
+
+export function placed(theme: Theme): PlacedTheme {
+  const opening = OPENING.findIndex((names) => names.includes(theme.name));
+  return opening < 0 ? theme : { ...theme, opening };
+}
