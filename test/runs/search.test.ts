@@ -119,3 +119,16 @@ test("bisect stops git at a mistake that no commit can cure", async (t) => {
   }
   assert.equal((await nomosRun(t, ["bisect", writeHealthy(cwd, ".wallets(-1)"), ...SIM], { cwd })).code, 128);
 });
+
+test("a known fault of the scenario is no finding of its search", async (t) => {
+  const cwd = scratch(t);
+  const known =
+    '{ title: "metrics", expectation: "log-errors", kind: "panic", where: { message: /queue of metrics/ } }';
+  const calls = `.knownFault("queue", ${known}).withRunDuration("30s").exploreWith({ nodes: 3, faultCount: 0 })`;
+  const file = writeBuggy(cwd, { kind: "panic-in-task" }, 3, calls);
+  const explore = ["explore", file, "--seed", "1", "--trials", "1", "--jobs", "1", "--shrink-budget", "0s"];
+  const usual = await nomosRun(t, explore, { cwd });
+  assert.equal(usual.code, 0, usual.stdout);
+  const strict = await nomosRun(t, [...explore, "--fail-on-known-faults"], { cwd });
+  assert.equal(strict.code, 1, strict.stdout);
+});

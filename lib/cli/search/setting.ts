@@ -28,7 +28,16 @@ const FLAGS_ONLY = {
 };
 
 /** A written scenario borrows these parts of a plan from the original, so their `--set` flags have to stay flags. */
-const BORROWED = ["allowed", "customNodeKind", "kubernetes", "observability", "programs", "services", "setup"];
+const BORROWED = [
+  "allowed",
+  "customNodeKind",
+  "knownFaults",
+  "kubernetes",
+  "observability",
+  "programs",
+  "services",
+  "setup",
+];
 
 export type OpenSetting = Awaited<ReturnType<typeof openSetting>>;
 
