@@ -7,7 +7,7 @@ import { foldersAbove } from "../host/files/paths.ts";
 import { notPlainUtf8, readText } from "../host/files/text-file.ts";
 import { openFilesError } from "../host/machine/open-files.ts";
 import { didYouMean, nearestOrAll } from "../plan/nearest.ts";
-import { builderMethods } from "../scenario/method-names.ts";
+import { methodHint } from "../scenario/method-names.ts";
 import { isUnresolved, type ScenarioModules } from "./modules.ts";
 
 /** Turns an error from loading a scenario into a coded error, with the location in the user's files if known. */
@@ -23,7 +23,7 @@ export function scenarioError(thrown: unknown, modules: ScenarioModules, api: re
   const what = thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : errorText(thrown);
   const at = thrown instanceof Error ? placeInUserFile(thrown, modules) : lastFile(modules);
   const method = /\.(\w+) is not a function$/.exec(what)?.[1];
-  const meant = method === undefined ? "" : didYouMean(method, builderMethods());
+  const meant = method === undefined ? "" : methodHint(method);
   return new CodedError("NR-HOST-SCENARIO-THREW", `the scenario file threw ${what}`, {
     at,
     hint: `${meant}The error comes from the file's own code, which runs when it is loaded.`,

@@ -1,28 +1,39 @@
-import { ChaosBuilder, ChaosRestartBuilder } from "./chaos.ts";
+import { didYouMean } from "../plan/nearest.ts";
+import { BenchBuilder } from "./bench.ts";
+import { ChaosRestartBuilder } from "./chaos.ts";
 import { DataAvailabilityBuilder } from "./data-availability.ts";
+import { InscriptionsBuilder } from "./inscriptions.ts";
+import { OddRequestsBuilder, OperationsBuilder } from "./operations.ts";
 import { ScenarioBuilder } from "./scenario.ts";
 import { TopologyBuilder } from "./topology.ts";
 import { TransactionsBuilder } from "./transactions.ts";
 
-const BUILDERS = [
-  ScenarioBuilder,
-  TopologyBuilder,
-  TransactionsBuilder,
-  DataAvailabilityBuilder,
-  ChaosBuilder,
-  ChaosRestartBuilder,
-] as const;
+/** The builders, by the call that gives each. */
+const BUILDERS = {
+  scenario: ScenarioBuilder,
+  topologyWith: TopologyBuilder,
+  transactionsWith: TransactionsBuilder,
+  inscriptionsWith: InscriptionsBuilder,
+  operationsWith: OperationsBuilder,
+  oddRequestsWith: OddRequestsBuilder,
+  daWith: DataAvailabilityBuilder,
+  chaosWith: ChaosRestartBuilder,
+  benchWith: BenchBuilder,
+};
 
 /** Internal methods, which are never suggested. */
 const INTERNAL = ["constructor", "set", "optionsPart", "setAll"];
 
-/** Returns the names of all builder methods, to suggest one when a scenario calls a method that doesn't exist. */
-export function builderMethods(): readonly string[] {
-  const names = new Set<string>();
-  for (const { prototype } of BUILDERS) {
-    for (let of: object = prototype; of !== Object.prototype; of = Object.getPrototypeOf(of) as object) {
-      for (const name of Object.getOwnPropertyNames(of)) names.add(name);
-    }
-  }
-  return [...names].filter((name) => !INTERNAL.includes(name));
+/** Says where a method belongs that a scenario called in the wrong place, or suggests one for a method that doesn't exist. */
+export function methodHint(method: string): string {
+  const all = Object.entries(BUILDERS).map(([call, { prototype }]) => ({ call, methods: methodsOf(prototype) }));
+  const calls = all.filter(({ methods }) => methods.includes(method)).map(({ call }) => `${call}(...)`);
+  if (calls.length > 0) return `${method} is a method of the builder of ${calls.join(" or ")}. `;
+  return didYouMean(method, [...new Set(all.flatMap(({ methods }) => methods))]);
+}
+
+function methodsOf(prototype: object): readonly string[] {
+  if (prototype === Object.prototype) return [];
+  const own = Object.getOwnPropertyNames(prototype).filter((name) => !INTERNAL.includes(name));
+  return [...own, ...methodsOf(Object.getPrototypeOf(prototype) as object)];
 }
