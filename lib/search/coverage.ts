@@ -1,5 +1,6 @@
 import { foldChain } from "../evidence/folds/chain.ts";
 import { foldFaults } from "../evidence/folds/faults.ts";
+import { foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
 import { foldReorganisations } from "../evidence/folds/reorganisations.ts";
 import { fingerprint } from "../evidence/text.ts";
 import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
@@ -33,6 +34,9 @@ export interface Coverage {
   /** An upper bound on the probability that healthy nodes fail this trial by chance. */
   readonly falseAlarm: number;
 }
+
+/** One busy machine leaves many expectations undecided, and their doubts would crowd out the other reasons. */
+const TROUBLED = "the machine had trouble, such as too little CPU time; fewer --jobs may help";
 
 /** Returns true if an expectation only asks for states, so that it is judged over the whole search. */
 function isAboutStates({ kind, expectation }: JudgedExpectation, customs: Customs): boolean {
@@ -72,7 +76,7 @@ export function coverageOf(
     states: Object.entries(states).flatMap(([state, isReached]) => (isReached ? [state] : [])),
     sometimes: Object.fromEntries(asked.flatMap(statesIn)),
     undecided: open.map(({ expectation }) => expectation),
-    reasons: open.map(reasonOf),
+    reasons: open.length > 0 && foldMachineTrouble(events).length > 0 ? [TROUBLED] : open.map(reasonOf),
   };
 }
 

@@ -59,8 +59,11 @@ export function drawScenario(space: Space, seeds: TrialSeeds, planner: Planner, 
     const kinds = mix
       ? possibleFaults(resolved).filter((kind) => themes.some(({ faults }) => faults?.includes(kind)))
       : space.faults;
-    // Long schedules hold more combinations for the same cost of starting and settling.
-    const wanted = mix && kinds.length === 0 ? 0 : Math.max(random.int(...faultCount), random.int(...faultCount));
+    // Long schedules hold more combinations for the same cost of starting and settling. But real trials are
+    // few, and a search of themes needs many of them.
+    const count = () => random.int(...faultCount);
+    const isShort = mix && !space.isSimulated;
+    const wanted = mix && kinds.length === 0 ? 0 : isShort ? count() : Math.max(count(), count());
     const episodes = new Episodes(kinds, resolved, planner.kindOf(resolved), random);
     const given = faultsOf(drawn.document);
     const document = withEpisodes(network, given, resolved.plan, episodes, { wanted, lengthens, accept });

@@ -6,7 +6,7 @@ import { healAllowanceMs } from "../faults/checks/figures.ts";
 import { whyUnfit } from "../faults/fit.ts";
 import { FAULT_KINDS, type FaultName, kindOf } from "../faults/kinds.ts";
 import { firstPrograms, type PlannedFault, stopsNodes } from "../faults/schedule.ts";
-import type { NodeKind } from "../model/node-kind.ts";
+import { hasOwnPace, type NodeKind } from "../model/node-kind.ts";
 import type { Plan } from "../model/plan.ts";
 import { hasSteps } from "../model/steps.ts";
 import { occupancyOf } from "../plan/forecast.ts";
@@ -19,6 +19,8 @@ const LONGEST_BLOCKS = 40;
 const BLOCKS_WITHOUT_CHAIN = 5;
 /** The nodes get at least this many blocks to meet on one chain after an episode. */
 export const CALM_BLOCKS = 3;
+/** A real node that comes back is alone for this long, in ms. The run skips many faults that are due meanwhile. */
+export const RECONNECT_MS = 20_000;
 
 /**
  * Draws the faults of one trial. They come in episodes of up to three that overlap. The plan's checks look at each fault
@@ -33,6 +35,7 @@ export class Episodes {
   readonly #victim: string;
   readonly #blockSlots: number;
   readonly #safeSlots: number;
+  readonly #returnMs: number;
 
   constructor(kinds: readonly FaultName[], { plan, forecast }: ResolvedPlan, nodeKind: NodeKind, random: Random) {
     const { nodes, restMs } = plan.topology;
@@ -45,6 +48,7 @@ export class Episodes {
     this.#blockSlots = nodeKind.chain ? 1 / forecast.p : 1;
     const safe = nodeKind.chain ? safeSlots(plan, nodeKind) : BLOCKS_WITHOUT_CHAIN;
     this.#safeSlots = Math.max(1, Math.min(safe, Math.round(LONGEST_BLOCKS * this.#blockSlots)));
+    this.#returnMs = nodeKind.chain && hasOwnPace(nodeKind) ? RECONNECT_MS : RETURN_MS;
     this.maxUnavailable = restMs === undefined ? Math.max(1, (nodes.length - 1) >> 1) : 1;
   }
 
@@ -78,7 +82,7 @@ export class Episodes {
   #nextStart(earlier: readonly FixedFault[], left: number): number {
     const { consensus, durationMs } = this.#plan;
     const blockMs = this.#blockSlots * consensus.slotMs;
-    const calmFrom = Math.max(0, ...earlier.map((fault) => endOf(fault, this.#plan) + RETURN_MS));
+    const calmFrom = Math.max(0, ...earlier.map((fault) => endOf(fault, this.#plan) + this.#returnMs));
     // A long drive has room to spread its faults out.
     const spareMs = hasSteps(this.#plan) ? 0 : (durationMs - calmFrom) / (left + 1);
     const spreadMs = Math.max(spareMs, (earlier.length === 0 ? 10 : 2) * blockMs);

@@ -38,6 +38,8 @@ export class Mixes {
   readonly #themes: readonly Theme[];
   readonly #seed: string;
   readonly #firstTrials: (readonly Theme[])[];
+  /** The themes that have shared their first trial, until a trial has tested them to its end. */
+  readonly #unproven = new Set<Theme>();
   /** Counts the mixes that were handed out, so that the choice doesn't depend on which trial ends first. */
   readonly #pairs: Map<string, number>;
   readonly #trials: Map<string, number>;
@@ -60,19 +62,32 @@ export class Mixes {
     let mix: readonly Theme[] = [];
     while (this.#number < number) {
       const random = randomStream(`${this.#seed}-${++this.#number}`, "explore", "mix");
-      const first = this.#firstTrials.shift();
+      const first = this.#nextFirst();
       mix = first?.reduce<readonly Theme[]>((some, theme) => this.#joined(some, theme), []) ?? this.#best(random);
       for (const pair of pairsOf(namesOf(mix))) count(this.#pairs, pair);
     }
     return namesOf(this.#themes.filter((theme) => mix.includes(theme)));
   }
 
-  /** Notes a trial that has ended. Themes whose trials keep meeting old faults become rarer, but never vanish. */
-  note(themes: readonly string[], isRepeat: boolean): void {
+  /**
+   * Notes a trial that was decided. Themes whose trials keep meeting old faults become rarer, but never vanish.
+   * @param hasCrashed true if a crash ended it, which may have hidden the bugs of its other themes
+   */
+  note(themes: readonly string[], isRepeat: boolean, hasCrashed = false): void {
+    for (const theme of hasCrashed ? [] : this.#unproven) if (themes.includes(theme.name)) this.#unproven.delete(theme);
     for (const name of themes) {
       count(this.#trials, name);
       count(this.#repeats, name, Number(isRepeat));
     }
+  }
+
+  /** After the first trials, each theme whose shared trial didn't test it gets one of its own. */
+  #nextFirst(): readonly Theme[] | undefined {
+    const first = this.#firstTrials.shift();
+    for (const theme of first && first.length > 1 ? first : []) this.#unproven.add(theme);
+    if (first) return first;
+    const [again] = this.#unproven;
+    return again && this.#unproven.delete(again) ? [again] : undefined;
   }
 
   #best(random: Random): readonly Theme[] {

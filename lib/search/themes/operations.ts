@@ -1,70 +1,18 @@
 /** The themes of a node's life with its operator: it joins, is away, returns, and fails at a bad moment. */
-import { must } from "../../core/errors.ts";
-import { FAULT_KINDS, type FaultName } from "../../faults/kinds.ts";
-import { type Moment, momentsFor } from "../../faults/moments.ts";
-import { bootstrapMs, epochSlots, providersOf } from "../../model/chain-definition.ts";
-import type { WrittenDocument } from "../../plan/written.ts";
-import { type FixedFault, faultsOf, fixedFault, withFaults } from "../document.ts";
-import { driveFor } from "../episodes.ts";
+import { FAULT_KINDS } from "../../faults/kinds.ts";
+import { momentsFor } from "../../faults/moments.ts";
+import { epochSlots, providersOf } from "../../model/chain-definition.ts";
+import { faultsOf, withFaults } from "../document.ts";
+import { RECONNECT_MS } from "../episodes.ts";
 import { lacksSetting, withSettings } from "./settings.ts";
-import { type Theme, type ThemeDraw, withDrive } from "./theme.ts";
+import { possible, Story } from "./story.ts";
+import type { Theme } from "./theme.ts";
 
 /** A node with a third of the stake that makes none of this many blocks is suspect, and the run then watches it. */
 const LEADING_BLOCKS = 35;
-/** Blocks come by chance, so the time of k blocks often has fewer. */
-const SPARE_BLOCKS = 8;
-/** A real node that comes back is alone for this long, in ms. */
-const RECONNECT_MS = 20_000;
 
-/** Lays fixed faults on one node after those that the trial has, and makes the drive long enough for them. */
-class Story {
-  /** The last node. No other node depends on its links in any layout. */
-  readonly node: string;
-  readonly blockMs: number;
-  readonly #draw: ThemeDraw;
-  readonly #document: WrittenDocument;
-  readonly #faults: FixedFault[];
-  #now: number;
-
-  constructor(document: WrittenDocument, draw: ThemeDraw) {
-    const { plan, forecast } = draw.resolved;
-    this.#draw = draw;
-    this.#document = document;
-    this.#faults = [...faultsOf(document)];
-    this.node = must(plan.topology.nodes.at(-1), "the last node").name;
-    this.blockMs = Math.max(plan.consensus.slotMs, forecast.blockIntervalMs);
-    this.#now = this.#faults.length === 0 ? 0 : this.#recovered();
-  }
-
-  /** Returns the way in which the node starts with an empty disk. Only one that no fault has hit yet can join. */
-  get arrival(): "join" | "wipe" {
-    return this.#faults.length === 0 && this.#draw.random.int(0, 1) === 0 ? "join" : "wipe";
-  }
-
-  wait(ms: number): this {
-    this.#now += ms;
-    return this;
-  }
-
-  /** Starts a fault now. @param forMs its length, of which a kind may draw a part */
-  hit(kind: FaultName, forMs: number, options: { readonly when?: Moment; readonly targets?: string[] } = {}): this {
-    const { random, resolved } = this.#draw;
-    const room = { random, plan: resolved.plan, targets: [this.node], forMs: 1_000 * Math.ceil(forMs / 1_000) };
-    const drawn = FAULT_KINDS[kind].draw(room) ?? { targets: room.targets };
-    this.#faults.push(fixedFault({ kind, ...drawn, ...options }, 1_000 * Math.ceil(this.#now / 1_000)));
-    return this;
-  }
-
-  /** Returns the trial, with this much of the drive left after the node has recovered. */
-  end(afterMs = 0): WrittenDocument {
-    return withDrive(withFaults(this.#document, this.#faults), this.#recovered() + afterMs);
-  }
-
-  #recovered(): number {
-    const { isSimulated, resolved } = this.#draw;
-    return driveFor(this.#faults, resolved.plan) + bootstrapMs(this.#document) + (isSimulated ? 0 : RECONNECT_MS);
-  }
-}
+/** Programs often give up waiting after a minute. */
+const ALONE_MS = 65_000;
 
 export const initialDownload: Theme = {
   name: "initial-download",
@@ -76,13 +24,16 @@ export const initialDownload: Theme = {
     const story = new Story(withSettings(document, draw, ["initialDownload"]), draw);
     const { blockMs } = story;
     const { k } = resolved.plan.consensus;
-    story.wait(blockMs * random.int(4, 2 * k));
-    if (random.int(0, 2) === 0) story.hit(story.arrival, blockMs);
-    else {
-      const cutMs = blockMs * random.int(Math.ceil(k / 4), Math.ceil(k / 2));
-      story.hit("partition", cutMs + blockMs).wait(cutMs);
-      story.hit(random.pick(["stop", "kill"]), blockMs * random.int(4, 10));
-    }
+    const cutMs = blockMs * random.int(Math.ceil(k / 3), Math.ceil(k / 2));
+    story.wait(blockMs * random.int(4, k + 5));
+    story.hit("partition", cutMs + blockMs).wait(cutMs);
+    story.hit(random.pick(["stop", "kill"]), blockMs * random.int(4, 10));
+    // Half of the nodes then lose their state too.
+    if (random.int(0, 1) === 0)
+      story
+        .recover()
+        .wait(5 * blockMs)
+        .hit("wipe", blockMs);
     return story.end(5 * blockMs);
   },
 };
@@ -108,24 +59,55 @@ export const longAbsence: Theme = {
   about: "a node with final blocks is away for a moment or for longer than finality, and must lead again",
   needs: ["node.stop", "node.kill"],
   add(document, draw) {
-    const { random, resolved } = draw;
-    const { k } = resolved.plan.consensus;
+    const { random } = draw;
     const story = new Story(document, draw);
-    // Only a simulation can afford to wait for a large k.
-    const finalityMs = story.blockMs * (draw.isSimulated ? k + 3 : Math.min(k + SPARE_BLOCKS, 30));
+    const { finalityMs } = story;
     story.wait(finalityMs).hit(random.pick(["stop", "kill"]), finalityMs * random.pick([0.3, 1, 2]));
     return story.end(LEADING_BLOCKS * story.blockMs);
   },
 };
 
+export const blackout: Theme = {
+  name: "blackout",
+  about: "all nodes go down at once, so that each has only its own disk, and the chain must go on afterwards",
+  needs: ["node.stop", "node.kill"],
+  // With their settings, each node would wait for the others.
+  excludes: ["initial-download", "bootstrap", "lone-start"],
+  add(document, draw) {
+    const { random, resolved } = draw;
+    const story = new Story(document, draw);
+    const targets = resolved.plan.topology.nodes.map(({ name }) => name);
+    const kind = random.pick(possible(draw, ["stop", "kill", "power-cut"]));
+    story.wait(story.finalityMs).hit(kind, story.blockMs * random.pick([1, 6, 15]), { targets });
+    return story.end(LEADING_BLOCKS * story.blockMs);
+  },
+};
+
+export const loneStart: Theme = {
+  name: "lone-start",
+  about: "a node starts while it is cut off, waits for more than a minute to download the chain, and must then lead",
+  needs: ["node.stop", "link.partition"],
+  lacks: (subject) => lacksSetting(subject, "initialDownload"),
+  add(document, draw) {
+    const story = new Story(withSettings(document, draw, ["initialDownload"]), draw);
+    const { blockMs } = story;
+    story.wait(blockMs * draw.random.int(4, 10)).hit("partition", ALONE_MS + 6 * blockMs, { oneWay: false });
+    return story
+      .wait(5 * blockMs)
+      .hit("stop", blockMs)
+      .end(LEADING_BLOCKS * blockMs);
+  },
+};
+
 export const troubledDownload: Theme = {
   name: "troubled-download",
-  about: "a node that fetches the whole chain dies, freezes, or has a bad link meanwhile",
+  about: "a node that fetches the whole chain is stopped, dies, freezes, or has a bad link meanwhile",
   needs: ["node.stop", "node.kill", "disk.wipe", "node.join"],
   add(document, draw) {
-    const story = new Story(document, draw);
+    const isInitial = !lacksSetting(draw, "initialDownload") && draw.random.int(0, 1) === 0;
+    const story = new Story(isInitial ? withSettings(document, draw, ["initialDownload"]) : document, draw);
     const { blockMs } = story;
-    const kind = draw.random.pick(possible(draw, ["kill", "pause", "bandwidth", "delay", "loss"]));
+    const kind = draw.random.pick(possible(draw, ["kill", "stop", "pause", "bandwidth", "delay", "loss"]));
     story.wait(blockMs * draw.random.int(15, 40));
     // A link that is bad from before the wipe can't miss even the shortest download. A node that is down has no links.
     if (FAULT_KINDS[kind].links) {
@@ -194,9 +176,3 @@ export const badDisks: Theme = {
   about: "disks fill up, or lose their newest writes in a power cut",
   faults: ["disk-full", "power-cut"],
 };
-
-/** Keeps the kinds of fault that both the backend and the nodes can take. */
-function possible({ resolved: { capabilities } }: ThemeDraw, kinds: readonly FaultName[]): readonly FaultName[] {
-  const able = capabilities.filter(({ backend, nodeKind }) => backend && nodeKind).map(({ capability }) => capability);
-  return kinds.filter((kind) => FAULT_KINDS[kind].needs.every((need) => able.includes(need)));
-}

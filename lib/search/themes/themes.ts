@@ -2,8 +2,10 @@ import { badLinks, badTime, messages, newcomers, partitions, restarts, transfers
 import {
   badDisks,
   badMoments,
+  blackout,
   bootstrap,
   initialDownload,
+  loneStart,
   longAbsence,
   providers,
   troubledDownload,
@@ -55,6 +57,8 @@ export const THEMES: readonly Theme[] = [
   initialDownload,
   bootstrap,
   longAbsence,
+  loneStart,
   troubledDownload,
+  blackout,
   badMoments,
 ];

@@ -14,6 +14,7 @@ import {
   OperationsOptionsSchema,
 } from "../../traffic/operations/options.ts";
 import { withOwnWallets } from "../../traffic/own-wallets.ts";
+import { possible, Story } from "./story.ts";
 import { type Subject, type Theme, type ThemeDraw, withDrive, withWorkload } from "./theme.ts";
 
 /** In this many blocks, each of a theme's kinds has some turns. */
@@ -41,9 +42,9 @@ function withKinds(
 ) {
   const earlier = document.workloads.find(isWorkloadThat("sendsOperations"))?.options;
   const before = v.parse(OperationsOptionsSchema, earlier ?? {});
-  const possible = carried(OPERATION_NEEDS, featuresOf(draw) ?? []);
+  const carriedKinds = carried(OPERATION_NEEDS, featuresOf(draw) ?? []);
   const all = [...(before.kinds ?? []), ...added];
-  const kinds = possible.filter((kind) => all.includes(kind));
+  const kinds = carriedKinds.filter((kind) => all.includes(kind));
   const funded = { ...document, wallets: withOwnWallets(document.wallets, OPERATION_WALLETS) };
   const longer = withDrive(funded, DRIVE_BLOCKS * draw.resolved.forecast.blockIntervalMs);
   // Real trials are few, so a kind must not get fewer turns for sharing its trial.
@@ -80,26 +81,36 @@ export const channels: Theme = {
     withKinds(document, draw, someOf(draw.random, ["message", "configuration", "deposit", "withdrawal"])),
 };
 
+const BESIDE_PAYMENTS = ["deposit", "claim"] as const;
+
 export const nodeWallets: Theme = {
   name: "node-wallets",
   about: "nodes fund payments from wallets with locked, deposited and fresh notes, and claim rewards",
   lacks: lacking("node-wallet", "wallets of their own"),
-  add: (document, draw) =>
-    withKinds(document, draw, ["funded", "declaration", "chain", draw.random.pick(["deposit", "claim"] as const)]),
+  add(document, draw) {
+    // A reward can be claimed only after its epoch, so short epochs are the chance for claims.
+    const more = document.chain?.epoch ? BESIDE_PAYMENTS : [draw.random.pick(BESIDE_PAYMENTS)];
+    return withKinds(document, draw, ["funded", "declaration", "chain", ...more]);
+  },
 };
 
 export const largeMessages: Theme = {
   name: "large-messages",
   about: "long messages, which nodes that join or lose their state must download",
   lacks: lacking(),
-  faults: ["join", "wipe"],
   add(document, draw) {
     // Each limit on the way of a block, in gossip, download or storage, shows only with a block beyond it.
-    const isUnbounded = !draw.isSimulated && draw.random.int(0, 1) === 0;
-    return withKinds(document, draw, ["message", "large-message"], {
-      rate: 0.5,
-      ...(!isUnbounded && { maxBytes: MAX_BYTES }),
-    });
+    const isUnbounded = !draw.isSimulated && draw.random.int(1, 4) === 1;
+    const options = isUnbounded ? { rate: 0.25 } : { rate: 0.5, maxBytes: MAX_BYTES };
+    const busy = withKinds(document, draw, ["message", "large-message"], options);
+    const story = new Story(busy, draw);
+    const { arrival, blockMs } = story;
+    if (possible(draw, [arrival]).length === 0) return busy;
+    // A node that comes early has no long message to download.
+    return story
+      .wait(blockMs * draw.random.int(25, DRIVE_BLOCKS))
+      .hit(arrival, blockMs)
+      .end(5 * blockMs);
   },
 };
 
@@ -132,7 +143,12 @@ export const wrongTransactions: Theme = {
   name: "wrong-transactions",
   about: "transactions with one flaw each, such as a wrong signature or a size beyond a limit",
   lacks: lacking(),
-  add: (document, draw) => withKinds(document, draw, ["wrong"], { rate: 2 }),
+  add(document, draw) {
+    // Real nodes have three times as many flaws, and each needs its turn.
+    const blocks = draw.isSimulated ? 0 : 1.5 * DRIVE_BLOCKS;
+    const longer = withDrive(document, blocks * draw.resolved.forecast.blockIntervalMs);
+    return withKinds(longer, draw, ["wrong"], { rate: 2 });
+  },
 };
 
 export const oddRequests: Theme = {

@@ -53,6 +53,11 @@ export const FLAW_NEEDS = {
   "index-beyond-keys": "channel-notes",
   "unknown-channel": "channel-notes",
   "spend-deposit": "channel-notes",
+  "no-notes": "channel-notes",
+  "note-twice": "channel-notes",
+  "foreign-notes": "channel-notes",
+  "channel-overspend": "channel-notes",
+  "unknown-declaration": "declarations",
 } as const satisfies Record<string, ChainFeature | null>;
 export type Flaw = keyof typeof FLAW_NEEDS;
 export const FLAWS = Object.keys(FLAW_NEEDS) as Flaw[];

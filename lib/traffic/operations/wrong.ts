@@ -1,11 +1,13 @@
 /** Transactions that no block may have. Each has one flaw, and is right in all else. */
 
+import type { ChannelId } from "../../chain/types.ts";
 import { must } from "../../core/errors.ts";
-import type { Act, ChannelSignature } from "../../model/operations.ts";
+import type { OwnedNote } from "../../model/ledger.ts";
+import type { Act, BuiltTx, ChannelSignature } from "../../model/operations.ts";
 import { type Channel, depositInto, openChannel, signaturesOf, thread } from "./channels.ts";
 import { type Errand, times } from "./errand.ts";
 import type { Flaw } from "./options.ts";
-import { gift } from "./payments.ts";
+import { gift, ownNotes } from "./payments.ts";
 
 type Forge = (errand: Errand) => Promise<readonly Act[]>;
 
@@ -21,24 +23,41 @@ const configuring =
     return paying(errand, { acts: [{ type: "configure", channel, keys: all, threshold, signatures: [] }] });
   };
 
-/** Returns one of the operations that a channel's keys sign, with spoilt signatures. */
-const missigned =
-  (spoil: (right: ChannelSignature[], errand: Errand, channel: Channel) => ChannelSignature[]): Forge =>
-  async (errand) => {
+/** Makes the flaw once for each operation that can have it, because a node checks each in code of its own. */
+interface Forges {
+  each(errand: Errand): Promise<readonly Act[]>;
+}
+
+/** Returns the operations that a channel's keys sign, with spoilt signatures. */
+const missigned = (
+  spoil: (right: ChannelSignature[], errand: Errand, channel: Channel) => ChannelSignature[],
+): Forges => ({
+  async each(errand) {
     const opened = await openChannel(errand);
     const signed = { channel: opened.channel, signatures: spoil(signaturesOf(errand, opened), errand, opened) };
-    // Half are configurations, because each of the other two needs a deposit first.
-    const type = errand.random.pick(["configure", "configure", "withdraw", "move"] as const);
-    const inputs = type === "configure" ? [] : await depositInto(errand, opened, 1);
-    const keys = [errand.newSigner().key];
-    const act: Act =
-      type === "configure" ? { type, keys, threshold: 1, ...signed } : { type, inputs, outputs: inputs, ...signed };
-    return await paying(errand, { acts: [act] });
-  };
+    const configure = { type: "configure", keys: [errand.newSigner().key], threshold: 1, ...signed } as const;
+    return [configure, ...spending(await depositInto(errand, opened, 1), signed)];
+  },
+});
+
+/** Returns the operations that spend a channel's notes. */
+function spending(inputs: readonly OwnedNote[], signed: { channel: ChannelId; signatures: ChannelSignature[] }): Act[] {
+  return [
+    { type: "withdraw", inputs, ...signed },
+    { type: "move", inputs, outputs: inputs, ...signed },
+  ];
+}
+
+/** Opens a channel with one note. */
+async function funded(errand: Errand) {
+  const opened = await openChannel(errand, false);
+  const inputs = await depositInto(errand, opened, 1);
+  return { inputs, signed: { channel: opened.channel, signatures: signaturesOf(errand, opened) } };
+}
 
 const lastOf = (signatures: readonly ChannelSignature[]) => must(signatures.at(-1), "a signature");
 
-const FORGES: Readonly<Record<Flaw, Forge>> = {
+const FORGES: Readonly<Record<Flaw, Forge | Forges>> = {
   "wrong-owner": (errand) => paying(errand, {}, { ...errand.note, pk: errand.random.pick(errand.others) }),
   async overspend(errand) {
     const { note } = errand;
@@ -98,6 +117,38 @@ const FORGES: Readonly<Record<Flaw, Forge>> = {
     const inputs = await depositInto(errand, await openChannel(errand, false), 1);
     return await paying(errand, { inputs });
   },
+  "no-notes": {
+    async each(errand) {
+      const { signed } = await funded(errand);
+      return [{ type: "deposit", channel: signed.channel, inputs: [] }, ...spending([], signed)];
+    },
+  },
+  "note-twice": {
+    async each(errand) {
+      const { inputs, signed } = await funded(errand);
+      const free = await ownNotes(errand, 1, 2);
+      const deposit = { type: "deposit", channel: signed.channel, inputs: [...free, ...free] } as const;
+      return [deposit, ...spending([...inputs, ...inputs], signed)];
+    },
+  },
+  "foreign-notes": {
+    async each(errand) {
+      const { signed } = await funded(errand);
+      const { inputs } = await funded(errand);
+      const deposit = { type: "deposit", channel: signed.channel, inputs } as const;
+      return [deposit, ...spending(inputs, signed), ...spending(await ownNotes(errand, 1, 2), signed)];
+    },
+  },
+  async "channel-overspend"(errand) {
+    const { inputs, signed } = await funded(errand);
+    const outputs = inputs.map(({ value, pk }) => ({ value: value + 1, pk }));
+    return await paying(errand, { acts: [{ type: "move", inputs, outputs, ...signed }] });
+  },
+  async "unknown-declaration"(errand) {
+    const note = must((await ownNotes(errand, 1, 2))[0], "a note");
+    const retire = { type: "retire", note, provider: errand.newSigner(), at: errand.node.bound } as const;
+    return await paying(errand, { acts: [retire] });
+  },
 };
 
 /** A node needs no ledger to see these flaws. It may accept the others, which only a block's maker must notice. */
@@ -114,15 +165,27 @@ const ALWAYS_REFUSED: ReadonlySet<Flaw> = new Set<Flaw>([
   "index-twice",
 ]);
 
-/** Sends a wrong transaction. The wallet then rests for some blocks, so that the flaw is all that keeps it out. */
+async function forge(errand: Errand, flaw: Flaw): Promise<BuiltTx[]> {
+  const how = FORGES[flaw];
+  if (typeof how === "function") return [await errand.build(await how(errand))];
+  const txs = [];
+  for (const act of await how.each(errand)) txs.push(await errand.build(await paying(errand, { acts: [act] })));
+  return txs;
+}
+
+/** Sends the transactions with a flaw. The wallet then rests for some blocks, so that the flaw is all that keeps it out. */
 export async function wrong(errand: Errand, flaw: Flaw): Promise<void> {
   const { ctx, node } = errand;
-  const tx = await errand.build(await FORGES[flaw](errand));
+  const txs = await forge(errand, flaw);
   await errand.included();
   const mustRefuse = ALWAYS_REFUSED.has(flaw) && { mustRefuse: true as const };
-  errand.record(tx.id, { role: "wrong", what: `the flaw ${flaw}`, flaw, ...mustRefuse });
-  const answer = await errand.offer({ tx, node: node.planned.name, takers: new Set() }, node);
-  const until = ctx.feed.head().height + (answer === "accepted" ? 3 : 0);
+  let isAccepted = false;
+  for (const tx of txs) {
+    errand.record(tx.id, { role: "wrong", what: `the flaw ${flaw}`, flaw, ...mustRefuse });
+    const answer = await errand.offer({ tx, node: node.planned.name, takers: new Set() }, node);
+    if (answer === "accepted") isAccepted = true;
+  }
+  const until = ctx.feed.head().height + (isAccepted ? 3 : 0);
   // The end of the drive limits this wait.
   while (ctx.feed.head().height < until) await ctx.clock.sleep(ctx.plan.consensus.slotMs / 2, ctx.signal);
 }

@@ -36,6 +36,19 @@ test("themes with one place in the opening share their first trial, unless this 
   assert.deepEqual(new Mixes(themes, "1", { ...NOTHING_COVERED, themes: { disk: 1, kills: 1 } }).of(1), ["cuts"]);
 });
 
+test("themes get a trial of their own if a crash ended their shared one, or if it wasn't decided", () => {
+  const themes = ["a", "b", "c", "d", "e", "f"].map((name, i) => ({ name, about: "", opening: i >> 1 }));
+  const mixes = new Mixes(themes, "1", NOTHING_COVERED);
+  const [crashed = [], whole = []] = first(3, mixes);
+  mixes.note(crashed, false, true);
+  mixes.note(whole, false);
+  assert.deepEqual(
+    [4, 5, 6, 7].map((number) => mixes.of(number)),
+    [["a"], ["b"], ["e"], ["f"]],
+  );
+  assert.ok(mixes.of(8).length > 1);
+});
+
 test("a theme with a small share gets fewer mixes", () => {
   const themes = THEMES.map((theme) => (theme.name === "disk" ? { ...theme, share: 0.5 } : theme));
   const all = first(200, new Mixes(themes, "1", { ...NOTHING_COVERED, themes: ONCE })).flat();

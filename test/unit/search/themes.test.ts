@@ -1,9 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { calmNetwork } from "../../../lib/cli/search/subject.ts";
+import { must } from "../../../lib/core/errors.ts";
 import { FAULT_KINDS } from "../../../lib/faults/kinds.ts";
+import { resolve } from "../../../lib/plan/resolve.ts";
 import { documentOf, faultsOf } from "../../../lib/search/document.ts";
 import { drawScenario } from "../../../lib/search/draw.ts";
+import { endOf, RECONNECT_MS } from "../../../lib/search/episodes.ts";
+import type { Planner } from "../../../lib/search/planner.ts";
 import { spaceOf } from "../../../lib/search/space.ts";
 import { transfers } from "../../../lib/search/themes/basic.ts";
 import { carriedThemes } from "../../../lib/search/themes/carried.ts";
@@ -59,4 +63,42 @@ test("a theme that the nodes can't carry is left out with the reason, and so is 
   ]);
   const why = "these nodes on the backend sim lack link.bandwidth";
   assert.deepEqual([themes, leftOut], [[transfers], { narrow: why, top: why }]);
+});
+
+test("a blackout hits all nodes at once", () => {
+  const document = draw("blackout");
+  const [outage, ...more] = faultsOf(document);
+  const names = planner.resolve(document).plan.topology.nodes.map(({ name }) => name);
+  assert.deepEqual([outage?.targets, more], [names, []]);
+});
+
+test("the node that must download long messages comes when the chain has many of them", () => {
+  const [arrival] = faultsOf(draw("large-messages"));
+  assert.match(String(arrival?.kind), /^(join|wipe)$/);
+  assert.ok(Number(arrival?.atMs) >= 20 * calm.forecast.blockIntervalMs);
+});
+
+test("every first trial can be drawn for logos nodes, and drawn faults leave them the time to reconnect", () => {
+  const { written: real, settings } = calmNetwork({ drawnSeed: "1", nodeKind: "logos" }, registry);
+  const first = resolve(real, settings, registry);
+  const logos: Planner = {
+    resolve: (document, options) =>
+      resolve({ ...real, document }, { drawnSeed: "1", nodeKind: "logos", ...options }, registry),
+    kindOf: () => must(registry.nodeKinds.get("logos"), "the node kind"),
+  };
+  const inRealTime = spaceOf(documentOf(first.plan, undefined, registry), first, {}, false);
+  const seeds = { family: "1", trial: "1" };
+  for (const names of OPENING) {
+    const mix = THEMES.filter(({ name }) => names.includes(name)).flatMap(({ name, buildsOn = [] }) => [
+      ...buildsOn,
+      name,
+    ]);
+    assert.deepEqual(drawScenario(inRealTime, seeds, logos, mix).themes, mix);
+  }
+  const { document } = drawScenario({ ...inRealTime, faultCount: [4, 4] }, seeds, logos, ["partitions"]);
+  const faults = faultsOf(document);
+  assert.equal(faults.length, 4);
+  for (const [i, { atMs }] of faults.entries()) {
+    assert.ok(faults.slice(0, i).every((one) => endOf(one, first.plan) + RECONNECT_MS <= atMs));
+  }
 });
