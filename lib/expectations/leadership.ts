@@ -31,6 +31,13 @@ export const leadership: BuiltInExpectation<typeof noOptions> = {
   // A starved node can get a rival block before it enters the slot, and then skips its turn.
   dependsOnPace: true,
   figures: () => ["leaders", "blocks"],
+  kindsOfFinding: ({ violations = [] }) => [
+    ...new Set(
+      violations.map(({ kind, fields: { after = "nothing" } }) =>
+        after === "nothing" ? kind : `${kind} after its ${after}`,
+      ),
+    ),
+  ],
   describe: () => [`every node with stake makes blocks (false-alarm probability ${PROVEN})`],
 
   suspects: suspectsIn((evidence, window) => {
@@ -103,7 +110,8 @@ function droughtFinding(drought: Drought, events: readonly RunEvent[], window: W
   return {
     kind: "stopped-leading",
     node,
-    atMs,
+    // A starved node skips turns, but it doesn't stop for good.
+    ...(isOpen ? { atMs } : { lateSinceMs: atMs, atMs: slotStart(window, toSlot) }),
     text: `${node} made no block ${since[after]}${until}, while it followed the chain and others won ${counted(slots, "slot")} (by chance: ${chance(drought.chance)})`,
     fields: { after, slots, recovered: !isOpen },
   };

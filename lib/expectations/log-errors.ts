@@ -49,13 +49,20 @@ export const logErrors: BuiltInExpectation<typeof schema> = {
     const active = faultsAt(events);
     const panics = events
       .filter((event) => event.type === "log.panicked")
-      .filter(({ node, at, lastAt }) => ![at, lastAt].every((time) => wasAllowed(node, time, events)))
+      .filter(
+        ({ node, at, lastAt, withoutFailedWrite }) =>
+          withoutFailedWrite || ![at, lastAt].every((time) => wasAllowed(node, time, events)),
+      )
       .filter((panic) => !isLeftToCleanStop(panic, evidence))
       .toSorted((a, b) => (a.at ?? a.t) - (b.at ?? b.t))
       .map((panic) => panicFinding(panic, active));
     const groups = read.groups.toSorted((a, b) => countOf(a) - countOf(b) || a.at - b.at);
     const usual = groups.filter((group) => group.usual !== undefined);
-    const unusual = groups.filter((group) => group.usual === undefined).map((group) => errorFinding(group, active));
+    const unusual = groups.filter((group) => group.usual === undefined);
+    const findingsOf = (fails: boolean) =>
+      unusual
+        .filter(({ isGrave = false }) => (failOnUnusual || isGrave) === fails)
+        .map((group) => errorFinding(group, active));
     const judgement = judgeViolations(evidence, {
       facts: factsOf(read, usual),
       figures: {
@@ -65,8 +72,8 @@ export const logErrors: BuiltInExpectation<typeof schema> = {
         unusualGroups: unusual.length,
         panics: panics.reduce((sum, { count = 1 }) => sum + count, 0),
       },
-      violations: failOnUnusual ? [...panics, ...unusual] : panics,
-      warnings: failOnUnusual ? unread : [...unread, ...unusual],
+      violations: [...panics, ...findingsOf(true)],
+      warnings: [...unread, ...findingsOf(false)],
     });
     const { outcome, findings, warnings } = judgement;
     return {

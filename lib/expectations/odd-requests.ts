@@ -41,7 +41,7 @@ function judge(evidence: Evidence): Judgement {
   const ends = events.filter((event) => event.type === "node.ended");
   const judged = all.filter(({ node, sentAt, t }) => !isTroubled(node, sentAt, t));
   if (judged.length === 0) return undecided(`all ${counted(all.length, "odd request")} met a node under a fault`);
-  // Only the request that is known to end a node gets an exit that names its panics. It is that node's last.
+  // Only a request that is known to end a node gets an exit that names its panics. It is the last of that start.
   const allowed = new Map(
     ends
       .filter(({ panics }) => panics)
@@ -60,9 +60,11 @@ function judge(evidence: Evidence): Judgement {
     refused: judged.filter(({ status }) => status !== null && status >= 400).length,
     excused: all.length - judged.length,
   };
+  const tooLong = judged.filter(({ isTooLong }) => isTooLong).length;
   const facts = [
     `${figures.distinct} of ${counted(planned.requests, "odd request")} sent to ${figures.routes} of ${counted(planned.routes, "route")}`,
     ...(figures.excused > 0 ? [`${figures.excused} not judged, because they met a fault`] : []),
+    ...(tooLong > 0 ? [`${counted(tooLong, "answer")} judged only by the status, because of the length`] : []),
   ].join("; ");
   const cause = ({ kind, fields }: Finding) => `${kind} ${fields["route"]} ${fingerprint(String(fields["said"]))}`;
   const exitsFirst = violations.toSorted((a, b) => Number(b.kind === EXIT) - Number(a.kind === EXIT));
@@ -87,12 +89,16 @@ function findingOf(asked: Asked, end: EventOf<"node.ended"> | undefined, isAllow
   if (end && (isAllowed || status === null || (status >= 500 && !asked.isUpAfter))) {
     return finding(EXIT, `ended on ${what}: ${end.why}`, { fields: { route, field, oddity, status, said: end.why } });
   }
+  // The process lives on, so no check of exits reports this.
+  if (!asked.isUpAfter && (status === null || status === 408)) {
+    return finding("silent-after-request", `answered neither ${what} nor a plain request after it`, {
+      lateSinceMs: sentAt,
+    });
+  }
   if (status === 408 || asked.timedOut) {
-    if (!asked.isUpAfter) return null;
     return finding("no-answer", `didn't answer ${what} within ${formatDuration(ANSWER_MS)}`, { lateSinceMs: sentAt });
   }
-  if (status === null)
-    return asked.isUpAfter ? finding("connection-dropped", `dropped the connection on ${what}`) : null;
+  if (status === null) return finding("connection-dropped", `dropped the connection on ${what}`);
   if (status >= 500 && !asked.isRefusal) return finding("status-5xx", `answered ${what} with ${status}: ${said}`);
   return status < 400 && asked.isMalformed ? finding("malformed-accepted", `answered ${what} with ${status}`) : null;
 }

@@ -81,7 +81,9 @@ export type ChainLine =
   | { readonly type: "loading" }
   | { readonly type: "refused"; readonly reason: string }
   | { readonly type: "loaded"; readonly height: number }
-  | { readonly type: "estimate"; readonly estimate: Estimate };
+  | { readonly type: "estimate"; readonly estimate: Estimate }
+  /** The node lacks a transaction that a proposed block names by the start of its id, in hex. */
+  | { readonly type: "lacks"; readonly txPrefix: string };
 
 /** The facts about a kind of node that the rules of consensus and API need. */
 export interface ChainProtocol {

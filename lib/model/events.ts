@@ -190,7 +190,16 @@ export const EVENT_SCHEMAS = {
    */
   "block.proposed": v.object({ node: id, block: id, at: v.optional(ms) }),
   /** A node's view of the chain changed. `libHeight` is null until the feed has seen that block. */
-  "chain.view": v.object({ node: id, tip: id, height: int, slot: int, lib: id, libHeight: v.nullable(int) }),
+  "chain.view": v.object({
+    node: id,
+    tip: id,
+    height: int,
+    slot: int,
+    lib: id,
+    libHeight: v.nullable(int),
+    /** When the node was asked, if its answer and its blocks took more than a second to read. */
+    askedAt: v.optional(ms),
+  }),
   /**
    * A node reported something about its chain that can't be true: the `height` or `slot` of its tip doesn't match its
    * blocks, its `lib` is not an ancestor of its tip, or it lacks a `block` of its own chain. `said` is what the node

@@ -33,6 +33,10 @@ export const LOG_EVENTS = {
         at: ms,
         counts: v.record(id, int),
         usual: v.optional(v.string()),
+        /** Set if the nodes' kind lists this error as the proof of a bug. */
+        isGrave: v.optional(v.literal(true)),
+        /** Set if each line says that its node lacks a transaction, which that node's own chain had by then. */
+        lacksOwnTx: v.optional(v.literal(true)),
       }),
     ),
     /** The nodes whose logs had already lost their oldest lines. */
@@ -47,6 +51,8 @@ export const LOG_EVENTS = {
     message: v.string(),
     at: v.optional(ms),
     lastAt: v.optional(ms),
+    /** Set if the node's disk was full then, but its log names no failed write. */
+    withoutFailedWrite: v.optional(v.literal(true)),
     count: int,
   }),
 } as const;

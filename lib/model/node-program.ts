@@ -151,6 +151,8 @@ export interface NodeProgram {
   readonly metrics?: readonly string[];
   /** The errors that its healthy nodes log. `log-errors` warns about all others. */
   readonly usualErrors?: readonly UsualError[];
+  /** Match the errors that prove a bug, because no fault or load can cause them. `log-errors` fails on these. */
+  readonly graveErrors?: readonly RegExp[];
   /** Set if its nodes can push metrics by OTLP. */
   readonly pushesMetrics?: true;
   /** Longest pause or cut that its nodes' connections survive, in ms. Absent if the nodes connect again by themselves. */

@@ -18,6 +18,18 @@ export class StatusError extends CodedError {
   }
 }
 
+/** An answer was given up, because it is longer than any that the run reads. */
+export class LongAnswerError extends CodedError {
+  readonly status: number;
+
+  constructor(status: number, mostBytes: number) {
+    super("NR-NODE-ANSWER", `the response exceeds the limit of ${mostBytes} bytes`, {
+      hint: "The server at this address is probably not a node.",
+    });
+    this.status = status;
+  }
+}
+
 /** Returns the answer in which a node blames itself for a failure; null for all other errors. */
 export function serverErrorOf(thrown: unknown): StatusError["answer"] | null {
   return thrown instanceof StatusError && thrown.answer.status >= 500 ? thrown.answer : null;

@@ -188,6 +188,8 @@ export const TRAFFIC_EVENTS = {
     /** Set if the status is the one with which this API refuses by design. */
     isRefusal: v.optional(v.literal(true)),
     timedOut: v.optional(v.literal(true)),
+    /** Set if the answer was too long to read to its end. */
+    isTooLong: v.optional(v.literal(true)),
     /** Whether the node answered a plain request afterwards. It did so just before. */
     isUpAfter: v.boolean(),
   }),

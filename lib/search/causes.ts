@@ -13,7 +13,7 @@ import type { Plan } from "../model/plan.ts";
 import { isExpectationThat } from "../model/traits.ts";
 import type { Finding } from "../model/verdict.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
-import { type Failure, identityOf, type Trace } from "./failure.ts";
+import { type Failure, identityOf, type Trace, violationsOf } from "./failure.ts";
 
 /** What a failed run has left. */
 export interface Remains {
@@ -33,6 +33,7 @@ const NEAR_MS = 20_000;
 /** A panic that lies further back than this didn't end the node. */
 const DYING_MS = 30_000;
 const MOST_SIGNS = 20;
+const MOST_DETAILS = 5;
 
 /** A node that doesn't stay with the others fails whichever expectation notices it first. */
 const ASTRAY: readonly Cause[] = ["forked", "behind", "unheard"];
@@ -49,7 +50,12 @@ export function traced(failures: readonly Failure[], remains: Remains): readonly
     const judged = remains.expectations.find(({ expectation }) => expectation === failure.expectation);
     const traces = judged ? tracesOf(failure, judged, remains, warningsOf) : [];
     if (traces.length === 0) return [{ ...failure, trace: { bug: identityOf(failure), role: "proof" } }];
-    return traces.map((trace) => ({ ...failure, trace }));
+    const texts = judged?.violations
+      ? violationsOf(judged, failure.finding, remains).map(({ text }) => text)
+      : judged?.findings;
+    const details = texts?.filter((text) => !failure.summary.includes(text)).slice(0, MOST_DETAILS) ?? [];
+    const began = remains.events.find((event) => event.type === "run.started")?.wallTime ?? undefined;
+    return traces.map((trace) => ({ ...failure, trace: { ...trace, details, began } }));
   });
   return [...new Map(all.map((one) => [`${identityOf(one)} ${one.trace?.bug} ${one.trace?.known}`, one])).values()];
 }
@@ -62,9 +68,7 @@ function tracesOf(
 ): readonly Trace[] {
   const bug = identityOf(failure);
   const own = BUILT_IN_EXPECTATIONS.get(judged.kind)?.kindsOfFinding;
-  const isShown = (one: Finding) =>
-    own?.({ ...judged, violations: [one] }, { plan: remains.plan, events: remains.events }).includes(failure.finding);
-  const violations = (judged.violations ?? []).filter((one) => isShown(one) ?? true);
+  const violations = violationsOf(judged, failure.finding, remains);
   if (isExpectationThat("forbidsExits")(judged)) {
     const exits = remains.events.filter((event) => event.type === "node.ended").filter(({ expected }) => !expected);
     const ofKind = exits.filter((exit) =>

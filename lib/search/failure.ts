@@ -1,7 +1,9 @@
+import { Excuses } from "../evidence/judgement/excuses.ts";
 import { fingerprint } from "../evidence/text.ts";
 import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { isExpectationThat } from "../model/traits.ts";
+import type { Finding } from "../model/verdict.ts";
 import { brokenLimits } from "../report/figures.ts";
 import type { RunReport } from "../run/run-report.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
@@ -32,6 +34,10 @@ export interface Trace {
   readonly warning?: string | undefined;
   readonly signs?: readonly string[];
   readonly logLines?: readonly string[];
+  /** The further findings of this kind. */
+  readonly details?: readonly string[];
+  /** The time of day from which the run's times count, as the logs write it. */
+  readonly began?: string | undefined;
 }
 
 export function bugOf(failure: Failure): string {
@@ -83,13 +89,41 @@ export function failuresOf(
     .filter(({ outcome }) => outcome === "failed")
     .toSorted((a, b) => rank(a) - rank(b))
     .flatMap((one) =>
-      findingsOf(one, recorded).map((finding) => ({ expectation: one.expectation, finding, summary: one.summary })),
+      findingsOf({ ...one, ...(one.violations && { violations: unexplained(one, recorded) }) }, recorded).map(
+        (finding) => {
+          // The summary of a judgement describes only its first violation.
+          const [first] = violationsOf(one, finding, recorded);
+          const summary = first && first !== one.violations?.[0] && namesKinds(one) ? first.text : one.summary;
+          return { expectation: one.expectation, finding, summary };
+        },
+      ),
     );
   const thrown = recorded.events
     .filter((event) => event.type === "workload.ended")
     .filter(({ outcome }) => outcome === "failed")
     .map(({ workload, why }) => ({ expectation: workload, finding: fingerprint(why), summary: why }));
   return [...judged, ...thrown];
+}
+
+const namesKinds = ({ kind }: JudgedExpectation) => BUILT_IN_EXPECTATIONS.get(kind)?.hasKnownFaults === true;
+
+/** One proof fails a judgement. Its other violations may still be the machine's doing, and so no bugs. */
+function unexplained({ violations = [] }: JudgedExpectation, { events }: Pick<Evidence, "events">): readonly Finding[] {
+  const excuses = new Excuses(events);
+  const own = violations.filter((one) => !excuses.explains(one));
+  return own.length > 0 ? own : violations;
+}
+
+/** Returns the violations of a judgement that show one kind of finding. */
+export function violationsOf(
+  judged: JudgedExpectation,
+  finding: string,
+  recorded: Pick<Evidence, "plan" | "events">,
+): readonly Finding[] {
+  const kindsOf = BUILT_IN_EXPECTATIONS.get(judged.kind)?.kindsOfFinding;
+  return unexplained(judged, recorded).filter(
+    (one) => kindsOf?.({ ...judged, violations: [one] }, recorded).includes(finding) ?? true,
+  );
 }
 
 function findingsOf(judged: JudgedExpectation, recorded: Pick<Evidence, "plan" | "events">): readonly string[] {

@@ -25,7 +25,7 @@ const PRIVATE = `> **This belongs in a private report.** A stranger may be able 
 export function findingPage(facts: FindingFacts): string {
   const { failure, build, size, source, file, command, rates, folder, logLines } = facts;
   const isLocal = isExpectationThat("findsLocalHarm")({ kind: failure.expectation });
-  const node = failure.trace?.node;
+  const { node, began } = failure.trace ?? {};
   const parts = [
     `# ${code(bugOf(failure))}`,
     ...(isLocal ? [] : [PRIVATE]),
@@ -36,13 +36,16 @@ export function findingPage(facts: FindingFacts): string {
       ...(folder === null ? [] : [`- Run folder: ${code(folder)}`]),
     ].join("\n"),
     "## Symptom",
-    block(failure.summary, "text"),
+    block([failure.summary, ...(failure.trace?.details ?? [])].join("\n"), "text"),
+    ...(began === undefined ? [] : [`Times count from the start of the run, at ${code(began)}.`]),
     "## To repeat it",
     `Save this scenario as ${code(file)}. It has ${code(size)}.`,
     block(source, "ts"),
     block(command, "sh"),
     `## Log lines${node === undefined ? "" : ` of ${code(node)}`}`,
-    logLines.length === 0 ? "No warning or error was logged." : block(logLines.join("\n"), "text"),
+    logLines.length === 0
+      ? "No unusual warning or error was logged near that time."
+      : block(logLines.join("\n"), "text"),
   ];
   const text = `${parts.join("\n\n")}\n\n`;
   return text + sealOf(text);

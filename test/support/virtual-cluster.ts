@@ -1,4 +1,4 @@
-import type { Share, SignedTx } from "../../lib/chain/types.ts";
+import type { ChainInfo, Share, SignedTx } from "../../lib/chain/types.ts";
 import type { Clock } from "../../lib/core/clock.ts";
 import { CodedError } from "../../lib/core/errors.ts";
 import type { SimulatedCluster } from "../../lib/deployers/simulation/cluster.ts";
@@ -16,6 +16,8 @@ export interface Tampering {
   consensus?(planned: Plan["consensus"]): Plan["consensus"];
   /** Called once the network is up. */
   begin?(network: VirtualNetwork, cluster: SimulatedCluster, clock: VirtualClock): void;
+  /** Returns what a node says about its chain instead. */
+  info?(node: string, info: ChainInfo): ChainInfo;
   /** Intercepts a submission: returns an answer in the node's place, or `silence` for none. Null passes it on. */
   submit?(node: string, tx: SignedTx): Submission | "silence" | null;
   /** Returns whether an executor disperses blobs but never confirms it. */
@@ -55,6 +57,12 @@ function tamperedClient(client: NodeClient, name: string, clock: Clock, tamperin
   };
   return {
     ...client,
+    ...(tampering.info && {
+      async info(options) {
+        const info = await client.info(options);
+        return tampering.info?.(name, info) ?? info;
+      },
+    }),
     async submit(tx, options) {
       const tampered = tampering.submit?.(name, tx) ?? null;
       if (tampered === "silence") return silence(5_000, options);

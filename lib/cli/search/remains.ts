@@ -32,14 +32,19 @@ export function tracedFailures({ folder, plan, events, report }: FailedRun, node
   const history = foldHistory({ plan, events, occupancy: lotteryOf(nodeKind, plan) });
   const { usualErrors = [] } = nodeKind.program;
   const remains = { plan, events, expectations: report.expectations, history, complaints, usualErrors };
+  const isUsual = ({ text }: Logged) =>
+    usualErrors.some(({ pattern }) => pattern.test(complaintIn(text)?.message ?? ""));
+  const unusual = complaints.filter((line) => !isUsual(line));
   return traced(failures, remains).map(({ trace, ...failure }) => {
     if (!trace) return failure;
     const logLines = trace.role === "crash" ? lastWords(folder, trace) : [];
-    return { ...failure, trace: { ...trace, logLines: logLines.length > 0 ? logLines : nearest(complaints, trace) } };
+    return { ...failure, trace: { ...trace, logLines: logLines.length > 0 ? logLines : nearest(unusual, trace) } };
   });
 }
 
 const MOST_LINES = 12;
+/** A line that lies further from the trouble would only mislead, unless it names the cause. */
+const NEAR_MS = 60_000;
 
 /** Returns the first line of each kind of warning, of those kinds that begin nearest to the trouble. */
 function nearest(complaints: readonly Logged[], trace: Trace): string[] {
@@ -51,6 +56,7 @@ function nearest(complaints: readonly Logged[], trace: Trace): string[] {
     return template === undefined ? [] : [{ ...line, isCause: warning !== undefined && template.startsWith(warning) }];
   });
   return kinds
+    .filter((line) => line.isCause || distance(line) <= NEAR_MS)
     .sort((a, b) => Number(b.isCause) - Number(a.isCause) || distance(a) - distance(b))
     .slice(0, MOST_LINES)
     .sort((a, b) => a.t - b.t)

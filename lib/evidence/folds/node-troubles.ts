@@ -1,7 +1,7 @@
 import type { RunEvent } from "../../model/events.ts";
 
 /** A node may answer badly for this long after a fault has hit it, in ms. */
-const AFTERMATH_MS = 10_000;
+export const AFTERMATH_MS = 10_000;
 
 interface Trouble {
   /** Undefined if the fault doesn't name its nodes. */

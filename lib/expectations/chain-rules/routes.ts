@@ -145,10 +145,13 @@ function* wrongLines(facts: Facts, { life, lines }: Stream): Iterable<Finding> {
       yield breach("final-stream-wrong", line, did, { block, height, final });
     }
     const lastBelow = views[next - 1];
-    const finalHeight = lastBelow && lastBelow.t > t + STREAMED_WITHIN_MS ? (lastBelow.libHeight ?? height) : height;
+    const finalHeight =
+      lastBelow && (lastBelow.askedAt ?? lastBelow.t) > t + STREAMED_WITHIN_MS
+        ? (lastBelow.libHeight ?? height)
+        : height;
     if (finalHeight < height && !facts.isAttached) {
       const did = `streamed height ${height} as final ${atTime(t)}, but its last final block was still at height ${finalHeight} later`;
-      // A report is recorded only after its blocks were read, so a busy machine can make it look late.
+      // Older runs don't say when they asked for a report, so a busy machine can make it look late.
       yield { ...breach("final-stream-early", lastBelow ?? line, did, { block, height }), lateSinceMs: t };
     }
   }

@@ -19,6 +19,11 @@ import { breach, type Facts, isOnlineAt, type Life, moves, short } from "./facts
 const OTHER_CLOCK_MS = 2_000;
 /** Even on one machine, the runner reads the time of day only once, and a time server corrects the nodes. */
 const SAME_CLOCK_MS = 250;
+/**
+ * A node adds half of the round trip to the time server's answer. So if a starved machine delays its request, its clock
+ * runs ahead by up to half of its timeout, until it asks again.
+ */
+const DELAYED_REQUEST = { aheadMs: 2_500, forMs: 20_000 };
 /** A change of a node's clock is recorded when the node has confirmed it, which can take this long. */
 const CONFIRMED_MS = 10_000;
 
@@ -34,9 +39,16 @@ export function* tipsAreNotAhead(facts: Facts): Iterable<Finding> {
       const aheadMs = Math.round(slotStart(slots, view.slot) - latestAt(view.t));
       if (view.tip === before.tip || aheadMs <= allowedMs) continue;
       const did = `had block ${short(view.tip)} as its tip ${atTime(view.t)}, ${seconds(aheadMs)} before its clock reached that block's slot ${view.slot}`;
-      yield breach("tip-ahead-of-clock", view, did, { block: view.tip, slot: view.slot, aheadMs });
+      const finding = breach("tip-ahead-of-clock", view, did, { block: view.tip, slot: view.slot, aheadMs });
+      yield orDelayedRequest(finding, view.t, aheadMs - allowedMs);
     }
   }
+}
+
+/** Lets the machine's trouble explain a finding, if a clock that is so far ahead would. */
+function orDelayedRequest(finding: Finding, t: number, aheadMs: number): Finding {
+  if (aheadMs > DELAYED_REQUEST.aheadMs) return finding;
+  return { ...finding, lateSinceMs: t - DELAYED_REQUEST.forMs, lateByMs: 2 * aheadMs };
 }
 
 /** Returns by how much a node's clock may differ from the runner's without a fault; null if nobody can tell. */
@@ -63,9 +75,11 @@ export function* leadersBuildOnTheirTips(facts: Facts): Iterable<Finding> {
     if (!life || !keepsPlan(facts, life) || (life.ended?.t ?? t) < t) continue;
     const view = viewAt(life.views, before);
     const tip = view && isOnlineAt(life, view) ? blocks.get(view.tip) : undefined;
-    if (!tip || tip.height < height || tip.slot >= slot) continue;
+    if (!view || !tip || tip.height < height || tip.slot >= slot) continue;
     const did = `made block ${short(block)} of slot ${slot} at height ${height}, although its tip was already at height ${tip.height} before that slot`;
-    yield breach("built-on-old-block", { node, t }, did, { block, height, slot, tipHeight: tip.height });
+    const finding = breach("built-on-old-block", { node, t }, did, { block, height, slot, tipHeight: tip.height });
+    const reached = life.views.find((one) => one.height >= height) ?? view;
+    yield orDelayedRequest(finding, t, before - reached.t);
   }
 }
 

@@ -21,7 +21,7 @@ export function groupText(group: Group, active: FaultsAt): string {
 }
 
 export function errorFinding(group: Group, active: FaultsAt): Finding {
-  const { at, counts, module, template, message } = group;
+  const { at, counts, module, template, message, lacksOwnTx } = group;
   const [node, ...others] = Object.keys(counts);
   const count = countOf(group);
   return {
@@ -30,7 +30,15 @@ export function errorFinding(group: Group, active: FaultsAt): Finding {
     ...(others.length === 0 && { node }),
     atMs: at,
     count,
-    fields: { module, template, message, count, nodes: others.length + 1, fault: active(at).at(-1)?.kind ?? null },
+    fields: {
+      module,
+      template,
+      message,
+      count,
+      nodes: others.length + 1,
+      fault: active(at).at(-1)?.kind ?? null,
+      ...(lacksOwnTx && { lacksOwnTx }),
+    },
   };
 }
 

@@ -1,7 +1,7 @@
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import { faultsAt } from "../../evidence/folds/faults.ts";
-import { addToGroup, complaintIn, type LineGroup } from "../../evidence/log-groups.ts";
+import { addToGroup, type Complaint, complaintIn, type LineGroup } from "../../evidence/log-groups.ts";
 import { fingerprint } from "../../evidence/text.ts";
 import type { EventData } from "../../model/events.ts";
 import { asTextLine } from "../../model/log-json.ts";
@@ -11,6 +11,7 @@ import type { RunContext } from "../../model/run-context.ts";
 import type { Finding } from "../../model/verdict.ts";
 import { KnownFaults, knownFaultsFor } from "../known-faults.ts";
 import { countOf, errorFinding, type FaultsAt, type Group, panicFinding } from "./findings.ts";
+import { ownTransactions } from "./own-transactions.ts";
 
 /**
  * The most groups of a run, and the most different panics of a node, that are recorded. New ones and those of known faults
@@ -20,6 +21,10 @@ const MOST_GROUPS = 100;
 const MOST_PANICS = 5;
 /** Most lines are no errors, and this test is much cheaper than reading them. */
 const MAY_MATTER = /ERROR|FATAL|panic|^\{/;
+/** The words in which systems and databases report a write to a full disk. */
+const FAILED_WRITE = /no space left|file too large|disk quota|\bE(?:NOSPC|FBIG|DQUOT)\b|os error 2[78]\b|\bIO error: /i;
+/** One thread may panic this long before another logs the failed write, in ms. */
+const LOGGED_WITHIN_MS = 2_000;
 
 type Panicked = EventData<"log.panicked">;
 type Allowed = NonNullable<EventData<"node.ended">["panics"]>[number];
@@ -57,6 +62,11 @@ class Errors {
   readonly #otherGroups = new Map<string, Map<string, LineGroup>>();
   readonly #panics = new Map<string, Map<string, Panicked>>();
   readonly #cut: string[] = [];
+  /** The lines in which a node lacks a transaction of its own chain. */
+  readonly #ofOwnTx = new WeakSet<Complaint>();
+  /** The times at which each node logged a failed write. */
+  readonly #failedWrites = new Map<string, number[]>();
+  #hasTx: ReturnType<typeof ownTransactions> | undefined;
   #logs = 0;
   #lines = 0;
   #errors = 0;
@@ -92,6 +102,7 @@ class Errors {
       // The logs of nodes that this run didn't start go back further than the run.
       if (t < 0 && !cluster.starts) continue;
       const panic = panicIn(line, plainLine(next));
+      if (FAILED_WRITE.test(line + (panic?.message ?? ""))) getOrMake(this.#failedWrites, node, () => []).push(t);
       if (!panic) this.#noteError(line, node, t);
       else if (!takeFrom(allowed, { ...panic, ...(time !== null && { time }) }))
         this.#notePanic({ node, ...panic, ...(time !== null && { at: t }), count: 1 });
@@ -99,17 +110,26 @@ class Errors {
   }
 
   panics(): readonly Panicked[] {
-    return [...this.#panics.values()].flatMap((panics) => [...panics.values()]);
+    const all = [...this.#panics.values()].flatMap((panics) => [...panics.values()]);
+    return all.map((panic) => (this.#lacksFailedWrite(panic) ? { ...panic, withoutFailedWrite: true } : panic));
+  }
+
+  #lacksFailedWrite({ node, at }: Panicked): boolean {
+    if (at === undefined) return false;
+    const disks = (this.#ctx.recorded ?? []).filter((event) => event.type === "node.disk");
+    const disk = disks.findLast((one) => one.node === node && one.t <= at);
+    if (disk?.condition !== "full") return false;
+    return !this.#failedWrites.get(node)?.some((t) => t >= disk.t - 1 && t <= at + LOGGED_WITHIN_MS);
   }
 
   summary(): EventData<"log.read"> {
     const others = [...this.#otherGroups.values()]
-      .flatMap((groups) => [...groups.values()].map(recorded))
-      .sort((a, b) => countOf(a) - countOf(b) || a.at - b.at);
+      .flatMap((groups) => [...groups.values()].map((group) => this.#recorded(group)))
+      .sort((a, b) => Number(!a.isGrave) - Number(!b.isGrave) || countOf(a) - countOf(b) || a.at - b.at);
     const byFault = Map.groupBy(others, (group) => this.#known.take(errorFinding(group, this.#active)));
     const groups = [
       ...[...byFault.values()].flatMap((alike) => alike.slice(0, MOST_GROUPS)),
-      ...[...this.#usualGroups].map(([usual, group]) => ({ ...recorded(group), usual })),
+      ...[...this.#usualGroups].map(([usual, group]) => ({ ...this.#recorded(group), usual })),
     ];
     return { logs: this.#logs, lines: this.#lines, errors: this.#errors, groups, cut: this.#cut };
   }
@@ -120,10 +140,33 @@ class Errors {
     this.#errors++;
     const usual = this.#ctx.nodeKind.usualErrors?.find(({ pattern }) => pattern.test(first.message));
     if (usual) return addToGroup(this.#usualGroups, first, { node, t }, usual.name);
-    const alone = () => recorded({ first, firstAt: t, pieces: [], counts: new Map([[node, 1]]) });
+    const lacksOwnTx = this.#lacksOwnTx(line, node, t);
+    if (lacksOwnTx) this.#ofOwnTx.add(first);
+    const alone = () => this.#recorded({ first, firstAt: t, pieces: [], counts: new Map([[node, 1]]) });
     const fits = this.#fits(() => errorFinding(alone(), this.#active));
     const groups = getOrMake(this.#otherGroups, fits, () => new Map<string, LineGroup>());
-    addToGroup(groups, first, { node, t }, `${first.module} ${first.template}`);
+    addToGroup(groups, first, { node, t }, `${lacksOwnTx} ${first.module} ${first.template}`);
+  }
+
+  #lacksOwnTx(line: string, node: string, t: number): boolean {
+    const { nodeKind, plan, recorded = [] } = this.#ctx;
+    const said = nodeKind.protocol?.readLine?.(line);
+    if (said?.type !== "lacks") return false;
+    this.#hasTx ??= ownTransactions(recorded, plan.consensus.slotMs);
+    return this.#hasTx(node, said.txPrefix, t);
+  }
+
+  #recorded({ first, firstAt, counts }: LineGroup): Group {
+    const { module, message, template } = first;
+    return {
+      module,
+      template: shortened(template),
+      message: shortened(message),
+      at: firstAt,
+      counts: Object.fromEntries(counts),
+      ...(this.#ctx.nodeKind.graveErrors?.some((pattern) => pattern.test(message)) && { isGrave: true }),
+      ...(this.#ofOwnTx.has(first) && { lacksOwnTx: true }),
+    };
   }
 
   #notePanic(panic: Panicked): void {
@@ -146,17 +189,6 @@ class Errors {
 function takeFrom(panics: Allowed[], { location, message, time }: LoggedPanic): boolean {
   const index = panics.findIndex((one) => one.location === location && one.message === message && one.time === time);
   return index >= 0 && panics.splice(index, 1).length > 0;
-}
-
-function recorded({ first, firstAt, counts }: LineGroup): Group {
-  const { module, message, template } = first;
-  return {
-    module,
-    template: shortened(template),
-    message: shortened(message),
-    at: firstAt,
-    counts: Object.fromEntries(counts),
-  };
 }
 
 /** Yields each line with the one after it, which is empty at the end. */

@@ -2,6 +2,7 @@
 
 import * as v from "valibot";
 import { must } from "../../core/errors.ts";
+import { getOrMake } from "../../core/get-or-make.ts";
 import type { Look } from "../../core/wait.ts";
 import { providersOf } from "../../model/chain-definition.ts";
 import type { RunningNode } from "../../model/cluster.ts";
@@ -37,6 +38,8 @@ interface Provider {
 
 interface Change {
   readonly verb: string;
+  /** A request that this many blocks haven't carried out is made again. */
+  readonly againAfterBlocks?: number;
   isDone(declared: Declaration | undefined): boolean;
   ask(provider: Provider): Promise<Reply<unknown>>;
 }
@@ -57,6 +60,8 @@ export const declare = kindOf({
 /** Lets providers withdraw their declarations. They leave Blend two epochs later. */
 export const withdraw = kindOf({
   verb: "withdraw",
+  // The node's own report of its activity may take the same nonce, and the node then drops the request silently.
+  againAfterBlocks: 10,
   isDone: (declared) => declared !== undefined && declared.withdrawnEpoch !== null,
   ask: async ({ declared, services }) =>
     declared ? await services.withdraw(declared.id) : { refusal: "it has no declaration", isEarly: true },
@@ -90,21 +95,28 @@ function check({ verb }: Change, { targets, everyMs, minDelayMs }: Options, plan
 /** The node may lack something that later blocks bring, so each look asks it again until it has taken the request. */
 function changeAct(change: Change, targets: readonly string[]): Act {
   const answers = new Map<string, Reply<unknown>>();
-  const lookAt = async ({ cluster, nodeKind, signal }: RunContext, target: string): Promise<Look<string>> => {
+  /** The chain's height at each request that a node took. */
+  const taken = new Map<string, number[]>();
+  const lookAt = async ({ cluster, feed, nodeKind, signal }: RunContext, target: string): Promise<Look<string>> => {
     const node = cluster.node(target);
     if (node.state === "stopped") return { done: false, seen: `${target} is stopped` };
     const { keys } = must(nodeKind.identityOf?.(target), `the identity of ${target}`);
     const all = await node.client.declarations?.({ timeoutMs: CALL_TIMEOUT_MS, signal });
     const declared = all?.find(({ providerId }) => providerId === keys.blendSigning);
     const earlier = answers.get(target);
+    const heights = getOrMake(taken, target, () => []);
+    const { height } = feed.head();
     if (change.isDone(declared)) {
-      const did = earlier ? "its ledger shows that it did" : "it already had";
+      const lost = heights.length > 1 ? `, but it took ${heights.length} requests` : "";
+      const did = earlier ? `its ledger shows that it did${lost}` : "it already had";
       return doneIf(earlier !== undefined, `${target} was to ${change.verb}, and ${did}`);
     }
     const services = must(nodeKind.services, "the services of a provider")(target, node.client.transport, signal);
-    const isOpen = !earlier || ("refusal" in earlier && earlier.isEarly);
+    const isLost = height - (heights.at(-1) ?? height) >= (change.againAfterBlocks ?? Number.POSITIVE_INFINITY);
+    const isOpen = !earlier || ("refusal" in earlier ? earlier.isEarly : isLost);
     const answer = isOpen ? await change.ask({ node, keys, services, declared, signal }) : earlier;
     answers.set(target, answer);
+    if (isOpen && !("refusal" in answer)) heights.push(height);
     const seen =
       "refusal" in answer ? `refused: ${answer.refusal}` : "took the request, but its ledger doesn't show it";
     return { done: false, seen: `${target} ${seen}` };

@@ -33,6 +33,7 @@ export class FaultRun {
   readonly #heldByOthers: () => ReadonlySet<string>;
   readonly #meanwhile: Meanwhile | undefined;
   #phase: Phase = "planned";
+  #isBeginning = false;
   #effective = false;
   /** True once `fault.ineffective` has been recorded. */
   #missed = false;
@@ -51,6 +52,11 @@ export class FaultRun {
   /** True from the start of the fault until it is over. */
   get isOpen(): boolean {
     return this.#phase === "begun" || this.#phase === "ended";
+  }
+
+  /** True while the calls that inject the fault are under way. */
+  get isBeginning(): boolean {
+    return this.#isBeginning;
   }
 
   /** Returns the nodes that the fault currently affects. The list is empty before it begins and after it ends. */
@@ -72,7 +78,10 @@ export class FaultRun {
       ...(program && { program }),
     });
     try {
-      await this.#act.begin(ctx);
+      this.#isBeginning = true;
+      await this.#act.begin(ctx).finally(() => {
+        this.#isBeginning = false;
+      });
       await this.#hold(ctx);
       await this.#act.end?.(ctx);
       this.#ended(ctx);

@@ -114,7 +114,8 @@ export class ChaosWorkload implements Workload {
     const open = [...this.#runs.values()].filter(({ isOpen }) => isOpen).map((run) => run.planned);
     const unfit =
       whyUnfit(planned, { open, stopped, toJoin }, nodes, this.#options.maxUnavailable) ??
-      whyNoChange(planned, programsIn(cluster));
+      whyNoChange(planned, programsIn(cluster)) ??
+      this.#whyBusy(planned);
     if (unfit !== null) return unfit;
     const left = driveEnds - clock.now();
     const { slotMs } = plan.consensus;
@@ -122,6 +123,17 @@ export class ChaosWorkload implements Workload {
     // Faults start slightly late in practice, so allow one extra slot if the plan says that this one fits.
     const late = planned.at + span <= plan.durationMs ? slotMs : 0;
     return left + late >= span ? null : tooLate(left, span);
+  }
+
+  /** A node that is slow to stop still runs, but it would be gone before the next call reached it. */
+  #whyBusy(planned: ForeseenFault): string | null {
+    if (!kindOf(planned).takesDown) return null;
+    for (const { isBeginning, planned: other } of this.#runs.values()) {
+      const target = planned.targets.find((name) => other.targets.includes(name));
+      if (isBeginning && target && kindOf(other).takesDown === "stopped")
+        return `${other.fault} is still stopping ${target}`;
+    }
+    return null;
   }
 }
 

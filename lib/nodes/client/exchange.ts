@@ -4,6 +4,7 @@ import { CodedError, errorText } from "../../core/errors.ts";
 import type { Interruptible } from "../../core/interruptions.ts";
 import { BLOCKED_MS } from "../../core/wait.ts";
 import type { NodeRequest, NodeResponse } from "../../model/node-client.ts";
+import { LongAnswerError } from "../../model/status-error.ts";
 
 /** The longest response accepted. A node sends at most a few blocks of 1,024 transactions, 2 MB of JSON each. */
 const MAX_BYTES = 64 * 2 ** 20;
@@ -81,11 +82,8 @@ export class Exchange implements Dispatcher.DispatchHandler, Interruptible {
 
   onResponseData(_controller: Dispatcher.DispatchController, chunk: Buffer): void {
     this.#bytes += chunk.length;
-    if (this.#bytes > MAX_BYTES) {
-      const message = `the response exceeds the limit of ${MAX_BYTES} bytes`;
-      const hint = "The server at this address is probably not a node.";
-      this.#cancel(new CodedError("NR-NODE-ANSWER", message, { hint }));
-    } else if (this.#first === undefined) this.#first = chunk;
+    if (this.#bytes > MAX_BYTES) this.#cancel(new LongAnswerError(this.#status, MAX_BYTES));
+    else if (this.#first === undefined) this.#first = chunk;
     else (this.#chunks ??= [this.#first]).push(chunk);
   }
 

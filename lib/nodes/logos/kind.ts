@@ -12,7 +12,7 @@ import { givingUp } from "./request-forms.ts";
 import { logosObjections, logosSuggestions } from "./restrictions.ts";
 import { LOGOS_SETTINGS, logosRanges, settingsObjections } from "./settings.ts";
 import { logosSource } from "./source.ts";
-import { LOGOS_USUAL_ERRORS } from "./usual-errors.ts";
+import { LOGOS_GRAVE_ERRORS, LOGOS_USUAL_ERRORS } from "./usual-errors.ts";
 
 const ATTACHED = { label: "an attached logos-blockchain-node, whose version is unknown,", explains404: false };
 
@@ -44,6 +44,7 @@ export function createLogosKind(env: Variables, path?: string): ChainKind {
       // Only SIGINT shuts its services down. Its makers' tests give a loaded node 30 s for that.
       stopping: { signal: "SIGINT", graceMs: 30_000, code: 1 },
       usualErrors: LOGOS_USUAL_ERRORS,
+      graveErrors: LOGOS_GRAVE_ERRORS,
       storesBlobs: false,
       // Their clocks stay as they are: with a faster one, a restarted node refuses its own blocks and splits off.
       fast: { consensus: { k: 20, f: 0.5 }, driveMs: 120_000, leastScale: 0.25 },

@@ -24,6 +24,18 @@ const MISTAKES = [
  */
 export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
   {
+    id: "rival-blocks",
+    title: "once a block has taken a transaction, the node can't rebuild a rival block that has it too",
+    expectation: "log-errors",
+    kind: "log-error",
+    where: {
+      template: { pattern: "^Failed to reconstruct block from proposal: UnresolvedReference" },
+      lacksOwnTx: true,
+    },
+    upstream: `${ISSUES}#2576`,
+    confirmedIn: AUGUST_2026,
+  },
+  {
     id: "final-stream-gap",
     title: "the stream of final blocks leaves out those that become final when a node goes online",
     expectation: "chain-rules",
@@ -66,7 +78,12 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     title: "a transfer of 0 makes the node panic and exit",
     expectation: "odd-requests",
     kind: "exit-on-request",
-    where: { route: "POST /wallet/transactions/transfer-funds", field: "amount", oddity: "0" },
+    where: {
+      route: "POST /wallet/transactions/transfer-funds",
+      field: "amount",
+      oddity: "0",
+      said: { pattern: "Preverification should not fail.*ZeroValueNote" },
+    },
     confirmedIn: AUGUST_2026,
   },
   {
@@ -100,7 +117,12 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     title: "the node can't return an included transaction, because it stores it in binary and reads it as JSON",
     expectation: "odd-requests",
     kind: "status-5xx",
-    where: { route: "GET /cryptarchia/transaction/{id}", oddity: "as it is", status: 500 },
+    where: {
+      route: "GET /cryptarchia/transaction/{id}",
+      oddity: "as it is",
+      status: 500,
+      said: { pattern: '"message":"Internal server error"' },
+    },
     confirmedIn: AUGUST_2026,
   },
   {
@@ -108,7 +130,12 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     title: "a dial that can't succeed gets no answer until the request times out",
     expectation: "odd-requests",
     kind: "no-answer",
-    where: { route: "POST /network/dial_peer" },
+    // Only these two requests name an address that the node tries to dial. It says nothing, not even with its 408.
+    where: {
+      route: "POST /network/dial_peer",
+      oddity: { pattern: "^(?:as it is|empty)$" },
+      said: { pattern: "^$| took longer than " },
+    },
     confirmedIn: AUGUST_2026,
   },
 ];

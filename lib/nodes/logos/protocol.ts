@@ -10,9 +10,11 @@ const CONSENSUS_KEYS =
   /"(?:security_param|slot_activation_coeff|epoch_config|slot_duration\w*|genesis_block|faucet_pk|execution_market|storage_market|gas_profile)"/;
 const PATCHED_RATE = /"learning_rate":([\d.e-]+)/;
 
-const WORTH_READING = /blocks to replay|Error processing block: |recovery finished|epoch transition|skipped epochs/;
+const WORTH_READING =
+  /blocks to replay|Error processing block: |recovery finished|epoch transition|skipped epochs|UnresolvedReference/;
 /** The reason is the last name before the details of an error. */
 const REFUSED = /Error processing block: (?:.*\breason: )?(\w+)/;
+const LACKS = /UnresolvedReference .* TxHashPrefix\(\[([\d, ]+)\]\)/;
 const LOADED = /Chain recovery finished.* tip_height=(\d+)/;
 const ESTIMATE =
   / old_epoch=Epoch\((\d+)\) new_epoch=Epoch\((\d+)\).* old_total_stake=(\d+) new_total_stake=(\d+) slot=Slot\((\d+)\)/;
@@ -48,6 +50,9 @@ export const logosProtocol: ChainProtocol = {
     if (plain.includes("blocks to replay")) return { type: "loading" };
     const reason = REFUSED.exec(plain)?.[1];
     if (reason !== undefined) return { type: "refused", reason };
+    const bytes = LACKS.exec(plain)?.[1]?.split(",");
+    if (bytes)
+      return { type: "lacks", txPrefix: bytes.map((byte) => Number(byte).toString(16).padStart(2, "0")).join("") };
     const found = ESTIMATE.exec(plain);
     if (!found) return null;
     const [, fromEpoch = 0, toEpoch = 0, before = 0, after = 0, slot = 0] = found.map(Number);

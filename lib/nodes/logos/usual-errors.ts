@@ -2,7 +2,7 @@ import type { UsualError } from "../../model/node-program.ts";
 
 /** The ways in which a stream ends when its peer stops, is cut off or cancels the request. */
 const BROKEN =
-  "(?:sending stopped by peer|connection lost|timed out|oneshot canceled|Failed to negotiate transport protocol|Connection is closed|channel closed)";
+  "(?:sending stopped by peer|connection lost|timed out|oneshot canceled|Failed to negotiate transport protocol|Connection is closed|channel closed|deadline has elapsed|no addresses for peer|I/O error: unexpected end of file)";
 
 /**
  * The errors that healthy nodes log when blocks race, or when peers come and go. Each pattern names the cause too, so
@@ -19,7 +19,7 @@ export const LOGOS_USUAL_ERRORS: readonly UsualError[] = [
   {
     name: "broken stream",
     pattern: new RegExp(
-      `^(?:Sending response failed|Failed to send blocks to peer|failed to send a (?:tip|block download) request|Error while starting download)\\b.*${BROKEN}`,
+      `^(?:Sending response failed|Failed to send blocks to peer|failed to send a (?:tip|block download) request|Error while starting download|Error while fetching blocks|Error while processing incoming request)\\b.*${BROKEN}`,
     ),
   },
   { name: "broken stream", pattern: /^Failed to receive message from inbound stream .*ConnectionLost/ },
@@ -27,10 +27,17 @@ export const LOGOS_USUAL_ERRORS: readonly UsualError[] = [
   { name: "address not added", pattern: /^Failed to add address \S+ to peer\b/ },
   {
     name: "no peers",
-    pattern: /^failed to broadcast message to topic: \S+ NoPeersSubscribedToTopic|^Failed to publish .*: NoPeers$/,
+    pattern:
+      /^failed to broadcast message to topic: \S+ NoPeersSubscribedToTopic|^Failed to publish .*: NoPeers$|^Error while starting download: no candidate peers available/,
   },
   // The node answers refusals with this status too. The line names neither the route nor the reason.
   { name: "status 500", pattern: /^response failed classification=Status code: 500\b/ },
   // The runner has given up a request that the node answers only after its download.
   { name: "late answer", pattern: /^Could not send consensus info through channel: .*InitialBlockDownload/ },
+];
+
+/** The errors in which a node rejects its own work. Nothing outside the node can cause them. */
+export const LOGOS_GRAVE_ERRORS: readonly RegExp[] = [
+  /^Failed to create valid block during proposal\b/,
+  /^Failed to send blocks to peer\b.*\bMessage too large\b/,
 ];

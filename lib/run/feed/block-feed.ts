@@ -1,9 +1,8 @@
-import type { HeaderId, MessageId, TxHash } from "../../chain/types.ts";
+import type { ChainInfo, HeaderId, MessageId, TxHash } from "../../chain/types.ts";
 import { CodedError, errorText, must } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
 import type { RunningNode } from "../../model/cluster.ts";
 import type { BlockFeed, BlockOutline, HeadChange, NodeView, SeenBlock } from "../../model/feed.ts";
-import { hasCode } from "../coded.ts";
 import { BlockTree, contradictions } from "./block-tree.ts";
 import { findGenesis } from "./find-genesis.ts";
 import { NodePoller, type PollerOptions } from "./poller.ts";
@@ -23,6 +22,8 @@ export interface FeedOptions extends Omit<PollerOptions, "request" | "onStopped"
 
 /** Requests need a timeout, because a paused process accepts connections but never answers. */
 const REQUEST_TIMEOUT_MS = 2_000;
+/** A view that is recorded this long after its request says when it was asked for. */
+const LATE_VIEW_MS = 1_000;
 /** Number of tip polls between two branch requests. This amounts to about one request per slot. */
 const POLLS_PER_BRANCH_REQUEST = 5;
 /** Number of nodes that are asked for their branches when the window closes. */
@@ -32,6 +33,15 @@ const FINAL_BRANCH_NODES = 5;
 const WATCH_MS = 200;
 /** Watched nodes wait this long for a block that is being fetched from another one. */
 const SHARED_FETCH_MS = 150;
+
+class MissingBlock extends CodedError {
+  readonly block: HeaderId;
+
+  constructor(block: HeaderId) {
+    super("NR-RUN-FEED", `the node has no block ${block}, which its own chain needs`);
+    this.block = block;
+  }
+}
 
 /** Follows the chain on every node. Each block enters the tree once, from whichever node reports it first. */
 export class ClusterFeed implements BlockFeed {
@@ -168,7 +178,10 @@ export class ClusterFeed implements BlockFeed {
   async #read(node: RunningNode, signal: AbortSignal, watchMs?: number): Promise<void> {
     const name = node.planned.name;
     const whenAsked = this.#views.get(name);
+    const { clock } = this.#options;
+    const sentAt = clock.now();
     const info = await node.client.info({ signal, timeoutMs: REQUEST_TIMEOUT_MS, watchMs });
+    const askedAt = node.client.transport.changed ? clock.now() : sentAt;
     this.#poller.answered(node);
     if (!this.#knowsRoot) this.#setRoot(await findGenesis(node.client, info, signal));
     const before = this.#views.get(name);
@@ -181,7 +194,10 @@ export class ClusterFeed implements BlockFeed {
       await (node.client.transport.changed ? this.#inTurn(info.tip, learn, signal) : learn());
     } catch (thrown) {
       if (thrown instanceof CodedError && thrown.code === "NR-RUN-GENESIS") this.#foreignChain ??= thrown;
-      this.#noteGap(node, info.tip, thrown);
+      if (thrown instanceof MissingBlock) {
+        if (await this.#wasPruned(node, info, thrown.block, signal)) return;
+        this.#noteGap(node, info.tip, thrown);
+      }
       throw thrown;
     }
     const { id: tipId, height, slot } = must(this.#tree.get(info.tip), `block ${info.tip}`);
@@ -195,7 +211,8 @@ export class ClusterFeed implements BlockFeed {
     }
     this.#setView(name, { node: name, start: node.start, tip: tipId, height, lib });
     const libHeight = this.#tree.get(lib)?.height ?? null;
-    this.#options.events.emit("chain.view", { node: name, tip: tipId, height, slot, lib, libHeight });
+    const late = clock.now() - askedAt > LATE_VIEW_MS && { askedAt };
+    this.#options.events.emit("chain.view", { node: name, tip: tipId, height, slot, lib, libHeight, ...late });
     this.#chooseHead();
   }
 
@@ -213,14 +230,31 @@ export class ClusterFeed implements BlockFeed {
   }
 
   /**
+   * A node deletes a branch that it has left when a rival block becomes final. On a slow machine, that can happen while
+   * the feed still reads the branch.
+   */
+  async #wasPruned(node: RunningNode, asked: ChainInfo, missing: HeaderId, signal: AbortSignal): Promise<boolean> {
+    try {
+      const { tip, lib, height } = await node.client.info({ signal });
+      if (lib === asked.lib) return false;
+      await this.#learn(node, tip, signal, height);
+      const block = this.#tree.get(missing);
+      return !block || this.#tree.ancestorAt(tip, block.height) !== missing;
+    } catch (thrown) {
+      if (thrown instanceof MissingBlock) return thrown.block !== missing;
+      throw thrown;
+    }
+  }
+
+  /**
    * Records that a node is missing a block of its own chain. Later polls fail the same way, so only the first is
    * recorded.
    */
-  #noteGap(node: RunningNode, tip: HeaderId, thrown: unknown): void {
+  #noteGap(node: RunningNode, tip: HeaderId, thrown: MissingBlock): void {
     const name = node.planned.name;
     const now = this.#options.cluster.node(name);
     const same = now.state === "running" && now.start === node.start;
-    if (!hasCode(thrown, "NR-RUN-FEED") || !same || this.#poller.silenceOf(name) !== undefined) return;
+    if (!same || this.#poller.silenceOf(name) !== undefined) return;
     const { events } = this.#options;
     events.emit("node.contradiction", { node: name, about: "block", tip, said: tip, seen: errorText(thrown) });
   }
@@ -260,7 +294,7 @@ export class ClusterFeed implements BlockFeed {
       const known = this.#options.recent?.get(id) ?? this.#detached.get(id);
       const block = known ?? (await node.client.outline(id, { signal }));
       if (!block && blocks.length >= tipHeight) throw foreignChain(node, tipHeight);
-      if (!block) throw new CodedError("NR-RUN-FEED", `the node has no block ${id}, which its own chain needs`);
+      if (!block) throw new MissingBlock(id);
       if (node.client.transport.changed) this.#detached.set(id, block);
       blocks.push(block);
       id = block.parent;

@@ -41,7 +41,7 @@ export const oddRequests: WorkloadKind<OddRequestsOptions> = {
     const hasFatal = routes.some(({ isFatal }) => isFatal);
     return [
       `${figure(options.rate)} odd ${options.rate === 1 ? "request" : "requests"} per second to ${counted(routes.length, "route")}`,
-      ...(hasFatal ? ["after the drive, one request that is known to end a node, which is then started again"] : []),
+      ...(hasFatal ? ["after the drive, requests that are known to end a node, which is then started again"] : []),
     ];
   },
 

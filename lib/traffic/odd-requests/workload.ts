@@ -1,9 +1,11 @@
 import { CodedError, errorText, must } from "../../core/errors.ts";
 import { TaskSet } from "../../core/task-set.ts";
 import { waitFor } from "../../core/wait.ts";
+import { AFTERMATH_MS } from "../../evidence/folds/node-troubles.ts";
 import type { RunningNode } from "../../model/cluster.ts";
 import type { RequestMaterial, RouteSample } from "../../model/odd-requests.ts";
 import type { RunContext } from "../../model/run-context.ts";
+import { LongAnswerError } from "../../model/status-error.ts";
 import type { Workload } from "../../model/workload.ts";
 import { unknownId } from "../draws.ts";
 import { type OddRequest, oddRequestsTo } from "./oddities.ts";
@@ -29,8 +31,6 @@ interface Case {
 export class OddRequestsWorkload implements Workload {
   readonly name: string;
   readonly #options: OddRequestsOptions;
-  /** The requests that were held back, because they are known to end a node. */
-  readonly #fatal = new Set<Case>();
 
   constructor(name: string, options: OddRequestsOptions) {
     this.name = name;
@@ -57,8 +57,8 @@ export class OddRequestsWorkload implements Workload {
     const ask = async (node: RunningNode, one: Case) => {
       const request = await requestFor(ctx, node, one);
       if (!request) left.push(one);
-      else if (request.isFatal) this.#fatal.add(one);
-      else await send(ctx, node, one.route, request);
+      // `settle` sends the requests that are known to end a node.
+      else if (!request.isFatal) await send(ctx, node, one.route, request);
       busy.delete(node.planned.name);
     };
     const loop = async () => {
@@ -77,26 +77,40 @@ export class OddRequestsWorkload implements Workload {
     await tasks.within(loop());
   }
 
-  /** Sends one of the requests that are known to end a node, after all others. Then it starts the node again. */
+  /** Sends each route one request that is known to end a node, after all others. Then it starts the node again. */
   async settle(ctx: RunContext): Promise<void> {
-    const { clock, cluster, signal } = ctx;
     const random = ctx.random("fatal");
-    const node = cluster.running().at(-1);
-    if (!node || !cluster.starts || this.#fatal.size === 0) return;
-    const one = random.pick(random.pick([...Map.groupBy(this.#fatal, ({ route }) => route).values()]));
-    const request = await requestFor(ctx, node, one);
-    if (!request) return;
-    const { name } = node.planned;
-    const forbid = cluster.starts.allowExit(name);
-    const isRunning = () => cluster.node(name).state === "running";
-    try {
-      await send(ctx, node, one.route, request);
-      for (const until = clock.now() + EXIT_MS; isRunning() && clock.now() < until; ) await clock.sleep(250, signal);
-    } finally {
-      forbid();
+    const routes = routesOf(this.#options, ctx.nodeKind.chain?.routes?.() ?? []).filter(({ isFatal }) => isFatal);
+    let isRevived = false;
+    for (const route of routes) {
+      // The answers of a node that has just started aren't judged.
+      if (isRevived) await ctx.clock.sleep(AFTERMATH_MS, ctx.signal);
+      const node = ctx.cluster.running().at(-1);
+      const tip = node && (await tipOf(node, ctx.signal));
+      if (!node || !tip) continue;
+      const requests = oddRequestsTo(route, { ...materialFor(ctx, node), ...tip }).map((write) => write());
+      const fatal = requests.filter(({ isFatal }) => isFatal);
+      isRevived = fatal.length > 0 && (await endsNode(ctx, node, route, random.pick(fatal)));
     }
-    if (!isRunning()) await revive(ctx, name);
   }
+}
+
+/** Sends a request, and returns true if it has ended the node. That node then runs again. */
+async function endsNode(ctx: RunContext, node: RunningNode, route: RouteSample, request: OddRequest): Promise<boolean> {
+  const { clock, cluster, signal } = ctx;
+  if (!cluster.starts) return false;
+  const { name } = node.planned;
+  const forbid = cluster.starts.allowExit(name);
+  const isRunning = () => cluster.node(name).state === "running";
+  try {
+    await send(ctx, node, route, request);
+    for (const until = clock.now() + EXIT_MS; isRunning() && clock.now() < until; ) await clock.sleep(250, signal);
+  } finally {
+    forbid();
+  }
+  if (isRunning()) return false;
+  await revive(ctx, name);
+  return true;
 }
 
 async function revive(ctx: RunContext, name: string): Promise<void> {
@@ -140,7 +154,6 @@ async function send(ctx: RunContext, node: RunningNode, route: RouteSample, requ
   const { method, path, body, field, oddity, isMalformed } = request;
   const sentAt = clock.now();
   const answer = await answerTo(node, { method, path, body }, signal);
-  if (!answer) return;
   events.emit("request.answered", {
     node: node.planned.name,
     route: routeName(route),
@@ -155,7 +168,6 @@ async function send(ctx: RunContext, node: RunningNode, route: RouteSample, requ
   });
 }
 
-/** Returns null if the answer is too long to read, as that for all blocks of a chain can be. */
 async function answerTo(
   { client }: RunningNode,
   request: Pick<OddRequest, "method" | "path" | "body">,
@@ -172,8 +184,9 @@ async function answerTo(
   } catch (thrown) {
     signal.throwIfAborted();
     if (!(thrown instanceof CodedError)) throw thrown;
-    if (thrown.code === "NR-NODE-ANSWER") return null;
     const said = errorText(thrown).slice(0, QUOTED);
+    // The answer for all blocks of a chain can be that long, so only its status is judged.
+    if (thrown instanceof LongAnswerError) return { status: thrown.status, said, isTooLong: true as const };
     return { status: null, said, ...(thrown.code === "NR-NODE-TIMEOUT" && { timedOut: true as const }) };
   }
 }

@@ -86,9 +86,10 @@ test("an exit is blamed on the request that got no answer, unless a fault had hi
   );
   const { node, t, seq } = last;
   const fatal = { route: "POST /wallet/transactions/transfer-funds", field: "amount", oddity: "1" };
+  let why = "exit code 1";
   const judge = (request: object, ...more: readonly RunEvent[]) => {
     const unanswered = { ...last, ...request, status: null, isUpAfter: false };
-    const end: RunEvent = { v: 1, seq, t, type: "node.ended", node, start: 1, expected: false, why: "exit code 1" };
+    const end: RunEvent = { v: 1, seq, t, type: "node.ended", node, start: 1, expected: false, why };
     const all = [...events.filter((event) => event.seq < seq), ...more, unanswered, end];
     const evidence = {
       plan,
@@ -103,6 +104,8 @@ test("an exit is blamed on the request that got no answer, unless a fault had hi
     judge(fatal).violations?.map(({ kind, fields }) => [kind, fields["route"]]),
     [["exit-on-request", fatal.route]],
   );
+  assert.equal(judge({ ...fatal, oddity: "0" }).outcome, "failed", "the known fault has a certain panic");
+  why += "; it panicked: Preverification should not fail.: TransferVerificationError(Outputs(ZeroValueNote))";
   const known = judge({ ...fatal, oddity: "0" });
   assert.deepEqual([known.outcome, known.known?.map(({ id }) => id)], ["passed", ["zero-transfer"]]);
   const fault: RunEvent = {

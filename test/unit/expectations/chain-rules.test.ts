@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { foldChain } from "../../../lib/evidence/folds/chain.ts";
+import { Excuses } from "../../../lib/evidence/judgement/excuses.ts";
 import { chainRules } from "../../../lib/expectations/chain-rules.ts";
 import type { Estimate } from "../../../lib/model/chain-rules.ts";
 import type { EventData } from "../../../lib/model/events.ts";
@@ -116,6 +117,26 @@ test("a tip is compared with the node's own clock", () => {
   };
   assert.deepEqual([at(6_000, 14_500), at(-6_000, 26_500)], [[], []]);
   assert.deepEqual([at(2_000, 14_500), at(-6_000, 20_500)], [["tip-ahead-of-clock"], ["tip-ahead-of-clock"]]);
+});
+
+test("a starved machine explains a tip that is slightly ahead of the clock, but none that is far ahead", () => {
+  const isExplained = (t: number, percent: number) => {
+    const run = grown(begun().opened(1, 0), [1]).at(t - 100, "machine.waits", { ms: 30_000, percent });
+    run.at(t, "block.seen", { node, block: "b2", parent: "b1", height: 2, slot: 20, txs: [], messages: [] });
+    run.at(t, "chain.view", { node, tip: "b2", height: 2, slot: 20, lib: "genesis", libHeight: 0 }).closed(20, 2);
+    const found = judge(run).violations?.find(({ kind }) => kind === "tip-ahead-of-clock");
+    return found && new Excuses(run.events).explains(found);
+  };
+  assert.deepEqual([isExplained(38_000, 95), isExplained(38_000, 1), isExplained(35_000, 95)], [true, false, false]);
+});
+
+test("a streamed block is too early only if the node was asked after it, and named an older final block", () => {
+  const reported = (more: object) => {
+    const run = grown(begun(), [1, 2]).at(5_000, "finals.streamed", { node, start, height: 1, block: "b1" });
+    const report = { node, tip: "b2", height: 2, slot: 2, lib: "genesis", libHeight: 0, ...more };
+    return kinds(run.at(9_000, "chain.view", report));
+  };
+  assert.deepEqual([reported({}), reported({ askedAt: 4_900 })], [["final-stream-early"], []]);
 });
 
 test("a gap in the stream says whether its blocks became final when the node went online", () => {

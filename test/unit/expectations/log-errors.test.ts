@@ -4,7 +4,9 @@ import { logErrors } from "../../../lib/expectations/log-errors.ts";
 import type { KnownFault } from "../../../lib/model/known-fault.ts";
 import { cutNote } from "../../../lib/model/log-limit.ts";
 import type { RunContext } from "../../../lib/model/run-context.ts";
-import { LOGOS_USUAL_ERRORS } from "../../../lib/nodes/logos/usual-errors.ts";
+import { LOGOS_KNOWN_FAULTS } from "../../../lib/nodes/logos/known-faults.ts";
+import { logosProtocol } from "../../../lib/nodes/logos/protocol.ts";
+import { LOGOS_GRAVE_ERRORS, LOGOS_USUAL_ERRORS } from "../../../lib/nodes/logos/usual-errors.ts";
 import { optionsOf, planOf, Recording } from "../../support/recording.ts";
 
 const plan = planOf({ validators: 3, executors: 0 });
@@ -33,7 +35,12 @@ function judge(logs: readonly Iterable<string>[], setting: Setting = {}) {
   const context = {
     plan,
     wallAtStart: START,
-    nodeKind: { usualErrors: LOGOS_USUAL_ERRORS, knownFaults },
+    nodeKind: {
+      usualErrors: LOGOS_USUAL_ERRORS,
+      graveErrors: LOGOS_GRAVE_ERRORS,
+      protocol: logosProtocol,
+      knownFaults,
+    },
     recorded: recording.evidence().events,
     events: { emit: recording.at.bind(recording, 90_000) },
     cluster: { log: (name: string) => logs[Number(name.at(-1))] ?? [], ...(!isAttached && { starts: {} }) },
@@ -79,6 +86,31 @@ test("an option makes unusual groups fail, unless they are known faults", () => 
   assert.deepEqual([outcome, violations?.length, known?.[0]?.id], ["failed", 1, "full"]);
 });
 
+test("a block that can't be rebuilt is the known fault only if the node's own chain has the missing transaction", () => {
+  const lacks = (second: number, bytes: string) =>
+    line(
+      second,
+      `Failed to reconstruct block from proposal: UnresolvedReference { index: 0, prefix: TxHashPrefix([${bytes}]) }`,
+    );
+  const before = (recording: Recording) => recording.block(1, { slot: 0, on: ["validator-0"], txs: ["fb0985aa"] });
+  const logs = [[lacks(20, "251, 9, 133"), lacks(21, "251, 9, 134")], [lacks(20, "251, 9, 133")]];
+  const { known, warnings = [] } = judge(logs, { before, knownFaults: LOGOS_KNOWN_FAULTS });
+  assert.deepEqual(
+    known?.map(({ id, count }) => [id, count]),
+    [["rival-blocks", 1]],
+  );
+  assert.deepEqual(
+    warnings.map(({ count }) => count),
+    [2],
+  );
+});
+
+test("an error that proves a bug fails the run without the option", () => {
+  const invalid = "Failed to create valid block during proposal: Body root mismatch";
+  const { outcome, summary, warnings } = judge([[line(5, invalid), line(6, "disk full")]]);
+  assert.deepEqual([outcome, summary, warnings?.length], ["failed", `1 error of validator-0, at 5s: ${invalid}`, 1]);
+});
+
 test("a usual message with another cause is unusual", () => {
   const causes = ["I/O error: sending stopped by peer: error 0", "message too large"];
   const { warnings } = judge([causes.map((cause) => line(5, `Sending response failed: Peer 12D3: ${cause}`))]);
@@ -115,14 +147,17 @@ test("in an older run, a panic is excused only in the start that a step expected
   assert.equal(judge([[], [panic(7)]], { before }).outcome, "failed");
 });
 
-test("a full disk excuses the panic that it causes, but no earlier one", () => {
+test("a full disk excuses the panic that it causes, but no earlier or other one", () => {
   const before = (recording: Recording) =>
     recording
       .at(6_500, "node.disk", { node: "validator-0", condition: "full" })
       .at(8_000, "node.ended", { node: "validator-0", start: 1, expected: true, why: "", allowed: true });
-  assert.equal(judge([[panic(7)]], { before }).outcome, "passed");
-  assert.equal(judge([[panic(6)]], { before }).outcome, "failed");
-  assert.equal(judge([[panic(6), panic(7)]], { before }).outcome, "failed");
+  const write = (second: number) => line(second, "Storage request failed err=File too large");
+  assert.equal(judge([[write(7), panic(7)]], { before }).outcome, "passed");
+  assert.equal(judge([[panicAt(7, "No space left on device")]], { before }).outcome, "passed");
+  assert.equal(judge([[panic(6), write(7)]], { before }).outcome, "failed");
+  assert.equal(judge([[panic(6), write(7), panic(7)]], { before }).outcome, "failed");
+  assert.equal(judge([[write(2), panic(7)], [write(7)]], { before }).outcome, "failed", "no write of it has failed");
 });
 
 test("an attached run ignores what was logged before it began", () => {

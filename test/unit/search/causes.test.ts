@@ -7,6 +7,7 @@ import type { JudgedExpectation } from "../../../lib/run/stages/judge.ts";
 import { traced } from "../../../lib/search/causes.ts";
 import { bugOf, type Failure, failuresOf, isSame, leadsOf, type Trace } from "../../../lib/search/failure.ts";
 import { findingPage, isUnedited } from "../../../lib/search/finding-page.ts";
+import { Recording } from "../../support/recording.ts";
 import { plannerOf } from "./support.ts";
 
 const written = scenario("three")
@@ -91,4 +92,27 @@ test("a page asks for a private report if a stranger might stop nodes or make mo
     ["no-unexpected-exit", "ledger", "clean-stop"].map((kind) => pageOf(kind).includes("private report")),
     [true, true, false],
   );
+});
+
+test("each kind of finding has its own symptom, and one that the machine explains is no bug", () => {
+  const violation = (kind: string, more = {}) => ({
+    kind,
+    text: `${kind} seen`,
+    node,
+    atMs: 40_000,
+    fields: {},
+    ...more,
+  });
+  const violations = [violation("first"), violation("second"), violation("late", { lateSinceMs: 35_000 })];
+  const expectations = [judged("chain-rules", { summary: "first seen, and 2 more", violations })];
+  const symptoms = (percent: number) => {
+    const { events } = new Recording(plan)
+      .boot()
+      .opened(1, 0)
+      .at(45_000, "machine.waits", { ms: 30_000, percent })
+      .closed(50, 1);
+    return failuresOf({ verdict: "failed", expectations }, { plan, events }).map(({ summary }) => summary);
+  };
+  assert.deepEqual(symptoms(1), ["first seen, and 2 more", "second seen", "late seen"]);
+  assert.deepEqual(symptoms(95), ["first seen, and 2 more", "second seen"]);
 });

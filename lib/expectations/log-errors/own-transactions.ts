@@ -1,0 +1,24 @@
+import { branchOf, foldChain } from "../../evidence/folds/chain.ts";
+import { viewAt } from "../../evidence/folds/droughts.ts";
+import type { RunEvent } from "../../model/events.ts";
+
+/** A rival block has the slot of one of this many newest blocks. */
+const NEWEST_BLOCKS = 10;
+
+/**
+ * Returns a test of whether a node's newest blocks had a transaction at a time. A healthy node also lacks a transaction
+ * that is slower than its block, but it gets that block only with the next one, a slot later.
+ */
+export function ownTransactions(events: readonly RunEvent[], slotMs: number) {
+  const { blocks } = foldChain(events, events.length);
+  const views = Map.groupBy(
+    events.filter((event) => event.type === "chain.view"),
+    ({ node }) => node,
+  );
+  return (node: string, txPrefix: string, t: number): boolean => {
+    // The run sees a new tip a little later than the node does.
+    const view = viewAt(views.get(node) ?? [], t + slotMs / 2);
+    const newest = view ? branchOf(blocks, view.tip).slice(-NEWEST_BLOCKS) : [];
+    return newest.some(({ txs }) => txs.some((tx) => tx.startsWith(txPrefix)));
+  };
+}

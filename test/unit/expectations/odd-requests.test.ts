@@ -1,0 +1,55 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { oddRequests } from "../../../lib/expectations/odd-requests.ts";
+import type { EventData } from "../../../lib/model/events.ts";
+import { LOGOS_KNOWN_FAULTS } from "../../../lib/nodes/logos/known-faults.ts";
+import { planOf, Recording } from "../../support/recording.ts";
+
+const PLAIN = {
+  node: "validator-0",
+  route: "GET /cryptarchia/blocks",
+  field: "",
+  oddity: "as it is",
+  request: "GET /cryptarchia/blocks",
+  sentAt: 20_000,
+  status: 200,
+  said: "",
+  isUpAfter: true,
+};
+
+function judge(answer: Partial<EventData<"request.answered">>) {
+  const recording = new Recording(planOf({ validators: 1, executors: 0 }))
+    .boot()
+    .at(1_000, "requests.planned", { routes: 1, requests: 1 })
+    .at(40_000, "request.answered", { ...PLAIN, ...answer });
+  const judged = oddRequests.judge({ ...recording.evidence(), knownFaults: LOGOS_KNOWN_FAULTS }, {});
+  const { violations = [], known = [], summary } = judged;
+  return { summary, found: [...violations.map(({ kind }) => kind), ...known.map(({ id }) => id)] };
+}
+
+test("a node that runs on, but answers nothing after a request, fails", () => {
+  for (const answer of [{ status: null, timedOut: true }, { status: null }, { status: 408 }] as const) {
+    assert.deepEqual(judge({ ...answer, isUpAfter: false }).found, ["silent-after-request"]);
+  }
+});
+
+test("an answer that is too long to read is counted, and its status is judged", () => {
+  const { summary, found } = judge({ isTooLong: true });
+  assert.deepEqual(found, []);
+  assert.match(summary, /1 answer judged only by the status/);
+  assert.deepEqual(judge({ isTooLong: true, isMalformed: true }).found, ["malformed-accepted"]);
+});
+
+test("the known fault of looking up a transaction doesn't cover another error of that route", () => {
+  const found = (message: string) =>
+    judge({ route: "GET /cryptarchia/transaction/{id}", status: 500, said: JSON.stringify({ code: 500, message }) })
+      .found;
+  assert.deepEqual(found("Internal server error"), ["transaction-lookup"]);
+  assert.deepEqual(found("Multiple transactions found (2)"), ["status-5xx"]);
+});
+
+test("the known fault of dialling doesn't cover a request that names no address", () => {
+  const dial = { route: "POST /network/dial_peer", status: 408 };
+  assert.deepEqual(judge(dial).found, ["dial-nobody"]);
+  assert.deepEqual(judge({ ...dial, field: "addr", oddity: "long" }).found, ["no-answer"]);
+});
