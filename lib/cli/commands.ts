@@ -27,7 +27,7 @@ const BY_USAGE: Readonly<Record<string, Pick<ListedCommand, "summary" | "load" |
     load: async () => (await import("./commands/attach.ts")).attachCommand,
   },
   "follow <run>": {
-    summary: "Follow an --in-cluster run again, and fetch its folder",
+    summary: "Follow an --in-cluster run or search again, and fetch its files",
     load: async () => (await import("./commands/follow.ts")).followCommand,
   },
   ps: {

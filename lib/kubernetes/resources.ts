@@ -21,9 +21,9 @@ const KINDS = {
 } as const;
 export type ObjectKind = keyof typeof KINDS;
 
-/** Distinguishes a run's network from its runner's Job, so that the runner removes only the network. */
+/** Distinguishes a run's network from its runner's Job and a search's workers, so that the runner removes only the network. */
 export const PART_LABEL = "nomos-run.part";
-export type RunPart = "network" | "runner";
+export type RunPart = "network" | "runner" | "worker";
 /** Label with the name of a pod's StatefulSet or Job. */
 export const POD_LABEL = "nomos-run.pod";
 

@@ -56,6 +56,11 @@ export function runnerSelector(place: RunPlace): string {
   return selectorOf({ ...place, part: "runner" });
 }
 
+/** Selects the Job of a search's workers, and the objects that belong to it. */
+export function workerSelector(place: RunPlace): string {
+  return selectorOf({ ...place, part: "worker" });
+}
+
 /** Lists the objects that have a run's label. */
 export async function objectsOf(api: KubeApi, scope: Scope): Promise<readonly ListedObject[]> {
   const lists = kindsOf(scope).map(async (kind) => {

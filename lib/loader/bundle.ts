@@ -15,6 +15,7 @@ import { dirname, join, relative, resolve, sep } from "node:path";
 import { CodedError } from "../core/errors.ts";
 import { packTar, unpackTar } from "../host/files/archive.ts";
 import { attempt, jsonOrNull } from "../host/files/attempt.ts";
+import { foldersAbove } from "../host/files/paths.ts";
 import { isPrivateFolder } from "../host/files/private-folder.ts";
 import { temporaryFolder } from "../host/files/temporary-folder.ts";
 import { firstNotPlainUtf8 } from "../host/files/text-file.ts";
@@ -32,13 +33,35 @@ interface Manifest {
   readonly files: Readonly<Record<string, string>>;
 }
 
-interface PackOptions {
+interface ScenarioFiles {
   readonly path: string;
   /** The files that were read to load the scenario. It may import more at run time. */
   readonly files: readonly string[];
+  readonly cacheFolder: string | null;
+}
+
+interface PackOptions extends ScenarioFiles {
   readonly assets: readonly string[];
   readonly out: string;
-  readonly cacheFolder: string | null;
+}
+
+/**
+ * Returns the paths of all that a scenario needs, including packages and the settings of their folders.
+ * @throws CodedError NR-HOST-BUNDLE
+ */
+export function neededFiles(options: ScenarioFiles, assets: readonly string[] = []): readonly string[] {
+  // Resolve symbolic links first, because imports are relative to the real file.
+  const path = realpathSync(options.path);
+  // A feature imports nothing itself, but the file of its phrases may.
+  const script = [path, ...options.files].find(isScript);
+  const imported = [...new Set([...options.files, ...(script ? importsOf({ ...options, path: script }) : [])])];
+  const root = commonFolder([...imported, ...assets]);
+  return [...new Set([...imported, ...imported.flatMap((one) => settingsAbove(one, root)), ...assets])];
+}
+
+/** Returns the folder into which the archive of a scenario file was unpacked; undefined if it comes from none. */
+export function bundleFolderOf(path: string): string | undefined {
+  return foldersAbove(path).find((folder) => existsSync(join(folder, MANIFEST)));
 }
 
 /**
@@ -47,16 +70,12 @@ interface PackOptions {
  * @throws CodedError NR-HOST-BUNDLE
  */
 export async function packScenario(options: PackOptions): Promise<readonly string[]> {
-  // Resolve symbolic links first, because imports are relative to the real file.
   const path = realpathSync(options.path);
-  // A feature imports nothing itself, but the file of its phrases may.
-  const script = [path, ...options.files].find(isScript);
-  const imported = [...new Set([...options.files, ...(script ? importsOf({ ...options, path: script }) : [])])];
-  const root = commonFolder([...imported, ...options.assets]);
-  const settings = imported.flatMap((path) => settingsAbove(path, root));
+  const needed = neededFiles(options, options.assets);
+  const root = commonFolder(needed);
   using temporary = temporaryFolder("nomos-run-bundle-");
   const staging = temporary.path;
-  const places = [...new Set([...imported, ...settings, ...options.assets])].map((path) => relative(root, path)).sort();
+  const places = needed.map((path) => relative(root, path)).sort();
   for (const place of places) {
     mkdirSync(dirname(join(staging, place)), { recursive: true });
     cpSync(join(root, place), join(staging, place), { recursive: true, dereference: true });
@@ -119,7 +138,7 @@ function readManifest(path: string): Manifest | null {
 }
 
 /** Asks esbuild for the absolute paths of a file and everything that it imports. */
-function importsOf({ path, files, cacheFolder }: PackOptions): string[] {
+function importsOf({ path, files, cacheFolder }: ScenarioFiles): string[] {
   using scratch = temporaryFolder("nomos-run-graph-");
   const metafile = join(scratch.path, "graph.json");
   const args = [path, "--bundle", "--platform=node", "--format=esm", "--external:nomos-run", `--metafile=${metafile}`];

@@ -21,3 +21,14 @@ export function childSeconds(): number {
   const fields = readFileSync("/proc/self/stat", "utf8").replace(/.*\) /s, "").split(" ");
   return (Number(fields[13]) + Number(fields[14])) / 100;
 }
+
+/** Writes a scenario whose workload never gives way. It writes the id of its process into the file `stuck` first. */
+export function writeStuck(folder: string): string {
+  const source = `import { writeFileSync } from "node:fs";
+import { scenario } from "nomos-run";
+export default scenario("stuck").topologyWith((t) => t.validators(3)).exploreWith({ faultCount: 0 })
+  .withWorkload({ name: "loop", async start() { writeFileSync("stuck", String(process.pid)); for (;;); } }).build();
+`;
+  writeFileSync(join(folder, "stuck.scenario.ts"), source);
+  return "stuck.scenario.ts";
+}

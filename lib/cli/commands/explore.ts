@@ -1,6 +1,7 @@
 import { statSync } from "node:fs";
 import { resolve as absolute } from "node:path";
 import { digestOf } from "../../core/canonical-json.ts";
+import { JOB_WORKERS } from "../../deployers/kubernetes/job-variables.ts";
 import { counted } from "../../evidence/text.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { readTarget } from "../../loader/loader.ts";
@@ -10,7 +11,6 @@ import { type Settings } from "../../plan/choose.ts";
 import { problemLine, RefusedPlan } from "../../plan/problem.ts";
 import { type ResolvedPlan, resolve } from "../../plan/resolve.ts";
 import type { WrittenPlan } from "../../plan/written.ts";
-import { printableJson } from "../../report/printable.ts";
 import { documentOf, withFaults } from "../../search/document.ts";
 import { spaceOf } from "../../search/space.ts";
 import { carriedThemes } from "../../search/themes/carried.ts";
@@ -27,7 +27,7 @@ import { readCount } from "../running/batch.ts";
 import { readShard, SHARED_SEED, sharedDigest } from "../running/shard.ts";
 import { Exploration } from "../search/exploring.ts";
 import { Memory } from "../search/memory.ts";
-import { exploreResult, exploreText } from "../search/results.ts";
+import { exploreOutput, exploreResult } from "../search/results.ts";
 import { JOBS_OPTION, readBudget, readPace, Session, usualBudgetMs } from "../search/session.ts";
 import { flagsFor, needsOriginal, openSetting } from "../search/setting.ts";
 import { forgetShardResult, writeShardResult } from "../search/shard-results.ts";
@@ -51,6 +51,7 @@ export const exploreCommand: CommandDetail = {
     },
     { flags: "--shard <i/n>", summary: "Make only part i of n of the trials" },
     JOBS_OPTION,
+    { flags: "--in-cluster", summary: "Search in a Kubernetes cluster, with --jobs workers; by default 4" },
     {
       flags: "--backend <name>",
       formerName: "deployer",
@@ -64,8 +65,11 @@ export const exploreCommand: CommandDetail = {
     ["explore --node-bin ./node --budget 8h", "search a real node overnight, with all that it can carry"],
     ["explore chaos.scenario.ts", "search for five minutes; exits with 1 if a trial fails"],
     ["explore chaos.scenario.ts --trials 4000 --seed 7 --shard 2/4", "make a quarter of 4,000 trials"],
+    ["explore --backend k8s --in-cluster --jobs 20", "search in a cluster, with 20 networks at a time"],
   ],
-  async run(args, world) {
+  async run(all, world) {
+    const client = all.has("in-cluster") ? await import("../search/cluster/client.ts") : null;
+    const args = client?.trialArguments(all, world) ?? all;
     const [askedMs, shrinkMs] = [readBudget(args, "budget"), readBudget(args, "shrink-budget")];
     const trials = readCount(args, "trials") ?? Infinity;
     const shard = readShard(args) ?? { index: 1, count: 1 };
@@ -86,13 +90,18 @@ export const exploreCommand: CommandDetail = {
     const isSimulated = setting.isSimulated(plan);
     const document = documentOf(plan, setting.original?.plan.document, registry);
     const space = spaceOf(document, resolved, written.document.explore ?? {}, isSimulated);
-    const pace = readPace(args, plan);
-    const { jobs } = pace;
     const out = outFolder(args, world);
+    const budgetMs = askedMs ?? (args.has("trials") ? Infinity : usualBudgetMs(isSimulated));
+    if (client) {
+      const { options } = exploreCommand;
+      return await client.exploreInCluster({ args: all, options, plan, loaded, registry, saved, out, budgetMs }, world);
+    }
+    const job = world.env[JOB_WORKERS] === undefined ? null : await import("../search/cluster/runner.ts");
+    const pace = job ? await job.paceInJob(world) : readPace(args, plan);
+    const { jobs } = pace;
     const carried = loaded ? undefined : carriedThemes(space, setting.planner);
     const subject = `${plan.nodeKind} on ${plan.deployer}`;
     const memory = loaded ? undefined : new Memory(saved, subject, await buildMark(resolved, parts));
-    const budgetMs = askedMs ?? (args.has("trials") ? Infinity : usualBudgetMs(isSimulated));
     forgetShardResult(out, plan.name, shard);
 
     await using session = new Session(common, args, world, pace);
@@ -126,7 +135,8 @@ export const exploreCommand: CommandDetail = {
     await search.search();
     await search.shrink();
     const result = exploreResult(search);
-    session.finish(args.has("json") ? `${printableJson(result, 2)}\n` : exploreText(result, world.output));
+    if (job) job.leaveResult(result);
+    else session.finish(exploreOutput(result, args.has("json"), world.output));
     if (args.has("shard")) {
       const shared = simulatedIfPossible(written, { ...settings, drawnSeed: SHARED_SEED }, registry).plan;
       writeShardResult(out, {

@@ -24,7 +24,7 @@ import { openReporting } from "../running/reporting.ts";
 import { RUN_OPTIONS, readReporters } from "../running/run-flags.ts";
 import type { World } from "../world.ts";
 
-/** Takes over an `--in-cluster` run whose client has gone. */
+/** Takes over an `--in-cluster` run or search whose client has gone. */
 export const followCommand: CommandDetail = {
   options: without(RUN_OPTIONS, "keep", "keep-on-failure", "no-report", "ui", "metrics-port"),
   examples: [
@@ -35,6 +35,10 @@ export const followCommand: CommandDetail = {
     const reporters = readReporters(args.values("reporter"), world);
     const { job, folder } = await findJob(args.positionals[0] ?? "", args, world);
     const { runId } = job.place;
+    if (await job.hasWorkers()) {
+      const { followSearch } = await import("../search/cluster/client.ts");
+      return await followSearch(job, folder, args.values("reporter").includes("json"), world);
+    }
     const reporting = openReporting(reporters, world);
     const interrupts = listenForInterrupts(world);
     let reporter: Reporter | undefined;

@@ -16,6 +16,8 @@ export interface Stored {
   readonly searches: readonly string[];
 }
 
+/** Begins the name of the folder in which a search makes its trials. */
+export const TRIALS_PREFIX = ".trials-";
 const SEARCH_FILE = /^search-.+-\d+-of-\d+\.json$/;
 
 /** Artifacts add a few levels above `runs`. The limit keeps a mistaken `/` from searching the whole disk. */
@@ -23,7 +25,9 @@ export const MOST_LEVELS = 5;
 
 /** Returns the folders that have no results of their own. CI servers store the link `latest` as a copy of that run. */
 export function skippedAmong(names: readonly string[]): readonly string[] {
-  return ["node_modules", ".git", ...(names.includes("runs") ? ["latest"] : [])];
+  // A search that was killed leaves the trials that it was making.
+  const scratch = names.filter((name) => name.startsWith(TRIALS_PREFIX));
+  return ["node_modules", ".git", ...scratch, ...(names.includes("runs") ? ["latest"] : [])];
 }
 
 /** Finds the runs and the shards in a folder and below it. It follows no links. */

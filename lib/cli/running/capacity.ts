@@ -15,6 +15,8 @@ import { nodeKindHas, runsIn } from "../../model/traits.ts";
 /** What a run is expected to need. */
 export interface Demand {
   readonly cpus: number;
+  /** Set if it is expected to need fewer CPUs once its nodes are up, and measurements show all that it does. */
+  readonly settledCpus?: number;
   readonly bytes: number;
   /** False for a simulation: a busy machine slows it down, but doesn't change its verdict. */
   readonly isRealTime: boolean;
@@ -28,6 +30,9 @@ const MOST = 64;
 /** A run is still starting for this long: it needs more CPU than later, and measurements don't show all of it yet. */
 const START_MS = 2_000;
 const START_CPUS = 0.5;
+/** After this time, a network has its traffic. A real node then needs about half of what is reserved for its start. */
+const SETTLED_MS = 60_000;
+const SETTLED_SHARE = 0.5;
 /** A shorter measurement of the CPUs is mostly noise. */
 const LOOK_MS = 1_000;
 
@@ -44,7 +49,9 @@ export function demandOf({ deployer, nodeKind, topology }: Plan): Demand {
   const real = nodeKindHas(nodeKind, "samplesBlobs") ? POLLING_NODE : REAL_NODE;
   const node = nodeKindHas(nodeKind, "isEmbedded") ? EMBEDDED_NODE : real;
   const count = topology.nodes.length;
-  return { cpus: RUNNER.cpus + count * node.cpus, bytes: RUNNER.bytes + count * node.bytes, isRealTime: true };
+  const cpus = RUNNER.cpus + count * node.cpus;
+  const settled = node === REAL_NODE && { settledCpus: SETTLED_SHARE * cpus };
+  return { cpus, ...settled, bytes: RUNNER.bytes + count * node.bytes, isRealTime: true };
 }
 
 interface Running extends Demand {
@@ -72,8 +79,8 @@ export class Capacity {
   }
 
   /** Returns how many such runs fit if the machine does nothing else; at least one. */
-  most({ cpus, bytes }: Demand): number {
-    return Math.max(1, Math.floor(Math.min(this.#cpus / cpus, this.#bytes / bytes, MOST)));
+  most({ cpus, settledCpus = cpus, bytes }: Demand): number {
+    return Math.max(1, Math.floor(Math.min(this.#cpus / settledCpus, this.#bytes / bytes, MOST)));
   }
 
   /** Takes room for a run until the result is disposed of. Returns null if there is none. A single run always fits. */
@@ -107,8 +114,11 @@ export class Capacity {
 
   #fits(demand: Demand): boolean {
     const all = [...this.#running, demand];
-    if (sum(all, ({ cpus }) => cpus) > this.#cpus || sum(all, ({ bytes }) => bytes) > this.#bytes) return false;
-    const starting = [...this.#running].filter(({ since }) => this.#clock.now() - since < START_MS);
+    const now = this.#clock.now();
+    const reserved = [...this.#running].map((run) => (now - run.since >= SETTLED_MS && run.settledCpus) || run.cpus);
+    if (reserved.reduce((total, cpus) => total + cpus, demand.cpus) > this.#cpus) return false;
+    if (sum(all, ({ bytes }) => bytes) > this.#bytes) return false;
+    const starting = [...this.#running].filter(({ since }) => now - since < START_MS);
     const freeBytes = this.#machine.freeBytes() - sum([...starting, demand], ({ bytes }) => bytes);
     if (freeBytes < this.#bytes * (1 / USABLE - 1)) return false;
     if (!all.some(({ isRealTime }) => isRealTime)) return true;

@@ -15,23 +15,53 @@ import { notesTo } from "../notes.ts";
 import { readRunDocuments } from "../recorded/recorded-run.ts";
 import type { World } from "../world.ts";
 
-interface Follower {
-  readonly folder: string;
+/** The client of a Job. */
+export interface JobClient {
   readonly world: World;
   readonly interrupts: Interrupts;
   /** The signals that interrupt the run. Any other ends only this client. */
   readonly interruptsOn: readonly Interrupts["signal"][];
+}
+
+interface Follower extends JobClient {
+  readonly folder: string;
   onEvent(event: RunEvent): Promise<void> | void;
+}
+
+/** Takes the lines of a runner, and then its files. */
+interface Receiver {
+  line(text: string, signal: AbortSignal): Promise<void> | void;
+  fetch(signal: AbortSignal): Promise<void>;
 }
 
 /**
  * Reports the events of a Job, fetches its run folder, and then removes the run from the cluster.
- * @throws CodedError NR-RUN-DETACHED if the Job stays in the cluster; NR-RUN-JOB, NR-RUN-LEFTOVER, NR-K8S-*
+ * @throws as `receiveJob`, and CodedError NR-RUN-JOB
  */
 export async function followJob(job: RunningJob, follower: Follower): Promise<RunReport> {
-  const { folder, interrupts } = follower;
-  const remove = () => orAbort(removeJob(job), interrupts.second);
-  const exit = await receiveRun(job, follower).catch(async (cause: unknown) => {
+  const { folder } = follower;
+  const receiver: Receiver = { line: lineReader(job, follower), fetch: (signal) => job.fetchFolder(folder, signal) };
+  const exit = await receiveJob(job, follower, receiver);
+  if (existsSync(join(folder, "run.json"))) return readRunDocuments(folder).report;
+  throw noVerdictError(exit);
+}
+
+export function noVerdictError(exit: ProgramExit): CodedError {
+  const how = exit.outOfMemory ? "out of memory" : (exit.signal ?? `exit code ${exit.code}`);
+  return new CodedError("NR-RUN-JOB", `the runner in the cluster ended without a verdict: ${how}`, {
+    hint: exit.outOfMemory
+      ? MEMORY_HINT
+      : "The Job receives only the scenario file and its imports. Pack other files with nomos-run bundle --asset.",
+  });
+}
+
+/**
+ * Passes on all that a Job leaves, and then removes it from the cluster.
+ * @throws CodedError NR-RUN-DETACHED if the Job stays in the cluster; NR-RUN-LEFTOVER, NR-K8S-*
+ */
+export async function receiveJob(job: RunningJob, client: JobClient, receiver: Receiver): Promise<ProgramExit> {
+  const remove = () => orAbort(removeJob(job), client.interrupts.second);
+  const exit = await receive(job, client, receiver).catch(async (cause: unknown) => {
     if (systemCode(cause) === "NR-K8S-REMOVED") {
       await remove();
       throw cause;
@@ -40,17 +70,11 @@ export async function followJob(job: RunningJob, follower: Follower): Promise<Ru
     throw new CodedError("NR-RUN-DETACHED", `the run stays in the cluster: ${errorText(cause)}`, { hint, cause });
   });
   await remove();
-  if (existsSync(join(folder, "run.json"))) return readRunDocuments(folder).report;
-  const how = exit.outOfMemory ? "out of memory" : (exit.signal ?? `exit code ${exit.code}`);
-  throw new CodedError("NR-RUN-JOB", `the runner in the cluster ended without a verdict: ${how}`, {
-    hint: exit.outOfMemory
-      ? MEMORY_HINT
-      : "The Job receives only the scenario file and its imports. Pack other files with nomos-run bundle --asset.",
-  });
+  return exit;
 }
 
-async function receiveRun(job: RunningJob, follower: Follower): Promise<ProgramExit> {
-  const { folder, interrupts, interruptsOn, world } = follower;
+async function receive(job: RunningJob, client: JobClient, receiver: Receiver): Promise<ProgramExit> {
+  const { interrupts, interruptsOn, world } = client;
   const leave = new AbortController();
   const signal = AbortSignal.any([leave.signal, interrupts.second]);
   const onSignal = () => {
@@ -65,8 +89,8 @@ async function receiveRun(job: RunningJob, follower: Follower): Promise<ProgramE
       ? notes.info("the connection to the Job is back")
       : notes.warn(`waiting for the Job, which goes on by itself: ${printable(problem)}`);
   try {
-    const exit = await job.follow({ line: lineReader(job, follower, signal), away }, signal);
-    await job.fetchFolder(folder, signal);
+    const exit = await job.follow({ line: (text) => receiver.line(text, signal), away }, signal);
+    await receiver.fetch(signal);
     return exit;
   } finally {
     interrupts.first.removeEventListener("abort", onSignal);
@@ -74,14 +98,14 @@ async function receiveRun(job: RunningJob, follower: Follower): Promise<ProgramE
 }
 
 /** Passes on each event once and in order. The pod keeps only its latest output, so older events come from their file. */
-function lineReader(job: RunningJob, { folder, world, onEvent }: Follower, signal: AbortSignal) {
+function lineReader(job: RunningJob, { folder, world, onEvent }: Follower) {
   let next = 0;
   const pass = async (event: RunEvent | null) => {
     if (!event || event.seq < next) return;
     next = event.seq + 1;
     await onEvent(event);
   };
-  return async (line: string) => {
+  return async (line: string, signal: AbortSignal) => {
     const event = eventOf(line);
     if (event && event.seq > next) {
       await job.fetchFile("events.ndjson", folder, signal);

@@ -5,6 +5,7 @@ import { hiddenVariables, Secrets } from "../../core/secrets.ts";
 import { orAbort } from "../../core/wait.ts";
 import { checkSettings } from "../../deployers/kubernetes/deployment.ts";
 import { type RunnerJob, startRunnerJob } from "../../deployers/kubernetes/runner-job.ts";
+import { JOB_OUT, type RunningJob } from "../../deployers/kubernetes/running-job.ts";
 import { Tenancy, type TenancyOptions } from "../../deployers/kubernetes/tenancy.ts";
 import { systemClock, wallNow } from "../../host/machine/system-clock.ts";
 import { createRunFolder, newRunId } from "../../host/run-folder/run-folder.ts";
@@ -29,6 +30,9 @@ import type { Outcome, PreparedRun } from "./prepared-run.ts";
 import type { RunSettings } from "./run-flags.ts";
 
 const BUNDLE = "packed.scenario.tgz";
+const HOUR_MS = 3_600_000;
+/** A terminal that closes sends SIGHUP, which must not end a long run. */
+export const INTERRUPTING = ["SIGINT", "SIGTERM"] as const;
 /** Variables that only make sense on this machine, and so aren't passed to the runner's pod. */
 const LOCAL_ONLY = [
   "out",
@@ -60,7 +64,8 @@ export function checkInCluster(
     );
 }
 
-function checkNodes({ nodeKind, nodeSource, nodeFiles, programs = [] }: Plan, env: World["env"]): void {
+/** Refuses nodes that need this machine. @throws CodedError NR-CLI-OPTION */
+export function checkNodes({ nodeKind, nodeSource, nodeFiles, programs = [] }: Plan, env: World["env"]): void {
   if (nodeKindHas(nodeKind, "needsProver")) {
     const message = "--in-cluster can't run nomos nodes, which need this machine's prover";
     throw optionError(message, "Leave out --in-cluster.");
@@ -89,34 +94,46 @@ export async function runInCluster(
   { settings, interrupts, world }: Call,
   onStart: StartOptions["onStart"],
 ): Promise<Outcome> {
-  const { env, errors } = world;
-  checkSettings(env);
+  checkSettings(world.env);
   const [, target = "", ...words] = again;
   // The Job has no project file. The other flags and its variables already have all values from there.
   const isOfProject = (word = "") => word === "--config" || word === "--setup";
   const flags = words.filter((word, i) => !isOfProject(word.split("=")[0]) && !isOfProject(words[i - 1]));
   const { content, name } = await packed(target, world);
   const { runId, path: folder } = await createRunFolder({ root: settings.out, nextId: () => newRunId(wallNow()) });
-  const guardian = await startGuardianIn(folder, runId);
-  // The Job records the run's events; the ones emitted here are only printed.
-  const events: EventSink = {
-    emit: (_type, data) => "text" in data && notesTo(errors).info(`kubernetes: ${printable(data.text)}`),
-  };
   let listener: ReturnType<typeof onStart> | undefined;
   const onEvent = (event: RunEvent) => {
     listener ??= onStart({ runId, folder });
     listener(event);
   };
-  const inventory = new InventoryBook(events);
-  const options = { runId, plan, folder, clock: systemClock, spawner: guardian, inventory, events, env };
+  const runner = {
+    args: ["run", name, ...flags, "--reporter", "json", ...(settings.page ? [] : ["--no-report"]), "--out", JOB_OUT],
+    files: [{ path: BUNDLE, content }],
+    deadlineMs: HOUR_MS + 2 * plan.durationMs,
+  };
+  const job = await launchJob({ runId, folder, plan }, runner, { interrupts, world });
+  const report = await followJob(job, { folder, world, interrupts, interruptsOn: INTERRUPTING, onEvent });
+  return { report, folder };
+}
+
+/** Starts a runner in the cluster, with this machine's variables. @throws CodedError NR-K8S-* */
+export async function launchJob(
+  run: Pick<TenancyOptions, "runId" | "folder" | "plan">,
+  launch: Omit<RunnerJob, "env" | "onTakeOver">,
+  { interrupts, world: { env, errors } }: Pick<Call, "interrupts" | "world">,
+): Promise<RunningJob> {
+  const guardian = await startGuardianIn(run.folder, run.runId);
+  // The Job records the run's events; the ones emitted here are only printed.
+  const events: EventSink = {
+    emit: (_type, data) => "text" in data && notesTo(errors).info(`kubernetes: ${printable(data.text)}`),
+  };
+  const options = { ...run, clock: systemClock, spawner: guardian, inventory: new InventoryBook(events), events, env };
   let parted: Promise<void> | undefined;
   const dismissGuardian = () => (parted ??= endGuardian(guardian));
   const runner: RunnerJob = {
-    args: ["run", name, ...flags, "--reporter", "json", ...(settings.page ? [] : ["--no-report"])],
-    files: [{ path: BUNDLE, content }],
+    ...launch,
     // The runner in the Job can hide only the secrets that it knows.
-    env: { ...jobVariables(env), ...secretsAmong(flags, env) },
-    durationMs: plan.durationMs,
+    env: { ...jobVariables(env), ...secretsAmong(launch.args, env) },
     // A guardian that ended later would kill the runner too, if the cluster is on this machine.
     onTakeOver: dismissGuardian,
   };
@@ -129,10 +146,8 @@ export async function runInCluster(
   };
   // After a second signal, the guardian removes the run.
   const job = await orAbort(start(), interrupts.second);
-  notesTo(errors).info(`if this command is cut off, continue with: nomos-run follow ${runId}`);
-  // A terminal that closes sends SIGHUP, which must not end a long run.
-  const report = await followJob(job, { folder, world, interrupts, interruptsOn: ["SIGINT", "SIGTERM"], onEvent });
-  return { report, folder };
+  notesTo(errors).info(`if this command is cut off, continue with: nomos-run follow ${run.runId}`);
+  return job;
 }
 
 /** Starts the Job and lets go of it. Removes all that it has created if the Job doesn't start. */

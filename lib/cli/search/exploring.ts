@@ -5,7 +5,7 @@ import { folderContent } from "../../loader/folder.ts";
 import type { Verdict } from "../../model/verdict.ts";
 import { RefusedPlan } from "../../plan/problem.ts";
 import { type Coverage, CoverageTotals, count, reasonOf } from "../../search/coverage.ts";
-import { leadsOf } from "../../search/failure.ts";
+import { bugOf, leadsOf } from "../../search/failure.ts";
 import { SEARCH_FALSE_ALARM } from "../../search/false-alarms.ts";
 import { families } from "../../search/families.ts";
 import { Mixes, NOTHING_COVERED } from "../../search/mixes.ts";
@@ -93,6 +93,7 @@ export class Exploration {
           .run({ type: "file", file, round: 1 }, session.interrupts.first, () => true)
           .catch(asError);
         this.saved.set(file, withoutKnown(trial).verdict);
+        session.log(`${file}${outcomeOf(withoutKnown(trial))}`);
         if (trial.verdict === "error") this.firstError ??= { why: `${file}: ${trial.why}` };
         this.#keep(trial, { path });
       }
@@ -111,7 +112,7 @@ export class Exploration {
           if (this.#signal.aborted || this.#isTimeToShrink) return;
           const seeds = { family: `${seed}-${family[0]}`, trial: `${seed}-${number}` };
           const trial = await session.workers
-            .run({ type: "draw", space, seeds, mix }, this.#signal, (ended) => findings.isNew(ended))
+            .run({ type: "draw", space, seeds, mix }, this.#signal, (ended) => findings.wants(ended, number))
             .catch((thrown: unknown) => {
               // One mix that finds no room says nothing about the others.
               if (mix && thrown instanceof RefusedPlan) return undrawn(thrown);
@@ -136,8 +137,9 @@ export class Exploration {
   }
 
   #count(trial: Trial, number: number): void {
-    const { jobs, shard } = this.options;
+    const { jobs, shard, session } = this.options;
     count(this.verdicts, trial.verdict);
+    session.log(`trial ${number}${outcomeOf(trial)}`);
     this.#errorsInARow = trial.verdict === "error" ? this.#errorsInARow + 1 : 0;
     if (trial.verdict === "error") this.firstError ??= this.#saveError(trial, number);
     if (trial.run) this.#cover(trial, trial.run.coverage);
@@ -183,6 +185,13 @@ export class Exploration {
 function withoutKnown(trial: Trial): Trial {
   if (trial.failures.length === 0 || leadsOf(trial.failures).length > 0) return trial;
   return { ...trial, verdict: "inconclusive", why: "a known fault crashed a node" };
+}
+
+/** Returns the rest of a trial's line in a log. */
+function outcomeOf({ verdict, why, failures, run }: Trial): string {
+  const themes = run?.coverage.themes ?? [];
+  const detail = verdict === "failed" ? leadsOf(failures).map(bugOf).join("; ") : verdict === "passed" ? "" : why;
+  return `${themes.length > 0 ? ` (${themes.join(", ")})` : ""}: ${verdict}${detail && `, ${detail}`}`;
 }
 
 function undrawn({ problems }: RefusedPlan): Trial {

@@ -47,20 +47,20 @@ export class FailureFile {
   /** The path as the user would type it. */
   readonly shown: string;
   readonly command: string;
-  readonly #path: string;
+  readonly path: string;
   readonly #original: LoadedPlan | null;
 
   constructor(path: string, failure: Failure, { flags, original }: OpenSetting, session: Session) {
     this.failure = failure;
     this.shown = session.shown(path);
     this.command = commandLine(["run", this.shown, ...flags], session.world.env);
-    this.#path = path;
+    this.path = path;
     this.#original = original;
   }
 
   /** @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */
   write(document: WrittenDocument): void {
-    const folder = dirname(this.#path);
+    const folder = dirname(this.path);
     try {
       mkdirSync(folder, { recursive: true });
     } catch (thrown) {
@@ -69,17 +69,17 @@ export class FailureFile {
     const { hide } = ownSecrets();
     const heading = [`Fails ${identityOf(this.failure)}:`, this.command];
     const lender = this.#original && lenderOf(this.#original, realpathSync(folder));
-    writeFileAtomicallySync(this.#path, scenarioSource(hide(document), hide(heading), hide(lender)));
+    writeFileAtomicallySync(this.path, scenarioSource(hide(document), hide(heading), hide(lender)));
   }
 
   /** The path of the finding's page as the user would type it; null if there is none. */
   get page(): string | null {
-    return isTaken(pageOf(this.#path)) ? pageOf(this.shown) : null;
+    return isTaken(pageOf(this.path)) ? pageOf(this.shown) : null;
   }
 
   /** Writes the page beside the scenario. A page that the user has edited stays. @throws as `write` */
   writePage({ build, folder, document, shrunk }: PageFacts): void {
-    const path = pageOf(this.#path);
+    const path = pageOf(this.path);
     if (isTaken(path) && !isOwnFile(path, isUnedited)) return;
     const { summary, trace } = { ...this.failure, ...shrunk?.shownBy };
     const facts = {
@@ -87,7 +87,7 @@ export class FailureFile {
       failure: { ...this.failure, summary, ...(trace && { trace: { ...trace, bug: bugOf(this.failure) } }) },
       build,
       size: sizeText(shrunk?.to ?? sizeOf(document)),
-      source: readFileSync(this.#path, "utf8"),
+      source: readFileSync(this.path, "utf8"),
       file: this.shown,
       command: this.command,
       rates: shrunk ? { own: shrunk.rate, overSeeds: shrunk.rateOverSeeds } : null,

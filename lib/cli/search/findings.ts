@@ -1,4 +1,5 @@
-import { basename, relative } from "node:path";
+import { rmSync } from "node:fs";
+import { basename, relative, resolve } from "node:path";
 import type { WrittenDocument } from "../../plan/written.ts";
 import { bugOf, type Failure, identityOf, leadsOf } from "../../search/failure.ts";
 import { inParallel, type Trial } from "../../search/trial.ts";
@@ -42,8 +43,16 @@ export class Findings {
   }
 
   /** Returns true if a trial shows a bug that has no group yet. */
-  isNew({ failures }: Trial): boolean {
+  isNew({ failures }: Pick<Trial, "failures">): boolean {
     return leadsOf(failures).some((failure) => !this.groups.has(bugOf(failure)));
+  }
+
+  /** Returns true if a trial is the first one of a bug. Trials that run side by side can end in any order. */
+  wants({ failures }: Trial, number: number): boolean {
+    return (
+      leadsOf(failures).some((failure) => (this.groups.get(bugOf(failure))?.trial ?? 0) > number) ||
+      this.isNew({ failures })
+    );
   }
 
   add({ failures, run }: Trial, origin: { path: string } | { number: number }): void {
@@ -52,7 +61,23 @@ export class Findings {
       const known = this.groups.get(bugOf(failure));
       if (known) known.runs++;
       else this.#open(failure, run, origin);
+      if (known && "number" in origin && origin.number < (known.trial ?? 0))
+        this.#replace(known, failure, run, origin.number);
     }
+  }
+
+  /** Lets an earlier trial stand for its bug, so that a seed gives the same findings with any number of workers. */
+  #replace(old: Group, failure: Failure, run: NonNullable<Trial["run"]>, trial: number): void {
+    const { session, setting, saved, memory } = this.#options;
+    const bug = bugOf(failure);
+    const file = new FailureFile(old.file.path, failure, setting, session);
+    const group = { ...old, ...run, folder: run.folder && session.shown(run.folder), file, trial };
+    this.groups.set(bug, group);
+    file.write(run.document);
+    file.writePage(group);
+    memory?.addFinding(relative(saved, file.path), bug, false);
+    if (old.folder !== null && ![...this.groups.values()].some(({ folder }) => folder === old.folder))
+      rmSync(resolve(session.world.folder, old.folder), { recursive: true, force: true });
   }
 
   #open(failure: Failure, run: NonNullable<Trial["run"]>, origin: Parameters<Findings["add"]>[1]): void {

@@ -38,10 +38,17 @@ export interface Request {
 
 /** The line that interrupts a worker's run. */
 export const CANCEL = "cancel";
+/** The line that ends a worker. */
+export const END = "end";
 
 export type Reply =
   /** `isSpent` is true if the run may have left state in the worker. */
-  | { readonly trial: Trial; readonly isSpent: boolean }
+  | {
+      readonly trial: Trial;
+      readonly isSpent: boolean;
+      /** Set if a cluster has taken away the worker or a node. The run says nothing then, and is made again. */
+      readonly isLost?: boolean;
+    }
   | { readonly refused: string; readonly problems: readonly Problem[] };
 
 /** Comes before a reply, because a scenario's code may print too. */

@@ -3,7 +3,7 @@
 import { counted, duration, names } from "../../evidence/text.ts";
 import type { Verdict } from "../../model/verdict.ts";
 import { chance } from "../../plan/shown.ts";
-import { printable } from "../../report/printable.ts";
+import { printable, printableJson } from "../../report/printable.ts";
 import { paintFor, type Screen } from "../../report/screen.ts";
 import { clamp, shortIds } from "../../report/shorten.ts";
 import { neverReached, pairsOf } from "../../search/coverage.ts";
@@ -129,7 +129,11 @@ function verdictOf(search: Exploration): { verdict: Verdict; why: string } {
   return { verdict: "passed", why: none + early + open };
 }
 
-export function exploreText(result: ExploreResult, screen: Screen): string {
+export function exploreOutput(result: ExploreResult, isJson: boolean, screen: Screen): string {
+  return isJson ? `${printableJson(result, 2)}\n` : exploreText(result, screen);
+}
+
+function exploreText(result: ExploreResult, screen: Screen): string {
   const { name, seed, seconds, verdict, why, saved, failures, earlier, leftOut } = result;
   const savedBy = Map.groupBy(Object.values(saved), (one) => one);
   const rows: Row[] = [

@@ -16,10 +16,13 @@ import { invalidFlag } from "../refusals.ts";
 import { readJobCount } from "../running/batch.ts";
 import { Capacity, demandOf } from "../running/capacity.ts";
 import type { World } from "../world.ts";
+import { type Crew, localCrew } from "./crew.ts";
 import type { Setting } from "./protocol.ts";
 import { Workers } from "./workers.ts";
 
 const CLEAR_LINE = "\r\u001b[K";
+/** A log gets a sign of life after this time without a line. */
+const QUIET_MS = 60_000;
 
 /** The workers, the signals and the progress line of one command. */
 export class Session implements AsyncDisposable {
@@ -29,8 +32,12 @@ export class Session implements AsyncDisposable {
   /** Says what the command is doing now. */
   status: () => string = () => "starting";
   readonly #begunAt = systemClock.now();
+  #printedAt = this.#begunAt;
   readonly #closed = new AbortController();
+  /** A joined signal without a listener holds its sources weakly, and would miss the abort of one that is collected. */
+  readonly #limits: AbortController[] = [];
   readonly #isLive: boolean;
+  readonly #isInJob: boolean;
   readonly #stopProgress: () => void;
 
   constructor(setting: Setting, args: Arguments, world: World, pace?: Pace) {
@@ -39,10 +46,14 @@ export class Session implements AsyncDisposable {
     this.interrupts = listenForInterrupts(world, (signal) =>
       this.note(`${signal}: ending the runs; what was found so far is kept`),
     );
-    this.workers = new Workers(setting, outFolder(args, world), this.interrupts.second, world);
+    this.workers = new Workers(setting, outFolder(args, world), this.interrupts.second, pace?.crew ?? localCrew(world));
     this.workers.admit = pace?.admit;
+    this.workers.onLost = (why) => this.note(`a run is made again, because ${why}`);
+    this.#isInJob = pace?.crew !== undefined;
     this.#stopProgress = every(systemClock, this.#isLive ? 500 : 2_000, () => {
-      const line = printable(`${formatDuration(1_000 * Math.ceil(this.seconds))}  ${this.status()}`);
+      if (!this.#isLive && systemClock.now() - this.#printedAt < QUIET_MS) return;
+      this.#printedAt = systemClock.now();
+      const line = this.#timed(this.status());
       world.errors.write(this.#isLive ? CLEAR_LINE + fit(line, world.errors.columns() - 1) : `${line}\n`);
     });
   }
@@ -54,6 +65,7 @@ export class Session implements AsyncDisposable {
   /** Returns a signal that aborts after this time, or when the user interrupts the command. */
   within(ms: number): AbortSignal {
     const over = new AbortController();
+    this.#limits.push(over);
     if (Number.isFinite(ms)) void pause(systemClock, ms, this.#closed.signal).then(() => over.abort());
     return AbortSignal.any([over.signal, this.interrupts.first]);
   }
@@ -61,6 +73,17 @@ export class Session implements AsyncDisposable {
   note(text: string): void {
     if (this.#isLive) this.world.errors.write(CLEAR_LINE);
     notesTo(this.world.errors).info(printable(text));
+  }
+
+  /** Adds a line to a log. A terminal has the progress line instead. */
+  log(text: string): void {
+    if (this.#isLive) return;
+    this.#printedAt = systemClock.now();
+    this.world.errors.write(`${this.#timed(text)}\n`);
+  }
+
+  #timed(text: string): string {
+    return printable(`${formatDuration(1_000 * Math.ceil(this.seconds))}  ${text}`);
   }
 
   /** Ends the progress line, and prints the command's result. */
@@ -73,6 +96,8 @@ export class Session implements AsyncDisposable {
   /** Returns a path as the user would type it. */
   shown(path: string): string {
     const near = relative(this.world.folder, path);
+    // A Job has a copy of the user's folders, so only a relative path holds on both sides.
+    if (this.#isInJob) return near.replace(/^-/, "./-");
     return near.startsWith("..") || near.startsWith("-") ? path : near;
   }
 
@@ -94,6 +119,8 @@ export interface Pace {
   readonly jobs: number;
   /** Set if that number is only the most, and each run waits until the machine has room. */
   readonly admit?: Workers["admit"];
+  /** Set in the Job of `--in-cluster`, whose workers are in other pods. */
+  readonly crew?: Crew;
 }
 
 /** A simulation fills a CPU. Nodes in real time mostly wait for the next slot, so a CPU carries several networks. */

@@ -44,7 +44,9 @@ export async function buildMark(
   const { prepared, program } = await prepareEarly(resolved, nodeKind, deployer, new AbortController().signal);
   // A program that can't run is refused before the first trial.
   await prepared;
-  if (!program || nodeKindHas(plan.nodeKind, "isEmbedded")) return BUILD;
+  if (nodeKindHas(plan.nodeKind, "isEmbedded")) return BUILD;
+  // Nothing has looked into an image yet, so its name stands for it.
+  if (!program) return [BUILD, JSON.stringify(nodeKind.program.source?.(plan))].join(" ");
   const file = attempt(() => statSync(program.program));
   return [program.version, file?.size, file?.mtimeMs].join(" ");
 }

@@ -2,7 +2,9 @@
 
 import { rm } from "node:fs/promises";
 import { createInterface } from "node:readline";
+import type { ErrorCode } from "../../core/error-codes.ts";
 import { CodedError, errorText, must } from "../../core/errors.ts";
+import { dieAfterParent } from "../../host/runtime/parent-watch.ts";
 import { sourcesOf } from "../../loader/kept-sources.ts";
 import type { RunEvent } from "../../model/events.ts";
 import { kindName, nodeKindHas } from "../../model/traits.ts";
@@ -18,17 +20,24 @@ import { documentOf, fixedSchedule, withFaults } from "../../search/document.ts"
 import { drawScenario } from "../../search/draw.ts";
 import { leadsOf } from "../../search/failure.ts";
 import { falseAlarmOf } from "../../search/false-alarms.ts";
+import { markedEnd } from "../../suite/outcome.ts";
 import { listenForInterrupts } from "../interrupts.ts";
 import { type LoadedPlan, loadPlan } from "../planning/load-plans.ts";
 import { commandLine, flagWords } from "../running/again.ts";
 import { processWorld, type World } from "../world.ts";
 import { checkExpectation, isIncurable } from "./bisect-mistakes.ts";
-import { asLine, CANCEL, type Job, REPLY_MARK, type Reply, type Request } from "./protocol.ts";
+import { asLine, CANCEL, END, type Job, REPLY_MARK, type Reply, type Request } from "./protocol.ts";
 import { dropIdleState, tracedFailures } from "./remains.ts";
 import { type OpenSetting, openSetting } from "./setting.ts";
 
-/** Answers requests until its input ends, which also happens if the search is killed. */
+/** A worker has this long to end its run after the search was killed. Then its guardian removes the nodes. */
+const ORPHAN_MS = 5_000;
+/** The errors of a run whose cluster has removed a pod, or lost a machine. */
+const TAKEN_AWAY: readonly string[] = ["NR-K8S-REMOVED", "NR-K8S-MACHINE"] satisfies ErrorCode[];
+
+/** Answers requests until it is told to end. Its input also ends if the search is killed. */
 export async function runWorker(): Promise<number> {
+  dieAfterParent(ORPHAN_MS);
   const world = processWorld();
   let setting: Promise<OpenSetting> | undefined;
   let cancel = new AbortController();
@@ -43,6 +52,7 @@ export async function runWorker(): Promise<number> {
     process.stdout.write(`${REPLY_MARK}${asLine(reply)}\n`);
   };
   for await (const line of createInterface({ input: process.stdin })) {
+    if (line === END) break;
     if (line === CANCEL) {
       interrupt();
     } else {
@@ -146,7 +156,7 @@ async function runJob(
       falseAlarm: falseAlarmOf(resolved, faults.length),
     },
     naturalConflict: forecast.naturalConflict,
-    build: buildText(report),
+    build: buildText(report, events),
     folder: verdict === "failed" ? started.folder : null,
   };
   // A scenario file is evaluated once in a process, so its variables would carry over to the next run.
@@ -155,13 +165,16 @@ async function runJob(
     plan.workloads.some(({ custom }) => custom) ||
     [...customs.expectations.values()].some(({ isState }) => !isState);
   return {
-    trial: { verdict, why, failures, run },
+    trial: { verdict, why, failures, run, marked: markedEnd(report) },
     isSpent: hasCode || verdict === "error",
+    isLost: verdict === "error" && report.errors.some(({ code }) => TAKEN_AWAY.includes(code)),
   };
 }
 
-function buildText({ nodeKind, nodeProgram, build }: RunReport): string {
+function buildText({ nodeKind, nodeProgram, build }: RunReport, events: readonly RunEvent[]): string {
   if (!nodeProgram || nodeKindHas(nodeKind, "isEmbedded"))
     return `${kindName(nodeKind)} nodes, run by nomos-run ${build}`;
-  return `${nodeKind} node ${nodeProgram.version}, ${nodeProgram.program}`;
+  // Only a running node tells the commit of a build from source.
+  const { version } = events.find((event) => event.type === "build.found") ?? nodeProgram;
+  return `${nodeKind} node ${version}, ${nodeProgram.program}`;
 }

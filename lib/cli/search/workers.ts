@@ -1,22 +1,29 @@
-import { type ChildProcessByStdio, spawn } from "node:child_process";
 import { mkdirSync, renameSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
-import { createInterface } from "node:readline";
-import type { Readable, Writable } from "node:stream";
 import { errorText } from "../../core/errors.ts";
+import { pause } from "../../core/wait.ts";
+import { jsonOrNull } from "../../host/files/attempt.ts";
 import { writeError } from "../../host/files/disk-errors.ts";
 import { isTaken } from "../../host/files/own-files.ts";
 import { temporaryFolder } from "../../host/files/temporary-folder.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { checkLatest, pointLatest } from "../../host/run-folder/latest.ts";
-import { selfCommand } from "../../host/runtime/self.ts";
 import { RefusedPlan } from "../../plan/problem.ts";
 import type { Trial } from "../../search/trial.ts";
-import type { World } from "../world.ts";
-import { asLine, CANCEL, type Job, REPLY_MARK, type Reply, type Request, type Setting } from "./protocol.ts";
+import { TRIALS_PREFIX } from "../recorded/stored-runs.ts";
+import type { Crew, WorkerProcess } from "./crew.ts";
+import { asLine, CANCEL, END, type Job, REPLY_MARK, type Reply, type Request, type Setting } from "./protocol.ts";
 
 /** A worker that hasn't ended its run this long after it was told to is killed. Its guardian then removes the nodes. */
 const GRACE_MS = 60_000;
+/** So is one that computes for this long meanwhile. A busy machine doesn't change this measure. */
+const GRACE_CPU_SECONDS = 10;
+const LOOK_MS = 500;
+const STUCK = "a run didn't end when it was told to, and was killed; look for an endless loop in the scenario's code";
+/** A run that is lost this often is probably the cause, for example by its memory. */
+const MOST_LOSSES = 3;
+
+const ENDED: Trial = { verdict: "interrupted", why: "the search has ended", failures: [] };
 
 /** Makes runs in worker processes. It starts one whenever all others are busy, so callers decide how many there are. */
 export class Workers implements AsyncDisposable {
@@ -24,28 +31,30 @@ export class Workers implements AsyncDisposable {
   runs = 0;
   /** Waits until the machine has room for a run. It resolves with null if the signal aborts. */
   admit: ((signal: AbortSignal) => Promise<Disposable | null>) | undefined;
+  /** Is told why a run is made again. */
+  onLost: (why: string) => void = () => undefined;
   readonly #setting: Setting;
-  readonly #world: World;
+  readonly #crew: Crew;
   readonly #out: string;
   readonly #scratch: ReturnType<typeof temporaryFolder>;
   readonly #all = new Set<Worker>();
-  readonly #idle: Worker[] = [];
-  #isClosed = false;
+  #idle: Worker[] = [];
+  readonly #closed = new AbortController();
 
   /** @param forced kills all workers */
-  constructor(setting: Setting, out: string, forced: AbortSignal, world: World) {
+  constructor(setting: Setting, out: string, forced: AbortSignal, crew: Crew) {
     this.#setting = setting;
-    this.#world = world;
+    this.#crew = crew;
     this.#out = out;
     checkLatest(out);
     try {
       mkdirSync(join(out, "runs"), { recursive: true });
-      this.#scratch = temporaryFolder(".trials-", out);
+      this.#scratch = temporaryFolder(TRIALS_PREFIX, out);
     } catch (thrown) {
       throw writeError(out, thrown);
     }
     forced.addEventListener("abort", () => {
-      for (const worker of this.#all) worker.kill();
+      for (const worker of this.#all) worker.process.kill();
     });
   }
 
@@ -55,19 +64,51 @@ export class Workers implements AsyncDisposable {
    */
   async run(job: Job, signal: AbortSignal, keeps?: (trial: Trial) => boolean): Promise<Trial> {
     using _room = await this.admit?.(signal);
-    if (signal.aborted || this.#isClosed) return { verdict: "interrupted", why: "the search has ended", failures: [] };
-    // The worker that became idle last has the caches for its caller's next run.
-    const worker = this.#idle.pop() ?? this.#start();
+    for (let losses = 1; ; losses++) {
+      const reply = await this.#attempt(job, signal, keeps);
+      if ("refused" in reply) throw new RefusedPlan(reply.refused, reply.problems);
+      const { trial, isLost } = reply;
+      if (!isLost || losses === MOST_LOSSES) {
+        if (trial.verdict !== "interrupted") this.runs++;
+        return trial;
+      }
+      if (!signal.aborted) this.onLost(trial.why);
+    }
+  }
+
+  async #attempt(job: Job, signal: AbortSignal, keeps?: (trial: Trial) => boolean): Promise<Reply> {
+    const wanted = AbortSignal.any([signal, this.#closed.signal]);
+    let worker: Worker;
+    try {
+      worker = await this.#crew.changes.until(() => this.#take(), wanted);
+    } catch (thrown) {
+      return { trial: wanted.aborted ? ENDED : errorTrial(errorText(thrown)), isSpent: false };
+    }
     const reply = await worker.ask({ setting: this.#setting, job, out: this.#scratch.path }, signal);
-    if ("isSpent" in reply && reply.isSpent) worker.end();
-    else this.#idle.push(worker);
-    if ("refused" in reply) throw new RefusedPlan(reply.refused, reply.problems);
+    try {
+      return "trial" in reply ? await this.#withFolder(reply, worker.process, keeps) : reply;
+    } finally {
+      if ("isSpent" in reply && reply.isSpent) worker.end();
+      else this.#idle.push(worker);
+      this.#crew.changes.notify();
+    }
+  }
+
+  async #withFolder(
+    reply: Extract<Reply, { trial: Trial }>,
+    { disk }: WorkerProcess,
+    keeps?: (trial: Trial) => boolean,
+  ): Promise<Reply> {
     const { trial } = reply;
-    if (trial.verdict !== "interrupted") this.runs++;
-    if (!trial.run?.folder) return trial;
-    const folder = keeps?.(trial) ? await this.#keep(trial.run.folder) : null;
-    if (folder === null) rmSync(trial.run.folder, { recursive: true, force: true });
-    return { ...trial, run: { ...trial.run, folder } };
+    if (!trial.run?.folder) return reply;
+    const temporary = trial.run.folder;
+    const problem = keeps?.(trial) ? await disk?.fetch(temporary) : undefined;
+    disk?.remove(temporary);
+    // Another worker may have shown the same bug while the folder was on its way.
+    const folder = problem === undefined && keeps?.(trial) ? await this.#keep(temporary) : null;
+    if (folder === null) rmSync(temporary, { recursive: true, force: true });
+    if (problem !== undefined) return { trial: errorTrial(problem), isSpent: true, isLost: true };
+    return { ...reply, trial: { ...trial, run: { ...trial.run, folder } } };
   }
 
   async #keep(temporary: string): Promise<string> {
@@ -79,47 +120,55 @@ export class Workers implements AsyncDisposable {
     return join(this.#out, place);
   }
 
-  #start(): Worker {
-    const worker = new Worker(this.#world);
+  #take(): Worker | null {
+    this.#idle = this.#idle.filter((worker) => this.#all.has(worker));
+    // The worker that became idle last has the caches for its caller's next run.
+    const idle = this.#idle.pop();
+    if (idle) return idle;
+    const started = this.#crew.start();
+    if (!started) return null;
+    const worker = new Worker(started);
     this.#all.add(worker);
     void worker.ended.then(() => this.#all.delete(worker));
     return worker;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#isClosed = true;
+    this.#closed.abort();
     for (const worker of this.#all) worker.end();
     await Promise.all([...this.#all].map(({ ended }) => ended));
     this.#scratch[Symbol.dispose]();
+    await this.#crew.dismiss?.();
   }
 }
 
+function errorTrial(why: string): Trial {
+  return { verdict: "error", why, failures: [] };
+}
+
 class Worker {
+  readonly process: WorkerProcess;
   readonly ended: Promise<void>;
-  readonly #child: ChildProcessByStdio<Writable, Readable, null>;
   #onReply: (reply: Reply) => void = () => undefined;
   /** The reply to every request once the process has ended. */
   #last: Reply | undefined;
   #deadline = new AbortController();
+  #isStuck = false;
 
-  constructor({ folder, env }: World) {
-    const { command, args } = selfCommand(["search-worker"]);
-    // In its own session, a worker doesn't get the terminal's Ctrl-C.
-    const child = spawn(command, args, { cwd: folder, env, detached: true, stdio: ["pipe", "pipe", "inherit"] });
-    this.#child = child;
-    // A write fails only if the process has ended, which is reported below.
-    child.stdin.on("error", () => undefined);
-    createInterface({ input: child.stdout }).on("line", (line) => {
-      const [, reply] = line.split(REPLY_MARK);
-      if (reply?.endsWith("}")) this.#onReply(JSON.parse(reply) as Reply);
+  constructor(process: WorkerProcess) {
+    this.process = process;
+    process.onLine((line) => {
+      const [, text] = line.split(REPLY_MARK);
+      if (text === undefined) return;
+      const reply = jsonOrNull(text) as Reply | null;
+      // No other reply follows one that was cut off, or that other output has broken.
+      if (reply) this.#onReply(reply);
+      else process.kill();
     });
-    this.ended = new Promise<string>((resolve) => {
-      child.on("error", (error) => resolve(errorText(error)));
-      child.on("exit", (code, signal) => resolve(signal ?? `exit code ${code}`));
-    }).then((how) => {
+    this.ended = process.ended.then(({ how, isLost }) => {
       this.#deadline.abort();
-      const why = `the process of a run ended without a verdict: ${how}`;
-      this.#last = { trial: { verdict: "error", why, failures: [] }, isSpent: true };
+      const why = isLost ? how : this.#isStuck ? STUCK : `the process of a run ended without a verdict: ${how}`;
+      this.#last = { trial: errorTrial(why), isSpent: true, isLost };
       this.#onReply(this.#last);
     });
   }
@@ -127,13 +176,15 @@ class Worker {
   async ask(request: Request, signal: AbortSignal): Promise<Reply> {
     if (this.#last) return this.#last;
     const cancel = () => {
-      this.#child.stdin.write(`${CANCEL}\n`);
+      this.process.write(CANCEL);
       this.#killLater();
     };
     signal.addEventListener("abort", cancel);
+    if (request.job.type === "file") this.process.disk?.send(request.job.file);
     const reply = await new Promise<Reply>((resolve) => {
       this.#onReply = resolve;
-      this.#child.stdin.write(`${asLine(request)}\n`);
+      this.process.write(asLine(request));
+      if (signal.aborted) cancel();
     });
     signal.removeEventListener("abort", cancel);
     this.#deadline.abort();
@@ -141,21 +192,26 @@ class Worker {
   }
 
   end(): void {
-    this.#child.stdin.end();
+    this.process.write(END);
     this.#killLater();
-  }
-
-  kill(): void {
-    this.#child.kill("SIGKILL");
   }
 
   #killLater(): void {
     this.#deadline.abort();
     this.#deadline = new AbortController();
-    if (!this.#last)
-      systemClock.sleep(GRACE_MS, this.#deadline.signal).then(
-        () => this.kill(),
-        () => undefined,
-      );
+    if (!this.#last) void this.#killIfStuck(this.#deadline.signal);
+  }
+
+  async #killIfStuck(answered: AbortSignal): Promise<void> {
+    const cpuSeconds = () => this.process.cpuSeconds?.() ?? 0;
+    const until = systemClock.now() + GRACE_MS;
+    // Most workers answer at once, and needn't be measured.
+    await pause(systemClock, LOOK_MS, answered);
+    const most = answered.aborted ? 0 : cpuSeconds() + GRACE_CPU_SECONDS;
+    while (!answered.aborted && systemClock.now() < until && cpuSeconds() < most)
+      await pause(systemClock, LOOK_MS, answered);
+    if (answered.aborted) return;
+    this.#isStuck = true;
+    this.process.kill();
   }
 }

@@ -1,18 +1,64 @@
 import type { V1Container, V1LimitRange, V1ResourceRequirements } from "@kubernetes/client-node";
 import { must } from "../../core/errors.ts";
 import { PROGRAM_PATH } from "../../docker/images/node-image.ts";
-import { type KubeObject, kubeObject } from "../../kubernetes/resources.ts";
+import { type KubeObject, kubeObject, PART_LABEL, type RunPart } from "../../kubernetes/resources.ts";
 import { rulesFor } from "../../kubernetes/rights.ts";
-import { type JobTerms, WIND_DOWN_MS } from "../../kubernetes/supervisor/job-host.ts";
-import { metadataOf, type PodShape, podTemplateOf } from "./objects.ts";
+import { AS_WORKER, type JobTerms, WIND_DOWN_MS } from "../../kubernetes/supervisor/job-host.ts";
+import { memberName, metadataOf, type PodShape, podTemplateOf, type Release, secretOf } from "./objects.ts";
 import type { PodSettings } from "./settings.ts";
 import type { Tenancy } from "./tenancy.ts";
+
+/** The names of the two Jobs, without the release. */
+export const RUNNER = "runner";
+export const WORKER = "worker";
 
 /** The runner holds all of a run's events in memory, and needs enough CPU to keep its workloads on schedule. */
 const REQUESTS = { memoryMiB: 256, cpus: 0.5 };
 const LIMITS = { memoryMiB: 2_048, cpus: 2 };
 /** A failed pod stays this long, so that a client can read why it failed. */
 const FAILED_SECONDS = 30;
+/** The cluster replaces this many workers before it gives up. */
+const MOST_LOST_WORKERS = 100_000;
+
+/** Returns the pod of a Job. It runs `host-job`, with the runner's service account. */
+function hostTemplate(release: Release, pod: PodShape, argument: string, resources: V1ResourceRequirements) {
+  const usual = podTemplateOf({ ...release, settings: { ...release.settings, security: "restricted" } }, pod);
+  const [first, ...sidecars] = usual.spec?.containers ?? [];
+  const main: Readonly<V1Container> = must(first, "the pod's container");
+  const host = {
+    ...main,
+    command: [PROGRAM_PATH, "host-job", argument],
+    resources,
+    // An emptyDir is world-writable, so the runner wouldn't trust code that it unpacks there.
+    volumeMounts: main.volumeMounts?.filter((mount) => mount.name !== "tmp"),
+    securityContext: { ...(main.securityContext as object), readOnlyRootFilesystem: false },
+  };
+  const spec = {
+    ...(usual.spec as object),
+    containers: [host, ...sidecars],
+    restartPolicy: "Never",
+    serviceAccountName: memberName(release, RUNNER),
+    automountServiceAccountToken: true,
+  };
+  return { metadata: usual.metadata, spec };
+}
+
+/** Returns the Job that keeps this many workers of a search running. It never completes: the runner ends it. */
+export function workerObjects(
+  { release: ofRunner, token }: Pick<Tenancy, "release" | "token">,
+  count: number,
+  resources: V1ResourceRequirements,
+): readonly KubeObject[] {
+  const release = { ...ofRunner, labels: { ...ofRunner.labels, [PART_LABEL]: "worker" satisfies RunPart } };
+  const pod: PodShape = { name: WORKER, role: "helper", image: release.settings.ownImage, autostart: "never" };
+  const template = hostTemplate(release, pod, AS_WORKER, resources);
+  return [
+    secretOf(release, pod, { token }),
+    kubeObject("Job", metadataOf(release, pod), {
+      spec: { parallelism: count, backoffLimit: MOST_LOST_WORKERS, template },
+    }),
+  ];
+}
 
 /** Returns the Job that runs nomos-run in the cluster, and a service account with the permissions that it needs. */
 export function runnerObjects(
@@ -23,24 +69,6 @@ export function runnerObjects(
 ): readonly KubeObject[] {
   const metadata = metadataOf(release, pod);
   const { name } = metadata;
-  const usual = podTemplateOf({ ...release, settings: { ...release.settings, security: "restricted" } }, pod);
-  const [first, ...sidecars] = usual.spec?.containers ?? [];
-  const main: Readonly<V1Container> = must(first, "the pod's container");
-  const host = {
-    ...main,
-    command: [PROGRAM_PATH, "host-job", JSON.stringify(terms)],
-    resources,
-    // An emptyDir is world-writable, so the runner wouldn't trust code that it unpacks there.
-    volumeMounts: main.volumeMounts?.filter((mount) => mount.name !== "tmp"),
-    securityContext: { ...(main.securityContext as object), readOnlyRootFilesystem: false },
-  };
-  const spec = {
-    ...(usual.spec as object),
-    containers: [host, ...sidecars],
-    restartPolicy: "Never",
-    serviceAccountName: name,
-    automountServiceAccountToken: true,
-  };
   const ownNamespace = {
     apiGroups: [""],
     resources: ["namespaces"],
@@ -50,6 +78,7 @@ export function runnerObjects(
   const rules = [
     ...rulesFor({ ownsNamespace: false, startsJob: false }),
     ...optionalRules,
+    { apiGroups: ["batch"], resources: ["jobs"], resourceNames: [memberName(release, WORKER)], verbs: ["patch"] },
     ...(terms.ownsNamespace ? [ownNamespace] : []),
   ];
   // The pod ends the run itself. The cluster's deadline is for a pod that hangs or never starts.
@@ -66,7 +95,7 @@ export function runnerObjects(
         backoffLimit: 0,
         activeDeadlineSeconds,
         ttlSecondsAfterFinished: FAILED_SECONDS,
-        template: { metadata: usual.metadata, spec },
+        template: hostTemplate(release, pod, JSON.stringify(terms), resources),
       },
     }),
   ];

@@ -1,20 +1,15 @@
-import { createWriteStream } from "node:fs";
-import { rename } from "node:fs/promises";
-import { dirname } from "node:path";
-import { pipeline } from "node:stream/promises";
 import { StringDecoder } from "node:string_decoder";
 import type { V1Pod, V1Secret } from "@kubernetes/client-node";
-import { CodedError, errorText, systemCode } from "../../core/errors.ts";
-import { type Look, orAbort, waitFor } from "../../core/wait.ts";
-import { writeError } from "../../host/files/disk-errors.ts";
+import { CodedError } from "../../core/errors.ts";
+import { orAbort } from "../../core/wait.ts";
 import { lineSplitter } from "../../host/guardian/protocol.ts";
-import { API_BACK_MS, type KubeApi } from "../../kubernetes/api.ts";
-import { objectPath } from "../../kubernetes/resources.ts";
+import { type KubeApi } from "../../kubernetes/api.ts";
+import { listMetadata, objectPath } from "../../kubernetes/resources.ts";
 import type { RunPlace } from "../../kubernetes/run-place.ts";
 import { type ProgramExit, type ProgramState, SECRET } from "../../kubernetes/supervisor/protocol.ts";
-import { runnerSelector } from "../../kubernetes/sweep.ts";
-import { insideFolder, makeFolder } from "../managed/node-files.ts";
-import { mapConcurrently } from "./deliver.ts";
+import { runnerSelector, workerSelector } from "../../kubernetes/sweep.ts";
+import { insideFolder } from "../managed/node-files.ts";
+import { PodFiles } from "./pod-files.ts";
 import { SupervisorClient } from "./supervisor-client.ts";
 
 /** The folder for runs in the Job's pod. */
@@ -36,12 +31,14 @@ interface JobListener {
 export class RunningJob {
   readonly api: KubeApi;
   readonly place: RunPlace;
+  readonly files: PodFiles;
   readonly #supervisor: SupervisorClient;
 
   constructor(api: KubeApi, place: RunPlace, pod: string, token: string) {
     this.api = api;
     this.place = place;
     this.#supervisor = new SupervisorClient(api, place.namespace, pod, token);
+    this.files = new PodFiles(this.#supervisor, api.clock);
   }
 
   /** Finds the Job of a run; null if it has none. @throws CodedError NR-K8S-* */
@@ -49,6 +46,11 @@ export class RunningJob {
     const pod = (await ofJob<V1Pod>(api, place, "Pod"))[0]?.metadata?.name;
     const token = (await ofJob<V1Secret>(api, place, "Secret")).map(({ data }) => data?.[SECRET.token]).find(Boolean);
     return pod && token ? new RunningJob(api, place, pod, atob(token)) : null;
+  }
+
+  /** Returns true if the runner is that of a search. @throws CodedError NR-K8S-* */
+  async hasWorkers(): Promise<boolean> {
+    return (await listMetadata(this.api, "Job", this.place.namespace, workerSelector(this.place))).length > 0;
   }
 
   /**
@@ -78,28 +80,11 @@ export class RunningJob {
 
   /** Copies the run folder. The report comes last, so a folder that has it is complete. */
   async fetchFolder(folder: string, signal: AbortSignal): Promise<void> {
-    const paths = await this.#supervisor.call("list", { path: this.#folder }, signal);
-    const evidence = paths.filter((path) => path !== "run.json" && !CLIENT_FILES.includes(path));
-    await mapConcurrently(evidence, (path) => this.fetchFile(path, folder, signal));
-    if (paths.includes("run.json")) await this.fetchFile("run.json", folder, signal);
+    await this.files.copyRun(this.#folder, folder, signal, CLIENT_FILES);
   }
 
   async fetchFile(path: string, folder: string, signal: AbortSignal): Promise<void> {
-    const target = insideFolder(folder, path);
-    const partial = `${target}.partial`;
-    await makeFolder(dirname(target));
-    const look = async (): Promise<Look<null>> => {
-      try {
-        await pipeline(await this.#supervisor.file(`${this.#folder}/${path}`, signal), createWriteStream(partial));
-        return { done: true, value: null };
-      } catch (thrown) {
-        if (["ENOSPC", "EDQUOT"].includes(systemCode(thrown) ?? "")) throw writeError(target, thrown);
-        return { done: false, seen: errorText(thrown) };
-      }
-    };
-    const what = `${path} from the runner's pod`;
-    await waitFor({ clock: this.api.clock, what, timeoutMs: API_BACK_MS, intervalMs: 500, signal, look });
-    await rename(partial, target);
+    await this.files.copy(`${this.#folder}/${path}`, insideFolder(folder, path), signal);
   }
 
   get #folder(): string {

@@ -26,6 +26,7 @@ import type { DeployContext, Leftover } from "../../model/deployer.ts";
 import type { MadeBy } from "../../model/inventory.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import { LOGIN_SECRET, supplyImages } from "./image-supply.ts";
+import { JOB_OWNER } from "./job-variables.ts";
 import { memberName, type Release } from "./objects.ts";
 import { PodWatch } from "./pod-watch.ts";
 import { type PodPlan, podSettings, releaseNames } from "./settings.ts";
@@ -134,7 +135,7 @@ export class Tenancy {
       const annotations = { ...namespaceAnnotations, [FROM_LABEL]: leaseHolder() };
       await this.#create(kubeObject("Namespace", { name: place.namespace, labels, annotations }));
     }
-    const metadata = { name: this.leaseName, labels: release.labels, ownerReferences: await this.#jobLeases() };
+    const metadata = { name: this.leaseName, labels: release.labels, ownerReferences: await this.#jobOwners() };
     const lease = await this.#create(kubeObject("Lease", metadata, { spec: leaseSpec(api) }));
     // With the Lease as their owner, objects that are created after the sweep are garbage-collected by the cluster.
     this.#owners = [ownerReference("Lease", lease.metadata)];
@@ -179,8 +180,10 @@ export class Tenancy {
     return left.map(({ what, remove }) => ({ kind: "kubernetes", id: what, remove }));
   }
 
-  /** In a Job, returns the Job's Lease. It owns the network, which therefore ends even if the runner's pod is killed. */
-  async #jobLeases(): Promise<V1OwnerReference[]> {
+  /** In a Job, returns the Job's Lease, or the worker's pod. It owns the network, which so ends even if the pod is killed. */
+  async #jobOwners(): Promise<V1OwnerReference[]> {
+    const worker = this.#options.env[JOB_OWNER];
+    if (worker !== undefined) return [JSON.parse(worker) as V1OwnerReference];
     if (this.#options.env[JOB_RUN_ID] === undefined) return [];
     const leases = await listMetadata(this.api, "Lease", this.place.namespace, runnerSelector(this.place));
     return leases.map((lease) => ownerReference("Lease", lease));

@@ -17,6 +17,10 @@ export const JOB_HOME = "/tmp/job";
 /** Time for an interrupted runner to write its report and remove its nodes. */
 export const WIND_DOWN_MS = 5 * 60_000;
 const REMOVE_MS = 2_000;
+/** A Job replaces only a pod that has failed, so a worker always exits as if SIGTERM had ended it. */
+const WORKER_EXIT = 143;
+/** Stands in place of the terms in the pod of a search's worker. */
+export const AS_WORKER = "worker";
 
 /** The place of a Job's run, and the limits of the Job's three phases. */
 export interface JobTerms extends Pick<RunPlace, "runId" | "namespace" | "ownsNamespace"> {
@@ -29,7 +33,7 @@ export interface JobTerms extends Pick<RunPlace, "runId" | "namespace" | "ownsNa
 
 /**
  * Runs `nomos-run host-job TERMS`, the first process in the pod of `--in-cluster`. It supervises the runner, and
- * removes the run if no client does.
+ * removes the run if no client does. In a worker's pod, it only supervises what the runner starts there.
  * @returns the exit code
  */
 export async function runJobHost(
@@ -41,7 +45,6 @@ export async function runJobHost(
     world.output.write("nomos-run host-job runs only in the pod that --in-cluster creates\n");
     return 64;
   }
-  const terms = JSON.parse(written) as JobTerms;
   mkdirSync(JOB_HOME, { mode: 0o700 });
   const program = new SupervisedProgram({ ...world, folder: JOB_HOME });
   const token = readFileSync(join(SECRET.folder, SECRET.token));
@@ -49,6 +52,11 @@ export async function runJobHost(
     supervisorServer({ program, folder: JOB_HOME, token, port: undefined }).listen(SUPERVISOR_PORT),
     "listening",
   );
+  if (written === AS_WORKER) {
+    if (!terminate.aborted) await once(terminate, "abort");
+    return WORKER_EXIT;
+  }
+  const terms = JSON.parse(written) as JobTerms;
   await attend(program, terms, terminate);
 
   const removed = removeRun(terms, world.env).catch((thrown: unknown) => world.output.write(`${errorText(thrown)}\n`));

@@ -28,6 +28,8 @@ export interface Launch {
   readonly args: readonly string[];
   readonly env: Readonly<Record<string, string>>;
   readonly files: readonly { readonly path: string; readonly content: string; readonly encoding: "utf8" | "base64" }[];
+  /** The working folder, inside the supervisor's. By default it is that folder itself. */
+  readonly folder?: string;
   /** Set if the standard input stays open for the call `input`. */
   readonly takesInput?: true;
   /** The relay that must be open before the program starts, and the faults in force. */
@@ -127,6 +129,8 @@ interface SupervisorCalls {
   has(body: { paths: readonly string[] }): boolean;
   /** Empties the folder. */
   wipe(body: null): null;
+  /** Removes a file or a folder, if it exists. */
+  remove(body: { path: string }): null;
   /** Lists the files below a path, or "" if it is a file itself. `/file?path=` returns one of them. */
   list(body: { path: string }): readonly string[];
   /** Writes a piece of a file, and creates the file if it is missing. */

@@ -104,6 +104,10 @@ function handlersOf(program: SupervisedProgram, folder: string, watch: NodeWatch
       for (const name of names) rmSync(join(folder, name), { recursive: true });
       return null;
     },
+    remove({ path }) {
+      rmSync(join(folder, path), { recursive: true, force: true });
+      return null;
+    },
     list({ path }) {
       const root = join(folder, path);
       if (statSync(root, { throwIfNoEntry: false })?.isFile()) return [""];

@@ -50,7 +50,7 @@ export class SupervisedProgram {
   }
 
   /** Writes the files and starts the program. Ignores a repeated request with the same start number. */
-  start(start: number, { program, args, env, files, takesInput }: Launch): void {
+  start(start: number, { program, args, env, files, takesInput, folder: inner = "" }: Launch): void {
     if (start <= this.state.start) return;
     if (this.isRunning) throw new Error(`start ${this.state.start} is still running`);
     const { folder } = this.#world;
@@ -58,10 +58,12 @@ export class SupervisedProgram {
       mkdirSync(dirname(join(folder, path)), { recursive: true });
       writeFileSync(join(folder, path), content, encoding);
     }
+    const cwd = join(folder, inner);
+    mkdirSync(cwd, { recursive: true });
     const line = program === null ? selfCommand(args) : { command: program, args };
     const killsBefore = memoryKills();
     const child = spawn(line.command, line.args, {
-      cwd: folder,
+      cwd,
       env: { ...this.#world.env, ...env },
       detached: true,
       stdio: [takesInput ? "pipe" : "ignore", "pipe", "pipe"],

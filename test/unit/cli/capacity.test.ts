@@ -7,8 +7,12 @@ const GIB = 2 ** 30;
 const NETWORK: Demand = { cpus: 0.25, bytes: GIB / 2, isRealTime: true };
 const SIMULATION: Demand = { cpus: 0.75, bytes: GIB / 2, isRealTime: false };
 
-/** Returns how many of twenty endless runs begin within a minute on two CPUs. */
-async function admitted(demand: Demand, machine: { busy?(runs: number): number; free?(runs: number): number }) {
+/** Returns how many of twenty endless runs begin within a time on two CPUs. */
+async function admitted(
+  demand: Demand,
+  machine: { busy?(runs: number): number; free?(runs: number): number },
+  ms = 60_000,
+) {
   const clock = new VirtualClock();
   const { busy = () => 0, free = () => 16 * GIB } = machine;
   let runs = 0;
@@ -17,12 +21,20 @@ async function admitted(demand: Demand, machine: { busy?(runs: number): number; 
   const fill = async () => {
     while (runs < 20 && (await capacity.admit(demand, over.signal))) runs++;
   };
-  await clock.drive(Promise.all([fill(), clock.sleep(60_000).then(() => over.abort())]));
+  await clock.drive(Promise.all([fill(), clock.sleep(ms).then(() => over.abort())]));
   return runs;
 }
 
 test("runs more idle networks than there are CPUs, but keeps room for nodes that start late", async () => {
   assert.equal(await admitted(NETWORK, {}), 6);
+});
+
+test("fills the room of networks that have settled, unless they are measured to need it", async () => {
+  const real = { ...NETWORK, settledCpus: 0.125 };
+  const quiet = { busy: (runs: number) => 0.12 * runs };
+  assert.equal(await admitted(real, quiet, 30_000), 6);
+  assert.equal(await admitted(real, quiet, 300_000), 11);
+  assert.equal(await admitted(real, { busy: (runs) => 0.24 * runs }, 300_000), 6);
 });
 
 test("runs fewer networks if they need more CPU or memory than expected", async () => {

@@ -56,6 +56,20 @@ test("a trial is saved although a file that no longer fails was saved for a bug 
   assert.match(readFileSync(join(saved, "ledger.scenario.ts"), "utf8"), /seed\("old"\)/);
 });
 
+test("the first trial of a bug stands for it, whichever ends first", async (t) => {
+  const { saved, findings } = await secondSearch(t);
+  const wanted = [5, 3, 4].map((number) => {
+    const trial = failing(`trial-${number}`);
+    const isWanted = findings.wants(trial, number);
+    findings.add(trial, { number });
+    return isWanted;
+  });
+  assert.deepEqual(wanted, [true, true, false]);
+  assert.deepEqual([findings.groups.get("ledger")?.trial, findings.groups.get("ledger")?.runs], [3, 3]);
+  for (const name of ["ledger-2.scenario.ts", "ledger-2.md"])
+    assert.match(readFileSync(join(saved, name), "utf8"), /seed\("trial-3"\)/);
+});
+
 for (const [file, shrunk] of [
   ["ledger.scenario.ts", 1],
   ["mine/ledger.scenario.ts", 0],

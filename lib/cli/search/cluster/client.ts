@@ -1,0 +1,195 @@
+/** The side of `explore --in-cluster` on the user's machine. It starts the Job, shows its lines, and fetches its files. */
+import { existsSync, readFileSync, rmSync } from "node:fs";
+import { resolve as absolute, basename, dirname, join } from "node:path";
+import * as v from "valibot";
+import { checkSettings } from "../../../deployers/kubernetes/deployment.ts";
+import type { RunningJob } from "../../../deployers/kubernetes/running-job.ts";
+import { systemClock, wallNow } from "../../../host/machine/system-clock.ts";
+import { dropLatest, pointLatest } from "../../../host/run-folder/latest.ts";
+import { documentIn } from "../../../host/run-folder/regular-file.ts";
+import { createRunFolder, newRunId } from "../../../host/run-folder/run-folder.ts";
+import type { Plan } from "../../../model/plan.ts";
+import type { Registry } from "../../../model/registry.ts";
+import { runsIn } from "../../../model/traits.ts";
+import { readEnvironment } from "../../../plan/environment.ts";
+import { resolve } from "../../../plan/resolve.ts";
+import { printable, printableOutput } from "../../../report/printable.ts";
+import { scenario } from "../../../scenario/scenario.ts";
+import { type Arguments } from "../../arguments.ts";
+import { type OptionSpec, without } from "../../command.ts";
+import { EXIT, verdictExit } from "../../exit-codes.ts";
+import { listenForInterrupts } from "../../interrupts.ts";
+import { notesTo } from "../../notes.ts";
+import type { LoadedPlan } from "../../planning/load-plans.ts";
+import { readSet } from "../../planning/plan-flags.ts";
+import { invalidFlag, optionError, unknownRunError } from "../../refusals.ts";
+import { decidingWords, flagWords } from "../../running/again.ts";
+import { readJobCount } from "../../running/batch.ts";
+import { type JobClient, noVerdictError, receiveJob } from "../../running/follow-job.ts";
+import { checkNodes, INTERRUPTING, launchJob } from "../../running/in-cluster.ts";
+import type { World } from "../../world.ts";
+import { type ExploreResult, exploreOutput } from "../results.ts";
+import { fetchEvidence, fetchFindings, SEEN, write } from "./harvest.ts";
+import { jobFolder, LAYOUT_FILE, LayoutSchema, RESULT_FILE } from "./job-folder.ts";
+
+const USUAL_WORKERS = 4;
+/** A larger number is probably a typo. One runner follows all workers. */
+const MOST_WORKERS = 200;
+const DAY_MS = 24 * 3_600_000;
+/** The Job's deadline for a search without a budget. Timers can't wait for much longer. */
+const LONGEST_MS = 22 * DAY_MS;
+/** A client looks for new findings at most this often. */
+const HARVEST_MS = 20_000;
+const POD_BACKEND = "k8s";
+
+/** The client's own record also says where the search was started, and how it wants the result. */
+const RecordSchema = v.object({ ...LayoutSchema.entries, cwd: v.optional(v.string()), json: v.optional(v.boolean()) });
+
+const isOfPods = (set: string) => /^(plan\.)?kubernetes\./.test(set);
+
+/** Returns the flags that describe the trials. Simulated trials have no pods, so settings for pods are only the Job's. */
+export function trialArguments(args: Arguments, { env }: World): Arguments {
+  if ((args.value("backend") ?? readEnvironment(env).values.deployer) === POD_BACKEND) return args;
+  return { ...args, values: (flag) => args.values(flag).filter((value) => flag !== "set" || !isOfPods(value)) };
+}
+
+interface Search {
+  readonly args: Arguments;
+  readonly options: readonly OptionSpec[];
+  readonly plan: Plan;
+  readonly loaded: LoadedPlan | null;
+  readonly registry: Registry;
+  readonly saved: string;
+  readonly out: string;
+  readonly budgetMs: number;
+}
+
+/** @returns the exit code @throws CodedError NR-CLI-OPTION, NR-K8S-*, NR-RUN-JOB, NR-RUN-DETACHED */
+export async function exploreInCluster(search: Search, world: World): Promise<number> {
+  const { args, options, plan, saved, out, budgetMs } = search;
+  const workers = checkedWorkers(search, world);
+  const ofPods = plan.kubernetes ? plan : podPlan(search, world);
+  checkSettings(world.env);
+  const { layout, files, target, findings } = jobFolder(search, world);
+  const passed = without(options, "in-cluster", "jobs", "json", "to", "out");
+  const words = [
+    ...["explore", ...(target === null ? [] : [target])],
+    ...decidingWords(trialArguments(args, world), passed, plan.seed),
+    ...[...flagWords("to", layout.saved), ...flagWords("out", layout.out)],
+  ];
+  // Shrinking may follow the budget.
+  const deadlineMs = Math.min(budgetMs + DAY_MS, LONGEST_MS);
+  const interrupts = listenForInterrupts(world);
+  try {
+    const { runId, path: folder } = await createRunFolder({ root: out, nextId: () => newRunId(wallNow()) });
+    await write(join(folder, LAYOUT_FILE), JSON.stringify({ ...layout, cwd: world.folder, json: args.has("json") }));
+    for (const name of findings) await write(join(folder, SEEN, name), readFileSync(join(saved, name)));
+    const launch = { args: words, files, folder: layout.folder, deadlineMs, workers };
+    const job = await launchJob({ runId, folder, plan: ofPods }, launch, { interrupts, world });
+    return await receiveSearch(job, folder, false, { world, interrupts, interruptsOn: INTERRUPTING });
+  } catch (thrown) {
+    if (interrupts.signal === null || thrown !== interrupts.first.reason) throw thrown;
+    return verdictExit("interrupted", interrupts.signal);
+  } finally {
+    interrupts.release();
+  }
+}
+
+/** Refuses what needs this machine, and returns the number of workers. @throws CodedError NR-CLI-OPTION, NR-CLI-VALUE */
+function checkedWorkers({ args, plan }: Search, { env }: World): number {
+  if (args.has("shard"))
+    throw optionError("--in-cluster can't be used with --shard", "Leave out --shard: --jobs spreads the search.");
+  if (plan.snapshot)
+    throw optionError("--in-cluster can't use a snapshot, which is on this machine", "Leave out one of the two.");
+  checkNodes(plan, env);
+  if (!plan.kubernetes && !runsIn(plan.deployer, "virtual time")) {
+    const message = `--in-cluster needs the backend k8s or sim, but the trials would use ${plan.deployer}`;
+    throw optionError(message, "Use --backend k8s.");
+  }
+  const asked = readJobCount(args) ?? "auto";
+  if (asked === "auto") return USUAL_WORKERS;
+  if (asked <= MOST_WORKERS) return asked;
+  throw invalidFlag("--jobs", String(asked), `A search has at most ${MOST_WORKERS} workers in a cluster.`);
+}
+
+/** Returns a plan with the settings of the Job's pods, for trials that have no pods. @throws RefusedPlan */
+function podPlan({ args, loaded, registry, plan }: Search, { env }: World): Plan {
+  const bare = scenario("workers")
+    .topologyWith((t) => t.validators(1))
+    .build();
+  const { kubernetes } = loaded?.plan.document ?? {};
+  const written = { ...bare, document: { ...bare.document, ...(kubernetes && { kubernetes }) } };
+  const settings = {
+    deployer: POD_BACKEND,
+    nodeKind: plan.nodeKind,
+    drawnSeed: plan.seed,
+    sets: args
+      .values("set")
+      .filter(isOfPods)
+      .map((set) => readSet(set)),
+    environment: readEnvironment(env),
+  };
+  return resolve(written, settings, registry).plan;
+}
+
+/** Takes over a search whose client has gone. A signal ends only this client. @returns the exit code */
+export async function followSearch(job: RunningJob, folder: string, isJson: boolean, world: World): Promise<number> {
+  const interrupts = listenForInterrupts(world);
+  try {
+    const record = join(folder, LAYOUT_FILE);
+    if (!existsSync(record)) await job.files.copy(LAYOUT_FILE, record, interrupts.first);
+    return await receiveSearch(job, folder, isJson, { world, interrupts, interruptsOn: [] });
+  } catch (thrown) {
+    if (interrupts.signal === null) throw thrown;
+    const remove = `nomos-run clean ${job.place.runId} --force`;
+    notesTo(world.errors).info(`the search stays in the cluster; to remove it: ${remove}`);
+    return verdictExit("interrupted", interrupts.signal);
+  } finally {
+    interrupts.release();
+  }
+}
+
+async function receiveSearch(job: RunningJob, folder: string, isJson: boolean, client: JobClient): Promise<number> {
+  const { world, interrupts } = client;
+  const notes = notesTo(world.errors);
+  const layout = documentIn(join(folder, LAYOUT_FILE), RecordSchema);
+  if (!layout) throw unknownRunError(`${join(folder, LAYOUT_FILE)} is damaged`, "Delete it, and follow the run again.");
+  const out = dirname(dirname(folder));
+  // A search that another machine has started can write only below this folder.
+  const near = layout.cwd === undefined && /^(\.\.|\/)/.test(join(layout.saved)) ? "nomos-findings" : layout.saved;
+  const saved = absolute(layout.cwd ?? world.folder, near);
+  if ((layout.cwd ?? world.folder) !== world.folder || near !== layout.saved)
+    notes.info(`the findings go to ${printable(saved)}; their paths start in the folder where the search began`);
+  const harvest = { files: job.files, layout, folder, saved, out, warn: (text: string) => notes.warn(printable(text)) };
+  const resultPath = join(folder, RESULT_FILE);
+  let harvestedAt = systemClock.now();
+  let runs: readonly string[] = [];
+  const exit = await receiveJob(job, client, {
+    async line(text, signal) {
+      world.errors.write(`${printableOutput(text)}\n`);
+      if (systemClock.now() - harvestedAt < HARVEST_MS) return;
+      // These copies matter only if the runner's pod is lost. The last fetch reports what goes wrong.
+      await fetchFindings(harvest, signal).catch(() => undefined);
+      harvestedAt = systemClock.now();
+    },
+    async fetch(signal) {
+      await fetchFindings(harvest, signal);
+      runs = await fetchEvidence(harvest, signal);
+      if ((await job.files.list(RESULT_FILE, signal)).length > 0) await job.files.copy(RESULT_FILE, resultPath, signal);
+    },
+  });
+  const result = existsSync(resultPath) ? (JSON.parse(readFileSync(resultPath, "utf8")) as ExploreResult) : null;
+  // This folder holds no run, so `list` and `summary` must not find it.
+  rmSync(folder, { recursive: true });
+  const shown = basename(result?.failures.at(-1)?.folder ?? "");
+  if (runs.includes(shown)) await pointLatest(out, shown);
+  else dropLatest(out, []);
+  if (result) {
+    world.output.write(exploreOutput(result, isJson || layout.json === true, world.output));
+    return verdictExit(result.verdict, interrupts.signal);
+  }
+  if (interrupts.signal !== null) return verdictExit("interrupted", interrupts.signal);
+  // The runner has printed its own error.
+  if (exit.code === EXIT.refused || exit.code === EXIT.error) return exit.code;
+  throw noVerdictError(exit);
+}

@@ -1,0 +1,76 @@
+/** Brings the findings and the evidence of a search from its Job to this machine. */
+import { mkdirSync, readFileSync, renameSync } from "node:fs";
+import { dirname, join } from "node:path";
+import type { PodFiles } from "../../../deployers/kubernetes/pod-files.ts";
+import { insideFolder } from "../../../deployers/managed/node-files.ts";
+import { writeFileAtomically } from "../../../host/files/atomic-files.ts";
+import { attempt } from "../../../host/files/attempt.ts";
+import { writeError } from "../../../host/files/disk-errors.ts";
+import { isTaken } from "../../../host/files/own-files.ts";
+import { ERROR_FILE, type Layout } from "./job-folder.ts";
+
+/** In the client's run folder, this folder has each finding as the Job was last seen to have it. */
+export const SEEN = "findings";
+/** Ends the name of a finding whose own name the user's changed file keeps. */
+const BESIDE = ".from-cluster";
+
+interface Harvest {
+  readonly files: Pick<PodFiles, "list" | "copy" | "copyRun">;
+  readonly layout: Layout;
+  /** The client's run folder, and the places of the findings and the runs on this machine. */
+  readonly folder: string;
+  readonly saved: string;
+  readonly out: string;
+  warn(text: string): void;
+}
+
+/** Copies the findings that have changed in the Job. It replaces a file only if nobody has changed that one here. */
+export async function fetchFindings(
+  { files, layout, folder, saved, warn }: Harvest,
+  signal: AbortSignal,
+): Promise<void> {
+  const from = join(layout.folder, layout.saved);
+  const incoming = join(folder, "incoming");
+  // A search writes only at the top of its folder. A hidden file is still being written.
+  const names = (await files.list(from, signal)).filter((name) => /^[^./][^/]*$/.test(name));
+  for (const name of names) {
+    await files.copy(join(from, name), incoming, signal);
+    const [seenPath, path] = [join(folder, SEEN, name), join(saved, name)];
+    const [seen, own, content] = [contentOf(seenPath), contentOf(path), readFileSync(incoming)];
+    if (seen?.equals(content)) continue;
+    const isUnchanged = !isTaken(path) || (own !== null && (own.equals(content) || seen?.equals(own)));
+    if (!isUnchanged) warn(`${path} has changed here, so the search's version is ${name}${BESIDE}`);
+    await write(isUnchanged ? path : path + BESIDE, content);
+    await write(seenPath, content);
+  }
+}
+
+/** Copies the runs that the search has kept, and the scenario of its first error. Returns the names of the runs. */
+export async function fetchEvidence({ files, layout, folder, out }: Harvest, signal: AbortSignal): Promise<string[]> {
+  const from = join(layout.folder, layout.out);
+  const paths = await files.list(from, signal);
+  const runs = paths.flatMap((path) => /^runs\/(\w[^/]*)\/run\.json$/.exec(path)?.[1] ?? []);
+  for (const run of runs.filter((name) => !isTaken(join(out, "runs", name)))) {
+    // A client that is cut off leaves no half of a run.
+    const staged = insideFolder(join(folder, "evidence"), run);
+    await files.copyRun(join(from, "runs", run), staged, signal);
+    renameSync(staged, join(out, "runs", run));
+  }
+  for (const name of paths.filter((path) => ERROR_FILE.test(path) && !isTaken(join(out, path))))
+    await files.copy(join(from, name), join(out, name), signal);
+  return runs;
+}
+
+function contentOf(path: string): Buffer | null {
+  return attempt(() => readFileSync(path));
+}
+
+/** @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */
+export async function write(path: string, content: Uint8Array | string): Promise<void> {
+  try {
+    mkdirSync(dirname(path), { recursive: true });
+  } catch (thrown) {
+    throw writeError(dirname(path), thrown, "file");
+  }
+  await writeFileAtomically(path, content);
+}

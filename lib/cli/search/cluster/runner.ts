@@ -1,0 +1,77 @@
+/** The side of `explore --in-cluster` that runs in the Job. It is an ordinary search, but its workers are in other pods. */
+import { readdirSync, readFileSync } from "node:fs";
+import { join, relative, resolve } from "node:path";
+import { must } from "../../../core/errors.ts";
+import { JOB_WORKERS } from "../../../deployers/kubernetes/job-variables.ts";
+import type { WorkerPod } from "../../../deployers/kubernetes/worker-pod.ts";
+import { WorkerPods, type WorkerTerms } from "../../../deployers/kubernetes/worker-pods.ts";
+import { writeFileAtomicallySync } from "../../../host/files/atomic-files.ts";
+import { systemClock } from "../../../host/machine/system-clock.ts";
+import { KubeApi } from "../../../kubernetes/api.ts";
+import { JOB_HOME } from "../../../kubernetes/supervisor/job-host.ts";
+import { type Launch, launchFiles, SECRET } from "../../../kubernetes/supervisor/protocol.ts";
+import { printable } from "../../../report/printable.ts";
+import { notesTo } from "../../notes.ts";
+import type { World } from "../../world.ts";
+import { WORKER_ARGS, type WorkerProcess } from "../crew.ts";
+import type { ExploreResult } from "../results.ts";
+import type { Pace } from "../session.ts";
+import { RESULT_FILE, TREE } from "./job-folder.ts";
+
+/** @throws CodedError NR-K8S-* */
+export async function paceInJob(world: World): Promise<Pace> {
+  const terms = JSON.parse(must(world.env[JOB_WORKERS], "the terms of the workers")) as WorkerTerms;
+  const token = readFileSync(join(SECRET.folder, SECRET.token), "utf8");
+  const api = await KubeApi.connect(world.env, systemClock);
+  const pods = new WorkerPods(api, terms, token, (text) => notesTo(world.errors).info(printable(text)));
+  // The search hasn't written anything yet, so these are the files that its client has sent.
+  const sources = readdirSync(join(JOB_HOME, TREE), { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => join(parentPath, name));
+  const files = launchFiles(sources.map((path) => ({ path: inHome(path), content: readFileSync(path) })));
+  const supplied = new WeakSet<WorkerPod>();
+  const start = () => {
+    const pod = pods.free();
+    if (!pod) return null;
+    const launch = { program: null, args: WORKER_ARGS, env: terms.env, folder: inHome(world.folder) };
+    const worker = workerIn(pod, { ...launch, files: supplied.has(pod) ? [] : files }, world);
+    supplied.add(pod);
+    return worker;
+  };
+  return { jobs: terms.count, crew: { start, changes: pods.changes, dismiss: () => pods.dismiss() } };
+}
+
+function workerIn(pod: WorkerPod, launch: Launch, { folder }: World): WorkerProcess {
+  const loss = () => `the worker ${pod.name} was lost: ${pod.loss}`;
+  return {
+    ended: pod.run(launch).then((exit) => {
+      if (!exit) return { how: loss(), isLost: true };
+      return { how: exit.outOfMemory ? "out of memory" : (exit.signal ?? `exit code ${exit.code}`), isLost: false };
+    }),
+    onLine(listener) {
+      pod.onLine = listener;
+    },
+    write: (line) => pod.input(`${line}\n`),
+    kill: () => pod.kill(),
+    disk: {
+      send(file) {
+        const path = resolve(folder, file);
+        pod.tell("write", { path: inHome(path), offset: 0, base64: readFileSync(path, "base64") });
+      },
+      async fetch(run) {
+        await pod.copyRun(inHome(run), run);
+        return pod.loss === null ? undefined : loss();
+      },
+      remove: (run) => pod.tell("remove", { path: inHome(run) }),
+    },
+  };
+}
+
+function inHome(path: string): string {
+  return relative(JOB_HOME, path);
+}
+
+/** Stores the result for the client, which prints it. */
+export function leaveResult(result: ExploreResult): void {
+  writeFileAtomicallySync(join(JOB_HOME, RESULT_FILE), JSON.stringify(result));
+}
