@@ -171,8 +171,9 @@ export class Exploration {
     this.coverage.add({ ...coverage, themes, reasons: trial.verdict === "inconclusive" ? reasons : [] });
     if (!isDecided(trial) && !isRepeat) return;
     memory?.addTrial(coverage.themes, isRepeat);
+    const hasCrashed = trial.failures.some(({ trace }) => trace?.role === "crash");
     // Simulated trials are cheap, and a seed must repeat them whichever ends first.
-    if (!space.isSimulated && shard.count === 1) this.#mixes?.note(coverage.themes, isRepeat);
+    if (!space.isSimulated && shard.count === 1) this.#mixes?.note(coverage.themes, isRepeat, hasCrashed);
   }
 
   #keep(trial: Trial, origin: { path: string } | { number: number }): void {
