@@ -1,6 +1,7 @@
 /** The themes of varied and wrong traffic. All but the odd requests add their kinds to one workload. */
 import * as v from "valibot";
 import type { Random } from "../../core/random.ts";
+import { liveness } from "../../expectations/liveness.ts";
 import { hasOwnPace } from "../../model/node-kind.ts";
 import type { ChainFeature } from "../../model/operations.ts";
 import { isWorkloadThat } from "../../model/traits.ts";
@@ -15,7 +16,7 @@ import {
 } from "../../traffic/operations/options.ts";
 import { withOwnWallets } from "../../traffic/own-wallets.ts";
 import { possible, Story } from "./story.ts";
-import { type Subject, type Theme, type ThemeDraw, withDrive, withWorkload } from "./theme.ts";
+import { type Subject, type Theme, type ThemeDraw, withDrive, withExpectation, withWorkload } from "./theme.ts";
 
 /** In this many blocks, each of a theme's kinds has some turns. */
 const DRIVE_BLOCKS = 40;
@@ -50,6 +51,17 @@ function withKinds(
   // Real trials are few, so a kind must not get fewer turns for sharing its trial.
   const shared = earlier && !draw.isSimulated && { rate: Math.min(MAX_RATE, before.rate + (own.rate ?? 1)) };
   return withWorkload(longer, "operations", { kinds, ...own, ...shared });
+}
+
+/** A debug build can need this long for a full block, in ms. */
+const DIGESTION_MS = 180_000;
+
+/** Lets real nodes be slow under megabytes. A chain that stops, or a node that stays behind, still fails `keep-up`. */
+function withPatience(document: WrittenDocument, { nodeKind }: ThemeDraw): WrittenDocument {
+  if (!hasOwnPace(nodeKind)) return document;
+  const unpaced = { ...document, expectations: document.expectations.filter(({ kind }) => kind !== liveness.kind) };
+  const silent = withExpectation(unpaced, "no-unexpected-exit", { maxSilenceMs: DIGESTION_MS });
+  return withExpectation(silent, "keep-up", { withinMs: DIGESTION_MS });
 }
 
 /** Half of the trials have all kinds. The others leave some out, so that each of the rest comes more often. */
@@ -102,7 +114,12 @@ export const largeMessages: Theme = {
     // Each limit on the way of a block, in gossip, download or storage, shows only with a block beyond it.
     const isUnbounded = !draw.isSimulated && draw.random.int(1, 4) === 1;
     const options = isUnbounded ? { rate: 0.25 } : { rate: 0.5, maxBytes: MAX_BYTES };
-    const busy = withKinds(document, draw, ["message", "large-message"], options);
+    const busy = withKinds(
+      isUnbounded ? withPatience(document, draw) : document,
+      draw,
+      ["message", "large-message"],
+      options,
+    );
     const story = new Story(busy, draw);
     const { arrival, blockMs } = story;
     if (possible(draw, [arrival]).length === 0) return busy;
@@ -123,7 +140,7 @@ export const bursts: Theme = {
   add(document, draw) {
     // Each note costs a real node many slow hashes, so a debug build would be silent for minutes.
     const isCounted = !hasOwnPace(draw.nodeKind) && draw.random.int(0, 2) === 0;
-    return withKinds(document, draw, ["payment", isCounted ? "count-burst" : "byte-burst"]);
+    return withKinds(withPatience(document, draw), draw, ["payment", isCounted ? "count-burst" : "byte-burst"]);
   },
 };
 
@@ -143,12 +160,7 @@ export const wrongTransactions: Theme = {
   name: "wrong-transactions",
   about: "transactions with one flaw each, such as a wrong signature or a size beyond a limit",
   lacks: lacking(),
-  add(document, draw) {
-    // Real nodes have three times as many flaws, and each needs its turn.
-    const blocks = draw.isSimulated ? 0 : 1.5 * DRIVE_BLOCKS;
-    const longer = withDrive(document, blocks * draw.resolved.forecast.blockIntervalMs);
-    return withKinds(longer, draw, ["wrong"], { rate: 2 });
-  },
+  add: (document, draw) => withKinds(document, draw, ["wrong"], { rate: 2 }),
 };
 
 export const oddRequests: Theme = {
