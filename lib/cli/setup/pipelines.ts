@@ -145,7 +145,7 @@ ${indented(NIGHTLY, 2)}
     steps:
 ${GITHUB_INSTALL}
       - name: Recall earlier searches
-        uses: actions/cache/restore@v4
+        uses: actions/cache/restore@v5
         with:
           path: nomos-findings
           key: nomos-findings-\${{ github.run_id }}-\${{ github.run_attempt }}
@@ -155,7 +155,7 @@ ${GITHUB_INSTALL}
 ${indented(SEARCH, 10)}
       - name: Remember this search
         if: always()
-        uses: actions/cache/save@v4
+        uses: actions/cache/save@v5
         with:
           path: nomos-findings
           key: nomos-findings-\${{ github.run_id }}-\${{ github.run_attempt }}
