@@ -1,12 +1,24 @@
 import { spawn } from "node:child_process";
+import type { Readable } from "node:stream";
 import type { Clock } from "../../core/clock.ts";
 import { withDeadline } from "../../core/wait.ts";
 import { attempt } from "../files/attempt.ts";
 
-/** The exit code and output of a program; null if it timed out. */
-export type ToolAnswer = { readonly code: number | null; readonly stdout: string; readonly stderr: string } | null;
+/** The end and the output of a program; null if it timed out. */
+export type ToolAnswer = {
+  readonly code: number | null;
+  /** The signal that ended it, if that is known. */
+  readonly signal?: string;
+  readonly stdout: string;
+  readonly stderr: string;
+} | null;
 
-/** Runs a program and collects its output. On timeout, kills its whole process group. */
+/** Later output is dropped, so that a program that never stops printing can't fill the memory. */
+const MOST_CHARACTERS = 1_000_000;
+/** A child that a wrapper left in the background keeps the pipes open. It has this long to pass output on. */
+const LINGER_MS = 2_000;
+
+/** Runs a program and collects its output. Kills its whole process group if it times out, or leaves its output open. */
 export async function askTool(
   path: string,
   args: readonly string[],
@@ -20,21 +32,17 @@ export async function askTool(
 ): Promise<ToolAnswer> {
   const { env, clock, timeoutMs, folder } = options;
   const child = spawn(path, args, { env, cwd: folder, detached: true, stdio: ["ignore", "pipe", "pipe"] });
-  let stdout = "";
-  let stderr = "";
-  child.stdout.setEncoding("utf8").on("data", (text: string) => {
-    stdout += text;
+  const [stdout, stderr] = [collected(child.stdout), collected(child.stderr)];
+  const closed = new Promise<true>((resolve) => child.once("close", () => resolve(true)));
+  const ended = new Promise<Partial<ToolAnswer>>((resolve) => {
+    child.once("error", (error) => resolve({ stderr: error.message }));
+    child.once("exit", (code, signal) => resolve({ code, ...(signal && { signal }) }));
   });
-  child.stderr.setEncoding("utf8").on("data", (text: string) => {
-    stderr += text;
-  });
-  const ended = new Promise<ToolAnswer>((resolve) => {
-    child.once("error", (error) => resolve({ code: null, stdout, stderr: error.message }));
-    child.once("close", (code) => resolve({ code, stdout, stderr }));
-  });
-  const answer = await withDeadline({ clock, what: path, timeoutMs }, () => ended).catch(() => null);
+  const within = <T>(ms: number, work: Promise<T>) =>
+    withDeadline({ clock, what: path, timeoutMs: ms }, () => work).catch(() => null);
+  const end = await within(timeoutMs, ended);
   const { pid } = child;
-  if (answer === null && pid !== undefined) {
+  if (pid !== undefined && !(end && (await within(LINGER_MS, closed)))) {
     // The process may have exited in the meantime.
     attempt(() => process.kill(-pid, "SIGKILL"), ["ESRCH"]);
     // A process that left the group may still hold the pipes; don't wait for it.
@@ -42,5 +50,13 @@ export async function askTool(
     child.stderr.destroy();
     child.unref();
   }
-  return answer;
+  return end && { code: null, stdout: stdout(), stderr: stderr(), ...end };
+}
+
+function collected(stream: Readable): () => string {
+  let text = "";
+  stream.setEncoding("utf8").on("data", (more: string) => {
+    if (text.length < MOST_CHARACTERS) text += more;
+  });
+  return () => text;
 }

@@ -119,12 +119,14 @@ export const KNOWN_RELEASES = `${[...RELEASES.keys()][0]} to ${[...RELEASES.keys
 export const METRICS_FORMS = ["mapping", "variant"] as const;
 export type MetricsForm = (typeof METRICS_FORMS)[number];
 
-const withoutSuffix = (version: string) => version.replace(/[-+].*$/, "");
+/** Tags begin with a v, and a build may add its commit or date. */
+const bare = (version: string) => version.replace(/^v|[\s+].*$/g, "");
+const withoutSuffix = (version: string) => bare(version).replace(/-.*$/, "");
 
 /** Returns the dialects of a version; undefined if it is unknown. A candidate counts as its release, if that is known. */
 export function dialectsOf(version: string): readonly Dialect[] | undefined {
   if (withoutSuffix(version) === FROM_SOURCE) return [UNCLES];
-  return RELEASES.get(version.replace(/\+.*$/, "")) ?? RELEASES.get(withoutSuffix(version));
+  return RELEASES.get(bare(version)) ?? RELEASES.get(withoutSuffix(version));
 }
 
 /** Returns all dialects with a release that has them: first those up to this version, the nearest first, then the later. */

@@ -1,10 +1,9 @@
-import { CodedError } from "../../core/errors.ts";
 import { plainLine } from "../../model/log-text.ts";
 import type { RenderedFile } from "../../model/node-program.ts";
 import type { Json, PlannedNode } from "../../model/plan.ts";
 import type { Objection } from "../../model/workload.ts";
 import { isObject } from "../merge.ts";
-import { ANSWER_MS, type AskProgram } from "./ask-program.ts";
+import type { AskProgram } from "./ask-program.ts";
 import { refusalOf } from "./program.ts";
 
 /** How to show a patch to the program of one node. */
@@ -57,15 +56,8 @@ export async function defectOf(patch: Json, trial: PatchTrial): Promise<string |
   return `${where}${trial.program} refuses it: ${complaint.startsWith(where) ? complaint.slice(where.length) : complaint}`;
 }
 
-async function complaintOf(patch: Json, { program, ask, args, files }: PatchTrial): Promise<string | null> {
-  const answering: AskProgram = async (...question) => {
-    const answer = await ask(...question);
-    if (answer !== null) return answer;
-    throw new CodedError("NR-NODE-PROGRAM", `${program} didn't check a configuration within ${ANSWER_MS / 1_000} s`, {
-      hint: "Try again when the machine is less busy.",
-    });
-  };
-  const refusal = await refusalOf(answering, args, await files(patch));
+async function complaintOf(patch: Json, { ask, args, files }: PatchTrial): Promise<string | null> {
+  const refusal = await refusalOf(ask, args, await files(patch));
   // Lines and columns are those of the sample, which the user never sees.
   return refusal && plainLine(refusal).replace(/^Error: | at line \d+ column \d+/g, "");
 }

@@ -19,6 +19,11 @@ const OWN_SYSTEM = process.platform === "darwin" ? "macos" : "linux";
 const OWN_PROCESSOR = process.arch === "x64" ? "x86_64" : process.arch === "arm64" ? "aarch64" : process.arch;
 
 const NEWER_SYSTEM = "Use a newer system, such as Debian 13 or Ubuntu 24.04, or build the node on this machine.";
+const OTHER_CPU = "It needs instructions that this CPU lacks. Build the node on this machine.";
+const NO_VARIABLES =
+  "The program gets no environment variables. Let a wrapper script set those that it needs, such as HOME or LD_LIBRARY_PATH.";
+/** Shells and the dynamic loader exit with this code if a command or a library is missing. */
+const NOT_FOUND = 127;
 
 /**
  * Runs a program with `--version`.
@@ -35,12 +40,11 @@ export async function buildOf(
   wanted: WantedProgram,
 ): Promise<{ readonly version: string; readonly commit: string | undefined }> {
   const answer = await ask(["--version"]);
-  const line = answer?.stdout
-    .split("\n")
-    .map(plainLine)
-    .find((each) => each.startsWith(`${wanted.name} `));
+  // After a failure, standard error has a complaint, which may begin with the program's name too.
+  const lines = linesOf(answer?.stdout, answer?.code === 0 ? answer.stderr : "");
+  const line = lines.find((each) => each.startsWith(`${wanted.name} `));
   if (line === undefined) throw await diagnose(path, answer, wanted);
-  const commit = /^commit:\s+([\da-f]{7,12})/m.exec(answer?.stdout ?? "")?.[1];
+  const commit = /^commit:\s+([\da-f]{7,12})/m.exec(lines.join("\n"))?.[1];
   return { version: line.slice(wanted.name.length + 1).trim(), commit };
 }
 
@@ -48,6 +52,7 @@ export async function buildOf(
  * Runs a program's `--check-config` on these files.
  * @param args the arguments that would start a node with these files
  * @returns the program's error message; null if it accepts the files
+ * @throws CodedError NR-NODE-PROGRAM if it doesn't answer in time. That says nothing about the files.
  */
 export async function refusalOf(
   ask: AskProgram,
@@ -56,8 +61,13 @@ export async function refusalOf(
 ): Promise<string | null> {
   const answer = await ask([...args, "--check-config"], files);
   if (answer?.code === 0) return null;
-  if (answer === null) return `it timed out after ${ANSWER_MS / 1_000} s`;
-  return firstLine(answer) || `exit code ${answer.code}`;
+  if (answer === null) {
+    const message = `the node's program didn't check a configuration within ${ANSWER_MS / 1_000} s`;
+    throw new CodedError("NR-NODE-PROGRAM", message, { hint: "Try again when the machine is less busy." });
+  }
+  const complaint = complaintOf(answer);
+  if (answer.signal) return `it was ended by ${answer.signal}${complaint && ` after: ${complaint}`}`;
+  return complaint || `exit code ${answer.code}`;
 }
 
 async function diagnose(path: string, answer: ToolAnswer, { name, givePath }: WantedProgram): Promise<CodedError> {
@@ -82,13 +92,24 @@ async function diagnose(path: string, answer: ToolAnswer, { name, givePath }: Wa
   }
   // ENOENT means that the dynamic loader is missing, which is part of the C library.
   if (file?.dynamic && answer.stderr.includes("ENOENT")) return refuse("needs the GNU C library", NEWER_SYSTEM);
-  const line = firstLine(answer);
+  if (answer.signal) {
+    const hint = answer.signal === "SIGILL" ? OTHER_CPU : `Try running it yourself: ${path} --version.`;
+    return refuse(`was ended by ${answer.signal} before it printed its version`, hint);
+  }
+  const line = complaintOf(answer);
+  if (answer.code === NOT_FOUND) return refuse(`can't start: ${line}`, NO_VARIABLES);
   const printed = line === "" ? "nothing" : JSON.stringify(line);
   return refuse(`is not ${name}: --version printed ${printed}`, givePath);
 }
 
-function firstLine({ stdout, stderr }: NonNullable<ToolAnswer>): string {
-  return plainLine((stderr.trim() || stdout.trim()).split("\n")[0] ?? "");
+function linesOf(...outputs: readonly (string | undefined)[]): string[] {
+  return outputs.flatMap((output = "") => output.trim().split("\n").map(plainLine)).filter(Boolean);
+}
+
+/** Returns the program's error, or else its first line. A wrapper or a warning may come before the error. */
+function complaintOf({ stdout, stderr }: NonNullable<ToolAnswer>): string {
+  const lines = linesOf(stderr, stdout);
+  return lines.find((line) => /^error\b/i.test(line)) ?? lines[0] ?? "";
 }
 
 /** The magic numbers of each system's executables. */

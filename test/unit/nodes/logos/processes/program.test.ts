@@ -8,9 +8,11 @@ import type { Clock } from "../../../../../lib/core/clock.ts";
 import { CodedError } from "../../../../../lib/core/errors.ts";
 import { systemClock } from "../../../../../lib/host/machine/system-clock.ts";
 import { DEFAULT_BLEND } from "../../../../../lib/model/chain-definition.ts";
+import { dialectsNear, dialectsOf } from "../../../../../lib/nodes/logos/dialect.ts";
 import { START } from "../../../../../lib/nodes/logos/files.ts";
 import { findProgram, type LogosProgram, SAMPLE } from "../../../../../lib/nodes/logos/program.ts";
-import { refusalOf } from "../../../../../lib/nodes/real/program.ts";
+import { askProgram } from "../../../../../lib/nodes/real/ask-program.ts";
+import { refusalOf, versionOf } from "../../../../../lib/nodes/real/program.ts";
 import { scratch } from "../../../../support/program.ts";
 import { STAND_IN } from "../../../stand-in/support/running.ts";
 
@@ -148,6 +150,55 @@ describe("findProgram", { concurrency: 2 }, () => {
       find(path, { clock: hasty }),
       `NR-NODE-PROGRAM ${path} didn't print its version within 20 s | Try running it yourself: ${path} --version.`,
     );
+  });
+
+  it("a check of the files that times out is no refusal", async (t) => {
+    const path = program(t, script("sleep 60"));
+    const hasty: Clock = { ...systemClock, sleep: (ms, signal) => systemClock.sleep(ms / 1_000, signal) };
+    await assert.rejects(refusalOf(askProgram(path, undefined, {}, hasty), START, []), {
+      code: "NR-NODE-PROGRAM",
+      message: "the node's program didn't check a configuration within 20 s",
+    });
+  });
+
+  it("a refusal is the program's error, and not what a wrapper prints before it", async (t) => {
+    const refusal = (...lines: string[]) =>
+      refusalOf(askProgram(program(t, script(...lines)), undefined, {}), START, []);
+    assert.equal(await refusal("echo using a cache >&2", "echo Error: bad key >&2", "exit 1"), "Error: bad key");
+    assert.equal(await refusal("echo using a cache >&2", "echo Error: bad key", "exit 1"), "Error: bad key");
+    assert.equal(await refusal("echo loading >&2", "kill -KILL $$"), "it was ended by SIGKILL after: loading");
+  });
+
+  it("findProgram says so if the program crashes, or lacks a file that it needs", async (t) => {
+    const crashing = program(t, script("ulimit -c 0", "kill -ILL $$"));
+    await refuses(
+      find(crashing),
+      `NR-NODE-PROGRAM ${crashing} was ended by SIGILL before it printed its version | It needs instructions that this CPU lacks. Build the node on this machine.`,
+    );
+    await assert.rejects(find(program(t, script('exec "$HOME/no-such/node" "$@"'))), {
+      message: /can't start: .* \/no-such\/node: /,
+      hint: /^The program gets no environment variables/,
+    });
+  });
+
+  it("the version may be on standard error, or follow other lines and colours", async (t) => {
+    const wanted = { name: "logos-blockchain-node", givePath: GIVE };
+    for (const line of [
+      "echo logos-blockchain-node 0.3.6 >&2",
+      "echo libfoo 1.2.3 is old; echo logos-blockchain-node 0.3.6; echo logos-blockchain-node 0.1.0 is gone >&2",
+      "printf '\\033[1mlogos-blockchain-node\\033[0m 0.3.6\\r\\n'",
+    ]) {
+      const path = program(t, script(line));
+      assert.equal(await versionOf(path, askProgram(path, undefined, {}), wanted), "0.3.6", line);
+    }
+  });
+
+  it("a leading v and words after the version don't change the release", () => {
+    for (const version of ["v0.3.6", "0.3.6 (1a2b3c4 2026-11-02)", "v0.3.6+local"]) {
+      assert.equal(dialectsOf(version), dialectsOf("0.3.6"), version);
+    }
+    assert.equal(dialectsOf("v0.4.0-rc.2 (1a2b3c4)"), dialectsOf("0.4.0-rc.2"));
+    assert.equal([...dialectsNear("v0.2.9").values()][0], "0.2.4");
   });
 
   it("findProgram treats an unknown version like the nearest release whose files it accepts", async (t) => {

@@ -1,0 +1,44 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { once } from "node:events";
+import { createReadStream, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, it, type TestContext } from "node:test";
+import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
+import { askTool } from "../../../../lib/host/programs/ask-tool.ts";
+import { kindOfFile } from "../../../../lib/host/programs/kind-of-file.ts";
+import { scratch } from "../../../support/program.ts";
+
+const OPTIONS = { env: {}, clock: systemClock, timeoutMs: 30_000 };
+
+function wrapper(t: TestContext, script: string): string {
+  const path = join(scratch(t), "wrapper");
+  writeFileSync(path, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  return path;
+}
+
+describe("a program that is asked a question", () => {
+  it("has answered when it ends, even if its child keeps the output open; the child is ended", async (t) => {
+    const pipe = join(scratch(t), "pipe");
+    execFileSync("mkfifo", [pipe]);
+    const childEnded = once(createReadStream(pipe).resume(), "end");
+    const answer = await askTool(wrapper(t, `exec 3>"${pipe}"; sleep 600 & echo node 1.0.0`), [], OPTIONS);
+    assert.deepEqual([answer?.code, answer?.stdout], [0, "node 1.0.0\n"]);
+    await childEnded;
+  });
+
+  it("can't fill the memory with its output", async (t) => {
+    const answer = await askTool(wrapper(t, "echo first; head -c 8000000 /dev/zero"), [], OPTIONS);
+    assert.ok(answer?.stdout.startsWith("first\n"));
+    assert.ok((answer?.stdout.length ?? 0) < 2_000_000);
+  });
+
+  it("tells its kind on any line", (t) => {
+    assert.equal(kindOfFile(wrapper(t, "echo warning: no cache; echo nomos-node 0.1.0")), "nomos");
+    assert.equal(kindOfFile(wrapper(t, "echo nomos-node 0.1.0 >&2")), "nomos");
+    assert.equal(
+      kindOfFile(wrapper(t, "echo /opt/nomos-node/env is missing; echo logos-blockchain-node 0.3.6")),
+      "logos",
+    );
+  });
+});
