@@ -14,7 +14,15 @@ import { epochSlots } from "../../model/chain-definition.ts";
 import { plainLine } from "../../model/log-text.ts";
 import type { Exit, SpawnedProcess } from "../../model/spawner.ts";
 import { createUndiciTransport } from "../../nodes/client/undici-transport.ts";
-import { type BenchProcess, FOLLOWER, LEADER, PLAN, SOLO, soloPlan } from "../../nodes/logos/assumptions/bench.ts";
+import {
+  type BenchProcess,
+  FOLLOWER,
+  LEADER,
+  PLAN,
+  patient,
+  SOLO,
+  soloPlan,
+} from "../../nodes/logos/assumptions/bench.ts";
 import { type Trial, tryAll } from "../../nodes/logos/assumptions/try-all.ts";
 import { START } from "../../nodes/logos/files.ts";
 import type { LogosProgram } from "../../nodes/logos/program.ts";
@@ -80,7 +88,7 @@ function benchProcess(name: string, plan: NetworkPlan, binding: Binding, place: 
   let exit: Exit | null = null;
   return {
     bound,
-    transport: createUndiciTransport(bound, systemClock),
+    transport: patient(createUndiciTransport(bound, systemClock)),
 
     async start({ state, patch, laterByMs = 0 } = {}) {
       const before = cwd;

@@ -8,6 +8,7 @@ import type { ServiceClient } from "../../model/node-services.ts";
 import { finalStreamOf } from "../client/final-stream.ts";
 import { Caller } from "../client/node-client.ts";
 import { baseClient } from "../real/client.ts";
+import { atLatestBlock } from "./late-wallet.ts";
 import { fundRequest, inscribeOp, ledgerOf, reasonOf, WALLET_TIMEOUT_MS } from "./ledger.ts";
 import { marketOf } from "./market.ts";
 import { LOGOS_ROUTES } from "./routes.ts";
@@ -57,7 +58,7 @@ export function createLogosClient(node: string, transport: Transport, peer?: str
     },
 
     async balance(pk, options) {
-      const wallet = await caller.find(LOGOS_ROUTES.balance, { pk }, options);
+      const wallet = await atLatestBlock(caller).find(LOGOS_ROUTES.balance, { pk }, options);
       return wallet && BigInt(wallet.balance);
     },
 

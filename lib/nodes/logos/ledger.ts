@@ -6,6 +6,7 @@ import { CodedError, must } from "../../core/errors.ts";
 import type { LedgerClient, Output, OwnedNote, TxDraft } from "../../model/ledger.ts";
 import type { NodeResponse } from "../../model/node-client.ts";
 import type { Caller } from "../client/node-client.ts";
+import { atLatestBlock } from "./late-wallet.ts";
 import { noteId } from "./note-id.ts";
 import { BLOCK_OPERATIONS, inscriptionsOf } from "./operations.ts";
 import { LOGOS_ROUTES } from "./routes.ts";
@@ -52,7 +53,7 @@ export function ledgerOf(caller: Caller): LedgerClient {
   return {
     async notes(pk, signal) {
       // The node answers 404 for a wallet without notes.
-      const wallet = await caller.find(LOGOS_ROUTES.notes, { pk }, { signal });
+      const wallet = await atLatestBlock(caller).find(LOGOS_ROUTES.notes, { pk }, { signal });
       return Object.entries(wallet?.notes ?? {}).map(([id, value]) => ({ id, value, pk }));
     },
 

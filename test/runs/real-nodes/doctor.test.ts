@@ -9,8 +9,9 @@ import { REAL_NODE } from "../../support/logos-node.ts";
 import { scratch } from "../../support/program.ts";
 
 describe("doctor --node-bin", { concurrency: 3 }, () => {
-  it("a node meets all assumptions, and the saved trial has no secret", async (t) => {
-    const { code, differing, saved } = await doctor(t, { STAND_IN_VERSION: "0.4.0-rc.2" }, REAL_NODE);
+  it("a node whose wallet is late at times meets all assumptions, and the saved trial has no secret", async (t) => {
+    const env = { STAND_IN_VERSION: "0.4.0-rc.2", STAND_IN_CHANGE: "late-wallet" };
+    const { code, differing, saved } = await doctor(t, env, REAL_NODE);
     assert.deepEqual([code, differing, replay(saved)], [0, [], []]);
     for (const { secret } of walletKeys(PLAN)) assert.ok(!saved.includes(secret));
   });
@@ -27,6 +28,21 @@ describe("doctor --node-bin", { concurrency: 3 }, () => {
     assert.deepEqual(
       differing.map(({ name }) => name),
       ["a transfer and its id"],
+    );
+  });
+
+  it("a node that panics at its start is quoted with its panic, and not with the lines after it", async (t) => {
+    const path = join(scratch(t), "node");
+    const script = [
+      'case "$*" in --version) exec echo logos-blockchain-node 0.3.6 ;; *--check-config) exit ;; esac',
+      `echo "thread 'main' panicked at src/db.rs:7:9:"; echo no database; echo stack backtrace:; echo "  0: main"`,
+      "exit 101",
+    ];
+    writeFileSync(path, `#!/bin/sh\n${script.join("\n")}\n`, { mode: 0o755 });
+    const { differing } = await doctor(t, {}, path);
+    assert.deepEqual(
+      differing.map(({ how }) => how),
+      ["it ended with code 101: it panicked at src/db.rs:7:9: no database"],
     );
   });
 

@@ -55,7 +55,12 @@ export class Ledger {
     const transfer = transaction.ops.find((op) => op.opcode === 0);
     const declared = transaction.ops.filter((op) => op.opcode === 32);
     const providers = new Map(declared.map((op) => [declarationId(op), provider(op, 0)]));
-    return new Ledger(new Map(transfer ? newNotes(transfer) : []), new Map(), providers);
+    const channels = new Map<string, Channel>();
+    for (const op of transaction.ops.filter((one) => one.opcode === 17)) {
+      const { channel_id, signer } = op.payload;
+      channels.set(channel_id, { key: signer, message: hash(payloadBytes(op)), slot: 0, startingSlot: 0 });
+    }
+    return new Ledger(new Map(transfer ? newNotes(transfer) : []), channels, providers);
   }
 
   copy(): Ledger {

@@ -1,6 +1,7 @@
 import type { Entry } from "../chain/chain.ts";
 import { forkField } from "../chain/fork.ts";
 import { type Operation, ZERO_PROOF } from "../chain/types.ts";
+import { isChanged } from "../command/formats.ts";
 import { isSince, RECORDED } from "../command/version.ts";
 import { fieldElement, hex } from "../config/common.ts";
 import { any, list, optional, or, struct, u64 } from "../config/decode.ts";
@@ -81,9 +82,16 @@ async function fund(node: Node, request: Request) {
   return json({ tip: at.id, funded_tx: { ...forkField(), ops }, transfer_proof: { ZkSig: ZERO_PROOF } });
 }
 
+const askedFor = new Set<string>();
+
 function balance(node: Node, request: Request) {
   const key = readId(request, fieldElement);
   const { tip: wanted } = readQuery(request, struct({ tip }));
+  // The real wallet reads the tip twice, and fails if a block arrives between the two. This one does so once for each key.
+  if (isChanged("late-wallet") && wanted === null && !askedFor.has(key)) {
+    askedFor.add(key);
+    throw failure(500, `Requested wallet state for unknown block: 0x${node.chain.tip.id}`);
+  }
   const at = stateAt(node, wanted, `Requested wallet state for unknown block: 0x${wanted}`);
   if (!node.wallet.keys.has(key)) throw failure(404, "The requested address could not be found in the wallet");
   const notes = node.wallet.notes(key, at).map(([id, { value }]) => [id, value] as const);

@@ -19,6 +19,8 @@ import type { ChainFiles } from "../definition.ts";
 import { NO_BLEND } from "../deployment.ts";
 import type { Dialect } from "../dialect.ts";
 import { nodeKeys } from "../keys.ts";
+import { askingAgain } from "../late-wallet.ts";
+import { overlaid } from "../overlaid.ts";
 import type { LogosProgram } from "../program.ts";
 
 /** The first node has nearly all stake, so the chain has no forks. */
@@ -155,6 +157,22 @@ export function same(what: string, found: unknown, expected: unknown): void {
 
 /** A block takes about a second. This leaves room for slow proofs on a busy machine. */
 export const PATIENCE_MS = 45_000;
+
+/**
+ * Returns the transport of all trials on a node. They run side by side, and a wallet answers nobody while it makes a proof.
+ * So they ask for proofs in turn, and a slow answer doesn't count as a difference.
+ */
+export function patient(transport: Transport): Transport {
+  let last: Promise<unknown> = Promise.resolve();
+  const request: Transport["request"] = (sent) => {
+    const send = () => transport.request({ ...sent, timeoutMs: PATIENCE_MS });
+    if (sent.method !== "POST" || !sent.path.startsWith("/wallet/")) return send();
+    const answer = last.then(send, send);
+    last = answer;
+    return answer;
+  };
+  return askingAgain(overlaid(transport, { request }));
+}
 
 /** Waits until `look` returns something. A node that is slow or still starting is asked again. */
 export function until<T>(

@@ -2,6 +2,7 @@
 
 import { must } from "../../../core/errors.ts";
 import { withDeadline } from "../../../core/wait.ts";
+import { finalPanics, shortened } from "../../../model/log-text.ts";
 import { quic } from "../../real/network.ts";
 import { LOGOS_ROUTES } from "../routes.ts";
 import { BLOCK_EVENTS, PRICES } from "../service-client.ts";
@@ -22,12 +23,18 @@ import {
   until,
 } from "./bench.ts";
 
+/** A backtrace or a note follows a panic, so the last lines alone wouldn't show it. */
+function lastWords(log: readonly string[]): string {
+  const [panic] = finalPanics(log).panics;
+  if (panic) return `it panicked${panic.location ? ` at ${panic.location}` : ""}: ${panic.message}`;
+  return log.slice(-2).map(shortened).join(" ") || "its log is empty";
+}
+
 /** Waits for any answer of a node's API. */
 export function answers(bench: Bench, node: BenchNode): Promise<unknown> {
   return until(bench, "the node's API", async () => {
     const exit = node.exit();
-    if (exit)
-      throw differs(`it ended with ${exit.signal ?? `code ${exit.code}`}: ${(await node.log()).slice(-2).join(" ")}`);
+    if (exit) throw differs(`it ended with ${exit.signal ?? `code ${exit.code}`}: ${lastWords(await node.log())}`);
     const request = { server: "api", method: "GET", path: LOGOS_ROUTES.info.path, timeoutMs: 5_000 } as const;
     return (await node.client.transport.request(request)).status < 500;
   });

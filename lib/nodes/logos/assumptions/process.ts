@@ -4,7 +4,7 @@ import { complaintIn } from "../../../evidence/log-groups.ts";
 import type { ChainLine } from "../../../model/chain-rules.ts";
 import { proposalIn } from "../../real/proposals.ts";
 import { logosProtocol } from "../protocol.ts";
-import { type Assumption, assume, type Bench, differs, layoutOf, PLAN, type Start, same, until } from "./bench.ts";
+import { type Assumption, assume, type Bench, differs, layoutOf, PLAN, type Start, until } from "./bench.ts";
 import { answers, finality, follows, grows, slots, soloGrows, starts } from "./chain.ts";
 import { time, timeSettings } from "./files.ts";
 
@@ -72,7 +72,12 @@ export const OF_PROCESS: readonly Assumption[] = [
   disturbing("SIGINT ends a node", "clean-stop", [starts], async ({ follower, solo }) => {
     const [exit] = await Promise.all([follower.stop(GRACE_MS), solo.stop(0)]);
     if (exit?.signal === "SIGKILL") throw differs(`it still runs after ${GRACE_MS / 1_000} s`);
-    if (exit?.code !== 0) same("its end", exit?.signal ?? exit?.code, 1);
+    if (exit?.signal) {
+      throw differs(
+        `it dies of ${exit.signal} instead of shutting down. A wrapper script must start the node with exec`,
+      );
+    }
+    if (exit && exit.code !== 0 && exit.code !== 1) throw differs(`it exits with code ${exit.code}, not 0 or 1`);
   }),
   restart,
   disturbing("a node without a state fetches the chain", "wipe, join", [restart, follows], async (bench) => {

@@ -82,9 +82,10 @@ export const balance = paying(
     same("the balance", Number(await bench.leader.client.balance(pk)), (await noteOf(bench.leader, pk)).value),
 );
 
+const genesisOf = ({ chain }: Bench) => decodeGenesis(genesisOps(parseYaml(chain.deployment, "the deployment file")));
+
 const noteIds = paying("the ids of notes", "ledger, conservation, Blend", [balance], async (bench, pk) => {
-  const genesis = decodeGenesis(genesisOps(parseYaml(bench.chain.deployment, "the deployment file")));
-  const minted = genesis.flatMap((operation) => (operation.type === "mint" ? operation.outputs : []));
+  const minted = genesisOf(bench).flatMap((operation) => (operation.type === "mint" ? operation.outputs : []));
   same("the id", (await noteOf(bench.leader, pk)).id, minted.find(({ owner }) => owner === pk)?.id);
 });
 
@@ -99,6 +100,12 @@ const inscriptionFee = fee("an inscription", [inscription, transferFee], async (
 const channel = assume("GET /channel/{id}", "inscriptions, ledger", [inscription], async ({ leader: { caller } }) => {
   await caller.call(LOGOS_ROUTES.channel, { id: channelOf("11") });
   same("an unknown channel", await caller.find(LOGOS_ROUTES.channel, { id: channelOf("ee") }), null);
+});
+
+const messageId = paying("the id of a message", "inscriptions, ledger", [channel], async (bench, pk) => {
+  const { message } = await include(bench, pk, messageTo("44"));
+  const { tip_message } = await bench.leader.caller.call(LOGOS_ROUTES.channel, { id: channelOf("44") });
+  same("the channel's tip", tip_message, message);
 });
 
 const deposited = [newWallet(), newWallet(), newWallet()] as const;
@@ -137,10 +144,14 @@ export const OF_TRANSACTIONS: readonly Assumption[] = [
   inscription,
   inscriptionFee,
   channel,
-  paying("the id of a message", "inscriptions, ledger", [channel], async (bench, pk) => {
-    const { message } = await include(bench, pk, messageTo("44"));
-    const { tip_message } = await bench.leader.caller.call(LOGOS_ROUTES.channel, { id: channelOf("44") });
-    same("the channel's tip", tip_message, message);
+  messageId,
+  assume("the channel of the genesis", "ledger", [messageId], async (bench) => {
+    const first = must(
+      genesisOf(bench).find((one) => one.type === "message"),
+      "the genesis inscription",
+    );
+    const found = await bench.leader.caller.find(LOGOS_ROUTES.channel, { id: first.channel });
+    same("its tip", found?.tip_message ?? null, first.id);
   }),
   deposit,
   fee("a deposit", [deposit, transferFee], depositOf),

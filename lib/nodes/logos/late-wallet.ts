@@ -1,0 +1,26 @@
+import type { Transport } from "../../model/node-client.ts";
+import { Caller } from "../client/node-client.ts";
+import { overlaid } from "./overlaid.ts";
+
+const ATTEMPTS = 3;
+
+/**
+ * Returns a transport that asks for a balance again if a block arrived meanwhile. The wallet catches up with the tip, and
+ * then reads the tip once more, so it can find a block that it doesn't know yet. The check `ledger` doesn't use this.
+ */
+export function askingAgain(transport: Transport): Transport {
+  return overlaid(transport, {
+    async request(sent) {
+      for (let attempt = 1; ; attempt++) {
+        const response = await transport.request(sent);
+        const isLate = sent.method === "GET" && response.text.includes("wallet state for unknown block");
+        if (response.status !== 500 || !isLate || attempt === ATTEMPTS) return response;
+      }
+    },
+  });
+}
+
+/** Returns the caller for what a wallet has at the node's latest block. */
+export function atLatestBlock({ node, transport }: Caller): Caller {
+  return new Caller(node, askingAgain(transport));
+}
