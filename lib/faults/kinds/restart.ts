@@ -27,6 +27,7 @@ export function restartAct(_options: unknown, targets: readonly string[]): Act {
       );
     },
     look: (ctx) => everyLook(targets, (target) => lookForNewProcess(ctx, target, before.get(target) ?? null)),
+    outlastsDrive: () => before.size === targets.length,
     affected: () => targets,
   };
 }

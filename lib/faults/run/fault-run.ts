@@ -98,7 +98,11 @@ export class FaultRun {
    * signal aborts.
    */
   async complete(ctx: RunContext): Promise<void> {
-    if (this.#phase === "begun") this.#ended(ctx);
+    if (this.#phase === "begun") {
+      const isUnseen = !this.#effective && !this.#missed;
+      if (isUnseen && this.#act.outlastsDrive?.()) await this.#awaitEffect(ctx, effectTimeoutMs(ctx));
+      this.#ended(ctx);
+    }
     await this.#verify(ctx);
   }
 

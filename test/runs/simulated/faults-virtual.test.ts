@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import type { Controlled, NodeAct } from "../../../lib/deployers/cluster.ts";
+import type { SimulatedCluster } from "../../../lib/deployers/simulation/cluster.ts";
 import { createSharedMemo } from "../../../lib/devnet/machine/shared-memo.ts";
 import { leaders } from "../../../lib/faults/targets.ts";
 import type { ChaosBuilder } from "../../../lib/scenario/chaos.ts";
@@ -184,6 +185,27 @@ for (const { what, make, idle: ways, seconds } of FAULTS) {
     });
   }
 }
+
+test("restart: a process that comes back only after the drive still shows the effect", async () => {
+  const begin = (_: unknown, cluster: SimulatedCluster) => {
+    const [act, observe] = [cluster.act.bind(cluster), cluster.observe.bind(cluster)];
+    let drive: AbortSignal | undefined;
+    const slow: Partial<SimulatedCluster> = {
+      act(name, what, signal) {
+        if (what === "restart") drive = signal;
+        return act(name, what, signal);
+      },
+      observe: async (name) => ({ ...(await observe(name)), ...(drive?.aborted === false && { alive: false }) }),
+    };
+    Object.assign(cluster, slow);
+  };
+  const late = written((c) => c.restart({ at: "10s", targets: "validator-1" }));
+  const run = await runVirtually(late, { seed: "fault", memo, tampering: { begin } });
+  const heal = run.events.findIndex((event) => event.type === "stage.started" && event.stage === "heal");
+  const after = run.events.slice(heal).flatMap(({ type }) => (type.startsWith("fault.") ? [type] : []));
+  assert.deepEqual(after, ["fault.effective", "fault.ended", "fault.healed"]);
+  assert.equal(run.verdict, "passed", run.why);
+});
 
 test("join: the run is inconclusive if the node was already running", async () => {
   const run = await runVirtually(
