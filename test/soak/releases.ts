@@ -28,8 +28,20 @@ const CHANGES = {
   "field /cryptarchia/events/blocks/stream slot": "GET /cryptarchia/events/blocks/stream",
 };
 
-/** The shipped steps that need neither Blend's messages nor rewards, which the stand-in lacks. */
-const STEPS = ["block-ranges", "delayed-genesis", "exact-fee", "late-joiner", "snapshot-of-payments", "split-and-pay"];
+/** The stand-in can't carry the other shipped steps. It lacks Blend's messages, rewards, a fee market and a stored mempool. */
+const STEPS = [
+  "block-ranges",
+  "delayed-genesis",
+  "exact-fee",
+  "faults",
+  "initial-download",
+  "late-joiner",
+  "restart-with-arguments",
+  "snapshot-later-run",
+  "snapshot-of-payments",
+  "split-and-pay",
+  "two-chains-meet",
+];
 
 describe("doctor", { concurrency: 3 }, () => {
   for (const version of ["0.0.0", ...RELEASES]) {
