@@ -78,6 +78,8 @@ test("custom code survives shrinking with fresh variables in each run, and Ctrl-
     `.withWorkload(${workload}).enableNodeControl().chaosWith((c) => c.restart({ at: "9s" }))`,
   );
   assert.equal((await nomosRun(t, [file, ...SIM], { cwd })).code, 1);
+  const hurried = await nomosRun(t, ["shrink", "latest", "--budget", "1ms", "--to", "hurried.ts"], { cwd });
+  assert.match(hurried.stdout, /Had no time to shrink first/);
   const written = join(cwd, "own-shrunk.scenario.ts");
   const { child, finished } = start(t, ["shrink", "latest", "--jobs", "1"], { cwd });
   await eventually(

@@ -135,6 +135,14 @@ function savedPath(args: Arguments, name: string, { folder }: World): string {
   return path;
 }
 
+/** The title's first words if no run showed the failure before the shrinking. */
+const UNSHRUNK: Readonly<Record<Shrunk["end"], string>> = {
+  lost: "Couldn't repeat",
+  smallest: "Couldn't repeat",
+  budget: "Had no time to shrink",
+  interrupted: "Stopped before shrinking",
+};
+
 function resultText({ failure, command }: FailureFile, shrunk: Shrunk, { workers, seconds, world }: Session): string {
   const rows: Row[] = [
     ["finding", shrunk.shownBy?.summary ?? failure.summary],
@@ -142,7 +150,7 @@ function resultText({ failure, command }: FailureFile, shrunk: Shrunk, { workers
     ["evidence", shrunk.shownBy?.folder, "whole"],
     ["repeat", command, "whole"],
   ];
-  const did = shrunk.rateBefore.failed === 0 ? "Couldn't repeat" : "Shrank";
+  const did = shrunk.rateBefore.failed > 0 ? "Shrank" : UNSHRUNK[shrunk.end];
   const title = `${did} ${identityOf(failure)} in ${counted(workers.runs, "run")} and ${duration(1_000 * seconds)}`;
   return `\n${printable(title)}\n${rowsText(rows, world.output)}`;
 }
