@@ -1,4 +1,5 @@
 import { type Leader, leaderOf, leads, sealBlock } from "../../chain/leadership.ts";
+import { extendState } from "./chain-state.ts";
 import type { MachineParts } from "./parts.ts";
 
 const LOG = "cryptarchia::service";
@@ -43,7 +44,8 @@ export class Producer {
     const block = sealBlock(this.#leader, verifier.origin.electorate, parent.id, slot, txs);
     const count = `${txs.length} transactions (${removed} removed)`;
     outbox.log("INFO", LOG, `proposed block with id 0x${block.id} containing ${count}`);
-    chain.add(block, verifier.remember(state, block, ledger));
+    // This state stays out of the shared memo, or the other nodes of a simulation would take the block unchecked.
+    chain.add(block, extendState(state, block, ledger));
     outbox.flood({ type: "block", block });
   }
 }

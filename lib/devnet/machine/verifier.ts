@@ -1,5 +1,5 @@
 import { electorateOf, verifyBlock } from "../../chain/leadership.ts";
-import { type Applied, applyBlock, type LedgerState } from "../../chain/ledger.ts";
+import { type Applied, applyBlock } from "../../chain/ledger.ts";
 import type { Block, Check, ConsensusParams, Genesis, SignedTx } from "../../chain/types.ts";
 import { type TxCheck, verifyTx } from "../../chain/verify-tx.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
@@ -55,12 +55,7 @@ export class Verifier {
     const { ledger, taken } = parent;
     const applied = applyBlock(ledger, block.txs, (state, signed) => this.rules.apply(state, taken, signed));
     if (!applied.ok) return applied;
-    return this.remember(parent, block, applied.state);
-  }
-
-  /** Computes and caches the state after a block. `ledger` is the ledger after it. */
-  remember(parent: ChainState, block: Block, ledger: LedgerState): ChainState {
-    const state = extendState(parent, block, ledger);
+    const state = extendState(parent, block, applied.state);
     this.#memo.states.set(block, state);
     return state;
   }

@@ -6,7 +6,9 @@ import { blockRoot, headerId, notePk } from "../../../../lib/chain/suite.ts";
 import { type Block, type Header, type SignedTx, ZERO_ID } from "../../../../lib/chain/types.ts";
 import { signInscription, signSelfTransfer, signTransfer, type Wallet } from "../../../../lib/chain/wallet.ts";
 import { hexToBytes } from "../../../../lib/core/bytes.ts";
+import { LEDGER_RULES } from "../../../../lib/devnet/machine/ledger-rules.ts";
 import { createMachine } from "../../../../lib/devnet/machine/machine.ts";
+import { createSharedMemo } from "../../../../lib/devnet/machine/shared-memo.ts";
 import type { Machine } from "../../../../lib/devnet/machine/types.ts";
 import { Forge } from "./support/blocks.ts";
 import { createWorld, slotTime, WALLET_VALUE } from "./support/network.ts";
@@ -164,4 +166,20 @@ test("a node accepts a block after a copy with the same id but invalid signature
   const tampered: Block = { ...good, txs: good.txs.map((tx) => ({ ...tx, ledgerProof: new Uint8Array(128) })) };
   assert.equal(tampered.id, good.id);
   assert.deepEqual(verdicts(good, [tampered]).accepted, [true, true, true, true]);
+});
+
+test("a node checks a block although it shares its memo with the block's faulty maker", () => {
+  const memo = createSharedMemo();
+  const twice = { ...LEDGER_RULES, arrange: (txs: readonly SignedTx[]) => [...txs, ...txs] };
+  const maker = createMachine({ ...world.config(winner), neighbours: [] }, null, 0, memo, twice);
+  maker.start(0);
+  maker.handle({ type: "submit", call: 0, tx: signSelfTransfer(alice, aliceNote, WALLET_VALUE) }, 0);
+  const now = slotTime(slot);
+  maker.handle({ type: "tick" }, now);
+  const block = maker.block(maker.info().tip);
+  assert.equal(block?.txs.length, 2);
+  const other = createMachine({ ...world.config(winner), neighbours: ["peer"] }, null, now, memo);
+  other.start(now);
+  other.handle({ type: "message", from: "peer", message: { type: "block", block } }, now);
+  assert.equal(other.block(block.id), null);
 });
