@@ -1,4 +1,5 @@
 import * as v from "valibot";
+import { awayTimes } from "../evidence/folds/away.ts";
 import { type BlobLife, foldBlobs } from "../evidence/folds/blobs.ts";
 import { foldWipes } from "../evidence/folds/faults.ts";
 import { latencyOf, MAX_UNHEALTHY_PERCENT } from "../evidence/folds/start.ts";
@@ -100,7 +101,8 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
   const inscribedPercent = percentOf(inscribed.length, channels.length);
   const includedPercent = percentOf(included.length, sent.length);
   const readPercent = percentOf(read.length, asked.length);
-  const unhealthy = unhealthyGenerators(planned.paced, window.slotMs, MAX_UNHEALTHY_PERCENT, evidence.events);
+  const paced = planned.paced.filter(hadExecutor(evidence, window));
+  const unhealthy = unhealthyGenerators(paced, window.slotMs, MAX_UNHEALTHY_PERCENT, evidence.events);
 
   const checked = withLatestRead(included, evidence);
   const excused = excusesOf(evidence, window);
@@ -186,6 +188,14 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
       ...unhealthy,
     ]),
   };
+}
+
+/** A blob waits while no executor runs, which says nothing about the generator. Its wait counts as latency. */
+function hadExecutor({ events, plan }: Evidence, { closedSeq }: Window): (blob: BlobLife) => boolean {
+  const executors = plan.topology.nodes.filter(({ role }) => role === "executor");
+  const away = [...awayTimes(events, executors, closedSeq).values()];
+  return ({ intended }) =>
+    away.some((own) => !own.some(({ cause, from, to }) => cause === "ended" && from <= intended && intended < to));
 }
 
 /** A blob also counts as sent if the workload gave up on it because no executor was running. */

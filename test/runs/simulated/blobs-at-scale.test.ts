@@ -94,3 +94,16 @@ test("old and new blobs are read back from the holders that survive each fault",
   const ages = samples.map(({ blob, t }) => t - (dispersedAt.get(blob) ?? Number.NaN));
   assert.ok(Math.min(...ages) < 20_000 && Math.max(...ages) > 50_000, "old blobs and new ones");
 });
+
+test("blobs that wait for the only executor to return don't count against the generator", async () => {
+  const written = scenario("no-executor")
+    .topologyWith((t) => t.networkFull().validators(3).executors(1))
+    .daWith((da) => da.blobRate(0.5))
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.kill({ at: "10s", for: "12s", targets: "executor-0" }))
+    .withRunDuration("60s");
+  const { report } = await simulate(written.build(), { seed: "no-executor" });
+  const { outcome, summary, figures } = report.expectations.find(({ kind }) => kind === "data-availability")!;
+  assert.equal(outcome, "passed", summary);
+  assert.ok(Number(figures["inclusionMaxMs"]) > 6_000, JSON.stringify(figures));
+});
