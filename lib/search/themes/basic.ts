@@ -4,8 +4,12 @@ import { type Theme, withWallets, withWorkload } from "./theme.ts";
 export const transfers: Theme = {
   name: "transfers",
   about: "steady transfers between wallets",
-  add: (document, { random }) =>
-    withWorkload(withWallets(document, 24), "transactions", { rate: random.pick([0.5, 1, 2]) }),
+  add(document, { random, isSimulated }) {
+    const rate = random.pick([0.5, 1, 2]);
+    // In real time, a trial is too short to spare transfers for these.
+    const varied = isSimulated && { othersPercent: random.pick([0, 50]), invalid: { percent: random.pick([0, 10]) } };
+    return withWorkload(withWallets(document, 24), "transactions", { rate, ...varied });
+  },
 };
 
 export const messages: Theme = {

@@ -1,4 +1,5 @@
 import { badLinks, badTime, messages, newcomers, partitions, restarts, transfers } from "./basic.ts";
+import { blobs } from "./blobs.ts";
 import {
   badDisks,
   badMoments,
@@ -36,6 +37,7 @@ export const THEMES: readonly Theme[] = [
   // Traffic.
   transfers,
   messages,
+  blobs,
   payments,
   rivalsAcrossCuts,
   channels,
