@@ -25,6 +25,7 @@ import { noContradiction } from "./no-contradiction.ts";
 import { noUnexpectedExit } from "./no-unexpected-exit.ts";
 import { oddRequests } from "./odd-requests.ts";
 import { operations } from "./operations.ts";
+import { promptness } from "./promptness.ts";
 import { promql } from "./promql.ts";
 import { arrivalSamples, propagation } from "./propagation.ts";
 import { resources } from "./resources.ts";
@@ -67,6 +68,7 @@ const WITH_FIGURES = {
   "clean-stop": cleanStop,
   operations,
   "odd-requests": oddRequests,
+  promptness,
 } as const;
 
 const thresholds = createThresholds(

@@ -48,6 +48,14 @@ export const CHAIN_RULE_EVENTS = {
    * A block that a node shows is on its disk after `storesWithinMs`.
    */
   "chain.protocol": v.object({ isPlanned: v.boolean(), storesWithinMs: v.number(), epochs: v.optional(epochs) }),
+  /** The judged slots in which no block was seen, each with the nodes that won its lottery. */
+  "slots.empty": v.object({ slots: v.array(v.object({ slot: int, winners: v.array(id) })) }),
+  /** At the end of the slot in which a transaction was first accepted, some nodes had it and others didn't know it. */
+  "tx.uneven": v.object({ tx: id, acceptedAt: v.number(), pending: v.array(id), unknown: v.array(id) }),
+  /** The number of peers that a node reported. */
+  "peers.counted": v.object({ node: id, peers: int }),
+  /** At the end, a node's mempool still had a transaction whose rival was final. */
+  "rival.kept": v.object({ node: id, tx: id }),
   /** The number of answers that were compared with the nodes' chains. */
   "chain.audited": v.object({ answers: int }),
   /** A route's answer about `block` doesn't fit the node's chain. Recorded once for each start and subject. */

@@ -83,6 +83,8 @@ export interface NodeChain {
    * @param total all leader notes in the genesis
    */
   occupancy(consensus: Consensus, alive: readonly number[], total: number): number;
+  /** Returns a function that names the nodes which win a slot. Absent if the lottery doesn't follow from the plan alone. */
+  winners?(plan: Plan): (slot: number) => string[];
   /** Returns the node that made a block, or null when no node of the plan did. Absent when blocks don't show it. */
   leaderOf?(plan: Plan, block: Block): string | null;
   /** Returns how blobs are coded and distributed over these nodes, or null when the nodes don't hold blobs. */

@@ -66,6 +66,12 @@ const ROWS: Readonly<Record<string, Row>> = {
     inconclusive: { run: runs.quiet, says: /no odd request was sent/ },
     tighter: "it has no limit",
   },
+  promptness: {
+    passes: { run: runs.quiet, says: /^a tip crossed a link \d+ times/ },
+    fails: { run: runs.partlyWithheld, says: /^(validator-3) had block \w+ at height \d+ as its tip/ },
+    inconclusive: "it is not judged instead",
+    tighter: "it has no limit",
+  },
   promql: {
     passes: { run: runs.queried, says: /it was 5 at worst/ },
     fails: {

@@ -27,7 +27,10 @@ export function calmNetwork(given: Settings, registry: Registry): { written: Wri
   const { plan, sources } = resolve(ofSize(4).build(), given, registry);
   const isEmbedded = nodeKindHas(plan.nodeKind, "isEmbedded");
   const isSimulated = isEmbedded && (!sources.overrideOf("deployer") || runsIn(plan.deployer, "virtual time"));
-  if (isSimulated) return { written: ofSize(5).expectConvergence().build(), settings: given };
+  if (isSimulated) {
+    const written = ofSize(5).expectConvergence().expect("promptness").build();
+    return { written, settings: { ...given, deployer: "sim" } };
+  }
   // A snapshot brings the pace of its chain.
   const profile = sources.overrideOf("profile") || saved ? given.profile : "fast";
   return { written: ofSize(4).build(), settings: { ...given, profile } };

@@ -2,15 +2,17 @@ import { recoverBlob, verifyShare } from "../../chain/blob.ts";
 import { derivedWallets } from "../../chain/derived-wallets.ts";
 import { buildGenesis } from "../../chain/genesis.ts";
 import { publicKeyOf } from "../../chain/keys.ts";
+import { electorateOf, leaderOf, leads } from "../../chain/leadership.ts";
 import { winProbability } from "../../chain/lottery.ts";
 import type { Genesis, Note } from "../../chain/types.ts";
 import { leaderSecret } from "../../chain/wallet.ts";
 import { must } from "../../core/errors.ts";
+import { getOrMake } from "../../core/get-or-make.ts";
 import { MACHINE_METRICS } from "../../devnet/machine/metrics.ts";
 import { VERSION } from "../../host/runtime/build-stamp.ts";
 import { boundNode } from "../../model/binding.ts";
 import { CAPABILITIES, NODE_CONDITIONS } from "../../model/capability.ts";
-import type { NodeChain } from "../../model/node-chain.ts";
+import type { NamedWallets, NodeChain } from "../../model/node-chain.ts";
 import type { ChainKind } from "../../model/node-kind.ts";
 import type {
   NodeAccess,
@@ -109,6 +111,9 @@ function prepared(plan: Plan, programs: readonly PreparedProgram[] | undefined):
   };
 }
 
+/** Workloads ask for these with each request, and deriving their keys costs more than the request. */
+const walletsOf = new WeakMap<Plan, NamedWallets>();
+
 const chain: NodeChain = {
   predictableMessageIds: true,
   slotStepMs: 1,
@@ -128,6 +133,12 @@ const chain: NodeChain = {
   occupancy: ({ f }, alive, total) =>
     winProbability(f, BigInt(alive.reduce((sum, stake) => sum + stake, 0)), BigInt(total)),
 
+  winners(plan) {
+    const electorate = electorateOf(chain.genesis(plan));
+    const leaders = plan.topology.nodes.map(({ name }) => ({ name, key: leaderOf(leaderSecret(plan.seed, name)) }));
+    return (slot) => leaders.filter(({ key }) => leads(key, electorate, plan.consensus, slot)).map(({ name }) => name);
+  },
+
   leaderOf: ({ seed, topology }, { header }) =>
     topology.nodes.find(({ name }) => leaderKey(seed, name) === header.leadership.leaderKey)?.name ?? null,
 
@@ -142,7 +153,7 @@ const chain: NodeChain = {
     return buildGenesis({ nodes, wallets: [...walletNotes(plan), ...namedNotes(plan)] });
   },
 
-  namedWallets: (plan) => embeddedWallets(plan, chain.genesis(plan)),
+  namedWallets: (plan) => getOrMake(walletsOf, plan, () => embeddedWallets(plan, chain.genesis(plan))),
 
   operations: (plan) => embeddedOperations(plan),
   routes: () => EMBEDDED_SAMPLES,

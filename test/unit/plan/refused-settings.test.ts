@@ -282,7 +282,7 @@ const cases: readonly Case[] = [
       ".expectThreshold('transaction-inclusion.inclusionP99Ms < 10s')",
     ],
     problems: [
-      ":6 NR-PLAN-EXPECTATION livenes.blocks > 3 can't be checked: the plan has no expectation livenes | Did you mean liveness? Available: agreement, no-contradiction, no-unexpected-exit, propagation, keep-up, chain-rules, leadership, log-errors, clean-stop, coverage, data-availability, divergence, fault-recovery, liveness, transaction-inclusion, transaction-limit, conservation, convergence, fair-share, logs, resources, growth, sometimes, transaction-throughput, bench, promql, steps, compatibility, ledger, operations, odd-requests.",
+      ":6 NR-PLAN-EXPECTATION livenes.blocks > 3 can't be checked: the plan has no expectation livenes | Did you mean liveness? Available: agreement, no-contradiction, no-unexpected-exit, propagation, keep-up, chain-rules, leadership, log-errors, clean-stop, coverage, data-availability, divergence, fault-recovery, liveness, transaction-inclusion, transaction-limit, conservation, convergence, fair-share, logs, resources, growth, sometimes, transaction-throughput, bench, promql, steps, compatibility, ledger, operations, odd-requests, promptness.",
       ":7 NR-PLAN-EXPECTATION agreement.highest > 3 can't be checked: agreement has no figure highest | Did you mean highestFinal? Available: naturalConflict, nodes, highestFinal, lowestFinal, firstConflict.",
       `:8 NR-PLAN-EXPECTATION max(mempool_pending) < 3 refers to the metric mempool_pending, which no node exports | Did you mean tx_mempool_pending_items? Available: ${METRIC_NAMES.join(", ")}.`,
       ":9 NR-PLAN-EXPECTATION max(reads.writeMs) < 3s refers to the metric writeMs, which reads doesn't declare | Available: readMs, failures.",

@@ -282,13 +282,13 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
     says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 5 problems
   DIR/proto.scenario.ts:4  NR-PLAN-EXPECTATION
     expect("__proto__"): there is no such expectation
-    Available: agreement, coverage, data-availability, divergence, fault-recovery, liveness, no-contradiction, no-unexpected-exit, transaction-inclusion, transaction-limit, conservation, convergence, fair-share, logs, resources, growth, sometimes, transaction-throughput, bench, promql, propagation, keep-up, steps, compatibility, ledger, chain-rules, leadership, log-errors, clean-stop, operations, odd-requests, thresholds.
+    Available: agreement, coverage, data-availability, divergence, fault-recovery, liveness, no-contradiction, no-unexpected-exit, transaction-inclusion, transaction-limit, conservation, convergence, fair-share, logs, resources, growth, sometimes, transaction-throughput, bench, promql, propagation, keep-up, steps, compatibility, ledger, chain-rules, leadership, log-errors, clean-stop, operations, odd-requests, promptness, thresholds.
   DIR/proto.scenario.ts:5  NR-PLAN-EXPECTATION
     expect("constructor"): there is no such expectation
-    Available: agreement, coverage, data-availability, divergence, fault-recovery, liveness, no-contradiction, no-unexpected-exit, transaction-inclusion, transaction-limit, conservation, convergence, fair-share, logs, resources, growth, sometimes, transaction-throughput, bench, promql, propagation, keep-up, steps, compatibility, ledger, chain-rules, leadership, log-errors, clean-stop, operations, odd-requests, thresholds.
+    Available: agreement, coverage, data-availability, divergence, fault-recovery, liveness, no-contradiction, no-unexpected-exit, transaction-inclusion, transaction-limit, conservation, convergence, fair-share, logs, resources, growth, sometimes, transaction-throughput, bench, promql, propagation, keep-up, steps, compatibility, ledger, chain-rules, leadership, log-errors, clean-stop, operations, odd-requests, promptness, thresholds.
   DIR/proto.scenario.ts:6  NR-PLAN-EXPECTATION
     without("toString"): there is no such expectation
-    Available: agreement, coverage, data-availability, divergence, fault-recovery, liveness, no-contradiction, no-unexpected-exit, transaction-inclusion, transaction-limit, conservation, convergence, fair-share, logs, resources, growth, sometimes, transaction-throughput, bench, promql, propagation, keep-up, steps, compatibility, ledger, chain-rules, leadership, log-errors, clean-stop, operations, odd-requests, thresholds.
+    Available: agreement, coverage, data-availability, divergence, fault-recovery, liveness, no-contradiction, no-unexpected-exit, transaction-inclusion, transaction-limit, conservation, convergence, fair-share, logs, resources, growth, sometimes, transaction-throughput, bench, promql, propagation, keep-up, steps, compatibility, ledger, chain-rules, leadership, log-errors, clean-stop, operations, odd-requests, promptness, thresholds.
   DIR/proto.scenario.ts:7  NR-PLAN-OPTION
     expect("liveness") has no option "__proto__"
     Options: falseAlarm, power.

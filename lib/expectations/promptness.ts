@@ -1,0 +1,77 @@
+import { foldCalms } from "../evidence/folds/calms.ts";
+import type { Window } from "../evidence/folds/window.ts";
+import { counted } from "../evidence/text.ts";
+import type { Evidence } from "../model/expectation.ts";
+import { isExpectationThat, runsIn } from "../model/traits.ts";
+import type { Judgement } from "../model/verdict.ts";
+import { noOptions } from "../plan/bounds.ts";
+import type { BuiltInExpectation } from "./built-in.ts";
+import { inWindow, notJudged } from "./findings.ts";
+import {
+  blocksPassedOn,
+  bootstrapsWithoutLeading,
+  peersCounted,
+  rivalsDropped,
+  transactionsPassedOn,
+  turnsTaken,
+} from "./promptness/duties.ts";
+import { recordBeatenRivals, recordEmptySlots, recordPeers, recordUneven } from "./promptness/record.ts";
+import { judgeViolations, merged } from "./violations.ts";
+
+/**
+ * Expects that simulated nodes take each turn, and pass on each block and transaction at once. Other expectations must
+ * allow for a busy machine, so they miss a fault that the next block repairs. In virtual time, nothing is late by chance.
+ */
+export const promptness: BuiltInExpectation<typeof noOptions> = {
+  kind: "promptness",
+  options: noOptions,
+  comes: "on-request",
+  isReplaceable: true,
+  needsChain: true,
+  dependsOnPace: false,
+  figures: () => ["blocks", "emptySlots"],
+  kindsOfFinding: ({ violations = [] }) => [...new Set(violations.map(({ kind }) => kind))],
+  describe: () => ["each node takes all its turns, and passes on each block and transaction at once"],
+
+  object(_options, { deployer }) {
+    if (runsIn(deployer, "virtual time")) return [];
+    const message = "promptness allows no delay, so it can only judge simulated nodes";
+    return [{ code: "NR-PLAN-CAPABILITY", path: "", message, hint: "Use --backend sim, or remove it." }];
+  },
+
+  observe: async (ctx) => void (await Promise.all([recordPeers(ctx), recordUneven(ctx)])),
+  async collect(ctx) {
+    recordEmptySlots(ctx);
+    await recordBeatenRivals(ctx);
+  },
+  judge: inWindow(judge),
+};
+
+function judge(evidence: Evidence, window: Window): Judgement {
+  const { events, plan } = evidence;
+  if (events.some(({ type }) => type === "node.dialled" || type === "node.altered")) {
+    return notJudged("nodes had other peers or settings than the plan gives them");
+  }
+  const calms = foldCalms(events, plan.topology.nodes, window);
+  const scene = { ...evidence, window, calms };
+  const blocks = [...blocksPassedOn(scene)];
+  const slots = [...turnsTaken(scene)];
+  const figures = { blocks: blocks.length, emptySlots: slots.length };
+  const others = [transactionsPassedOn, bootstrapsWithoutLeading, peersCounted, rivalsDropped].flatMap((duty) => [
+    ...duty(scene),
+  ]);
+  const found = [...slots, ...blocks, ...others].filter((one) => one !== null);
+  if (found.length + blocks.length + slots.length === 0) {
+    return notJudged("nothing was due while the network was calm", figures);
+  }
+  // A node that has left the others neglects every duty, and a search would count each as a bug of its own.
+  const graver = plan.expectations
+    .filter(isExpectationThat("seesSymptoms"))
+    .find(({ name }) => found.length > 0 && evidence.judgementOf(name)?.outcome === "failed");
+  if (graver) return notJudged(`${graver.name} has already failed`, figures);
+  return judgeViolations(evidence, {
+    facts: `a tip crossed a link ${counted(blocks.length, "time")}, and no node had won any of ${counted(slots.length, "empty slot")}`,
+    figures,
+    violations: merged(found, ({ kind }) => kind),
+  });
+}

@@ -1,0 +1,86 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { promptness } from "../../../lib/expectations/promptness.ts";
+import type { RunEvent } from "../../../lib/model/events.ts";
+import type { Json } from "../../../lib/model/plan.ts";
+import { RefusedPlan } from "../../../lib/plan/problem.ts";
+import { resolve } from "../../../lib/plan/resolve.ts";
+import { scenario } from "../../../lib/scenario/scenario.ts";
+import { type SimulatedRun, simulate } from "../../support/simulate.ts";
+import { registry } from "../../unit/search/support.ts";
+
+const network = (misbehave?: { readonly [key: string]: Json }) =>
+  scenario("prompt")
+    .topologyWith((t) => {
+      t.networkFull().validators(4);
+      if (misbehave) t.nodeConfigPatch(2, { misbehave });
+    })
+    .expect("promptness")
+    .withRunDuration("60s");
+
+const run = (written: ReturnType<typeof network>) => simulate(written.build(), { seed: "prompt" });
+
+/** Judges a run as if no other expectation had failed. */
+const judged = ({ plan, events }: Pick<SimulatedRun, "plan" | "events">) =>
+  promptness.judge({ plan, events, occupancy: () => 1, judgementOf: () => undefined }, {});
+
+const found = (ran: Parameters<typeof judged>[0]) => judged(ran).violations?.map(({ kind, node }) => `${kind} ${node}`);
+
+test("healthy nodes are prompt between faults that lose messages", async () => {
+  const { report } = await run(
+    network()
+      .wallets(10)
+      .transactionsWith((txs) => txs.rate(2))
+      .enableNodeControl()
+      .chaosWith((chaos) =>
+        chaos
+          .partition({ at: "5s", for: "6s", targets: "validator-1" })
+          .loss({ at: "25s", for: "8s", loss: 0.6, targets: "validator-1" })
+          .kill({ at: "50s", for: "10s", targets: "validator-3" }),
+      )
+      .withRunDuration("100s"),
+  );
+  const { outcome, summary, figures } = report.expectations.find(({ kind }) => kind === "promptness")!;
+  assert.equal(outcome, "passed", summary);
+  assert.ok(Number(figures["blocks"]) > 100 && Number(figures["emptySlots"]) > 0, JSON.stringify(figures));
+});
+
+test("a node that keeps a few of its blocks to itself is named", async () => {
+  const ran = await run(network({ kind: "withhold-blocks", percent: 30 }));
+  assert.ok(found(ran)?.includes("block-not-passed-on validator-2"), judged(ran).summary);
+});
+
+test("a node that keeps a few transactions to itself is named", async () => {
+  const withholding = network({ kind: "withhold-transactions", percent: 30 });
+  const ran = await run(withholding.wallets(20).transactionsWith((txs) => txs.rate(3)));
+  assert.deepEqual(found(ran), ["transaction-not-passed-on validator-2"]);
+});
+
+test("a node that skips turns is named, unless a graver expectation has failed", async () => {
+  const ran = await run(network({ kind: "lead-rarely" }));
+  assert.deepEqual(found(ran), ["turn-missed validator-2"]);
+  const failed = { outcome: "failed", summary: "", figures: {}, limits: {}, findings: [] } as const;
+  const { notJudged } = promptness.judge({ ...ran, occupancy: () => 1, judgementOf: () => failed }, {});
+  assert.equal(notJudged, true);
+});
+
+test("a node is named if it shows its own new block before it is online, or miscounts its peers", async () => {
+  const { plan, events } = await run(network().withRunDuration("30s"));
+  assert.equal(found({ plan, events }), undefined);
+  const isOnline = (event: RunEvent) => event.type === "node.online" && event.node === "validator-2";
+  assert.deepEqual(found({ plan, events: events.filter((event) => !isOnline(event)) }), [
+    "led-while-bootstrapping validator-2",
+  ]);
+  const miscounted = events.map((one) =>
+    one.type === "peers.counted" && one.node === "validator-1" ? { ...one, peers: 4 } : one,
+  );
+  assert.deepEqual(found({ plan, events: miscounted }), ["peers-miscounted validator-1"]);
+});
+
+test("plan refuses promptness in real time", () => {
+  assert.throws(
+    () => resolve(network().build(), { drawnSeed: "1", deployer: "local" }, registry),
+    (thrown) =>
+      thrown instanceof RefusedPlan && /can only judge simulated nodes/.test(thrown.problems[0]?.message ?? ""),
+  );
+});
