@@ -46,6 +46,11 @@ export function wholeScenarios(): Code[] {
     .filter(({ language, text }) => language === "ts" && /^export default (?!defineConfig)/m.test(text));
 }
 
+/** The pages by task, without the reference and the background. */
+export function taskPages(): string[] {
+  return globSync("docs/*.md", { cwd: ROOT }).toSorted();
+}
+
 /** Builder calls that the docs show outside a scenario: `.wallets(10)`. */
 export function fragments(): Code[] {
   return pages()
