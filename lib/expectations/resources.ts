@@ -13,7 +13,7 @@ import { recordUsage } from "./poll-nodes.ts";
 const limit = v.optional(v.nullable(positive), null);
 /** Limits on each node's use of its machine; null means no limit. */
 const schema = v.strictObject({
-  /** Processor time over the window, in percent of one core. */
+  /** CPU time over the window, in percent of one core. */
   maxCpuPercent: limit,
   /** Peak resident memory. */
   maxResidentMiB: limit,

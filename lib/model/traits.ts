@@ -110,3 +110,8 @@ export function runsIn(backend: string | undefined, way: (typeof BACKENDS)[keyof
 export function kindName(stored: string): string {
   return nodeKindHas(stored, "isEmbedded") ? "embedded" : stored;
 }
+
+/** Names one node of a kind for people: `an embedded node`, `a logos node`. */
+export function aNodeOf(stored: string): string {
+  return nodeKindHas(stored, "isEmbedded") ? "an embedded node" : `a ${stored} node`;
+}

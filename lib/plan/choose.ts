@@ -34,7 +34,7 @@ export interface Settings {
   readonly profile?: string | undefined;
   /** `--backend`: the backend; `local` by default. */
   readonly deployer?: string | undefined;
-  /** `--node-kind`; by default the kind of the program that is named, else `reference`. */
+  /** `--node-kind`; by default the kind of the program that is named, else `embedded`. */
   readonly nodeKind?: string | undefined;
   /** `--node-bin`: path of a real node's program. */
   readonly nodeBinary?: string | undefined;
@@ -120,7 +120,7 @@ export function choose(inputs: Inputs): Choice & { readonly objections: readonly
   const nodeKind = lookUp("nodeKind", isEmbedded ? DEFAULT_NODE_KIND : wantedKind, registry.nodeKinds);
   if (deployer?.nodeKinds && nodeKind && !deployer.nodeKinds.includes(nodeKind.name)) {
     const message = `${nodeKind.name} nodes can't run on the backend ${deployer.name}, which only runs embedded nodes`;
-    const hint = `It runs ${deployer.nodeKinds.join(", ")} nodes only; use --backend ${DEFAULT_DEPLOYER}.`;
+    const hint = `Use --backend ${DEFAULT_DEPLOYER}.`;
     objections.push({ code: "NR-SIM-NODE-KIND", path: "deployer", message, hint });
   }
   return {

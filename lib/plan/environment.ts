@@ -6,6 +6,8 @@ import { shown as quoted } from "./shown.ts";
 
 interface Definition<Value = unknown> {
   readonly name: string;
+  /** The name in earlier versions. It still works, but only the reference shows it. */
+  readonly formerName?: string;
   /** The description that `nomos-run env` prints. */
   readonly meaning: string;
   /** Describes a valid value. It completes the sentence "It must be ...". */
@@ -73,7 +75,10 @@ const VARIABLES = {
     form: "default or fast",
     parse: (text: string) => PROFILES.find((profile) => profile === text),
   },
-  deployer: text("NOMOS_RUN_DEPLOYER", "the name of a backend", "backend to run nodes on (local)"),
+  deployer: {
+    ...text("NOMOS_RUN_BACKEND", "the name of a backend", "backend to run nodes on (local)"),
+    formerName: "NOMOS_RUN_DEPLOYER",
+  },
   out: path("NOMOS_RUN_OUT", "folder in which run folders are created (.nomos-run)"),
   memoryMiB: {
     name: "NOMOS_RUN_MEMORY_MIB",
@@ -254,19 +259,19 @@ export const NO_ENVIRONMENT: Environment = { values: {}, from: {} };
 /** An environment variable that affects planning or tasks. */
 export interface Variable extends Definition {
   readonly key: EnvironmentKey;
-  /** The variable's alias since the node was renamed in 2026: `LOGOS_BLOCKCHAIN_X` for `NOMOS_X`. */
-  readonly twin: string | undefined;
+  /** All names that set it, its own first. Since the node was renamed in 2026, `LOGOS_BLOCKCHAIN_X` means `NOMOS_X`. */
+  readonly names: readonly string[];
 }
 
 export const ENVIRONMENT: readonly Variable[] = Object.entries<Definition>(VARIABLES).map(([key, definition]) => ({
   ...definition,
   key: key as EnvironmentKey,
-  twin: twinOf(definition.name),
+  names: [definition.name, definition.formerName].flatMap((name) => (name ? [name, twinOf(name) ?? []].flat() : [])),
 }));
 
 /**
  * Reads the environment variables.
- * @throws RefusedPlan with a problem for each that is malformed or differs from its twin.
+ * @throws RefusedPlan with a problem for each that is malformed or differs under two of its names.
  */
 export function readEnvironment(env: Readonly<Record<string, string | undefined>>): Environment {
   const values: Partial<Record<EnvironmentKey, unknown>> = {};
@@ -294,19 +299,19 @@ export function readEnvironment(env: Readonly<Record<string, string | undefined>
   return { values: values as Partial<EnvironmentValues>, from };
 }
 
-/** Reads a variable or its alias. Returns null if neither is set. `from` is the name that was set. */
+/** Reads a variable under any of its names. Returns null if none is set. `from` is the name that was set. */
 export function valueInForce(
   entry: Variable,
   env: Readonly<Record<string, string | undefined>>,
 ): null | { readonly from: string; readonly value: unknown } | { readonly from: string; readonly problem: Problem } {
-  const names = [entry.name, ...(entry.twin === undefined ? [] : [entry.twin])];
-  const [first, second] = names.filter((name) => isOn(env[name], entry.zeroCounts));
+  const [first, ...others] = entry.names.filter((name) => isOn(env[name], entry.zeroCounts));
   if (first === undefined) return null;
+  const second = others.find((name) => env[name] !== env[first]);
   const refuse = (message: string, hint: string) => ({
     from: first,
     problem: { code: "NR-PLAN-ENVIRONMENT" as const, at: first, message, hint },
   });
-  if (second !== undefined && env[first] !== env[second]) {
+  if (second !== undefined) {
     const message = `${first} is ${shown(env[first])}, but ${second}, which means the same, is ${shown(env[second])}`;
     return refuse(message, "Unset one of them.");
   }

@@ -1,12 +1,14 @@
 import { readFlag } from "../../lib/cli/arguments.ts";
 import { COMMON_OPTIONS, type Command, loadCommand, type OptionSpec } from "../../lib/cli/command.ts";
 import { COMMANDS } from "../../lib/cli/commands.ts";
+import { ENVIRONMENT } from "../../lib/plan/environment.ts";
 import { table } from "./marked-tables.ts";
 
 const FORMER_VALUES = [
   ["`--node-kind reference`", "`--node-kind embedded`"],
   ["`demo host`", "`demo local`"],
   ["`doctor kubernetes`", "`doctor k8s`"],
+  ["`deployer`, as an option of the library", "`backend`"],
   ["`mapTopology`, `nodes`, `initializeWallet`", "`topologyWith`, `validators`, `withWalletConfig`"],
 ];
 
@@ -62,6 +64,7 @@ function formerNames(commands: readonly Command[]): (readonly string[])[] {
         ? [[`\`--${former}\``, `\`--${uses[0]?.long}\`, in ${uses.map(({ command }) => command).join(", ")}`]]
         : [],
     ),
+    ...ENVIRONMENT.flatMap(({ name, formerName }) => (formerName ? [[`\`${formerName}\``, `\`${name}\``]] : [])),
   ];
 }
 

@@ -56,7 +56,7 @@ export const LAYERS: readonly Layer[] = [
     packages: ["tinybench", "valibot"],
     pure: [],
   },
-  { name: "diagnosis", content: "the history of a run, and the culprits of its figures", pure: [] },
+  { name: "diagnosis", content: "the history of a run, and the causes of its figures", pure: [] },
   {
     name: "steps",
     content: "steps: their waits, nodes, wallets and faults",

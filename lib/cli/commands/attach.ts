@@ -4,7 +4,7 @@ import { ATTACHED, createAttachedDeployer } from "../../deployers/attached/attac
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { sourcesOf } from "../../loader/kept-sources.ts";
 import { genesisOf } from "../../model/node-kind.ts";
-import { runsIn } from "../../model/traits.ts";
+import { kindName, runsIn } from "../../model/traits.ts";
 import { createUndiciTransport } from "../../nodes/client/undici-transport.ts";
 import { attachObjections } from "../../plan/checks/expectations.ts";
 import type { SetField, Settings } from "../../plan/choose.ts";
@@ -105,7 +105,7 @@ export const attachCommand: CommandDetail = {
     const kept = nodeKind.chain?.keptWallets?.(plan);
     if (kept && keysFile !== undefined) {
       throw optionError(
-        `${plan.nodeKind} nodes can't use the wallets of --keys`,
+        `${kindName(plan.nodeKind)} nodes can't use the wallets of --keys`,
         "They pay from their built-in wallets. Leave out --keys.",
       );
     }

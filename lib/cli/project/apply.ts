@@ -204,7 +204,7 @@ function isBeaten({ key, flag, name }: Default, args: Arguments, env: World["env
 
 /** A variable also counts as set under its alias. */
 function isSet(name: string, env: World["env"]): boolean {
-  const aliases = ENVIRONMENT.filter(({ twin }) => twin === name).map((variable) => variable.name);
+  const aliases = ENVIRONMENT.find(({ names }) => names.includes(name))?.names ?? [];
   return [name, twinOf(name) ?? name, ...aliases].some((one) => env[one] !== undefined);
 }
 

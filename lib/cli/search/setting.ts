@@ -1,6 +1,6 @@
 import { must } from "../../core/errors.ts";
 import type { Plan } from "../../model/plan.ts";
-import { nodeKindHas } from "../../model/traits.ts";
+import { kindName, nodeKindHas } from "../../model/traits.ts";
 import { DEFAULT_DEPLOYER } from "../../plan/choose.ts";
 import { withCustomNodeKind } from "../../plan/custom-node-kind.ts";
 import { readEnvironment } from "../../plan/environment.ts";
@@ -79,7 +79,7 @@ export function flagsFor(
     ...(plan.deployer === (values.deployer ?? DEFAULT_DEPLOYER) ? [] : ["--backend", plan.deployer]),
     // The written durations are already scaled.
     ...(values.profile === undefined ? [] : ["--profile", "default"]),
-    ...(isKindClear ? [] : ["--node-kind", plan.nodeKind]),
+    ...(isKindClear ? [] : ["--node-kind", kindName(plan.nodeKind)]),
     ...paths.flatMap(([flag, path]) => (path === undefined ? [] : flagWords(flag, path))),
     ...programFlags(plan, args),
     ...sets.flatMap((set) => flagWords("set", set)),

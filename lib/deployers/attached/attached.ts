@@ -5,6 +5,7 @@ import type { DeployContext, Deployer, Deployment, FoundChain } from "../../mode
 import type { NodeClient, NodeRequest, Transport } from "../../model/node-client.ts";
 import type { Wallet } from "../../model/sign-ahead.ts";
 import { refusesHost } from "../../model/status-error.ts";
+import { aNodeOf, kindName } from "../../model/traits.ts";
 import { otherKind } from "../../nodes/other-kind.ts";
 import { AttachedCluster, type AttachedNode, type OwnRun } from "./cluster.ts";
 import { type FoundNode, findChainStart, findRoot, unspentOf } from "./found-chain.ts";
@@ -136,13 +137,13 @@ async function checkNodes(nodes: readonly ConnectedNode[], kind: string, signal:
   if (wrong.length === 0) return;
   const verb = wrong.length === 1 ? "doesn't" : "don't";
   const [other] = others;
-  const expected = other === undefined ? "a node" : `a ${kind} node`;
+  const expected = other === undefined ? "a node" : aNodeOf(kind);
   const message = `${wrong.length} of ${nodes.length} addresses ${verb} respond like ${expected}: ${wrong.join("; ")}`;
   const hint = refusesName
     ? "Use the node's IP address, or add its host name to api.backend.allowed_hosts in the node's own file."
     : other === undefined
       ? "Use the address of each node's HTTP API, as printed by `nomos-run up`."
-      : `Add --node-kind ${other}.`;
+      : `Add --node-kind ${kindName(other)}.`;
   throw new CodedError("NR-ATTACH-NODE", message, { hint });
 }
 

@@ -6,7 +6,6 @@ import type { PlannedNode } from "../../model/plan.ts";
 import type { StartSettings } from "../../model/start-settings.ts";
 import { nodeKindHas } from "../../model/traits.ts";
 import { daLayout } from "../../nodes/reference/da-layout.ts";
-import { referenceKind } from "../../nodes/reference/kind.ts";
 import { patchedConfig, withSettings } from "../../nodes/reference/render.ts";
 
 /** A deployed node with its configuration. */
@@ -27,7 +26,7 @@ export interface SimulatedConfig {
 export function configure({ plan, nodeKind, genesis }: DeployContext, binding: Binding): SimulatedConfig[] {
   if (!nodeKindHas(nodeKind.name, "isEmbedded")) {
     throw new CodedError("NR-SIM-NODE-KIND", `${nodeKind.name} nodes can't be simulated`, {
-      hint: `Only ${referenceKind.name} nodes are part of this program. Run other kinds with --backend local.`,
+      hint: "Only embedded nodes are part of this program. Run other kinds with --backend local.",
     });
   }
   const places = new Map(binding.nodes.map((node) => [node.name, node]));

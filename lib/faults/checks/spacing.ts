@@ -1,7 +1,7 @@
 import * as v from "valibot";
 import { formatDuration } from "../../core/duration.ts";
 import type { Plan } from "../../model/plan.ts";
-import { isWorkloadThat } from "../../model/traits.ts";
+import { aNodeOf, isWorkloadThat } from "../../model/traits.ts";
 import type { Fit, Objection } from "../../model/workload.ts";
 import { longerDrive } from "../../plan/fit.ts";
 import { within } from "../../plan/problem.ts";
@@ -102,7 +102,7 @@ class Room {
     const needed = Math.max(restart?.maxDelayMs ?? 0, ...starts.values()) + lastMs;
     if ((!restart && starts.size === 0) || durationMs >= needed) return [];
     const fit = longerDrive(needed);
-    const message = `the restarts need ${formatDuration(needed)}, because a ${nodeKind} node takes up to ${formatDuration(this.#restartMs)} to come back`;
+    const message = `the restarts need ${formatDuration(needed)}, because ${aNodeOf(nodeKind)} takes up to ${formatDuration(this.#restartMs)} to come back`;
     const hint = `Use --duration ${formatDuration(Number(fit.to))} or more.`;
     return [{ code: "NR-PLAN-DELAYS", path: "", message, hint, fits: [fit] }];
   }
@@ -114,7 +114,7 @@ class Room {
 
   #tooClose(gapMs: number, neededMs: number, fits: readonly Fit[]): Objection {
     const { nodeKind } = this.#plan;
-    const message = `restarts can be ${formatDuration(gapMs)} apart, but a ${nodeKind} node takes up to ${formatDuration(neededMs)} to come back`;
+    const message = `restarts can be ${formatDuration(gapMs)} apart, but ${aNodeOf(nodeKind)} takes up to ${formatDuration(neededMs)} to come back`;
     const hint = `Leave at least ${formatDuration(neededMs)} between them.`;
     return { code: "NR-PLAN-DELAYS", path: fits[0]?.path ?? "", message, hint, fits };
   }

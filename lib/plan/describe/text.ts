@@ -278,6 +278,6 @@ function capabilityEntries({ plan, capabilities }: ResolvedPlan): Entry[] {
   return [
     ...entry("yes", (row) => row.backend && row.nodeKind),
     ...entry(`not ${plan.deployer}`, (row) => !row.backend),
-    ...entry(`not ${plan.nodeKind}`, (row) => row.backend && !row.nodeKind),
+    ...entry(`not ${kindName(plan.nodeKind)}`, (row) => row.backend && !row.nodeKind),
   ];
 }

@@ -89,7 +89,7 @@ export const nodes: Summary = ({ history, lanes, focus }, links) => {
         "span",
         {},
         link(name, () => links.lookUp(name)),
-        ...(focus.nodes.includes(name) ? [" ", state("culprit")] : []),
+        ...(focus.nodes.includes(name) ? [" ", h("strong", { className: "state culprit" }, "cause")] : []),
       ),
       stake,
       starts,

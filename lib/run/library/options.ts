@@ -22,6 +22,8 @@ export interface LibraryOptions {
   /** `default`, or `fast`: 250 ms slots, with all durations of the plan scaled to match. */
   readonly profile?: "default" | "fast";
   /** Backend that the nodes run on; `local` by default. */
+  readonly backend?: string;
+  /** The former name of `backend`. */
   readonly deployer?: string;
   /** Kind of node; by default `embedded`. */
   readonly nodeKind?: string;
@@ -49,6 +51,7 @@ const FORMS: Readonly<Record<keyof LibraryOptions, readonly [form: string, is: (
   out: ["the path of a folder", isText],
   seed: ["text", isText],
   profile: ["text: default or fast", isText],
+  backend: ["text: the name of a backend", isText],
   deployer: ["text: the name of a backend", isText],
   strict: ["true or false", (value) => typeof value === "boolean"],
   nodeKind: ["text: the name of a node kind", isText],
@@ -65,7 +68,11 @@ const FORMS: Readonly<Record<keyof LibraryOptions, readonly [form: string, is: (
 export function readOptions(parts: Parts, written: WrittenPlan, options: LibraryOptions): ReadOptions {
   checkPlan(written);
   checkOptions(options);
-  const { out = DEFAULT_OUT, seed, profile, deployer, nodeKind, duration, set = {}, signal } = options;
+  const { out = DEFAULT_OUT, seed, profile, backend, deployer = backend, nodeKind, duration, set = {}, signal } = options;
+  if (backend !== undefined && deployer !== backend) {
+    const message = `the option backend is ${shown(backend)}, but deployer, its former name, is ${shown(deployer)}`;
+    throw new CodedError("NR-LIB-OPTION", message, { hint: "Remove deployer." });
+  }
   const settings = {
     seed,
     drawnSeed: randomBytes(8).toString("hex"),
@@ -120,7 +127,7 @@ function checkOptions(options: unknown): void {
       hint: "Pass an object, such as { seed: ... }.",
     });
   }
-  const names = Object.keys(FORMS);
+  const names = Object.keys(FORMS).filter((name) => name !== "deployer");
   for (const [name, value] of Object.entries(options)) {
     const form = Object.hasOwn(FORMS, name) ? FORMS[name as keyof LibraryOptions] : undefined;
     if (!form) {

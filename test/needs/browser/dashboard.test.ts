@@ -104,7 +104,7 @@ test("the report's first screen explains a run", async (t) => {
     // The axis has 12 % of room above the slowest transaction.
     assert.ok(Math.abs(above - 5_000 / (1.12 * Number(slowest[0]))) < 0.02, `the limit is at ${above} of the height`);
 
-    assert.equal((await rowsOf(page, "Nodes"))[0]?.[0], "validator-0 culprit");
+    assert.equal((await rowsOf(page, "Nodes"))[0]?.[0], "validator-0 cause");
     const moment = await logMoment(page);
     assert.ok(moment >= timeOf("fault.started") - 1 && moment <= timeOf("fault.healed"), `the logs are at ${moment}`);
     await page.locator("nav").getByText("Logs").click();
@@ -157,7 +157,7 @@ test("the report's first screen explains a run", async (t) => {
     assert.equal(await chart.locator(".nodes .lane:has(.is-behind)").first().innerText(), "validator-57");
     assert.match(await chart.locator(".step.failed").innerText(), /reach height 5/);
     assert.equal(await part(page, "Timeline").locator(".nodes .lane").count(), 100);
-    assert.equal((await rowsOf(page, "Nodes"))[0]?.[0], "validator-57 culprit");
+    assert.equal((await rowsOf(page, "Nodes"))[0]?.[0], "validator-57 cause");
     assert.match(
       await page.locator("aside").innerText(),
       /last seen\svalidator-57 is at height \d[^]*shown\.scenario\.ts:5\n/,

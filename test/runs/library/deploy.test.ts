@@ -168,6 +168,8 @@ describe("deploy", { concurrency: 2 }, () => {
       [plan(), { out, sed: "x" }, /NR-LIB-OPTION: .*no option sed.*Did you mean seed/s],
       [plan(), { out, seed: 7 }, /NR-LIB-OPTION: .*seed is 7.*text/s],
       [plan(), { out, deployer: "moon" }, /NR-PLAN-UNKNOWN/],
+      [plan(), { out, backend: "moon" }, /NR-PLAN-UNKNOWN.*there is no backend/s],
+      [plan(), { out, backend: "sim", deployer: "local" }, /NR-LIB-OPTION: .*deployer, its former name/s],
       [plan(), { out, duration: "90" }, /NR-CORE-DURATION/],
       [plan(), { out, set: { "wallets.cout": 5 } }, /NR-PLAN-SET-PATH/],
       [plan(), { out, onEvent: 1 }, /NR-LIB-OPTION: .*onEvent is 1.*function/s],

@@ -5,6 +5,7 @@ import { readArguments } from "../../../lib/cli/arguments.ts";
 import { loadCommand } from "../../../lib/cli/command.ts";
 import { COMMANDS } from "../../../lib/cli/commands.ts";
 import { must } from "../../../lib/core/errors.ts";
+import { readEnvironment } from "../../../lib/plan/environment.ts";
 import { ask } from "../../support/ask.ts";
 
 for (const [name, line, flag] of [
@@ -29,4 +30,12 @@ test("the node kinds embedded and reference give the same plan", async () => {
   const embedded = await plan("embedded");
   assert.equal(embedded.code, 0, embedded.stderr);
   assert.equal(embedded.stdout, (await plan("reference")).stdout);
+});
+
+test("NOMOS_RUN_DEPLOYER still names the backend, unless NOMOS_RUN_BACKEND names another", () => {
+  for (const name of ["NOMOS_RUN_BACKEND", "NOMOS_RUN_DEPLOYER", "LOGOS_BLOCKCHAIN_RUN_DEPLOYER"]) {
+    assert.deepEqual(readEnvironment({ [name]: "sim" }), { values: { deployer: "sim" }, from: { deployer: name } });
+  }
+  const env = { NOMOS_RUN_BACKEND: "sim", LOGOS_BLOCKCHAIN_RUN_BACKEND: "sim", NOMOS_RUN_DEPLOYER: "local" };
+  assert.throws(() => readEnvironment(env), /but NOMOS_RUN_DEPLOYER, which means the same, is "local"/);
 });
