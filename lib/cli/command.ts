@@ -9,6 +9,8 @@ export interface OptionSpec {
   readonly repeatable?: boolean;
   /** The long name in earlier versions, without dashes. It still works, but only the reference shows it. */
   readonly formerName?: string;
+  /** Set if `run` has a flag of this name with another meaning, so that help doesn't put it into that flag's group. */
+  readonly isOwn?: true;
 }
 
 /** A command as the program's help lists it. */

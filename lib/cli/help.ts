@@ -21,9 +21,9 @@ const GROUPS: Groups = [
 
 /** Flags by what they are about. Those in no group are their command's own, and come first. */
 const FLAG_GROUPS: Groups = [
-  ["Selection", ["grep", "grep-invert", "tag", "list"]],
+  ["Selection", ["grep", "grep-invert", "tag", "list", "phrases"]],
   ["Project", ["setup", "config", "no-config"]],
-  ["Scenario", ["seed", "duration", "profile", "set", "snapshot", "strict"]],
+  ["Scenario", ["seed", "duration", "profile", "set", "snapshot", "strict", "fail-on-known-faults"]],
   [
     "Nodes",
     ["backend", "in-cluster", "node-kind", "node-bin", "node-image", "node-release", "node-source", "node-files"],
@@ -49,9 +49,6 @@ const FLAG_GROUPS: Groups = [
   ["Afterwards", ["keep", "keep-on-failure"]],
   ["Help", ["help", "debug"]],
 ];
-
-/** A list of at most this many flags needs no headings. */
-const MOST_UNGROUPED = 10;
 
 /** Examples for new users; each command's own help has more. */
 const FIRST_EXAMPLES: Command["examples"] = [
@@ -84,7 +81,7 @@ export function printHelp(commands: readonly ListedCommand[], output: Output): v
     withSections([
       { title: "Commands", body: table(usual, columns) },
       { title: "More commands", body: table(more, columns) },
-      ...flagSections(options, columns),
+      ...flagSections(options, [], columns),
       exampleSection(FIRST_EXAMPLES, columns),
     ]),
   );
@@ -96,7 +93,7 @@ export function printCommandHelp(command: Command, output: Output): void {
   const columns = columnsOf(output);
   const { summary, options, examples } = command;
   const about = { body: wrapped(`${summary}.`, columns).join("\n") };
-  const flags = flagSections([...options, ...COMMON_OPTIONS], columns);
+  const flags = flagSections([...options, ...COMMON_OPTIONS], FLAG_GROUPS, columns);
   const program = cac("nomos-run");
   program.help(withSections([about, ...flags, exampleSection(examples, columns)]));
   program.command(usageOf(command), summary).outputHelp();
@@ -107,11 +104,11 @@ function withSections(own: readonly Section[]): (made: Section[]) => Section[] {
   return (made) => [...made.filter(({ title }) => title === "Usage"), ...own];
 }
 
-function flagSections(options: readonly OptionSpec[], columns: number): Section[] {
+function flagSections(options: readonly OptionSpec[], headings: Groups, columns: number): Section[] {
   const flags = options.map(readFlag);
-  const groups = (flags.length > MOST_UNGROUPED ? FLAG_GROUPS : []).map(([title, names]) => ({
+  const groups = headings.map(([title, names]) => ({
     title,
-    members: names.flatMap((name) => flags.filter(({ long }) => long === name)),
+    members: names.flatMap((name) => flags.filter(({ long, isOwn }) => long === name && !isOwn)),
   }));
   const own = flags.filter((flag) => !groups.some(({ members }) => members.includes(flag)));
   const width = Math.max(...flags.map((flag) => flag.flags.length));

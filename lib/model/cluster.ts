@@ -76,7 +76,10 @@ export type DiskCondition = "sound" | "full" | "volatile";
  * wait for that themselves. A call rejects with a coded error when it takes no effect before its deadline.
  */
 export interface NodeControl {
-  /** Sends SIGTERM, then SIGKILL after 5 s, then starts the node with the same files and addresses. */
+  /**
+   * Stops the node, and starts it with the same files and addresses. It gets SIGTERM and 5 s, or SIGINT and 30 s if it is
+   * a `logos` node, and is then killed.
+   */
   restart(name: string, signal?: AbortSignal): Promise<void>;
   /** Shuts a node down. It keeps its files and addresses. */
   stop(name: string, signal?: AbortSignal): Promise<void>;

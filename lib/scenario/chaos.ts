@@ -68,7 +68,8 @@ const RESTART_KEYS = {
  */
 export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
   /**
-   * Restarts nodes: SIGTERM, 5 s of grace, SIGKILL, then a start with the same files and addresses.
+   * Restarts nodes with the same files and addresses. A node gets SIGTERM and 5 s to stop, or SIGINT and 30 s if it is a
+   * `logos` node, and is then killed.
    * @param options for random restarts, which chained calls can set as well. With `at`, `every` or `targets`, adds a
    *   restart at those times instead
    * @example .restart({ at: "20s", targets: "validator-1" })

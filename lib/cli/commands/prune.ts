@@ -24,7 +24,7 @@ const DAY_MS = 86_400_000;
 /** Deletes old run folders. Nothing else ever deletes one. */
 export const pruneCommand: CommandDetail = {
   options: [
-    { flags: "--keep <n>", summary: "Keep the newest n runs" },
+    { flags: "--keep <n>", summary: "Keep the newest n runs", isOwn: true },
     { flags: "--older-than <time>", summary: "Delete only runs that are older than this: 12h, 7d, 2w" },
     { flags: "--passed", summary: "Delete only runs that passed" },
     { flags: "--dry-run", summary: "List the runs, but delete nothing" },

@@ -34,7 +34,7 @@ export const selftestCommand: CommandDetail = {
       summary: "`default` or `fast`; if omitted, simulations use `default` and other backends `fast`",
     },
     { flags: "--seed <text>", summary: `Seed of all random choices; ${DEFAULT_SEED} by default` },
-    { flags: "--list", summary: "List the cases without running them" },
+    { flags: "--list", summary: "List the cases without running them", isOwn: true },
     JSON_OPTION,
     OUT_OPTION,
   ],

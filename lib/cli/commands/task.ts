@@ -32,7 +32,7 @@ import type { World } from "../world.ts";
 /** Runs a task and the tasks that it needs. */
 export const taskCommand: CommandDetail = {
   options: [
-    { flags: "--list", summary: "List every task with its options" },
+    { flags: "--list", summary: "List every task with its options", isOwn: true },
     { flags: "--dry-run", summary: "Show what the task would do and why, without doing it" },
     { flags: "--force", summary: "Run the task even if its results exist" },
     {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
+import { BUILT_IN_EXPECTATIONS } from "../../../lib/expectations/built-in.ts";
 import { CAPABILITIES } from "../../../lib/model/capability.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
 import { registry } from "./registry.ts";
@@ -14,8 +15,7 @@ interface Case {
 
 const NODES = ".topologyWith((t) => t.validators(3).executors(1))";
 const JSON_HINT = "Use strings, finite numbers, true, false, null, arrays and plain objects.";
-const EXPECTATIONS =
-  "agreement, coverage, data-availability, divergence, fault-recovery, liveness, no-contradiction, no-unexpected-exit, transaction-inclusion, transaction-limit, conservation, convergence, fair-share, logs, resources, growth, sometimes, transaction-throughput, bench, promql, propagation, keep-up, steps, compatibility, ledger, chain-rules, leadership, log-errors, clean-stop, operations, odd-requests, promptness, thresholds";
+const EXPECTATIONS = [...BUILT_IN_EXPECTATIONS.keys()].join(", ");
 const THRESHOLD_HINT =
   'Write "transaction-inclusion.inclusionP99Ms < 10s", "max(mempool_transactions_pending) <= 100", "max(resources.residentMiB) < 300" or, for a metric of a custom workload "reads", "p99(reads.readMs) < 200ms".';
 

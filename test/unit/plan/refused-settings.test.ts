@@ -6,6 +6,16 @@ import { readEnvironment } from "../../../lib/plan/environment.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
 import { registry } from "./registry.ts";
 import { problemsOf, scenarioFolder } from "./scenario-files.ts";
+import { BUILT_IN_EXPECTATIONS } from "../../../lib/expectations/built-in.ts";
+
+/** A hint names the plan's own expectations first. */
+const WITH_FIGURES = [
+  ...new Set([
+    ...["agreement", "no-contradiction", "no-unexpected-exit", "propagation", "keep-up", "chain-rules"],
+    ...["leadership", "log-errors", "clean-stop"],
+    ...BUILT_IN_EXPECTATIONS.keys(),
+  ]),
+].filter((name) => name !== "thresholds");
 
 /** A scenario that is valid by itself, but not with these flags, environment, backend or node kind. */
 interface Case {
@@ -282,7 +292,7 @@ const cases: readonly Case[] = [
       ".expectThreshold('transaction-inclusion.inclusionP99Ms < 10s')",
     ],
     problems: [
-      ":6 NR-PLAN-EXPECTATION livenes.blocks > 3 can't be checked: the plan has no expectation livenes | Did you mean liveness? Available: agreement, no-contradiction, no-unexpected-exit, propagation, keep-up, chain-rules, leadership, log-errors, clean-stop, coverage, data-availability, divergence, fault-recovery, liveness, transaction-inclusion, transaction-limit, conservation, convergence, fair-share, logs, resources, growth, sometimes, transaction-throughput, bench, promql, steps, compatibility, ledger, operations, odd-requests, promptness.",
+      `:6 NR-PLAN-EXPECTATION livenes.blocks > 3 can't be checked: the plan has no expectation livenes | Did you mean liveness? Available: ${WITH_FIGURES.join(", ")}.`,
       ":7 NR-PLAN-EXPECTATION agreement.highest > 3 can't be checked: agreement has no figure highest | Did you mean highestFinal? Available: naturalConflict, nodes, highestFinal, lowestFinal, firstConflict.",
       `:8 NR-PLAN-EXPECTATION max(mempool_pending) < 3 refers to the metric mempool_pending, which no node exports | Did you mean tx_mempool_pending_items? Available: ${METRIC_NAMES.join(", ")}.`,
       ":9 NR-PLAN-EXPECTATION max(reads.writeMs) < 3s refers to the metric writeMs, which reads doesn't declare | Available: readMs, failures.",

@@ -27,6 +27,11 @@ describe("help and version", { concurrency: 4 }, () => {
     assert.doesNotMatch(stdout, /--deployer/);
   });
 
+  it("groups the flags of a small command too, unless one means something else in run", async (t) => {
+    const { stdout } = await nomosRun(t, ["prune", "--help"], { cwd });
+    assert.match(stdout, /^Options:\n {2}--keep <n> [^]*^Output:\n {2}--out [^]*^Help:\n/m);
+  });
+
   it("explains ten commands and names all others once, in at most 40 lines that wrap at words", async (t) => {
     const { stdout } = await nomosRun(t, ["--help"], { cwd });
     assert.ok(stdout.split("\n").length <= 40, stdout);

@@ -1,4 +1,7 @@
+import { BUILT_IN_EXPECTATIONS } from "../../../../../lib/expectations/built-in.ts";
 import type { OddInput } from "./odd-input.ts";
+
+const EXPECTATIONS = [...BUILT_IN_EXPECTATIONS.keys()].join(", ");
 
 /** Scenario files that are refused, with their messages. */
 export const SCENARIO_ROWS: readonly OddInput[] = [
@@ -282,13 +285,13 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
     says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 5 problems
   DIR/proto.scenario.ts:4  NR-PLAN-EXPECTATION
     expect("__proto__"): there is no such expectation
-    Available: agreement, coverage, data-availability, divergence, fault-recovery, liveness, no-contradiction, no-unexpected-exit, transaction-inclusion, transaction-limit, conservation, convergence, fair-share, logs, resources, growth, sometimes, transaction-throughput, bench, promql, propagation, keep-up, steps, compatibility, ledger, chain-rules, leadership, log-errors, clean-stop, operations, odd-requests, promptness, thresholds.
+    Available: ${EXPECTATIONS}.
   DIR/proto.scenario.ts:5  NR-PLAN-EXPECTATION
     expect("constructor"): there is no such expectation
-    Available: agreement, coverage, data-availability, divergence, fault-recovery, liveness, no-contradiction, no-unexpected-exit, transaction-inclusion, transaction-limit, conservation, convergence, fair-share, logs, resources, growth, sometimes, transaction-throughput, bench, promql, propagation, keep-up, steps, compatibility, ledger, chain-rules, leadership, log-errors, clean-stop, operations, odd-requests, promptness, thresholds.
+    Available: ${EXPECTATIONS}.
   DIR/proto.scenario.ts:6  NR-PLAN-EXPECTATION
     without("toString"): there is no such expectation
-    Available: agreement, coverage, data-availability, divergence, fault-recovery, liveness, no-contradiction, no-unexpected-exit, transaction-inclusion, transaction-limit, conservation, convergence, fair-share, logs, resources, growth, sometimes, transaction-throughput, bench, promql, propagation, keep-up, steps, compatibility, ledger, chain-rules, leadership, log-errors, clean-stop, operations, odd-requests, promptness, thresholds.
+    Available: ${EXPECTATIONS}.
   DIR/proto.scenario.ts:7  NR-PLAN-OPTION
     expect("liveness") has no option "__proto__"
     Options: falseAlarm, power.
