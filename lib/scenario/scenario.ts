@@ -88,7 +88,7 @@ export class ScenarioBuilder<Wallets extends object = object> extends SettingCal
     return this.#topology;
   }
 
-  /** Changes the network. The same as `topologyWith`, for scenarios that extend others. */
+  /** A former name of `topologyWith`. */
   mapTopology(change: (topology: TopologyBuilder) => TopologyBuilder | ScenarioBuilder | void): this {
     this.draft.part("topology", callSite(this.mapTopology)).configure("mapTopology", this.#topology, change);
     return this;
@@ -155,17 +155,13 @@ export class ScenarioBuilder<Wallets extends object = object> extends SettingCal
     return this;
   }
 
-  /**
-   * Creates genesis wallets that share `totalFunds` evenly. If there is a remainder, the first wallets get one more token.
-   * @param totalFunds total number of tokens, at least one per wallet
-   * @param users number of wallets, 1 to 1,000,000
-   */
+  /** A former form of `withWalletConfig`. */
   initializeWallet(totalFunds: number, users: number): this {
     const call = `initializeWallet(${shown(totalFunds)}, ${shown(users)})`;
     return this.#wallets(call, users, () => totalFunds, callSite(this.initializeWallet));
   }
 
-  /** Does the same as `initializeWallet`, but takes an object. */
+  /** Creates genesis wallets that share `totalFunds` evenly. If there is a remainder, the first wallets get one more token. */
   withWalletConfig(config: WalletConfig): this {
     const at = callSite(this.withWalletConfig);
     const given = this.draft.part("wallets", at).options("withWalletConfig", config, ["totalFunds", "users"]);

@@ -64,10 +64,7 @@ export class TopologyBuilder {
     return this.#nodes("executors", count, callSite(this.executors));
   }
 
-  /**
-   * Sets the number of nodes in a network without roles. The same as `validators`.
-   * @param count 0 to 65,000
-   */
+  /** A former name of `validators`. */
   nodes(count: number): this {
     return this.#nodes("validators", count, callSite(this.nodes), "nodes");
   }

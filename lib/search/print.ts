@@ -114,7 +114,7 @@ function walletCalls({ wallets: { count, totalFunds, named = [], ofNodes }, work
   if (ofNodes) own.push(call("nodeWallets", ofNodes));
   if (count === 0) return own;
   const isUsual = totalFunds === count * DEFAULT_FUNDS_PER_WALLET;
-  return [isUsual ? call("wallets", count) : call("initializeWallet", totalFunds, count), ...own];
+  return [isUsual ? call("wallets", count) : call("withWalletConfig", { totalFunds, users: count }), ...own];
 }
 
 function expectationCalls({ kind, options }: WrittenPiece): string[] {

@@ -68,7 +68,17 @@ const FORMS: Readonly<Record<keyof LibraryOptions, readonly [form: string, is: (
 export function readOptions(parts: Parts, written: WrittenPlan, options: LibraryOptions): ReadOptions {
   checkPlan(written);
   checkOptions(options);
-  const { out = DEFAULT_OUT, seed, profile, backend, deployer = backend, nodeKind, duration, set = {}, signal } = options;
+  const {
+    out = DEFAULT_OUT,
+    seed,
+    profile,
+    backend,
+    deployer = backend,
+    nodeKind,
+    duration,
+    set = {},
+    signal,
+  } = options;
   if (backend !== undefined && deployer !== backend) {
     const message = `the option backend is ${shown(backend)}, but deployer, its former name, is ${shown(deployer)}`;
     throw new CodedError("NR-LIB-OPTION", message, { hint: "Remove deployer." });

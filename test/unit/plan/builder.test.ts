@@ -200,9 +200,11 @@ test("docs/reference/scenarios.md mentions every builder method", async () => {
     ChaosRestartBuilder,
   ];
   const internal = ["constructor", "setAll"];
+  // The reference lists former names in one place, with those of flags.
+  const former = ["mapTopology", "initializeWallet"];
   const missing = classes
     .flatMap(({ prototype }) => Object.getOwnPropertyNames(prototype))
-    .filter((name) => !internal.includes(name) && !new RegExp(`\\b${name}\\b`).test(page));
+    .filter((name) => ![...internal, ...former].includes(name) && !new RegExp(`\\b${name}\\b`).test(page));
   assert.deepEqual(missing, []);
 });
 

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import test from "node:test";
+import { BUILT_IN_EXPECTATIONS } from "../../../lib/expectations/built-in.ts";
 import { METRIC_NAMES } from "../../../lib/nodes/reference/kind.ts";
 import type { SetField, Settings } from "../../../lib/plan/choose.ts";
 import { readEnvironment } from "../../../lib/plan/environment.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
 import { registry } from "./registry.ts";
 import { problemsOf, scenarioFolder } from "./scenario-files.ts";
-import { BUILT_IN_EXPECTATIONS } from "../../../lib/expectations/built-in.ts";
 
 /** A hint names the plan's own expectations first. */
 const WITH_FIGURES = [
