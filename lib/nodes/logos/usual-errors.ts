@@ -23,6 +23,7 @@ export const LOGOS_USUAL_ERRORS: readonly UsualError[] = [
     ),
   },
   { name: "broken stream", pattern: /^Failed to receive message from inbound stream .*ConnectionLost/ },
+  { name: "repeated message", pattern: /^Failed to forward message to blend network: DuplicateMessage$/ },
   { name: "failed dial", pattern: /^Failed to connect to peer\b/ },
   { name: "address not added", pattern: /^Failed to add address \S+ to peer\b/ },
   {
