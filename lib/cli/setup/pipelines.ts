@@ -1,6 +1,7 @@
 /** The pipelines that `init --ci` writes. */
 
 import { quoteWord } from "../../host/programs/command-words.ts";
+import { PROJECT_FILE } from "../../loader/project/config.ts";
 
 /** A file for a CI service. */
 export interface Pipeline {
@@ -43,9 +44,14 @@ function indented(text: string, blanks: number): string {
   return text.replace(/^/gm, " ".repeat(blanks));
 }
 
-/** Quotes a folder for the shell, so that neither the shell nor the CI service reads its name as code. */
-function folderWord(folder: string): string {
-  return quoteWord(folder.replace(/^-/, "./-")).replaceAll("${{", () => "$''{{");
+/** Quotes a path for the shell, so that neither the shell nor the CI service reads its name as code. */
+function pathWord(path: string): string {
+  return quoteWord(path.replace(/^-/, "./-")).replaceAll("${{", () => "$''{{");
+}
+
+/** The job runs in the repository's root, from where it wouldn't find the project file of another folder. */
+function testWords(folder: string): string {
+  return folder === "." ? folder : `${pathWord(folder)} --config ${pathWord(`${folder}/${PROJECT_FILE}`)}`;
 }
 
 const GITHUB_INSTALL = `      - uses: actions/checkout@v5
@@ -93,7 +99,7 @@ ${GITHUB_INSTALL}
         env:
           SHARDS: \${{ strategy.job-total }}
         run: |
-          nomos-run run ${folderWord(scenarios)} --shard "$SHARD/$SHARDS" --out "${RESULTS}/shard-$SHARD" --reporter github
+          nomos-run run ${testWords(scenarios)} --shard "$SHARD/$SHARDS" --out "${RESULTS}/shard-$SHARD" --reporter github
       - name: Keep the run folders
         if: always()
         uses: actions/upload-artifact@v7
@@ -187,7 +193,7 @@ nomos-run:scenarios:
   script:
     - |
       shard="\${CI_NODE_INDEX:-1}"
-      nomos-run run ${folderWord(scenarios)} --shard "$shard/\${CI_NODE_TOTAL:-1}" --out "${RESULTS}/shard-$shard"
+      nomos-run run ${testWords(scenarios)} --shard "$shard/\${CI_NODE_TOTAL:-1}" --out "${RESULTS}/shard-$shard"
   artifacts:
     when: always
     expire_in: 14 days
