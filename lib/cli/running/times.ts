@@ -8,6 +8,8 @@ import { attempt, jsonOrNull } from "../../host/files/attempt.ts";
 import { type Proof, replaceable } from "../../host/files/own-files.ts";
 import { readText } from "../../host/files/text-file.ts";
 import { documentIn } from "../../host/run-folder/regular-file.ts";
+import type { Plan } from "../../model/plan.ts";
+import { hasSteps } from "../../model/steps.ts";
 import { labelled } from "../../report/command-result.ts";
 import { printable } from "../../report/printable.ts";
 import type { Arguments } from "../arguments.ts";
@@ -32,6 +34,9 @@ type Entry = v.InferOutput<typeof entry>;
 
 /** The record forgets the oldest entries beyond this number, such as those of renamed tests. */
 const MOST_ENTRIES = 10_000;
+
+/** The features of the real node take about this long, and as long again for each node. */
+const STEPS_MS = 30_000;
 
 export interface Times {
   /** The real paths of the records that `--times` named. */
@@ -95,11 +100,16 @@ export function givenTimes(args: Arguments, { folder, errors }: World): Times | 
 }
 
 /**
- * Sorts runs so that no long one begins last. A run without a known time counts with its planned duration.
+ * Sorts runs so that no long one begins last. A run without a known time counts with a guess.
  */
 export function longestFirst(runs: readonly PreparedRun[], times: Times): readonly PreparedRun[] {
-  const timed = runs.map((run) => ({ run, ms: times.msOf(run) ?? run.resolved.plan.durationMs }));
+  const timed = runs.map((run) => ({ run, ms: times.msOf(run) ?? guessedMs(run.resolved.plan) }));
   return timed.toSorted((a, b) => b.ms - a.ms).map(({ run }) => run);
+}
+
+/** The duration of steps is only their limit, which is six hours for a feature. They take longer with more nodes. */
+function guessedMs(plan: Plan): number {
+  return hasSteps(plan) ? Math.min(plan.durationMs, STEPS_MS * (1 + plan.topology.nodes.length)) : plan.durationMs;
 }
 
 /** Collects the times of a command's runs. */

@@ -28,3 +28,21 @@ test("orders jobs and divides shards by recorded times, and refuses to join shar
   assert.match((await nomosRun(t, ["summary", "all"], { cwd })).stderr, /shards of different commands/);
   assert.match((await run("--times", "three.scenario.ts")).stderr, /is not a record of times/);
 });
+
+test("without recorded times, a long timed run begins before steps that only have a longer limit", async (t) => {
+  const cwd = scratch(t);
+  const tests = `import { scenario } from "nomos-run";
+const network = (name, nodes) => scenario(name).topologyWith((t) => t.validators(nodes));
+const brief = (name, nodes) => network(name, nodes).withRunDuration("6h").steps(({ expect }) => expect(1).toBe(1));
+export const small = brief("small", 1).build();
+export const large = brief("large", 2).build();
+export const timed = network("timed", 1).withRunDuration("2m").build();`;
+  writeFileSync(join(cwd, "a.scenario.ts"), tests);
+  const inTurn = ["--shard", "1/1", "--jobs", "auto", "--metrics-port", "0"];
+  await nomosRun(t, ["run", ".", "--backend", "sim", "--no-report", ...inTurn], { cwd });
+  const { runs } = JSON.parse(readFileSync(join(cwd, ".nomos-run/shard-1-of-1.json"), "utf8"));
+  assert.deepEqual(
+    runs.map(({ title }: { title: string }) => title),
+    ["timed", "large", "small"],
+  );
+});
