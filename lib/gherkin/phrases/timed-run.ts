@@ -10,6 +10,11 @@ const BACKENDS = {
   kubernetes: "k8s",
 } as const;
 
+/** A token of a plan's wallets is this many LGO on real nodes. */
+const LGO_PER_TOKEN = 100_000;
+/** Wallets have this many tokens by default. */
+const USUAL_TOKENS = 100;
+
 /** These describe a network, its load and a duration. The plan's expectations judge such a run; it has no steps. */
 export const TIMED_RUN_PHRASES: readonly Phrase[] = [
   planning("deployer is {string}", (cast, text) => {
@@ -29,7 +34,7 @@ export const TIMED_RUN_PHRASES: readonly Phrase[] = [
     cast.build((scenario) => scenario.withRunDuration(`${seconds}s`));
   }),
   planning("wallets total funds is {int} split across {int} users", (cast, funds, users) =>
-    cast.build((scenario) => scenario.initializeWallet(funds, users)),
+    cast.build((scenario) => scenario.initializeWallet(tokensFor(funds, users), users)),
   ),
   planning("transactions rate is {int} per block", (cast, rate) =>
     cast.build((scenario) => scenario.transactionsWith((txs) => txs.rate(rate))),
@@ -52,3 +57,11 @@ export const TIMED_RUN_PHRASES: readonly Phrase[] = [
       throw wrongSentence("the scenario has not been run", 'Add "When run scenario" before this.');
   }),
 ];
+
+/**
+ * Converts LGO to tokens, but leaves each wallet enough to pay with. As tokens, the funds of the node's own tests would
+ * outweigh all stakes. Every real node has the wallets' keys, so all nodes would then propose in the same slots.
+ */
+function tokensFor(funds: number, users: number): number {
+  return Math.min(funds, Math.max(Math.floor(funds / LGO_PER_TOKEN), USUAL_TOKENS * users));
+}

@@ -218,3 +218,12 @@ test("a wrong scenario has no needs, so that no run skips it instead of refusing
   const plan = planOf([...ONE_NODE, 'gas prices on node "A" equal the genesis gas prices', "a typo"]);
   assert.deepEqual([plan.marks?.needs, refusalOf(plan)?.problems.length], [[], 1]);
 });
+
+test("the funds of a timed run are LGO, so that its wallets don't outweigh the stakes of real nodes", () => {
+  const tokens = (funds: number, users: number) => {
+    const wallets = `wallets total funds is ${funds} split across ${users} users`;
+    const lines = ["topology has 2 validators", "run duration is 60 seconds", wallets, "run scenario"];
+    return planOf(lines).document.wallets?.totalFunds;
+  };
+  assert.deepEqual([tokens(2_000_000_000, 40), tokens(2_000_000_000, 400), tokens(900, 40)], [20_000, 40_000, 900]);
+});
