@@ -37,6 +37,21 @@ export interface Flag extends OptionSpec {
  * @throws CodedError NR-CLI-OPTION or NR-CLI-ARGUMENT for the first argument that the command doesn't accept
  */
 export function readArguments(command: Command, argv: readonly string[]): Arguments {
+  const { args, mistakes } = parsed(command, argv);
+  if (mistakes[0]) throw mistakes[0];
+  if (!args.has("help")) checkPositionals(command, args.positionals);
+  return args;
+}
+
+/** Parses a command's arguments, and leaves out the flags that it doesn't accept. */
+export function soundArguments(command: Command, argv: readonly string[]): Arguments {
+  // After `--seed $UNSET`, the next flag would be taken for the value.
+  const takers = flagsOf(command).flatMap((flag) => (flag.takes === undefined ? [] : spellings(flag)));
+  const words = argv.filter((word, i) => !(takers.includes(word) && /^-./.test(argv[i + 1] ?? "")));
+  return parsed(command, words).args;
+}
+
+function parsed(command: Command, argv: readonly string[]): { args: Arguments; mistakes: readonly CodedError[] } {
   const flags = flagsOf(command);
   const { tokens } = parseArgs({
     args: [...argv],
@@ -57,29 +72,31 @@ export function readArguments(command: Command, argv: readonly string[]): Argume
   const positionals: string[] = [];
   const given = new Map<string, string[]>();
   const others: OtherFlag[] = [];
+  const mistakes: CodedError[] = [];
   for (const token of tokens) {
     if (token.kind === "positional") positionals.push(token.value);
     if (token.kind !== "option") continue;
     const flag = flags.find(({ long, formerName }) => long === token.name || formerName === token.name);
     if (!flag) {
       const unknown = (more: readonly string[]) => unknownOption(command, token.rawName, flags, more);
-      if (!command.takesOthers || !token.rawName.startsWith("--")) throw unknown([]);
-      others.push({ name: token.name, value: token.value ?? "yes", unknown });
+      if (!command.takesOthers || !token.rawName.startsWith("--")) mistakes.push(unknown([]));
+      else others.push({ name: token.name, value: token.value ?? "yes", unknown });
       continue;
     }
     const value = valueOf(flag, token);
     const values = given.get(flag.long) ?? [];
-    if (values.length > 0 && !flag.repeatable) throw optionError(`--${flag.long} is given twice`, "Give it once.");
-    given.set(flag.long, [...values, value]);
+    if (typeof value !== "string") mistakes.push(value);
+    else if (values.length === 0 || flag.repeatable) given.set(flag.long, [...values, value]);
+    else mistakes.push(optionError(`--${flag.long} is given twice`, "Give it once."));
   }
-  if (!given.has("help")) checkPositionals(command, positionals);
-  return {
+  const args: Arguments = {
     positionals,
     has: (name) => given.has(name),
     value: (name) => given.get(name)?.[0],
     values: (name) => given.get(name) ?? [],
     others,
   };
+  return { args, mistakes };
 }
 
 /** Parses a flag's description, such as `-f, --follow` or `--seed <text>`. */
@@ -105,10 +122,10 @@ export function spellings({ long, short }: Flag): string[] {
 function valueOf(
   flag: Flag,
   token: { rawName: string; value?: string | undefined; inlineValue?: boolean | undefined },
-) {
+): string | CodedError {
   if (flag.takes === undefined) {
     if (token.value === undefined) return "";
-    throw optionError(
+    return optionError(
       `${token.rawName} takes no value, but was given ${JSON.stringify(token.value)}`,
       "Remove the value.",
     );
@@ -117,7 +134,7 @@ function valueOf(
   const isNextFlag = !token.inlineValue && value !== undefined && /^-./.test(value);
   if (value === undefined || value === "" || isNextFlag) {
     const hint = isNextFlag ? `, or ${token.rawName}=${value} if the value begins with a dash` : "";
-    throw optionError(`${token.rawName} needs a value`, `Write ${token.rawName} <${flag.takes}>${hint}.`);
+    return optionError(`${token.rawName} needs a value`, `Write ${token.rawName} <${flag.takes}>${hint}.`);
   }
   return value;
 }

@@ -28,8 +28,8 @@ export interface CommandDetail {
   readonly takesOthers?: boolean;
   /** Example command lines, without the program's name, each with a description. */
   readonly examples: readonly (readonly [line: string, what: string])[];
-  /** Called instead of `run` if the project file is refused. */
-  onBadProject?(args: Arguments, world: World): void;
+  /** Called instead of `run` if the arguments or the project file are refused. It must not throw. */
+  onRefused?(args: Arguments, world: World): void;
   /**
    * Resolves with the exit code; undefined means 0. Throws a CodedError on failure.
    * @param commands every command of the program

@@ -9,13 +9,13 @@ import { requireNode } from "../host/runtime/runtime.ts";
 import { didYouMean } from "../plan/nearest.ts";
 import { renderError, renderOrigin } from "../report/error-text.ts";
 import { scenarioError } from "../run/own-error-text.ts";
-import { readArguments } from "./arguments.ts";
+import { type Arguments, readArguments, soundArguments } from "./arguments.ts";
 import { type Command, loadCommand } from "./command.ts";
 import { COMMANDS } from "./commands.ts";
 import { bisectExit, EXIT, errorExit } from "./exit-codes.ts";
 import { printCommandHelp, printHelp } from "./help.ts";
 import { heedNohup } from "./interrupts.ts";
-import { withProject } from "./project/find.ts";
+import { loadingWorld, withProject } from "./project/find.ts";
 import { VERSION_LINE } from "./version.ts";
 import { processWorld, type World } from "./world.ts";
 
@@ -112,19 +112,33 @@ async function dispatch(argv: readonly string[], world: World): Promise<number> 
   }
   requireNode();
   const { command, rest } = await choose(argv, world.folder);
-  const args = readArguments(command, rest);
+  const args = await argumentsOf(command, rest, world);
   if (args.has("help")) {
     printCommandHelp(command, world.output);
     return EXIT.passed;
   }
   const configured = await withProject(command, args, world).catch((thrown: unknown) => {
-    command.onBadProject?.(args, world);
+    command.onRefused?.(args, world);
     throw thrown;
   });
   try {
-    return (await command.run(configured.args, world, COMMANDS)) ?? EXIT.passed;
+    return (await command.run(configured.args, loadingWorld(args, world), COMMANDS)) ?? EXIT.passed;
   } catch (thrown) {
     throw configured.placed(thrown);
+  }
+}
+
+/** Reads the arguments. If they are refused, the command learns of those that make sense, with the project's defaults. */
+async function argumentsOf(command: Command, argv: readonly string[], world: World): Promise<Arguments> {
+  try {
+    return readArguments(command, argv);
+  } catch (thrown) {
+    const args = soundArguments(command, argv);
+    if (command.onRefused && !args.has("help")) {
+      const configured = await withProject(command, args, world).catch(() => ({ args }));
+      command.onRefused(configured.args, world);
+    }
+    throw thrown;
   }
 }
 

@@ -19,3 +19,13 @@ export const checksumError = withCode("NR-CLI-CHECKSUM");
 export function invalidFlag(flag: string, written: string | undefined, hint: string, cause?: unknown): CodedError {
   return valueError(`${flag} can't be ${JSON.stringify(written)}`, hint, cause);
 }
+
+/** Returns undefined instead of refusing a value, for code that runs before the command reports its mistakes. */
+export function unlessRefused<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (thrown) {
+    if (thrown instanceof CodedError) return undefined;
+    throw thrown;
+  }
+}

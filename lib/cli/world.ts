@@ -11,6 +11,8 @@ export interface World {
   readonly errors: Output;
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly folder: string;
+  /** The absolute path of the project file that `--config` names. Feature files take their phrases from it. */
+  readonly namedProject?: string | undefined;
   /** Set if this process makes one round of `--watch`. */
   readonly round?: Round | undefined;
   /**

@@ -4,7 +4,7 @@ import {
   ParameterType,
   ParameterTypeRegistry,
 } from "@cucumber/cucumber-expressions";
-import { closest } from "fastest-levenshtein";
+import { closest, distance } from "fastest-levenshtein";
 import { CodedError, errorText } from "../core/errors.ts";
 import type { Problem } from "../plan/problem.ts";
 import { isPlainObject } from "../plan/read.ts";
@@ -45,6 +45,8 @@ const NAMES = ["node", "wallet", "recipient", "transaction", "alias"];
 const QUOTED = [/"(?:[^"\\]|\\.)*"/, /'(?:[^'\\]|\\.)*'/];
 /** A keyword of any language has at most this many words. */
 const KEYWORD_WORDS = 3;
+/** A sentence is taken for a mistyped phrase if it differs in at most this share of the phrase's letters. */
+const TYPO_SHARE = 0.2;
 
 export interface Match {
   readonly phrase: Phrase;
@@ -102,8 +104,18 @@ export class Glossary {
 
   /** Returns true if a line is a known sentence, with or without a keyword. */
   knowsLine(line: string): boolean {
-    const words = line.trim().split(/\s+/);
-    return words.slice(0, KEYWORD_WORDS + 1).some((_, i) => this.matches(words.slice(i).join(" ")).length > 0);
+    return sentencesIn(line).some((text) => this.matches(text).length > 0);
+  }
+
+  /** Returns true if one of these lines is a known sentence but for a few letters. */
+  nearlyKnows(lines: readonly string[]): boolean {
+    const phrases = this.#groups.flat().map(({ phrase }) => wordingOf(phrase.text));
+    const isNear = (text: string, phrase: string) => {
+      const most = TYPO_SHARE * phrase.length;
+      return Math.abs(text.length - phrase.length) <= most && distance(text, phrase) <= most;
+    };
+    const sentences = lines.flatMap(sentencesIn).map(wordingOf);
+    return sentences.some((text) => phrases.some((phrase) => isNear(text, phrase)));
   }
 
   /** Returns the hint for an unknown sentence: the nearest phrase, and a definition to paste. */
@@ -126,6 +138,17 @@ export class Glossary {
       ],
     };
   }
+}
+
+/** Returns the sentences that a line may hold, with a keyword of any length or none. */
+function sentencesIn(line: string): string[] {
+  const words = line.trim().split(/\s+/);
+  return words.slice(0, KEYWORD_WORDS + 1).map((_, i) => words.slice(i).join(" "));
+}
+
+/** Reduces a sentence or a phrase to its fixed words. Each value or parameter becomes one sign. */
+function wordingOf(text: string): string {
+  return text.toLowerCase().replace(/["“][^"”]*["”]|'[^']*'|\{\w*\}|<[^>]*>|\b\d+\b/g, "_");
 }
 
 function ownPhrase(text: string, written: Phrases[string], home: string): Phrase {
@@ -151,7 +174,6 @@ function ownPhrase(text: string, written: Phrases[string], home: string): Phrase
       return async (stage) => {
         const found = given.map((one) => (one.type === "wallet" ? stage.wallet(String(one.value)) : stage.find(one)));
         await run(stage.world, ...([...found, ...last] as never[]));
-        stage.noteRunning();
       };
     },
   };

@@ -17,6 +17,8 @@ export interface Sentence {
 /** A scenario with its background, or one example of an outline. */
 export interface FeatureScenario {
   readonly title: string;
+  /** The name of the rule that it belongs to. */
+  readonly rule: string | undefined;
   /** With their `@`. */
   readonly tags: readonly string[];
   /** The line of the scenario, or of the example. */
@@ -52,6 +54,7 @@ export function parseFeature(file: string, text: string): Feature {
   return {
     scenarios: pickles.map((pickle) => ({
       title: titleOf(pickle, scenarios),
+      rule: rules.find((rule) => rule.children.some(({ scenario }) => scenario?.id === pickle.astNodeIds[0]))?.name,
       tags: [...new Set(pickle.tags.map(({ name }) => name))],
       line: pickle.location?.line ?? 1,
       spans: spansOf(file, pickle, scenarios),

@@ -34,9 +34,12 @@ export function featurePlans(file: string, text: string, glossary: Glossary): Re
   return plans;
 }
 
-/** Returns true if a file has no known sentence, as the features of other tools have. */
+/** Returns true if a file has no known sentence, not even a mistyped one, as the features of other tools have. */
 export function isForeign(file: string, text: string, glossary: Glossary): boolean {
-  if (text.split("\n").some((line) => glossary.knowsLine(line))) return false;
+  const lines = text.split("\n");
+  if (lines.some((line) => glossary.knowsLine(line))) return false;
+  // A title may resemble a phrase by chance.
+  if (glossary.nearlyKnows(lines.filter((line) => !/^\s*([#|@]|[^"':]+:\s+\S)/.test(line)))) return false;
   try {
     const sentences = parseFeature(file, text).scenarios.flatMap((scenario) => scenario.sentences);
     return sentences.every((sentence) => glossary.matches(sentence.text).length === 0);
@@ -122,8 +125,11 @@ function planOf(name: string, at: string, scenario: FeatureScenario, glossary: G
 }
 
 /** Gherkin allows more in a tag than the builder does, and only the parser knows a scenario's lines. */
-function marked(plan: WrittenPlan, { title, tags, spans }: FeatureScenario): WrittenPlan {
-  return { ...plan, marks: { ...(plan.marks ?? NO_MARKS), ...(title !== "" && { title }), tags, spans } };
+function marked(plan: WrittenPlan, { title, rule, tags, spans }: FeatureScenario): WrittenPlan {
+  return {
+    ...plan,
+    marks: { ...(plan.marks ?? NO_MARKS), ...(title !== "" && { title }), ...(rule && { rule }), tags, spans },
+  };
 }
 
 /** A skipped test runs if the user names it. This one can't, so it is refused then. */

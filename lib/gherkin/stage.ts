@@ -39,8 +39,6 @@ export class Stage {
   readonly steps: Steps;
   readonly cast: Cast;
   readonly world: FeatureWorld;
-  /** The nodes that should be running. One that has crashed stays here, so that waits miss it. */
-  readonly up = new Set<StepNode>();
   readonly transactions = new Map<string, KnownTransaction>();
   /** The answer of a node to a transaction that it should refuse: its reason, or null. */
   readonly refusals = new Map<KnownTransaction, string | null>();
@@ -75,16 +73,11 @@ export class Stage {
     return `${this.cast.nodes[this.steps.nodes.indexOf(node)] ?? "a node"} (${node.name})`;
   }
 
-  /** Returns the nodes that "all nodes" means. */
+  /** Returns the nodes that "all nodes" means. One that has crashed is among them, so that waits miss it. */
   all(): readonly StepNode[] {
-    if (this.up.size > 0) return [...this.up];
+    const nodes = this.steps.nodes.filter((node) => node.shouldRun);
+    if (nodes.length > 0) return nodes;
     throw wrongUse("this sentence is about the running nodes, but none runs", "Start a node first.");
-  }
-
-  /** Takes over the starts and stops of the user's own phrase. */
-  noteRunning(): void {
-    this.up.clear();
-    for (const node of this.steps.nodes) if (node.isRunning) this.up.add(node);
   }
 
   wallet(name: string): StepWallet {

@@ -41,6 +41,8 @@ interface ScenarioFiles {
 }
 
 interface PackOptions extends ScenarioFiles {
+  /** Files that only the archive has: their texts by path. */
+  readonly pointers: ReadonlyMap<string, string>;
   readonly assets: readonly string[];
   readonly out: string;
 }
@@ -75,10 +77,12 @@ export async function packScenario(options: PackOptions): Promise<readonly strin
   const root = commonFolder(needed);
   using temporary = temporaryFolder("nomos-run-bundle-");
   const staging = temporary.path;
-  const places = needed.map((path) => relative(root, path)).sort();
+  const places = [...new Set([...needed, ...options.pointers.keys()])].map((path) => relative(root, path)).sort();
   for (const place of places) {
     mkdirSync(dirname(join(staging, place)), { recursive: true });
-    cpSync(join(root, place), join(staging, place), { recursive: true, dereference: true });
+    const text = options.pointers.get(join(root, place));
+    if (text === undefined) cpSync(join(root, place), join(staging, place), { recursive: true, dereference: true });
+    else writeFileSync(join(staging, place), text);
   }
   const files = Object.fromEntries(
     places

@@ -11,6 +11,7 @@ import type { Exports } from "./exported-plans.ts";
 import type { Opening } from "./formats.ts";
 import type { ScenarioModules } from "./modules.ts";
 import { PROJECT_FILE } from "./project/config.ts";
+import { pointedProject, pointerOf } from "./project/pointer.ts";
 
 /** Returns the plans of a feature file by their names. The only one of a file is its default. */
 export async function openFeature(opening: Opening): Promise<Exports> {
@@ -39,27 +40,28 @@ function anyText(bytes: Buffer, path: string): string {
   }
 }
 
-/** The nearest project file above a feature has its phrases, so that a copy or a bundle of both finds them again. */
-async function glossaryFor({ path, modules, importScript, otherModules }: Opening): Promise<Glossary> {
-  const project = projectFileAbove(attempt(() => realpathSync(path)) ?? path);
-  if (project === undefined) return new Glossary({}, `${PROJECT_FILE}, in the feature's folder or above`);
-  const phrasesIn = async (into: ScenarioModules) =>
-    ((await importScript(project, into))["default"] as { phrases?: Phrases } | undefined)?.phrases;
-  // A project file without phrases is no part of the feature's digest.
-  const hasPhrases = (await phrasesIn(otherModules())) !== undefined;
-  return new Glossary((hasPhrases && (await phrasesIn(modules))) || {}, project);
+/** The phrases are those of the project file that the user has named. If that has none, they are those of the nearest. */
+async function glossaryFor({ path, namedProject, modules, importScript, otherModules }: Opening): Promise<Glossary> {
+  const feature = attempt(() => realpathSync(path)) ?? path;
+  const pointed = isTrusted(pointerOf(feature), feature) ? pointedProject(feature) : undefined;
+  const nearest = foldersAbove(feature)
+    .map((folder) => join(folder, PROJECT_FILE))
+    .find((file) => isTrusted(file, feature));
+  const projects = [pointed ?? namedProject, nearest].filter((file) => file !== undefined);
+  for (const project of projects) {
+    const phrasesIn = async (into: ScenarioModules) =>
+      ((await importScript(project, into))["default"] as { phrases?: Phrases } | undefined)?.phrases;
+    // A project file without phrases is no part of the feature's digest.
+    if ((await phrasesIn(otherModules())) !== undefined) return new Glossary((await phrasesIn(modules)) || {}, project);
+  }
+  return new Glossary({}, projects[0] ?? `${PROJECT_FILE}, in the feature's folder or above`);
 }
 
-/** The file is code, and anybody can put one into a shared folder such as /tmp. So its owner must be a known one. */
-function projectFileAbove(path: string): string | undefined {
-  const owners = [0, process.getuid?.(), attempt(() => statSync(path))?.uid];
-  const isTrusted = (file: string) => {
-    const found = attempt(() => statSync(file));
-    return found?.isFile() && owners.includes(found.uid);
-  };
-  return foldersAbove(path)
-    .map((folder) => join(folder, PROJECT_FILE))
-    .find(isTrusted);
+/** The file leads to code, and anybody can put one into a shared folder such as /tmp. So its owner must be a known one. */
+function isTrusted(file: string, feature: string): boolean {
+  const found = attempt(() => statSync(file));
+  const owners = [0, process.getuid?.(), attempt(() => statSync(feature))?.uid];
+  return !!found?.isFile() && owners.includes(found.uid);
 }
 
 /** Returns the expressions of all phrases by subject, with those of the project file first. */

@@ -6,6 +6,8 @@ import type { ScenarioModules } from "./modules.ts";
 export interface Opening {
   /** Its absolute path. */
   readonly path: string;
+  /** The project file that the user has named. */
+  readonly namedProject: string | undefined;
   /** Keeps each file that is read, for the digest and for copies. */
   readonly modules: ScenarioModules;
   /** Imports a script, with a deadline and with coded errors. */

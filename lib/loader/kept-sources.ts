@@ -49,6 +49,7 @@ export function sourcesOf(
     const text = texts.get(path) ?? attempt(() => readFileSync(path, "utf8"));
     if (text !== null) files.set(placeOf(path), isInPackage(placeOf(path)) ? text : redact(text));
   }
+  for (const [path, text] of loaded.pointers) files.set(placeOf(path), text);
   return { scenario: placeOf(own) + (name === "default" ? "" : `#${name}`), files };
 }
 

@@ -16,6 +16,7 @@ import { scenarioError } from "./errors.ts";
 import { type ExportedPlans, type Exports, exportedPlans, isBuilder } from "./exported-plans.ts";
 import { formatOf, type Opening } from "./formats.ts";
 import { type ScenarioModules, scenarioModules } from "./modules.ts";
+import { pointersFor } from "./project/pointer.ts";
 
 /** Time limit for a scenario file's top-level code, including what it awaits. */
 const LOAD_TIMEOUT_MS = 60_000;
@@ -27,6 +28,8 @@ export interface LoadOptions {
   readonly written: string;
   /** The folder that a relative FILE is relative to. */
   readonly folder: string;
+  /** The project file that the user has named. Its phrases replace those of the nearest one. */
+  readonly namedProject?: string | undefined;
   /** The exports that the file gets when it imports `nomos-run`. */
   readonly api: Readonly<Record<string, unknown>>;
   /** Folder for compiled files; null for no cache. */
@@ -46,6 +49,8 @@ export interface LoadedScenario {
   readonly files: readonly string[];
   /** The text of the file and of each import as it was loaded, by path. */
   readonly texts: ReadonlyMap<string, string>;
+  /** The pointers to project files that a copy of the files needs: their texts by path. */
+  readonly pointers: ReadonlyMap<string, string>;
   /** Other plans in the file that failed validation in `build()`. */
   readonly refused: readonly RefusedPlan[];
 }
@@ -110,6 +115,7 @@ function openingOf(path: string, file: string, options: LoadOptions): Opening {
   };
   const opening: Opening = {
     path,
+    namedProject: options.namedProject,
     modules: scenarioModules({ ...options, importFeature }),
     importScript: (script, modules) => exportsOf(script, script === path ? file : script, modules, options),
     otherModules: () => scenarioModules(options),
@@ -149,6 +155,7 @@ async function selected(
     },
     files: [...modules.sources.keys(), ...modules.settings.files],
     texts: modules.sources,
+    pointers: pointersFor([...modules.sources.keys()], options.namedProject),
     refused: [
       ...new Set(Object.values(exports).flatMap((value) => (isWrittenPlan(value) ? (refusalOf(value) ?? []) : []))),
     ],

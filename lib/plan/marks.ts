@@ -48,6 +48,8 @@ export interface LineSpan {
 export interface Marks {
   /** Absent if the plan's name is the title. */
   readonly title?: string;
+  /** The name of the rule of a feature file that the test belongs to. */
+  readonly rule?: string;
   /** Each begins with `@`. */
   readonly tags: readonly string[];
   readonly needs: readonly (TestNeed | RunCondition)[];

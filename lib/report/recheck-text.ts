@@ -3,6 +3,7 @@ import { standingOf } from "../model/standing.ts";
 import type { Figure, Judgement, Verdict } from "../model/verdict.ts";
 import type { RunReport } from "../run/run-report.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
+import { type MarkedEnd, markedText, stateOf } from "../suite/outcome.ts";
 import { printable } from "./printable.ts";
 import { ALL, failureLines, remarkLines, rowLines, type View } from "./result-lines.ts";
 import { resultsOf } from "./results.ts";
@@ -13,6 +14,8 @@ export type Judged = Pick<RunReport, "verdict" | "why" | "build" | "expectations
 
 /** The new judgement of a recorded run, together with the original one. */
 export interface RecheckReport extends Judged, Pick<RunReport, "runId" | "name"> {
+  /** Set if the test is marked to fail, so that the run doesn't count as the new verdict says. */
+  readonly marked?: MarkedEnd | undefined;
   readonly recorded: Omit<Judged, "expectations">;
   /** Reasons for outcomes that differ from the recorded ones. */
   readonly reasons: readonly Reason[];
@@ -31,7 +34,7 @@ export function recheckText(written: RecheckReport, events: readonly RunEvent[],
   const { columns, verbose } = view;
   const { rows, failures, remarks } = resultsOf(written, events);
   const lines = [
-    `${report.verdict.toUpperCase()}  ${report.name}, run ${report.runId} judged again`,
+    `${stateOf(report).toUpperCase()}  ${report.name}, run ${report.runId} judged again`,
     "",
     ...rowLines(rows, view),
     ...(report.notJudged?.length
@@ -43,6 +46,7 @@ export function recheckText(written: RecheckReport, events: readonly RunEvent[],
     report.verdict === report.recorded.verdict
       ? `  the verdict is unchanged: ${report.verdict}`
       : `  the verdict was ${report.recorded.verdict} and is now ${report.verdict}`,
+    ...(report.marked ? [wrap(`  ${markedText(report.marked)}`, columns, "  ")] : []),
     ...report.changed.map((change) => wrap(`- ${change}`, columns, "    ")),
     ...(report.reasons.length > 0 ? ["  why it differs from the recording"] : []),
     ...report.reasons.map(({ text }) => wrap(`- ${text}`, columns, "    ")),

@@ -1,7 +1,7 @@
 /** Compares the verdict of a run with the one that its test expects. */
 
 import type { Verdict } from "../model/verdict.ts";
-import type { Marks } from "../plan/marks.ts";
+import { type Marks, NO_MARKS } from "../plan/marks.ts";
 import { holds, type RunFacts } from "./conditions.ts";
 
 /** The mark of `fail` that applies to a run. */
@@ -30,6 +30,13 @@ export function testFields({ title, tags, fails }: Marks, facts: RunFacts): Test
     ...(tags.length > 0 && { tags }),
     ...(reason !== undefined && { expectedFailure: { reason, ...(expectations && { expectations }) } }),
   };
+}
+
+/** Returns the marks that give a repeat of a run the fields of its report. */
+export function recordedMarks({ title, tags = [], expectedFailure }: TestFields): Marks {
+  const { reason, expectations } = expectedFailure ?? {};
+  const fails = reason === undefined ? [] : [{ reason, when: {}, ...(expectations && { expectations }) }];
+  return { ...NO_MARKS, ...(title !== undefined && { title }), tags, fails };
 }
 
 /** The end of a run that doesn't count as its verdict says: its test was expected to fail, or a repeat replaces it. */

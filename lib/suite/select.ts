@@ -28,7 +28,8 @@ function matcherOf(written: string): (candidate: Candidate) => boolean {
   const plain = (text: string) => text.normalize().toLowerCase();
   const pattern = patternOf(written.normalize());
   const matches = (text: string) => plain(text).includes(plain(written)) || !!pattern?.test(text.normalize());
-  return ({ test: { title, tags }, name }) => [title, ...tags, ...(name === "default" ? [] : [name])].some(matches);
+  return ({ test: { title, tags }, name, marks: { rule } }) =>
+    [title, ...tags, ...(name === "default" ? [] : [name]), ...(rule === undefined ? [] : [rule])].some(matches);
 }
 
 function patternOf(written: string): RegExp | undefined {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { latestRun, nomosRun, readReport, scratch } from "../support/program.ts";
@@ -85,6 +85,24 @@ test("a bundle and a run's saved sources keep the user's phrases", async (t) => 
   const replayed = await nomosRun(t, ["replay", first], { cwd });
   assert.equal(replayed.code, 0, replayed.stdout + replayed.stderr);
   assert.match(replayed.stderr, /its saved copy is used/);
+});
+
+test("the phrases of --config reach jobs, --last-failed and replay", async (t) => {
+  const cwd = project(t);
+  renameSync(join(cwd, PROJECT_FILE), join(cwd, "ci.ts"));
+  writeFileSync(
+    join(cwd, "tests/growth.feature"),
+    FEATURE.replace('    Then node "A" is at', '    Then node "A" grows by 1 blocks\n$&'),
+  );
+  const fails = async (...args: string[]) => {
+    const { code, stdout, stderr } = await nomosRun(t, args, { cwd });
+    assert.equal(code, 1, stdout + stderr);
+    assert.match(readReport(latestRun(cwd)).why, /growth\.feature:12/);
+  };
+  const first = await nomosRun(t, ["run", "tests", "--config", "ci.ts", "--jobs", "2", ...SIM], { cwd });
+  assert.match(first.stdout, /^1 failed, 1 passed, 2 skipped$/m, first.stderr);
+  await fails("run", "--last-failed");
+  await fails("replay", "latest");
 });
 
 test("shrink writes a file that borrows the steps of a feature", async (t) => {

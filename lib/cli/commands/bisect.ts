@@ -4,6 +4,7 @@ import { chance } from "../../plan/shown.ts";
 import { printable } from "../../report/printable.ts";
 import { identityOf } from "../../search/failure.ts";
 import { inParallel, runsToRuleOut, type Trial } from "../../search/trial.ts";
+import { markedText } from "../../suite/outcome.ts";
 import { type Arguments, readFlag } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
 import { BISECT_SKIP, BISECT_STOP, EXIT, verdictExit } from "../exit-codes.ts";
@@ -16,6 +17,8 @@ import { rowsText } from "../search/results.ts";
 import { Session } from "../search/session.ts";
 import { openSetting } from "../search/setting.ts";
 import { asError } from "../search/shrinking.ts";
+
+const MARK_ADVICE = "  To find the commit that brought the expected failure, name its expectation with --expectation.\n";
 
 /** Judges one commit for `git bisect run`. Only workers load the scenario, so its code can't choose the exit code. */
 export const bisectCommand: CommandDetail = {
@@ -41,16 +44,17 @@ export const bisectCommand: CommandDetail = {
     const wanted = args.value("expectation");
     const failureIn = ({ failures }: Trial) =>
       failures.find(({ expectation }) => (wanted ?? expectation) === expectation);
+    const isBad = (trial: Trial) => trial.marked?.state === "passed unexpectedly" || failureIn(trial) !== undefined;
 
     // A wrong flag or variable must stop git, so it is refused here and not in a worker.
     await openSetting({ flags, original: null }, world);
     await using session = new Session({ flags, original: null }, args, world);
     const trials = await repeat(
       { type: "file", file: args.positionals[0] ?? "", bisect: { expectation: wanted } },
-      { needed, jobs, isBad: (trial) => failureIn(trial) !== undefined },
+      { needed, jobs, isBad },
       session,
     );
-    const bad = trials.find(failureIn);
+    const bad = trials.find(isBad);
     const failure = bad && failureIn(bad);
     if (session.interrupts.first.aborted) return verdictExit("interrupted", session.interrupts.signal);
     const mistake = trials.find((trial) => trial.mistake)?.mistake;
@@ -71,8 +75,18 @@ export const bisectCommand: CommandDetail = {
       session.finish(`BAD  run ${trials.indexOf(bad) + 1} failed ${printable(identityOf(failure))}\n${details}`);
       return EXIT.failed;
     }
+    if (bad?.marked) {
+      const text = `run ${trials.indexOf(bad) + 1} ${printable(markedText(bad.marked))}`;
+      session.finish(`BAD  ${text}\n${MARK_ADVICE}`);
+      return EXIT.failed;
+    }
     const others = trials.filter(({ verdict }) => verdict !== "passed");
     const passed = trials.length - others.length;
+    const marked = trials.find((trial) => trial.marked)?.marked;
+    if (passed >= needed && marked) {
+      session.finish(`GOOD  ${counted(passed, "run")} ${printable(markedText(marked))}\n${MARK_ADVICE}`);
+      return EXIT.passed;
+    }
     if (passed >= needed) {
       const seeds = new Set(trials.flatMap(({ verdict, run }) => (verdict === "passed" ? [run?.document.seed] : [])));
       const odds = `a bad commit does that with probability ${chance((1 - rate) ** passed)}`;
@@ -104,10 +118,16 @@ async function repeat(
   const signal = AbortSignal.any([over.signal, session.interrupts.first]);
   const trials: Trial[] = [];
   let [round, undecided] = [0, 0];
+  // A run counts as it does for `run`, unless the user asks for the failures of one expectation.
+  const asCounted = (trial: Trial): Trial => {
+    if (job.bisect?.expectation !== undefined) return { ...trial, marked: undefined };
+    return trial.marked?.state === "failed as expected" ? { ...trial, verdict: "passed", failures: [] } : trial;
+  };
   session.status = () => `${trials.length - undecided} of ${counted(needed, "run")} passed`;
   await inParallel(jobs, async () => {
     while (!signal.aborted && round < needed + undecided) {
-      const trial = await session.workers.run({ ...job, round: ++round }, signal, isBad).catch(asError);
+      const ran = session.workers.run({ ...job, round: ++round }, signal, (one) => isBad(asCounted(one)));
+      const trial = await ran.then(asCounted, asError);
       if (trial.verdict === "interrupted") return;
       trials.push(trial);
       undecided += Number(trial.verdict !== "passed");

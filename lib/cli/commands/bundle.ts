@@ -30,7 +30,7 @@ export const bundleCommand: CommandDetail = {
     const { output, folder, env } = world;
     const [written = ""] = args.positionals;
     // A scenario that can't be loaded must fail here, not on the recipient's machine.
-    const { path, files } = await loadPlan(written, world);
+    const { path, files, pointers } = await loadPlan(written, world);
     const assets = args.values("asset").map((asset) => spelledPath(resolve(folder, asset)));
     const absent = assets.find((asset) => !existsSync(asset));
     if (absent !== undefined) {
@@ -48,7 +48,7 @@ export const bundleCommand: CommandDetail = {
       throw valueError(`${relative(folder, out)} already exists`, "Delete it, or choose a different name with --to.");
     }
     await orWriteError(makeFolder(dirname(out)), out, "file");
-    const packed = await packScenario({ path, files, assets, out, cacheFolder: cacheFolder(env) });
+    const packed = await packScenario({ path, files, pointers, assets, out, cacheFolder: cacheFolder(env) });
     output.write(`wrote ${relative(folder, out)}:\n${packed.map((each) => `  ${each}\n`).join("")}`);
   },
 };

@@ -9,6 +9,7 @@ import type { Verdict } from "../../model/verdict.ts";
 import { printableJson } from "../../report/printable.ts";
 import { tableText } from "../../report/screen.ts";
 import { readReport } from "../../run/run-report.ts";
+import { type MarkedEnd, markedEnd } from "../../suite/outcome.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
 import { madeAt } from "../recorded/stored-runs.ts";
@@ -26,9 +27,9 @@ export const listCommand: CommandDetail = {
     const runs = readRuns(join(root, "runs"));
     if (args.has("json")) return output.write(`${printableJson(runs, 2)}\n`);
     if (runs.length === 0) return output.write(`there are no runs in ${root}\n`);
-    const rows = runs.map(({ run, verdict, name, startedAt, seed }) => [
+    const rows = runs.map(({ run, verdict, marked, name, startedAt, seed }) => [
       run,
-      verdict,
+      marked?.state ?? verdict,
       name ?? "?",
       startedAt === null ? "?" : startedAt.startsWith("1970") ? "in virtual time" : startedAt,
       seed === null ? "?" : `--seed ${quoteWord(seed)}`,
@@ -45,6 +46,8 @@ interface ListedRun {
    * its report.
    */
   readonly verdict: Verdict | "running" | "cut off" | "unreadable";
+  /** Set if the test is marked to fail, so that the run doesn't count as its verdict says. */
+  readonly marked?: MarkedEnd | undefined;
   readonly name: string | null;
   readonly startedAt: string | null;
   readonly seed: string | null;
@@ -78,6 +81,7 @@ function readRun(folder: string, isAlive: boolean): Omit<ListedRun, "run"> {
     if (report)
       return {
         verdict: report.verdict,
+        marked: markedEnd(report),
         name: report.title ?? report.name,
         startedAt: report.startedAt,
         seed: report.seed,

@@ -16,6 +16,8 @@ import {
 } from "../../report/recheck-text.ts";
 import { viewOf } from "../../report/verdict-block.ts";
 import { recheck } from "../../run/recheck.ts";
+import { deciding } from "../../run/run-report.ts";
+import { countsAs, markedEnd } from "../../suite/outcome.ts";
 import { type CommandDetail, JSON_OPTION, VERBOSE_OPTION } from "../command.ts";
 import { verdictExit } from "../exit-codes.ts";
 import { FAIL_ON_KNOWN_OPTION, readSet } from "../planning/plan-flags.ts";
@@ -63,10 +65,12 @@ export const recheckCommand: CommandDetail = {
       ? secrets.reveal({ plan, events }, "judging this run")
       : { plan, events };
     const judged = secrets.hide(recheck({ ...evidence, registry, customs }));
+    const marked = markedEnd({ ...report, verdict: judged.verdict, decidedBy: deciding(judged) });
     const result: RecheckReport = {
       runId: report.runId,
       name: report.name,
       ...judged,
+      marked,
       build: BUILD,
       recorded: { verdict: report.verdict, why: report.why, build: report.build },
       reasons: recheckReasons(report, { ...judged, build: BUILD }, { ...givenBy(sets, plan), otherCode }),
@@ -80,7 +84,7 @@ export const recheckCommand: CommandDetail = {
     world.output.write(
       args.has("json") ? `${printableJson({ v: 1, ...result }, 2)}\n` : recheckText(result, events, view),
     );
-    return verdictExit(judged.verdict, null);
+    return verdictExit(countsAs(result), null);
   },
 };
 

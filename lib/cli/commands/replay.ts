@@ -8,12 +8,14 @@ import { withLaterOptions } from "../../plan/later-options.ts";
 import type { ResolvedPlan } from "../../plan/resolve.ts";
 import { Sources } from "../../plan/sources.ts";
 import type { Customs } from "../../plan/written.ts";
+import { recordedMarks } from "../../suite/outcome.ts";
 import type { CommandDetail } from "../command.ts";
 import { notes } from "../notes.ts";
 import { readPlannedRun, revealedPlan } from "../recorded/recorded-run.ts";
 import { recordedScenario, SCENARIO_OPTION } from "../recorded/recorded-scenario.ts";
 import { findRunFolder } from "../recorded/run-places.ts";
 import { builtIn } from "../registry.ts";
+import { forgetNamedReports } from "../running/reporting.ts";
 import { runAll } from "../running/run-all.ts";
 import { RUN_OPTIONS, runSettings } from "../running/run-flags.ts";
 
@@ -24,10 +26,12 @@ export const replayCommand: CommandDetail = {
     ["replay latest", "repeat the newest run, even if it was cut off"],
     ["replay ./copied/run", "repeat a run that someone else recorded"],
   ],
+  onRefused: forgetNamedReports,
   async run(args, world) {
+    forgetNamedReports(args, world);
     const settings = runSettings(args, world);
     const folder = findRunFolder(args.positionals[0] ?? "", args, world);
-    const { lock } = readPlannedRun(folder);
+    const { lock, report } = readPlannedRun(folder);
     const { environment } = lock;
     const parts = builtIn();
     const { registry, deployers } = parts;
@@ -51,6 +55,7 @@ export const replayCommand: CommandDetail = {
       forecast: forecast(plan, nodeKind, registry),
       warnings: [],
       customs,
+      marks: recordedMarks(report ?? {}),
       capabilities: [],
       writtenMs: new Map(),
       sources: new Sources(new Map()),

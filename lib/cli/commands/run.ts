@@ -7,16 +7,16 @@ import { PLAN_OPTIONS } from "../planning/plan-flags.ts";
 import { type Invocation, prepareRuns } from "../planning/prepare-runs.ts";
 import { namedBinaries, nodeBinaryOf } from "../planning/program-flags.ts";
 import { SELECT_OPTIONS } from "../planning/select-tests.ts";
-import { PROJECT_OPTIONS, withProject } from "../project/find.ts";
+import { loadingWorld, PROJECT_OPTIONS, withProject } from "../project/find.ts";
 import { outFolder } from "../recorded/run-places.ts";
-import { argumentError, optionError } from "../refusals.ts";
+import { argumentError, optionError, unlessRefused } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
 import type { Baseline } from "../running/baseline.ts";
 import { BATCH_OPTIONS, readBatch } from "../running/batch.ts";
 import { forgetLastSuccess, readLastFailed } from "../running/last-call.ts";
-import { forgetReports } from "../running/reporting.ts";
+import { forgetNamedReports } from "../running/reporting.ts";
 import { runAll } from "../running/run-all.ts";
-import { LOOP_OPTIONS, RUN_OPTIONS, readReporters, runSettings } from "../running/run-flags.ts";
+import { LOOP_OPTIONS, RUN_OPTIONS, runSettings } from "../running/run-flags.ts";
 import { readShard, takeShard } from "../running/shard.ts";
 import { forgetShardRecord } from "../running/shard-record.ts";
 import { givenTimes } from "../running/times.ts";
@@ -46,7 +46,7 @@ export const runCommand: CommandDetail = {
     ["run scenarios --shard 2/4", "make the second quarter of a folder's runs"],
     ["run load.scenario.ts --repeat 5 --baseline main", "exit with 1 if it is slower than the runs in main"],
   ],
-  onBadProject: (args, world) => args.has("list") || forgetEarlier(args, world),
+  onRefused: (args, world) => args.has("list") || args.has("phrases") || forgetEarlier(args, world),
   async run(args, world) {
     const { round } = world;
     if (args.has("watch") && !round) return (await import("../running/watch/watch.ts")).watch(args, world);
@@ -59,14 +59,16 @@ export const runCommand: CommandDetail = {
     const how = runSettings(args, world);
     const batch = readBatch(args);
     const earlier = givenTimes(args, world);
-    const calls = args.has("last-failed") ? await failedCalls(args, how.out, world) : [{ args, fields: [] }];
+    const calls: readonly Invocation[] = args.has("last-failed")
+      ? await failedCalls(args, how.out, world)
+      : [{ args, fields: [] }];
     const [first] = calls;
     if (!first) return notes.info("all runs of the previous command passed, so there is nothing to repeat");
     checkFiles(first.args);
-    forgetReports(how.reporters);
+    forgetNamedReports(args, world);
     round?.begin(args.positionals, namedBinaries(args, world));
     const parts = builtIn(nodeBinaryOf(first.args));
-    const baseline = await baselineOf(args, world);
+    const baseline = await baselineOf(comparingArguments(args, calls), world);
     // With one run on each side, another seed would add noise that nothing can measure.
     const drawnSeed = (batch.times === 1 ? baseline?.seed : undefined) ?? round?.seed;
     const tests = await prepareRuns(calls, { ...batch, drawnSeed, registry: parts.registry, world });
@@ -89,19 +91,22 @@ export const runCommand: CommandDetail = {
       runs,
       { ...how, inCluster: how.inCluster || first.args.has("in-cluster") },
       parts,
-      world,
+      loadingWorld(first.args, world),
       isChild ? undefined : { ...batch, shard, baseline, leftOut, skipped, earlier },
     );
   },
 };
 
+const AS_COMMAND = { ...runCommand, name: "run", parameters: "<file>", summary: "" };
+
 /** Takes back the results of an earlier command, which would stand in for this one if it is refused. */
 function forgetEarlier(args: Arguments, world: World): void {
-  const isNew = !args.has("last-failed");
-  if (isNew && world.env[IS_CHILD] === undefined) forgetLastSuccess(outFolder(args, world));
-  forgetReports(readReporters(args.values("reporter"), world));
-  const part = readShard(args);
-  if (part && isNew) forgetShardRecord(outFolder(args, world), part);
+  forgetNamedReports(args, world);
+  const out = unlessRefused(() => outFolder(args, world));
+  if (out === undefined || args.has("last-failed")) return;
+  if (world.env[IS_CHILD] === undefined) forgetLastSuccess(out);
+  const part = unlessRefused(() => readShard(args));
+  if (part) forgetShardRecord(out, part);
 }
 
 function checkFiles({ positionals }: Arguments): void {
@@ -115,6 +120,14 @@ async function list(args: Arguments, world: World): Promise<void> {
   checkFiles(args);
   const { listTests } = await import("../planning/list-tests.ts");
   await listTests(args, builtIn(nodeBinaryOf(args)).registry, world);
+}
+
+/** `--last-failed` compares its runs as the previous command did, unless it has its own baseline. */
+function comparingArguments(args: Arguments, calls: readonly Invocation[]): Arguments {
+  const words = [...new Set(calls.flatMap(({ compared = [] }) => compared))];
+  if (words.length === 0 || args.has("baseline")) return args;
+  // Of two tolerances, the later one counts.
+  return readArguments(AS_COMMAND, ["-", ...words, ...args.values("tolerance").map((one) => `--tolerance=${one}`)]);
 }
 
 async function baselineOf(args: Arguments, world: World): Promise<Baseline | undefined> {
@@ -133,12 +146,11 @@ async function failedCalls(args: Arguments, out: string, world: World): Promise<
       "--last-failed reuses the files, flags and seeds of the previous command.",
     );
   }
-  const command = { ...runCommand, name: "run", parameters: "<file>", summary: "" };
   const owed = ownSecrets().reveal(readLastFailed(out), "the previous command");
   const calls: Invocation[] = [];
   for (const { again, ...rest } of owed) {
     // The set-up's variables are in no flag.
-    const configured = await withProject(command, readArguments(command, again.slice(1)), world);
+    const configured = await withProject(AS_COMMAND, readArguments(AS_COMMAND, again.slice(1)), world);
     calls.push({ ...rest, args: configured.args });
   }
   return calls;

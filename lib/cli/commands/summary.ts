@@ -20,7 +20,7 @@ import { readRunDocuments } from "../recorded/recorded-run.ts";
 import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
 import { optionError } from "../refusals.ts";
 import { SUMMARY_FILE } from "../running/last-call.ts";
-import { forgetReports, openReporting, type Reporting } from "../running/reporting.ts";
+import { forgetNamedReports, forgetReports, openReporting, type Reporting } from "../running/reporting.ts";
 import { readReporters } from "../running/run-flags.ts";
 import { joinSearches } from "../search/shard-results.ts";
 import type { World } from "../world.ts";
@@ -40,6 +40,7 @@ export const summaryCommand: CommandDetail = {
     ["summary results", "join the shards in this folder; exits with 0 if all are there and passed"],
     ["summary shard-1 shard-2 --reporter junit=all.xml", "also write one JUnit file for all runs"],
   ],
+  onRefused: forgetNamedReports,
   async run(args, world) {
     const { output } = world;
     const written = args.positionals.length > 0 ? args.positionals : [outFolder(args, world)];

@@ -55,6 +55,7 @@ async function guarded<T>(written: string, world: World, loadWith: (options: Loa
     const options = {
       written: await unpacked(written, world),
       folder: world.folder,
+      namedProject: world.namedProject,
       api: SCENARIO_API,
       cacheFolder: cacheFolder(world.env),
       clock: systemClock,

@@ -12,7 +12,7 @@ import { printable } from "../../report/printable.ts";
 import type { Skipped } from "../../suite/test.ts";
 import type { Arguments } from "../arguments.ts";
 import { notesTo } from "../notes.ts";
-import { PROJECT_OPTIONS } from "../project/find.ts";
+import { loadingWorld, PROJECT_OPTIONS } from "../project/find.ts";
 import { decidingWords, flagWords } from "../running/again.ts";
 import type { Batch } from "../running/batch.ts";
 import type { OwedRun } from "../running/last-call.ts";
@@ -57,7 +57,7 @@ async function prepareCall(call: Invocation, circumstances: Circumstances): Prom
   const notes = notesTo(world.errors);
   const settings = { ...planSettings(call.args, world), ...(drawnSeed !== undefined && { drawnSeed }) };
   const leftOut: LeftOut[] = [];
-  const selected = await selectTests(call.args, world, (one) => {
+  const selected = await selectTests(call.args, loadingWorld(call.args, world), (one) => {
     leftOut.push(one);
     notes.warn(printable(`${one.path} isn't run, because ${one.why}`));
   });

@@ -19,7 +19,7 @@ import { isLeftOut, type Leave, type LoadedPlan, loadTarget, targetsOf } from ".
 export const SELECT_OPTIONS: readonly OptionSpec[] = [
   {
     flags: "-g, --grep <pattern>",
-    summary: "Run only tests whose title, tag or export matches this text or regular expression",
+    summary: "Run only tests whose title, tag, rule or export matches this text or regular expression",
     repeatable: true,
   },
   { flags: "--grep-invert <pattern>", summary: "Leave out the tests that match", repeatable: true },
@@ -49,8 +49,9 @@ export async function selectTests(args: Arguments, world: World, leave: Leave): 
   const tags = args.values("tag");
   const matches = filterOf({ grep: args.values("grep"), grepInvert: args.values("grep-invert"), tags });
   const isFiltered = FILTERS.some(args.has);
-  const found: Selected[] = [];
-  for (const written of args.positionals) found.push(...(await testsOf(written, isFiltered, world, leave)));
+  const named: Selected[] = [];
+  for (const written of args.positionals) named.push(...(await testsOf(written, isFiltered, world, leave)));
+  const found = eachOnce(named);
   // The other files of the watch may have the tests and the tags.
   if (world.round?.isPartial) return found.filter(matches);
   if (found.length === 0) {
@@ -92,9 +93,13 @@ async function testsOf(given: string, isFiltered: boolean, world: World, leave: 
     // A module lists its exports by name.
     tests.push(...own.toSorted((a, b) => (a.test.line ?? 0) - (b.test.line ?? 0)));
   }
-  if (lines.length === 0) return tests;
-  const atLines = lines.flatMap((digits) => testsAt(digits, tests, file));
-  return [...new Map(atLines.map((one) => [one.test.id, one])).values()];
+  return lines.length === 0 ? tests : lines.flatMap((digits) => testsAt(digits, tests, file));
+}
+
+/** A test that several arguments select keeps its first place. It counts as named if one of them names it. */
+function eachOnce(tests: readonly Selected[]): readonly Selected[] {
+  const same = Map.groupBy(tests, ({ loaded }) => `${realpathSync(loaded.path)}#${loaded.name}`);
+  return [...same.values()].flatMap((all) => all.find(({ isNamed }) => isNamed) ?? all.slice(0, 1));
 }
 
 function testsAt(digits: string, tests: readonly Selected[], file: string): Selected[] {

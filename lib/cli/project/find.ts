@@ -33,6 +33,12 @@ export async function withProject(command: Command, args: Arguments, world: Worl
   return applyProject(await loadProject(path, world), flags, args, world);
 }
 
+/** Returns the world in which a command with these arguments loads its files. */
+export function loadingWorld(args: Arguments, world: World): World {
+  const given = args.value("config");
+  return given === undefined ? world : { ...world, namedProject: resolve(world.folder, given) };
+}
+
 function projectFile(args: Arguments, { folder }: World): string | undefined {
   const given = args.value("config");
   if (args.has("no-config")) {

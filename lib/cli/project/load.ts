@@ -1,7 +1,6 @@
-import { basename } from "node:path";
 import { readText } from "../../host/files/text-file.ts";
 import { mistakesIn } from "../../loader/project/check.ts";
-import { PROJECT_FILE, type ProjectConfig } from "../../loader/project/config.ts";
+import { type ProjectConfig } from "../../loader/project/config.ts";
 import { keysIn, lineOf, repeatedKeys } from "../../loader/project/key-lines.ts";
 import { RefusedPlan } from "../../plan/problem.ts";
 import { loadExports } from "../planning/load-plans.ts";
@@ -23,16 +22,7 @@ export async function loadProject(path: string, world: World): Promise<Project> 
   const placeOf = (inner: readonly string[]) => at(lineOf(keys, inner));
   // Phrases are functions, in whose code a word between commas is no key.
   const twice = repeatedKeys(keys).filter((key) => key.path[0] !== "phrases" && isIn(config, key.path));
-  // Phrases that the file only inherits, as with `...base`, are those of another file.
-  const idle = keys.filter(
-    (key) => basename(path) !== PROJECT_FILE && key.path.join() === "phrases" && isIn(config, key.path),
-  );
   const problems = [
-    ...idle.map((key) => ({
-      message: "no feature would use these phrases",
-      hint: `Keep them only in ${PROJECT_FILE}, in the features' folder or above.`,
-      at: at(key.line),
-    })),
     ...mistakesIn(config).map(({ path: inner, ...mistake }) => ({ ...mistake, at: placeOf(inner) })),
     ...twice.map((key) => ({ message: `${key.path.join(".")} is given twice`, hint: "Keep one.", at: at(key.line) })),
   ].map((problem) => ({ ...problem, code: "NR-CLI-PROJECT" as const }));

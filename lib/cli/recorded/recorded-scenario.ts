@@ -4,6 +4,7 @@ import { CodedError } from "../../core/errors.ts";
 import { Secrets } from "../../core/secrets.ts";
 import { type KeptSources, sourcesOf } from "../../loader/kept-sources.ts";
 import { readTarget } from "../../loader/loader.ts";
+import { pointerOf } from "../../loader/project/pointer.ts";
 import { isSteps } from "../../model/steps.ts";
 import type { PlanLock } from "../../plan/lock.ts";
 import type { Customs } from "../../plan/written.ts";
@@ -52,9 +53,10 @@ export async function recordedScenario(wanted: Wanted, world: World): Promise<Re
     .catch(async (thrown: unknown) => {
       const copy = environment.sources && join(folder, environment.sources);
       if (place !== undefined || !copy || !existsSync(readTarget(copy, folder).path)) throw thrown;
-      notesTo(world.errors).info(
-        printable(`the scenario file is missing or has changed, so its saved copy is used: ${copy}`),
-      );
+      const why = existsSync(pointerOf(readTarget(copy, folder).path))
+        ? "the feature took its phrases from --config"
+        : "the scenario file is missing or has changed";
+      notesTo(world.errors).info(printable(`${why}, so its saved copy is used: ${copy}`));
       return await loadPlan(copy, world);
     })
     .catch((thrown: unknown) => {

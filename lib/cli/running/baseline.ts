@@ -4,7 +4,7 @@ import { few } from "../../diagnosis/words.ts";
 import { counted } from "../../evidence/text.ts";
 import { readEventsSoFar } from "../../host/run-folder/event-file.ts";
 import { nearestOrAll } from "../../plan/nearest.ts";
-import { type Comparison, compareRuns, type Sample, type Tolerances } from "../../report/comparison.ts";
+import { type Comparison, compareRuns, outcomeOf, type Sample, type Tolerances } from "../../report/comparison.ts";
 import { type KeyFigure, keyFigures, stepsTime } from "../../report/figures.ts";
 import { printable } from "../../report/printable.ts";
 import { readReport } from "../../run/run-report.ts";
@@ -58,18 +58,22 @@ export function findSide(written: string, args: Arguments, world: World): Side {
   return { folders: runs.toSorted((a, b) => madeAt(a) - madeAt(b)), isRun: false };
 }
 
+interface StoredSample extends Sample {
+  readonly folder: string;
+}
+
 /**
  * Reads the key figures of runs. Leaves out runs that broke off, because their figures cover only a part of the plan.
  * @throws CodedError NR-EVIDENCE-*, NR-PLAN-LOCK-*
  */
-export function samplesOf({ folders, isRun }: Side): Sample[] {
+export function samplesOf({ folders, isRun }: Side): StoredSample[] {
   const left: string[] = [];
-  const leave = (folder: string): Sample[] => {
+  const leave = (folder: string): StoredSample[] => {
     left.push(basename(folder));
     return [];
   };
   const origins: Origin[] = [];
-  const samples = folders.flatMap((folder): Sample[] => {
+  const samples = folders.flatMap((folder): StoredSample[] => {
     if (!isRun && readReport(folder) === null) return leave(folder);
     const { lock, report } = readRunDocuments(folder);
     const { runId, verdict } = report;
@@ -78,7 +82,9 @@ export function samplesOf({ folders, isRun }: Side): Sample[] {
     // A baseline in a repository can do without its large event stream, and then has fewer figures.
     const stream = join(folder, "events.ndjson");
     const events = existsSync(stream) ? readEventsSoFar(stream).events : [];
-    return [{ runId, verdict, plan: lock.plan, figures: [...keyFigures(report, events), ...stepsTime(report)] }];
+    return [
+      { folder, runId, verdict, plan: lock.plan, figures: [...keyFigures(report, events), ...stepsTime(report)] },
+    ];
   });
   if (left.length > 0 && !isRun) {
     notes.warn(printable(`the comparison leaves out ${counted(left.length, "run")} that broke off: ${few(left)}`));
@@ -114,12 +120,16 @@ export interface Baseline {
   check(names: readonly string[], isShared: boolean): void;
   /** Compares the runs of the command. Returns nothing if the baseline has none of them. */
   compare(runs: readonly { readonly folder: string }[]): readonly Comparison[];
+  /** Returns the runs for whose sake these comparisons don't pass. */
+  fallenShort<Run extends { readonly folder: string }>(runs: readonly Run[], comparisons: readonly Comparison[]): Run[];
+  /** Returns the flags that name its runs of a scenario, and the tolerances; undefined if it has no such run. */
+  flagsFor(name: string): readonly string[] | undefined;
 }
 
 /** Reads the baseline before any run starts, so `latest` is the run before this command. @throws CodedError */
 export function readBaseline(args: Arguments, world: World): Baseline {
   const tolerances = readTolerances(args) ?? forAll(DEFAULT_TOLERANCE);
-  const samples: Sample[] = [];
+  const samples: StoredSample[] = [];
   for (const written of args.values("baseline")) {
     const found = samplesOf(findSide(written, args, world));
     if (found.length === 0) {
@@ -153,6 +163,17 @@ export function readBaseline(args: Arguments, world: World): Baseline {
       return compareRuns(samples, runs, tolerances).filter(
         ({ runs: { before, after } }) => after.length > 0 || !before.some((runId) => shared.has(runId)),
       );
+    },
+    fallenShort(runs, comparisons) {
+      const outcome = outcomeOf(comparisons);
+      const short = outcome === "passed" ? [] : comparisons.filter((one) => outcomeOf([one]) === outcome);
+      const ids = new Set(short.flatMap((one) => one.runs.after));
+      return ids.size === 0 ? [] : runs.filter(({ folder }) => ids.has(readReport(folder)?.runId ?? ""));
+    },
+    flagsFor(name) {
+      // By then, `latest` or a folder of runs may stand for the very run that regressed.
+      const own = samples.filter(({ plan }) => plan.name === name).map(({ folder }) => `--baseline=${folder}`);
+      return own.length === 0 ? undefined : [...own, ...args.values("tolerance").map((one) => `--tolerance=${one}`)];
     },
   };
 }

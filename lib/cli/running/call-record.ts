@@ -10,6 +10,7 @@ import { summaryHtml } from "../../report/summary.ts";
 import type { Skipped } from "../../suite/test.ts";
 import { notes } from "../notes.ts";
 import { ownSecrets } from "../own-secrets.ts";
+import type { Baseline } from "./baseline.ts";
 import { earlierComparisons, earlierRepeats, type JobRecord, saveJobRecord } from "./job-record.ts";
 import { forgetLastFailed, SUMMARY_FILE, writeLastFailed } from "./last-call.ts";
 import type { RunSettings } from "./run-flags.ts";
@@ -28,7 +29,7 @@ export interface CallRecord {
 interface Circumstances {
   /** True if other processes make the run folders. */
   readonly hasJobs: boolean;
-  readonly hasBaseline: boolean;
+  readonly baseline: Baseline | undefined;
   readonly skipped: readonly Skipped[];
   readonly shard: ChosenShard | undefined;
 }
@@ -37,11 +38,11 @@ interface Circumstances {
 export function openCallRecord(
   { out, page }: RunSettings,
   schedule: Schedule,
-  { hasJobs, hasBaseline, shard, skipped }: Circumstances,
+  { hasJobs, baseline, shard, skipped }: Circumstances,
 ): CallRecord {
   const summary = join(out, SUMMARY_FILE);
   const runs: ShardRecord["runs"] = [];
-  let comparisons: JobRecord["comparisons"] = hasBaseline ? null : undefined;
+  let comparisons: JobRecord["comparisons"] = baseline ? null : undefined;
   const earlier = earlierComparisons(out);
   const withEarlier = (own: JobRecord["comparisons"]) => {
     const kept = earlier.filter(({ title }) => !own?.some((one) => one.title === title));
@@ -54,7 +55,7 @@ export function openCallRecord(
       // The folder of a single run shows by itself whether the run has finished.
       const unfinished = shard || schedule.planned > 1 ? schedule.unfinished() : [];
       if (shard) writeShardRecord(out, { v: 1, ...shard, runs, unfinished, comparisons, ...more });
-      writeLastFailed(out, schedule.owed());
+      writeLastFailed(out, schedule.owed(baseline));
       saveJobRecord(
         out,
         shard ? { v: 1, unfinished: [] } : { v: 1, unfinished, comparisons: withEarlier(comparisons), ...more },
@@ -88,7 +89,7 @@ export function openCallRecord(
       writeOrWarn();
     },
     async finish(result) {
-      if (hasBaseline && existsSync(out)) {
+      if (baseline && existsSync(out)) {
         comparisons = result.comparisons;
         writeOrWarn();
       }

@@ -176,10 +176,17 @@ async function packed(target: string, world: World): Promise<{ content: Uint8Arr
   const written = readTarget(target, world.folder);
   const name = written.name === undefined ? BUNDLE : `${BUNDLE}#${written.name}`;
   if (ARCHIVE.test(written.path)) return { content: await readFile(written.path), name };
-  const { path, files } = await loadPlan(target, world);
+  const { path, files, pointers } = await loadPlan(target, world);
   const scratch = await mkdtemp(join(tmpdir(), "nomos-run-job-"));
   try {
-    await packScenario({ path, files, assets: [], out: join(scratch, BUNDLE), cacheFolder: cacheFolder(world.env) });
+    await packScenario({
+      path,
+      files,
+      pointers,
+      assets: [],
+      out: join(scratch, BUNDLE),
+      cacheFolder: cacheFolder(world.env),
+    });
     return { content: await readFile(join(scratch, BUNDLE)), name };
   } finally {
     await rm(scratch, { recursive: true, force: true });

@@ -18,13 +18,14 @@ const schema = v.array(
     again: v.array(v.string()),
     fields: v.array(v.tuple([v.string(), v.string()])),
     title: v.optional(v.string()),
+    compared: v.optional(v.array(v.string())),
     rounds: v.optional(v.tuple([round, round])),
   }),
 );
 
 const isList: Proof = (text) => v.is(schema, jsonOrNull(text));
 
-/** A run that hasn't passed: it has another verdict, or none. */
+/** A run that hasn't passed: it has another verdict or none, or it fell short of its baseline. */
 export interface OwedRun {
   /** The command-line arguments that repeat just this run. */
   readonly again: readonly string[];
@@ -32,6 +33,8 @@ export interface OwedRun {
   readonly fields: Fields;
   /** Its name for build servers, if that isn't the plan's name with the fields. */
   readonly title?: string | undefined;
+  /** The flags that compare it with the command's baseline again. */
+  readonly compared?: readonly string[] | undefined;
   /** Set if this stands for several repeats, which derive their seeds from that in `again`. */
   readonly rounds?: readonly [first: number, last: number] | undefined;
 }

@@ -11,11 +11,13 @@ import { printableJson } from "../../report/printable.ts";
 import type { CallReporter, Reporter, RunHeader } from "../../report/reporter.ts";
 import { isDumb } from "../../report/screen.ts";
 import { createListReporter } from "../../report/suite/list.ts";
+import type { Arguments } from "../arguments.ts";
 import { isCi } from "../ci.ts";
-import { valueError } from "../refusals.ts";
+import { unlessRefused, valueError } from "../refusals.ts";
 import type { World } from "../world.ts";
 import { openJobSummary } from "./job-summary.ts";
 import { checkTarget, isOwnTarget, isReplaced, openTarget, ownOutput } from "./report-target.ts";
+import { readReporters } from "./run-flags.ts";
 
 /** One `--reporter NAME` or `--reporter NAME=FILE`. */
 export interface ReporterRequest {
@@ -80,6 +82,11 @@ export function openReporting(asked: readonly ReporterRequest[], world: World): 
 /** Empties the reports of an earlier command, which would stand in for one that is refused before it writes its own. */
 export function forgetReports(requests: readonly ReporterRequest[]): void {
   for (const { name, file } of requests) if (file !== null && isReplaced(file, name)) attempt(() => truncateSync(file));
+}
+
+/** Empties the reports that these arguments name. One wrong reporter doesn't save the files of the others. */
+export function forgetNamedReports(args: Arguments, world: World): void {
+  forgetReports(args.values("reporter").flatMap((text) => unlessRefused(() => readReporters([text], world)) ?? []));
 }
 
 /** Treats `json=/dev/stdout` as `json`, so that no other reporter writes to standard output. */

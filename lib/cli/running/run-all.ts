@@ -94,7 +94,7 @@ export async function runAll(
     ? openCallRecord(settings, schedule, {
         hasJobs: jobs > 1,
         skipped: batch.skipped ?? [],
-        hasBaseline: !!batch.baseline,
+        baseline: batch.baseline,
         shard: batch.shard,
       })
     : null;
@@ -109,13 +109,15 @@ export async function runAll(
     else notes.warn(text);
   });
   const call: Call = { settings, parts, world, interrupts, reporting, outlets, record, watched: null };
-  const { failure, ...work } = await runRounds(schedule, { ...rounds, jobs, capacity }, call).finally(
+  const { failure, runOf, ...work } = await runRounds(schedule, { ...rounds, jobs, capacity }, call).finally(
     interrupts.release,
   );
   const { ended } = work;
   world.round?.ended(prepared, schedule.notPassed());
   const isInterrupted = commandResult(work).verdict === "interrupted";
   const comparisons = (isInterrupted ? undefined : rounds.baseline?.compare(ended)) ?? [];
+  for (const one of rounds.baseline?.fallenShort(ended, comparisons) ?? [])
+    schedule.end(must(runOf.get(one), "the run's plan"), "failed");
   const result = commandResult({ ...work, comparisons, leftOut: rounds.leftOut ?? [], skipped: rounds.skipped ?? [] });
   const page = await record?.finish(result);
   reporting.finish(ownSecrets().hide(result), page);
@@ -160,10 +162,12 @@ async function runRounds(
 ): Promise<
   Pick<Work, "ended" | "repeated" | "planned" | "unfinished" | "stoppedBy" | "error"> & {
     readonly failure?: PromiseRejectedResult | undefined;
+    readonly runOf: ReadonlyMap<Ended, PreparedRun>;
   }
 > {
   const { interrupts, record, reporting, world } = call;
   const started: Promise<Ended>[] = [];
+  const runOf = new Map<Ended, PreparedRun>();
   const taken = new TimeRecord();
   const repeated: Ended[] = [];
   let isStopped = false;
@@ -188,6 +192,7 @@ async function runRounds(
       const running = attempts(run);
       started.push(running);
       const ended = await running;
+      runOf.set(ended, run);
       const verdict = countsAs(ended);
       schedule.end(run, verdict);
       if (verdict === "passed" || verdict === "failed") taken.add(run, begunAt, wallNow());
@@ -213,7 +218,16 @@ async function runRounds(
     message: errorText(failure.reason),
   };
   const ended = (await Promise.allSettled(started)).flatMap((run) => (run.status === "fulfilled" ? [run.value] : []));
-  return { ended, repeated, planned: schedule.planned, unfinished: schedule.unfinished(), stoppedBy, error, failure };
+  return {
+    ended,
+    repeated,
+    planned: schedule.planned,
+    unfinished: schedule.unfinished(),
+    stoppedBy,
+    error,
+    failure,
+    runOf,
+  };
 }
 
 /** Opens the reporters of a run, and labels its name with the settings that distinguish it from the other runs. */

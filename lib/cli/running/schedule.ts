@@ -2,6 +2,7 @@ import type { Verdict } from "../../model/verdict.ts";
 import type { Fields, Unfinished } from "../../report/command-result.ts";
 import { labelled } from "../../report/command-result.ts";
 import { ownSecrets } from "../own-secrets.ts";
+import type { Baseline } from "./baseline.ts";
 import type { OwedRun } from "./last-call.ts";
 import type { PreparedRun } from "./prepared-run.ts";
 
@@ -75,8 +76,11 @@ export class Schedule {
   }
 
   /** Returns the runs that `--last-failed` must repeat if the command ends now. */
-  owed(): readonly OwedRun[] {
-    const owedRun = ({ again, fields = [], title }: PreparedRun) => ({ again, fields, title });
+  owed(baseline?: Pick<Baseline, "flagsFor">): readonly OwedRun[] {
+    const owedRun = ({ again, fields = [], title, resolved }: PreparedRun) => {
+      const compared = baseline?.flagsFor(resolved.plan.name);
+      return { again, fields, title, ...(compared && { compared }) };
+    };
     return [
       ...[...this.#begun.keys()].map(owedRun),
       ...this.#notBegun().map(({ run, isRepeated, next, last }) => ({

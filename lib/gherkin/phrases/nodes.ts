@@ -36,14 +36,8 @@ export const NODE_PHRASES: readonly Phrase[] = [
         .toBeTruthy(within(seconds));
     await Promise.all(stage.all().map(answer));
   }),
-  acting("I restart node {node}", async ({ up }, node) => {
-    await (up.has(node) ? node.restart() : node.start());
-    up.add(node);
-  }),
-  acting("I stop node {node}", async ({ up }, node) => {
-    await node.stop();
-    up.delete(node);
-  }),
+  acting("I restart node {node}", (_, node) => (node.shouldRun ? node.restart() : node.start())),
+  acting("I stop node {node}", (_, node) => node.stop()),
   planning("I stop all nodes", stopAll),
 
   planning("I create a snapshot {string} of node {node}", (cast, name, node) => save(cast, name, [node])),
@@ -84,7 +78,6 @@ function start(cast: Cast, name: string, peerNames: readonly string[], waits = t
     if (from) await node.restore(must(stage.snapshots.get(from.snapshot), "the snapshot").of(stage.node(from.node)));
     const sources = downloads && peers.length > 0 && { downloadFrom: peers };
     await node.start({ peers, ...sources, ...(!isNew && patch && { patch: patch.value }) });
-    stage.up.add(node);
     // Others download the chain from a node without peers, so that one must always be online.
     if (!waits || (peers.length > 0 && onlineSeconds === undefined)) return;
     await stage.steps.expect(node).toBeOnline(onlineSeconds === undefined ? {} : within(onlineSeconds));
@@ -159,8 +152,7 @@ function stopAll(cast: Cast): Action {
   cast.snapshotAtStop = undefined;
   cast.members.clear();
   return async (stage) => {
-    await Promise.all([...stage.up].map((node) => node.stop()));
-    stage.up.clear();
+    await Promise.all(stage.steps.nodes.filter((node) => node.shouldRun).map((node) => node.stop()));
     await saving?.(stage);
   };
 }

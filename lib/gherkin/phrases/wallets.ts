@@ -1,3 +1,4 @@
+import type { Sight } from "../../steps/check.ts";
 import { amountOf } from "../../steps/wallets/arguments.ts";
 import { total } from "../../steps/wallets/funding.ts";
 import { StepTransaction } from "../../steps/wallets/transaction.ts";
@@ -94,7 +95,7 @@ export const WALLET_PHRASES: readonly Phrase[] = [
       // Embedded nodes have no wallets of their own.
       const hasOwn = stage.steps.ctx.nodeKind.chain?.services !== undefined;
       for (const holder of names.map((name) => stage.holder(name))) {
-        if (holder.isOwn && !(hasOwn && stage.up.has(holder.home))) continue;
+        if (holder.isOwn && !(hasOwn && holder.home.shouldRun)) continue;
         const notes = await holder.wallet.notes({ on: holder.isOwn ? holder.home : await stage.bestNode(holder) });
         stage.steps.record(holder.name, { outputs: notes.length, LGO: total(notes) });
       }
@@ -119,14 +120,15 @@ async function holds(
   const noun = state === "on-chain" ? "output" : `${state} output`;
   const fits = (found: number, limit = found) =>
     (relation === "at most" || found >= limit) && (relation === "at least" || found <= limit);
-  const look = async () => {
+  const look = async (): Promise<Sight> => {
     const majority = stage.majority(holder);
     // Only a look at a shared tip can fail the check, so the nodes get their time to agree at every look.
     if (!majority.node) return { ...majority, graceMs: 1_000 * READY_SECONDS };
     const on = holder.isOwn ? holder.home : majority.node;
     const notes = await holder.wallet.notes({ on, ...STATES[state] });
     const seen = `on ${stage.nameOf(on)}, it has ${amountOf(notes.length, noun)} with ${total(notes)} LGO`;
-    return { holds: fits(notes.length, outputs) && fits(total(notes), units), seen, nodes: [on.name] };
+    const holds = fits(notes.length, outputs) && fits(total(notes), units);
+    return { holds, seen, nodes: [on.name], needs: "transaction" };
   };
   const parts = [
     ...(outputs === undefined ? [] : [amountOf(outputs, noun)]),

@@ -67,7 +67,7 @@ export interface ProjectConfig extends ProjectDefaults {
   readonly setups?: Readonly<Record<string, ProjectDefaults>> | undefined;
   /** The set-up to use without `--setup`. */
   readonly defaultSetup?: string | undefined;
-  /** Your own phrases for the feature files in this folder and below it. */
+  /** Your own phrases for the feature files in this folder and below it. With `--config`, they are for all. */
   readonly phrases?: Phrases | undefined;
 }
 

@@ -58,6 +58,8 @@ export interface StepNode
   readonly name: string;
   /** True while its process runs. */
   readonly isRunning: boolean;
+  /** False while the steps leave it down: before its first start, and after `stop` or `kill`. A crash doesn't change it. */
+  readonly shouldRun: boolean;
   /** The wallet from which the node pays its own fees. Only `logos` nodes have one. */
   readonly wallet: StepWallet;
   /** The wallet with a `logos` node's stake. The node makes no blocks once that is spent. */
@@ -96,6 +98,9 @@ export function stepNode(tools: StepTools, name: string): StepNode {
     name,
     get isRunning() {
       return tools.ctx.cluster.node(name).state === "running";
+    },
+    get shouldRun() {
+      return !tools.leftDown.has(name);
     },
     wallet: nodeWallet(tools, name, "fees"),
     stakeWallet: nodeWallet(tools, name, "stake"),

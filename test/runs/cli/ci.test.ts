@@ -258,6 +258,38 @@ test("neither an empty shard nor a page of the user's hides a failed run from su
   assert.deepEqual([code, stdout.split("\n").at(-2), read("results/summary.html")], [1, "2 failed, 1 passed", "mine"]);
 });
 
+test("--last-failed repeats the runs that regressed, and compares them with the same baseline", async (t) => {
+  const slots = (ms: number) => `import { scenario } from "nomos-run";
+    export const steady = ${tiny("steady")};
+    export const paced = scenario("paced").topologyWith((t) => t.validators(1).slotDuration("${ms}ms"))
+      .steps(({ nodes, expect }) => expect(nodes).toReachHeight(10)).build();`;
+  const { cwd, run } = folderWith(t, {});
+  const write = (ms: number) => writeFileSync(join(cwd, "a.scenario.ts"), slots(ms));
+  const again = () => nomosRun(t, ["run", "--last-failed"], { cwd });
+  write(1_000);
+  assert.equal((await run("run . --seed a")).code, 0);
+  write(2_000);
+  assert.equal((await run("run . --seed a --baseline .nomos-run")).code, 1);
+  const slow = await again();
+  assert.equal(slow.code, 1, slow.stdout + slow.stderr);
+  assert.match(slow.stdout, /^REGRESSED paced/m);
+  assert.doesNotMatch(slow.stdout, /steady/);
+  write(1_000);
+  assert.equal((await again()).code, 0);
+  assert.match((await again()).stderr, /nothing to repeat/);
+});
+
+test("the pipeline of a folder names that folder's project file", async (t) => {
+  const { say, read } = folderWith(t, { ".git/HEAD": "" });
+  for (const [service, file] of [
+    ["github", ".github/workflows/nomos-run.yml"],
+    ["gitlab", ".gitlab-ci.yml"],
+  ] as const) {
+    await say(`init tests/net --ci ${service}`);
+    assert.match(read(file), /nomos-run run tests\/net --config tests\/net\/nomos\.config\.ts --shard /);
+  }
+});
+
 test("JUnit names what a folder's run leaves out, and a refused command empties the earlier file", async (t) => {
   const { run, read } = folderWith(t, {
     "all/a.scenario.ts": `export const a = ${tiny("a")}, unbuilt = scenario("u"); export default [a];`,

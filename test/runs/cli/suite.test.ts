@@ -82,6 +82,25 @@ test("an unexpected pass isn't shown as a plain pass, and prune --passed keeps i
   assert.match(stdout, /^PASSED UNEXPECTEDLY {2}mended, /m);
 });
 
+test("list, recheck, replay and bisect count a run of a test that is marked to fail as run does", async (t) => {
+  for (const [outcome, state, code] of [
+    ["failed", "failed as expected", 0],
+    ["passed", "passed unexpectedly", 1],
+  ] as const) {
+    const marked = `judged("known bug", () => "${outcome}").fail("it forgets", { expectation: "own" })`;
+    const { cwd, run } = project(t, `export default ${marked}.build();`);
+    assert.equal((await run()).code, code);
+    assert.match((await ask(["list"], { cwd })).stdout, new RegExp(` ${state} +known bug `));
+    const rechecked = await ask(["recheck", "latest"], { cwd });
+    assert.match(rechecked.stdout, new RegExp(`^${state.toUpperCase()} .*it forgets`, "s"));
+    const replayed = await nomosRun(t, ["replay", "latest"], { cwd });
+    assert.deepEqual([rechecked.code, replayed.code], [code, code], replayed.stderr);
+    const bisect = async (...flags: string[]) =>
+      (await nomosRun(t, ["bisect", "tests/a.scenario.ts", "--backend=sim", "--rate=100%", ...flags], { cwd })).code;
+    assert.deepEqual([await bisect(), await bisect("--expectation", "own")], [code, 1 - code]);
+  }
+});
+
 test("a comparison warns of tests that it can't tell apart", async (t) => {
   const { cwd, run } = project(
     t,

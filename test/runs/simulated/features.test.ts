@@ -116,6 +116,24 @@ test("a check of a wallet outlasts its deadline while no tip has a majority, and
   assert.match(failureIn(await run(check(8), phrases)).seen, /it has 1 output with 9 LGO$/);
 });
 
+test("a check of a wallet fails early if no transaction is under way", async () => {
+  const ran = await run([...TWO_WALLETS, 'wallet "POOR" has 1 or more LGO in 3000 seconds']);
+  assert.match(failureIn(ran).seen, /0 outputs with 0 LGO; no transaction or other step is under way/);
+  assert.ok(ran.events.every(({ t }) => t < 300_000));
+});
+
+test("all nodes keep one that is down after the user's phrase, unless that phrase has stopped it", async () => {
+  const phrases: Phrases = {
+    "{node} ends behind the back of the steps": ({ ctx }, node: StepNode) =>
+      ctx.cluster.control.kill(node.name, ctx.signal),
+    "{node} retires": (_, node: StepNode) => node.stop(),
+  };
+  const check = "all nodes have at least 1 blocks and converged to within 0 blocks in 200 seconds";
+  assertPassed(await run([...TWO_WALLETS, '"B" retires', check], phrases));
+  const failure = failureIn(await run([...TWO_WALLETS, '"B" ends behind the back of the steps', check], phrases));
+  assert.deepEqual([failure.title, failure.nodes], [`And ${check}`, ["validator-1"]]);
+});
+
 test("the blocks for which a transaction stays out of the mempools count on the lowest node", async () => {
   const slowPeer = {
     "B has almost no stake": { plan: (scenario: ScenarioBuilder) => scenario.topology().stake(1, 1) },

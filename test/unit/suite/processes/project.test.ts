@@ -68,12 +68,60 @@ test("the project's keepOnFailure doesn't refuse --watch", async (t) => {
   assert.match((await say("run --watch --ui")).stderr, /--watch can't be used with --ui/);
 });
 
-test("phrases in a project file that features don't read are refused, unless it inherits them", async (t) => {
+test("features take the phrases of the file that --config names, and else those of the nearest one", async (t) => {
   const { root, say } = project(t, 'export default { phrases: { "all is well": () => {} } };');
-  writeFileSync(join(root, "own.ts"), 'export default {\n  phrases: { "all is well": () => {} },\n};');
-  writeFileSync(join(root, "heir.ts"), 'import base from "./nomos.config.ts";\nexport default { ...base };');
-  assert.match((await say("run --list --config own.ts")).stderr, /own\.ts:2 .*\n\s+no feature would use these/);
-  assert.match((await say("run --list --config heir.ts")).stdout, /2 tests/);
+  writeFileSync(join(root, "own.ts"), 'export default { phrases: { "all is fine": () => {} } };');
+  writeFileSync(join(root, "bare.ts"), "export default {};");
+  const own = async (flags: string) =>
+    JSON.parse((await say(`run tests --phrases --reporter json ${flags}`)).stdout)["Your own"];
+  assert.deepEqual(await own("--config own.ts"), ["all is fine"]);
+  assert.deepEqual(await own("--config bare.ts"), ["all is well"]);
+
+  const lines = ["Feature: F", "Scenario: S", "Given I have a cluster with capacity of 1 nodes", "Then all is fine"];
+  writeFileSync(join(root, "tests/a.feature"), lines.join("\n"));
+  assert.equal((await say("plan tests/a.feature --config own.ts")).stderr, "");
+  assert.match((await say("plan tests/a.feature")).stderr, /no phrase matches: all is fine/);
+});
+
+test("a folder's feature whose only sentence has a typo is refused, and not left out", async (t) => {
+  const { root, say } = project(t, 'export default { phrases: { "the price is {int} units": () => {} } };');
+  const answer = (sentence: string) => {
+    writeFileSync(join(root, "tests/b.feature"), `Feature: F\nScenario: I stop all jobs\n  ${sentence}\n`);
+    return say("run tests --list");
+  };
+  for (const sentence of ['Given I strat node "A"', "When i start node A", "Then the prise is 12 units"])
+    assert.match((await answer(sentence)).stdout, /b\.feature:2 .*\(refused: no phrase matches/, sentence);
+  assert.match((await answer('Given I log in as "Ann"')).stderr, /b\.feature isn't listed, because none/);
+});
+
+test("--grep matches the name of a rule", async (t) => {
+  const { root, say } = project(t, "export default {};");
+  const rule = (name: string, title: string) => `Rule: ${name}\nScenario: ${title}\nGiven I start node "A"\n`;
+  writeFileSync(join(root, "a.feature"), `Feature: F\n${rule("Fees", "one")}${rule("Forks", "two")}`);
+  const titles = async (flags: string) => (await say(`run a.feature --list ${flags}`)).stdout.match(/one|two/g);
+  assert.deepEqual([await titles("--grep forks"), await titles("--grep-invert forks")], [["two"], ["one"]]);
+});
+
+test("refused arguments empty the reports of an earlier command, also those that the project file names", async (t) => {
+  const { root, say } = project(t, 'export default { reporter: "junit=own.xml" };');
+  const earlier = '<?xml version="1.0"?>\n<testsuites name="nomos-run" tests="1" failures="0"></testsuites>\n';
+  const after = async (line: string, file: string, text = earlier) => {
+    writeFileSync(join(root, file), text);
+    assert.equal((await say(line)).code, 64, line);
+    return readFileSync(join(root, file), "utf8");
+  };
+  for (const line of [
+    "run --sed 7",
+    "run --seed",
+    "run --seed 1 --seed 2",
+    "run --reporter xunit",
+    "summary --all",
+    "replay",
+  ])
+    assert.equal(await after(`${line} --reporter junit=a.xml`, "a.xml"), "", line);
+  assert.equal(await after("run --sed 7", "own.xml"), "");
+  assert.equal(await after("run --sed 7 --list", "own.xml"), earlier);
+  assert.equal(await after("run --sed 7", "own.xml", "my notes"), "my notes");
 });
 
 test("a feature takes several lines as in Cucumber, and a tag with brackets", async (t) => {
