@@ -18,7 +18,8 @@ import { Session } from "../search/session.ts";
 import { openSetting } from "../search/setting.ts";
 import { asError } from "../search/shrinking.ts";
 
-const MARK_ADVICE = "  To find the commit that brought the expected failure, name its expectation with --expectation.\n";
+const MARK_ADVICE =
+  "  To find the commit that brought the expected failure, name its expectation with --expectation.\n";
 
 /** Judges one commit for `git bisect run`. Only workers load the scenario, so its code can't choose the exit code. */
 export const bisectCommand: CommandDetail = {
