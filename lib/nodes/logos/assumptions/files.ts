@@ -9,6 +9,7 @@ import { START } from "../files.ts";
 import { downloadConfig, peeringConfig } from "../peering.ts";
 import { returnConfig, timersConfig } from "../settings.ts";
 import { type Assumption, assume, type Bench, differs, EVERY_RUN, FOLLOWER, LEADER, peerIdOf } from "./bench.ts";
+import { starts } from "./chain.ts";
 
 const PLAIN: Tracing = {
   level: "INFO",
@@ -40,6 +41,17 @@ export const providers = assume("the setting of a Blend provider", "Blend", [], 
 });
 
 export const time = setting("a time server", EVERY_RUN, timeSettings);
+
+/** The other settings are only shown to the program's check, so they would all hold if that accepted anything. */
+export const strictCheck = assume(
+  "an unknown setting is refused",
+  "all settings, nodeConfigPatch",
+  [starts],
+  async ({ program, chain }) => {
+    const refusal = await refusalOf(program.ask, START, chain.filesOf(LEADER, { no_such_setting: true }));
+    if (refusal === null) throw differs("--check-config accepts `no_such_setting`, so the node may ignore ours too");
+  },
+);
 
 export const OF_FILES: readonly Assumption[] = [
   files,

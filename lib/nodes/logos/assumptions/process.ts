@@ -4,8 +4,9 @@ import { complaintIn } from "../../../evidence/log-groups.ts";
 import type { ChainLine } from "../../../model/chain-rules.ts";
 import { proposalIn } from "../../real/proposals.ts";
 import { logosProtocol } from "../protocol.ts";
+import { keepsRunning } from "./alive.ts";
 import { type Assumption, assume, type Bench, differs, layoutOf, PLAN, type Start, until } from "./bench.ts";
-import { answers, finality, follows, grows, slots, soloGrows, starts } from "./chain.ts";
+import { answers, finality, follows, grows, slots, soloGrows } from "./chain.ts";
 import { time, timeSettings } from "./files.ts";
 
 const GRACE_MS = 30_000;
@@ -38,8 +39,11 @@ function logs(node: "leader" | "solo", type: ChainLine["type"], words: string) {
   };
 }
 
-const restart = disturbing("a start after SIGKILL keeps the chain", "faults, snapshots", [finality], (bench) =>
-  goesOn(bench),
+const restart = disturbing(
+  "a start after SIGKILL keeps the chain",
+  "faults, snapshots",
+  [finality, keepsRunning],
+  (bench) => goesOn(bench),
 );
 const copy = disturbing("a copy of the state works elsewhere", "snapshots", [restart], (bench) =>
   goesOn(bench, { state: "copy" }),
@@ -69,7 +73,7 @@ export const OF_PROCESS: readonly Assumption[] = [
       "skipped epochs old_epoch=Epoch(N) new_epoch=Epoch(N) old_total_stake=N new_total_stake=N",
     ),
   ),
-  disturbing("SIGINT ends a node", "clean-stop", [starts], async ({ follower, solo }) => {
+  disturbing("SIGINT ends a node", "clean-stop", [keepsRunning], async ({ follower, solo }) => {
     const [exit] = await Promise.all([follower.stop(GRACE_MS), solo.stop(0)]);
     if (exit?.signal === "SIGKILL") throw differs(`it still runs after ${GRACE_MS / 1_000} s`);
     if (exit?.signal) {

@@ -1,16 +1,26 @@
 import { errorText } from "../../../core/errors.ts";
 import { Caller } from "../../client/node-client.ts";
 import { createLogosClient, createLogosServices } from "../client.ts";
+import { overlaid } from "../overlaid.ts";
+import { keepsRunning, lostItsNode } from "./alive.ts";
 import { type Difference, differenceIn, type Exchange, recording } from "./answers.ts";
 import type { Assumption, Bench, BenchNode, BenchProcess, Site } from "./bench.ts";
 import { OF_CHAIN } from "./chain.ts";
-import { files, OF_FILES } from "./files.ts";
+import { files, OF_FILES, strictCheck } from "./files.ts";
 import { OF_PROCESS } from "./process.ts";
 import { OF_SERVICES } from "./services.ts";
 import { OF_TRANSACTIONS } from "./transactions.ts";
 
 /** Each stands after those that it needs. The stand-in of the tests must meet them all too. */
-const ASSUMPTIONS = [...OF_FILES, ...OF_CHAIN, ...OF_TRANSACTIONS, ...OF_SERVICES, ...OF_PROCESS];
+const ASSUMPTIONS = [
+  ...OF_FILES,
+  ...OF_CHAIN,
+  strictCheck,
+  ...OF_TRANSACTIONS,
+  ...OF_SERVICES,
+  keepsRunning,
+  ...OF_PROCESS,
+];
 
 export type Tried = Pick<Assumption, "name" | "usedBy"> &
   (
@@ -61,7 +71,10 @@ export async function tryAll(site: Site, onTried: (total: number) => void): Prom
       met = found ?? met;
     };
     const asked = (node: BenchProcess): BenchNode => {
-      const [who, transport] = [node.bound.name, recording(node.transport, note)];
+      const interruptible = overlaid(node.transport, {
+        request: (sent) => node.transport.request({ ...sent, signal: sent.signal ?? site.signal }),
+      });
+      const [who, transport] = [node.bound.name, recording(interruptible, note)];
       const services = createLogosServices(who, transport, site.signal);
       return { ...node, client: createLogosClient(who, transport), caller: new Caller(who, transport), services };
     };
@@ -72,6 +85,8 @@ export async function tryAll(site: Site, onTried: (total: number) => void): Prom
     } catch (thrown) {
       site.signal.throwIfAborted();
       if (met && met.route !== name) return { name, usedBy, outcome: "untried", because: met.route };
+      if (await lostItsNode(site, assumption, thrown))
+        return { name, usedBy, outcome: "untried", because: keepsRunning.name };
       return { name, usedBy, outcome: "differs", how: errorText(thrown) };
     }
   };

@@ -1,0 +1,81 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { CodedError, must } from "../../../../lib/core/errors.ts";
+import { boundNode } from "../../../../lib/model/binding.ts";
+import type { Transport } from "../../../../lib/model/node-client.ts";
+import { type BenchProcess, FOLLOWER, LEADER } from "../../../../lib/nodes/logos/assumptions/bench.ts";
+import { tryAll } from "../../../../lib/nodes/logos/assumptions/try-all.ts";
+import { dialectsOf } from "../../../../lib/nodes/logos/dialect.ts";
+import { ownDefinition } from "../../../../lib/nodes/logos/files.ts";
+import { type LogosProgram, SAMPLE } from "../../../../lib/nodes/logos/program.ts";
+
+/** A node that answers its first request, and then exits as after a panic. */
+function crashing(name: string): BenchProcess {
+  let hasEnded = false;
+  const request: Transport["request"] = async () => {
+    if (hasEnded) throw new CodedError("NR-NODE-UNREACHABLE", `${name} refuses connections`);
+    hasEnded = true;
+    return { status: 400, text: "" };
+  };
+  const exit = () => (hasEnded ? { pid: 1, code: 1, signal: null } : null);
+  return {
+    bound: boundNode(SAMPLE.binding, name),
+    transport: { request, close: async () => undefined },
+    start: async () => undefined,
+    stop: async () => exit(),
+    pause: async () => undefined,
+    exit,
+    log: async () => ["out of luck"],
+  };
+}
+
+async function trialOf(node: (name: string) => BenchProcess, isStrict: boolean, signal = new AbortController().signal) {
+  const definition = ownDefinition(must(dialectsOf("0.3.6")?.[0], "a dialect"));
+  const chain = await definition.define(SAMPLE.plan, SAMPLE.binding);
+  const program: LogosProgram = {
+    ...definition,
+    path: "node",
+    version: "0.3.6",
+    fullVersion: "0.3.6",
+    metricsForm: "mapping",
+    sample: chain,
+    async ask(_args, files = []) {
+      const isRefused = isStrict && files.some(({ content }) => String(content).includes("no_such_setting"));
+      return { code: isRefused ? 1 : 0, stdout: "", stderr: "" };
+    },
+  };
+  let now = 0;
+  const clock = { now: () => now, sleep: async (ms: number) => void (now += ms) };
+  const nodes = { leader: node(LEADER), follower: node(FOLLOWER), solo: node(LEADER) };
+  const site = { program, chain, binding: SAMPLE.binding, blendRefusal: null, timeServer: null, ...nodes };
+  const { assumptions } = await tryAll({ ...site, clock, wallNow: clock.now, signal }, () => undefined);
+  return assumptions;
+}
+
+test("a node that ends after its start is one difference, and its exit isn't taken for a clean stop", async () => {
+  const tried = await trialOf(crashing, true);
+  const [name, how] = ["no node ends by itself", "it ended with code 1: out of luck"];
+  assert.deepEqual(
+    tried.filter(({ outcome }) => outcome === "differs"),
+    [{ name, usedBy: "every run", outcome: "differs", how }],
+  );
+  assert.partialDeepStrictEqual(tried, [{ name: "SIGINT ends a node", outcome: "untried", because: name }]);
+});
+
+test("a program whose check accepts any setting is named, because its consent to ours proves nothing", async () => {
+  const tried = await trialOf(crashing, false);
+  assert.partialDeepStrictEqual(tried, [{ name: "an unknown setting is refused", outcome: "differs" }]);
+});
+
+test("an interrupt aborts the request that a trial waits for", async () => {
+  const interrupt = new AbortController();
+  const aborted: unknown[] = [];
+  const request: Transport["request"] = async ({ signal }) => {
+    interrupt.abort(new Error("interrupted"));
+    aborted.push(signal?.aborted);
+    throw interrupt.signal.reason;
+  };
+  const silent = (name: string) => ({ ...crashing(name), transport: { request, close: async () => undefined } });
+  await assert.rejects(trialOf(silent, true, interrupt.signal), /interrupted/);
+  assert.deepEqual(aborted, [true]);
+});
