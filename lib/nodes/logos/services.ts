@@ -15,7 +15,8 @@ const declarationSchema = v.object({
   nonce: u64Schema,
 });
 export const DECLARATIONS = get("/mantle/sdp/declarations", v.record(hex32Schema, declarationSchema));
-export const BLEND_INFO = get("/blend/info", v.nullable(v.object({ core_info: v.nullish(v.object({}), null) })));
+/** A node that is no core node says null. If the field could be missing, a new name for it would count against every provider. */
+export const BLEND_INFO = get("/blend/info", v.nullable(v.object({ core_info: v.nullable(v.object({})) })));
 /** Older releases name no phase. */
 export const PHASE = get("/cryptarchia/info", v.object({ phase: v.optional(v.string()) }));
 

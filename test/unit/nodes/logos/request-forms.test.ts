@@ -54,6 +54,12 @@ test("an answer that is empty, is no JSON, or spells an id differently has an un
   assert.equal(await givenUp(200, '{"hash":"3vQB"}', pay), `${PAY}: the field hash is "3vQB": not 64 hex digits`);
 });
 
+test("a node that names its role in Blend differently isn't taken for one without a role", async () => {
+  const role = (client: NodeClient) => client.isBlendCore?.();
+  assert.equal(await givenUp(200, '{"core":{}}', role), "GET /blend/info: the field core_info is missing");
+  assert.equal(await givenUp(200, '{"core_info":null}', role), undefined);
+});
+
 test("a line of a stream can have an unknown form too", async () => {
   const read = async (client: NodeClient) =>
     (await client.finalBlocks?.(new AbortController().signal))?.[Symbol.asyncIterator]().next();
