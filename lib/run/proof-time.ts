@@ -1,11 +1,13 @@
 /** Real nodes make a proof for each transaction, one at a time. So the run times a proof before it sends any load. */
 
 import { availableParallelism } from "node:os";
+import type { NotePublicKey } from "../chain/types.ts";
 import { CodedError, errorText } from "../core/errors.ts";
 import { COSTLY_PROOF_MS, MOST_PROVING } from "../evidence/folds/proving.ts";
 import { counted, duration } from "../evidence/text.ts";
 import { providersOf } from "../model/chain-definition.ts";
 import type { RunEvent } from "../model/events.ts";
+import type { NodeClient } from "../model/node-client.ts";
 import type { Fitted, PlannedPiece } from "../model/plan.ts";
 import { isWorkloadThat } from "../model/traits.ts";
 import { knownExpectations, knownWorkloads } from "../plan/pieces.ts";
@@ -94,17 +96,17 @@ export function shareCarried({ proofMs, txsPerMs, blocksPerMs, nodes, cores }: D
 }
 
 /** Returns the time of one proof in ms; null if the nodes make none, or if none succeeded. */
-async function timeProof({ clock, nodeKind, plan, recorder, signal }: Run, { cluster }: Network) {
+async function timeProof(run: Run, { cluster }: Network) {
+  const { deployer, nodeKind, plan, recorder, signal } = run;
   const kept = nodeKind.chain?.keptWallets?.(plan);
   const nodes = cluster.running();
   let least: number | null = null;
   for (let trial = 0; trial < TRIALS && (least ?? COSTLY_PROOF_MS) >= COSTLY_PROOF_MS; trial++) {
     const node = nodes[trial % nodes.length];
-    const wallet = node?.client.wallet;
-    if (!kept || !node || !wallet?.prove) return null;
-    const start = clock.now();
+    if (!kept || !node?.client.wallet?.prove) return null;
     try {
-      await wallet.prove(kept.payerOf(node.planned.name), { signal });
+      const ms = await proofTime(run, node.client, kept.payerOf(node.planned.name), deployer.hasPods === true);
+      least = Math.min(least ?? ms, ms);
     } catch (thrown) {
       signal.throwIfAborted();
       if (!(thrown instanceof CodedError)) throw thrown;
@@ -112,7 +114,25 @@ async function timeProof({ clock, nodeKind, plan, recorder, signal }: Run, { clu
       if (least === null && plan.nodeFiles === undefined) recorder.emit("warning", { text });
       return least;
     }
-    least = Math.min(least ?? Number.POSITIVE_INFINITY, Math.round(clock.now() - start));
   }
   return least;
+}
+
+/** Times one proof, in ms. @param isFar true if the way to the node may take as long as a proof, and must be left out */
+export async function proofTime(
+  { clock, signal }: Pick<Run, "clock" | "signal">,
+  client: NodeClient,
+  key: NotePublicKey,
+  isFar: boolean,
+): Promise<number> {
+  const timed = async (call: () => Promise<unknown> | undefined) => {
+    const start = clock.now();
+    await call();
+    return Math.round(clock.now() - start);
+  };
+  const ms = await timed(() => client.wallet?.prove?.(key, { signal }));
+  if (!isFar || ms < COSTLY_PROOF_MS) return ms;
+  let wayMs = ms;
+  for (let trial = 0; trial < TRIALS; trial++) wayMs = Math.min(wayMs, await timed(() => client.info({ signal })));
+  return ms - wayMs;
 }
