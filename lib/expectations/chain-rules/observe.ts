@@ -144,9 +144,9 @@ export async function collectAnswers(ctx: RunContext): Promise<void> {
   for (const { planned } of ctx.cluster.nodes()) readLog(ctx, nodeKind.protocol, planned.name);
 }
 
-function readLog({ cluster, events, plan }: RunContext, { epochs, readLine }: ChainProtocol, node: string): void {
+function readLog({ cluster, events, recorded }: RunContext, { epochs, readLine }: ChainProtocol, node: string): void {
   const now = cluster.node(node);
-  const isRestored = plan.snapshot !== undefined;
+  const isRestored = recorded?.some((event) => event.type === "node.restored" && event.node === node) ?? false;
   const hasNews = isRestored || epochs !== undefined || now.state === "stopped" || now.start > 1;
   if (!readLine || !cluster.log || !hasNews) return;
   const loads: Load[] = [];

@@ -28,6 +28,9 @@ test("a node starts alone with the chain of another node's saved state", async (
   const [saved, restored] = run.events.filter(({ type }) => type === "snapshot.saved" || type === "node.restored");
   assert.partialDeepStrictEqual(saved, { name: "six", path: "snapshots/six", nodes: ["validator-0"] });
   assert.partialDeepStrictEqual(restored, { node: "validator-1", snapshot: "six", of: "validator-0", height: 6 });
+  // Beside running peers, only the log would show that this first start had dropped the state.
+  const logged = run.events.filter((event) => event.type === "chain.logged").find(({ node }) => node === "validator-1");
+  assert.deepEqual(logged?.loads, [{ height: 6 }]);
 });
 
 test("running nodes are stopped for a snapshot or a restore, and run again afterwards", async () => {
