@@ -154,3 +154,19 @@ export default scenario("calm").topologyWith((t) => t.networkFull().validators(3
   assert.equal(code, verdicts["passed"] ? 0 : 2);
   assert.equal(await objectsIn(namespace), atFirst);
 });
+
+test("quota: with room for one of three workers, the search says why, and no trial starves", async (t) => {
+  const cwd = scratch(t);
+  const namespace = await givenNamespace(t);
+  await kubectl(`create quota pods -n ${namespace} --hard=pods=2`);
+  const words = ["explore", "--seed", "1", "--in-cluster", "--jobs", "3", "--set", "kubernetes.timeoutMs=45s"];
+  const { child, finished } = start(t, words, { cwd, env: { ...CLUSTER_ENV, K8S_RUNNER_NAMESPACE: namespace } });
+  let printed = "";
+  child.stderr?.on("data", (text: string) => (printed += text));
+  const trials = () => [...printed.matchAll(/trial (\d+)/g)].map(([, number]) => Number(number));
+  const isFar = () => trials().length >= 4 && /only 1 of 3 workers run: .*exceeded quota/.test(printed);
+  await eventually("four trials and the note", () => assert.ok(isFar(), printed), WAIT_MS);
+  child.kill("SIGINT");
+  await finished;
+  assert.deepEqual(trials().slice(0, 4), [1, 2, 3, 4]);
+});

@@ -39,6 +39,7 @@ export class Workers implements AsyncDisposable {
   readonly #scratch: ReturnType<typeof temporaryFolder>;
   readonly #all = new Set<Worker>();
   #idle: Worker[] = [];
+  #turns: symbol[] = [];
   readonly #closed = new AbortController();
 
   /** @param forced kills all workers */
@@ -80,7 +81,7 @@ export class Workers implements AsyncDisposable {
     const wanted = AbortSignal.any([signal, this.#closed.signal]);
     let worker: Worker;
     try {
-      worker = await this.#crew.changes.until(() => this.#take(), wanted);
+      worker = await this.#inTurn(wanted);
     } catch (thrown) {
       return { trial: wanted.aborted ? ENDED : errorTrial(errorText(thrown)), isSpent: false };
     }
@@ -118,6 +119,19 @@ export class Workers implements AsyncDisposable {
     renameSync(temporary, join(this.#out, place));
     await pointLatest(this.#out, basename(place));
     return join(this.#out, place);
+  }
+
+  /** Waits for a worker. A cluster may have fewer than there are callers, and then the earliest one must not starve. */
+  async #inTurn(signal: AbortSignal): Promise<Worker> {
+    const { changes } = this.#crew;
+    const turn = Symbol();
+    this.#turns.push(turn);
+    try {
+      return await changes.until(() => this.#turns[0] === turn && this.#take(), signal);
+    } finally {
+      this.#turns = this.#turns.filter((other) => other !== turn);
+      changes.notify();
+    }
   }
 
   #take(): Worker | null {
