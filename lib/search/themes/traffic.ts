@@ -167,10 +167,12 @@ export const oddRequests: Theme = {
   name: "odd-requests",
   about: "requests to every route, with values that are empty, repeated, or at or past a bound",
   lacks: ({ nodeKind }) => (nodeKind.chain?.routes ? null : "the routes of these nodes aren't described"),
-  add(document, { nodeKind, isSimulated }) {
+  add(document, { nodeKind, isSimulated, resolved }) {
     // `shrink` can only narrow a list that the scenario has.
     const routes = nodeKind.chain?.routes?.().map(routeName) ?? null;
     const funded = { ...document, wallets: withOwnWallets(document.wallets, [REQUEST_WALLET]) };
-    return withWorkload(funded, "odd-requests", { rate: isSimulated ? 2 : 10, routes });
+    // The requests that are known to end a real node come last, and `liveness` then gets fewer blocks.
+    const longer = isSimulated ? funded : withDrive(funded, 1.5 * DRIVE_BLOCKS * resolved.forecast.blockIntervalMs);
+    return withWorkload(longer, "odd-requests", { rate: isSimulated ? 2 : 10, routes });
   },
 };
