@@ -1,6 +1,5 @@
 import { foldChain } from "../evidence/folds/chain.ts";
 import { foldFaults } from "../evidence/folds/faults.ts";
-import { foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
 import { foldReorganisations } from "../evidence/folds/reorganisations.ts";
 import { fingerprint } from "../evidence/text.ts";
 import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
@@ -37,6 +36,8 @@ export interface Coverage {
 
 /** One busy machine leaves many expectations undecided, and their doubts would crowd out the other reasons. */
 const TROUBLED = "the machine had trouble, such as too little CPU time; fewer --jobs may help";
+
+const isExcused = ({ details = [] }: JudgedExpectation) => details.some(({ kind }) => kind === "machine");
 
 /** Returns true if an expectation only asks for states, so that it is judged over the whole search. */
 function isAboutStates({ kind, expectation }: JudgedExpectation, customs: Customs): boolean {
@@ -76,7 +77,7 @@ export function coverageOf(
     states: Object.entries(states).flatMap(([state, isReached]) => (isReached ? [state] : [])),
     sometimes: Object.fromEntries(asked.flatMap(statesIn)),
     undecided: open.map(({ expectation }) => expectation),
-    reasons: open.length > 0 && foldMachineTrouble(events).length > 0 ? [TROUBLED] : open.map(reasonOf),
+    reasons: [...new Set(open.map((one) => (isExcused(one) ? TROUBLED : reasonOf(one))))],
   };
 }
 
