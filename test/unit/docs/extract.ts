@@ -51,6 +51,33 @@ export function taskPages(): string[] {
   return globSync("docs/*.md", { cwd: ROOT }).toSorted();
 }
 
+/** Commands of a page that need no network in real time, with the files that they read and the output that it shows. */
+export interface Example {
+  /** The scenario or feature file that the page shows before the commands, if any. */
+  readonly file: Code | undefined;
+  readonly commands: readonly string[];
+  readonly output: Code;
+}
+
+/** Returns the examples of a page in their order. A later one may rely on the runs of an earlier one. */
+export function examplesOf(page: string): Example[] {
+  const examples: Example[] = [];
+  let file: Code | undefined;
+  let commands: string[] = [];
+  for (const block of blocksOf(page)) {
+    const { language, text } = block;
+    if (language === "gherkin" || (language === "ts" && /^export .*\bscenario\(/m.test(text))) {
+      [file, commands] = [block, []];
+    } else if (language === "indented") {
+      commands.push(...text.split("\n").filter((line) => /^nomos-run (plan |why |.*\bsim\b)/.test(line)));
+    } else if (language === "console" && commands.length > 0) {
+      examples.push({ file, commands, output: block });
+      [file, commands] = [undefined, []];
+    }
+  }
+  return examples;
+}
+
 /** Builder calls that the docs show outside a scenario: `.wallets(10)`. */
 export function fragments(): Code[] {
   return pages()

@@ -9,7 +9,7 @@ import { CodedError } from "../../../../lib/core/errors.ts";
 import { ask } from "../../../support/ask.ts";
 import { nomosRun, readReport, scratch } from "../../../support/program.ts";
 import { typeCheck } from "../../../support/type-check.ts";
-import { commandLines, fragments, modules, wholeScenarios } from "../extract.ts";
+import { commandLines, examplesOf, fragments, modules, taskPages, wholeScenarios } from "../extract.ts";
 
 /** Wraps a fragment in a scenario that defines everything a fragment may refer to. */
 const around = (fragment: string) => `import { scenario } from "nomos-run";
@@ -39,6 +39,10 @@ test("all TypeScript in README and docs compiles", async (t) => {
 
 test("complete scenarios in README and docs can be planned, and simulated where possible", async (t) => {
   const seen = new Set<string>();
+  // examples.test.ts runs these, with the commands of their pages.
+  const examples = taskPages().flatMap((page) =>
+    examplesOf(page).filter(({ commands }) => /\bsim\b/.test(`${commands}`)),
+  );
   for (const { at, text } of wholeScenarios()) {
     await t.test(at, async (t) => {
       const cwd = scratch(t);
@@ -49,6 +53,7 @@ test("complete scenarios in README and docs can be planned, and simulated where 
       // Several pages show one scenario, and a user's own programs can't be simulated.
       if (seen.has(digest) || /withNodeKind|\.service\(/.test(text)) return;
       seen.add(digest);
+      if (examples.some(({ file }) => file?.at === at)) return;
       const run = await nomosRun(t, ["shown.scenario.ts", "--deployer", "sim", "--seed", "docs"], { cwd });
       assert.equal(run.code, 0, run.stdout + run.stderr);
       assert.equal(readReport(join(cwd, ".nomos-run/latest")).verdict, "passed");

@@ -1,0 +1,41 @@
+import assert from "node:assert/strict";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import test from "node:test";
+import { nomosRun, scratch } from "../../../support/program.ts";
+import { examplesOf, taskPages } from "../extract.ts";
+
+/** A page that runs the folder `tests` tells its reader to save the file under this name. */
+const IN_FOLDER = "tests/sync.scenario.ts";
+
+/** Figures, ids and line breaks may change with any detail of the nodes, so only the words are compared. */
+function wordsOf(text: string): string {
+  return text.replace(/[\w.]*\d[\w.]*/g, "#").replace(/\s+/g, " ");
+}
+
+/** A verdict joins the checks that passed into one line if it has many, and gives only their names there. */
+function isShown(line: string, output: string): boolean {
+  const [, check] = /^ {2}\+ ([a-z-]+) /.exec(line) ?? [];
+  const isJoined = check !== undefined && new RegExp(`more passed .*\\b${check}\\b`).test(output);
+  return isJoined || wordsOf(output).includes(wordsOf(line).trim());
+}
+
+for (const page of taskPages().filter((page) => examplesOf(page).length > 0)) {
+  test(`the commands of ${page} print what it shows`, async (t) => {
+    const cwd = scratch(t);
+    for (const { file, commands, output } of examplesOf(page)) {
+      if (file) {
+        const path = join(cwd, /\S+\.(?:scenario\.ts|feature)/.exec(commands.join(" "))?.[0] ?? IN_FOLDER);
+        mkdirSync(dirname(path), { recursive: true });
+        writeFileSync(path, file.text);
+      }
+      let printed = "";
+      for (const command of commands) {
+        const { stdout, stderr } = await nomosRun(t, command.replace(/ +#.*/, "").split(" ").slice(1), { cwd });
+        printed += stdout + stderr;
+      }
+      const missing = output.text.split("\n").filter((line) => !isShown(line, printed));
+      assert.deepEqual(missing, [], `${output.at} shows lines that are not in this output:\n${printed}`);
+    }
+  });
+}
