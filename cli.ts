@@ -8,6 +8,7 @@ async function dispatch(argv: readonly string[]): Promise<number> {
   const [command, ...rest] = argv;
   switch (command) {
     case "node": {
+      if (rest.includes("--help") || rest.includes("-h")) return runCommandLine(argv);
       const { runNode } = await import("./lib/devnet/io/main.ts");
       await leanHeap();
       return runNode({

@@ -21,7 +21,7 @@ const PAGES = [
   {
     file: "api-library.md",
     title: "The library",
-    about: "What programs and custom parts use. [Add your own parts](../extending.md) shows how to use it.",
+    about: "What programs and custom parts use. [Add your own checks and parts](../extending.md) shows how to use it.",
     first: ["run", "deploy"],
     from: /^/,
   },
@@ -53,11 +53,6 @@ export function withoutComment(declarations: readonly Declaration[]): string[] {
 export function apiPages(): (readonly [path: string, text: string])[] {
   const all = publicDeclarations();
   return PAGES.map((page) => {
-    const first: readonly string[] = page.first;
-    const rank = ({ name }: Declaration) => (first.includes(name) ? first.indexOf(name) : first.length);
-    const own = all
-      .filter((declaration) => pageOf(declaration) === page)
-      .toSorted((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name, "en"));
     const text = [
       "<!-- Made by scripts/generate.ts from the types and comments that lib/index.ts exports. -->",
       `# ${page.title}`,
@@ -65,7 +60,7 @@ export function apiPages(): (readonly [path: string, text: string])[] {
       page.about,
       "Your editor shows the same comments.",
       "",
-      ...own.flatMap((declaration) => sectionOf(declaration, all)),
+      ...declarationsOn(page, all).flatMap((declaration) => sectionOf(declaration, all)),
     ];
     return [`docs/reference/${page.file}`, text.join("\n")];
   });
@@ -73,6 +68,22 @@ export function apiPages(): (readonly [path: string, text: string])[] {
 
 function pageOf({ file }: Declaration) {
   return PAGES.find(({ from }) => from.test(file));
+}
+
+function declarationsOn(page: (typeof PAGES)[number] | undefined, all: readonly Declaration[]): Declaration[] {
+  const first: readonly string[] = page?.first ?? [];
+  const rank = ({ name }: Declaration) => (first.includes(name) ? first.indexOf(name) : first.length);
+  return all
+    .filter((declaration) => pageOf(declaration) === page)
+    .toSorted((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name, "en"));
+}
+
+/** GitHub ignores case in anchors, and numbers the later headings of one name. */
+function anchorOf(declaration: Declaration, all: readonly Declaration[]): string {
+  const anchor = declaration.name.toLowerCase();
+  const alike = all.filter(({ name }) => name.toLowerCase() === anchor);
+  const index = declarationsOn(pageOf(declaration), alike).indexOf(declaration);
+  return index > 0 ? `${anchor}-${index}` : anchor;
 }
 
 function typeNames(code: string): string[] {
@@ -87,7 +98,7 @@ function sectionOf(declaration: Declaration, all: readonly Declaration[]): strin
       .filter((other) => other !== declaration && all.includes(other))
       .map((other) => {
         const page = pageOf(other) === pageOf(declaration) ? "" : pageOf(other)?.file;
-        return `[${other.name}](${page}#${other.name.toLowerCase()})`;
+        return `[${other.name}](${page}#${anchorOf(other, all)})`;
       });
   const used = links([...bases, ...signatures, ...members.flatMap((member) => member.signatures)]);
   const paragraphs = [
@@ -108,6 +119,7 @@ function itemOf({ signatures, comment }: Member): string {
 /** Puts a doc comment on one line, and its tags into words. */
 function prose(comment: string): string {
   return comment
+    .replaceAll(/\{@link ([^}]+)\}/g, "`$1`")
     .split(/\s*(?=@(?:example|param|throws|returns|deprecated)\b)/)
     .map((part) => {
       const [, tag, rest = ""] = /^(?:@(\w+) ?)?(.*)$/.exec(part.replaceAll(/\s+/g, " ")) ?? [];

@@ -1,11 +1,9 @@
 import { OTHER_VARIABLES } from "../../lib/cli/commands/env.ts";
 import { ENVIRONMENT } from "../../lib/plan/environment.ts";
 import { ORIGINAL_VARIABLES } from "../../lib/plan/original-variables.ts";
-import { taskVariables } from "./tasks-page.ts";
 
 /** Returns `docs/reference/environment.md`. */
 export function environmentPage(): string {
-  const ofTasks = taskVariables();
   const fates = Map.groupBy(
     ORIGINAL_VARIABLES.filter(({ fate }) => fate !== "dropped"),
     ({ fate, advice }) => `${fate}\n${advice}`,
@@ -21,11 +19,9 @@ export function environmentPage(): string {
     "",
     "| Variable | Meaning (default) | Must be |",
     "|---|---|---|",
-    ...ENVIRONMENT.filter(({ name }) => !ofTasks.has(name)).map(
-      ({ name, meaning, form }) => `| \`${name}\` | ${meaning} | ${form} |`,
-    ),
+    ...ENVIRONMENT.map(({ name, meaning, form }) => `| \`${name}\` | ${meaning} | ${form} |`),
     "",
-    "Options of [tasks](tasks.md) have variables too.",
+    "Some of them set options of [tasks](tasks.md).",
     "",
     "Each name that begins with `NOMOS_` has a twin that begins with `LOGOS_BLOCKCHAIN_`, the node's prefix since 2026. Different",
     "values for both are refused.",

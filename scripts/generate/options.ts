@@ -5,9 +5,10 @@ import { formatDuration } from "../../lib/core/duration.ts";
 import { table } from "./marked-tables.ts";
 
 /**
- * Returns a table of the options in a schema called `schema`. The descriptions come from its doc comments. An option
- * without a comment shares the row of the one before.
+ * Returns a table of the options in a schema called `schema`. The descriptions come from its doc comments. Limits on
+ * percentiles share the comment and the row of the first.
  * @param file file with the schema, from the root
+ * @throws if another option has no comment
  */
 export function optionTable(file: string, entries: Readonly<Record<string, v.GenericSchema>>): string {
   const comments = commentsIn(readFileSync(resolve(import.meta.dirname, "../..", file), "utf8"));
@@ -17,8 +18,9 @@ export function optionTable(file: string, entries: Readonly<Record<string, v.Gen
     const [, meaning = "", ofNull] = /^(.*?)(?:; null means (.*))?$/.exec(comments.get(key) ?? "") ?? [];
     const usual = defaultText(key, schema);
     const last = rows.at(-1);
-    if (meaning === "" && last) last.names += `, ${name}`;
-    else rows.push({ names: name, meaning, usual: usual === "none" && ofNull ? ofNull : usual });
+    if (meaning !== "") rows.push({ names: name, meaning, usual: usual === "none" && ofNull ? ofNull : usual });
+    else if (last && /^(?:p\d+|max)Ms$/.test(key)) last.names += `, ${name}`;
+    else throw new Error(`${file}: the option ${key} has no comment`);
   }
   return table(
     ["Option", "Meaning", "Default"],

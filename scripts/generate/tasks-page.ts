@@ -22,12 +22,6 @@ export function tasksPage() {
   );
 }
 
-/** Returns the environment variables that the page names. */
-export function taskVariables(): ReadonlySet<string> {
-  const options = SHOWN.flatMap((name) => Object.values(BUILT_IN_TASKS.get(name)?.options ?? {}));
-  return new Set(options.flatMap(({ variable }) => variable ?? []));
-}
-
 function optionTable(name: string): string {
   const options = Object.entries(BUILT_IN_TASKS.get(name)?.options ?? {});
   const heads = ["Option", "Meaning", "Default", "Variable"];

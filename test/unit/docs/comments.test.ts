@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import test from "node:test";
+import * as v from "valibot";
 import { publicDeclarations, withoutComment } from "../../../scripts/generate/api-pages.ts";
 import { readModule } from "../../../scripts/generate/declarations.ts";
+import { optionTable } from "../../../scripts/generate/options.ts";
 
 test("every public function, method and option has a comment", () => {
   const all = publicDeclarations();
@@ -34,4 +36,9 @@ test("a missing comment is found, unless callers can't see the member", () => {
   const declarations = [...readModule("a.ts", code).declarations.values()];
   assert.deepEqual(withoutComment(declarations), ["a.ts: Builder.users", "a.ts: Options.to", "a.ts: start"]);
   assert.deepEqual(declarations[0]?.members[0]?.signatures, ["rate(n: number): this", "rate(n: string): this"]);
+});
+
+test("the reference can't be generated while an option of an expectation has no comment", () => {
+  const entries = { atLeast: v.number(), atMost: v.number() };
+  assert.throws(() => optionTable("lib/expectations/transaction-throughput.ts", entries), /atMost has no comment/);
 });

@@ -10,12 +10,16 @@ const REFERENCE = "docs/reference/README.md";
 /** Returns the anchors that GitHub gives a page's headings. */
 function anchorsOf(page: string): readonly string[] {
   const text = readFileSync(join(ROOT, page), "utf8").replaceAll(/^```.*?^```/gms, "");
-  return [...text.matchAll(/^#+ (.*)$/gm)].map(([, heading = ""]) =>
+  const anchors = [...text.matchAll(/^#+ (.*)$/gm)].map(([, heading = ""]) =>
     heading
       .toLowerCase()
       .replaceAll(/[^\p{L}\p{N}\s_-]/gu, "")
       .replaceAll(" ", "-"),
   );
+  return anchors.map((anchor, i) => {
+    const earlier = anchors.slice(0, i).filter((other) => other === anchor).length;
+    return earlier === 0 ? anchor : `${anchor}-${earlier}`;
+  });
 }
 
 test("links between README and docs lead to files and headings that exist", () => {

@@ -32,6 +32,12 @@ describe("help and version", { concurrency: 4 }, () => {
     assert.match(stdout, /^Options:\n {2}--keep <n> [^]*^Output:\n {2}--out [^]*^Help:\n/m);
   });
 
+  it("shows the help of the command that runs start for each node", async (t) => {
+    const { code, stdout } = await nomosRun(t, ["node", "--help"], { cwd });
+    assert.equal(code, 0);
+    assert.match(stdout, /^Options:\n {2}--config /m);
+  });
+
   it("explains ten commands and names all others once, in at most 40 lines that wrap at words", async (t) => {
     const { stdout } = await nomosRun(t, ["--help"], { cwd });
     assert.ok(stdout.split("\n").length <= 40, stdout);

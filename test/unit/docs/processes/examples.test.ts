@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import test from "node:test";
 import { nomosRun, scratch } from "../../../support/program.ts";
@@ -20,6 +20,14 @@ function isShown(line: string, output: string): boolean {
   return isJoined || wordsOf(output).includes(wordsOf(line).trim());
 }
 
+test("every output that a page promises line by line is compared", () => {
+  for (const page of taskPages()) {
+    const text = readFileSync(join(import.meta.dirname, "../../../..", page), "utf8");
+    const promised = text.split("The output includes these lines:").length - 1;
+    assert.ok(examplesOf(page).length >= promised, `${page} has an output whose commands aren't found`);
+  }
+});
+
 for (const page of taskPages().filter((page) => examplesOf(page).length > 0)) {
   test(`the commands of ${page} print what it shows`, async (t) => {
     const cwd = scratch(t);
@@ -31,8 +39,11 @@ for (const page of taskPages().filter((page) => examplesOf(page).length > 0)) {
       }
       let printed = "";
       for (const command of commands) {
-        const { stdout, stderr } = await nomosRun(t, command.replace(/ +#.*/, "").split(" ").slice(1), { cwd });
+        const args = command.replace(/ +#.*/, "").split(" ").slice(1);
+        const { code, stdout, stderr } = await nomosRun(t, args, { cwd });
         printed += stdout + stderr;
+        const fails = command === commands.at(-1) && /^(?:FAILED|REGRESSED) /m.test(output.text);
+        if (args[0] !== "why") assert.equal(code, fails ? 1 : 0, printed);
       }
       const missing = output.text.split("\n").filter((line) => !isShown(line, printed));
       assert.deepEqual(missing, [], `${output.at} shows lines that are not in this output:\n${printed}`);
