@@ -25,6 +25,9 @@ const MOST_LOSSES = 3;
 
 const ENDED: Trial = { verdict: "interrupted", why: "the search has ended", failures: [] };
 
+/** `unfetched` is a failed trial whose worker was lost before its folder had been copied. */
+type Attempt = Reply & { readonly unfetched?: Trial };
+
 /** Makes runs in worker processes. It starts one whenever all others are busy, so callers decide how many there are. */
 export class Workers implements AsyncDisposable {
   /** The number of runs that have ended by themselves. */
@@ -65,19 +68,23 @@ export class Workers implements AsyncDisposable {
    */
   async run(job: Job, signal: AbortSignal, keeps?: (trial: Trial) => boolean): Promise<Trial> {
     using _room = await this.admit?.(signal);
+    let unfetched: Trial | undefined;
     for (let losses = 1; ; losses++) {
       const reply = await this.#attempt(job, signal, keeps);
       if ("refused" in reply) throw new RefusedPlan(reply.refused, reply.problems);
       const { trial, isLost } = reply;
+      unfetched ??= reply.unfetched;
       if (!isLost || losses === MOST_LOSSES) {
-        if (trial.verdict !== "interrupted") this.runs++;
-        return trial;
+        // A run in real time may not fail twice, and the budget may end first.
+        const counted = trial.verdict === "failed" ? trial : (unfetched ?? trial);
+        if (counted.verdict !== "interrupted") this.runs++;
+        return counted;
       }
       if (!signal.aborted) this.onLost(trial.why);
     }
   }
 
-  async #attempt(job: Job, signal: AbortSignal, keeps?: (trial: Trial) => boolean): Promise<Reply> {
+  async #attempt(job: Job, signal: AbortSignal, keeps?: (trial: Trial) => boolean): Promise<Attempt> {
     const wanted = AbortSignal.any([signal, this.#closed.signal]);
     let worker: Worker;
     try {
@@ -99,7 +106,7 @@ export class Workers implements AsyncDisposable {
     reply: Extract<Reply, { trial: Trial }>,
     { disk }: WorkerProcess,
     keeps?: (trial: Trial) => boolean,
-  ): Promise<Reply> {
+  ): Promise<Attempt> {
     const { trial } = reply;
     if (!trial.run?.folder) return reply;
     const temporary = trial.run.folder;
@@ -108,8 +115,9 @@ export class Workers implements AsyncDisposable {
     // Another worker may have shown the same bug while the folder was on its way.
     const folder = problem === undefined && keeps?.(trial) ? await this.#keep(temporary) : null;
     if (folder === null) rmSync(temporary, { recursive: true, force: true });
-    if (problem !== undefined) return { trial: errorTrial(problem), isSpent: true, isLost: true };
-    return { ...reply, trial: { ...trial, run: { ...trial.run, folder } } };
+    const placed = { ...trial, run: { ...trial.run, folder } };
+    if (problem !== undefined) return { trial: errorTrial(problem), isSpent: true, isLost: true, unfetched: placed };
+    return { ...reply, trial: placed };
   }
 
   async #keep(temporary: string): Promise<string> {
