@@ -29,7 +29,7 @@ import { type JobClient, noVerdictError, receiveJob } from "../../running/follow
 import { checkNodes, INTERRUPTING, launchJob } from "../../running/in-cluster.ts";
 import type { World } from "../../world.ts";
 import { type ExploreResult, exploreOutput } from "../results.ts";
-import { fetchEvidence, fetchFindings, SEEN, write } from "./harvest.ts";
+import { fetchEvidence, fetchFindings, fetchLayout, SEEN, write } from "./harvest.ts";
 import { jobFolder, LAYOUT_FILE, LayoutSchema, RESULT_FILE } from "./job-folder.ts";
 
 const USUAL_WORKERS = 4;
@@ -136,8 +136,7 @@ function podPlan({ args, loaded, registry, plan }: Search, { env }: World): Plan
 export async function followSearch(job: RunningJob, folder: string, isJson: boolean, world: World): Promise<number> {
   const interrupts = listenForInterrupts(world);
   try {
-    const record = join(folder, LAYOUT_FILE);
-    if (!existsSync(record)) await job.files.copy(LAYOUT_FILE, record, interrupts.first);
+    if (!existsSync(join(folder, LAYOUT_FILE))) await fetchLayout(job.files, folder, interrupts.first);
     return await receiveSearch(job, folder, isJson, { world, interrupts, interruptsOn: [] });
   } catch (thrown) {
     if (interrupts.signal === null) throw thrown;

@@ -7,7 +7,8 @@ import { writeFileAtomically } from "../../../host/files/atomic-files.ts";
 import { attempt } from "../../../host/files/attempt.ts";
 import { writeError } from "../../../host/files/disk-errors.ts";
 import { isTaken } from "../../../host/files/own-files.ts";
-import { ERROR_FILE, type Layout } from "./job-folder.ts";
+import { documentIn } from "../../../host/run-folder/regular-file.ts";
+import { ERROR_FILE, LAYOUT_FILE, type Layout, LayoutSchema } from "./job-folder.ts";
 
 /** In the client's run folder, this folder has each finding as the Job was last seen to have it. */
 export const SEEN = "findings";
@@ -22,6 +23,14 @@ interface Harvest {
   readonly saved: string;
   readonly out: string;
   warn(text: string): void;
+}
+
+/** Copies the layout of a search that another machine has started, and nothing else that its file has. */
+export async function fetchLayout(files: Pick<PodFiles, "copy">, folder: string, signal: AbortSignal): Promise<void> {
+  const incoming = join(folder, "incoming");
+  await files.copy(LAYOUT_FILE, incoming, signal);
+  // The client's own record also names a folder on this machine, which a cluster must not choose.
+  await write(join(folder, LAYOUT_FILE), JSON.stringify(documentIn(incoming, LayoutSchema)));
 }
 
 /** Copies the findings that have changed in the Job. It replaces a file only if nobody has changed that one here. */
