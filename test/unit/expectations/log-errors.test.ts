@@ -111,6 +111,18 @@ test("an error that proves a bug fails the run without the option", () => {
   assert.deepEqual([outcome, summary, warnings?.length], ["failed", `1 error of validator-0, at 5s: ${invalid}`, 1]);
 });
 
+test("a broken invariant or an invalid own block fails the run, but an own block that came too late doesn't", () => {
+  const outcomeOf = (message: string) => judge([[line(5, message)]]).outcome;
+  const own = (error: string) =>
+    outcomeOf(`Failed to apply our own proposed block 7: Unexpected("Failure while applying block: ${error}")`);
+  assert.deepEqual(
+    ["Ledger(InvalidProof)", "InvalidBlock(size)", "Ledger(ParentNotFound(6))", "Storage(no space)"].map(own),
+    ["failed", "failed", "passed", "passed"],
+  );
+  assert.equal(outcomeOf("Failed to prune ledger state for block 7 which should exist."), "failed");
+  assert.equal(outcomeOf("Fork tip Branch {"), "failed");
+});
+
 test("a usual message with another cause is unusual", () => {
   const causes = ["I/O error: sending stopped by peer: error 0", "message too large"];
   const { warnings } = judge([causes.map((cause) => line(5, `Sending response failed: Peer 12D3: ${cause}`))]);
