@@ -1,13 +1,17 @@
 import { resolve } from "node:path";
-import * as api from "../../lib/index.ts";
+import { SCENARIO_API } from "../../lib/cli/scenario-api.ts";
 import { scenarioModules } from "../../lib/loader/modules.ts";
-import type { WrittenPlan } from "../../lib/plan/written.ts";
+import { isWrittenPlan, refusalOf, type WrittenPlan } from "../../lib/plan/written.ts";
 
 const SHIPPED = resolve(import.meta.dirname, "../../scenarios");
 
 /** Everything that a scenario file exports, imported as the program does it: `nomos-run` means the sources of this checkout. */
 export async function importScenario<Exports extends { default: WrittenPlan }>(path: string): Promise<Exports> {
-  return (await scenarioModules({ api, cacheFolder: null }).import(path)) as unknown as Exports;
+  // A process evaluates the module `nomos-run` once, so other values would reach the files that later tests load.
+  const exports = await scenarioModules({ api: SCENARIO_API, cacheFolder: null }).import(path);
+  const [refusal] = Object.values(exports).flatMap((one) => (isWrittenPlan(one) && refusalOf(one)) || []);
+  if (refusal) throw refusal;
+  return exports as unknown as Exports;
 }
 
 /** The plan of `scenarios/NAME.scenario.ts`. */
