@@ -11,6 +11,7 @@ import { LATE_SLOTS } from "../../evidence/judgement/natural-conflict.ts";
 import { atTime, seconds } from "../../evidence/text.ts";
 import { blendDelaySlots } from "../../model/chain-definition.ts";
 import { hasSteps } from "../../model/steps.ts";
+import { nodeKindHas } from "../../model/traits.ts";
 import type { Finding } from "../../model/verdict.ts";
 import { keepsPlan } from "./consensus.ts";
 import { breach, type Facts, isOnlineAt, type Life, moves, short } from "./facts.ts";
@@ -26,6 +27,8 @@ const SAME_CLOCK_MS = 250;
 const DELAYED_REQUEST = { aheadMs: 2_500, forMs: 20_000 };
 /** A change of a node's clock is recorded when the node has confirmed it, which can take this long. */
 const CONFIRMED_MS = 10_000;
+/** A real node asks its time server this often, unless the plan says otherwise. */
+const TIME_REQUEST_MS = 1_000;
 
 /** A node takes no block into its chain before its own clock has reached that block's slot. */
 export function* tipsAreNotAhead(facts: Facts): Iterable<Finding> {
@@ -87,6 +90,10 @@ export function* leadersBuildOnTheirTips(facts: Facts): Iterable<Finding> {
 function clocksOf({ all, events, plan }: Facts): (node: string) => (t: number) => number {
   const changes = Map.groupBy(all("node.clock"), ({ node }) => node);
   const away = changes.size === 0 ? undefined : awayTimes(events, plan.topology.nodes, Number.POSITIVE_INFINITY);
+  // A real node learns of a change with its next request, and one request may get lost.
+  const lagMs = nodeKindHas(plan.nodeKind, "isEmbedded")
+    ? 0
+    : 2 * (plan.chain?.settings?.timeRequestMs ?? TIME_REQUEST_MS);
   return (node) => {
     const own = [{ t: Number.NEGATIVE_INFINITY, offsetMs: 0 }, ...(changes.get(node) ?? [])];
     const absences = away?.get(node)?.filter(({ cause }) => cause !== "clock") ?? [];
@@ -95,7 +102,7 @@ function clocksOf({ all, events, plan }: Facts): (node: string) => (t: number) =
       absences.reduce((at, { from, to }) => (from <= at && at < to ? to + NOTICE_MS : at), t);
     const spans = own.map(({ t, offsetMs }, i) => ({
       from: t - CONFIRMED_MS,
-      to: learnt(own[i + 1]?.t ?? Number.POSITIVE_INFINITY),
+      to: learnt(own[i + 1]?.t ?? Number.POSITIVE_INFINITY) + lagMs,
       offsetMs,
     }));
     return (t) =>

@@ -119,6 +119,18 @@ test("a tip is compared with the node's own clock", () => {
   assert.deepEqual([at(2_000, 14_500), at(-6_000, 20_500)], [["tip-ahead-of-clock"], ["tip-ahead-of-clock"]]);
 });
 
+test("a real node's clock stays ahead until it next asks its time server", () => {
+  const at = (nodeKind: string, slot: number) => {
+    const run = new Recording(planOf({ validators: 2, executors: 0 }, { consensus, nodeKind })).boot();
+    run.at(100, "chain.protocol", { isPlanned: true, storesWithinMs: 0 }).at(100, "node.online", { node, start });
+    grown(run, [1]).at(3_000, "node.clock", { node, offsetMs: 6_000 }).at(12_500, "node.clock", { node, offsetMs: 0 });
+    run.at(14_200, "block.seen", { node, block: "b2", parent: "b1", height: 2, slot, txs: [], messages: [] });
+    return kinds(run.at(14_200, "chain.view", { node, tip: "b2", height: 2, slot, lib: "genesis", libHeight: 0 }));
+  };
+  const ahead = ["tip-ahead-of-clock"];
+  assert.deepEqual([at("logos", 10), at("logos", 11), at("reference", 10)], [[], ahead, ahead]);
+});
+
 test("a starved machine explains a tip that is slightly ahead of the clock, but none that is far ahead", () => {
   const isExplained = (t: number, percent: number) => {
     const run = grown(begun().opened(1, 0), [1]).at(t - 100, "machine.waits", { ms: 30_000, percent });
