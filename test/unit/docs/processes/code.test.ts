@@ -68,7 +68,8 @@ test("fragments in README and docs can be planned", async (t) => {
     // Each has its own name, because a process imports a file only once.
     writeFileSync(join(cwd, `${i}.scenario.ts`), around(text));
     const nodes = text.includes(".chainWith(") ? ["--node-kind", "logos"] : [];
-    const { code, stderr } = await ask(["plan", `${i}.scenario.ts`, ...nodes], { cwd });
+    const backend = text.includes('"promptness"') ? ["--backend", "sim"] : [];
+    const { code, stderr } = await ask(["plan", `${i}.scenario.ts`, ...nodes, ...backend], { cwd });
     // A fragment may need more, such as a workload for its expectation to judge. The page's reader adds that.
     const lacks = /NR-PLAN-EXPECTATION|NR-PLAN-VALUE .*there is no/.test(stderr);
     assert.ok(code === 0 || lacks, `${at}: ${stderr}`);
