@@ -63,10 +63,13 @@ export function* blocksPassedOn({ plan, events, window, calms }: Scene): Iterabl
 
 /** A node sends a transaction to its neighbours when it gets it, and to a new neighbour when that one connects. */
 export function* transactionsPassedOn({ plan, events, calms }: Scene): Iterable<Finding> {
+  const burst = events.find((event) => event.type === "operation.started" && event.kind === "byte-burst");
   for (const { tx, acceptedAt, pending, unknown, t } of events.filter((event) => event.type === "tx.uneven")) {
     const calm = calms.find(({ from, to }) => from + spreadMs(plan) <= t && t < to);
     if (!calm || acceptedAt < calm.soundSince) continue;
     const kind = acceptedAt < calm.from ? "transaction-not-sent-again" : "transaction-not-passed-on";
+    // A neighbour that is behind can't apply it yet, and may refuse it if its mempool is half full.
+    if (kind === "transaction-not-sent-again" && burst && burst.t < t) continue;
     for (const node of pending) {
       const peer = calm.peers.get(node)?.find((one) => unknown.includes(one));
       if (peer === undefined) continue;

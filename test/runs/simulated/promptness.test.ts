@@ -77,6 +77,22 @@ test("a node is named if it shows its own new block before it is online, or misc
   assert.deepEqual(found({ plan, events: miscounted }), ["peers-miscounted validator-1"]);
 });
 
+test("a neighbour that returns may lack a transaction only if a burst can have filled its mempool", async () => {
+  const cut = network()
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.partition({ at: "5s", for: "6s", targets: "validator-1" }));
+  const { plan, events } = await run(cut.withRunDuration("30s"));
+  const { v, seq, t } = events.findLast(({ type }) => type === "links.set")!;
+  const lack = { tx: "ab", acceptedAt: t - 400, pending: ["validator-0"], unknown: ["validator-1"] };
+  const after = (kind: string): RunEvent[] => [
+    ...events,
+    { v, seq, t: t - 2_000, type: "operation.started", n: 1, kind },
+    { v, seq, t: t + 900, type: "tx.uneven", ...lack },
+  ];
+  assert.deepEqual(found({ plan, events: after("payment") }), ["transaction-not-sent-again validator-0"]);
+  assert.equal(found({ plan, events: after("byte-burst") }), undefined);
+});
+
 test("plan refuses promptness in real time", () => {
   assert.throws(
     () => resolve(network().build(), { drawnSeed: "1", deployer: "local" }, registry),
