@@ -2,6 +2,7 @@
 import { FAULT_KINDS } from "../../faults/kinds.ts";
 import { momentsFor } from "../../faults/moments.ts";
 import { epochSlots, providersOf } from "../../model/chain-definition.ts";
+import { isWorkloadThat } from "../../model/traits.ts";
 import { faultsOf, withFaults } from "../document.ts";
 import { RECONNECT_MS } from "../episodes.ts";
 import { lacksSetting, withSettings } from "./settings.ts";
@@ -77,7 +78,9 @@ export const blackout: Theme = {
     const { random, resolved } = draw;
     const story = new Story(document, draw);
     const targets = resolved.plan.topology.nodes.map(({ name }) => name);
-    const kind = random.pick(possible(draw, ["stop", "kill", "power-cut"]));
+    // Nobody sends shares again, so a blob is lost if all disks lose it.
+    const hasBlobs = document.workloads.some(isWorkloadThat("sendsBlobs"));
+    const kind = random.pick(possible(draw, hasBlobs ? ["stop", "kill"] : ["stop", "kill", "power-cut"]));
     story.wait(story.finalityMs).hit(kind, story.blockMs * random.pick([1, 6, 15]), { targets });
     return story.end(LEADING_BLOCKS * story.blockMs);
   },

@@ -72,6 +72,14 @@ test("a blackout hits all nodes at once", () => {
   assert.deepEqual([outage?.targets, more], [names, []]);
 });
 
+test("a blackout cuts the power only if no blobs would lose all their shares", () => {
+  const cutsPower = (...mix: string[]) =>
+    Array.from({ length: 12 }, (_, i) => drawScenario(space, { family: "1", trial: `${i}` }, planner, mix).document)
+      .flatMap(faultsOf)
+      .some(({ kind }) => kind === "power-cut");
+  assert.deepEqual([cutsPower("blackout"), cutsPower("blobs", "blackout")], [true, false]);
+});
+
 test("the node that must download long messages comes when the chain has many of them", () => {
   const [arrival] = faultsOf(draw("large-messages"));
   assert.match(String(arrival?.kind), /^(join|wipe)$/);
