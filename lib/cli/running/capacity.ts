@@ -69,6 +69,8 @@ export class Capacity {
   /** The last two measurements. The higher one counts, so that one quiet second lets nothing in. */
   #busy: readonly number[] = [];
   #freed = new AbortController();
+  /** The callers that wait, in order. Otherwise one that has just given room back would take it again at once. */
+  #turns: symbol[] = [];
 
   constructor(machine = thisMachine(), clock: Clock = systemClock) {
     this.#machine = machine;
@@ -104,12 +106,18 @@ export class Capacity {
 
   /** Waits for room and takes it: `using room = await capacity.admit(…)`. Resolves with null if the signal aborts. */
   async admit(demand: Demand, signal: AbortSignal): Promise<Disposable | null> {
-    while (!signal.aborted) {
-      const room = this.reserve(demand);
-      if (room) return room;
-      await this.changed(signal);
+    const turn = Symbol();
+    this.#turns.push(turn);
+    try {
+      while (!signal.aborted) {
+        const room = this.#turns[0] === turn && this.reserve(demand);
+        if (room) return room;
+        await this.changed(signal);
+      }
+      return null;
+    } finally {
+      this.#turns = this.#turns.filter((other) => other !== turn);
     }
-    return null;
   }
 
   #fits(demand: Demand): boolean {

@@ -50,3 +50,18 @@ test("runs one network at a time on a machine that is busy or small", async () =
 test("runs one simulation for each CPU, however busy the machine is", async () => {
   assert.equal(await admitted(SIMULATION, { busy: () => 2 }), 2);
 });
+
+test("runs that wait for room begin in the order in which they asked", async () => {
+  const clock = new VirtualClock();
+  const capacity = new Capacity({ cpus: 1, freeBytes: () => 16 * GIB, measure: () => () => 0 }, clock);
+  const begun: string[] = [];
+  const twice = async (name: string) => {
+    for (const round of [1, 2]) {
+      using _room = await capacity.admit(SIMULATION, new AbortController().signal);
+      begun.push(name + round);
+      await clock.sleep(2_500);
+    }
+  };
+  await clock.drive(Promise.all(["a", "b", "c"].map(twice)));
+  assert.deepEqual(begun, ["a1", "b1", "c1", "a2", "b2", "c2"]);
+});
