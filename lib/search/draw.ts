@@ -19,6 +19,8 @@ import { searched } from "./workloads.ts";
 
 /** A trial gives up after this many networks. */
 const MOST_NETWORKS = 50;
+/** A theme is left out of a real trial only if it finds no room in this many further networks. */
+const SPARE_NETWORKS = 2;
 /** A network gets this many spare draws, because it may have no room for the drawn kinds. */
 const SPARE_EPISODES = 8;
 
@@ -55,6 +57,9 @@ export function drawScenario(space: Space, seeds: TrialSeeds, planner: Planner, 
     const start: Themed = { document: withFaults(plain, []), resolved: calm, themes: [] };
     const seed = `${seeds.trial} ${left}`;
     const { resolved, themes, ...drawn } = mix ? withThemes(start, mix, { space, seed, planner, accept }) : start;
+    // Real trials are few, and a theme may only need another network, such as one whose last node has less stake.
+    const lacksTheme = mix && !space.isSimulated && themes.length < mix.length;
+    if (lacksTheme && left > MOST_NETWORKS - SPARE_NETWORKS) continue;
     const network = mix ? drawn.document : plain;
     const kinds = mix
       ? possibleFaults(resolved).filter((kind) => themes.some(({ faults }) => faults?.includes(kind)))

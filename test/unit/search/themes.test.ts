@@ -103,6 +103,9 @@ test("every first trial can be drawn for logos nodes, and drawn faults leave the
     ]);
     assert.deepEqual(drawScenario(inRealTime, seeds, logos, mix).themes, mix);
   }
+  // The first network of this seed gives its last node most of the stake, so no fault may stop that node.
+  const lopsided = drawScenario(inRealTime, { family: "u1-4", trial: "u1-4" }, logos, ["long-absence"]);
+  assert.deepEqual(lopsided.themes, ["long-absence"]);
   const { document } = drawScenario({ ...inRealTime, faultCount: [4, 4] }, seeds, logos, ["partitions"]);
   const faults = faultsOf(document);
   assert.equal(faults.length, 4);
