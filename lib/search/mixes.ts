@@ -57,12 +57,15 @@ export class Mixes {
     this.#repeats = new Map(Object.entries(earlier.repeats));
   }
 
-  /** Returns the themes of a trial. Numbers must rise, but a shard may skip some. */
-  of(number: number): readonly string[] {
+  /**
+   * Returns the themes of a trial. Numbers must rise, but a shard may skip some.
+   * @param running the themes of the trials that are under way, which may still test them
+   */
+  of(number: number, running: readonly string[] = []): readonly string[] {
     let mix: readonly Theme[] = [];
     while (this.#number < number) {
       const random = randomStream(`${this.#seed}-${++this.#number}`, "explore", "mix");
-      const first = this.#nextFirst();
+      const first = this.#nextFirst(running);
       mix = first?.reduce<readonly Theme[]>((some, theme) => this.#joined(some, theme), []) ?? this.#best(random);
       for (const pair of pairsOf(namesOf(mix))) count(this.#pairs, pair);
     }
@@ -82,11 +85,11 @@ export class Mixes {
   }
 
   /** After the first trials, each theme whose shared trial didn't test it gets one of its own. */
-  #nextFirst(): readonly Theme[] | undefined {
+  #nextFirst(running: readonly string[]): readonly Theme[] | undefined {
     const first = this.#firstTrials.shift();
     for (const theme of first && first.length > 1 ? first : []) this.#unproven.add(theme);
     if (first) return first;
-    const [again] = this.#unproven;
+    const again = [...this.#unproven].find(({ name }) => !running.includes(name));
     return again && this.#unproven.delete(again) ? [again] : undefined;
   }
 

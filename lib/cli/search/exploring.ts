@@ -105,11 +105,14 @@ export class Exploration {
     const { session, space, seed, jobs } = this.options;
     const { findings } = this;
     const waiting = this.#families();
+    const running = new Map<number, readonly string[]>();
+    const mixOf = (number: number) => this.#mixes?.of(number, this.#adapts ? [...running.values()].flat() : []);
     session.status = () => `exploring: ${counted(this.trials, "trial")}, ${counted(findings.groups.size, "finding")}`;
     await inParallel(jobs, async () => {
       for (const family of waiting) {
-        for (const [number, mix] of family.map((one) => [one, this.#mixes?.of(one)] as const)) {
+        for (const [number, mix] of family.map((one) => [one, mixOf(one)] as const)) {
           if (this.#signal.aborted || this.#isTimeToShrink) return;
+          running.set(number, mix ?? []);
           const seeds = { family: `${seed}-${family[0]}`, trial: `${seed}-${number}` };
           const trial = await session.workers
             .run({ type: "draw", space, seeds, mix }, this.#signal, (ended) => findings.wants(ended, number))
@@ -118,10 +121,16 @@ export class Exploration {
               if (mix && thrown instanceof RefusedPlan) return undrawn(thrown);
               throw thrown;
             });
+          running.delete(number);
           if (trial.verdict !== "interrupted") this.#count(withoutKnown(trial), number);
         }
       }
     });
+  }
+
+  /** True if trials guide later ones. Simulated trials are cheap, and a seed must repeat them whichever ends first. */
+  get #adapts(): boolean {
+    return !this.options.space.isSimulated && this.options.shard.count === 1;
   }
 
   get #isTimeToShrink(): boolean {
@@ -162,7 +171,7 @@ export class Exploration {
   }
 
   #cover(trial: Trial, coverage: Coverage): void {
-    const { space, shard, memory } = this.options;
+    const { memory } = this.options;
     const isRepeat = trial.failures.length > 0 && !this.findings.isNew(trial);
     // A trial that couldn't be judged hasn't tested its themes.
     const themes = isDecided(trial) ? coverage.themes : [];
@@ -172,8 +181,7 @@ export class Exploration {
     if (!isDecided(trial) && !isRepeat) return;
     memory?.addTrial(coverage.themes, isRepeat);
     const hasCrashed = trial.failures.some(({ trace }) => trace?.role === "crash");
-    // Simulated trials are cheap, and a seed must repeat them whichever ends first.
-    if (!space.isSimulated && shard.count === 1) this.#mixes?.note(coverage.themes, isRepeat, hasCrashed);
+    if (this.#adapts) this.#mixes?.note(coverage.themes, isRepeat, hasCrashed);
   }
 
   #keep(trial: Trial, origin: { path: string } | { number: number }): void {

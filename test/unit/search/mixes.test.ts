@@ -79,3 +79,10 @@ test("a theme that keeps meeting an old fault becomes rare, but still comes with
   assert.ok(having("blend").length > 10);
   assert.ok(having("blend").every((mix) => mix.includes("epochs")));
 });
+
+test("a theme gets no second trial while its first is still running", () => {
+  const themes = ["a", "b", "c", "d"].map((name, i) => ({ name, about: "", opening: i >> 1 }));
+  const mixes = new Mixes(themes, "1", NOTHING_COVERED);
+  first(2, mixes);
+  assert.deepEqual([mixes.of(3, ["a", "b"]), mixes.of(4)], [["c"], ["a"]]);
+});
