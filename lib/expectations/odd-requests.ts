@@ -68,7 +68,7 @@ function judge(evidence: Evidence): Judgement {
   ].join("; ");
   const cause = ({ kind, fields }: Finding) => `${kind} ${fields["route"]} ${fingerprint(String(fields["said"]))}`;
   const exitsFirst = violations.toSorted((a, b) => Number(b.kind === EXIT) - Number(a.kind === EXIT));
-  return judgeViolations(evidence, { facts, figures, violations: merged(exitsFirst, cause) });
+  return judgeViolations(evidence, { facts, figures, violations: merged(evidence, exitsFirst, cause) });
 }
 
 const EXIT = "exit-on-request";

@@ -102,12 +102,18 @@ function judge(evidence: Evidence, window: Window): Judgement {
   ].join(", ");
   const cause = ({ kind, fields }: Finding) => `${kind} ${fields["flaw"]} ${fingerprint(String(fields["said"]))}`;
   const warnings = merged(
+    evidence,
     offered(({ answer }) => answer === "unread")
       .filter(({ made }) => made.role !== "wrong")
       .map(unread),
     ({ fields }) => String(fields["operation"]),
   );
-  const judgement = judgeViolations(evidence, { facts, figures, violations: merged(violations, cause), warnings });
+  const judgement = judgeViolations(evidence, {
+    facts,
+    figures,
+    violations: merged(evidence, violations, cause),
+    warnings,
+  });
   const doubt =
     figures.valid + figures.wrong === 0
       ? "no node answered a transaction"

@@ -72,6 +72,6 @@ function judge(evidence: Evidence, window: Window): Judgement {
   return judgeViolations(evidence, {
     facts: `a tip crossed a link ${counted(blocks.length, "time")}, and no node had won any of ${counted(slots.length, "empty slot")}`,
     figures,
-    violations: merged(found, ({ kind }) => kind),
+    violations: merged(evidence, found, ({ kind }) => kind),
   });
 }

@@ -43,9 +43,15 @@ export function judgeViolations(evidence: Evidence, examined: Examined): Judgeme
   };
 }
 
-/** Keeps the first finding of each cause, with the number of all. */
-export function merged(findings: readonly Finding[], causeOf: (finding: Finding) => string): Finding[] {
-  return [...Map.groupBy(findings, causeOf).values()].flatMap(([first, ...more]) =>
+/** Keeps the first finding of each cause, with the number of all. A known fault never absorbs a new finding. */
+export function merged(
+  evidence: Evidence,
+  findings: readonly Finding[],
+  causeOf: (finding: Finding) => string,
+): Finding[] {
+  const faults = new KnownFaults(evidence);
+  const groups = Map.groupBy(findings, (one) => `${faults.take(one)?.id} ${causeOf(one)}`);
+  return [...groups.values()].flatMap(([first, ...more]) =>
     first ? { ...first, ...(more.length > 0 && { count: more.length + 1 }) } : [],
   );
 }

@@ -143,3 +143,30 @@ test("an exit that the run allowed for a request is blamed on it, even after a p
   assert.deepEqual(blamed({ allowed: true, panics: [] }), [["exit-on-request", route, 1]]);
   assert.deepEqual(blamed({ allowed: true }), [], "a full disk allowed this one");
 });
+
+test("a known fault doesn't hide a new one with the same route and answer", async () => {
+  const written = scenario("hidden")
+    .topologyWith((t) => t.validators(1))
+    .oddRequestsWith((requests) => requests);
+  const { plan, events } = await simulate(written.withRunDuration("5s").build(), { seed: "hidden" });
+  const last = must(
+    events.findLast((event) => event.type === "request.answered"),
+    "a request",
+  );
+  const answer = { route: "GET /cryptarchia/transaction/{id}", status: 500, said: '"message":"Internal server error"' };
+  const both = ["as it is", "all zeros"].map((oddity) => ({ ...last, ...answer, oddity }));
+  const { violations, known } = oddRequests.judge(
+    {
+      plan,
+      events: [...events, ...both],
+      knownFaults: LOGOS_KNOWN_FAULTS,
+      occupancy: () => 1,
+      judgementOf: () => undefined,
+    },
+    {},
+  );
+  assert.deepEqual(
+    [violations?.map(({ fields }) => fields["oddity"]), known?.map(({ id }) => id)],
+    [["all zeros"], ["transaction-lookup"]],
+  );
+});
