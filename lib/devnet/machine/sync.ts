@@ -16,6 +16,8 @@ const DEADLINE = { slots: 1 / 4, leastMs: 250 } as const;
  * again.
  */
 const MAX_ATTEMPTS = 8;
+/** This many announced blocks of a neighbour wait for their fetch. The latest one may be on a worse branch. */
+const MAX_WAITING = 8;
 
 /** A block that is being fetched together with its ancestors. */
 interface Want {
@@ -39,8 +41,8 @@ export class Sync {
   readonly #hasArrived: (id: HeaderId) => boolean;
   /** Fetches in progress, by the neighbour that announced the block. */
   readonly #active = new Map<string, Want>();
-  /** The latest block that each neighbour announced while a fetch from it was in progress. */
-  readonly #next = new Map<string, HeaderId>();
+  /** The latest blocks that each neighbour announced while a fetch from it was in progress. */
+  readonly #next = new Map<string, HeaderId[]>();
 
   /** @param hasArrived returns true if a block has arrived, even if it isn't imported yet */
   constructor(node: NodeContext, tree: BlockTree, hasArrived: (id: HeaderId) => boolean) {
@@ -65,7 +67,8 @@ export class Sync {
   want(id: HeaderId, source: string): void {
     if (this.#hasArrived(id)) return;
     for (const want of this.#active.values()) if (want.id === id) return;
-    if (this.#active.has(source)) this.#next.set(source, id);
+    const waiting = this.#next.get(source)?.filter((other) => other !== id) ?? [];
+    if (this.#active.has(source)) this.#next.set(source, [...waiting, id].slice(-MAX_WAITING));
     else this.#ask({ id, source, asked: source, resume: undefined, failedAttempts: 0, deadline: 0 });
   }
 
@@ -126,9 +129,12 @@ export class Sync {
   #finish(want: Want): void {
     const { source } = want;
     this.#active.delete(source);
-    const next = this.#next.get(source);
-    this.#next.delete(source);
-    if (next !== undefined) this.want(next, source);
+    while (!this.#active.has(source)) {
+      // The latest block comes first, because its fetch often brings the others.
+      const next = this.#next.get(source)?.pop();
+      if (next === undefined) return;
+      this.want(next, source);
+    }
   }
 
   /** Retries requests that have timed out, with the next neighbour. */

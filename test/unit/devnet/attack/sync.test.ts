@@ -116,3 +116,22 @@ test("a node returns no blocks for a sync request with invalid locators", () => 
     assert.deepEqual(reply?.message, { type: "sync-reply", want: tip, blocks: [], more: false });
   }
 });
+
+test("a node fetches the best of the branches that a neighbour announces during a fetch", () => {
+  const nodes = new Mesh(world, [VICTIM], ["hub"], slotTime(40));
+  const branches = [2, 4, 3].map((length, i) => {
+    const blocks: Block[] = [];
+    for (let n = 1; n <= length; n++) blocks.push(forge.block(OTHER, 10 * i + n, blocks.at(-1)?.id));
+    return blocks;
+  });
+  for (const block of branches.flatMap((blocks) => blocks.slice(-1)))
+    nodes.say("hub", VICTIM, { type: "block", block });
+  nodes.settle();
+  for (const { message } of nodes.intercepted) {
+    if (message.type !== "sync-request") continue;
+    const blocks = branches.find((branch) => branch.some(({ id }) => id === message.want)) ?? [];
+    nodes.say("hub", VICTIM, { type: "sync-reply", want: message.want, blocks, more: false });
+    nodes.settle();
+  }
+  assert.equal(nodes.machine(VICTIM).info().height, 4);
+});
