@@ -97,12 +97,16 @@ const LISTED_SETS = 8;
  */
 export function judgeSamples({ events, plan }: Evidence, blobs: readonly BlobLife[], excused: Excuses) {
   const needed = plan.da?.needed ?? 1;
-  const sent = new Map(blobs.flatMap((blob) => (blob.dispersed ? [[blob.dispersed.blob, blob]] : [])));
+  const sent = Map.groupBy(blobs, ({ dispersed }) => dispersed?.blob);
+  // Equal data has the same id, so small blobs can be sent several times.
+  const lifeOf = ({ blob, t }: Sample) =>
+    sent.get(blob)?.findLast(({ dispersed }, i) => i === 0 || (dispersed && dispersed.t <= t));
   const samples = events.filter((event) => event.type === "blob.sampled").filter(({ blob }) => sent.has(blob));
-  const isIntact = ({ ok, data, blob }: Sample) => ok && data === sent.get(blob)?.dispersed?.data;
+  const isIntact = (sample: Sample) => sample.ok && sample.data === lifeOf(sample)?.dispersed?.data;
   /** Counts the subnetworks in which at least one holder was reachable and has no excuse for lacking its share. */
-  const sharesInReach = ({ blob, holders, t }: Sample) => {
-    const life = sent.get(blob);
+  const sharesInReach = (sample: Sample) => {
+    const { holders, t } = sample;
+    const life = lifeOf(sample);
     const bound = holders.filter(
       ({ node, outcome }) =>
         outcome !== "unreachable" && !(outcome === "missing" && life !== undefined && excused(life, node, t)),
@@ -125,7 +129,7 @@ export function judgeSamples({ events, plan }: Evidence, blobs: readonly BlobLif
       ),
     },
     findings: lost.map(explainSample),
-    cases: lost.map((sample) => readLateness(sent.get(sample.blob), sample)),
+    cases: lost.map((sample) => readLateness(lifeOf(sample), sample)),
   };
 }
 

@@ -26,6 +26,7 @@ function run(
     from?: number;
     /** True if each blob is dispersed again with other bytes, which at most reach an abandoned block. */
     retried?: boolean;
+    meanwhile?: (recording: Recording) => void;
     read?: (n: number) => Partial<EventData<"blob.read">> | null;
   } = {},
 ): Recording {
@@ -80,6 +81,7 @@ function run(
       ...read,
     });
   }
+  options.meanwhile?.(recording);
   return recording.closed(30, 30);
 }
 
@@ -300,4 +302,20 @@ test("the history of a blob names the abandoned blocks of all its attempts", () 
     blobs.map(({ orphanedIn }) => orphanedIn),
     [["side2"], []],
   );
+});
+
+test("a sample of data that was sent twice is judged by the last dispersal before it", () => {
+  const holders = GOOD.map((holder) => ({ ...holder, outcome: "missing" as const }));
+  const outOfReach = (againAt: number) => {
+    const again = { workload: "data-availability", n: 30, channel: "c", intended: againAt };
+    const meanwhile = (recording: Recording) =>
+      wiped(recording, "f0", "validator-0, validator-1", 15_000)
+        .at(18_000, "fault.healed", { fault: "f0", seen: "" })
+        .at(againAt, "blob.planned", { ...again, size: 1 })
+        .at(againAt, "blob.submitted", { ...again, node: "executor-0" })
+        .at(againAt, "blob.dispersed", { ...again, blob: "blob3", message: "m3", node: "executor-0", data: "digest3" })
+        .at(50_000, "blob.sampled", { blob: "blob3", holders, ok: false, why: "no shares were given", data: null });
+    return judge(run(30, { from: 12_000, meanwhile })).figures["sampledOutOfReach"];
+  };
+  assert.deepEqual([outOfReach(45_000), outOfReach(55_000)], [0, 1]);
 });
