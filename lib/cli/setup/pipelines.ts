@@ -143,11 +143,12 @@ ${GITHUB_INSTALL}
 
 ${indented(NIGHTLY, 2)}
   search:
-    if: github.event_name == 'schedule' && vars.NOMOS_NODE_URL != ''
+    if: (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && vars.NOMOS_NODE_URL != ''
     runs-on: ubuntu-latest
-    timeout-minutes: 350
+    timeout-minutes: 350 # raise it with the budget; only your own runners allow more than 6 hours
     env:
       NOMOS_NODE_URL: \${{ vars.NOMOS_NODE_URL }}
+      NOMOS_SEARCH_BUDGET: \${{ vars.NOMOS_SEARCH_BUDGET }}
     steps:
 ${GITHUB_INSTALL}
       - name: Recall earlier searches
