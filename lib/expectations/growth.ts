@@ -26,7 +26,7 @@ const schema = v.strictObject({
   maxMemoryKiBPerBlock: v.optional(notNegative, 64),
   /** The disk space that it may go on gaining with each block; null means any, as long as the gain doesn't rise. */
   maxDiskKiBPerBlock: v.optional(v.nullable(notNegative), null),
-  /** Growth up to this much in all never fails. Caches and a database's buffers take that long to fill. */
+  /** Growth up to this much in all never fails, so a slow leak needs a long run. Caches and a database's buffers take that long to fill. */
   slackMiB: v.optional(notNegative, 128),
 });
 type Options = v.InferOutput<typeof schema>;
@@ -113,8 +113,11 @@ export const growth: BuiltInExpectation<typeof schema> = {
     });
     const nodes = counted(new Set(trends.map(({ node }) => node)).size, "node");
     const gains = latest.map(({ name, gain }) => `${gain} KiB of ${name}`).join(" and ");
+    const unseen = Math.round((options.slackMiB * KIB * PARTS) / (PARTS - 2) / longest);
+    const limit =
+      unseen > options.maxMemoryKiBPerBlock ? `; only a longer run can fail a gain below ${unseen} KiB` : "";
     return judgeViolations(evidence, {
-      facts: `${nodes} followed up to ${longest} blocks, and at last gained at most ${gains} per block`,
+      facts: `${nodes} followed up to ${longest} blocks, and at last gained at most ${gains} per block${limit}`,
       figures: { blocks: longest, ...Object.fromEntries(latest.map(({ figure, gain }) => [figure, gain])) },
       violations: trends.flatMap((trend) => findingOf(trend, options) ?? []),
     });

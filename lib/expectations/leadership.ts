@@ -6,6 +6,7 @@ import {
   type Shortfall,
   whyUnknown,
 } from "../evidence/folds/droughts.ts";
+import { foldWipes } from "../evidence/folds/faults.ts";
 import { foldLeaders, NO_LEADER } from "../evidence/folds/leaders.ts";
 import { fullOccupancy } from "../evidence/folds/stake-alive.ts";
 import { findWindow, slotStart, type Window } from "../evidence/folds/window.ts";
@@ -100,9 +101,13 @@ function droughtFinding(drought: Drought, events: readonly RunEvent[], window: W
   // A restart in the second half of a drought isn't its cause.
   const isAfterRestart = restart !== undefined && restart.t < slotStart(window, (fromSlot + toSlot) / 2);
   const atMs = isAfterRestart ? restart.t : slotStart(window, fromSlot);
-  const after = isAfterRestart ? "restart" : ledAt === undefined ? "start" : "nothing";
+  const isWiped = foldWipes(events).some(
+    (wipe) => wipe.node === node && !wipe.isRestore && wipe.from <= atMs && atMs <= wipe.to,
+  );
+  const after = isAfterRestart ? (isWiped ? "wipe" : "restart") : ledAt === undefined ? "start" : "nothing";
   const since = {
     restart: `after its restart ${atTime(atMs)}`,
+    wipe: `after it started with an empty disk ${atTime(atMs)}`,
     start: "after its start",
     nothing: `from slot ${fromSlot} on`,
   };

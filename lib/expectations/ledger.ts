@@ -6,7 +6,7 @@ import type { Finding, Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { MAX_FINDINGS, notJudged } from "./findings.ts";
-import { judgeViolations } from "./violations.ts";
+import { judgeViolations, kindsBy } from "./violations.ts";
 
 const FIGURES = [
   "nodes",
@@ -31,7 +31,7 @@ export const ledger: BuiltInExpectation<typeof noOptions> = {
   dependsOnPace: false,
   figures: () => FIGURES,
   describe: () => ["each node's notes, balances and transactions follow from its chain"],
-  kindsOfFinding: ({ violations = [] }) => [...new Set(violations.map(({ kind }) => kind))],
+  kindsOfFinding: kindsBy("problem"),
   // The wrappers keep the model lazy: a direct reference would load it on every `plan`.
   observe: (ctx) => watchLedger(ctx),
   lookBeforeStop: (ctx, node, stop) => compareBeforeStop(ctx, node, stop),

@@ -8,7 +8,7 @@ import { noOptions } from "../plan/bounds.ts";
 import { ANSWER_MS } from "../traffic/odd-requests/options.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { undecided } from "./findings.ts";
-import { judgeViolations, merged } from "./violations.ts";
+import { judgeViolations, kindsBy, merged } from "./violations.ts";
 
 /** The run notices the exit of a node within this time, in ms. */
 const NOTICE_MS = 5_000;
@@ -25,10 +25,7 @@ export const oddRequests: BuiltInExpectation<typeof noOptions> = {
   dependsOnPace: true,
   figures: () => ["requests", "distinct", "routes", "refused", "excused"],
   describe: () => [`nodes answer odd requests within ${formatDuration(ANSWER_MS)}, never with 5xx, and stay up`],
-  kindsOfFinding: ({ violations = [] }) => [
-    ...new Set(violations.map(({ kind, fields }) => `${kind} ${fields["route"]}`)),
-  ],
-  testedLess: () => true,
+  kindsOfFinding: kindsBy("route"),
   judge,
 };
 

@@ -9,7 +9,7 @@ import type { Finding, Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow } from "./findings.ts";
-import { judgeViolations, merged } from "./violations.ts";
+import { judgeViolations, kindsBy, merged } from "./violations.ts";
 
 /** Expects that valid transactions of every kind get into the chain, and that wrong ones never do. */
 export const operations: BuiltInExpectation<typeof noOptions> = {
@@ -21,8 +21,8 @@ export const operations: BuiltInExpectation<typeof noOptions> = {
   dependsOnPace: true,
   figures: () => ["operations", "kinds", "missed", "abandoned", "valid", "included", "wrong", "resent", "handedOver"],
   describe: () => ["valid transactions are accepted and included, wrong ones never, and one of two rivals"],
-  kindsOfFinding: ({ violations = [] }) => [...new Set(violations.map(({ kind }) => kind))],
-  testedLess: () => true,
+  kindsOfFinding: kindsBy("flaw"),
+  testedLess: ({ figures }) => Number(figures["included"]) + Number(figures["wrong"]) > 0,
   judge: inWindow(judge),
 };
 
@@ -75,6 +75,7 @@ function judge(evidence: Evidence, window: Window): Judgement {
   const violations = [
     ...withRole("wrong").flatMap(wronglyIncluded),
     ...groups.flatMap(bothIncluded),
+    ...events.filter((event) => event.type === "operation.funded").flatMap(fundedTwice),
     ...missing.flat().flatMap(leftOut),
     ...lives.flatMap((life) =>
       life.offers.flatMap((one) => (isTroubled(one.node, one.t, one.t) ? [] : misanswered(life, one))),
@@ -117,9 +118,9 @@ function judge(evidence: Evidence, window: Window): Judgement {
   const doubt =
     figures.valid + figures.wrong === 0
       ? "no node answered a transaction"
-      : missing.length > 0 && "the chain made too few blocks to judge the rest";
+      : missing.length > 0 && "the chain made too few blocks to judge all transactions";
   if (judgement.outcome === "failed" || !doubt || missing.flat().some(({ stuck }) => stuck)) return judgement;
-  return { ...judgement, outcome: "inconclusive", summary: `${facts}; ${doubt}` };
+  return { ...judgement, outcome: "inconclusive", summary: `${doubt}; ${facts}` };
 }
 
 function named({ made, operation }: Life): string {
@@ -143,6 +144,13 @@ function bothIncluded(group: readonly Life[]): Finding[] {
   const [first, second] = group.filter(({ isIncluded }) => isIncluded);
   if (!first || !second) return [];
   return [findingOn(first, "both-rivals-included", `the chain has ${named(first)} and its rival ${second.made.tx}`)];
+}
+
+function fundedTwice({ node, notes, t }: EventOf<"operation.funded">): Finding[] {
+  const note = notes.flat().find((id, i, all) => all.indexOf(id) < i);
+  if (note === undefined) return [];
+  const text = `${node} funded two payments with the same note ${note} ${atTime(t)}, so only one of them can get in`;
+  return [{ kind: "funded-twice", text, node, atMs: t, fields: { note } }];
 }
 
 function leftOut(life: Life): Finding[] {

@@ -1,22 +1,24 @@
 import * as v from "valibot";
-import { largest } from "../core/statistics/extremes.ts";
+import { largest, smallest } from "../core/statistics/extremes.ts";
 import { type Arrival, foldArrivals } from "../evidence/folds/arrivals.ts";
-import { foldBlockFates } from "../evidence/folds/block-fates.ts";
+import { type BlockFate, foldBlockFates } from "../evidence/folds/block-fates.ts";
 import { foldChain } from "../evidence/folds/chain.ts";
 import { NO_LEADER } from "../evidence/folds/leaders.ts";
 import { excused, foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
 import { foldReorganisations } from "../evidence/folds/reorganisations.ts";
 import { aggregate } from "../evidence/folds/samples.ts";
 import { fullOccupancy } from "../evidence/folds/stake-alive.ts";
-import type { Window } from "../evidence/folds/window.ts";
+import { slotStart, type Window } from "../evidence/folds/window.ts";
 import { judgeLostBlocks, type Lost, type Unheard } from "../evidence/judgement/lost-blocks.ts";
 import { counted, duration } from "../evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
-import type { Judgement } from "../model/verdict.ts";
+import type { Finding, Judgement } from "../model/verdict.ts";
 import { notNegative, percent } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, notJudged, suspectsIn, switchedOffBy } from "./findings.ts";
+import { KnownFaults } from "./known-faults.ts";
 import type { Sample } from "./percentiles.ts";
+import { restartFinder } from "./transaction-spread.ts";
 
 /** Real nodes can take over a minute after a fault until their peers hear them again. */
 export const AFTER_FAULT_MS = 90_000;
@@ -44,6 +46,7 @@ export const propagation: BuiltInExpectation<typeof schema> = {
   kind: "propagation",
   options: schema,
   comes: "always",
+  hasKnownFaults: true,
   isReplaceable: true,
   needsChain: true,
   // The machine's trouble explains only the blocks that were lost while it lasted, which `judge` sorts out.
@@ -109,12 +112,15 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
   };
   const limits = { maxLostPercent: options.maxLostPercent, falseAlarm: options.falseAlarm };
   const blocks = { canonical: chain.canonical, fates, arrivals: () => arrivals };
-  const { unheard } = judgeLostBlocks(evidence, window, blocks, options);
+  const faults = new KnownFaults(evidence);
+  const all = judgeLostBlocks(evidence, window, blocks, options).unheard;
+  const unheard = all.filter((one) => !faults.take(findingOf(one, evidence, window, fates)) || plan.failOnKnownFaults);
+  const known = faults.occurred.length > 0 && { known: faults.occurred };
   if (unheard.length > 0) {
     const findings = listed(unheard.flatMap(({ node, unexplained }) => unexplained.map((one) => lostText(node, one))));
     const summary = [...unheard.map(unheardText), switchedOffBy("propagation")].join("; ");
     const trouble = unheard.some(({ isCertain }) => isCertain) ? [] : foldMachineTrouble(events);
-    return excused({ outcome: "failed", summary, figures, limits, findings }, trouble);
+    return excused({ outcome: "failed", summary, figures, limits, findings, ...known }, trouble);
   }
   const inWindowed = chain.canonical.filter(({ slot }) => slot >= window.fromSlot && slot <= window.toSlot).length;
   const kept = figures.blocks - figures.blocksLost;
@@ -123,10 +129,32 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
     p50 === null || p95 === null
       ? "no block's way to another node was measured"
       : `blocks reached the nodes within ${duration(p50)} (p50) and ${duration(p95)} (p95)`;
-  const summary = `${keptText(kept, figures.blocks, inWindowed - kept)}; ${way}`;
+  const heard = all.length > 0 ? all.map(unheardText) : [keptText(kept, figures.blocks, inWindowed - kept)];
+  const summary = [...heard, way].join("; ");
   const hasNothingTravelled = ways.length === 0 && (figures.blocks === 0 || evidence.plan.topology.nodes.length === 1);
   if (hasNothingTravelled) return { ...notJudged(summary, figures), limits };
-  return { outcome: "passed", summary, figures, limits, findings: [] };
+  return { outcome: "passed", summary, figures, limits, findings: [], ...known };
+}
+
+/** Describes an unheard node by the restart before its first loss, and by the usual error that sets its log apart. */
+function findingOf(unheard: Unheard, { events }: Evidence, window: Window, fates: readonly BlockFate[]): Finding {
+  const { node, unexplained } = unheard;
+  const atMs = slotStart(window, smallest(unexplained.map(({ slot }) => slot)));
+  const groups = events.flatMap((event) => (event.type === "log.read" ? event.groups : []));
+  const excess = ({ counts: { [node]: own = 0, ...others } }: (typeof groups)[number]) =>
+    own - largest(Object.values(others), 0);
+  const [telling] = groups
+    .filter((one) => one.usual && excess(one) >= unexplained.length)
+    .sort((a, b) => excess(b) - excess(a));
+  const restart = restartFinder(events)(node, atMs);
+  const isBetween = ({ slot }: BlockFate) =>
+    (restart?.t ?? 0) < slotStart(window, slot) && slotStart(window, slot) < atMs;
+  const fields = {
+    downMs: restart?.downMs ?? null,
+    heardBefore: fates.filter((fate) => !fate.loss && fate.leaders.includes(node) && isBetween(fate)).length,
+    usualError: telling?.usual ?? null,
+  };
+  return { kind: "unheard", text: unheardText(unheard), node, atMs, fields };
 }
 
 function unheardText({ node, made, inChain, unexplained, sinceSlot }: Unheard): string {

@@ -76,7 +76,7 @@ export function unspread(tracing: Tracing): Loss[] {
 }
 
 /** Returns a function that finds a node's last restart before a time, and how long the node had been down. */
-function restartFinder(events: readonly RunEvent[]) {
+export function restartFinder(events: readonly RunEvent[]) {
   const ends = events.filter((event) => event.type === "node.ended");
   const restarts = events
     .filter((event) => event.type === "node.started")

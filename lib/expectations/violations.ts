@@ -55,3 +55,10 @@ export function merged(
     first ? { ...first, ...(more.length > 0 && { count: more.length + 1 }) } : [],
   );
 }
+
+/** Returns the kinds of a judgement's violations, each with the field that tells its bugs apart if it has that. */
+export function kindsBy(field: string): (judgement: Judgement) => string[] {
+  return ({ violations = [] }) => [
+    ...new Set(violations.map(({ kind, fields }) => `${kind} ${fields[field] ?? ""}`.trim())),
+  ];
+}

@@ -77,8 +77,11 @@ export const CHAIN_RULE_EVENTS = {
     ...ofStart,
     slot: int,
     isCore: v.boolean(),
+    peers: v.optional(int),
     providers: v.array(v.object({ provider: id, created: int, active: int, withdrawn: v.nullable(int), nonce: int })),
   }),
+  /** A node took a provider's request at `since`, but its ledger doesn't show the change after this many blocks. */
+  "blend.dropped": v.object({ node: id, request: id, since: v.number(), blocks: int, isNonceTaken: v.boolean() }),
   "block.used": v.object({ block: id, ...usage }),
   /** The prices that a node reports for the state after a block. */
   "block.priced": v.object({ node: id, block: id, execution: v.number(), storage: v.number() }),

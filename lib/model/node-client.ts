@@ -202,8 +202,8 @@ export interface NodeClient {
   startPhase?(options?: CallOptions): Promise<string | null>;
   /** Returns the declarations of services, ordered by their ids. Absent when the node kind can't use Blend. */
   declarations?(options?: CallOptions): Promise<readonly Declaration[]>;
-  /** Returns true if the node works as a core node of Blend in this epoch. Absent when the node kind can't use Blend. */
-  isBlendCore?(options?: CallOptions): Promise<boolean>;
+  /** Tells whether the node works as a core node of Blend, and with how many peers. Absent without Blend. */
+  blendRole?(options?: CallOptions): Promise<{ readonly isCore: boolean; readonly peers?: number }>;
   /** Returns the ids of the connected peers. Absent when the node kind can't tell. */
   peerIds?(options?: CallOptions): Promise<readonly string[]>;
   /** Makes the node connect to an address, and waits until it has. Absent when the node kind can't be asked to. */

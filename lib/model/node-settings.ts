@@ -13,7 +13,7 @@ export const NodeSettingsSchema = v.strictObject({
   peerSearchMs: timer,
   timeRequestMs: timer,
   uncleWindow: v.optional(v.pipe(v.number(), v.integer(), v.minValue(1))),
-  learningRate: v.optional(v.pipe(v.number(), v.gtValue(0), v.maxValue(1))),
+  learningRate: v.optional(v.pipe(v.number(), v.minValue(0), v.maxValue(1))),
 });
 export type NodeSettings = v.InferOutput<typeof NodeSettingsSchema>;
 export type SettingName = keyof NodeSettings;
@@ -42,5 +42,5 @@ export function optionOf(setting: string): string {
 
 /** Returns the settings that define the chain. The others concern only the node that has them. */
 export function chainSettingsOf({ uncleWindow, learningRate }: NodeSettings = {}): NodeSettings {
-  return { ...(uncleWindow && { uncleWindow }), ...(learningRate && { learningRate }) };
+  return { ...(uncleWindow && { uncleWindow }), ...(learningRate !== undefined && { learningRate }) };
 }

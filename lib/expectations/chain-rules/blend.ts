@@ -2,12 +2,12 @@
 
 import { CodedError } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
-import { awayTimes, overlap } from "../../evidence/folds/away.ts";
+import { awayTimes, overlap, type Span } from "../../evidence/folds/away.ts";
 import { linkFaults } from "../../evidence/folds/stake-alive.ts";
 import { counted, names } from "../../evidence/text.ts";
 import { type BlendSettings, epochSlots, providersOf } from "../../model/chain-definition.ts";
 import type { RunningNode } from "../../model/cluster.ts";
-import type { EventOf } from "../../model/events.ts";
+import type { EventOf, RunEvent } from "../../model/events.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import type { Finding } from "../../model/verdict.ts";
 import { breach, type Facts } from "./facts.ts";
@@ -24,6 +24,8 @@ const DELAY_EPOCHS = 2;
 const CHANGE_MS = 10_000;
 /** A healthy provider's proof can get lost in a fork, so a few epochs without any mean nothing. */
 const PROVIDER_EPOCHS = 6;
+/** A node may still lack its peers this long after a fault. In ms. */
+const RECOVERY_MS = 30_000;
 
 /** Asks all nodes for their role in Blend and for the ledger's providers, a few times in each epoch. */
 export async function observeBlend(ctx: RunContext): Promise<void> {
@@ -37,7 +39,7 @@ export async function observeBlend(ctx: RunContext): Promise<void> {
 }
 
 async function look({ events, nodeKind, plan, signal }: RunContext, { client, planned, start }: RunningNode) {
-  if (!client.isBlendCore || !client.declarations || !nodeKind.identityOf) return;
+  if (!client.blendRole || !client.declarations || !nodeKind.identityOf) return;
   const owners = new Map(plan.topology.nodes.map(({ name }) => [nodeKind.identityOf?.(name).keys.blendSigning, name]));
   const call = { timeoutMs: CALL_TIMEOUT_MS, signal };
   try {
@@ -49,8 +51,8 @@ async function look({ events, nodeKind, plan, signal }: RunContext, { client, pl
       withdrawn: one.withdrawnEpoch,
       nonce: one.nonce,
     }));
-    const isCore = await client.isBlendCore(call);
-    events.emit("blend.seen", { node: planned.name, start, slot, isCore, providers });
+    const role = await client.blendRole(call);
+    events.emit("blend.seen", { node: planned.name, start, slot, ...role, providers });
   } catch (thrown) {
     // Faults make nodes unreachable, and Blend answers only once a node is online.
     if (!(thrown instanceof CodedError) && !signal.aborted) throw thrown;
@@ -121,12 +123,11 @@ export function* providersStayActive(facts: Facts): Iterable<Finding> {
   const last = samples.at(-1);
   if (!last || !facts.protocol.isPlanned) return;
   const epochs = epochsOf(facts);
-  const away = awayTimes(facts.events, facts.plan.topology.nodes, last.seq);
-  const cuts = linkFaults(facts.events, last.seq);
+  const isUndisturbed = calmUntil(facts, last);
   // The proof for an epoch is sent in the next one.
   const isCalm = (epoch: number) => {
     const span = { from: epochs.start(epoch), to: epochs.start(epoch + 2) };
-    return span.to <= last.t && ![...cuts, ...[...away.values()].flat()].some((one) => overlap(one, span));
+    return span.to <= last.t && isUndisturbed(span);
   };
   const served = new Map(
     samples.flatMap(({ node, t, isCore }) => (isCore ? [[`${node} ${epochs.at(t)}`, epochs.at(t)] as const] : [])),
@@ -137,4 +138,43 @@ export function* providersStayActive(facts: Facts): Iterable<Finding> {
   if (chances < PROVIDER_EPOCHS || samples.some(({ providers }) => providers.some(hasProved))) return;
   const text = `no provider of Blend got a proof of its activity into the chain, although they served ${counted(chances, "calm epoch")} in all`;
   yield { kind: "providers-never-active", text, atMs: last.t, fields: { chances } };
+}
+
+/** Core nodes find each other in every epoch. One without peers can neither pass a block on nor hide its leader. */
+export function* coresHavePeers(facts: Facts): Iterable<Finding> {
+  const last = facts.all("blend.seen").at(-1);
+  if (!last || !facts.protocol.isPlanned) return;
+  const epochs = epochsOf(facts);
+  const isUndisturbed = calmUntil(facts, last);
+  const settled = facts
+    .all("blend.seen")
+    .filter(({ t, isCore }) => isCore && t - epochs.start(epochs.at(t)) >= CHANGE_MS);
+  for (const [epoch, samples] of Map.groupBy(settled, ({ t }) => epochs.at(t))) {
+    const cores = Map.groupBy(samples, ({ node }) => node);
+    // A node that failed to dial in the epoch before may still be waiting to try again.
+    if (cores.size < 2 || !isUndisturbed({ from: epochs.start(epoch - 1), to: epochs.start(epoch + 1) })) continue;
+    for (const own of cores.values()) {
+      const latest = own.at(-1);
+      if (!latest || own.length < LOOKS_PER_EPOCH / 2 || own.some(({ peers }) => peers !== 0)) continue;
+      const did = `had no peer in Blend throughout epoch ${epoch}, although it was one of ${cores.size} core nodes`;
+      yield { ...breach("blend-without-peers", latest, did, { epoch }), lateSinceMs: epochs.start(epoch) };
+    }
+  }
+}
+
+/** A node carries out a provider's request that it has taken, unless a fault gets in the way. */
+export function* requestsTakeEffect(facts: Facts): Iterable<Finding> {
+  for (const dropped of facts.all("blend.dropped")) {
+    const { request, since, blocks, isNonceTaken, t } = dropped;
+    if (!calmUntil(facts, dropped)({ from: since - RECOVERY_MS, to: t })) continue;
+    const why = isNonceTaken ? "; meanwhile, a proof of its activity took the next nonce" : "";
+    const did = `took a request to ${request}, but ${counted(blocks, "block")} later its ledger doesn't show that${why}`;
+    yield { ...breach("provider-request-lost", dropped, did, { request, isNonceTaken }), lateSinceMs: since };
+  }
+}
+
+/** Returns a test of whether all nodes were up, and all links whole, throughout a period before an event. */
+function calmUntil({ events, plan }: Facts, { seq }: RunEvent): (span: Span) => boolean {
+  const troubles = [...linkFaults(events, seq), ...[...awayTimes(events, plan.topology.nodes, seq).values()].flat()];
+  return (span) => !troubles.some((one) => overlap(one, span));
 }

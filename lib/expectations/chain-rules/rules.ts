@@ -5,7 +5,7 @@ import type { Finding, Judgement } from "../../model/verdict.ts";
 import { notJudged } from "../findings.ts";
 import { KnownFaults } from "../known-faults.ts";
 import { judgeViolations } from "../violations.ts";
-import { membersMatchLedger, providersStayActive } from "./blend.ts";
+import { coresHavePeers, membersMatchLedger, providersStayActive, requestsTakeEffect } from "./blend.ts";
 import {
   chainsImprove,
   finalBlocksAreDeep,
@@ -37,6 +37,8 @@ const RULES: readonly Rule[] = [
   bootstrapsLast,
   membersMatchLedger,
   providersStayActive,
+  coresHavePeers,
+  requestsTakeEffect,
   routesAgree,
   streamsAreWhole,
   chainMoves,

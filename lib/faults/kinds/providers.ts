@@ -95,28 +95,37 @@ function check({ verb }: Change, { targets, everyMs, minDelayMs }: Options, plan
 /** The node may lack something that later blocks bring, so each look asks it again until it has taken the request. */
 function changeAct(change: Change, targets: readonly string[]): Act {
   const answers = new Map<string, Reply<unknown>>();
-  /** The chain's height at each request that a node took. */
-  const taken = new Map<string, number[]>();
-  const lookAt = async ({ cluster, feed, nodeKind, signal }: RunContext, target: string): Promise<Look<string>> => {
+  /** The requests that each node took. */
+  const taken = new Map<string, { height: number; at: number; nonce: number | undefined }[]>();
+  const lookAt = async (
+    { clock, events, cluster, feed, nodeKind, signal }: RunContext,
+    target: string,
+  ): Promise<Look<string>> => {
     const node = cluster.node(target);
     if (node.state === "stopped") return { done: false, seen: `${target} is stopped` };
     const { keys } = must(nodeKind.identityOf?.(target), `the identity of ${target}`);
     const all = await node.client.declarations?.({ timeoutMs: CALL_TIMEOUT_MS, signal });
     const declared = all?.find(({ providerId }) => providerId === keys.blendSigning);
     const earlier = answers.get(target);
-    const heights = getOrMake(taken, target, () => []);
+    const requests = getOrMake(taken, target, () => []);
     const { height } = feed.head();
     if (change.isDone(declared)) {
-      const lost = heights.length > 1 ? `, but it took ${heights.length} requests` : "";
+      const lost = requests.length > 1 ? `, but it took ${requests.length} requests` : "";
       const did = earlier ? `its ledger shows that it did${lost}` : "it already had";
       return doneIf(earlier !== undefined, `${target} was to ${change.verb}, and ${did}`);
     }
     const services = must(nodeKind.services, "the services of a provider")(target, node.client.transport, signal);
-    const isLost = height - (heights.at(-1) ?? height) >= (change.againAfterBlocks ?? Number.POSITIVE_INFINITY);
+    const last = requests.at(-1);
+    const blocks = height - (last?.height ?? height);
+    const isLost = blocks >= (change.againAfterBlocks ?? Number.POSITIVE_INFINITY);
     const isOpen = !earlier || ("refusal" in earlier ? earlier.isEarly : isLost);
     const answer = isOpen ? await change.ask({ node, keys, services, declared, signal }) : earlier;
     answers.set(target, answer);
-    if (isOpen && !("refusal" in answer)) heights.push(height);
+    if (isOpen && last && earlier && !("refusal" in earlier)) {
+      const isNonceTaken = declared?.nonce !== last.nonce;
+      events.emit("blend.dropped", { node: target, request: change.verb, since: last.at, blocks, isNonceTaken });
+    }
+    if (isOpen && !("refusal" in answer)) requests.push({ height, at: clock.now(), nonce: declared?.nonce });
     const seen =
       "refusal" in answer ? `refused: ${answer.refusal}` : "took the request, but its ledger doesn't show it";
     return { done: false, seen: `${target} ${seen}` };

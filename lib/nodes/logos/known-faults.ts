@@ -65,6 +65,15 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     confirmedIn: AUGUST_2026,
   },
   {
+    id: "unheard-after-restart",
+    title: "a node that is mute after a quick restart stays so for minutes, and loses its blocks",
+    expectation: "propagation",
+    kind: "unheard",
+    where: { downMs: { atMost: 10_000 }, heardBefore: { atMost: 3 }, usualError: "no peers" },
+    upstream: "libp2p/rust-libp2p#5097",
+    confirmedIn: AUGUST_2026,
+  },
+  {
     id: "included-but-pending",
     title: "after a change of branch, a transaction is both in the chain and in the mempool",
     expectation: "ledger",

@@ -16,14 +16,15 @@ const declarationSchema = v.object({
 });
 export const DECLARATIONS = get("/mantle/sdp/declarations", v.record(hex32Schema, declarationSchema));
 /** A node that is no core node says null. If the field could be missing, a new name for it would count against every provider. */
-export const BLEND_INFO = get("/blend/info", v.nullable(v.object({ core_info: v.nullable(v.object({})) })));
+const coreSchema = v.object({ current_epoch_peers: v.fallback(v.optional(v.array(v.unknown())), undefined) });
+export const BLEND_INFO = get("/blend/info", v.nullable(v.object({ core_info: v.nullable(coreSchema) })));
 /** Older releases name no phase. */
 export const PHASE = get("/cryptarchia/info", v.object({ phase: v.optional(v.string()) }));
 
 /** Returns the calls of a client that concern the chain's definition: its providers and its genesis. */
 export function definitionCalls(
   caller: Caller,
-): Pick<NodeClient, "declarations" | "isBlendCore" | "awaitsGenesis" | "startPhase"> {
+): Pick<NodeClient, "declarations" | "blendRole" | "awaitsGenesis" | "startPhase"> {
   return {
     async declarations(options) {
       const found = Object.entries(await caller.call(DECLARATIONS, {}, options));
@@ -43,7 +44,10 @@ export function definitionCalls(
       return all.sort((a, b) => (a.id < b.id ? -1 : 1));
     },
 
-    isBlendCore: async (options) => Boolean((await caller.call(BLEND_INFO, {}, options))?.core_info),
+    async blendRole(options) {
+      const core = (await caller.call(BLEND_INFO, {}, options))?.core_info;
+      return { isCore: Boolean(core), ...(core?.current_epoch_peers && { peers: core.current_epoch_peers.length }) };
+    },
 
     async awaitsGenesis(options) {
       const { phase } = await caller.call(PHASE, {}, options);

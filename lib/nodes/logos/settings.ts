@@ -58,7 +58,9 @@ export function logosRanges(plan: Plan): readonly SafeRange[] {
 export function settingsObjections({ chain, deployer, nodeFiles, nodeSource, snapshot, topology }: Plan): Objection[] {
   const settings = chain?.settings ?? {};
   const refuse = (names: readonly (keyof NodeSettings)[], why: string, hint: string) =>
-    names.filter((name) => settings[name]).map((name) => unsupported(`chain.settings.${name}`, `${name} ${why}`, hint));
+    names
+      .filter((name) => (settings[name] ?? false) !== false)
+      .map((name) => unsupported(`chain.settings.${name}`, `${name} ${why}`, hint));
   return [
     ...refuse(
       (nodeFiles ?? nodeSource) ? ["uncleWindow", "learningRate"] : [],

@@ -88,12 +88,15 @@ function farNode({ ctx: { cluster }, node, random }: Errand): RunningNode {
 /** The node's wallet chooses the notes. The expectation `ledger` judges its choice, also if the payment isn't sent. */
 export async function funded(errand: Errand): Promise<void> {
   const { client, purse, ctx } = errand;
-  const made = await client.fund?.(purse.key, gift(errand), ctx.signal);
-  if (!made) throw new Abandoned("the node refused to fund a payment");
-  const [first, ...more] = made.inputs;
+  // Two clients may ask at once, and each must get other notes.
+  const asked = times(errand.random.int(1, 2), async () => client.fund?.(purse.key, gift(errand), ctx.signal));
+  const answers = (await Promise.all(asked)).flatMap((answer) => answer ?? []);
+  if (answers.length === 0) throw new Abandoned("the node refused to fund a payment");
+  const notes = answers.map(({ inputs }) => inputs.map(({ id }) => id));
+  if (notes.length > 1) ctx.events.emit("operation.funded", { node: errand.node.planned.name, notes });
   // A node that lags chooses notes that the wallet has spent since.
-  if (first?.id !== errand.note.id || more.length > 0)
-    throw new Abandoned("the node chose other notes than the newest");
+  const made = answers.find(({ inputs }) => inputs.length === 1 && inputs[0]?.id === errand.note.id);
+  if (!made) throw new Abandoned("the node chose other notes than the newest");
   await errand.post("a payment that the node funded", made.tx, made.change);
 }
 

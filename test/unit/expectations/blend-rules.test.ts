@@ -30,6 +30,7 @@ function kinds(
   providersIn: (epoch: number) => Providers,
   isCore: (node: string, epoch: number) => boolean,
   isCut = false,
+  { peersIn = (_epoch: number): number => 1, dropsAt = 0 } = {},
 ) {
   const run = new Recording(planOf({ validators: 3, executors: 0 }, { consensus, chain })).boot();
   run.at(100, "chain.protocol", { isPlanned: true, storesWithinMs: 0 });
@@ -39,8 +40,10 @@ function kinds(
   for (let slot = 1; slot < 7 * EPOCH_SLOTS; slot++) {
     run.block(slot);
     const epoch = Math.floor(slot / EPOCH_SLOTS);
+    const dropped = { node: "validator-1", request: "withdraw", since: (slot - 10) * 2_000, blocks: 10 };
+    if (slot === dropsAt) run.at(slot * 2_000 + 550, "blend.dropped", { ...dropped, isNonceTaken: false });
     for (const node of slot % 5 === 0 ? NODES : []) {
-      const seen = { slot, isCore: isCore(node, epoch), providers: providersIn(epoch) };
+      const seen = { slot, isCore: isCore(node, epoch), peers: peersIn(epoch), providers: providersIn(epoch) };
       run.at(slot * 2_000 + 600, "blend.seen", { node, start: 1, ...seen });
     }
   }
@@ -87,4 +90,16 @@ test("providers that never get a proof into the chain fail, unless faults distur
     kinds((epoch) => ledger(epoch, 0), untilLapse, true),
     [],
   );
+});
+
+test("core nodes without peers for an epoch fail, unless a fault explains it", () => {
+  const lonely = { peersIn: (epoch: number) => Number(epoch !== 3) };
+  const both = ["blend-without-peers validator-0", "blend-without-peers validator-1"];
+  assert.deepEqual(kinds(ledger, isProvider, false, lonely), both);
+  assert.deepEqual(kinds(ledger, isProvider, true, lonely), []);
+});
+
+test("a withdrawal that had to be asked for again fails, unless a fault explains it", () => {
+  assert.deepEqual(kinds(ledger, isProvider, false, { dropsAt: 90 }), ["provider-request-lost validator-1"]);
+  assert.deepEqual(kinds(ledger, isProvider, true, { dropsAt: 90 }), []);
 });

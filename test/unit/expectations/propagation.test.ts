@@ -3,6 +3,7 @@ import test from "node:test";
 import { foldHistory } from "../../../lib/diagnosis/fold-history.ts";
 import { lookUp } from "../../../lib/diagnosis/lives.ts";
 import { EXPECTATIONS } from "../../../lib/expectations/built-in.ts";
+import { LOGOS_KNOWN_FAULTS } from "../../../lib/nodes/logos/known-faults.ts";
 import { optionsOf, planOf, Recording } from "../../support/recording.ts";
 
 const { liveness, propagation, thresholds } = EXPECTATIONS;
@@ -177,4 +178,29 @@ test("liveness tells slots that nodes skipped from blocks that were lost", () =>
     /promise 129, and 85 of the 170 slots with a proposal have/,
   );
   assert.doesNotMatch(summary({ blocks: 85, every: 7, logs: ["validator-0"] }), /proposals/);
+});
+
+test("an unheard node shows a known fault only after a quick restart, and only if it logs that it has no peers", () => {
+  const node = "validator-2";
+  const judged = (downMs: number, usual: string, failOnKnownFaults?: true) => {
+    const before = (recording: Recording, height: number) => {
+      if (height === 1) recording.at(2_500, "node.ended", { node, start: 1, expected: true, why: "as asked" });
+      if (height !== Math.ceil(downMs / 5_000)) return;
+      recording.at(2_500 + downMs, "node.started", { node, start: 2, handle: "pid 1", by: "fault" });
+      recording.at(2_600 + downMs, "node.answered", { node, start: 2 });
+    };
+    const groups = [{ module: "", template: "", message: "", at: 9_000, counts: { [node]: 40 }, usual }];
+    const recording = record({ earlier: 3, blocks: 50, before });
+    const evidence = recording.at(300_000, "log.read", { logs: 4, lines: 40, errors: 40, groups, cut: [] }).evidence();
+    const strict = { ...plan, ...(failOnKnownFaults && { failOnKnownFaults }) };
+    const { outcome, known } = propagation.judge(
+      { ...evidence, plan: strict, knownFaults: LOGOS_KNOWN_FAULTS },
+      optionsOf(propagation),
+    );
+    return [outcome, known?.[0]?.id];
+  };
+  assert.deepEqual(judged(1_000, "no peers"), ["passed", "unheard-after-restart"]);
+  assert.deepEqual(judged(1_000, "no peers", true), ["failed", "unheard-after-restart"]);
+  assert.deepEqual(judged(1_000, "broken stream"), ["failed", undefined]);
+  assert.deepEqual(judged(16_000, "no peers"), ["failed", undefined]);
 });

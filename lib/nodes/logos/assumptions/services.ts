@@ -83,7 +83,7 @@ const mined = ofMining(
 
 export const OF_SERVICES: readonly Assumption[] = [
   listed,
-  assume("GET /blend/info", "Blend", [finality], async ({ leader }) => leader.client.isBlendCore?.()),
+  assume("GET /blend/info", "Blend", [finality], async ({ leader }) => leader.client.blendRole?.()),
   declares,
   shownBy(declares, "POST /blend/join", "declare"),
   withdraws,

@@ -55,7 +55,7 @@ test("an answer that is empty, is no JSON, or spells an id differently has an un
 });
 
 test("a node that names its role in Blend differently isn't taken for one without a role", async () => {
-  const role = (client: NodeClient) => client.isBlendCore?.();
+  const role = async (client: NodeClient) => (await client.blendRole?.())?.isCore;
   assert.equal(await givenUp(200, '{"core":{}}', role), "GET /blend/info: the field core_info is missing");
   assert.equal(await givenUp(200, '{"core_info":null}', role), undefined);
 });
