@@ -43,3 +43,10 @@ export function fingerprint(message: string): string {
     .replace(/\b[\da-f]{8,}\b|\d+(?:\.\d+)?/g, "N")
     .slice(0, 100);
 }
+
+/** Cuts a text to at most this length, and if possible between two words. */
+export function wholeWords(text: string, most: number): string {
+  if (text.length <= most) return text;
+  const blank = text.lastIndexOf(" ", most - 2);
+  return `${text.slice(0, blank > most / 2 ? blank : most - 2)} …`;
+}

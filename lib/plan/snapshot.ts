@@ -56,10 +56,11 @@ export function withSnapshot(given: Inputs): {
     sources.override(`consensus.${key}`, isFast ? "--profile" : BY);
   }
   if (document.seed === null) sources.override("seed", BY);
+  const merged = { ...chain?.settings, ...document.chain?.settings };
   const adopted = {
     seed: document.seed ?? seed,
     consensus: { ...consensus, ...document.consensus },
-    ...(chain && { chain: { ...chain, ...document.chain } }),
+    ...(chain && { chain: { ...chain, ...document.chain, ...(chain.settings && { settings: merged }) } }),
     wallets: { ...wallets, ...(document.wallets.count > 0 ? document.wallets : named && { named }) },
   };
   return { inputs: { ...given, document: { ...document, ...adopted } }, snapshot, objections: [] };
@@ -119,7 +120,7 @@ function differences(saved: Manifest["network"], planned: Manifest["network"]): 
     const path = `consensus.${key}`;
     compare(path, path, String(saved.consensus[key]), String(planned.consensus[key]), leaveOut);
   }
-  for (const key of ["blend", "epoch", "mining", "deploymentPatch"] as const) {
+  for (const key of ["blend", "epoch", "mining", "deploymentPatch", "settings"] as const) {
     const [theirs, ours] = [saved.chain?.[key], planned.chain?.[key]];
     const textOf = (value: unknown) => (value === undefined ? "as by default" : canonicalJson(value));
     compare(`chain.${key}`, `chain.${key}`, textOf(theirs), textOf(ours), leaveOut);

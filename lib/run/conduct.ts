@@ -7,14 +7,12 @@ import { hasLoad, hasSteps } from "../model/steps.ts";
 import { hasCode } from "./coded.ts";
 import { type EarlyEnd, untilEarlyEnd, watchForCertainFailure } from "./early-end.ts";
 import { endGuardian } from "./part-from-guardian.ts";
-
 import { pauseAfterFailure } from "./pause.ts";
-
 import { fitToProofs } from "./proof-time.ts";
-
 import type { Network, Run } from "./run.ts";
 import { restartServices, startServices } from "./services/start.ts";
 import { withUnspentNotes } from "./snapshots/origin.ts";
+import { snapshotStore } from "./snapshots/store.ts";
 import { deploy, reserve } from "./stages/deploy.ts";
 import { drive } from "./stages/drive.ts";
 import { type Conducted, judge } from "./stages/judge.ts";
@@ -49,7 +47,16 @@ export async function conduct(run: Run): Promise<Conducted> {
   await pauseAfterFailure(run, network);
   if (hasLoad(plan) || !hasSteps(plan)) await heal(run, network, early);
   await settle(run, network, window, forecast.settleSlots * plan.consensus.slotMs, early);
-  return await judge(run, network, window);
+  const judged = await judge(run, network, window);
+  if (judged.verdict === "passed") await saveLastState(run, network);
+  return judged;
+}
+
+async function saveLastState(run: Run, network: Network): Promise<void> {
+  const { cluster } = network;
+  if (run.snapshotTo === undefined || !cluster.states || cluster.running().length > 0) return;
+  const nodes = run.plan.topology.nodes.map(({ name }) => name);
+  await snapshotStore(run, network).save("end", nodes, run.snapshotTo);
 }
 
 /**

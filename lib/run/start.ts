@@ -72,7 +72,8 @@ export interface RunPlace {
   readonly hide?: Secrets["hide"] | undefined;
 }
 
-export interface StartOptions extends Pick<RunOptions, "act" | "interrupt" | "keep" | "onPause" | "secrets"> {
+export interface StartOptions
+  extends Pick<RunOptions, "act" | "interrupt" | "keep" | "onPause" | "secrets" | "snapshotTo"> {
   readonly parts: Parts;
   /** If omitted, a new id is generated. */
   readonly runId?: string | undefined;
@@ -172,6 +173,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     keep,
     act,
     onPause: options.onPause,
+    snapshotTo: options.snapshotTo,
     secrets,
     hide,
     place: () => parts.place(),

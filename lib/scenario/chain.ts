@@ -63,7 +63,10 @@ export interface SettingsOptions {
   readonly timeRequest?: Duration;
   /** How many blocks back a block may name an uncle; 1 by default. */
   readonly uncleWindow?: number;
-  /** The share of its error by which nodes correct their estimate of the stake in each epoch; 0.5 by default. */
+  /**
+   * The share of its error by which nodes correct their estimate of the stake in each epoch; 0.5 by default. With 0,
+   * empty epochs do no harm, so a later run can go on from a snapshot at any time.
+   */
   readonly learningRate?: number;
 }
 
@@ -144,9 +147,9 @@ const SETTINGS: Readonly<Record<SettingName, (call: string, value: unknown) => R
   timeRequestMs: readTimer,
   uncleWindow: (call, value) => readWhole(call, value, 1),
   learningRate: (call, value) =>
-    typeof value === "number" && value > 0 && value <= 1
+    typeof value === "number" && value >= 0 && value <= 1
       ? { value }
-      : isNot(call, value, "a number above 0 and at most 1", "Write a number such as 0.5."),
+      : isNot(call, value, "a number from 0 to 1", "Write a number such as 0.5."),
 };
 
 function readSettings(part: Part, options: object): NonNullable<ChainDefinition["settings"]> {

@@ -5,7 +5,7 @@ import type { Cause, History } from "../diagnosis/history.ts";
 import type { Logged } from "../diagnosis/warnings.ts";
 import { findWindow } from "../evidence/folds/window.ts";
 import { complaintIn } from "../evidence/log-groups.ts";
-import { fingerprint } from "../evidence/text.ts";
+import { fingerprint, wholeWords } from "../evidence/text.ts";
 import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
 import type { EventOf, RunEvent } from "../model/events.ts";
 import type { UsualError } from "../model/node-program.ts";
@@ -74,7 +74,11 @@ function tracesOf(
     const ofKind = exits.filter((exit) =>
       own?.(judged, { plan: remains.plan, events: [exit] }).includes(failure.finding),
     );
-    if (ofKind.length > 0) return ofKind.map((exit) => exitTrace(bug, exit, remains));
+    const traces = ofKind.map((exit) => exitTrace(bug, exit, remains));
+    // A node can exit before it has logged its panic. Then one that ended with it speaks for both.
+    const isEcho = ({ atMs = 0 }: Trace) =>
+      traces.some((other) => other.bug !== bug && !other.known && Math.abs((other.atMs ?? 0) - atMs) <= DYING_MS);
+    if (traces.length > 0) return traces.filter((trace) => trace.bug !== bug || !isEcho(trace));
   }
   const panics = violations.filter(({ kind }) => kind === "panic");
   if (panics.length > 0) {
@@ -93,7 +97,7 @@ function tracesOf(
 
 function panicName(location: string | undefined, message: string): string {
   // The rest of a message often prints values whose shape varies.
-  return `panic${location === undefined ? "" : ` in ${location}`}: ${fingerprint(message).slice(0, 40).trim()}`;
+  return `panic${location === undefined ? "" : ` in ${location}`}: ${wholeWords(fingerprint(message), 42)}`;
 }
 
 /** An exit has the name of the panic that ended this life of the node, and is known if that panic is. */

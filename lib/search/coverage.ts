@@ -1,7 +1,7 @@
 import { foldChain } from "../evidence/folds/chain.ts";
 import { foldFaults } from "../evidence/folds/faults.ts";
 import { foldReorganisations } from "../evidence/folds/reorganisations.ts";
-import { fingerprint } from "../evidence/text.ts";
+import { fingerprint, wholeWords } from "../evidence/text.ts";
 import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
 import { chaosIn } from "../faults/foresee.ts";
 import type { Evidence } from "../model/expectation.ts";
@@ -18,6 +18,10 @@ export interface Coverage {
   readonly themes: readonly string[];
   /** The known faults that it met. */
   readonly known: readonly string[];
+  /** Its warnings, without numbers and names. A trial that passes keeps no folder, so nothing else shows them. */
+  readonly warnings: readonly string[];
+  /** True if a certain failure ended it early. */
+  readonly isCut: boolean;
   /** The kind of each fault that took effect. */
   readonly faults: readonly string[];
   /** The states that every search counts, if this trial reached them. */
@@ -73,6 +77,8 @@ export function coverageOf(
   return {
     themes: THEMES.filter((theme) => themes.includes(theme.name) && tookEffect(theme)).map(({ name }) => name),
     known: [...new Set(judged.flatMap(({ known = [] }) => known.map(({ id }) => id)))],
+    warnings: [...new Set(judged.flatMap(warningsOf))],
+    isCut: events.some(({ type }) => type === "window.cut"),
     faults: kinds,
     states: Object.entries(states).flatMap(([state, isReached]) => (isReached ? [state] : [])),
     sometimes: Object.fromEntries(asked.flatMap(statesIn)),
@@ -81,9 +87,16 @@ export function coverageOf(
   };
 }
 
+function warningsOf({ expectation, warnings = [] }: JudgedExpectation): string[] {
+  // Most trials don't meet a given known fault.
+  return warnings
+    .filter(({ kind }) => kind !== "known-fault-absent")
+    .map(({ kind, fields }) => `${expectation}: ${wholeWords(String(fields["template"] ?? kind), 150)}`);
+}
+
 /** An inconclusive summary begins with its doubt. */
 export function reasonOf({ expectation, summary }: Pick<JudgedExpectation, "expectation" | "summary">): string {
-  return `${expectation}: ${fingerprint(summary.replace(/(?:validator|executor)-\d+(?:(?:, | and )(?:validator|executor)-\d+)+/g, "nodes").replace(/;.*/s, ""))}`;
+  return `${expectation}: ${wholeWords(fingerprint(summary.replace(/(?:validator|executor)-\d+(?:(?:, | and )(?:validator|executor)-\d+)+/g, "nodes").replace(/;.*/s, "")), 99)}`;
 }
 
 function statesIn({ kind, expectation, outcome, figures, limits }: JudgedExpectation): [string, boolean][] {
@@ -91,12 +104,15 @@ function statesIn({ kind, expectation, outcome, figures, limits }: JudgedExpecta
   return Object.entries(limits).map(([name, least]) => [name, Number(figures[name]) >= Number(least)]);
 }
 
+const MOST_WARNINGS = 200;
+
 /** Counts what the trials of a search have tested. Its size doesn't grow with their number. */
 export class CoverageTotals {
   readonly themes = new Map<string, number>();
   /** The trials that had both of two themes. */
   readonly mixed = new Map<string, number>();
   readonly known = new Map<string, number>();
+  readonly warnings = new Map<string, number>();
   readonly faults = new Map<string, number>();
   /** The trials that had both of two kinds of fault. */
   readonly pairs = new Map<string, number>();
@@ -111,6 +127,8 @@ export class CoverageTotals {
     for (const list of ["themes", "known", "faults", "states", "undecided", "reasons", "refused"] as const) {
       for (const name of coverage[list]) count(this[list], name);
     }
+    for (const name of coverage.warnings)
+      count(this.warnings, this.warnings.has(name) || this.warnings.size < MOST_WARNINGS ? name : "others");
     for (const [name, isReached] of Object.entries(coverage.sometimes)) count(this.sometimes, name, Number(isReached));
     for (const pair of pairsOf(coverage.faults)) count(this.pairs, pair);
     for (const pair of pairsOf(coverage.themes)) count(this.mixed, pair);

@@ -162,7 +162,10 @@ export function withoutWorkload(document: WrittenDocument, name: string): Writte
   const workloads = document.workloads.filter((one) => one.custom || one.name !== name);
   const own = walletsOfWorkloads(document.workloads.filter((one) => !workloads.includes(one)));
   const { named = [], ...unnamed } = document.wallets;
-  const others = named.filter((wallet) => !own.some((one) => one.name === wallet.name));
+  // The genesis of a snapshot keeps its wallets.
+  const others = named.filter(
+    (wallet) => document.snapshot !== undefined || !own.some((one) => one.name === wallet.name),
+  );
   const smaller = { ...document, workloads, wallets: { ...unnamed, ...(others.length > 0 && { named: others }) } };
   const left = automaticExpectations(smaller).map((one) => one.name);
   const stays = (kind: string) => left.includes(kind) || BUILT_IN.expectations.get(kind)?.comes !== "with-workload";

@@ -94,13 +94,13 @@ function withThemes(
   mix: readonly string[],
   { space, seed, planner, accept }: { space: Space; seed: string; planner: Planner; accept: Accept },
 ): Themed {
-  const { isSimulated } = space;
+  const { isSimulated, isGrown = false } = space;
   const withTheme = (sofar: Themed, theme: Theme): Themed => {
     const themes = [...sofar.themes, theme];
     if (!withFoundations(theme, sofar.themes)) return sofar;
     if (!theme.add) return { ...sofar, themes };
     const random = randomStream(seed, "explore", "theme", theme.name);
-    const draw = { random, resolved: sofar.resolved, nodeKind: planner.kindOf(sofar.resolved), isSimulated };
+    const draw = { random, resolved: sofar.resolved, nodeKind: planner.kindOf(sofar.resolved), isSimulated, isGrown };
     for (let left = THEME_DRAWS; left > 0; left--) {
       const added = theme.add(sofar.document, draw);
       const loose = accept(added);

@@ -59,19 +59,22 @@ export function leadsOf(failures: readonly Failure[]): readonly Failure[] {
   const followsCrash = ({ trace }: Failure) =>
     crash.some(
       ({ trace: end }) =>
-        (trace?.node ?? end?.node) === end?.node && (trace?.atMs ?? Infinity) >= (end?.atMs ?? 0) - CRASH_NOTICE_MS,
+        (trace?.node ?? end?.node) === end?.node && (trace?.atMs ?? Infinity) >= (end?.atMs ?? 0) - NOTICE_MS,
     );
   // No crash makes nodes disagree about a final block.
   const open = [...forks, ...symptom.filter((one) => !forks.includes(one) && !followsCrash(one))];
   const placed = open.filter(({ trace }) => trace?.node !== undefined);
   const ofNodes = placed.filter((one, i) => placed.findIndex(({ trace }) => trace?.node === one.trace?.node) === i);
-  const kept = [...ofNodes, ...(ofNodes.length === 0 ? open.slice(0, 1) : []), ...forks];
+  // The trouble of one node explains no trouble of the whole network that began well before it.
+  const comesFirst = ({ trace }: Failure) =>
+    placed.every((other) => (trace?.atMs ?? Infinity) < (other.trace?.atMs ?? 0) - NOTICE_MS);
+  const kept = [...ofNodes, open.find(comesFirst), ...forks];
   const leads = failures.filter((one) => (symptom.includes(one) ? kept.includes(one) : !one.trace?.known));
   return leads.filter((one, i) => leads.findIndex((other) => bugOf(other) === bugOf(one)) === i);
 }
 
-/** Trouble is dated from the last good sign, which can lie this long before the crash that caused it. */
-const CRASH_NOTICE_MS = 30_000;
+/** Trouble is dated from the last good sign, which can lie this long before its cause. */
+const NOTICE_MS = 30_000;
 
 /** Returns the identity of a failure, in words. */
 export function identityOf({ expectation, finding }: Failure): string {

@@ -16,6 +16,8 @@ export interface FindingFacts {
   /** Null until the scenario is shrunk. */
   readonly rates: { readonly own: Rate; readonly overSeeds: Rate } | null;
   readonly folder: string | null;
+  /** The folder of the snapshot from which the scenario starts. */
+  readonly snapshot?: string | undefined;
   readonly logLines: readonly string[];
 }
 
@@ -23,7 +25,7 @@ const PRIVATE = `> **This belongs in a private report.** A stranger may be able 
 > to the node's team privately, and not to a public tracker, unless you are sure that nobody can.`;
 
 export function findingPage(facts: FindingFacts): string {
-  const { failure, build, size, source, file, command, rates, folder, logLines } = facts;
+  const { failure, build, size, source, file, command, rates, folder, snapshot, logLines } = facts;
   const isLocal = isExpectationThat("findsLocalHarm")({ kind: failure.expectation });
   const { node, began } = failure.trace ?? {};
   const parts = [
@@ -40,6 +42,7 @@ export function findingPage(facts: FindingFacts): string {
     ...(began === undefined ? [] : [`Times count from the start of the run, at ${code(began)}.`]),
     "## To repeat it",
     `Save this scenario as ${code(file)}. It has ${code(size)}.`,
+    ...(snapshot === undefined ? [] : [`It starts from the snapshot in ${code(snapshot)}, so attach that folder.`]),
     block(source, "ts"),
     block(command, "sh"),
     `## Log lines${node === undefined ? "" : ` of ${code(node)}`}`,

@@ -74,10 +74,10 @@ export class Mixes {
 
   /**
    * Notes a trial that was decided. Themes whose trials keep meeting old faults become rarer, but never vanish.
-   * @param hasCrashed true if a crash ended it, which may have hidden the bugs of its other themes
+   * @param isCut true if a failure ended it early, which may have hidden the bugs of its other themes
    */
-  note(themes: readonly string[], isRepeat: boolean, hasCrashed = false): void {
-    for (const theme of hasCrashed ? [] : this.#unproven) if (themes.includes(theme.name)) this.#unproven.delete(theme);
+  note(themes: readonly string[], isRepeat: boolean, isCut = false): void {
+    for (const theme of isCut ? [] : this.#unproven) if (themes.includes(theme.name)) this.#unproven.delete(theme);
     for (const name of themes) {
       count(this.#trials, name);
       count(this.#repeats, name, Number(isRepeat));

@@ -20,6 +20,8 @@ export interface Space extends Required<Omit<SearchBounds, "stakes" | "faults">>
   /** True if a drive may become longer to make room for its faults. */
   readonly lengthens: boolean;
   readonly isSimulated: boolean;
+  /** Set if the base starts from a long chain that the search has grown. */
+  readonly isGrown?: true;
 }
 
 /**

@@ -1,6 +1,6 @@
 import type { Verdict } from "../model/verdict.ts";
 import type { WrittenDocument } from "../plan/written.ts";
-import type { MarkedEnd } from "../suite/outcome.ts";
+import type { ExpectedFailure, MarkedEnd } from "../suite/outcome.ts";
 import type { Coverage } from "./coverage.ts";
 import { type Failure, isSame } from "./failure.ts";
 
@@ -10,6 +10,7 @@ export interface Trial {
   readonly why: string;
   readonly failures: readonly Failure[];
   /** Set for a test that is expected to fail. */
+  readonly expectedFailure?: ExpectedFailure | undefined;
   readonly marked?: MarkedEnd | undefined;
   /** The text of an error that no other commit can cure. Only `bisect` asks for it. */
   readonly mistake?: string;

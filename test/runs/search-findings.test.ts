@@ -60,3 +60,45 @@ test("a finding gets a page beside the user's notes, and a saved finding doesn't
   );
   assert.equal(readFileSync(join(folder, "agreement.md"), "utf8"), "my notes");
 });
+
+test("each of two bugs keeps its page in the next search, and a mark of fail makes only its own bug known", async (t) => {
+  const cwd = scratch(t);
+  const source = `import { scenario } from "nomos-run";
+export default scenario("two").withRunDuration("30s").exploreWith({ nodes: 3, faultCount: 0 })
+  .topologyWith((t) => t.validators(3).nodeConfigPatch(1, { misbehave: { kind: "panic-in-task" } }))
+  .expect("clean-stop", { within: "1ms" }).build();`;
+  writeFileSync(join(cwd, "two.scenario.ts"), source);
+  const flags = ["--seed", "1", "--trials", "1", "--jobs", "1", "--shrink-budget", "0s", "--json"];
+  const explore = async () =>
+    JSON.parse((await nomosRun(t, ["explore", "two.scenario.ts", ...flags], { cwd })).stdout) as ExploreResult;
+  const pages = ({ failures }: ExploreResult) => failures.map(({ bug, page }) => `${bug}: ${page}`).sort();
+  const [first, second] = [await explore(), await explore()];
+  assert.deepEqual([second.why, pages(second)], ["2 findings, none new", pages(first)]);
+
+  const path = join(cwd, first.failures.find(({ expectation }) => expectation === "clean-stop")?.file ?? "");
+  writeFileSync(path, readFileSync(path, "utf8").replace(".build()", '.fail("tracked").build()'));
+  const { failures, known } = await explore();
+  assert.deepEqual([failures.map(({ expectation }) => expectation), Object.values(known)], [["log-errors"], [1]]);
+});
+
+test("a search without a file passes once its only finding is marked to fail", async (t) => {
+  const cwd = scratch(t);
+  const flags = ["--trials", "1", "--seed", "1", "--shrink-budget", "0s", "--json"];
+  const explore = async () => {
+    const { stdout } = await nomosRun(t, ["explore", ...flags, "--set=expectations.clean-stop.options.withinMs=1"], {
+      cwd,
+    });
+    return JSON.parse(stdout) as ExploreResult;
+  };
+  const path = join(cwd, (await explore()).failures[0]?.file ?? "");
+  writeFileSync(path, readFileSync(path, "utf8").replace(".build()", '.fail("tracked").build()'));
+  const { verdict, saved } = await explore();
+  assert.deepEqual([verdict, Object.values(saved)], ["passed", ["failed as expected"]]);
+});
+
+test("a folder for findings below a file is refused before any trial", async (t) => {
+  const cwd = scratch(t);
+  writeFileSync(join(cwd, "file"), "");
+  const { code, stderr } = await nomosRun(t, ["explore", "--to", "file/found", "--trials", "1"], { cwd });
+  assert.deepEqual([code, /file is not a folder/.test(stderr)], [64, true]);
+});

@@ -1,9 +1,9 @@
-import { statSync } from "node:fs";
-import { resolve as absolute } from "node:path";
+import { lstatSync, statSync } from "node:fs";
+import { resolve as absolute, dirname } from "node:path";
 import { digestOf } from "../../core/canonical-json.ts";
 import { JOB_WORKERS } from "../../deployers/kubernetes/job-variables.ts";
 import { counted } from "../../evidence/text.ts";
-import { attempt } from "../../host/files/attempt.ts";
+import { attempt, codedErrorOf } from "../../host/files/attempt.ts";
 import { readTarget } from "../../loader/loader.ts";
 import type { Registry } from "../../model/registry.ts";
 import { kindName, nodeKindHas } from "../../model/traits.ts";
@@ -85,6 +85,7 @@ export const exploreCommand: CommandDetail = {
     const common = {
       flags: flagsFor(plan, args, world),
       original: loaded && needsOriginal(plan) ? loaded.scenario : null,
+      judgesStart: !loaded,
     };
     const setting = await openSetting(common, world);
     const isSimulated = setting.isSimulated(plan);
@@ -101,7 +102,9 @@ export const exploreCommand: CommandDetail = {
     const { jobs } = pace;
     const carried = loaded ? undefined : carriedThemes(space, setting.planner);
     const subject = `${plan.nodeKind} on ${plan.deployer}`;
-    const memory = loaded ? undefined : new Memory(saved, subject, await buildMark(resolved, parts));
+    const memory = loaded
+      ? memoryIfPossible(saved, plan.name)
+      : new Memory(saved, subject, await buildMark(resolved, parts));
     forgetShardResult(out, plan.name, shard);
 
     await using session = new Session(common, args, world, pace);
@@ -148,6 +151,12 @@ export const exploreCommand: CommandDetail = {
   },
 };
 
+/** A search with a file can do without its memory, so it accepts a folder that has another coverage.json. */
+function memoryIfPossible(saved: string, name: string): Memory | undefined {
+  const open = () => new Memory(saved, name, "");
+  return codedErrorOf(open) ? undefined : open();
+}
+
 function simulatedIfPossible(written: WrittenPlan, settings: Settings, registry: Registry): ResolvedPlan {
   const usual = resolve(written, settings, registry);
   if (usual.sources.overrideOf("deployer") || !nodeKindHas(usual.plan.nodeKind, "isEmbedded")) return usual;
@@ -166,6 +175,8 @@ function savedFolder(args: Arguments, { folder }: World): string {
   const beside = `${path.replace(/(\.scenario)?\.\w+$/, "")}${name ? `.${name}` : ""}.failures`;
   const usual = file === undefined ? "nomos-findings" : beside;
   const saved = absolute(folder, args.value("to") ?? usual);
-  if (attempt(() => statSync(saved))?.isDirectory() ?? true) return saved;
-  throw valueError(`${saved} is not a folder`, "Name a folder for the failing scenarios with --to.");
+  let nearest = saved;
+  while (!attempt(() => lstatSync(nearest))) nearest = dirname(nearest);
+  if (attempt(() => statSync(nearest))?.isDirectory()) return saved;
+  throw valueError(`${nearest} is not a folder`, "Name a folder for the failing scenarios with --to.");
 }

@@ -1,7 +1,4 @@
-import { existsSync } from "node:fs";
-import { join } from "node:path";
 import { counted } from "../../evidence/text.ts";
-import { folderContent } from "../../loader/folder.ts";
 import type { Verdict } from "../../model/verdict.ts";
 import { RefusedPlan } from "../../plan/problem.ts";
 import { type Coverage, CoverageTotals, count, reasonOf } from "../../search/coverage.ts";
@@ -10,13 +7,18 @@ import { SEARCH_FALSE_ALARM } from "../../search/false-alarms.ts";
 import { families } from "../../search/families.ts";
 import { Mixes, NOTHING_COVERED } from "../../search/mixes.ts";
 import type { Space } from "../../search/space.ts";
+import { asStartError, failedToStart } from "../../search/start-failure.ts";
 import type { Carried } from "../../search/themes/carried.ts";
 import { inParallel, isDecided, type Trial } from "../../search/trial.ts";
+import type { State } from "../../suite/outcome.ts";
 import type { Shard } from "../running/shard.ts";
 import { FailureFile, freePath } from "./failure-file.ts";
 import { Findings } from "./findings.ts";
+import { GrownChain } from "./grown-chain.ts";
 import type { Memory } from "./memory.ts";
-import { asError, type Means } from "./shrinking.ts";
+import type { DrawJob } from "./protocol.ts";
+import { runSavedScenarios } from "./saved-scenarios.ts";
+import type { Means } from "./shrinking.ts";
 
 export interface ExploreOptions extends Means {
   readonly space: Space;
@@ -31,7 +33,7 @@ export interface ExploreOptions extends Means {
   readonly out: string;
   /** How long to shrink each finding. If absent, the findings share the last part of the budget. */
   readonly shrinkMs: number | undefined;
-  /** Both are set for a search without a file. */
+  /** Set for a search without a file. */
   readonly carried?: Carried | undefined;
   readonly memory?: Memory | undefined;
 }
@@ -48,11 +50,14 @@ export class Exploration {
   readonly coverage = new CoverageTotals();
   readonly findings: Findings;
   /** The verdict of each saved scenario, by its path. */
-  readonly saved = new Map<string, Verdict>();
+  readonly saved = new Map<string, State>();
   firstError: { readonly why: string; readonly command?: string } | null = null;
   /** True if further trials would make a false alarm too likely. */
   isOutOfChance = false;
   #errorsInARow = 0;
+  /** The trials that failed to start, by number. They wait until another network shows that these nodes can start. */
+  readonly #unstarted = new Map<number, Trial>();
+  #hasStarted = false;
   readonly #enough = new AbortController();
   readonly #signal: AbortSignal;
   readonly #mixes: Mixes | undefined;
@@ -80,31 +85,28 @@ export class Exploration {
     return families(trials, space.isSimulated, shard);
   }
 
-  /** Runs the scenarios that earlier searches saved. The budget doesn't cut this short, or a known failure could go unseen. */
   async runSaved(): Promise<void> {
-    const { session, saved, jobs } = this.options;
-    const files = existsSync(saved) ? folderContent(saved).files.map((file) => join(saved, file)) : [];
-    const waiting = files.values();
-    session.status = () => `${this.saved.size} of ${counted(files.length, "saved scenario")} run`;
-    await inParallel(jobs, async () => {
-      for (const path of waiting) {
-        const file = session.shown(path);
-        const trial = await session.workers
-          .run({ type: "file", file, round: 1 }, session.interrupts.first, () => true)
-          .catch(asError);
-        this.saved.set(file, withoutKnown(trial).verdict);
-        session.log(`${file}${outcomeOf(withoutKnown(trial))}`);
-        if (trial.verdict === "error") this.firstError ??= { why: `${file}: ${trial.why}` };
-        this.#keep(trial, { path });
-      }
-    });
+    const { session } = this.options;
+    const runs = await runSavedScenarios(this.options);
+    this.findings.addSaved(runs);
+    for (const { path, trial: ran } of runs) {
+      const [file, trial] = [session.shown(path), this.#withoutKnown(ran)];
+      const isExpected = ran.expectedFailure && ran.verdict === "failed" && trial.verdict !== "failed";
+      const isFixed = ran.expectedFailure && ran.verdict === "passed";
+      this.saved.set(file, isExpected ? "failed as expected" : isFixed ? "passed unexpectedly" : trial.verdict);
+      session.log(`${file}${isExpected ? ": failed as expected" : this.#outcomeOf(trial)}`);
+      if (trial.verdict === "error") this.firstError ??= { why: `${file}: ${trial.why}` };
+    }
+    this.#endIfFound();
   }
 
   /** @throws RefusedPlan if no plan can be drawn */
   async search(): Promise<void> {
-    const { session, space, seed, jobs } = this.options;
+    const { session, setting, space, seed, jobs, saved } = this.options;
     const { findings } = this;
     const waiting = this.#families();
+    const places = { scratch: session.workers.scratch, saved, shown: (path: string) => session.shown(path) };
+    const chain = this.#adapts && !session.isInJob ? new GrownChain(setting.planner, places) : null;
     const running = new Map<number, readonly string[]>();
     const mixOf = (number: number) => this.#mixes?.of(number, this.#adapts ? [...running.values()].flat() : []);
     session.status = () => `exploring: ${counted(this.trials, "trial")}, ${counted(findings.groups.size, "finding")}`;
@@ -112,20 +114,41 @@ export class Exploration {
       for (const family of waiting) {
         for (const [number, mix] of family.map((one) => [one, mixOf(one)] as const)) {
           if (this.#signal.aborted || this.#isTimeToShrink) return;
-          running.set(number, mix ?? []);
           const seeds = { family: `${seed}-${family[0]}`, trial: `${seed}-${number}` };
-          const trial = await session.workers
-            .run({ type: "draw", space, seeds, mix }, this.#signal, (ended) => findings.wants(ended, number))
-            .catch((thrown: unknown) => {
-              // One mix that finds no room says nothing about the others.
-              if (mix && thrown instanceof RefusedPlan) return undrawn(thrown);
-              throw thrown;
-            });
+          const job = { type: "draw", space, seeds, mix } as const;
+          const run = (draw: DrawJob) => this.#run(draw, number);
+          running.set(number, mix ?? []);
+          const trial = await (chain ? chain.trial(job, run) : run(job));
           running.delete(number);
-          if (trial.verdict !== "interrupted") this.#count(withoutKnown(trial), number);
+          const isSaved = findings.wants(trial, number) || (trial.verdict === "error" && !this.firstError);
+          if (trial.verdict !== "interrupted") this.#take(chain && isSaved ? chain.lasting(trial) : trial, number);
         }
       }
     });
+    this.#countUnstarted();
+  }
+
+  async #run(job: DrawJob, number: number): Promise<Trial> {
+    try {
+      return await this.options.session.workers.run(job, this.#signal, (ended) => this.findings.wants(ended, number));
+    } catch (thrown) {
+      // One mix that finds no room says nothing about the others.
+      if (job.mix && thrown instanceof RefusedPlan) return undrawn(thrown);
+      throw thrown;
+    }
+  }
+
+  #take(trial: Trial, number: number): void {
+    if (failedToStart(trial)) this.#unstarted.set(number, trial);
+    else this.#count(this.#withoutKnown(trial), number);
+    this.#hasStarted ||= isDecided(trial) && !failedToStart(trial);
+    if (this.#hasStarted || this.#unstarted.size === MOST_ERRORS) this.#countUnstarted();
+  }
+
+  #countUnstarted(): void {
+    for (const [number, trial] of this.#unstarted)
+      this.#count(this.#hasStarted ? this.#withoutKnown(trial) : asStartError(trial), number);
+    this.#unstarted.clear();
   }
 
   /** True if trials guide later ones. Simulated trials are cheap, and a seed must repeat them whichever ends first. */
@@ -148,12 +171,13 @@ export class Exploration {
   #count(trial: Trial, number: number): void {
     const { jobs, shard, session } = this.options;
     count(this.verdicts, trial.verdict);
-    session.log(`trial ${number}${outcomeOf(trial)}`);
+    session.log(`trial ${number}${this.#outcomeOf(trial)}`);
     this.#errorsInARow = trial.verdict === "error" ? this.#errorsInARow + 1 : 0;
     if (trial.verdict === "error") this.firstError ??= this.#saveError(trial, number);
     if (trial.run) this.#cover(trial, trial.run.coverage);
     else if (trial.verdict === "inconclusive") count(this.coverage.reasons, trial.why);
-    this.#keep(trial, { number });
+    this.findings.add(trial, number);
+    this.#endIfFound();
     const ahead = jobs * (trial.run?.coverage.falseAlarm ?? 0);
     this.isOutOfChance ||= this.coverage.falseAlarm + ahead > SEARCH_FALSE_ALARM / shard.count;
     if (this.isOutOfChance || this.#errorsInARow === MOST_ERRORS) this.#enough.abort();
@@ -171,36 +195,45 @@ export class Exploration {
   }
 
   #cover(trial: Trial, coverage: Coverage): void {
-    const { memory } = this.options;
+    const { memory, carried } = this.options;
     const isRepeat = trial.failures.length > 0 && !this.findings.isNew(trial);
     // A trial that couldn't be judged hasn't tested its themes.
     const themes = isDecided(trial) ? coverage.themes : [];
     const isUnexplained = trial.verdict === "inconclusive" && coverage.reasons.length === 0;
     const reasons = isUnexplained ? [reasonOf({ expectation: "the run", summary: trial.why })] : coverage.reasons;
-    this.coverage.add({ ...coverage, themes, reasons: trial.verdict === "inconclusive" ? reasons : [] });
-    if (!isDecided(trial) && !isRepeat) return;
-    memory?.addTrial(coverage.themes, isRepeat);
-    const hasCrashed = trial.failures.some(({ trace }) => trace?.role === "crash");
-    if (this.#adapts) this.#mixes?.note(coverage.themes, isRepeat, hasCrashed);
+    const marked = leadsOf(trial.failures).flatMap((failure) => this.findings.known.get(bugOf(failure)) ?? []);
+    const known = [...coverage.known, ...marked];
+    this.coverage.add({ ...coverage, themes, known, reasons: trial.verdict === "inconclusive" ? reasons : [] });
+    if (!carried || (!isDecided(trial) && !isRepeat)) return;
+    // The next search tries the themes again that one of their companions may have cut short.
+    if (!hasEndedEarly(trial) || coverage.themes.length === 1) memory?.addTrial(coverage.themes, isRepeat);
+    if (this.#adapts) this.#mixes?.note(coverage.themes, isRepeat, hasEndedEarly(trial));
   }
 
-  #keep(trial: Trial, origin: { path: string } | { number: number }): void {
-    this.findings.add(trial, origin);
+  #endIfFound(): void {
     if (this.options.untilFailure && this.findings.groups.size > 0) this.#enough.abort();
   }
+
+  /** A run that only known faults have failed is no finding. It is a pass only if all else was judged to its end. */
+  #withoutKnown(trial: Trial): Trial {
+    if (trial.failures.length === 0 || this.findings.leadsOf(trial).length > 0) return trial;
+    // A symptom can hide another one of the same node.
+    const isWhole = !hasEndedEarly(trial) && trial.failures.every(({ trace }) => trace?.role === "proof");
+    if (isWhole && trial.run?.coverage.undecided.length === 0) return { ...trial, verdict: "passed" };
+    return { ...trial, verdict: "inconclusive", why: "a known fault spoiled the trial" };
+  }
+
+  /** Returns the rest of a trial's line in a log. */
+  #outcomeOf(trial: Trial): string {
+    const { verdict, why, run } = trial;
+    const themes = run?.coverage.themes ?? [];
+    const detail = isDecided(trial) ? this.findings.leadsOf(trial).map(bugOf).join("; ") : why;
+    return `${themes.length > 0 ? ` (${themes.join(", ")})` : ""}: ${verdict}${detail && `, ${detail}`}`;
+  }
 }
 
-/** A run that only a known crash has failed is no finding. It isn't a pass either, because it ended early. */
-function withoutKnown(trial: Trial): Trial {
-  if (trial.failures.length === 0 || leadsOf(trial.failures).length > 0) return trial;
-  return { ...trial, verdict: "inconclusive", why: "a known fault crashed a node" };
-}
-
-/** Returns the rest of a trial's line in a log. */
-function outcomeOf({ verdict, why, failures, run }: Trial): string {
-  const themes = run?.coverage.themes ?? [];
-  const detail = verdict === "failed" ? leadsOf(failures).map(bugOf).join("; ") : verdict === "passed" ? "" : why;
-  return `${themes.length > 0 ? ` (${themes.join(", ")})` : ""}: ${verdict}${detail && `, ${detail}`}`;
+function hasEndedEarly({ failures, run }: Trial): boolean {
+  return run?.coverage.isCut === true || failures.some(({ trace }) => trace?.role === "crash");
 }
 
 function undrawn({ problems }: RefusedPlan): Trial {

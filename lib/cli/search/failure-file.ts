@@ -49,6 +49,7 @@ export class FailureFile {
   readonly command: string;
   readonly path: string;
   readonly #original: LoadedPlan | null;
+  #snapshot: string | undefined;
 
   constructor(path: string, failure: Failure, { flags, original }: OpenSetting, session: Session) {
     this.failure = failure;
@@ -60,6 +61,7 @@ export class FailureFile {
 
   /** @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */
   write(document: WrittenDocument): void {
+    this.#snapshot = document.snapshot;
     const folder = dirname(this.path);
     try {
       mkdirSync(folder, { recursive: true });
@@ -92,6 +94,7 @@ export class FailureFile {
       command: this.command,
       rates: shrunk ? { own: shrunk.rate, overSeeds: shrunk.rateOverSeeds } : null,
       folder: shrunk?.shownBy?.folder ?? folder,
+      snapshot: this.#snapshot,
       logLines: trace?.logLines ?? [],
     };
     writeFileAtomicallySync(path, findingPage(ownSecrets().hide(facts)));

@@ -5,6 +5,7 @@ import { bugOf, type Failure, identityOf, leadsOf } from "../../search/failure.t
 import { inParallel, type Trial } from "../../search/trial.ts";
 import { FailureFile, freePath } from "./failure-file.ts";
 import type { Memory } from "./memory.ts";
+import type { SavedRun } from "./saved-scenarios.ts";
 import { type Means, type Shrunk, shrinkInto } from "./shrinking.ts";
 
 /** The runs that show one bug. The other fields describe the first of them. */
@@ -19,19 +20,26 @@ export interface Group {
   readonly seconds: number;
   /** True if the search wrote the file, so that it may replace it with a smaller one. */
   readonly mayShrink: boolean;
+  /** False if a saved scenario already stood for the bug. */
+  readonly isNew: boolean;
   runs: number;
   shrunk?: Shrunk;
 }
 
-interface FindingsOptions extends Omit<Means, "budgetMs"> {
+export interface FindingsOptions extends Omit<Means, "budgetMs"> {
   /** The folder of the saved scenarios. */
   readonly saved: string;
   readonly memory?: Memory | undefined;
 }
 
+/** A trial, or a saved scenario. `isOwn` is true if that file stands for the bug. */
+type Origin = { readonly number: number } | { readonly path: string; readonly isOwn: boolean };
+
 /** The bugs that a search has found, each with its scenario file and its page. */
 export class Findings {
   readonly groups = new Map<string, Group>();
+  /** The bugs whose saved scenarios are marked to fail, each with the name of its file. They are no findings. */
+  readonly known = new Map<string, string>();
   readonly #options: FindingsOptions;
 
   constructor(options: FindingsOptions) {
@@ -42,28 +50,46 @@ export class Findings {
     return [...this.groups.values()].filter(({ mayShrink, shrunk }) => mayShrink && !shrunk);
   }
 
+  /** Returns one failure for each bug of a trial that isn't known. */
+  leadsOf({ failures }: Trial): readonly Failure[] {
+    return leadsOf(failures).filter((failure) => !this.known.has(bugOf(failure)));
+  }
+
   /** Returns true if a trial shows a bug that has no group yet. */
-  isNew({ failures }: Pick<Trial, "failures">): boolean {
-    return leadsOf(failures).some((failure) => !this.groups.has(bugOf(failure)));
+  isNew(trial: Trial): boolean {
+    return this.leadsOf(trial).some((failure) => !this.groups.has(bugOf(failure)));
   }
 
   /** Returns true if a trial is the first one of a bug. Trials that run side by side can end in any order. */
-  wants({ failures }: Trial, number: number): boolean {
-    return (
-      leadsOf(failures).some((failure) => (this.groups.get(bugOf(failure))?.trial ?? 0) > number) ||
-      this.isNew({ failures })
-    );
+  wants(trial: Trial, number: number): boolean {
+    const isEarlier = (failure: Failure) => (this.groups.get(bugOf(failure))?.trial ?? 0) > number;
+    return this.leadsOf(trial).some(isEarlier) || this.isNew(trial);
   }
 
-  add({ failures, run }: Trial, origin: { path: string } | { number: number }): void {
-    if (!run) return;
-    for (const failure of leadsOf(failures)) {
-      const known = this.groups.get(bugOf(failure));
-      if (known) known.runs++;
-      else this.#open(failure, run, origin);
-      if (known && "number" in origin && origin.number < (known.trial ?? 0))
-        this.#replace(known, failure, run, origin.number);
+  add(trial: Trial, number: number): void {
+    for (const failure of this.leadsOf(trial)) this.#add(failure, trial, { number });
+  }
+
+  /** A file can show more bugs than its own. Such a bug gets a new file, unless its own file shows it too. */
+  addSaved(runs: readonly SavedRun[]): void {
+    for (const { path, trial, bugs } of runs) {
+      for (const bug of markedBugs(trial, bugs)) this.known.set(bug, basename(path).replace(/(\.scenario)?\.\w+$/, ""));
     }
+    for (const isOwn of [true, false]) {
+      for (const { path, trial, bugs } of runs) {
+        const failures = this.leadsOf(trial).filter((failure) => bugs.includes(bugOf(failure)) === isOwn);
+        for (const failure of failures) this.#add(failure, trial, { path, isOwn });
+      }
+    }
+  }
+
+  #add(failure: Failure, { run }: Trial, origin: Origin): void {
+    if (!run) return;
+    const group = this.groups.get(bugOf(failure));
+    if (group) group.runs++;
+    else this.#open(failure, run, origin);
+    if (group && "number" in origin && origin.number < (group.trial ?? 0))
+      this.#replace(group, failure, run, origin.number);
   }
 
   /** Lets an earlier trial stand for its bug, so that a seed gives the same findings with any number of workers. */
@@ -80,29 +106,25 @@ export class Findings {
       rmSync(resolve(session.world.folder, old.folder), { recursive: true, force: true });
   }
 
-  #open(failure: Failure, run: NonNullable<Trial["run"]>, origin: Parameters<Findings["add"]>[1]): void {
+  #open(failure: Failure, run: NonNullable<Trial["run"]>, origin: Origin): void {
     const { session, setting, saved, memory } = this.#options;
     const bug = bugOf(failure);
     const trial = "number" in origin ? origin.number : null;
-    // A file that was saved for one bug may now show another, which needs a file of its own.
-    const fileFor = (path: string) =>
-      (memory?.bugIn(relative(saved, path)) ?? bug) === bug ? path : memory?.savedFor(bug);
-    // The saved files have all run before the first trial. None of them showed a trial's new bug, whatever its name.
-    const earlier = "path" in origin ? fileFor(origin.path) : undefined;
+    const earlier = "path" in origin && origin.isOwn ? origin.path : undefined;
     const path = earlier ?? freePath(saved, identityOf(failure));
     const file = new FailureFile(path, failure, setting, session);
     const folder = run.folder && session.shown(run.folder);
     const name = relative(saved, path);
-    const isWaiting = memory?.awaitsShrinking(name) === true && memory.bugIn(name) === bug;
-    const mayShrink = earlier === undefined || isWaiting;
-    const group = { ...run, folder, file, trial, seconds: session.seconds, runs: 1, mayShrink };
+    const isNew = earlier === undefined;
+    const mayShrink = isNew || memory?.awaitsShrinking(name) === true;
+    const group = { ...run, folder, file, trial, seconds: session.seconds, runs: 1, mayShrink, isNew };
     this.groups.set(bug, group);
-    if (earlier === undefined) {
+    if (isNew) {
       file.write(run.document);
       file.writePage(group);
       memory?.addFinding(name, bug, false);
     }
-    const who = trial === null ? `${session.shown("path" in origin ? origin.path : path)} still` : `trial ${trial}`;
+    const who = "path" in origin ? `${session.shown(origin.path)} ${isNew ? "now" : "still"}` : `trial ${trial}`;
     session.note(`${who} fails ${identityOf(failure)}${bug === identityOf(failure) ? "" : `: ${bug}`}`);
   }
 
@@ -122,12 +144,22 @@ export class Findings {
           "eachMs" in budget ? budget.eachMs : (budget.allMs - 1_000 * (session.seconds - begun)) / rounds;
         if (budgetMs <= 0) continue;
         const { file } = group;
-        const remember = (isShrunk: boolean) => memory?.addFinding(basename(file.shown), bugOf(file.failure), isShrunk);
+        const remember = (isShrunk: boolean, alias?: string) =>
+          memory?.addFinding(basename(file.shown), bugOf(file.failure), isShrunk, alias);
         const means = { ...this.#options, budgetMs, jobs: Math.max(1, Math.floor(jobs / lanes)) };
         group.shrunk = await shrinkInto(file, group.document, means, () => remember(false));
         file.writePage(group);
-        remember(group.shrunk.end === "smallest" || group.shrunk.end === "lost");
+        remember(group.shrunk.end === "smallest" || group.shrunk.end === "lost", group.shrunk.shownBy?.trace?.bug);
       }
     });
   }
+}
+
+/** Returns those of a file's bugs that its mark of `fail` covers. */
+function markedBugs({ expectedFailure, failures }: Trial, bugs: readonly string[]): readonly string[] {
+  if (!expectedFailure) return [];
+  const unexpected = failures.filter(
+    ({ expectation }) => expectedFailure.expectations?.includes(expectation) === false,
+  );
+  return bugs.filter((bug) => !leadsOf(unexpected).map(bugOf).includes(bug));
 }

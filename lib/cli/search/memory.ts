@@ -1,5 +1,5 @@
-/** What searches without a file have covered and found. It is written after every trial, so a killed search loses nothing. */
-import { existsSync, mkdirSync, readFileSync } from "node:fs";
+/** What searches have found, and what those without a file have covered. It is written at once, so a killed search loses nothing. */
+import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
 import { digestOf } from "../../core/canonical-json.ts";
@@ -18,12 +18,19 @@ const SubjectSchema = v.object({
   repeats: counts,
   pairs: counts,
 });
+const FindingSchema = v.object({
+  bug: v.string(),
+  /** The name that the shrunk file gives the bug, if that is another. */
+  alias: v.optional(v.string()),
+  /** The digest of the file's text, for as long as it waits to be shrunk. */
+  unshrunk: v.optional(v.string()),
+});
 const schema = v.object({
   "nomos-run": v.literal("coverage 1"),
   /** By node kind and backend. */
   subjects: v.record(v.string(), SubjectSchema),
-  /** By the name of the scenario file. `unshrunk` is the digest of its text, for as long as it waits to be shrunk. */
-  findings: v.record(v.string(), v.object({ bug: v.string(), unshrunk: v.optional(v.string()) })),
+  /** By the name of the scenario file. */
+  findings: v.record(v.string(), FindingSchema),
 });
 type Stored = v.InferOutput<typeof schema>;
 
@@ -57,23 +64,16 @@ export class Memory {
     });
   }
 
-  addFinding(name: string, bug: string, isShrunk: boolean): void {
+  addFinding(name: string, bug: string, isShrunk: boolean, alias = bug): void {
     const unshrunk = isShrunk ? undefined : this.#digestOf(name);
     this.#change(({ findings }) => {
-      findings[name] = { bug, ...(unshrunk && { unshrunk }) };
+      findings[name] = { bug, ...(alias !== bug && { alias }), ...(unshrunk && { unshrunk }) };
     });
   }
 
-  /** Returns the path of the scenario that an earlier search saved for a bug, if it is still there. */
-  savedFor(bug: string): string | undefined {
-    return Object.entries(this.#read().findings)
-      .flatMap(([name, one]) => (one.bug === bug && !name.includes("/") ? [join(this.#folder, name)] : []))
-      .find((path) => existsSync(path));
-  }
-
   /** Returns the bug for which a search saved this file. */
-  bugIn(name: string): string | undefined {
-    return this.#read().findings[name]?.bug;
+  findingIn(name: string): Stored["findings"][string] | undefined {
+    return this.#read().findings[name];
   }
 
   /** Returns true if a search ended before it had shrunk this file, and nobody has changed it since. */

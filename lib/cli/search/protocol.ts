@@ -11,6 +11,8 @@ export interface Setting {
   readonly flags: readonly string[];
   /** The scenario that has the custom code, as `FILE#NAME`; null if the runs need none. */
   readonly original: string | null;
+  /** True if a network that doesn't form fails its run. Otherwise that is an error, as the scenario may be wrong. */
+  readonly judgesStart?: boolean;
 }
 
 export type Job =
@@ -20,9 +22,13 @@ export type Job =
       readonly space: Space;
       readonly seeds: TrialSeeds;
       readonly mix?: readonly string[] | undefined;
+      /** The folder in which to save a snapshot if the trial passes. */
+      readonly snapshotTo?: string;
     }
   /** Each round after the first has another seed. */
   | { readonly type: "file"; readonly file: string; readonly round: number; readonly bisect?: BisectJob };
+
+export type DrawJob = Extract<Job, { type: "draw" }>;
 
 interface BisectJob {
   /** The only expectation whose failures count. */

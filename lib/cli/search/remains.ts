@@ -22,11 +22,16 @@ interface FailedRun {
   readonly plan: Plan;
   readonly events: readonly RunEvent[];
   readonly report: Pick<RunReport, "verdict" | "expectations">;
+  /** Set if the run has failed by not starting. */
+  readonly unstarted?: Failure | null;
 }
 
 /** Returns the failures of a run, each with its trace and the lines of the logs that belong to it. */
-export function tracedFailures({ folder, plan, events, report }: FailedRun, nodeKind: NodeKind): readonly Failure[] {
-  const failures = failuresOf(report, { plan, events });
+export function tracedFailures(
+  { folder, plan, events, report, unstarted }: FailedRun,
+  nodeKind: NodeKind,
+): readonly Failure[] {
+  const failures = unstarted ? [unstarted] : failuresOf(report, { plan, events });
   if (failures.length === 0) return failures;
   const complaints = [...complaintsIn(folder, events)];
   const history = foldHistory({ plan, events, occupancy: lotteryOf(nodeKind, plan) });
@@ -35,7 +40,7 @@ export function tracedFailures({ folder, plan, events, report }: FailedRun, node
   const isUsual = ({ text }: Logged) =>
     usualErrors.some(({ pattern }) => pattern.test(complaintIn(text)?.message ?? ""));
   const unusual = complaints.filter((line) => !isUsual(line));
-  return traced(failures, remains).map(({ trace, ...failure }) => {
+  return (unstarted ? failures : traced(failures, remains)).map(({ trace, ...failure }) => {
     if (!trace) return failure;
     const logLines = trace.role === "crash" ? lastWords(folder, trace) : [];
     return { ...failure, trace: { ...trace, logLines: logLines.length > 0 ? logLines : nearest(unusual, trace) } };

@@ -21,6 +21,7 @@ export type Row = readonly [label: string, text: string | null | undefined, copi
 const LABEL_COLUMNS = 15;
 const MOST_LINES = 3;
 const MOST_REASONS = 3;
+const MOST_WARNINGS = 12;
 
 export function rowsText(rows: readonly Row[], screen: Screen): string {
   const columns = Math.max(40, screen.columns()) - LABEL_COLUMNS;
@@ -75,6 +76,7 @@ export function exploreResult(search: Exploration) {
     leftOut: carried?.leftOut ?? {},
     earlier: { trials: memory?.earlier.trials ?? 0, themes: themes.filter((name) => memory?.earlier.themes[name]) },
     known: Object.fromEntries(coverage.known),
+    warnings: Object.fromEntries(coverage.warnings),
     faults: all([...new Set([...space.faults, ...coverage.faults.keys()])], coverage.faults),
     pairs: all(pairsOf(space.faults), coverage.pairs),
     states: Object.fromEntries(coverage.states),
@@ -88,8 +90,8 @@ export function exploreResult(search: Exploration) {
   };
 }
 
-function groupResult({ file, document, trial, seconds, runs, naturalConflict, folder, shrunk }: Group) {
-  const found = { trial, seconds, runs, naturalConflict, size: sizeOf(document), shrunk: shrunk ?? null };
+function groupResult({ file, document, trial, seconds, runs, naturalConflict, folder, shrunk, isNew }: Group) {
+  const found = { trial, isNew, seconds, runs, naturalConflict, size: sizeOf(document), shrunk: shrunk ?? null };
   return {
     ...file.failure,
     folder,
@@ -116,7 +118,9 @@ function verdictOf(search: Exploration): { verdict: Verdict; why: string } {
   const [unsure] = [...saved].find(([, verdict]) => verdict === "inconclusive") ?? [];
   const none = `no failure in ${counted(trials, "trial")}`;
   const inconclusive = (why: string) => ({ verdict: "inconclusive", why }) as const;
-  if (groups.size > 0) return { verdict: "failed", why: counted(groups.size, "finding") };
+  const fresh = [...groups.values()].filter(({ isNew }) => isNew).length;
+  const news = saved.size > 0 ? `, ${fresh || "none"} new` : "";
+  if (groups.size > 0) return { verdict: "failed", why: counted(groups.size, "finding") + news };
   if (options.session.interrupts.first.aborted) return { verdict: "interrupted", why: none };
   if (firstError !== null) return { verdict: "error", why: "not every run could be completed" };
   if (search.isSpare) return { verdict: "passed", why: "the other shards make all trials" };
@@ -138,6 +142,9 @@ function exploreText(result: ExploreResult, screen: Screen): string {
   const savedBy = Map.groupBy(Object.values(saved), (one) => one);
   const rows: Row[] = [
     ["saved", [...savedBy].map(([outcome, { length }]) => `${length} ${outcome}`).join(", ")],
+    ...Object.keys(saved)
+      .filter((file) => saved[file] === "passed unexpectedly")
+      .map((file): Row => ["", `${file} passed; if its bug is fixed, remove the mark, which would hide its return`]),
     ["earlier", earlier.trials > 0 ? `${counted(earlier.trials, "trial")} of other searches guided this one` : null],
     ...coverageRows(result, earlier.themes),
     ...[...Map.groupBy(Object.keys(leftOut), (theme) => leftOut[theme])].map(
@@ -158,6 +165,7 @@ type Counted =
   | "themes"
   | "mixed"
   | "known"
+  | "warnings"
   | "verdicts"
   | "undecided"
   | "reasons"
@@ -198,6 +206,7 @@ export function coverageRows(
     ],
     ["not reached", hasThemes ? never.join(", ") : null],
     ["known faults", countsText(result.known)],
+    ...warningRows(result.warnings),
     ["states", countsText({ ...result.states, ...result.sometimes })],
     [
       "refused",
@@ -207,6 +216,15 @@ export function coverageRows(
     ],
     ["false alarm", result.trials > 0 ? `probability at most ${chance(result.falseAlarm)} for the whole search` : null],
   ];
+}
+
+/** The rarest come first, because a warning of most trials is seldom a bug. */
+function warningRows(warnings: Counts): Row[] {
+  const all = Object.entries(warnings)
+    .sort(([a, inA], [b, inB]) => inA - inB || (a < b ? -1 : 1))
+    .map(([warning, trials]) => `${warning} (${counted(trials, "trial")})`);
+  const more = all.length > MOST_WARNINGS ? [`and ${all.length - MOST_WARNINGS} more, which --json lists`] : [];
+  return [...all.slice(0, MOST_WARNINGS), ...more].map((text, i) => [i === 0 ? "warnings" : "", text]);
 }
 
 export function verdictLine(verdict: Verdict, why: string, screen: Screen): string {

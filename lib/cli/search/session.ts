@@ -37,7 +37,8 @@ export class Session implements AsyncDisposable {
   /** A joined signal without a listener holds its sources weakly, and would miss the abort of one that is collected. */
   readonly #limits: AbortController[] = [];
   readonly #isLive: boolean;
-  readonly #isInJob: boolean;
+  /** True if the workers are in other pods, with disks of their own. */
+  readonly isInJob: boolean;
   readonly #stopProgress: () => void;
 
   constructor(setting: Setting, args: Arguments, world: World, pace?: Pace) {
@@ -49,7 +50,7 @@ export class Session implements AsyncDisposable {
     this.workers = new Workers(setting, outFolder(args, world), this.interrupts.second, pace?.crew ?? localCrew(world));
     this.workers.admit = pace?.admit;
     this.workers.onLost = (why) => this.note(`a run is made again, because ${why}`);
-    this.#isInJob = pace?.crew !== undefined;
+    this.isInJob = pace?.crew !== undefined;
     this.#stopProgress = every(systemClock, this.#isLive ? 500 : 2_000, () => {
       if (!this.#isLive && systemClock.now() - this.#printedAt < QUIET_MS) return;
       this.#printedAt = systemClock.now();
@@ -97,7 +98,7 @@ export class Session implements AsyncDisposable {
   shown(path: string): string {
     const near = relative(this.world.folder, path);
     // A Job has a copy of the user's folders, so only a relative path holds on both sides.
-    if (this.#isInJob) return near.replace(/^-/, "./-");
+    if (this.isInJob) return near.replace(/^-/, "./-");
     return near.startsWith("..") || near.startsWith("-") ? path : near;
   }
 

@@ -20,6 +20,7 @@ import { documentOf, fixedSchedule, withFaults } from "../../search/document.ts"
 import { drawScenario } from "../../search/draw.ts";
 import { leadsOf } from "../../search/failure.ts";
 import { falseAlarmOf } from "../../search/false-alarms.ts";
+import { startFailure } from "../../search/start-failure.ts";
 import { markedEnd } from "../../suite/outcome.ts";
 import { listenForInterrupts } from "../interrupts.ts";
 import { type LoadedPlan, loadPlan } from "../planning/load-plans.ts";
@@ -99,7 +100,7 @@ async function prepare(job: Job, setting: OpenSetting, world: World): Promise<Pr
 }
 
 async function runJob(
-  { job, out }: Request,
+  { job, out, setting: { judgesStart } }: Request,
   setting: OpenSetting,
   interrupt: AbortSignal,
   world: World,
@@ -125,6 +126,7 @@ async function runJob(
     command,
     keep: "never",
     isUnwatched: true,
+    snapshotTo: job.type === "draw" ? job.snapshotTo : undefined,
     page: job.type === "file",
     scenarioDigest: loaded?.digest ?? null,
     ...(loaded && { scenario: loaded.scenario, sources: sourcesOf(loaded, world.env) }),
@@ -133,7 +135,8 @@ async function runJob(
   const report = await started.report;
   const judged = report.expectations.filter((one) => !leavesTrialDecided(one, customs));
   const isJudged = job.type === "draw" && report.verdict === "inconclusive" && judged.length > 0;
-  const whole = isJudged ? verdictOf(judged, events) : report;
+  const unstarted = judgesStart ? startFailure(report, events) : null;
+  const whole = isJudged ? verdictOf(judged, events) : { ...report, verdict: unstarted ? "failed" : report.verdict };
   // A pass says nothing about a failure that the run didn't look for.
   const unjudged = report.expectations.find((one) => one.notJudged && one.expectation === bisect?.expectation);
   const { verdict, why } =
@@ -143,7 +146,7 @@ async function runJob(
   // The next run needn't wait for the disk. The search removes whatever is left when it ends.
   if (verdict !== "failed") void rm(started.folder, { recursive: true }).catch(() => undefined);
   const failures = tracedFailures(
-    { folder: started.folder, plan, events, report },
+    { folder: started.folder, plan, events, report, unstarted },
     must(withCustomNodeKind(parts.registry, customs).nodeKinds.get(plan.nodeKind), "the node kind"),
   );
   if (verdict === "failed") dropIdleState(started.folder, plan, leadsOf(failures));
@@ -165,8 +168,8 @@ async function runJob(
     plan.workloads.some(({ custom }) => custom) ||
     [...customs.expectations.values()].some(({ isState }) => !isState);
   return {
-    trial: { verdict, why, failures, run, marked: markedEnd(report) },
-    isSpent: hasCode || verdict === "error",
+    trial: { verdict, why, failures, run, marked: markedEnd(report), expectedFailure: report.expectedFailure },
+    isSpent: hasCode || report.verdict === "error",
     isLost: verdict === "error" && report.errors.some(({ code }) => TAKEN_AWAY.includes(code)),
   };
 }

@@ -62,6 +62,11 @@ export class Workers implements AsyncDisposable {
     });
   }
 
+  /** A folder that is removed when the search ends. */
+  get scratch(): string {
+    return this.#scratch.path;
+  }
+
   /**
    * Makes one run. Its folder is removed, unless it has failed and `keeps` wants it.
    * @throws RefusedPlan

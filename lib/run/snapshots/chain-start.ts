@@ -38,7 +38,7 @@ export function startAfter(
   }
   const saved = { chainStartMs: startMs, ...(firstStartMs !== undefined && { firstStartMs }) };
   const epochs = Math.floor((withoutGap - startMs) / slotMs / epochSlots(plan));
-  if (epochs < 1 || !program.snapshots?.infersStake) return saved;
+  if (epochs < 1 || !program.snapshots?.infersStake || plan.chain?.settings?.learningRate === 0) return saved;
   const gap = `the snapshot's chain has had no block for ${counted(epochs, "epoch")}`;
   if (keepsChainStart) {
     const advice = "save it with a deployment patch that sets learning_rate to 0";

@@ -1,6 +1,8 @@
 /** The themes of steady traffic, and of faults at drawn times. */
 import { type Theme, withWallets, withWorkload } from "./theme.ts";
 
+export const TRANSFER_WALLETS = 24;
+
 export const transfers: Theme = {
   name: "transfers",
   about: "steady transfers between wallets",
@@ -8,7 +10,7 @@ export const transfers: Theme = {
     const rate = random.pick([0.5, 1, 2]);
     // In real time, a trial is too short to spare transfers for these.
     const varied = isSimulated && { othersPercent: random.pick([0, 50]), invalid: { percent: random.pick([0, 10]) } };
-    return withWorkload(withWallets(document, 24), "transactions", { rate, ...varied });
+    return withWorkload(withWallets(document, TRANSFER_WALLETS), "transactions", { rate, ...varied });
   },
 };
 

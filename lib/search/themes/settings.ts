@@ -7,7 +7,7 @@ import type { Plan } from "../../model/plan.ts";
 import { DEFAULT_STAKE } from "../../plan/bounds.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
 import type { Candidate } from "../candidate.ts";
-import { type Subject, type Theme, type ThemeDraw, withDrive, withExpectation } from "./theme.ts";
+import { type Subject, type Theme, type ThemeDraw, withDrive } from "./theme.ts";
 
 const SHORTEST_EPOCH = { stakeStabilization: 1, nonceBuffer: 1, nonceStabilization: 1 };
 /** Stakes, providers and rewards all take effect two epochs later, and their effects show after two more. */
@@ -42,7 +42,8 @@ export const blend: Theme = {
 export const oddGenesis: Theme = {
   name: "odd-genesis",
   about: "the nodes start before the genesis, or long after it",
-  lacks: ({ nodeKind }) => (nodeKind.chain ? null : "these nodes have no genesis"),
+  lacks: ({ nodeKind, resolved: { plan } }) =>
+    plan.snapshot ? "the snapshot has its own genesis" : nodeKind.chain ? null : "these nodes have no genesis",
   add(document, { random, resolved: { plan } }) {
     const { slotMs } = plan.consensus;
     if (random.int(0, 2) === 0) return withChain(document, { genesisInMs: slotMs * random.pick([10, 40, 70]) });
@@ -73,18 +74,6 @@ export const otherSettings: Theme = {
       yield [`default ${name}`, withChain(document, { settings: others })];
     }
   },
-};
-
-/** `growth` judges 300 blocks. The rest is for chance, and for forks. */
-const LONG_BLOCKS = 380;
-
-export const longChain: Theme = {
-  name: "long-chain",
-  about: "the chain gets long, and memory and disk use per block must level off",
-  lacks: ({ isSimulated }) => (isSimulated ? "simulated nodes have no process to measure" : null),
-  share: 0.5,
-  add: (document, { resolved: { forecast } }) =>
-    withDrive(withExpectation(document, "growth"), LONG_BLOCKS * forecast.blockIntervalMs),
 };
 
 function lacksFeature({ nodeKind }: Subject, feature: "blend" | "epoch", name: string): string | null {

@@ -28,6 +28,8 @@ export interface Subject {
 export interface ThemeDraw extends Subject {
   /** The theme's own stream, so that its draws don't shift those of others. */
   readonly random: Random;
+  /** True if the trial starts from a long chain that the search has grown. */
+  readonly isGrown: boolean;
 }
 
 export interface Theme {

@@ -1,5 +1,6 @@
 import { badLinks, badTime, messages, newcomers, partitions, restarts, transfers } from "./basic.ts";
 import { blobs } from "./blobs.ts";
+import { longChain } from "./long-chain.ts";
 import {
   badDisks,
   badMoments,
@@ -11,7 +12,7 @@ import {
   providers,
   troubledDownload,
 } from "./operations.ts";
-import { blend, longChain, oddGenesis, otherSettings, shortEpochs } from "./settings.ts";
+import { blend, oddGenesis, otherSettings, shortEpochs } from "./settings.ts";
 import type { Theme } from "./theme.ts";
 import {
   bursts,

@@ -15,7 +15,7 @@ const SLOT = 20;
 function startOf(
   nodeKind: string,
   epochs: number,
-  { saved = 2, skipsGap = true, chain = {}, keepsChainStart = false } = {},
+  { saved = 2, skipsGap = true, chain = {}, keepsChainStart = false, settings = {} } = {},
 ) {
   const { registry } = builtIn();
   const written = scenario("later").topologyWith((t) => t.validators(2));
@@ -31,7 +31,7 @@ function startOf(
   };
   const { slotMs } = plan.consensus;
   const nowMs = START_MS + (SLOT + 1 + epochs * epochSlots(plan)) * slotMs + 400;
-  const later = { ...plan, snapshot: { path: "", digest: "", version: "1", skipsGap } };
+  const later = { ...plan, chain: { settings }, snapshot: { path: "", digest: "", version: "1", skipsGap } };
   const kind = must(registry.nodeKinds.get(nodeKind), "the kind");
   const start = startAfter(manifest, later, kind, { nowMs, isSimulated: false, keepsChainStart });
   return { ...start, slot: Math.floor((nowMs - start.chainStartMs) / slotMs) };
@@ -63,4 +63,9 @@ test("slot 0 stays for nodes that would refuse their state with another", () => 
   const { chainStartMs, firstStartMs, warning = "" } = startOf("logos", 5, { keepsChainStart: true });
   assert.deepEqual([chainStartMs, firstStartMs], [START_MS, undefined]);
   assert.match(warning, /sets learning_rate to 0/);
+});
+
+test("slot 0 stays without a warning if the estimate of the stake never changes", () => {
+  const { chainStartMs, warning } = startOf("logos", 5, { settings: { learningRate: 0 } });
+  assert.deepEqual([chainStartMs, warning], [START_MS, undefined]);
 });

@@ -5,6 +5,7 @@ import { scenario } from "../../../lib/index.ts";
 import type { RunEvent } from "../../../lib/model/events.ts";
 import type { JudgedExpectation } from "../../../lib/run/stages/judge.ts";
 import { traced } from "../../../lib/search/causes.ts";
+import { CoverageTotals, coverageOf } from "../../../lib/search/coverage.ts";
 import { bugOf, type Failure, failuresOf, isSame, leadsOf, type Trace } from "../../../lib/search/failure.ts";
 import { findingPage, isUnedited } from "../../../lib/search/finding-page.ts";
 import { Recording } from "../../support/recording.ts";
@@ -115,4 +116,52 @@ test("each kind of finding has its own symptom, and one that the machine explain
   };
   assert.deepEqual(symptoms(1), ["first seen, and 2 more", "second seen", "late seen"]);
   assert.deepEqual(symptoms(95), ["first seen, and 2 more", "second seen"]);
+});
+
+test("trouble of the whole network is a finding of its own if it began well before that of a node", () => {
+  const bugs = (atMs: number) =>
+    leadsOf([
+      failure("keep-up", { bug: "late node", role: "symptom", node, atMs: 100_000 }),
+      failure("operations", { bug: "left out", role: "symptom", atMs }),
+    ]).map(bugOf);
+  assert.deepEqual([bugs(10_000), bugs(90_000)], [["late node", "left out"], ["late node"]]);
+});
+
+test("a node that ends without a word, together with one that panics, shows no second bug", () => {
+  const bugs = (t: number) => {
+    const exit = { start: 1, expected: false, why: "exit code 1", code: 1, signal: null };
+    const { events } = new Recording(plan)
+      .boot()
+      .at(50_100, "node.ended", { node, ...exit })
+      .at(t, "node.ended", { node: "validator-2", ...exit })
+      .at(200_000, "log.panicked", { node, message: "zero", at: 50_000, count: 1 });
+    const expectations = [judged("no-unexpected-exit")];
+    const history = foldHistory({ plan, events: [], occupancy: () => 0.9 });
+    const failures = failuresOf({ verdict: "failed", expectations }, { plan, events });
+    return traced(failures, { plan, events, expectations, history, complaints: [], usualErrors: [] }).map(bugOf);
+  };
+  assert.deepEqual(
+    [bugs(54_000), bugs(150_000)],
+    [["panic: zero"], ["panic: zero", "no-unexpected-exit (exit code 1)"]],
+  );
+});
+
+test("wrong transactions with different flaws are different findings", () => {
+  const violations = ["a", "b"].map((flaw) => ({ kind: "wrong-included", text: "", fields: { flaw } }));
+  const report = { verdict: "failed", expectations: [judged("operations", { violations })] } as const;
+  assert.equal(failuresOf(report, { plan, events: [] }).length, 2);
+});
+
+test("a trial whose workload sent nothing is undecided, and a trial that passes still reports its warnings", () => {
+  const warnings = [{ kind: "log-error", text: "", fields: { template: "block # is lost" } }];
+  const idle = { outcome: "inconclusive", figures: { included: 0, wrong: 0 } } as const;
+  const all = [
+    judged("operations", idle),
+    judged("odd-requests", idle),
+    judged("log-errors", { outcome: "passed", warnings }),
+  ];
+  const totals = new CoverageTotals();
+  totals.add({ ...coverageOf(all, { plan, events: [] }, written.customs), refused: [], falseAlarm: 0 });
+  assert.deepEqual([...totals.undecided.keys()], ["operations", "odd-requests"]);
+  assert.deepEqual([...totals.warnings], [["log-errors: block # is lost", 1]]);
 });

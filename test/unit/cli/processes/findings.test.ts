@@ -2,55 +2,50 @@ import assert from "node:assert/strict";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { readArguments } from "../../../../lib/cli/arguments.ts";
-import { exploreCommand } from "../../../../lib/cli/commands/explore.ts";
 import { Findings } from "../../../../lib/cli/search/findings.ts";
 import { Memory } from "../../../../lib/cli/search/memory.ts";
 import { dropIdleState } from "../../../../lib/cli/search/remains.ts";
-import { Session } from "../../../../lib/cli/search/session.ts";
-import { openSetting } from "../../../../lib/cli/search/setting.ts";
-import { processWorld } from "../../../../lib/cli/world.ts";
+import { savedRun } from "../../../../lib/cli/search/saved-scenarios.ts";
 import { nodeFolder } from "../../../../lib/deployers/managed/node-files.ts";
 import { scenario } from "../../../../lib/index.ts";
 import { coverageOf } from "../../../../lib/search/coverage.ts";
 import type { Failure } from "../../../../lib/search/failure.ts";
 import type { Trial } from "../../../../lib/search/trial.ts";
 import { scratch } from "../../../support/program.ts";
+import { openSearch } from "../../../support/search-session.ts";
 import { plannerOf } from "../../search/support.ts";
 
 const written = scenario("two")
   .topologyWith((t) => t.validators(2))
   .build();
 const { plan, customs } = plannerOf(written).resolve(written.document);
-const ownWorld = processWorld();
 
 function failure(expectation: string): Failure {
   return { expectation, finding: "", summary: "", trace: { bug: expectation, role: "proof", node: "validator-1" } };
 }
 
-function failing(seed: string): Trial {
+function failing(seed: string, bugs = ["ledger"]): Trial {
   const coverage = { ...coverageOf([], { plan, events: [] }, customs), refused: [], falseAlarm: 0 };
   const run = { document: { ...written.document, seed }, coverage, naturalConflict: 0, build: "", folder: null };
-  return { verdict: "failed", why: "", failures: [failure("ledger")], run };
+  return { verdict: "failed", why: "", failures: bugs.map(failure), run };
 }
 
 /** Returns the findings of a new search, after an earlier one has saved `ledger.scenario.ts`. */
 async function secondSearch(t: TestContext) {
-  const world = { ...ownWorld, folder: scratch(t), env: {} };
-  const common = { flags: [], original: null };
-  const args = readArguments({ ...exploreCommand, name: "explore", parameters: "", summary: "" }, []);
-  const session = new Session(common, args, world);
-  t.after(() => session[Symbol.asyncDispose]());
-  const saved = join(world.folder, "found");
-  const options = { session, setting: await openSetting(common, world), jobs: 1, saved };
-  const search = () => new Findings({ ...options, memory: new Memory(saved, "nodes", "build") });
-  search().add(failing("old"), { number: 1 });
-  return { saved, findings: search() };
+  const opened = await openSearch(t, written);
+  const { saved } = opened;
+  const options = { ...opened, memory: new Memory(saved, "nodes", "build") };
+  new Findings(options).add(failing("old"), 1);
+  const findings = new Findings(options);
+  const addSaved = (trials: Record<string, Trial>) =>
+    findings.addSaved(Object.entries(trials).map(([file, trial]) => savedRun(join(saved, file), trial, options)));
+  const files = () => [...findings.groups].map(([bug, { file }]) => `${bug} in ${file.shown}`);
+  return { ...options, findings, addSaved, files };
 }
 
 test("a trial is saved although a file that no longer fails was saved for a bug of that name", async (t) => {
   const { saved, findings } = await secondSearch(t);
-  findings.add(failing("new"), { number: 1 });
+  findings.add(failing("new"), 1);
   assert.equal(findings.groups.get("ledger")?.file.shown, "found/ledger-2.scenario.ts");
   assert.match(readFileSync(join(saved, "ledger-2.scenario.ts"), "utf8"), /seed\("new"\)/);
   assert.match(readFileSync(join(saved, "ledger.scenario.ts"), "utf8"), /seed\("old"\)/);
@@ -61,7 +56,7 @@ test("the first trial of a bug stands for it, whichever ends first", async (t) =
   const wanted = [5, 3, 4].map((number) => {
     const trial = failing(`trial-${number}`);
     const isWanted = findings.wants(trial, number);
-    findings.add(trial, { number });
+    findings.add(trial, number);
     return isWanted;
   });
   assert.deepEqual(wanted, [true, true, false]);
@@ -75,8 +70,8 @@ for (const [file, shrunk] of [
   ["mine/ledger.scenario.ts", 0],
 ] as const) {
   test(`a search ${shrunk ? "goes on shrinking its own" : "never replaces the user's"} ${file}`, async (t) => {
-    const { saved, findings } = await secondSearch(t);
-    findings.add(failing("old"), { path: join(saved, file) });
+    const { findings, addSaved } = await secondSearch(t);
+    addSaved({ [file]: failing("old") });
     assert.equal(findings.unshrunk.length, shrunk);
   });
 }
@@ -94,4 +89,22 @@ test("a run keeps the state of the node at fault, and of all nodes if they disag
   };
   assert.deepEqual(keptAfter("ledger"), [false, true]);
   assert.deepEqual(keptAfter("agreement"), [true, true]);
+});
+
+test("a bug that a saved file shows beside its own stays with its own file, unless that one has passed", async (t) => {
+  const filesAfter = async (own: string[]) => {
+    const { memory, addSaved, files } = await secondSearch(t);
+    memory.addFinding("a.scenario.ts", "logs", true);
+    addSaved({ "a.scenario.ts": failing("a", ["ledger"]), "ledger.scenario.ts": failing("old", own) });
+    return files();
+  };
+  assert.deepEqual(await filesAfter(["ledger"]), ["ledger in found/ledger.scenario.ts"]);
+  assert.deepEqual(await filesAfter([]), ["ledger in found/ledger-2.scenario.ts"]);
+});
+
+test("a bug keeps its name if its shrunk file gives it another", async (t) => {
+  const { memory, addSaved, files } = await secondSearch(t);
+  memory.addFinding("ledger.scenario.ts", "ledger", true, "smaller");
+  addSaved({ "ledger.scenario.ts": failing("old", ["smaller"]) });
+  assert.deepEqual(files(), ["ledger in found/ledger.scenario.ts"]);
 });

@@ -1,0 +1,36 @@
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { GrownChain } from "../../lib/cli/search/grown-chain.ts";
+import type { DrawJob } from "../../lib/cli/search/protocol.ts";
+import { must } from "../../lib/core/errors.ts";
+import { scenario } from "../../lib/index.ts";
+import { faultsOf } from "../../lib/search/document.ts";
+import { scratch } from "../support/program.ts";
+import { openSearch } from "../support/search-session.ts";
+
+test("a search grows a chain once, starts later trials from it, and keeps it only for a saved scenario", async (t) => {
+  const written = scenario("long")
+    .topologyWith((nodes) => nodes.validators(4))
+    .build();
+  const { session, setting, space, saved } = await openSearch(t, written);
+  const chain = new GrownChain(setting.planner, { scratch: scratch(t), saved, shown: (path) => session.shown(path) });
+  const trial = (seed: string, ...mix: string[]) =>
+    chain.trial(
+      { type: "draw", space, seeds: { family: seed, trial: seed }, mix: ["long-chain", ...mix] },
+      (job: DrawJob) => session.workers.run(job, t.signal),
+    );
+
+  const first = await trial("1", "restarts");
+  assert.deepEqual([first.verdict, first.run?.document.snapshot], ["passed", undefined], first.why);
+  const later = await trial("2", "payments");
+  assert.deepEqual([later.verdict, later.run?.coverage.themes], ["passed", ["long-chain", "payments"]], later.why);
+  assert.equal(existsSync(saved), false);
+
+  const { document } = must(chain.lasting(later).run, "the run");
+  assert.deepEqual([document.snapshot, faultsOf(document)[0]?.kind], ["found/long-chain-1", "wipe"]);
+  assert.ok(existsSync(join(saved, "long-chain-1/snapshot.json")));
+  assert.equal((await session.workers.run({ type: "document", document }, t.signal)).verdict, "passed");
+  assert.equal((await trial("3", "odd-genesis")).run?.document.snapshot, undefined);
+});

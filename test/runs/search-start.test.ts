@@ -1,0 +1,32 @@
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { Exploration } from "../../lib/cli/search/exploring.ts";
+import { exploreResult } from "../../lib/cli/search/results.ts";
+import { scenario } from "../../lib/index.ts";
+import { openSearch } from "../support/search-session.ts";
+
+/** Searches nodes that all stall from a slot on. Their network forms only if one of them makes a block before. */
+async function searched(t: TestContext, fromSlot: number) {
+  const written = scenario("stalling")
+    .topologyWith((nodes) => {
+      nodes.validators(3).activeSlotCoeff(0.2);
+      for (const i of [0, 1, 2]) nodes.nodeConfigPatch(i, { misbehave: { kind: "stall", fromSlot } });
+    })
+    .exploreWith({ nodes: 3, faultCount: 0 })
+    .build();
+  const limits = { trials: 4, shard: { index: 1, count: 1 }, untilFailure: false, budgetMs: Infinity, shrinkMs: 0 };
+  const search = new Exploration({ ...(await openSearch(t, written)), ...limits, seed: "1" });
+  await search.search();
+  return exploreResult(search);
+}
+
+test("a network that doesn't form is a finding if others of the search do", async (t) => {
+  const { failures, firstError } = await searched(t, 12);
+  const start = failures.find(({ expectation }) => expectation === "start");
+  assert.deepEqual([start?.page, firstError], ["found/start-no-common-block.md", null]);
+});
+
+test("nodes that never form a network end the search with an error", async (t) => {
+  const { verdict, verdicts, failures } = await searched(t, 0);
+  assert.deepEqual([verdict, verdicts, failures], ["error", { error: 3 }, []]);
+});

@@ -1,0 +1,24 @@
+import { join } from "node:path";
+import type { TestContext } from "node:test";
+import { readArguments } from "../../lib/cli/arguments.ts";
+import { exploreCommand } from "../../lib/cli/commands/explore.ts";
+import { Session } from "../../lib/cli/search/session.ts";
+import { openSetting } from "../../lib/cli/search/setting.ts";
+import { processWorld } from "../../lib/cli/world.ts";
+import type { WrittenPlan } from "../../lib/plan/written.ts";
+import { spaceOf } from "../../lib/search/space.ts";
+import { scratch } from "./program.ts";
+
+const ownWorld = processWorld();
+
+/** Opens the parts of a simulated search in a new folder. Its workers start only when a run needs them. */
+export async function openSearch(t: TestContext, { document }: WrittenPlan) {
+  const world = { ...ownWorld, folder: scratch(t), env: {} };
+  const common = { flags: ["--backend", "sim"], original: null, judgesStart: true };
+  const args = readArguments({ ...exploreCommand, name: "explore", parameters: "", summary: "" }, []);
+  const session = new Session(common, args, world);
+  t.after(() => session[Symbol.asyncDispose]());
+  const setting = await openSetting(common, world);
+  const space = spaceOf(document, setting.planner.resolve(document), document.explore ?? {}, true);
+  return { session, setting, space, jobs: 1, saved: join(world.folder, "found"), out: world.folder };
+}
