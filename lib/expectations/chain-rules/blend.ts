@@ -164,9 +164,12 @@ export function* coresHavePeers(facts: Facts): Iterable<Finding> {
 
 /** A node carries out a provider's request that it has taken, unless a fault gets in the way. */
 export function* requestsTakeEffect(facts: Facts): Iterable<Finding> {
+  const burst = facts.all("operation.started").find(({ kind }) => kind === "byte-burst" || kind === "count-burst");
   for (const dropped of facts.all("blend.dropped")) {
     const { request, since, blocks, isNonceTaken, t } = dropped;
     if (!calmUntil(facts, dropped)({ from: since - RECOVERY_MS, to: t })) continue;
+    // The request may only be waiting behind full blocks.
+    if (burst && burst.t < t) continue;
     const why = isNonceTaken ? "; meanwhile, a proof of its activity took the next nonce" : "";
     const did = `took a request to ${request}, but ${counted(blocks, "block")} later its ledger doesn't show that${why}`;
     yield { ...breach("provider-request-lost", dropped, did, { request, isNonceTaken }), lateSinceMs: since };

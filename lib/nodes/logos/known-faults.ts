@@ -74,6 +74,14 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     confirmedIn: AUGUST_2026,
   },
   {
+    id: "withdrawal-lost",
+    title: "a withdrawal gets the same nonce as the node's pending proof of activity, and is dropped without a word",
+    expectation: "chain-rules",
+    kind: "provider-request-lost",
+    where: { request: "withdraw", isNonceTaken: true },
+    confirmedIn: AUGUST_2026,
+  },
+  {
     id: "included-but-pending",
     title: "after a change of branch, a transaction is both in the chain and in the mempool",
     expectation: "ledger",
