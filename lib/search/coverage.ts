@@ -4,6 +4,7 @@ import { foldReorganisations } from "../evidence/folds/reorganisations.ts";
 import { fingerprint, wholeWords } from "../evidence/text.ts";
 import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
 import { chaosIn } from "../faults/foresee.ts";
+import type { RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { isExpectationThat } from "../model/traits.ts";
 import type { Customs } from "../plan/written.ts";
@@ -20,7 +21,7 @@ export interface Coverage {
   readonly known: readonly string[];
   /** Its warnings, without numbers and names. A trial that passes keeps no folder, so nothing else shows them. */
   readonly warnings: readonly string[];
-  /** True if a certain failure ended it early. */
+  /** True if a failure ended it early, or one of its workloads. */
   readonly isCut: boolean;
   /** The kind of each fault that took effect. */
   readonly faults: readonly string[];
@@ -78,13 +79,18 @@ export function coverageOf(
     themes: THEMES.filter((theme) => themes.includes(theme.name) && tookEffect(theme)).map(({ name }) => name),
     known: [...new Set(judged.flatMap(({ known = [] }) => known.map(({ id }) => id)))],
     warnings: [...new Set(judged.flatMap(warningsOf))],
-    isCut: events.some(({ type }) => type === "window.cut"),
+    isCut: events.some(cutsShort),
     faults: kinds,
     states: Object.entries(states).flatMap(([state, isReached]) => (isReached ? [state] : [])),
     sometimes: Object.fromEntries(asked.flatMap(statesIn)),
     undecided: open.map(({ expectation }) => expectation),
     reasons: [...new Set(open.map((one) => (isExcused(one) ? TROUBLED : reasonOf(one))))],
   };
+}
+
+function cutsShort(event: RunEvent): boolean {
+  if (event.type === "workload.ended" || event.type === "step.ended") return event.outcome === "failed";
+  return event.type === "window.cut";
 }
 
 function warningsOf({ expectation, warnings = [] }: JudgedExpectation): string[] {

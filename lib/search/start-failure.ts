@@ -1,10 +1,12 @@
 /** A network that doesn't form is an error of a run. In a search whose other networks form, it shows a bug of the nodes. */
+
 import type { ErrorCode } from "../core/error-codes.ts";
 import { foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
+import { fingerprint } from "../evidence/text.ts";
 import type { RunEvent } from "../model/events.ts";
 import type { RunReport } from "../run/run-report.ts";
 import { type Failure, identityOf } from "./failure.ts";
-import type { Trial } from "./trial.ts";
+import { isDecided, type Trial } from "./trial.ts";
 
 const START = "start";
 
@@ -25,7 +27,8 @@ export function startFailure(
   const exit = events.filter((event) => event.type === "node.ended").find(({ expected }) => !expected);
   if (!exit && foldMachineTrouble(events).length > 0) return null;
   const failure = { expectation: START, finding, summary: error.message };
-  const trace = { bug: identityOf(failure), role: "crash", node: exit?.node, atMs: exit?.t } as const;
+  const bug = exit ? `a node ends at its start: ${fingerprint(exit.why)}` : identityOf(failure);
+  const trace = { bug, role: "crash", node: exit?.node, atMs: exit?.t } as const;
   return { ...failure, trace };
 }
 
@@ -36,4 +39,8 @@ export function failedToStart({ failures }: Trial): boolean {
 /** Returns a trial that failed to start as the error that it is if no network of these nodes starts. */
 export function asStartError(trial: Trial): Trial {
   return { ...trial, verdict: "error", failures: [] };
+}
+
+export function hasStarted(trial: Trial): boolean {
+  return trial.run !== undefined && (isDecided(trial) || trial.verdict === "inconclusive") && !failedToStart(trial);
 }

@@ -84,16 +84,21 @@ export default scenario("two").withRunDuration("30s").exploreWith({ nodes: 3, fa
 test("a search without a file passes once its only finding is marked to fail", async (t) => {
   const cwd = scratch(t);
   const flags = ["--trials", "1", "--seed", "1", "--shrink-budget", "0s", "--json"];
-  const explore = async () => {
-    const { stdout } = await nomosRun(t, ["explore", ...flags, "--set=expectations.clean-stop.options.withinMs=1"], {
-      cwd,
-    });
+  const explore = async (...more: string[]) => {
+    const { stdout } = await nomosRun(
+      t,
+      ["explore", ...flags, ...more, "--set=expectations.clean-stop.options.withinMs=1"],
+      {
+        cwd,
+      },
+    );
     return JSON.parse(stdout) as ExploreResult;
   };
   const path = join(cwd, (await explore()).failures[0]?.file ?? "");
   writeFileSync(path, readFileSync(path, "utf8").replace(".build()", '.fail("tracked").build()'));
   const { verdict, saved } = await explore();
   assert.deepEqual([verdict, Object.values(saved)], ["passed", ["failed as expected"]]);
+  assert.equal((await explore("--fail-on-known-faults")).verdict, "failed");
 });
 
 test("a folder for findings below a file is refused before any trial", async (t) => {

@@ -7,17 +7,16 @@ import { SEARCH_FALSE_ALARM } from "../../search/false-alarms.ts";
 import { families } from "../../search/families.ts";
 import { Mixes, NOTHING_COVERED } from "../../search/mixes.ts";
 import type { Space } from "../../search/space.ts";
-import { asStartError, failedToStart } from "../../search/start-failure.ts";
+import { asStartError, failedToStart, hasStarted } from "../../search/start-failure.ts";
 import type { Carried } from "../../search/themes/carried.ts";
 import { inParallel, isDecided, type Trial } from "../../search/trial.ts";
-import type { State } from "../../suite/outcome.ts";
 import type { Shard } from "../running/shard.ts";
 import { FailureFile, freePath } from "./failure-file.ts";
 import { Findings } from "./findings.ts";
 import { GrownChain } from "./grown-chain.ts";
 import type { Memory } from "./memory.ts";
 import type { DrawJob } from "./protocol.ts";
-import { runSavedScenarios } from "./saved-scenarios.ts";
+import { runSavedScenarios, type SavedState } from "./saved-scenarios.ts";
 import type { Means } from "./shrinking.ts";
 
 export interface ExploreOptions extends Means {
@@ -50,7 +49,7 @@ export class Exploration {
   readonly coverage = new CoverageTotals();
   readonly findings: Findings;
   /** The verdict of each saved scenario, by its path. */
-  readonly saved = new Map<string, State>();
+  readonly saved = new Map<string, Verdict | SavedState>();
   firstError: { readonly why: string; readonly command?: string } | null = null;
   /** True if further trials would make a false alarm too likely. */
   isOutOfChance = false;
@@ -86,16 +85,16 @@ export class Exploration {
   }
 
   async runSaved(): Promise<void> {
-    const { session } = this.options;
-    const runs = await runSavedScenarios(this.options);
+    const { session, space } = this.options;
+    const runs = await runSavedScenarios(this.options, !space.base.failOnKnownFaults);
     this.findings.addSaved(runs);
-    for (const { path, trial: ran } of runs) {
-      const [file, trial] = [session.shown(path), this.#withoutKnown(ran)];
-      const isExpected = ran.expectedFailure && ran.verdict === "failed" && trial.verdict !== "failed";
-      const isFixed = ran.expectedFailure && ran.verdict === "passed";
-      this.saved.set(file, isExpected ? "failed as expected" : isFixed ? "passed unexpectedly" : trial.verdict);
-      session.log(`${file}${isExpected ? ": failed as expected" : this.#outcomeOf(trial)}`);
-      if (trial.verdict === "error") this.firstError ??= { why: `${file}: ${trial.why}` };
+    for (const run of runs) {
+      const [file, trial] = [session.shown(run.path), this.#withoutKnown(run.trial)];
+      const state = trial.verdict === "failed" ? undefined : run.state;
+      this.saved.set(file, state ?? trial.verdict);
+      session.log(`${file}${state ? `: ${state}` : this.#outcomeOf(trial)}`);
+      if (trial.verdict === "error" && !state) this.firstError ??= { why: `${file}: ${trial.why}` };
+      this.#hasStarted ||= hasStarted(run.trial);
     }
     this.#endIfFound();
   }
@@ -110,18 +109,29 @@ export class Exploration {
     const running = new Map<number, readonly string[]>();
     const mixOf = (number: number) => this.#mixes?.of(number, this.#adapts ? [...running.values()].flat() : []);
     session.status = () => `exploring: ${counted(this.trials, "trial")}, ${counted(findings.groups.size, "finding")}`;
+    const make = async (job: DrawJob, number: number) => {
+      const run = (draw: DrawJob) => {
+        running.set(number, draw.mix ?? []);
+        return this.#run(draw, number);
+      };
+      const trial = await (chain ? chain.trial(job, run) : run(job));
+      running.delete(number);
+      const isSaved = findings.wants(trial, number) || (trial.verdict === "error" && !this.firstError);
+      if (trial.verdict !== "interrupted") this.#take(chain && isSaved ? chain.lasting(trial) : trial, number);
+    };
+    const underWay = new Set<Promise<void>>();
     await inParallel(jobs, async () => {
       for (const family of waiting) {
         for (const [number, mix] of family.map((one) => [one, mixOf(one)] as const)) {
           if (this.#signal.aborted || this.#isTimeToShrink) return;
           const seeds = { family: `${seed}-${family[0]}`, trial: `${seed}-${number}` };
-          const job = { type: "draw", space, seeds, mix } as const;
-          const run = (draw: DrawJob) => this.#run(draw, number);
-          running.set(number, mix ?? []);
-          const trial = await (chain ? chain.trial(job, run) : run(job));
-          running.delete(number);
-          const isSaved = findings.wants(trial, number) || (trial.verdict === "error" && !this.firstError);
-          if (trial.verdict !== "interrupted") this.#take(chain && isSaved ? chain.lasting(trial) : trial, number);
+          const making = make({ type: "draw", space, seeds, mix }, number);
+          underWay.add(making);
+          await making.finally(() => underWay.delete(making));
+          if (this.#unstarted.size < MOST_ERRORS) continue;
+          // A node dies at its start within seconds, while the networks that did start need minutes to say so.
+          await Promise.allSettled(underWay);
+          this.#countUnstarted();
         }
       }
     });
@@ -141,8 +151,8 @@ export class Exploration {
   #take(trial: Trial, number: number): void {
     if (failedToStart(trial)) this.#unstarted.set(number, trial);
     else this.#count(this.#withoutKnown(trial), number);
-    this.#hasStarted ||= isDecided(trial) && !failedToStart(trial);
-    if (this.#hasStarted || this.#unstarted.size === MOST_ERRORS) this.#countUnstarted();
+    this.#hasStarted ||= hasStarted(trial);
+    if (this.#hasStarted) this.#countUnstarted();
   }
 
   #countUnstarted(): void {

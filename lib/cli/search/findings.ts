@@ -40,6 +40,7 @@ export class Findings {
   readonly groups = new Map<string, Group>();
   /** The bugs whose saved scenarios are marked to fail, each with the name of its file. They are no findings. */
   readonly known = new Map<string, string>();
+  readonly #foundBefore = new Set<string>();
   readonly #options: FindingsOptions;
 
   constructor(options: FindingsOptions) {
@@ -72,8 +73,9 @@ export class Findings {
 
   /** A file can show more bugs than its own. Such a bug gets a new file, unless its own file shows it too. */
   addSaved(runs: readonly SavedRun[]): void {
-    for (const { path, trial, bugs } of runs) {
-      for (const bug of markedBugs(trial, bugs)) this.known.set(bug, basename(path).replace(/(\.scenario)?\.\w+$/, ""));
+    for (const { path, bugs, known } of runs) {
+      for (const bug of bugs) this.#foundBefore.add(bug);
+      for (const bug of known) this.known.set(bug, basename(path).replace(/(\.scenario)?\.\w+$/, ""));
     }
     for (const isOwn of [true, false]) {
       for (const { path, trial, bugs } of runs) {
@@ -115,16 +117,16 @@ export class Findings {
     const file = new FailureFile(path, failure, setting, session);
     const folder = run.folder && session.shown(run.folder);
     const name = relative(saved, path);
-    const isNew = earlier === undefined;
-    const mayShrink = isNew || memory?.awaitsShrinking(name) === true;
+    const isNew = !this.#foundBefore.has(bug);
+    const mayShrink = earlier === undefined || memory?.awaitsShrinking(name) === true;
     const group = { ...run, folder, file, trial, seconds: session.seconds, runs: 1, mayShrink, isNew };
     this.groups.set(bug, group);
-    if (isNew) {
+    if (earlier === undefined) {
       file.write(run.document);
       file.writePage(group);
       memory?.addFinding(name, bug, false);
     }
-    const who = "path" in origin ? `${session.shown(origin.path)} ${isNew ? "now" : "still"}` : `trial ${trial}`;
+    const who = "path" in origin ? `${session.shown(origin.path)} ${origin.isOwn ? "still" : "now"}` : `trial ${trial}`;
     session.note(`${who} fails ${identityOf(failure)}${bug === identityOf(failure) ? "" : `: ${bug}`}`);
   }
 
@@ -153,13 +155,4 @@ export class Findings {
       }
     });
   }
-}
-
-/** Returns those of a file's bugs that its mark of `fail` covers. */
-function markedBugs({ expectedFailure, failures }: Trial, bugs: readonly string[]): readonly string[] {
-  if (!expectedFailure) return [];
-  const unexpected = failures.filter(
-    ({ expectation }) => expectedFailure.expectations?.includes(expectation) === false,
-  );
-  return bugs.filter((bug) => !leadsOf(unexpected).map(bugOf).includes(bug));
 }

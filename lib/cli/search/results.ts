@@ -21,7 +21,7 @@ export type Row = readonly [label: string, text: string | null | undefined, copi
 const LABEL_COLUMNS = 15;
 const MOST_LINES = 3;
 const MOST_REASONS = 3;
-const MOST_WARNINGS = 12;
+const MOST_WARNINGS = 6;
 
 export function rowsText(rows: readonly Row[], screen: Screen): string {
   const columns = Math.max(40, screen.columns()) - LABEL_COLUMNS;
@@ -137,14 +137,18 @@ export function exploreOutput(result: ExploreResult, isJson: boolean, screen: Sc
   return isJson ? `${printableJson(result, 2)}\n` : exploreText(result, screen);
 }
 
+const ADVICE: Readonly<Partial<Record<ExploreResult["saved"][string], string>>> = {
+  "passed unexpectedly": "didn't show its bug; if that is fixed, remove the mark, which would hide its return",
+  skipped: "didn't run, because its snapshot doesn't suit these nodes",
+};
+
 function exploreText(result: ExploreResult, screen: Screen): string {
   const { name, seed, seconds, verdict, why, saved, failures, earlier, leftOut } = result;
   const savedBy = Map.groupBy(Object.values(saved), (one) => one);
   const rows: Row[] = [
     ["saved", [...savedBy].map(([outcome, { length }]) => `${length} ${outcome}`).join(", ")],
-    ...Object.keys(saved)
-      .filter((file) => saved[file] === "passed unexpectedly")
-      .map((file): Row => ["", `${file} passed; if its bug is fixed, remove the mark, which would hide its return`]),
+    ...Object.entries(saved).map(([file, state]): Row => ["", ADVICE[state] && `${file} ${ADVICE[state]}`]),
+    ["", savedBy.has("failed") ? 'to let a bug that you track pass, add .fail("its issue") to its scenario' : null],
     ["earlier", earlier.trials > 0 ? `${counted(earlier.trials, "trial")} of other searches guided this one` : null],
     ...coverageRows(result, earlier.themes),
     ...[...Map.groupBy(Object.keys(leftOut), (theme) => leftOut[theme])].map(

@@ -108,3 +108,20 @@ test("a bug keeps its name if its shrunk file gives it another", async (t) => {
   addSaved({ "ledger.scenario.ts": failing("old", ["smaller"]) });
   assert.deepEqual(files(), ["ledger in found/ledger.scenario.ts"]);
 });
+
+test("a bug that comes and goes is not new when a trial shows it after its saved file has passed", async (t) => {
+  const { findings, addSaved } = await secondSearch(t);
+  addSaved({ "ledger.scenario.ts": { ...failing("old", []), verdict: "passed" } });
+  findings.add(failing("new", ["ledger", "logs"]), 1);
+  assert.deepEqual(
+    [...findings.groups.values()].map(({ isNew }) => isNew),
+    [false, true],
+  );
+});
+
+test("a mark covers only the file's own bug, and is reported if the file shows only another", async (t) => {
+  const search = await secondSearch(t);
+  const trial = { ...failing("old", ["logs"]), expectedFailure: { reason: "tracked" } };
+  const { known, state } = savedRun(join(search.saved, "ledger.scenario.ts"), trial, search);
+  assert.deepEqual([known, state], [["ledger"], "passed unexpectedly"]);
+});
