@@ -48,7 +48,7 @@ export async function conduct(run: Run): Promise<Conducted> {
   if (hasLoad(plan) || !hasSteps(plan)) await heal(run, network, early);
   await settle(run, network, window, forecast.settleSlots * plan.consensus.slotMs, early);
   const judged = await judge(run, network, window);
-  if (judged.verdict === "passed") await saveLastState(run, network);
+  if (judged.verdict === "passed" || judged.verdict === "inconclusive") await saveLastState(run, network);
   return judged;
 }
 

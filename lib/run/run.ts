@@ -86,7 +86,7 @@ export interface RunOptions
   readonly tracked?: <T>(who: string, work: () => T) => T;
   /** Gets the network after a failed step, before anything is healed or judged. The run waits for it. */
   readonly onPause?: ((paused: PausedNetwork) => Promise<void>) | undefined;
-  /** The folder for a snapshot of all nodes, if the run passes and has stopped them. */
+  /** The folder for a snapshot of all nodes, if the run finds no failure and has stopped them. */
   readonly snapshotTo?: string | undefined;
   /** Replaces the stages before the teardown. By default they all run, up to the judgement. */
   readonly act?: ((run: Run) => Promise<Conducted>) | undefined;

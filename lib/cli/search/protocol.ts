@@ -22,7 +22,7 @@ export type Job =
       readonly space: Space;
       readonly seeds: TrialSeeds;
       readonly mix?: readonly string[] | undefined;
-      /** The folder in which to save a snapshot if the trial passes. */
+      /** The folder in which to save a snapshot if the trial finds no failure. */
       readonly snapshotTo?: string;
     }
   /** Each round after the first has another seed. */
