@@ -2,7 +2,7 @@
 
 import { CodedError } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
-import { awayTimes, overlap, type Span } from "../../evidence/folds/away.ts";
+import { awayTimes, NOTICE_MS, overlap, type Span } from "../../evidence/folds/away.ts";
 import { linkFaults } from "../../evidence/folds/stake-alive.ts";
 import { counted, names } from "../../evidence/text.ts";
 import { type BlendSettings, epochSlots, providersOf } from "../../model/chain-definition.ts";
@@ -77,8 +77,14 @@ export function* membersMatchLedger(facts: Facts): Iterable<Finding> {
   const epochs = epochsOf(facts);
   for (const life of facts.lives.filter(({ isAltered }) => !isAltered)) {
     const own = facts.all("blend.seen").filter(({ node }) => node === life.node);
+    // A node takes the members when it goes online. If it is still catching up then, they are wrong until the next epoch.
+    const onlineAt = life.online?.t ?? 0;
+    const tipThen = life.views.findLast(({ t }) => t <= onlineAt - NOTICE_MS) ?? life.views[0];
+    const isBehind = (t: number) =>
+      epochs.at(t) === epochs.at(onlineAt) && epochs.ofTip(tipThen?.slot ?? 0) < epochs.at(t);
     const isSettled = ({ t, slot, start }: Sample) =>
       start === life.start &&
+      !isBehind(t) &&
       epochs.ofTip(slot) === epochs.at(t) &&
       t - Math.max(life.online?.t ?? t, epochs.start(epochs.at(t))) >= CHANGE_MS;
     for (const [epoch, samples] of Map.groupBy(own.filter(isSettled), ({ t }) => epochs.at(t))) {

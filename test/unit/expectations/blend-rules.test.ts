@@ -30,15 +30,16 @@ function kinds(
   providersIn: (epoch: number) => Providers,
   isCore: (node: string, epoch: number) => boolean,
   isCut = false,
-  { peersIn = (_epoch: number): number => 1, dropsAt = 0 } = {},
+  { peersIn = (_epoch: number): number => 1, dropsAt = 0, late = { slot: 0, tip: 0 } } = {},
 ) {
   const run = new Recording(planOf({ validators: 3, executors: 0 }, { consensus, chain })).boot();
   run.at(100, "chain.protocol", { isPlanned: true, storesWithinMs: 0 });
-  for (const node of NODES) run.at(100, "node.online", { node, start: 1 });
+  for (const node of NODES.slice(late.slot > 0 ? 1 : 0)) run.at(100, "node.online", { node, start: 1 });
   const cut = { from: "validator-0", to: "validator-1", delayMs: 0, jitterMs: 0, loss: 1 };
   if (isCut) run.at(200, "links.set", { conditions: [cut] });
   for (let slot = 1; slot < 7 * EPOCH_SLOTS; slot++) {
-    run.block(slot);
+    run.block(slot, { on: NODES.slice(slot > late.tip && slot <= late.slot ? 1 : 0) });
+    if (slot === late.slot) run.at(slot * 2_000 + 520, "node.online", { node: "validator-0", start: 1 });
     const epoch = Math.floor(slot / EPOCH_SLOTS);
     const dropped = { node: "validator-1", request: "withdraw", since: (slot - 10) * 2_000, blocks: 10 };
     if (slot === dropsAt) run.at(slot * 2_000 + 550, "blend.dropped", { ...dropped, isNonceTaken: false });
@@ -102,4 +103,13 @@ test("core nodes without peers for an epoch fail, unless a fault explains it", (
 test("a withdrawal that had to be asked for again fails, unless a fault explains it", () => {
   assert.deepEqual(kinds(ledger, isProvider, false, { dropsAt: 90 }), ["provider-request-lost validator-1"]);
   assert.deepEqual(kinds(ledger, isProvider, true, { dropsAt: 90 }), []);
+});
+
+test("a provider that goes online with the tip of an earlier epoch may miss this epoch, but no later one", () => {
+  const slot = 3 * EPOCH_SLOTS + 5;
+  const missing = (epoch: number, tip: number) =>
+    kinds(ledger, (node, now) => isProvider(node) && (node !== "validator-0" || now !== epoch), false, {
+      late: { slot, tip },
+    }).includes("blend-role-off-ledger validator-0");
+  assert.deepEqual([missing(3, 5), missing(4, 5), missing(3, slot)], [false, true, true]);
 });
