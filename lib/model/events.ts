@@ -188,7 +188,7 @@ export const EVENT_SCHEMAS = {
    * A node's log says that it made this block. Recorded for nodes whose headers don't show the leader, some time after
    * the proposal. `at` is the time of the log's line, on the run's clock.
    */
-  "block.proposed": v.object({ node: id, block: id, at: v.optional(ms) }),
+  "block.proposed": v.object({ node: id, block: id, at: v.optional(ms), evicted: v.optional(int) }),
   /** A node's view of the chain changed. `libHeight` is null until the feed has seen that block. */
   "chain.view": v.object({
     node: id,

@@ -108,4 +108,6 @@ export interface NodeChain {
    * headers identify the leader.
    */
   readonly proposalIn?: (line: string) => HeaderId | null;
+  /** Returns how many transactions the leader removed from its mempool, if the line of a proposal tells. */
+  readonly evictedIn?: (line: string) => number | undefined;
 }

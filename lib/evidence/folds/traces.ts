@@ -72,7 +72,7 @@ export class Forgetting {
     if (!this.#rules.evictsWhenLeading) return false;
     // The node's log may not show its blocks.
     const own = this.#proposals.get(node);
-    return !own || own.some(({ t, at = t }) => at >= from - SLACK_MS && at <= to + SLACK_MS);
+    return !own || own.some(({ t, at = t, evicted }) => evicted !== 0 && at >= from - SLACK_MS && at <= to + SLACK_MS);
   }
 
   /** Returns true if the node's own chain may have had the transaction at this time, without the node saying so. */

@@ -5,6 +5,7 @@ import type { Finding, Judgement } from "../../model/verdict.ts";
 import { notJudged } from "../findings.ts";
 import { KnownFaults } from "../known-faults.ts";
 import { judgeViolations } from "../violations.ts";
+import { abandonedTransactionsReturn } from "./abandoned.ts";
 import { coresHavePeers, membersMatchLedger, providersStayActive, requestsTakeEffect } from "./blend.ts";
 import {
   chainsImprove,
@@ -39,6 +40,7 @@ const RULES: readonly Rule[] = [
   providersStayActive,
   coresHavePeers,
   requestsTakeEffect,
+  abandonedTransactionsReturn,
   routesAgree,
   streamsAreWhole,
   chainMoves,

@@ -3,7 +3,7 @@ import { must } from "../../core/errors.ts";
 import type { KeptWallets, NodeChain } from "../../model/node-chain.ts";
 import type { Plan } from "../../model/plan.ts";
 import { occupancy } from "../real/lottery.ts";
-import { proposalIn } from "../real/proposals.ts";
+import { evictedIn, proposalIn } from "../real/proposals.ts";
 import { logosOperations } from "./acts.ts";
 import { createLogosServices } from "./client.ts";
 import type { KeyRule } from "./dialect.ts";
@@ -23,6 +23,7 @@ export const logosChain: NodeChain = {
   consensus: { slotMs: 1_000, k: 10, f: 0.2, tieBreak: "first-seen" },
   occupancy,
   proposalIn,
+  evictedIn,
   da: () => null,
   genesis: () => NO_GENESIS,
   keptWallets,

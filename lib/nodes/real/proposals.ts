@@ -15,3 +15,9 @@ export function proposalIn(line: string): HeaderId | null {
   if ((hex ?? bytes) === undefined || OTHER_MESSAGE.test(line)) return null;
   return hex ?? bytesToHex(Uint8Array.from(bytes?.split(", ") ?? [], Number));
 }
+
+/** Returns how many transactions a leader has removed from its mempool, because they didn't apply to its block. */
+export function evictedIn(line: string): number | undefined {
+  const count = / transactions \((\d+) removed\)/.exec(line)?.[1];
+  return count === undefined ? undefined : Number(count);
+}

@@ -18,6 +18,7 @@ export interface ProposalOptions {
 
 interface Logged {
   readonly proposalIn: NonNullable<NodeChain["proposalIn"]>;
+  readonly evictedIn?: NodeChain["evictedIn"];
   /** The time at which the run's clock was 0, in ms since 1970. */
   readonly wallAtStart: number;
 }
@@ -75,7 +76,7 @@ export class Proposals {
     return lines;
   }
 
-  #note(node: string, line: string, { proposalIn, wallAtStart }: Logged): void {
+  #note(node: string, line: string, { proposalIn, evictedIn, wallAtStart }: Logged): void {
     const block = proposalIn(line);
     if (block === null) return;
     const time = timeOfLine(line);
@@ -85,6 +86,12 @@ export class Proposals {
     const proposers = getOrMake(this.#proposers, block, () => new Set<string>());
     if (proposers.has(node)) return;
     proposers.add(node);
-    this.#options.events.emit("block.proposed", { node, block, ...(at !== undefined && { at }) });
+    const evicted = evictedIn?.(line);
+    this.#options.events.emit("block.proposed", {
+      node,
+      block,
+      ...(at !== undefined && { at }),
+      ...(evicted !== undefined && { evicted }),
+    });
   }
 }

@@ -78,7 +78,11 @@ function follow(
     altering: nodeKind.chain?.protocol && { keys: nodeKind.chain.protocol.alteringKeys, programs: plan.programs },
     bootstrapMs: bootstrapMs(plan),
     leaders: nodeKind.chain?.leaders?.(plan) ?? new Map<string, string>(),
-    logged: nodeKind.chain?.proposalIn && { proposalIn: nodeKind.chain.proposalIn, wallAtStart },
+    logged: nodeKind.chain?.proposalIn && {
+      proposalIn: nodeKind.chain.proposalIn,
+      evictedIn: nodeKind.chain.evictedIn,
+      wallAtStart,
+    },
     intervalMs: Math.min(most, feedIntervalMs(plan.consensus.slotMs, nodes, isAwaited)),
   });
   const { service } = nodeKind;

@@ -45,6 +45,8 @@ const restart = (node: string, t: number) => (it: Recording) =>
     .at(t + 500, "node.started", { node, start: 2, handle: "pid", by: "fault" })
     .at(t + 1_000, "node.answered", { node, start: 2 });
 const leads = (it: Recording) => it.at(104_000, "block.proposed", { node: A, block: "x2" });
+const removes = (evicted: number) => (it: Recording) =>
+  it.at(104_000, "block.proposed", { node: A, block: "x2", evicted });
 const includes = (it: Recording) => it.block(2, { slot: 52, branch: "x", parent: "b1", on: [A], txs: ["t"] });
 const cut = (it: Recording) =>
   it
@@ -56,6 +58,12 @@ const STORIES: readonly (readonly [string, Story, string | null])[] = [
   ["its node restarts", { pending: [], between: restart(A, 101_000) }, null],
   ["the user allows drops", { pending: [], options: { maxDroppedPercent: 100 } }, null],
   ["a real node forgets it", { pending: [], rules: REAL }, "transaction-forgotten"],
+  [
+    "a real node forgets it, and has removed nothing as a leader",
+    { pending: [], rules: REAL, between: removes(0) },
+    "transaction-forgotten",
+  ],
+  ["a real node has removed one as a leader", { pending: [], rules: REAL, between: removes(1) }, null],
   ["a real node may have evicted it as a leader", { pending: [], rules: REAL, between: leads }, null],
   ["a real node has it in its own branch", { pending: [], rules: REAL, between: includes }, null],
   ["its node abandons its block", { pending: [], between: includes }, "transaction-lost-in-reorganisation"],

@@ -1,0 +1,61 @@
+/** A node's own blocks show whether it takes back the transactions of a branch that it leaves, whoever has sent them. */
+import type { HeaderId } from "../../chain/types.ts";
+import type { SeenEvent } from "../../evidence/folds/chain.ts";
+import { atTime, counted } from "../../evidence/text.ts";
+import type { Finding } from "../../model/verdict.ts";
+import { breach, type Facts, isOnlineAt, moves, short } from "./facts.ts";
+
+/** A node puts the transactions back a moment after it has changed its tip. In ms. */
+const RETURN_MS = 500;
+/** The run's view of a node can be this old, in ms. */
+const STALE_MS = 2_000;
+/** A block below both of these sizes had room for more. */
+const ROOMY = { txs: 100, bytes: 50_000 };
+
+/** A leader's next block has the transactions of its abandoned blocks, unless it logs that it has removed some. */
+export function* abandonedTransactionsReturn(facts: Facts): Iterable<Finding> {
+  if (!facts.protocol.isPlanned) return;
+  const proposals = Map.groupBy(facts.all("block.proposed"), ({ node }) => node);
+  for (const life of facts.lives.filter(({ isAltered }) => !isAltered)) {
+    const own = proposals.get(life.node)?.map(({ t, at = t, ...rest }) => ({ ...rest, at }));
+    // A mempool can't store anything on a full disk.
+    if (!own || facts.all("node.disk").some(({ node }) => node === life.node)) continue;
+    for (const [before, after] of moves(life)) {
+      const abandoned = onlyBelow(facts, before.tip, after.tip);
+      if (abandoned.length === 0 || !isOnlineAt(life, before)) continue;
+      const next = own.find(({ at }) => at >= after.t + RETURN_MS && at < (life.ended?.t ?? Infinity));
+      const made = next && facts.blocks.get(next.block);
+      if (!made || !hadRoom(facts, made)) continue;
+      const since = own.filter(({ at, block }) => block !== before.tip && at >= before.t - STALE_MS && at <= next.at);
+      if (since.some(({ evicted }) => evicted !== 0)) continue;
+      // Another change of branch may have taken them out again, and only just given them back.
+      const settled = life.views.findLast(({ t }) => t <= next.at - RETURN_MS) ?? after;
+      if (onlyBelow(facts, settled.tip, made.block).length > 0) continue;
+      const lost = onlyBelow(facts, before.tip, made.block).filter((tx) => abandoned.includes(tx));
+      if (lost.length === 0) continue;
+      const did = `left a branch ${atTime(after.t)}, but its next block ${short(made.block)} lacks ${counted(lost.length, "transaction")} that only that branch had, such as ${lost[0]}`;
+      const found = breach("abandoned-transaction-lost", { node: life.node, t: next.at }, did, { block: made.block });
+      yield { ...found, lateSinceMs: after.t };
+    }
+  }
+}
+
+function hadRoom(facts: Facts, { block, txs }: SeenEvent): boolean {
+  const bytes = facts.all("block.used").find((used) => used.block === block)?.bytes ?? Infinity;
+  return txs.length === 0 || (txs.length < ROOMY.txs && bytes < ROOMY.bytes);
+}
+
+/** Returns the transactions that the chain of one tip has, and that of another lacks. None if a block is unknown. */
+function onlyBelow({ blocks }: Facts, tip: HeaderId, otherTip: HeaderId): string[] {
+  const ours = { id: tip, txs: new Set<string>() };
+  const theirs = { id: otherTip, txs: new Set<string>() };
+  const height = ({ id }: typeof ours) => blocks.get(id)?.height ?? 0;
+  while (ours.id !== theirs.id) {
+    const higher = height(ours) >= height(theirs) ? ours : theirs;
+    const block = blocks.get(higher.id);
+    if (!block) return [];
+    for (const tx of block.txs) higher.txs.add(tx);
+    higher.id = block.parent;
+  }
+  return [...ours.txs].filter((tx) => !theirs.txs.has(tx));
+}

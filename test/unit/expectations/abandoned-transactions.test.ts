@@ -1,0 +1,34 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { chainRules } from "../../../lib/expectations/chain-rules.ts";
+import { evictedIn } from "../../../lib/nodes/real/proposals.ts";
+import { planOf, Recording } from "../../support/recording.ts";
+
+const node = "validator-0";
+
+/** The node leaves a block with the transaction `t` for a longer branch, and then leads. */
+function isLost({ inBranch = [] as string[], inNext = [] as string[], logged = "(0 removed)" }) {
+  const evicted = evictedIn(`proposed block HeaderId(b4) with 0 transactions ${logged}`);
+  const run = new Recording(planOf({ validators: 2, executors: 0 }))
+    .boot()
+    .at(100, "chain.protocol", { isPlanned: true, storesWithinMs: 0 })
+    .at(100, "node.online", { node, start: 1 })
+    .block(1)
+    .at(4_000, "block.proposed", { node, block: "x2", evicted: 1 })
+    .block(2, { branch: "x", parent: "b1", on: [node], txs: ["t"] })
+    .block(2, { on: ["validator-1"], txs: inBranch })
+    .block(3)
+    .at(10_000, "block.proposed", { node, block: "b4", ...(evicted !== undefined && { evicted }) })
+    .block(4, { slot: 5, txs: inNext });
+  const { violations = [] } = chainRules.judge(run.evidence(), {});
+  return violations.some(({ kind }) => kind === "abandoned-transaction-lost");
+}
+
+test("a leader fails if its next block lacks a transaction of the branch that it has left", () => {
+  assert.deepEqual([{}, { inNext: ["t"] }, { inBranch: ["t"] }].map(isLost), [true, false, false]);
+});
+
+test("a leader that may have removed that transaction, or had no room for it, passes", () => {
+  const full = Array.from({ length: 1_024 }, (_, n) => `other${n}`);
+  assert.deepEqual([{ logged: "(1 removed)" }, { logged: "" }, { inNext: full }].map(isLost), [false, false, false]);
+});
