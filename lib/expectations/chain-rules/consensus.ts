@@ -1,5 +1,6 @@
 /** Rules for how one node's tip and last final block may move. */
 
+import { largest } from "../../core/statistics/extremes.ts";
 import { atTime, counted } from "../../evidence/text.ts";
 import type { Finding } from "../../model/verdict.ts";
 import {
@@ -107,13 +108,12 @@ export function* restoredStatesLoad(facts: Facts): Iterable<Finding> {
 
 /** A running node leaves its chain only for a better one. */
 export function* chainsImprove(facts: Facts): Iterable<Finding> {
-  const { k, tieBreak } = facts.plan.consensus;
+  const { tieBreak } = facts.plan.consensus;
   for (const life of facts.lives) {
     for (const [before, after] of steadyMoves(facts, life)) {
       if (after.height > before.height || after.tip === before.tip) continue;
       // While it bootstraps, a node judges forks that are deeper than k by their density, not by their length.
-      const atFork = (view: View) => ancestorAt(facts, view.tip, before.height - k);
-      if (!isOnlineAt(life, before) && (!keepsPlan(facts, life) || atFork(before) !== atFork(after))) continue;
+      if (!isOnlineAt(life, before) && (!keepsPlan(facts, life) || mayBeDeep(facts, before, after))) continue;
       const fields = { from: before.height, to: after.height, left: before.tip, block: after.tip };
       if (after.height < before.height) {
         const did = `moved to a shorter chain ${atTime(after.t)}: its height fell from ${before.height} to ${after.height}`;
@@ -124,6 +124,21 @@ export function* chainsImprove(facts: Facts): Iterable<Finding> {
       }
     }
   }
+}
+
+/** Returns true if a node may have left more than k blocks. Its old branch can have grown between the two views. */
+function mayBeDeep(facts: Facts, before: View, after: View): boolean {
+  const { blocks, plan, slots } = facts;
+  const grown = [...blocks.values()]
+    .filter(({ height, slot }) => height > before.height && slots.chainStart + slot * slots.slotMs <= after.t)
+    .filter(({ block }) => ancestorAt(facts, block, before.height) === before.tip);
+  const depth =
+    largest(
+      grown.map(({ height }) => height),
+      before.height,
+    ) - plan.consensus.k;
+  const atFork = ({ tip }: View) => ancestorAt(facts, tip, Math.min(depth, before.height));
+  return atFork(before) !== atFork(after);
 }
 
 /** Each block has a later slot than its parent. */

@@ -262,3 +262,17 @@ test("a known fault doesn't hide a later breach of the same rule that it doesn't
     [["late"], [5]],
   );
 });
+
+test("a node that bootstraps may take a short branch once a block that the run didn't see on it makes the fork deep", () => {
+  const movesToWorse = (highest: number) => {
+    const consensus = { slotMs: 2_000, k: 3, f: 0.9, tieBreak: "first-seen" as const };
+    const run = new Recording(planOf({ validators: 2, executors: 0 }, { consensus })).boot();
+    run.at(100, "chain.protocol", { isPlanned: true, storesWithinMs: 0 });
+    for (let height = 1; height <= highest; height++) run.block(height, height > 5 ? { on: ["validator-1"] } : {});
+    run.block(3, { slot: 7, branch: "x", parent: "b2", on: ["validator-0"] });
+    return (
+      chainRules.judge(run.evidence(), {}).violations?.some(({ kind }) => kind === "moved-to-worse-chain") ?? false
+    );
+  };
+  assert.deepEqual([movesToWorse(5), movesToWorse(6)], [true, false]);
+});
