@@ -1,4 +1,4 @@
-/** What searches have found, and what those without a file have covered. It is written at once, so a killed search loses nothing. */
+/** Stores the findings of searches, and the coverage of those without a file. It writes at once, so a killed search loses nothing. */
 import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
