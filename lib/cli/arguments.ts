@@ -1,8 +1,8 @@
 import { parseArgs } from "node:util";
 import { CodedError } from "../core/errors.ts";
+import { argumentError, optionError } from "../core/refusals.ts";
 import { didYouMean } from "../plan/nearest.ts";
 import { COMMON_OPTIONS, type Command, type OptionSpec } from "./command.ts";
-import { argumentError, optionError } from "./refusals.ts";
 
 export interface Arguments {
   readonly positionals: readonly string[];

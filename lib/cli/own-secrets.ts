@@ -1,5 +1,5 @@
 import { withoutUrlPasswords } from "../core/redaction.ts";
-import { Secrets } from "../core/secrets.ts";
+import { type Hide, Secrets } from "../core/secrets.ts";
 
 let secrets: Secrets | undefined;
 
@@ -18,3 +18,5 @@ export function forgetOwnSecrets(): void {
 export function forOutput(text: string): string {
   return withoutUrlPasswords(ownSecrets().hide(text));
 }
+
+export const hideOwnSecrets: Hide = (value) => ownSecrets().hide(value);

@@ -88,3 +88,6 @@ export function hiddenVariables(value: unknown): readonly string[] {
   });
   return [...names].sort();
 }
+
+/** Returns a value without its secrets, so that it may be stored or printed. */
+export type Hide = Secrets["hide"];

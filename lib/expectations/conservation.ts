@@ -1,5 +1,4 @@
 import { foldTransactions } from "../evidence/folds/transactions.ts";
-import { type RecordedLedger, recordedLedgers } from "../evidence/ledger/transfers.ts";
 import { counted, names } from "../evidence/text.ts";
 import type { EventOf } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
@@ -8,6 +7,7 @@ import type { Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { conclude, listed, undecided } from "./findings.ts";
+import { type RecordedLedger, recordedLedgers } from "./ledger/transfers.ts";
 import { readBalances } from "./read-balances.ts";
 
 /**

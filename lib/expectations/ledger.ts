@@ -1,4 +1,3 @@
-import { closeLedger, compareBeforeStop, watchLedger } from "../evidence/ledger/audit.ts";
 import { atTime, counted, names, seconds } from "../evidence/text.ts";
 import type { EventOf, RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
@@ -6,6 +5,7 @@ import type { Finding, Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { MAX_FINDINGS, notJudged } from "./findings.ts";
+import { closeLedger, compareBeforeStop, watchLedger } from "./ledger/audit.ts";
 import { judgeViolations, kindsBy } from "./violations.ts";
 
 const FIGURES = [

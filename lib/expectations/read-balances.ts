@@ -1,12 +1,12 @@
 import type { HeaderId } from "../chain/types.ts";
 import { CodedError, must } from "../core/errors.ts";
 import { waitFor } from "../core/wait.ts";
-import { transfersOf } from "../evidence/ledger/transfers.ts";
 import type { Account, ChainBooks, DecodedBlock } from "../model/books.ts";
 import type { RunningNode } from "../model/cluster.ts";
 import type { EventData } from "../model/events.ts";
 import type { RunContext } from "../model/run-context.ts";
 import { blockIntervalMs } from "../plan/forecast.ts";
+import { transfersOf } from "./ledger/transfers.ts";
 
 const CALL_TIMEOUT_MS = 5_000;
 /** Number of parallel balance requests to one node. */

@@ -1,4 +1,4 @@
-import { SELFTEST_CASES } from "../../lib/cli/selftest/cases.ts";
+import { SELFTEST_CASES } from "../../lib/selftest/cases.ts";
 import { pageWithTables, table } from "./marked-tables.ts";
 
 /** Returns `docs/reference/selftest.md` with its tables of misbehaviours and healthy networks. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { Exploration } from "../../lib/cli/search/exploring.ts";
-import { exploreResult } from "../../lib/cli/search/results.ts";
+import { Exploration } from "../../lib/explore/exploring.ts";
+import { exploreResult } from "../../lib/explore/results.ts";
 import { scenario } from "../../lib/index.ts";
 import { openSearch } from "../support/search-session.ts";
 

@@ -33,7 +33,7 @@ export const LAYERS: readonly Layer[] = [
   {
     name: "evidence",
     content: "what recorded events say about blocks, transactions and faults",
-    packages: ["hdr-histogram-js", "immutable", "valibot"],
+    packages: ["hdr-histogram-js", "valibot"],
     pure: [],
   },
   { name: "telemetry", content: "the formats of metrics: Prometheus and OTLP", packages: ["protobufjs"], pure: [] },
@@ -53,7 +53,7 @@ export const LAYERS: readonly Layer[] = [
   {
     name: "expectations",
     content: "the checks of a run, with a file for each",
-    packages: ["tinybench", "valibot"],
+    packages: ["immutable", "tinybench", "valibot"],
     pure: [],
   },
   { name: "diagnosis", content: "the history of a run, and the causes of its figures", pure: [] },
@@ -121,6 +121,14 @@ export const LAYERS: readonly Layer[] = [
       "uplot",
     ],
   },
+  { name: "recorded", content: "finds, reads and deletes stored runs", packages: ["valibot"] },
+  {
+    name: "batch",
+    content: "the runs of one command: their order, shards, baselines and records",
+    packages: ["valibot"],
+  },
   { name: "search", content: "draws, shrinks and prints scenarios", packages: ["valibot"], pure: [] },
+  { name: "explore", content: "the loop of a search: its workers, findings and memory", packages: ["valibot"] },
+  { name: "selftest", content: "the cases of `selftest`", pure: [] },
   { name: "cli", content: "the commands", packages: ["cac", "consola", "valibot"] },
 ];

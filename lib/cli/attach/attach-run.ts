@@ -1,6 +1,7 @@
 import { basename, join } from "node:path";
 import * as v from "valibot";
 import { CodedError } from "../../core/errors.ts";
+import { attachError } from "../../core/refusals.ts";
 import { presentRuns } from "../../deployers/present-runs.ts";
 import { RESTORE } from "../../evidence/stream/event-reader.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
@@ -8,9 +9,8 @@ import { readRegular } from "../../host/run-folder/regular-file.ts";
 import { type Binding, BindingSchema } from "../../model/binding.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { PlanLock } from "../../plan/lock.ts";
+import { readRunDocuments } from "../../recorded/recorded-run.ts";
 import { alteredError } from "../../run/run-report.ts";
-import { readRunDocuments } from "../recorded/recorded-run.ts";
-import { attachError } from "../refusals.ts";
 import type { World } from "../world.ts";
 
 /** A run whose network is up on this machine. */

@@ -1,7 +1,7 @@
+import { attachError, optionError, valueError } from "../../core/refusals.ts";
 import type { BoundNode } from "../../model/binding.ts";
 import type { Plan } from "../../model/plan.ts";
 import { didYouMean } from "../../plan/nearest.ts";
-import { attachError, optionError, valueError } from "../refusals.ts";
 
 /** Node addresses from the command line. */
 export interface Targets {

@@ -1,9 +1,9 @@
 import { formatDuration } from "../../core/duration.ts";
+import { optionError } from "../../core/refusals.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import type { Forecast } from "../../model/workload.ts";
 import { notes } from "../notes.ts";
-import { optionError } from "../refusals.ts";
 
 /** A longer wait for finality is probably not what somebody wants who only looks at a network. */
 const LONG_SETTLE_MS = 10 * 60_000;

@@ -1,5 +1,6 @@
 import { resolve as resolvePath } from "node:path";
 import { must } from "../../core/errors.ts";
+import { attachError, optionError } from "../../core/refusals.ts";
 import { ATTACHED, createAttachedDeployer } from "../../deployers/attached/attached.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { sourcesOf } from "../../loader/kept-sources.ts";
@@ -21,7 +22,6 @@ import { type CommandDetail, without } from "../command.ts";
 import { loadPlan } from "../planning/load-plans.ts";
 import { PLAN_OPTIONS, planSettings } from "../planning/plan-flags.ts";
 import { findNetworkFolder } from "../recorded/run-places.ts";
-import { attachError, optionError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
 import { decidingWords } from "../running/again.ts";
 import { runAll } from "../running/run-all.ts";

@@ -1,5 +1,9 @@
 import { availableParallelism } from "node:os";
+import { invalidFlag } from "../../core/refusals.ts";
 import { counted } from "../../evidence/text.ts";
+import type { Job } from "../../explore/protocol.ts";
+import { rowsText } from "../../explore/results.ts";
+import { asError } from "../../explore/shrinking.ts";
 import { chance } from "../../plan/shown.ts";
 import { printable } from "../../report/printable.ts";
 import { identityOf } from "../../search/failure.ts";
@@ -10,13 +14,9 @@ import type { CommandDetail } from "../command.ts";
 import { BISECT_SKIP, BISECT_STOP, EXIT, verdictExit } from "../exit-codes.ts";
 import { PLAN_OPTIONS } from "../planning/plan-flags.ts";
 import { OUT_OPTION } from "../recorded/run-places.ts";
-import { invalidFlag } from "../refusals.ts";
 import { readCount } from "../running/batch.ts";
-import type { Job } from "../search/protocol.ts";
-import { rowsText } from "../search/results.ts";
 import { Session } from "../search/session.ts";
 import { openSetting } from "../search/setting.ts";
-import { asError } from "../search/shrinking.ts";
 
 const MARK_ADVICE =
   "  To find the commit that brought the expected failure, name its expectation with --expectation.\n";

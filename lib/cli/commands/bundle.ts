@@ -1,12 +1,12 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, relative, resolve } from "node:path";
+import { invalidFlag, valueError } from "../../core/refusals.ts";
 import { orWriteError } from "../../host/files/disk-errors.ts";
 import { isTaken } from "../../host/files/own-files.ts";
 import { makeFolder, spelledPath } from "../../host/files/paths.ts";
 import { packScenario } from "../../loader/bundle.ts";
 import type { CommandDetail } from "../command.ts";
 import { loadPlan } from "../planning/load-plans.ts";
-import { invalidFlag, valueError } from "../refusals.ts";
 import { cacheFolder } from "../setup/cache-folder.ts";
 
 const BUNDLE_ENDING = ".scenario.tgz";

@@ -1,3 +1,4 @@
+import { optionError, runAliveError, unknownRunError } from "../../core/refusals.ts";
 import { leftOf, type PresentRun, presentRuns, removalText, removeRun } from "../../deployers/present-runs.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { nearest } from "../../plan/nearest.ts";
@@ -5,7 +6,6 @@ import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { notes, warnOfUnreachable } from "../notes.ts";
-import { optionError, runAliveError, unknownRunError } from "../refusals.ts";
 
 /** Removes processes and containers that runs left behind. Run folders are kept. */
 export const cleanCommand: CommandDetail = {

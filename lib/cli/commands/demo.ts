@@ -1,4 +1,5 @@
 import { must } from "../../core/errors.ts";
+import { invalidFlag, valueError } from "../../core/refusals.ts";
 import { nodeKindHas, runsIn } from "../../model/traits.ts";
 import { TESTNET_IMAGE } from "../../nodes/nomos/places.ts";
 import { withNamedProgram } from "../../plan/check-program.ts";
@@ -13,7 +14,6 @@ import type { Arguments } from "../arguments.ts";
 import { type CommandDetail, without } from "../command.ts";
 import { PLAN_OPTIONS, planSettings } from "../planning/plan-flags.ts";
 import { nodeBinaryOf } from "../planning/program-flags.ts";
-import { invalidFlag, valueError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
 import { decidingWords } from "../running/again.ts";
 import { runAll } from "../running/run-all.ts";

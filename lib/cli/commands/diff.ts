@@ -1,7 +1,10 @@
 import { resolve } from "node:path";
+import { type Side, samplesOf } from "../../batch/baseline.ts";
+import { joinFolders } from "../../batch/joined-folders.ts";
 import { counted, few } from "../../evidence/text.ts";
 import { codedErrorOf } from "../../host/files/attempt.ts";
 import { standingOf } from "../../model/standing.ts";
+import { readRunDocuments } from "../../recorded/recorded-run.ts";
 import { countRuns } from "../../report/command-result.ts";
 import { compareRuns, outcomeOf } from "../../report/comparison.ts";
 import { changeRows, comparisonTables, comparisonVerdict, percentText } from "../../report/comparison-text.ts";
@@ -12,11 +15,9 @@ import { tableText } from "../../report/screen.ts";
 import type { RunReport } from "../../run/run-report.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
-import { notesTo } from "../notes.ts";
-import { joinFolders } from "../recorded/joined-folders.ts";
-import { readRunDocuments } from "../recorded/recorded-run.ts";
+import { notes, notesTo } from "../notes.ts";
 import { OUT_OPTION } from "../recorded/run-places.ts";
-import { findSide, readTolerances, type Side, samplesOf } from "../running/baseline.ts";
+import { findSide, readTolerances } from "../running/baseline-flags.ts";
 import { TOLERANCE_OPTION } from "../running/batch.ts";
 import type { World } from "../world.ts";
 
@@ -34,7 +35,7 @@ export const diffCommand: CommandDetail = {
     const [first = "", second = ""] = args.positionals;
     const [before, after] = [findSide(first, args, world), findSide(second, args, world)];
     const details = before.isRun && after.isRun ? detailsOf(before, after) : undefined;
-    const [old, judged] = [samplesOf(before), samplesOf(after)];
+    const [old, judged] = [samplesOf(before, notes.warn), samplesOf(after, notes.warn)];
     const comparisons = compareRuns(old, judged, tolerances ?? {});
     const ofJudged = tolerances && outcomeOf(comparisons);
     // A run may have broken off because of the very change that is being measured.

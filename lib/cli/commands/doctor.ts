@@ -1,3 +1,4 @@
+import { argumentError } from "../../core/refusals.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import { didYouMean } from "../../plan/nearest.ts";
@@ -10,7 +11,6 @@ import { EXIT } from "../exit-codes.ts";
 import { notesTo } from "../notes.ts";
 import type { Output } from "../output.ts";
 import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
-import { argumentError } from "../refusals.ts";
 
 /** Checks what each backend needs on this machine, and how to fix what is missing. */
 export const doctorCommand: CommandDetail = {

@@ -1,5 +1,6 @@
 import { basename, dirname } from "node:path";
 import { CodedError } from "../../core/errors.ts";
+import { runAliveError } from "../../core/refusals.ts";
 import { leftOf, removalText } from "../../deployers/present-runs.ts";
 import { listRuns, type RunOnMachine } from "../../host/processes/runs.ts";
 import { nearest } from "../../plan/nearest.ts";
@@ -8,7 +9,6 @@ import type { CommandDetail } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { notes, warnOfUnreachable } from "../notes.ts";
 import { findNetworkFolder, OUT_OPTION, outFolder } from "../recorded/run-places.ts";
-import { runAliveError } from "../refusals.ts";
 import type { World } from "../world.ts";
 
 /** Minimum length of an id prefix: the date that ids start with. */

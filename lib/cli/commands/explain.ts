@@ -1,10 +1,10 @@
 import { ERROR_CODES, type ErrorCode } from "../../core/error-codes.ts";
 import { ERROR_PAGES } from "../../core/error-pages.ts";
+import { valueError } from "../../core/refusals.ts";
 import { didYouMean } from "../../plan/nearest.ts";
 import { tableText, wrap } from "../../report/screen.ts";
 import type { CommandDetail } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
-import { valueError } from "../refusals.ts";
 
 /** Explains an error in more detail than its message. */
 export const explainCommand: CommandDetail = {

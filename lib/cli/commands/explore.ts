@@ -1,13 +1,20 @@
 import { lstatSync, statSync } from "node:fs";
 import { resolve as absolute, dirname } from "node:path";
+import { SHARED_SEED, sharedDigest } from "../../batch/shard.ts";
 import { digestOf } from "../../core/canonical-json.ts";
+import { valueError } from "../../core/refusals.ts";
 import { JOB_WORKERS } from "../../deployers/kubernetes/job-variables.ts";
 import { counted } from "../../evidence/text.ts";
+import { Exploration } from "../../explore/exploring.ts";
+import { Memory } from "../../explore/memory.ts";
+import { exploreOutput, exploreResult } from "../../explore/results.ts";
+import { forgetShardResult, writeShardResult } from "../../explore/shard-results.ts";
+import { buildMark, calmNetwork } from "../../explore/subject.ts";
 import { attempt, codedErrorOf } from "../../host/files/attempt.ts";
 import { readTarget } from "../../loader/loader.ts";
 import type { Registry } from "../../model/registry.ts";
 import { kindName, nodeKindHas } from "../../model/traits.ts";
-import { type Settings } from "../../plan/choose.ts";
+import type { Settings } from "../../plan/choose.ts";
 import { problemLine, RefusedPlan } from "../../plan/problem.ts";
 import { type ResolvedPlan, resolve } from "../../plan/resolve.ts";
 import type { WrittenPlan } from "../../plan/written.ts";
@@ -17,21 +24,16 @@ import { carriedThemes } from "../../search/themes/carried.ts";
 import type { Arguments } from "../arguments.ts";
 import { type CommandDetail, JSON_OPTION, without } from "../command.ts";
 import { verdictExit } from "../exit-codes.ts";
+import { hideOwnSecrets } from "../own-secrets.ts";
 import { loadPlanFor } from "../planning/load-plans.ts";
 import { PLAN_OPTIONS, planSettings } from "../planning/plan-flags.ts";
 import { nodeBinaryOf } from "../planning/program-flags.ts";
 import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
-import { valueError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
 import { readCount } from "../running/batch.ts";
-import { readShard, SHARED_SEED, sharedDigest } from "../running/shard.ts";
-import { Exploration } from "../search/exploring.ts";
-import { Memory } from "../search/memory.ts";
-import { exploreOutput, exploreResult } from "../search/results.ts";
+import { readShard } from "../running/shard-flags.ts";
 import { JOBS_OPTION, readBudget, readPace, Session, usualBudgetMs } from "../search/session.ts";
 import { flagsFor, needsOriginal, openSetting } from "../search/setting.ts";
-import { forgetShardResult, writeShardResult } from "../search/shard-results.ts";
-import { buildMark, calmNetwork } from "../search/subject.ts";
 import type { World } from "../world.ts";
 
 /** Runs random scenarios, or variations of a given one, and saves the smallest form of each failure. */
@@ -142,10 +144,14 @@ export const exploreCommand: CommandDetail = {
     else session.finish(exploreOutput(result, args.has("json"), world.output));
     if (args.has("shard")) {
       const shared = simulatedIfPossible(written, { ...settings, drawnSeed: SHARED_SEED }, registry).plan;
-      writeShardResult(out, {
-        ...result,
-        of: digestOf([loaded?.digest ?? "", String(trials), sharedDigest(shared, world.folder)]),
-      });
+      writeShardResult(
+        out,
+        {
+          ...result,
+          of: digestOf([loaded?.digest ?? "", String(trials), sharedDigest(shared, world.folder, hideOwnSecrets)]),
+        },
+        hideOwnSecrets,
+      );
     }
     return verdictExit(result.verdict, session.interrupts.signal);
   },

@@ -1,7 +1,9 @@
 import { join } from "node:path";
+import { argumentError, optionError } from "../../core/refusals.ts";
 import { foldHistory } from "../../diagnosis/fold-history.ts";
 import { writeExports } from "../../host/run-folder/written-files.ts";
 import { nearestOrAll } from "../../plan/nearest.ts";
+import { readRunSoFar } from "../../recorded/recorded-run.ts";
 import { printable, printableJson } from "../../report/printable.ts";
 import { csvOf, recordsOf, TABLES } from "../../report/tables.ts";
 import { evidenceOf } from "../../run/recheck.ts";
@@ -9,9 +11,7 @@ import { isUnfinished } from "../../run/unfinished.ts";
 import { type CommandDetail, JSON_OPTION, without } from "../command.ts";
 import { notesTo } from "../notes.ts";
 import { PLAN_OPTIONS } from "../planning/plan-flags.ts";
-import { readRunSoFar } from "../recorded/recorded-run.ts";
 import { findRunFolder, OUT_OPTION } from "../recorded/run-places.ts";
-import { argumentError, optionError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
 
 /** Exports a recorded run's tables, or a network definition, for use in other tools. */

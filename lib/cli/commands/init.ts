@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { dirname, join, relative, resolve } from "node:path";
 import { systemCode } from "../../core/errors.ts";
+import { invalidFlag, valueError } from "../../core/refusals.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { orWriteError, writeError } from "../../host/files/disk-errors.ts";
 import { foldersAbove, makeFolder } from "../../host/files/paths.ts";
@@ -9,7 +10,6 @@ import { DECLARATIONS_FOLDER, writeDeclarations } from "../../loader/declaration
 import { folderContent } from "../../loader/folder.ts";
 import { PROJECT_FILE } from "../../loader/project/config.ts";
 import type { CommandDetail } from "../command.ts";
-import { invalidFlag, valueError } from "../refusals.ts";
 import { PIPELINES, type Pipeline } from "../setup/pipelines.ts";
 
 /** Prepares a folder for writing scenarios. */

@@ -2,18 +2,18 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
 import { CodedError, systemCode } from "../../core/errors.ts";
+import { valueError } from "../../core/refusals.ts";
 import { listRuns } from "../../host/processes/runs.ts";
 import { quoteWord } from "../../host/programs/command-words.ts";
 import { documentIn, firstLineIn } from "../../host/run-folder/regular-file.ts";
 import type { Verdict } from "../../model/verdict.ts";
+import { madeAt } from "../../recorded/stored-runs.ts";
 import { printableJson } from "../../report/printable.ts";
 import { tableText } from "../../report/screen.ts";
 import { readReport } from "../../run/run-report.ts";
 import { type MarkedEnd, markedEnd } from "../../suite/outcome.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
-import { madeAt } from "../recorded/stored-runs.ts";
-import { valueError } from "../refusals.ts";
 
 export const listCommand: CommandDetail = {
   options: [OUT_OPTION, JSON_OPTION],

@@ -2,22 +2,22 @@ import { lstatSync, readdirSync } from "node:fs";
 import { basename, join } from "node:path";
 import { parseDuration, parseQuantity } from "../../core/duration.ts";
 import { errorText } from "../../core/errors.ts";
+import { invalidFlag, optionError } from "../../core/refusals.ts";
 import { counted, names } from "../../evidence/text.ts";
 import { attempt, codedErrorOf } from "../../host/files/attempt.ts";
 import { wallNow } from "../../host/machine/system-clock.ts";
 import { listRuns } from "../../host/processes/runs.ts";
 import { dropLatest } from "../../host/run-folder/latest.ts";
 import { runsIn } from "../../model/traits.ts";
+import { deleteRun, filesOfRun, isProvenRun } from "../../recorded/delete-run.ts";
+import { madeAt } from "../../recorded/stored-runs.ts";
 import { printable } from "../../report/printable.ts";
 import { type RunReport, readReport } from "../../run/run-report.ts";
 import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { notes } from "../notes.ts";
-import { deleteRun, filesOfRun, isProvenRun } from "../recorded/delete-run.ts";
 import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
-import { madeAt } from "../recorded/stored-runs.ts";
-import { invalidFlag, optionError } from "../refusals.ts";
 
 const DAY_MS = 86_400_000;
 

@@ -6,6 +6,7 @@ import type { Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import type { SetField } from "../../plan/choose.ts";
 import { withLaterOptions, withOtherLimits } from "../../plan/later-options.ts";
+import { readRecordedRun } from "../../recorded/recorded-run.ts";
 import { printableJson } from "../../report/printable.ts";
 import {
   type Given,
@@ -21,7 +22,6 @@ import { countsAs, markedEnd } from "../../suite/outcome.ts";
 import { type CommandDetail, JSON_OPTION, VERBOSE_OPTION } from "../command.ts";
 import { verdictExit } from "../exit-codes.ts";
 import { FAIL_ON_KNOWN_OPTION, readSet } from "../planning/plan-flags.ts";
-import { readRecordedRun } from "../recorded/recorded-run.ts";
 import { recordedScenario, SCENARIO_OPTION } from "../recorded/recorded-scenario.ts";
 import { findRunFolder, OUT_OPTION } from "../recorded/run-places.ts";
 import { builtIn } from "../registry.ts";

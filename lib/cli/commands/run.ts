@@ -1,7 +1,13 @@
+import type { Baseline } from "../../batch/baseline.ts";
+import { forgetLastSuccess, readLastFailed } from "../../batch/last-call.ts";
+import { takeShard } from "../../batch/shard.ts";
+import { forgetShardRecord } from "../../batch/shard-record.ts";
+import { givenTimes } from "../../batch/times.ts";
+import { argumentError, optionError, unlessRefused } from "../../core/refusals.ts";
 import { type Arguments, readArguments, readFlag } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
-import { notes } from "../notes.ts";
-import { ownSecrets } from "../own-secrets.ts";
+import { notes, notesTo } from "../notes.ts";
+import { hideOwnSecrets, ownSecrets } from "../own-secrets.ts";
 import { IS_CHILD } from "../planning/idle-variables.ts";
 import { PLAN_OPTIONS } from "../planning/plan-flags.ts";
 import { type Invocation, prepareRuns } from "../planning/prepare-runs.ts";
@@ -9,17 +15,12 @@ import { namedBinaries, nodeBinaryOf } from "../planning/program-flags.ts";
 import { SELECT_OPTIONS } from "../planning/select-tests.ts";
 import { loadingWorld, PROJECT_OPTIONS, withProject } from "../project/find.ts";
 import { outFolder } from "../recorded/run-places.ts";
-import { argumentError, optionError, unlessRefused } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
-import type { Baseline } from "../running/baseline.ts";
 import { BATCH_OPTIONS, readBatch } from "../running/batch.ts";
-import { forgetLastSuccess, readLastFailed } from "../running/last-call.ts";
 import { forgetNamedReports } from "../running/reporting.ts";
 import { runAll } from "../running/run-all.ts";
 import { LOOP_OPTIONS, RUN_OPTIONS, runSettings } from "../running/run-flags.ts";
-import { readShard, takeShard } from "../running/shard.ts";
-import { forgetShardRecord } from "../running/shard-record.ts";
-import { givenTimes } from "../running/times.ts";
+import { readShard } from "../running/shard-flags.ts";
 import type { World } from "../world.ts";
 
 export const runCommand: CommandDetail = {
@@ -58,7 +59,9 @@ export const runCommand: CommandDetail = {
     const part = readShard(args);
     const how = runSettings(args, world);
     const batch = readBatch(args);
-    const earlier = givenTimes(args, world);
+    const earlier = args.has("times")
+      ? givenTimes(args.values("times"), world.folder, notesTo(world.errors).warn, hideOwnSecrets)
+      : undefined;
     const calls: readonly Invocation[] = args.has("last-failed")
       ? await failedCalls(args, how.out, world)
       : [{ args, fields: [] }];
@@ -80,7 +83,7 @@ export const runCommand: CommandDetail = {
     // Each skipped test is reported once, by the first shard.
     const skipped = (part?.index ?? 1) === 1 ? tests.skipped : [];
     const { runs, shard } = part
-      ? takeShard(prepared, batch.times, part, world.folder, earlier)
+      ? takeShard(prepared, batch.times, part, world.folder, hideOwnSecrets, earlier)
       : { runs: prepared, shard: undefined };
     if (round && runs.length === 0) {
       round.ended([], []);
@@ -131,7 +134,7 @@ function comparingArguments(args: Arguments, calls: readonly Invocation[]): Argu
 }
 
 async function baselineOf(args: Arguments, world: World): Promise<Baseline | undefined> {
-  if (args.has("baseline")) return (await import("../running/baseline.ts")).readBaseline(args, world);
+  if (args.has("baseline")) return (await import("../running/baseline-flags.ts")).readBaseline(args, world);
   if (!args.has("tolerance")) return undefined;
   throw optionError("--tolerance needs --baseline", "Name the runs to compare with: --baseline RUN.");
 }

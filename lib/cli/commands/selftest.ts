@@ -1,3 +1,4 @@
+import { invalidFlag, valueError } from "../../core/refusals.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import type { Settings } from "../../plan/choose.ts";
 import { readEnvironment } from "../../plan/environment.ts";
@@ -7,16 +8,15 @@ import { tableText } from "../../report/screen.ts";
 import type { RunReport } from "../../run/run-report.ts";
 import { passedText } from "../../run/stages/judge.ts";
 import type { Parts } from "../../run/start.ts";
+import { SELFTEST_CASES, type SelftestCase, selftestPlan } from "../../selftest/cases.ts";
 import type { Arguments } from "../arguments.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { EXIT, SIGNAL_EXIT } from "../exit-codes.ts";
 import { listenForInterrupts } from "../interrupts.ts";
 import { notes } from "../notes.ts";
 import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
-import { invalidFlag, valueError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
 import { interruptNotice, startInterruptible } from "../running/run-all.ts";
-import { SELFTEST_CASES, type SelftestCase, selftestPlan } from "../selftest/cases.ts";
 import type { World } from "../world.ts";
 
 const DEFAULT_SEED = "selftest";

@@ -1,10 +1,16 @@
 import { existsSync } from "node:fs";
 import { isAbsolute, resolve } from "node:path";
 import { CodedError } from "../../core/errors.ts";
+import { invalidFlag } from "../../core/refusals.ts";
 import { counted, duration } from "../../evidence/text.ts";
+import { FailureFile, freePath } from "../../explore/failure-file.ts";
+import { tracedFailures } from "../../explore/remains.ts";
+import { type Row, rowsText, shrunkRows } from "../../explore/results.ts";
+import { type Shrunk, shrinkInto } from "../../explore/shrinking.ts";
 import { nodeKindHas } from "../../model/traits.ts";
 import { withCustomNodeKind } from "../../plan/custom-node-kind.ts";
 import { withLaterOptions } from "../../plan/later-options.ts";
+import { type RecordedRun, readRecordedRun } from "../../recorded/recorded-run.ts";
 import { printable, printableJson } from "../../report/printable.ts";
 import { documentOf, fixedSchedule, withFaults } from "../../search/document.ts";
 import { type Failure, failuresOf, identityOf } from "../../search/failure.ts";
@@ -12,17 +18,12 @@ import type { Arguments } from "../arguments.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { EXIT, verdictExit } from "../exit-codes.ts";
 import { nodeBinaryOf, PROGRAM_OPTIONS } from "../planning/program-flags.ts";
-import { type RecordedRun, readRecordedRun, revealedPlan } from "../recorded/recorded-run.ts";
 import { recordedScenario, SCENARIO_OPTION } from "../recorded/recorded-scenario.ts";
+import { revealedPlan } from "../recorded/revealed-plan.ts";
 import { findRunFolder, OUT_OPTION } from "../recorded/run-places.ts";
-import { invalidFlag } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
-import { FailureFile, freePath } from "../search/failure-file.ts";
-import { tracedFailures } from "../search/remains.ts";
-import { type Row, rowsText, shrunkRows } from "../search/results.ts";
 import { JOBS_OPTION, readBudget, readPace, Session, usualBudgetMs } from "../search/session.ts";
 import { flagsFor, isUnnamed, NO_CUSTOMS, needsOriginal, openSetting } from "../search/setting.ts";
-import { type Shrunk, shrinkInto } from "../search/shrinking.ts";
 import type { World } from "../world.ts";
 
 /** Writes the smallest scenario that fails as a recorded run did. */

@@ -1,11 +1,16 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { joinFolders, type Listed } from "../../batch/joined-folders.ts";
+import { SUMMARY_FILE } from "../../batch/last-call.ts";
 import { errorText, must } from "../../core/errors.ts";
+import { optionError } from "../../core/refusals.ts";
+import { joinSearches } from "../../explore/shard-results.ts";
 import { writeFileAtomically } from "../../host/files/atomic-files.ts";
 import { isSummaryPage, removeOwnFile, replaceable } from "../../host/files/own-files.ts";
 import { isRunFolder } from "../../host/run-folder/copied-runs.ts";
 import { logLines } from "../../host/run-folder/log-lines.ts";
 import type { RunEvent } from "../../model/events.ts";
+import { readRunDocuments } from "../../recorded/recorded-run.ts";
 import { commandResult, countRuns, type Ended, labelled } from "../../report/command-result.ts";
 import { printable } from "../../report/printable.ts";
 import { shortPath } from "../../report/result-lines.ts";
@@ -15,14 +20,9 @@ import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
 import { verdictExit } from "../exit-codes.ts";
 import { notesTo } from "../notes.ts";
-import { joinFolders, type Listed } from "../recorded/joined-folders.ts";
-import { readRunDocuments } from "../recorded/recorded-run.ts";
 import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
-import { optionError } from "../refusals.ts";
-import { SUMMARY_FILE } from "../running/last-call.ts";
 import { forgetNamedReports, forgetReports, openReporting, type Reporting } from "../running/reporting.ts";
 import { readReporters } from "../running/run-flags.ts";
-import { joinSearches } from "../search/shard-results.ts";
 import type { World } from "../world.ts";
 
 /** Joins the results of shards, or of any folders with runs. */

@@ -1,4 +1,5 @@
 import { relative } from "node:path";
+import { optionError } from "../../core/refusals.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import type { Node } from "../../model/cluster.ts";
 import { isService } from "../../model/service.ts";
@@ -18,7 +19,6 @@ import { PLAN_OPTIONS, planSettings } from "../planning/plan-flags.ts";
 import { nodeBinaryOf } from "../planning/program-flags.ts";
 import { PROJECT_OPTIONS } from "../project/find.ts";
 import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
-import { optionError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
 import { interruptNotice, startInterruptible } from "../running/run-all.ts";
 

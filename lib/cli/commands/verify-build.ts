@@ -2,13 +2,13 @@ import { spawnSync } from "node:child_process";
 import { basename, resolve } from "node:path";
 import * as v from "valibot";
 import { errorText } from "../../core/errors.ts";
+import { checksumError, invalidFlag, optionError, valueError } from "../../core/refusals.ts";
 import { checksumFilesBeside, checksumOf, readChecksums } from "../../host/files/checksum-file.ts";
 import { checkedDigest } from "../../host/files/file-digest.ts";
 import { spelledPath } from "../../host/files/paths.ts";
 import { readText } from "../../host/files/text-file.ts";
 import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
-import { checksumError, invalidFlag, optionError, valueError } from "../refusals.ts";
 import { type About, AboutSchema, aboutThis, changesBetween } from "./about.ts";
 
 /** Timeout for the other build's `about --json`. */

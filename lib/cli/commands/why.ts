@@ -1,4 +1,5 @@
 import { CodedError } from "../../core/errors.ts";
+import { argumentError } from "../../core/refusals.ts";
 import { runCulprits } from "../../diagnosis/culprits.ts";
 import { foldHistory } from "../../diagnosis/fold-history.ts";
 import type { History } from "../../diagnosis/history.ts";
@@ -6,6 +7,8 @@ import { lookUp } from "../../diagnosis/lives.ts";
 import { foldMachineTrouble } from "../../evidence/folds/machine-trouble.ts";
 import type { RunEvent } from "../../model/events.ts";
 import { didYouMean } from "../../plan/nearest.ts";
+import { culpritWarnings } from "../../recorded/culprit-warnings.ts";
+import { readRunSoFar } from "../../recorded/recorded-run.ts";
 import { lifeText, type Reason, reasonsFor, reasonsText, warningReasons } from "../../report/explanation.ts";
 import { printable, printableJson } from "../../report/printable.ts";
 import { wrap } from "../../report/screen.ts";
@@ -14,10 +17,7 @@ import { worstOf } from "../../run/stages/judge.ts";
 import { isUnfinished } from "../../run/unfinished.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { notesTo } from "../notes.ts";
-import { culpritWarnings } from "../recorded/culprit-warnings.ts";
-import { readRunSoFar } from "../recorded/recorded-run.ts";
 import { findRunFolder, OUT_OPTION } from "../recorded/run-places.ts";
-import { argumentError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
 
 /** Explains the verdict of a recorded run, or shows the history of one transaction, blob, block, node or fault. */

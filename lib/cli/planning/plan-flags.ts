@@ -1,10 +1,10 @@
 import { durationMs } from "../../core/duration.ts";
+import { invalidFlag, valueError } from "../../core/refusals.ts";
 import { kindOfFile } from "../../host/programs/kind-of-file.ts";
-import { type SetField, type Settings } from "../../plan/choose.ts";
+import type { SetField, Settings } from "../../plan/choose.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
-import { invalidFlag, valueError } from "../refusals.ts";
 import type { World } from "../world.ts";
 import { filledProgramsOf, nodeBinaryOf, nodeFoldersOf, PROGRAM_OPTIONS } from "./program-flags.ts";
 

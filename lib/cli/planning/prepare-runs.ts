@@ -1,5 +1,7 @@
 /** Turns the tests that a command selects into runs. All are planned before the first starts. */
 
+import type { OwedRun } from "../../batch/last-call.ts";
+import type { PreparedRun } from "../../batch/prepared-run.ts";
 import { few } from "../../diagnosis/words.ts";
 import { quoteWord } from "../../host/programs/command-words.ts";
 import { sourcesOf } from "../../loader/kept-sources.ts";
@@ -15,8 +17,6 @@ import { notesTo } from "../notes.ts";
 import { loadingWorld, PROJECT_OPTIONS } from "../project/find.ts";
 import { decidingWords, flagWords } from "../running/again.ts";
 import type { Batch } from "../running/batch.ts";
-import type { OwedRun } from "../running/last-call.ts";
-import type { PreparedRun } from "../running/prepared-run.ts";
 import type { World } from "../world.ts";
 import { IS_CHILD } from "./idle-variables.ts";
 import { PLAN_OPTIONS, planSettings } from "./plan-flags.ts";

@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
+import { invalidFlag, optionError } from "../../core/refusals.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import { type FilledProgram, SOURCE_FLAGS } from "../../plan/programs.ts";
 import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
-import { invalidFlag, optionError } from "../refusals.ts";
 import type { World } from "../world.ts";
 
 /** Flags that say which programs the nodes run. */

@@ -3,6 +3,7 @@
 import { statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { CodedError } from "../../core/errors.ts";
+import { valueError } from "../../core/refusals.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { setupsHint } from "../../loader/project/check.ts";
 import type { ProjectDefaults } from "../../loader/project/config.ts";
@@ -13,7 +14,6 @@ import { shortPath } from "../../report/result-lines.ts";
 import type { Arguments } from "../arguments.ts";
 import { forgetOwnSecrets } from "../own-secrets.ts";
 import { IS_CHILD } from "../planning/idle-variables.ts";
-import { valueError } from "../refusals.ts";
 import { readReporters } from "../running/run-flags.ts";
 import type { World } from "../world.ts";
 import type { Configured } from "./find.ts";

@@ -1,11 +1,11 @@
 import { statSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { invalidFlag, optionError } from "../../core/refusals.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { foldersAbove } from "../../host/files/paths.ts";
 import { PROJECT_FILE } from "../../loader/project/config.ts";
 import { type Arguments, flagsOf } from "../arguments.ts";
 import type { Command, OptionSpec } from "../command.ts";
-import { invalidFlag, optionError } from "../refusals.ts";
 import type { World } from "../world.ts";
 
 /** The commands with these flags take all their defaults from the project file. Others take only `out`. */

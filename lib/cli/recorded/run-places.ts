@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { systemCode } from "../../core/errors.ts";
+import { unknownRunError } from "../../core/refusals.ts";
 import { archiveFormat } from "../../host/files/archive.ts";
 import { listRuns } from "../../host/processes/runs.ts";
 import { isRunFolder, MADE_FIRST, runsBelow, unpackedArchive } from "../../host/run-folder/copied-runs.ts";
@@ -9,7 +10,6 @@ import { nearestOrAll } from "../../plan/nearest.ts";
 import { RefusedPlan } from "../../plan/problem.ts";
 import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
-import { unknownRunError } from "../refusals.ts";
 import type { World } from "../world.ts";
 
 /** Default folder for runs, relative to the working directory. */

@@ -1,8 +1,8 @@
+import { invalidFlag, optionError, valueError } from "../../core/refusals.ts";
 import type { SetField } from "../../plan/choose.ts";
 import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
 import { readSet } from "../planning/plan-flags.ts";
-import { invalidFlag, optionError, valueError } from "../refusals.ts";
 
 export const TOLERANCE_OPTION: OptionSpec = {
   flags: "--tolerance <percent>",

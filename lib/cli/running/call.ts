@@ -1,8 +1,8 @@
+import type { CallRecord } from "../../batch/call-record.ts";
 import type { Outlet, Reporter } from "../../report/reporter.ts";
 import type { Parts } from "../../run/start.ts";
 import type { Interrupts } from "../interrupts.ts";
 import type { World } from "../world.ts";
-import type { CallRecord } from "./call-record.ts";
 import type { Reporting } from "./reporting.ts";
 import type { RunSettings } from "./run-flags.ts";
 

@@ -8,11 +8,11 @@ import { logLines } from "../../host/run-folder/log-lines.ts";
 import type { ProgramExit } from "../../kubernetes/supervisor/protocol.ts";
 import { sweepCluster } from "../../kubernetes/sweep.ts";
 import type { RunEvent } from "../../model/events.ts";
+import { readRunDocuments } from "../../recorded/recorded-run.ts";
 import { printable, printableOutput } from "../../report/printable.ts";
 import type { RunReport } from "../../run/run-report.ts";
 import type { Interrupts } from "../interrupts.ts";
 import { notesTo } from "../notes.ts";
-import { readRunDocuments } from "../recorded/recorded-run.ts";
 import type { World } from "../world.ts";
 
 /** The client of a Job. */

@@ -1,6 +1,8 @@
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { Outcome, PreparedRun } from "../../batch/prepared-run.ts";
+import { optionError } from "../../core/refusals.ts";
 import { hiddenVariables, Secrets } from "../../core/secrets.ts";
 import { orAbort } from "../../core/wait.ts";
 import { checkSettings } from "../../deployers/kubernetes/deployment.ts";
@@ -21,12 +23,10 @@ import { endGuardian, startGuardianIn } from "../../run/part-from-guardian.ts";
 import type { StartOptions } from "../../run/start.ts";
 import { notesTo } from "../notes.ts";
 import { ARCHIVE, loadPlan } from "../planning/load-plans.ts";
-import { optionError } from "../refusals.ts";
 import { cacheFolder } from "../setup/cache-folder.ts";
 import type { World } from "../world.ts";
 import type { Call } from "./call.ts";
 import { checkRemoved, followJob } from "./follow-job.ts";
-import type { Outcome, PreparedRun } from "./prepared-run.ts";
 import type { RunSettings } from "./run-flags.ts";
 
 const BUNDLE = "packed.scenario.tgz";

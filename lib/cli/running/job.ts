@@ -3,12 +3,12 @@ import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import type { Outcome } from "../../batch/prepared-run.ts";
 import { CodedError } from "../../core/errors.ts";
 import { selfCommand } from "../../host/runtime/self.ts";
 import type { RunReport } from "../../run/run-report.ts";
 import { IS_CHILD } from "../planning/idle-variables.ts";
 import type { Call } from "./call.ts";
-import type { Outcome } from "./prepared-run.ts";
 
 const KEEP_FLAGS = { always: ["--keep"], "on-failure": ["--keep-on-failure"], "on-success": [], never: [] };
 const RESULT = '{"type":"result"';

@@ -1,14 +1,14 @@
 import { closeSync, constants, openSync, type Stats, statSync, writeFileSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
 import { CodedError, systemCode } from "../../core/errors.ts";
+import { valueError } from "../../core/refusals.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { writeError } from "../../host/files/disk-errors.ts";
 import { foldersAbove, makeFolderSync } from "../../host/files/paths.ts";
 import type { ReporterName } from "../../report/create.ts";
+import { isEarlierReport } from "../../report/earlier-report.ts";
 import type { Output } from "../output.ts";
-import { valueError } from "../refusals.ts";
 import type { World } from "../world.ts";
-import { isEarlierReport } from "./earlier-report.ts";
 
 /** The destination of a reporter that writes to a file. */
 export interface ReportTarget {

@@ -1,5 +1,6 @@
 import { truncateSync } from "node:fs";
 import { relative } from "node:path";
+import { unlessRefused, valueError } from "../../core/refusals.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { systemClock, wallNow } from "../../host/machine/system-clock.ts";
 import type { Verdict } from "../../model/verdict.ts";
@@ -13,7 +14,6 @@ import { isDumb } from "../../report/screen.ts";
 import { createListReporter } from "../../report/suite/list.ts";
 import type { Arguments } from "../arguments.ts";
 import { isCi } from "../ci.ts";
-import { unlessRefused, valueError } from "../refusals.ts";
 import type { World } from "../world.ts";
 import { openJobSummary } from "./job-summary.ts";
 import { checkTarget, isOwnTarget, isReplaced, openTarget, ownOutput } from "./report-target.ts";

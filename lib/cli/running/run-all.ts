@@ -1,5 +1,13 @@
 import { once } from "node:events";
 import { join } from "node:path";
+import type { Baseline } from "../../batch/baseline.ts";
+import { openCallRecord } from "../../batch/call-record.ts";
+import type { Capacity } from "../../batch/capacity.ts";
+import { nextRun } from "../../batch/next-run.ts";
+import type { PreparedRun } from "../../batch/prepared-run.ts";
+import { Schedule, titleOf } from "../../batch/schedule.ts";
+import type { ChosenShard } from "../../batch/shard.ts";
+import { longestFirst, ownTimes, TimeRecord, type Times } from "../../batch/times.ts";
 import { CodedError, errorText, must } from "../../core/errors.ts";
 import { systemClock, wallNow } from "../../host/machine/system-clock.ts";
 import { cleanRun } from "../../host/processes/runs.ts";
@@ -22,26 +30,18 @@ import { isCi } from "../ci.ts";
 import { type EndSignal, verdictExit } from "../exit-codes.ts";
 import { type Interrupts, listenForInterrupts } from "../interrupts.ts";
 import { notes, notesTo } from "../notes.ts";
-import { ownSecrets } from "../own-secrets.ts";
+import { hideOwnSecrets, ownSecrets } from "../own-secrets.ts";
 import { warnOfIdleVariables } from "../planning/idle-variables.ts";
 import type { World } from "../world.ts";
 import { commandLine } from "./again.ts";
-import type { Baseline } from "./baseline.ts";
 import type { Batch } from "./batch.ts";
 import type { Call } from "./call.ts";
-import { openCallRecord } from "./call-record.ts";
-import type { Capacity } from "./capacity.ts";
 import { runAsJob } from "./job.ts";
-import { nextRun } from "./next-run.ts";
 import { openOutlets } from "./outlets.ts";
-import type { PreparedRun } from "./prepared-run.ts";
 import { openReporting, together } from "./reporting.ts";
 import { mayBeRepeated } from "./retries.ts";
 import { askPrometheus, checkPause, checkSimulated, jobsFor } from "./run-checks.ts";
 import type { RunSettings } from "./run-flags.ts";
-import { Schedule, titleOf } from "./schedule.ts";
-import type { ChosenShard } from "./shard.ts";
-import { longestFirst, ownTimes, TimeRecord, type Times } from "./times.ts";
 
 /** How often to run the plans, and how many to run concurrently. */
 interface Rounds extends Omit<Batch, "cells"> {
@@ -79,8 +79,11 @@ export async function runAll(
   );
   const rounds = batch ?? ONCE;
   if (settings.inCluster) (await import("./in-cluster.ts")).checkInCluster(prepared, settings, rounds.jobs, world);
-  const ordered = rounds.jobs === "auto" ? longestFirst(prepared, rounds.earlier ?? ownTimes(settings.out)) : prepared;
-  const schedule = new Schedule(ordered, rounds.times);
+  const ordered =
+    rounds.jobs === "auto"
+      ? longestFirst(prepared, rounds.earlier ?? ownTimes(settings.out, hideOwnSecrets))
+      : prepared;
+  const schedule = new Schedule(ordered, rounds.times, hideOwnSecrets);
   const { planned } = schedule;
   const { jobs, capacity } = jobsFor(rounds.jobs, prepared, planned, settings);
   await askPrometheus(prepared, settings, world);
@@ -92,6 +95,8 @@ export async function runAll(
   reporting.progress(schedule.unfinished());
   const record = batch
     ? openCallRecord(settings, schedule, {
+        hide: hideOwnSecrets,
+        warn: notes.warn,
         hasJobs: jobs > 1,
         skipped: batch.skipped ?? [],
         baseline: batch.baseline,
@@ -168,7 +173,7 @@ async function runRounds(
   const { interrupts, record, reporting, world } = call;
   const started: Promise<Ended>[] = [];
   const runOf = new Map<Ended, PreparedRun>();
-  const taken = new TimeRecord();
+  const taken = new TimeRecord(hideOwnSecrets);
   const repeated: Ended[] = [];
   let isStopped = false;
   let failures = 0;
@@ -180,7 +185,7 @@ async function runRounds(
       const ended = await (rounds.jobs > 1 ? runConcurrently : runHere)(run, call, marking);
       if (ended.marked?.state !== "repeated") return ended;
       repeated.push(ended);
-      record?.save({ ...ended, title: titleOf(run) });
+      record?.save({ ...ended, title: titleOf(run, hideOwnSecrets) });
     }
   };
   const work = async () => {
@@ -200,7 +205,7 @@ async function runRounds(
       isStopped ||= (rounds.untilFailure && verdict !== "passed") || failures >= maxFailures;
       if (rounds.untilFailure && verdict !== "passed" && verdict !== "interrupted") schedule.dropLaterRounds();
       reporting.progress(schedule.unfinished());
-      record?.save({ ...ended, title: titleOf(run) });
+      record?.save({ ...ended, title: titleOf(run, hideOwnSecrets) });
     }
   };
   const stop = () => {
@@ -240,7 +245,15 @@ function reporterOf(run: PreparedRun, place: RunPlace, begunAt: number, call: Ca
   const siteOf = (expectation: string) => sources.at(`expectations.${expectation}`);
   const name = ownSecrets().hide(resolved.marks?.title ?? plan.name);
   const test = run.test && { title: testTitle({ name, fields }), place: placeOf(run.test), isRepeated: !!run.isRound };
-  const header = { ...place, plan, test, siteOf, title: titleOf(run), begunAt, command: commandOf(run, call) };
+  const header = {
+    ...place,
+    plan,
+    test,
+    siteOf,
+    title: titleOf(run, hideOwnSecrets),
+    begunAt,
+    command: commandOf(run, call),
+  };
   const shown = { forecast: resolved.forecast, cwd: world.folder, verbose: settings.verbose };
   const reporter = together([reporting, ...outlets].map((each) => each.open({ ...header, ...shown })));
   return {
@@ -301,7 +314,7 @@ async function runConcurrently(run: PreparedRun, call: Call, marking: Marking): 
   const { world, reporting } = call;
   if (!reporting.isList) notes.info(`started: ${printable(commandLine(run.again, world.env))}`);
   const begunAt = wallNow();
-  const end = reporting.begin?.(titleOf(run));
+  const end = reporting.begin?.(titleOf(run, hideOwnSecrets));
   const { folder, ...outcome } = await runAsJob(run.again, call).finally(end);
   const report = marking(outcome.report);
   const reporter = reporterOf(run, { runId: report.runId, folder, program: report.nodeProgram }, begunAt, call);

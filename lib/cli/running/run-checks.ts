@@ -1,16 +1,16 @@
 /** The checks that a command makes before its first run. */
 
 import { availableParallelism } from "node:os";
+import { Capacity, demandOf } from "../../batch/capacity.ts";
+import type { PreparedRun } from "../../batch/prepared-run.ts";
+import { optionError } from "../../core/refusals.ts";
 import { printable } from "../../report/printable.ts";
 import type { Parts } from "../../run/start.ts";
 import { isCi } from "../ci.ts";
 import { notes } from "../notes.ts";
 import { IS_CHILD } from "../planning/idle-variables.ts";
-import { optionError } from "../refusals.ts";
 import type { World } from "../world.ts";
 import type { Batch } from "./batch.ts";
-import { Capacity, demandOf } from "./capacity.ts";
-import type { PreparedRun } from "./prepared-run.ts";
 import type { RunSettings } from "./run-flags.ts";
 
 /** @throws RefusedPlan if Prometheus refuses a query or the login */

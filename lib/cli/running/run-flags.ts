@@ -1,4 +1,5 @@
 import { resolve } from "node:path";
+import { invalidFlag, optionError } from "../../core/refusals.ts";
 import { type Environment, readEnvironment } from "../../plan/environment.ts";
 import { REPORTERS } from "../../report/create.ts";
 import type { Keep } from "../../run/run.ts";
@@ -6,7 +7,6 @@ import type { Arguments } from "../arguments.ts";
 import { isCi } from "../ci.ts";
 import { type OptionSpec, VERBOSE_OPTION } from "../command.ts";
 import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
-import { invalidFlag, optionError } from "../refusals.ts";
 import type { World } from "../world.ts";
 import type { ReporterRequest } from "./reporting.ts";
 

@@ -1,7 +1,13 @@
 import { availableParallelism } from "node:os";
 import { relative } from "node:path";
+import { Capacity, demandOf } from "../../batch/capacity.ts";
 import { formatDuration, parseDuration } from "../../core/duration.ts";
+import { invalidFlag } from "../../core/refusals.ts";
 import { pause } from "../../core/wait.ts";
+import type { SearchSession } from "../../explore/context.ts";
+import { type Crew, localCrew } from "../../explore/crew.ts";
+import type { Setting } from "../../explore/protocol.ts";
+import { Workers } from "../../explore/workers.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import type { Plan } from "../../model/plan.ts";
 import { printable } from "../../report/printable.ts";
@@ -11,25 +17,22 @@ import { isCi } from "../ci.ts";
 import type { OptionSpec } from "../command.ts";
 import { type Interrupts, listenForInterrupts } from "../interrupts.ts";
 import { notesTo } from "../notes.ts";
+import { hideOwnSecrets } from "../own-secrets.ts";
 import { outFolder } from "../recorded/run-places.ts";
-import { invalidFlag } from "../refusals.ts";
+import { commandLine } from "../running/again.ts";
 import { readJobCount } from "../running/batch.ts";
-import { Capacity, demandOf } from "../running/capacity.ts";
 import type { World } from "../world.ts";
-import { type Crew, localCrew } from "./crew.ts";
-import type { Setting } from "./protocol.ts";
-import { Workers } from "./workers.ts";
 
 const CLEAR_LINE = "\r\u001b[K";
 /** A log gets a sign of life after this time without a line. */
 const QUIET_MS = 60_000;
 
 /** The workers, the signals and the progress line of one command. */
-export class Session implements AsyncDisposable {
+export class Session implements SearchSession, AsyncDisposable {
   readonly world: World;
   readonly workers: Workers;
   readonly interrupts: Interrupts;
-  /** Says what the command is doing now. */
+  readonly hide = hideOwnSecrets;
   status: () => string = () => "starting";
   readonly #begunAt = systemClock.now();
   #printedAt = this.#begunAt;
@@ -37,7 +40,6 @@ export class Session implements AsyncDisposable {
   /** A joined signal without a listener holds its sources weakly, and would miss the abort of one that is collected. */
   readonly #limits: AbortController[] = [];
   readonly #isLive: boolean;
-  /** True if the workers are in other pods, with disks of their own. */
   readonly isInJob: boolean;
   readonly #stopProgress: () => void;
 
@@ -47,7 +49,12 @@ export class Session implements AsyncDisposable {
     this.interrupts = listenForInterrupts(world, (signal) =>
       this.note(`${signal}: ending the runs; what was found so far is kept`),
     );
-    this.workers = new Workers(setting, outFolder(args, world), this.interrupts.second, pace?.crew ?? localCrew(world));
+    this.workers = new Workers(
+      setting,
+      outFolder(args, world),
+      this.interrupts.second,
+      pace?.crew ?? localCrew(world.folder, world.env),
+    );
     this.workers.admit = pace?.admit;
     this.workers.onLost = (why) => this.note(`a run is made again, because ${why}`);
     this.isInJob = pace?.crew !== undefined;
@@ -59,11 +66,22 @@ export class Session implements AsyncDisposable {
     });
   }
 
+  get interrupted(): AbortSignal {
+    return this.interrupts.first;
+  }
+
+  get folder(): string {
+    return this.world.folder;
+  }
+
+  commandLine(words: readonly string[]): string {
+    return commandLine(words, this.world.env);
+  }
+
   get seconds(): number {
     return Math.round((systemClock.now() - this.#begunAt) / 100) / 10;
   }
 
-  /** Returns a signal that aborts after this time, or when the user interrupts the command. */
   within(ms: number): AbortSignal {
     const over = new AbortController();
     this.#limits.push(over);
@@ -76,7 +94,6 @@ export class Session implements AsyncDisposable {
     notesTo(this.world.errors).info(printable(text));
   }
 
-  /** Adds a line to a log. A terminal has the progress line instead. */
   log(text: string): void {
     if (this.#isLive) return;
     this.#printedAt = systemClock.now();
@@ -94,7 +111,6 @@ export class Session implements AsyncDisposable {
     this.world.output.write(text);
   }
 
-  /** Returns a path as the user would type it. */
   shown(path: string): string {
     const near = relative(this.world.folder, path);
     // A Job has a copy of the user's folders, so only a relative path holds on both sides.

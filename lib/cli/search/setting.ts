@@ -1,4 +1,5 @@
 import { must } from "../../core/errors.ts";
+import type { Setting } from "../../explore/protocol.ts";
 import type { Plan } from "../../model/plan.ts";
 import { kindName, nodeKindHas } from "../../model/traits.ts";
 import { DEFAULT_DEPLOYER } from "../../plan/choose.ts";
@@ -15,7 +16,6 @@ import { filledProgramsOf, nodeBinaryOf, nodeFoldersOf } from "../planning/progr
 import { builtIn } from "../registry.ts";
 import { flagWords } from "../running/again.ts";
 import type { World } from "../world.ts";
-import type { Setting } from "./protocol.ts";
 
 export const NO_CUSTOMS: Customs = { workloads: new Map(), expectations: new Map(), tasks: new Map() };
 const FLAGS_ONLY = {

@@ -4,6 +4,8 @@ import { rm } from "node:fs/promises";
 import { createInterface } from "node:readline";
 import type { ErrorCode } from "../../core/error-codes.ts";
 import { CodedError, errorText, must } from "../../core/errors.ts";
+import { asLine, CANCEL, END, type Job, REPLY_MARK, type Reply, type Request } from "../../explore/protocol.ts";
+import { dropIdleState, tracedFailures } from "../../explore/remains.ts";
 import { dieAfterParent } from "../../host/runtime/parent-watch.ts";
 import { sourcesOf } from "../../loader/kept-sources.ts";
 import type { RunEvent } from "../../model/events.ts";
@@ -27,8 +29,6 @@ import { type LoadedPlan, loadPlan } from "../planning/load-plans.ts";
 import { commandLine, flagWords } from "../running/again.ts";
 import { processWorld, type World } from "../world.ts";
 import { checkExpectation, isIncurable } from "./bisect-mistakes.ts";
-import { asLine, CANCEL, END, type Job, REPLY_MARK, type Reply, type Request } from "./protocol.ts";
-import { dropIdleState, tracedFailures } from "./remains.ts";
 import { type OpenSetting, openSetting } from "./setting.ts";
 
 /** A worker has this long to end its run after the search was killed. Then its guardian removes the nodes. */

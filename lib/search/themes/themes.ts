@@ -11,7 +11,7 @@ import {
   longAbsence,
   providers,
   troubledDownload,
-} from "./operations.ts";
+} from "./outages.ts";
 import { blend, oddGenesis, otherSettings, shortEpochs } from "./settings.ts";
 import type { Theme } from "./theme.ts";
 import {

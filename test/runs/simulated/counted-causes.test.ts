@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import test, { type TestContext } from "node:test";
-import { culpritWarnings } from "../../../lib/cli/recorded/culprit-warnings.ts";
 import { createSimulationDeployer } from "../../../lib/deployers/simulation/simulation.ts";
 import { runCulprits } from "../../../lib/diagnosis/culprits.ts";
 import { foldHistory } from "../../../lib/diagnosis/fold-history.ts";
@@ -8,6 +7,7 @@ import { latencyOf } from "../../../lib/diagnosis/history.ts";
 import { leaders, minority, scenario } from "../../../lib/index.ts";
 import type { RunEvent } from "../../../lib/model/events.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
+import { culpritWarnings } from "../../../lib/recorded/culprit-warnings.ts";
 import { reasonsFor, reasonsText, warningReasons } from "../../../lib/report/explanation.ts";
 import { evidenceOf } from "../../../lib/run/recheck.ts";
 import { plant } from "../../support/planted-causes.ts";

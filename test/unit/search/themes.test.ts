@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { calmNetwork } from "../../../lib/cli/search/subject.ts";
 import { must } from "../../../lib/core/errors.ts";
+import { calmNetwork } from "../../../lib/explore/subject.ts";
 import { FAULT_KINDS } from "../../../lib/faults/kinds.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
 import { documentOf, faultsOf } from "../../../lib/search/document.ts";

@@ -2,11 +2,11 @@
 
 import { once } from "node:events";
 import { resolve } from "node:path";
+import type { PreparedRun } from "../../../batch/prepared-run.ts";
 import { readTarget, withoutLine } from "../../../loader/loader.ts";
 import { followImports } from "../../../loader/modules.ts";
 import type { Plan } from "../../../model/plan.ts";
 import { main } from "../../main.ts";
-import type { PreparedRun } from "../prepared-run.ts";
 import { scenarioFilesIn } from "./changes.ts";
 import type { News, Order, Round } from "./protocol.ts";
 

@@ -2,6 +2,7 @@
 
 import { randomBytes } from "node:crypto";
 import { relative } from "node:path";
+import { optionError } from "../../../core/refusals.ts";
 import { pause } from "../../../core/wait.ts";
 import { counted } from "../../../evidence/text.ts";
 import { systemClock, wallNow } from "../../../host/machine/system-clock.ts";
@@ -10,7 +11,6 @@ import { paintFor } from "../../../report/screen.ts";
 import type { Arguments } from "../../arguments.ts";
 import { EXIT, SIGNAL_EXIT } from "../../exit-codes.ts";
 import { listenForInterrupts } from "../../interrupts.ts";
-import { optionError } from "../../refusals.ts";
 import type { World } from "../../world.ts";
 import { Board, type RoundEnd } from "./board.ts";
 import { Changes, scenarioFilesIn } from "./changes.ts";

@@ -5,13 +5,13 @@
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import * as v from "valibot";
+import { valueError } from "../../../core/refusals.ts";
 import { attempt } from "../../../host/files/attempt.ts";
 import { bundleFolderOf, neededFiles } from "../../../loader/bundle.ts";
 import { folderContent } from "../../../loader/folder.ts";
 import { commonFolder } from "../../../loader/layout.ts";
 import type { RenderedFile } from "../../../model/node-program.ts";
 import type { LoadedPlan } from "../../planning/load-plans.ts";
-import { valueError } from "../../refusals.ts";
 import { cacheFolder } from "../../setup/cache-folder.ts";
 import type { World } from "../../world.ts";
 

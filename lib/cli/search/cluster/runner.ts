@@ -5,6 +5,8 @@ import { must } from "../../../core/errors.ts";
 import { JOB_WORKERS } from "../../../deployers/kubernetes/job-variables.ts";
 import type { WorkerPod } from "../../../deployers/kubernetes/worker-pod.ts";
 import { WorkerPods, type WorkerTerms } from "../../../deployers/kubernetes/worker-pods.ts";
+import { WORKER_ARGS, type WorkerProcess } from "../../../explore/crew.ts";
+import type { ExploreResult } from "../../../explore/results.ts";
 import { writeFileAtomicallySync } from "../../../host/files/atomic-files.ts";
 import { systemClock } from "../../../host/machine/system-clock.ts";
 import { KubeApi } from "../../../kubernetes/api.ts";
@@ -13,8 +15,6 @@ import { type Launch, launchFiles, SECRET } from "../../../kubernetes/supervisor
 import { printable } from "../../../report/printable.ts";
 import { notesTo } from "../../notes.ts";
 import type { World } from "../../world.ts";
-import { WORKER_ARGS, type WorkerProcess } from "../crew.ts";
-import type { ExploreResult } from "../results.ts";
 import type { Pace } from "../session.ts";
 import { RESULT_FILE, TREE } from "./job-folder.ts";
 

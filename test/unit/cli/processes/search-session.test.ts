@@ -6,10 +6,10 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { readArguments } from "../../../../lib/cli/arguments.ts";
 import { exploreCommand } from "../../../../lib/cli/commands/explore.ts";
-import { storedIn } from "../../../../lib/cli/recorded/stored-runs.ts";
 import { Session } from "../../../../lib/cli/search/session.ts";
 import { processWorld } from "../../../../lib/cli/world.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
+import { storedIn } from "../../../../lib/recorded/stored-runs.ts";
 import { scratch } from "../../../support/program.ts";
 
 const world = processWorld();

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { signerOf } from "../../../../lib/chain/keys.ts";
-import { genesisState, replayBlock } from "../../../../lib/evidence/ledger/rules.ts";
-import { notesOf } from "../../../../lib/evidence/ledger/state.ts";
+import { genesisState, replayBlock } from "../../../../lib/expectations/ledger/rules.ts";
+import { notesOf } from "../../../../lib/expectations/ledger/state.ts";
 import type { Act } from "../../../../lib/model/operations.ts";
 import { encodeAct } from "../../../../lib/nodes/logos/act-encoding.ts";
 import { decodeBlock } from "../../../../lib/nodes/logos/decode.ts";

@@ -1,0 +1,134 @@
+import { existsSync } from "node:fs";
+import { basename, join } from "node:path";
+import { valueError } from "../core/refusals.ts";
+import { few } from "../diagnosis/words.ts";
+import { counted } from "../evidence/text.ts";
+import { readEventsSoFar } from "../host/run-folder/event-file.ts";
+import { readRunDocuments } from "../recorded/recorded-run.ts";
+import { type Comparison, compareRuns, outcomeOf, type Sample, type Tolerances } from "../report/comparison.ts";
+import { keyFigures, stepsTime } from "../report/figures.ts";
+import { printable } from "../report/printable.ts";
+import { readReport } from "../run/run-report.ts";
+
+/** One side of a comparison: a run, or all runs in a folder. */
+export interface Side {
+  /** The run folders, oldest first. */
+  readonly folders: readonly string[];
+  /** True if the user named one run, and no folder of runs. */
+  readonly isRun: boolean;
+}
+
+type Warn = (text: string) => void;
+
+export interface StoredSample extends Sample {
+  readonly folder: string;
+}
+
+/**
+ * Reads the key figures of runs. Leaves out runs that broke off, because their figures cover only a part of the plan.
+ * @throws CodedError NR-EVIDENCE-*, NR-PLAN-LOCK-*
+ */
+export function samplesOf({ folders, isRun }: Side, warn: Warn): StoredSample[] {
+  const left: string[] = [];
+  const leave = (folder: string): StoredSample[] => {
+    left.push(basename(folder));
+    return [];
+  };
+  const origins: Origin[] = [];
+  const samples = folders.flatMap((folder): StoredSample[] => {
+    if (!isRun && readReport(folder) === null) return leave(folder);
+    const { lock, report } = readRunDocuments(folder);
+    const { runId, verdict } = report;
+    if (verdict === "error" || verdict === "interrupted") return leave(folder);
+    origins.push({ plan: lock.plan, scenario: lock.environment.scenario });
+    // A baseline in a repository can do without its large event stream, and then has fewer figures.
+    const stream = join(folder, "events.ndjson");
+    const events = existsSync(stream) ? readEventsSoFar(stream).events : [];
+    return [
+      { folder, runId, verdict, plan: lock.plan, figures: [...keyFigures(report, events), ...stepsTime(report)] },
+    ];
+  });
+  if (left.length > 0 && !isRun) {
+    warn(printable(`the comparison leaves out ${counted(left.length, "run")} that broke off: ${few(left)}`));
+  }
+  warnOfTwins(origins, warn);
+  return samples;
+}
+
+interface Origin {
+  readonly plan: Sample["plan"];
+  readonly scenario: string | null | undefined;
+}
+
+/** A plan doesn't show its steps, so tests with one name and one network look like repeats of one test. */
+function warnOfTwins(origins: readonly Origin[], warn: Warn): void {
+  for (const runs of Map.groupBy(origins, ({ plan }) => JSON.stringify({ ...plan, seed: "" })).values()) {
+    // The folder of a checkout may differ from machine to machine.
+    const tests = new Set(runs.flatMap(({ scenario }) => (scenario ? [basename(scenario)] : [])));
+    if (tests.size < 2) continue;
+    const fact = `${few([...tests].sort())} are compared as one test, ${runs[0]?.plan.name}`;
+    warn(printable(`${fact}, which can hide a regression; give each its own name`));
+  }
+}
+
+/** The runs that a command compares its own with. */
+export interface Baseline {
+  /** The seed of all its runs, if they have only one. */
+  readonly seed: string | undefined;
+  /**
+   * @param isShared true if other shards make some of the runs of these scenarios
+   * @throws CodedError NR-CLI-VALUE if the baseline has none of them
+   */
+  check(names: readonly string[], isShared: boolean): void;
+  /** Compares the runs of the command. Returns nothing if the baseline has none of them. */
+  compare(runs: readonly { readonly folder: string }[]): readonly Comparison[];
+  /** Returns the runs for whose sake these comparisons don't pass. */
+  fallenShort<Run extends { readonly folder: string }>(runs: readonly Run[], comparisons: readonly Comparison[]): Run[];
+  /** Returns the flags that name its runs of a scenario, and the tolerances; undefined if it has no such run. */
+  flagsFor(name: string): readonly string[] | undefined;
+}
+
+/** @param toleranceFlags the flags that give these tolerances to a later command */
+export function baselineOf(
+  samples: readonly StoredSample[],
+  tolerances: Tolerances,
+  toleranceFlags: readonly string[],
+  warn: Warn,
+): Baseline {
+  const seeds = new Set(samples.map(({ plan }) => plan.seed));
+  const known = new Set(samples.map(({ plan }) => plan.name));
+  let elsewhere = new Set<string>();
+  return {
+    seed: seeds.size === 1 ? [...seeds][0] : undefined,
+    check(names, isShared) {
+      if (isShared) elsewhere = new Set(names);
+      if (names.some((name) => known.has(name))) return;
+      const message = `the baseline has runs of ${[...known].join(", ")}, but none of ${[...new Set(names)].join(", ")}`;
+      throw valueError(printable(message), "Name runs of the same scenario. nomos-run diff compares any two runs.");
+    },
+    compare(ended) {
+      const runs = samplesOf({ folders: ended.map(({ folder }) => folder), isRun: false }, warn);
+      // A shard may have only scenarios that are newer than the baseline.
+      if (!runs.some(({ plan }) => known.has(plan.name))) {
+        if (runs.length > 0) warn("the baseline has none of these scenarios, so nothing was compared");
+        return [];
+      }
+      // A scenario that another shard runs isn't gone.
+      const shared = new Set(samples.filter(({ plan }) => elsewhere.has(plan.name)).map(({ runId }) => runId));
+      return compareRuns(samples, runs, tolerances).filter(
+        ({ runs: { before, after } }) => after.length > 0 || !before.some((runId) => shared.has(runId)),
+      );
+    },
+    fallenShort(runs, comparisons) {
+      const outcome = outcomeOf(comparisons);
+      const short = outcome === "passed" ? [] : comparisons.filter((one) => outcomeOf([one]) === outcome);
+      const ids = new Set(short.flatMap((one) => one.runs.after));
+      return ids.size === 0 ? [] : runs.filter(({ folder }) => ids.has(readReport(folder)?.runId ?? ""));
+    },
+    flagsFor(name) {
+      // By then, `latest` or a folder of runs may stand for the very run that regressed.
+      const own = samples.filter(({ plan }) => plan.name === name).map(({ folder }) => `--baseline=${folder}`);
+      return own.length === 0 ? undefined : [...own, ...toleranceFlags];
+    },
+  };
+}

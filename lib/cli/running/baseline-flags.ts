@@ -1,0 +1,66 @@
+import { existsSync } from "node:fs";
+import { join, resolve } from "node:path";
+import type { Baseline } from "../../batch/baseline.ts";
+import { baselineOf, type Side, type StoredSample, samplesOf } from "../../batch/baseline.ts";
+import { invalidFlag, valueError } from "../../core/refusals.ts";
+import { nearestOrAll } from "../../plan/nearest.ts";
+import { madeAt, storedIn } from "../../recorded/stored-runs.ts";
+import type { Tolerances } from "../../report/comparison.ts";
+import type { KeyFigure } from "../../report/figures.ts";
+import type { Arguments } from "../arguments.ts";
+import { notes } from "../notes.ts";
+import { findRunFolder, outFolder } from "../recorded/run-places.ts";
+import type { World } from "../world.ts";
+
+const FIGURES: readonly KeyFigure["id"][] = ["blocks", "throughput", "p50", "p95", "p99", "recovery", "steps"];
+
+/** The tolerance of `--baseline` without `--tolerance`, in per cent. */
+const DEFAULT_TOLERANCE = 10;
+
+function forAll(percent: number): Tolerances {
+  return Object.fromEntries(FIGURES.map((id) => [id, percent]));
+}
+
+/** Reads `--tolerance 10%` and `--tolerance p99=30%`; undefined if there is none. @throws CodedError NR-CLI-VALUE */
+export function readTolerances(args: Arguments): Tolerances | undefined {
+  const given = args.values("tolerance").map((written) => {
+    const [, name, percent] = /^(?:([^=]+)=)?(\d+(?:\.\d+)?) ?%?$/.exec(written) ?? [];
+    if (percent === undefined) {
+      throw invalidFlag("--tolerance", written, "Write per cent, for all figures or for one: 10%, or p99=30%.");
+    }
+    const id = FIGURES.find((each) => each === name);
+    if (name !== undefined && !id) throw valueError(`--tolerance has no figure ${name}`, nearestOrAll(name, FIGURES));
+    return { id, percent: Number(percent) };
+  });
+  if (given.length === 0) return undefined;
+  const general = given.findLast(({ id }) => id === undefined);
+  const own = given.flatMap(({ id, percent }) => (id ? [[id, percent] as const] : []));
+  return { ...(general && forAll(general.percent)), ...Object.fromEntries(own) };
+}
+
+/** @throws CodedError NR-CLI-RUN-UNKNOWN */
+export function findSide(written: string, args: Arguments, world: World): Side {
+  const path = resolve(world.folder, written);
+  const isId = written === "" || written === "latest" || existsSync(join(outFolder(args, world), "runs", written));
+  const runs = isId && !/[./]/.test(written) ? [] : storedIn(path).runs.filter((run) => run !== path);
+  if (runs.length === 0) return { folders: [findRunFolder(written, args, world)], isRun: true };
+  return { folders: runs.toSorted((a, b) => madeAt(a) - madeAt(b)), isRun: false };
+}
+
+/** Reads the baseline before any run starts, so `latest` is the run before this command. @throws CodedError */
+export function readBaseline(args: Arguments, world: World): Baseline {
+  const tolerances = readTolerances(args) ?? forAll(DEFAULT_TOLERANCE);
+  const samples: StoredSample[] = [];
+  for (const written of args.values("baseline")) {
+    const found = samplesOf(findSide(written, args, world), notes.warn);
+    if (found.length === 0) {
+      throw valueError(
+        `--baseline ${written} has no run that was judged`,
+        "Name a run that passed, or a folder of them.",
+      );
+    }
+    samples.push(...found);
+  }
+  const flags = args.values("tolerance").map((one) => `--tolerance=${one}`);
+  return baselineOf(samples, tolerances, flags, notes.warn);
+}

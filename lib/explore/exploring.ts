@@ -1,0 +1,251 @@
+import type { Shard } from "../batch/shard.ts";
+import { counted } from "../evidence/text.ts";
+import type { Verdict } from "../model/verdict.ts";
+import { RefusedPlan } from "../plan/problem.ts";
+import { type Coverage, CoverageTotals, count, reasonOf } from "../search/coverage.ts";
+import { bugOf, leadsOf } from "../search/failure.ts";
+import { SEARCH_FALSE_ALARM } from "../search/false-alarms.ts";
+import { families } from "../search/families.ts";
+import { Mixes, NOTHING_COVERED } from "../search/mixes.ts";
+import type { Space } from "../search/space.ts";
+import { asStartError, failedToStart, hasStarted } from "../search/start-failure.ts";
+import type { Carried } from "../search/themes/carried.ts";
+import { inParallel, isDecided, type Trial } from "../search/trial.ts";
+import { FailureFile, freePath } from "./failure-file.ts";
+import { Findings } from "./findings.ts";
+import { GrownChain } from "./grown-chain.ts";
+import type { Memory } from "./memory.ts";
+import type { DrawJob } from "./protocol.ts";
+import { runSavedScenarios, type SavedState } from "./saved-scenarios.ts";
+import type { Means } from "./shrinking.ts";
+
+export interface ExploreOptions extends Means {
+  readonly space: Space;
+  readonly seed: string;
+  /** The number of trials of all shards together. */
+  readonly trials: number;
+  readonly shard: Shard;
+  readonly untilFailure: boolean;
+  /** The folder of the saved scenarios. */
+  readonly saved: string;
+  /** The folder that stores runs. */
+  readonly out: string;
+  /** How long to shrink each finding. If absent, the findings share the last part of the budget. */
+  readonly shrinkMs: number | undefined;
+  /** Set for a search without a file. */
+  readonly carried?: Carried | undefined;
+  readonly memory?: Memory | undefined;
+}
+
+/** After this many errors in a row, the machine or the nodes can't run any plan. */
+const MOST_ERRORS = 3;
+/** This share of the budget is kept for shrinking, if there is something to shrink. */
+const SHRINKING_SHARE = 0.25;
+
+/** A search for failures, and its results so far. */
+export class Exploration {
+  readonly options: ExploreOptions;
+  readonly verdicts = new Map<Verdict, number>();
+  readonly coverage = new CoverageTotals();
+  readonly findings: Findings;
+  /** The verdict of each saved scenario, by its path. */
+  readonly saved = new Map<string, Verdict | SavedState>();
+  firstError: { readonly why: string; readonly command?: string } | null = null;
+  /** True if further trials would make a false alarm too likely. */
+  isOutOfChance = false;
+  #errorsInARow = 0;
+  /** The trials that failed to start, by number. They wait until another network shows that these nodes can start. */
+  readonly #unstarted = new Map<number, Trial>();
+  #hasStarted = false;
+  readonly #enough = new AbortController();
+  readonly #signal: AbortSignal;
+  readonly #mixes: Mixes | undefined;
+
+  constructor(options: ExploreOptions) {
+    const { carried, seed, memory, shard } = options;
+    this.options = options;
+    this.findings = new Findings(options);
+    // Shards must agree on the themes of each trial, whatever their machines remember.
+    this.#mixes = carried && new Mixes(carried.themes, seed, (shard.count === 1 && memory?.earlier) || NOTHING_COVERED);
+    this.#signal = AbortSignal.any([options.session.within(options.budgetMs), this.#enough.signal]);
+  }
+
+  get trials(): number {
+    return [...this.verdicts.values()].reduce((sum, trials) => sum + trials, 0);
+  }
+
+  /** True if the other shards make all trials. */
+  get isSpare(): boolean {
+    return this.#families().next().done === true;
+  }
+
+  #families(): Generator<readonly number[]> {
+    const { trials, space, shard } = this.options;
+    return families(trials, space.isSimulated, shard);
+  }
+
+  async runSaved(): Promise<void> {
+    const { session, space } = this.options;
+    const runs = await runSavedScenarios(this.options, !space.base.failOnKnownFaults);
+    this.findings.addSaved(runs);
+    for (const run of runs) {
+      const [file, trial] = [session.shown(run.path), this.#withoutKnown(run.trial)];
+      const state = trial.verdict === "failed" ? undefined : run.state;
+      this.saved.set(file, state ?? trial.verdict);
+      session.log(`${file}${state ? `: ${state}` : this.#outcomeOf(trial)}`);
+      if (trial.verdict === "error" && !state) this.firstError ??= { why: `${file}: ${trial.why}` };
+      this.#hasStarted ||= hasStarted(run.trial);
+    }
+    this.#endIfFound();
+  }
+
+  /** @throws RefusedPlan if no plan can be drawn */
+  async search(): Promise<void> {
+    const { session, setting, space, seed, jobs, saved } = this.options;
+    const { findings } = this;
+    const waiting = this.#families();
+    const places = { scratch: session.workers.scratch, saved, shown: (path: string) => session.shown(path) };
+    const chain = this.#adapts && !session.isInJob ? new GrownChain(setting.planner, places) : null;
+    const running = new Map<number, readonly string[]>();
+    const mixOf = (number: number) => this.#mixes?.of(number, this.#adapts ? [...running.values()].flat() : []);
+    session.status = () => `exploring: ${counted(this.trials, "trial")}, ${counted(findings.groups.size, "finding")}`;
+    const make = async (job: DrawJob, number: number) => {
+      const run = (draw: DrawJob) => {
+        running.set(number, draw.mix ?? []);
+        return this.#run(draw, number);
+      };
+      const trial = await (chain ? chain.trial(job, run) : run(job));
+      running.delete(number);
+      const isSaved = findings.wants(trial, number) || (trial.verdict === "error" && !this.firstError);
+      if (trial.verdict !== "interrupted") this.#take(chain && isSaved ? chain.lasting(trial) : trial, number);
+    };
+    const underWay = new Set<Promise<void>>();
+    await inParallel(jobs, async () => {
+      for (const family of waiting) {
+        for (const [number, mix] of family.map((one) => [one, mixOf(one)] as const)) {
+          if (this.#signal.aborted || this.#isTimeToShrink) return;
+          const seeds = { family: `${seed}-${family[0]}`, trial: `${seed}-${number}` };
+          const making = make({ type: "draw", space, seeds, mix }, number);
+          underWay.add(making);
+          await making.finally(() => underWay.delete(making));
+          if (this.#unstarted.size < MOST_ERRORS) continue;
+          // A node dies at its start within seconds, while the networks that did start need minutes to say so.
+          await Promise.allSettled(underWay);
+          this.#countUnstarted();
+        }
+      }
+    });
+    this.#countUnstarted();
+  }
+
+  async #run(job: DrawJob, number: number): Promise<Trial> {
+    try {
+      return await this.options.session.workers.run(job, this.#signal, (ended) => this.findings.wants(ended, number));
+    } catch (thrown) {
+      // One mix that finds no room says nothing about the others.
+      if (job.mix && thrown instanceof RefusedPlan) return undrawn(thrown);
+      throw thrown;
+    }
+  }
+
+  #take(trial: Trial, number: number): void {
+    if (failedToStart(trial)) this.#unstarted.set(number, trial);
+    else this.#count(this.#withoutKnown(trial), number);
+    this.#hasStarted ||= hasStarted(trial);
+    if (this.#hasStarted) this.#countUnstarted();
+  }
+
+  #countUnstarted(): void {
+    for (const [number, trial] of this.#unstarted)
+      this.#count(this.#hasStarted ? this.#withoutKnown(trial) : asStartError(trial), number);
+    this.#unstarted.clear();
+  }
+
+  /** True if trials guide later ones. Simulated trials are cheap, and a seed must repeat them whichever ends first. */
+  get #adapts(): boolean {
+    return !this.options.space.isSimulated && this.options.shard.count === 1;
+  }
+
+  get #isTimeToShrink(): boolean {
+    const { session, budgetMs, shrinkMs } = this.options;
+    const isLate = 1_000 * session.seconds >= (1 - SHRINKING_SHARE) * budgetMs;
+    return shrinkMs === undefined && isLate && this.findings.unshrunk.length > 0;
+  }
+
+  async shrink(): Promise<void> {
+    const { session, budgetMs, shrinkMs, space } = this.options;
+    const budget = shrinkMs === undefined ? { allMs: budgetMs - 1_000 * session.seconds } : { eachMs: shrinkMs };
+    await this.findings.shrink(budget, space.isSimulated);
+  }
+
+  #count(trial: Trial, number: number): void {
+    const { jobs, shard, session } = this.options;
+    count(this.verdicts, trial.verdict);
+    session.log(`trial ${number}${this.#outcomeOf(trial)}`);
+    this.#errorsInARow = trial.verdict === "error" ? this.#errorsInARow + 1 : 0;
+    if (trial.verdict === "error") this.firstError ??= this.#saveError(trial, number);
+    if (trial.run) this.#cover(trial, trial.run.coverage);
+    else if (trial.verdict === "inconclusive") count(this.coverage.reasons, trial.why);
+    this.findings.add(trial, number);
+    this.#endIfFound();
+    const ahead = jobs * (trial.run?.coverage.falseAlarm ?? 0);
+    this.isOutOfChance ||= this.coverage.falseAlarm + ahead > SEARCH_FALSE_ALARM / shard.count;
+    if (this.isOutOfChance || this.#errorsInARow === MOST_ERRORS) this.#enough.abort();
+  }
+
+  /** An error says nothing about the nodes, so its scenario doesn't join the saved ones. */
+  #saveError({ why: summary, run }: Trial, number: number): Exploration["firstError"] {
+    const { out, setting, session } = this.options;
+    const why = `trial ${number}: ${summary}`;
+    if (!run) return { why };
+    const failure = { expectation: "with an error", finding: "", summary };
+    const file = new FailureFile(freePath(out, `trial-${number}`), failure, setting, session);
+    file.write(run.document);
+    return { why, command: file.command };
+  }
+
+  #cover(trial: Trial, coverage: Coverage): void {
+    const { memory, carried } = this.options;
+    const isRepeat = trial.failures.length > 0 && !this.findings.isNew(trial);
+    // A trial that couldn't be judged hasn't tested its themes.
+    const themes = isDecided(trial) ? coverage.themes : [];
+    const isUnexplained = trial.verdict === "inconclusive" && coverage.reasons.length === 0;
+    const reasons = isUnexplained ? [reasonOf({ expectation: "the run", summary: trial.why })] : coverage.reasons;
+    const marked = leadsOf(trial.failures).flatMap((failure) => this.findings.known.get(bugOf(failure)) ?? []);
+    const known = [...coverage.known, ...marked];
+    this.coverage.add({ ...coverage, themes, known, reasons: trial.verdict === "inconclusive" ? reasons : [] });
+    if (!carried || (!isDecided(trial) && !isRepeat)) return;
+    // The next search tries the themes again that one of their companions may have cut short.
+    if (!hasEndedEarly(trial) || coverage.themes.length === 1) memory?.addTrial(coverage.themes, isRepeat);
+    if (this.#adapts) this.#mixes?.note(coverage.themes, isRepeat, hasEndedEarly(trial));
+  }
+
+  #endIfFound(): void {
+    if (this.options.untilFailure && this.findings.groups.size > 0) this.#enough.abort();
+  }
+
+  /** A run that only known faults have failed is no finding. It is a pass only if all else was judged to its end. */
+  #withoutKnown(trial: Trial): Trial {
+    if (trial.failures.length === 0 || this.findings.leadsOf(trial).length > 0) return trial;
+    // A symptom can hide another one of the same node.
+    const isWhole = !hasEndedEarly(trial) && trial.failures.every(({ trace }) => trace?.role === "proof");
+    if (isWhole && trial.run?.coverage.undecided.length === 0) return { ...trial, verdict: "passed" };
+    return { ...trial, verdict: "inconclusive", why: "a known fault spoiled the trial" };
+  }
+
+  /** Returns the rest of a trial's line in a log. */
+  #outcomeOf(trial: Trial): string {
+    const { verdict, why, run } = trial;
+    const themes = run?.coverage.themes ?? [];
+    const detail = isDecided(trial) ? this.findings.leadsOf(trial).map(bugOf).join("; ") : why;
+    return `${themes.length > 0 ? ` (${themes.join(", ")})` : ""}: ${verdict}${detail && `, ${detail}`}`;
+  }
+}
+
+function hasEndedEarly({ failures, run }: Trial): boolean {
+  return run?.coverage.isCut === true || failures.some(({ trace }) => trace?.role === "crash");
+}
+
+function undrawn({ problems }: RefusedPlan): Trial {
+  return { verdict: "inconclusive", why: `no plan could be drawn: ${problems.at(-1)?.code}`, failures: [] };
+}

@@ -1,0 +1,115 @@
+/** Stores the findings of searches, and the coverage of those without a file. It writes at once, so a killed search loses nothing. */
+import { mkdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import * as v from "valibot";
+import { digestOf } from "../core/canonical-json.ts";
+import { writeFileAtomicallySync } from "../host/files/atomic-files.ts";
+import { attempt, jsonOrNull } from "../host/files/attempt.ts";
+import { writeError } from "../host/files/disk-errors.ts";
+import { foreignError, isTaken } from "../host/files/own-files.ts";
+import { pairsOf } from "../search/coverage.ts";
+import type { Covered } from "../search/mixes.ts";
+
+const counts = v.record(v.string(), v.pipe(v.number(), v.minValue(0)));
+const SubjectSchema = v.object({
+  build: v.string(),
+  trials: v.number(),
+  themes: counts,
+  repeats: counts,
+  pairs: counts,
+});
+const FindingSchema = v.object({
+  bug: v.string(),
+  /** The name that the shrunk file gives the bug, if that is another. */
+  alias: v.optional(v.string()),
+  /** The digest of the file's text, for as long as it waits to be shrunk. */
+  unshrunk: v.optional(v.string()),
+});
+const schema = v.object({
+  "nomos-run": v.literal("coverage 1"),
+  /** By node kind and backend. */
+  subjects: v.record(v.string(), SubjectSchema),
+  /** By the name of the scenario file. */
+  findings: v.record(v.string(), FindingSchema),
+});
+type Stored = v.InferOutput<typeof schema>;
+
+export class Memory {
+  /** What earlier searches have covered. */
+  readonly earlier: Covered & { readonly trials: number };
+  readonly #folder: string;
+  readonly #path: string;
+  readonly #subject: string;
+  readonly #build: string;
+
+  /** @param build changes whenever the nodes' program does. @throws CodedError NR-HOST-WRITE */
+  constructor(folder: string, subject: string, build: string) {
+    this.#folder = folder;
+    this.#path = join(folder, "coverage.json");
+    this.#subject = subject;
+    this.#build = build;
+    this.earlier = this.#own(this.#read());
+  }
+
+  addTrial(themes: readonly string[], isRepeat: boolean): void {
+    this.#change((stored) => {
+      const own = this.#own(stored);
+      const add = (to: Record<string, number>, names: readonly string[]) => {
+        for (const name of names) to[name] = (to[name] ?? 0) + 1;
+      };
+      add(own.themes, themes);
+      add(own.repeats, isRepeat ? themes : []);
+      add(own.pairs, pairsOf(themes));
+      stored.subjects[this.#subject] = { ...own, trials: own.trials + 1 };
+    });
+  }
+
+  addFinding(name: string, bug: string, isShrunk: boolean, alias = bug): void {
+    const unshrunk = isShrunk ? undefined : this.#digestOf(name);
+    this.#change(({ findings }) => {
+      findings[name] = { bug, ...(alias !== bug && { alias }), ...(unshrunk && { unshrunk }) };
+    });
+  }
+
+  /** Returns the bug for which a search saved this file. */
+  findingIn(name: string): Stored["findings"][string] | undefined {
+    return this.#read().findings[name];
+  }
+
+  /** Returns true if a search ended before it had shrunk this file, and nobody has changed it since. */
+  awaitsShrinking(name: string): boolean {
+    const { unshrunk } = this.#read().findings[name] ?? {};
+    return unshrunk !== undefined && unshrunk === this.#digestOf(name);
+  }
+
+  #digestOf(name: string): string | undefined {
+    return attempt(() => digestOf(readFileSync(join(this.#folder, name), "utf8"))) ?? undefined;
+  }
+
+  /** A new build meets each theme again, but goes on with the pairs that have met least often. */
+  #own({ subjects }: Stored): Stored["subjects"][string] {
+    const fresh = { build: this.#build, trials: 0, themes: {}, repeats: {}, pairs: {} };
+    const own = subjects[this.#subject] ?? fresh;
+    return own.build === this.#build ? own : { ...fresh, trials: own.trials, pairs: own.pairs };
+  }
+
+  #read(): Stored {
+    if (!isTaken(this.#path)) return { "nomos-run": "coverage 1", subjects: {}, findings: {} };
+    const text = attempt(() => readFileSync(this.#path, "utf8")) ?? "";
+    const stored = v.safeParse(schema, jsonOrNull(text.replace(/^\uFEFF/, "")));
+    if (!stored.success) throw foreignError(this.#path);
+    return stored.output;
+  }
+
+  /** Reads the file again each time, because another search may share it. */
+  #change(change: (stored: Stored) => void): void {
+    const stored = this.#read();
+    change(stored);
+    try {
+      mkdirSync(this.#folder, { recursive: true });
+    } catch (thrown) {
+      throw writeError(this.#folder, thrown, "file");
+    }
+    writeFileAtomicallySync(this.#path, `${JSON.stringify(stored, null, 2)}\n`);
+  }
+}

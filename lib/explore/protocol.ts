@@ -1,0 +1,66 @@
+/** The messages between a search and its workers. Each is one line of JSON. */
+import type { Problem } from "../plan/problem.ts";
+import type { WrittenDocument } from "../plan/written.ts";
+import type { TrialSeeds } from "../search/families.ts";
+import type { Space } from "../search/space.ts";
+import type { Trial } from "../search/trial.ts";
+
+/** The values that all runs of a search share. */
+export interface Setting {
+  /** The flags of `run` that choose the backend and the nodes. */
+  readonly flags: readonly string[];
+  /** The scenario that has the custom code, as `FILE#NAME`; null if the runs need none. */
+  readonly original: string | null;
+  /** True if a network that doesn't form fails its run. Otherwise that is an error, as the scenario may be wrong. */
+  readonly judgesStart?: boolean;
+}
+
+export type Job =
+  | { readonly type: "document"; readonly document: WrittenDocument }
+  | {
+      readonly type: "draw";
+      readonly space: Space;
+      readonly seeds: TrialSeeds;
+      readonly mix?: readonly string[] | undefined;
+      /** The folder in which to save a snapshot if the trial finds no failure. */
+      readonly snapshotTo?: string;
+    }
+  /** Each round after the first has another seed. */
+  | { readonly type: "file"; readonly file: string; readonly round: number; readonly bisect?: BisectJob };
+
+export type DrawJob = Extract<Job, { type: "draw" }>;
+
+interface BisectJob {
+  /** The only expectation whose failures count. */
+  readonly expectation: string | undefined;
+}
+
+export interface Request {
+  readonly setting: Setting;
+  readonly job: Job;
+  /** The folder in which to make the run folder. */
+  readonly out: string;
+}
+
+/** The line that interrupts a worker's run. */
+export const CANCEL = "cancel";
+/** The line that ends a worker. */
+export const END = "end";
+
+export type Reply =
+  /** `isSpent` is true if the run may have left state in the worker. */
+  | {
+      readonly trial: Trial;
+      readonly isSpent: boolean;
+      /** Set if a cluster has taken away the worker or a node. The run says nothing then, and is made again. */
+      readonly isLost?: boolean;
+    }
+  | { readonly refused: string; readonly problems: readonly Problem[] };
+
+/** Comes before a reply, because a scenario's code may print too. */
+export const REPLY_MARK = "\u001enomos-run reply ";
+
+/** JSON leaves two characters as they are that `readline` takes for line breaks. */
+export function asLine(message: Request | Reply): string {
+  return JSON.stringify(message).replaceAll("\u2028", "\\u2028").replaceAll("\u2029", "\\u2029");
+}

@@ -1,0 +1,73 @@
+/** Runs the scenarios that earlier searches saved. */
+
+import { existsSync } from "node:fs";
+import { join, relative } from "node:path";
+import { counted } from "../evidence/text.ts";
+import { folderContent } from "../loader/folder.ts";
+import { RefusedPlan } from "../plan/problem.ts";
+import { bugOf, leadsOf } from "../search/failure.ts";
+import { asStartError, failedToStart } from "../search/start-failure.ts";
+import { inParallel, isDecided, type Trial } from "../search/trial.ts";
+import type { FindingsOptions } from "./findings.ts";
+import { asError } from "./shrinking.ts";
+
+/** The end of a saved scenario that doesn't count as its verdict says. */
+export type SavedState = "failed as expected" | "passed unexpectedly" | "skipped";
+
+/** The run of a saved scenario. */
+export interface SavedRun {
+  readonly path: string;
+  readonly trial: Trial;
+  /** The bugs that the file stands for, whether or not this run shows them. */
+  readonly bugs: readonly string[];
+  /** Those of them that its mark of `fail` covers. */
+  readonly known: readonly string[];
+  readonly state?: SavedState;
+}
+
+/** The budget doesn't cut this short, or a failure that was found before could go unseen. */
+export async function runSavedScenarios(options: FindingsOptions, heedsMarks: boolean): Promise<readonly SavedRun[]> {
+  const { session, saved, jobs } = options;
+  const paths = existsSync(saved) ? folderContent(saved).files.map((file) => join(saved, file)) : [];
+  const waiting = paths.values();
+  const runs: SavedRun[] = [];
+  session.status = () => `${runs.length} of ${counted(paths.length, "saved scenario")} run`;
+  await inParallel(jobs, async () => {
+    for (const path of waiting) {
+      const job = { type: "file", file: session.shown(path), round: 1 } as const;
+      const run = await session.workers
+        .run(job, session.interrupted, () => true)
+        .then(
+          (trial) => savedRun(path, heedsMarks ? trial : { ...trial, expectedFailure: undefined }, options),
+          (thrown: unknown) => refusedRun(path, thrown, options),
+        );
+      runs.push(run);
+    }
+  });
+  return runs.sort((a, b) => paths.indexOf(a.path) - paths.indexOf(b.path));
+}
+
+/** A file stands for the bug for which a search saved it. Any other file stands for all that it shows. */
+export function savedRun(path: string, ran: Trial, { saved, memory }: FindingsOptions): SavedRun {
+  const own = memory?.findingIn(relative(saved, path));
+  const failures = ran.failures.map((one) =>
+    own && one.trace && bugOf(one) === own.alias ? { ...one, trace: { ...one.trace, bug: own.bug } } : one,
+  );
+  const isError = failedToStart(ran) && !failures.some((one) => bugOf(one) === own?.bug);
+  const trial = isError ? asStartError(ran) : { ...ran, failures };
+  const bugs = own ? [own.bug] : leadsOf(trial.failures).map(bugOf);
+  const mark = trial.expectedFailure;
+  if (!mark) return { path, trial, bugs, known: [] };
+  const unexpected = failures.filter(({ expectation }) => mark.expectations?.includes(expectation) === false);
+  const run = { path, trial, bugs, known: bugs.filter((bug) => !leadsOf(unexpected).map(bugOf).includes(bug)) };
+  if (!isDecided(trial)) return run;
+  if (!failures.some((one) => bugs.includes(bugOf(one)))) return { ...run, state: "passed unexpectedly" };
+  return trial.marked || failedToStart(trial) ? { ...run, state: "failed as expected" } : run;
+}
+
+/** A finding's snapshot suits only one version of the nodes, which must not end each search of a later one with an error. */
+function refusedRun(path: string, thrown: unknown, options: FindingsOptions): SavedRun {
+  const run = savedRun(path, asError(thrown), options);
+  const isOutdated = thrown instanceof RefusedPlan && thrown.problems.every(({ code }) => code === "NR-SNAPSHOT-FIT");
+  return isOutdated && run.bugs.length > 0 ? { ...run, state: "skipped" } : run;
+}

@@ -1,0 +1,135 @@
+/** Stores the result of each shard of a search, so that `summary` can judge the whole search. */
+
+import { join } from "node:path";
+import * as v from "valibot";
+import type { Shard } from "../batch/shard.ts";
+import { absentShards, smallCount } from "../batch/shard-record.ts";
+import { must } from "../core/errors.ts";
+import { withoutUrlPasswords } from "../core/redaction.ts";
+import { valueError } from "../core/refusals.ts";
+import type { Hide } from "../core/secrets.ts";
+import { counted, names } from "../evidence/text.ts";
+import { writeFileAtomicallySync } from "../host/files/atomic-files.ts";
+import { jsonOrNull } from "../host/files/attempt.ts";
+import { type Proof, removeOwnFile, replaceable } from "../host/files/own-files.ts";
+import { VERDICTS_WORST_FIRST, type Verdict, worstVerdict } from "../model/verdict.ts";
+import { printable } from "../report/printable.ts";
+import type { Screen } from "../report/screen.ts";
+import { readRunFile } from "../run/run-report.ts";
+import { count, neverReached } from "../search/coverage.ts";
+import { identityOf } from "../search/failure.ts";
+import { coverageRows, type ExploreResult, type Row, rowsText, verdictLine } from "./results.ts";
+
+const counts = v.record(v.string(), v.number());
+const COUNTS = {
+  verdicts: counts,
+  themes: v.optional(counts, {}),
+  mixed: v.optional(counts, {}),
+  known: v.optional(counts, {}),
+  warnings: v.optional(counts, {}),
+  faults: counts,
+  pairs: counts,
+  states: counts,
+  sometimes: counts,
+  undecided: counts,
+  reasons: v.optional(counts, {}),
+  refused: counts,
+};
+const schema = v.object({
+  v: v.literal(1),
+  name: v.string(),
+  verdict: v.picklist(VERDICTS_WORST_FIRST),
+  why: v.string(),
+  shard: v.object({ index: smallCount, count: smallCount }),
+  /** The digest of the whole search. Shards belong together only if it is equal. Older versions stored none. */
+  of: v.optional(v.string()),
+  trials: v.number(),
+  falseAlarm: v.number(),
+  failures: v.array(v.object({ expectation: v.string(), finding: v.string(), summary: v.string(), file: v.string() })),
+  ...COUNTS,
+});
+type ShardResult = v.InferOutput<typeof schema> & { readonly path: string };
+
+const isRecord: Proof = (text) => v.is(schema, jsonOrNull(text));
+
+function pathOf(out: string, name: string, shard: Shard): string {
+  return join(out, `search-${name}-${shard.index}-of-${shard.count}.json`);
+}
+
+/** Removes an earlier result, which would stand in for a search that is killed. */
+export function forgetShardResult(out: string, name: string, shard: Shard): void {
+  removeOwnFile(pathOf(out, name, shard), isRecord);
+}
+
+/** @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */
+export function writeShardResult(out: string, result: ExploreResult & { readonly of: string }, hide: Hide): void {
+  const text = withoutUrlPasswords(JSON.stringify(hide(result), null, 2));
+  writeFileAtomicallySync(replaceable(pathOf(out, result.name, result.shard), isRecord), `${text}\n`);
+}
+
+/**
+ * Joins these stored results into one for each scenario.
+ * @throws CodedError NR-CLI-VALUE, NR-EVIDENCE-ALTERED
+ */
+export function joinSearches(paths: readonly string[], screen: Screen) {
+  const all = paths.map(readShardResult).sort((a, b) => a.shard.index - b.shard.index);
+  return [...Map.groupBy(all, ({ name }) => name)].map(([name, shards]) => {
+    const totals = totalsOf(shards);
+    const { verdict, why } = verdictOf(shards, totals);
+    const failures = shards.flatMap(({ shard, failures }) =>
+      failures.map((one): Row => [`shard ${shard.index}`, `${identityOf(one)}: ${one.file}`, "whole"]),
+    );
+    const title = `Explored ${printable(name)} in ${counted(shards.length, "shard")}`;
+    const rows = rowsText([...coverageRows(totals), ...failures], screen);
+    const found = failures.map(([shard, text]) => `${shard}: ${text}`);
+    return { name, verdict, why, failures: found, text: `\n${title}\n${rows}\n${verdictLine(verdict, why, screen)}` };
+  });
+}
+
+function readShardResult(path: string): ShardResult {
+  const result = v.safeParse(schema, readRunFile(path));
+  if (result.success) return { ...result.output, path };
+  throw valueError(`${path} is not the result of a search`, "Copy the shard's folder again, or run the shard again.");
+}
+
+function totalsOf(shards: readonly ShardResult[]) {
+  const sum = (key: "trials" | "falseAlarm") => shards.reduce((total, shard) => total + shard[key], 0);
+  const sums = (key: keyof typeof COUNTS) => {
+    const totals = new Map<string, number>();
+    for (const [name, more] of shards.flatMap((shard) => Object.entries(shard[key]))) count(totals, name, more);
+    return Object.fromEntries(totals);
+  };
+  return {
+    trials: sum("trials"),
+    falseAlarm: sum("falseAlarm"),
+    verdicts: sums("verdicts"),
+    themes: sums("themes"),
+    mixed: sums("mixed"),
+    known: sums("known"),
+    warnings: sums("warnings"),
+    faults: sums("faults"),
+    pairs: sums("pairs"),
+    states: sums("states"),
+    sometimes: sums("sometimes"),
+    undecided: sums("undecided"),
+    reasons: sums("reasons"),
+    refused: sums("refused"),
+  };
+}
+
+function verdictOf(
+  shards: readonly ShardResult[],
+  { sometimes, trials }: ReturnType<typeof totalsOf>,
+): { verdict: Verdict; why: string } {
+  const absent = absentShards(shards.map(({ path, shard, name, of = name }) => ({ path, ...shard, of })));
+  if (absent.length > 0) return { verdict: "error", why: `${names(absent)} left no result` };
+  const verdict = worstVerdict(shards.map((one) => one.verdict));
+  const worst = must(
+    shards.find((one) => one.verdict === verdict),
+    "the worst shard",
+  );
+  if (verdict !== "passed") return { verdict, why: `shard ${worst.shard.index}/${worst.shard.count}: ${worst.why}` };
+  const never = neverReached(Object.entries(sometimes));
+  if (never.length > 0) return { verdict: "inconclusive", why: `no trial reached ${names(never)}` };
+  return { verdict, why: `no failure in ${counted(trials, "trial")}` };
+}

@@ -1,0 +1,128 @@
+import { counted } from "../evidence/text.ts";
+import { RefusedPlan } from "../plan/problem.ts";
+import type { WrittenDocument } from "../plan/written.ts";
+import { type Failure, isSame } from "../search/failure.ts";
+import { measureRate, type Rate, Shrinker } from "../search/shrink.ts";
+import { isDecided, shows, type Trial } from "../search/trial.ts";
+import type { SearchSession, SearchSetting } from "./context.ts";
+import { type FailureFile, type Size, sizeOf, sizeText } from "./failure-file.ts";
+
+export interface Shrunk {
+  /** `smallest` if no further change keeps the failure, and `lost` if even the unchanged scenario didn't show it. */
+  readonly end: "smallest" | "budget" | "interrupted" | "lost";
+  readonly from: Size;
+  readonly to: Size;
+  readonly rateBefore: Rate;
+  /** Measured with the written file. */
+  readonly rate: Rate;
+  /** Measured with the written file and other seeds, which is what `bisect` needs. */
+  readonly rateOverSeeds: Rate;
+  /** The failure's summary and the folder of a run of the written file; null if none has failed. */
+  readonly shownBy: { readonly summary: string; readonly folder: string; readonly trace: Failure["trace"] } | null;
+  /** The reason of the last run that neither passed nor failed. */
+  readonly undecided: string | null;
+}
+
+export interface Means {
+  readonly session: SearchSession;
+  readonly setting: SearchSetting;
+  readonly jobs: number;
+  readonly budgetMs: number;
+}
+
+/** In real time, this share of the budget is left for measuring the result. */
+const MEASURING_SHARE = 0.2;
+/** A simulation tries other seeds for that share of its budget, and this much longer. */
+const MEASURING_MS = 10_000;
+
+/** Shrinks a failing scenario. The file always holds the smallest form so far, so nothing is lost if the command dies. */
+export async function shrinkInto(
+  file: FailureFile,
+  document: WrittenDocument,
+  means: Means,
+  onWritten?: () => void,
+): Promise<Shrunk> {
+  const { session, setting, jobs, budgetMs } = means;
+  const { failure } = file;
+  const isExact = setting.isSimulated(setting.planner.resolve(document).plan);
+  const signal = session.within(isExact ? budgetMs : budgetMs * (1 - MEASURING_SHARE));
+  const measuring = { failure, isExact, jobs, signal: session.within(isExact ? Infinity : budgetMs) };
+  const before = session.workers.runs;
+  let best = document;
+  let undecided: string | null = null;
+  const doing = (what: string) => {
+    session.status = () => `${what}, ${counted(session.workers.runs - before, "run")}: ${sizeText(sizeOf(best))}`;
+  };
+  const noted = (trial: Trial) => {
+    if (!isDecided(trial) && trial.verdict !== "interrupted") undecided = trial.why;
+    return trial;
+  };
+  const shrinker = new Shrinker(document, {
+    ...measuring,
+    signal,
+    planner: setting.planner,
+    run: (candidate, cancel) =>
+      session.workers.run({ type: "document", document: candidate }, cancel).catch(asError).then(noted),
+    onSmaller(smaller) {
+      best = smaller;
+      file.write(best);
+      onWritten?.();
+    },
+  });
+  file.write(best);
+  onWritten?.();
+  doing("repeating the failure");
+  const rateBefore = await shrinker.reproduce();
+  doing(`shrinking ${failure.expectation}`);
+  if (rateBefore.failed > 0) await shrinker.shrink(rateBefore);
+  const early = session.interrupted.aborted ? "interrupted" : "budget";
+  const end = signal.aborted ? early : rateBefore.failed > 0 ? "smallest" : "lost";
+  doing("running the written file");
+  const result =
+    end === "lost" ? { rate: rateBefore, shownBy: null } : await measureFile(file, session, measuring, noted);
+  doing("trying other seeds");
+  const last = isExact ? session.within(budgetMs * MEASURING_SHARE + MEASURING_MS) : measuring.signal;
+  const canVary = result.rate.failed > 0 && !setting.planner.resolve(best).plan.snapshot;
+  const rateOverSeeds = canVary
+    ? await measureSeeds(file, session, { ...measuring, signal: last })
+    : { failed: 0, runs: 0 };
+  return { end, from: sizeOf(document), to: sizeOf(best), rateBefore, ...result, rateOverSeeds, undecided };
+}
+
+/** The nodes' program can refuse a plan that has passed all other checks. */
+export function asError(thrown: unknown): Trial {
+  if (thrown instanceof RefusedPlan) return { verdict: "error", why: thrown.message, failures: [] };
+  throw thrown;
+}
+
+/** Runs the written file as `run` would, and keeps the folder of its first failure. */
+async function measureFile(
+  { failure, shown }: FailureFile,
+  session: SearchSession,
+  options: Parameters<typeof measureRate>[1],
+  noted: (trial: Trial) => Trial,
+): Promise<Pick<Shrunk, "rate" | "shownBy">> {
+  let shownBy: Shrunk["shownBy"] = null;
+  const keeps = (trial: Trial) => shownBy === null && shows(trial, failure);
+  const rate = await measureRate(async () => {
+    const trial = await session.workers
+      .run({ type: "file", file: shown, round: 1 }, options.signal, keeps)
+      .catch(asError);
+    const same = trial.failures.find((one) => isSame(one, failure));
+    if (same && trial.run?.folder)
+      shownBy = { summary: same.summary, trace: same.trace, folder: session.shown(trial.run.folder) };
+    return noted(trial);
+  }, options);
+  return { rate, shownBy };
+}
+
+/** Runs the written file as `bisect` would. Its own seed was chosen because it fails, so that one doesn't count. */
+function measureSeeds(
+  { shown }: FailureFile,
+  session: SearchSession,
+  options: Parameters<typeof measureRate>[1],
+): Promise<Rate> {
+  let round = 1;
+  const run = () => session.workers.run({ type: "file", file: shown, round: ++round }, options.signal).catch(asError);
+  return measureRate(run, { ...options, isExact: false });
+}

@@ -1,0 +1,55 @@
+/** The network that a search without a file begins with. */
+import { statSync } from "node:fs";
+import { must } from "../core/errors.ts";
+import { attempt } from "../host/files/attempt.ts";
+import { BUILD } from "../host/runtime/build-stamp.ts";
+import type { Registry } from "../model/registry.ts";
+import { nodeKindHas, runsIn } from "../model/traits.ts";
+import type { Settings } from "../plan/choose.ts";
+import { type ResolvedPlan, resolve } from "../plan/resolve.ts";
+import type { WrittenPlan } from "../plan/written.ts";
+import { prepareEarly } from "../run/node-program.ts";
+import type { Parts } from "../run/start.ts";
+import { scenario } from "../scenario/scenario.ts";
+
+/** Returns a scenario without traffic or faults. Nodes in real time get the profile `fast`, unless the user names one. */
+export function calmNetwork(given: Settings, registry: Registry): { written: WrittenPlan; settings: Settings } {
+  const saved = given.snapshot === undefined ? null : attempt(() => registry.readSnapshot?.(given.snapshot ?? ""));
+  const ofSize = (size: number) =>
+    scenario("nodes")
+      .topologyWith((t) => {
+        const nodes = saved?.manifest.network.nodes;
+        const executors = nodes?.filter(({ name }) => name.startsWith("executor")).length ?? 0;
+        t.validators((nodes?.length ?? size) - executors).executors(executors);
+        for (const [i, { stake }] of nodes?.entries() ?? []) t.stake(i, stake);
+      })
+      .expectConsensusLiveness();
+  const { plan, sources } = resolve(ofSize(4).build(), given, registry);
+  const isEmbedded = nodeKindHas(plan.nodeKind, "isEmbedded");
+  const isSimulated = isEmbedded && (!sources.overrideOf("deployer") || runsIn(plan.deployer, "virtual time"));
+  if (isSimulated) {
+    const written = ofSize(5).expectConvergence().expect("promptness").build();
+    return { written, settings: { ...given, deployer: "sim" } };
+  }
+  // A snapshot brings the pace of its chain.
+  const profile = sources.overrideOf("profile") || saved ? given.profile : "fast";
+  return { written: ofSize(4).build(), settings: { ...given, profile } };
+}
+
+/** Returns a text that changes whenever the nodes' program does. Builds from source all report the same version. */
+export async function buildMark(
+  resolved: ResolvedPlan,
+  { registry, deployers }: Pick<Parts, "registry" | "deployers">,
+) {
+  const { plan } = resolved;
+  const nodeKind = must(registry.nodeKinds.get(plan.nodeKind), `node kind ${plan.nodeKind}`);
+  const deployer = must(deployers.get(plan.deployer), `backend ${plan.deployer}`);
+  const { prepared, program } = await prepareEarly(resolved, nodeKind, deployer, new AbortController().signal);
+  // A program that can't run is refused before the first trial.
+  await prepared;
+  if (nodeKindHas(plan.nodeKind, "isEmbedded")) return BUILD;
+  // Nothing has looked into an image yet, so its name stands for it.
+  if (!program) return [BUILD, JSON.stringify(nodeKind.program.source?.(plan))].join(" ");
+  const file = attempt(() => statSync(program.program));
+  return [program.version, file?.size, file?.mtimeMs].join(" ");
+}

@@ -1,0 +1,91 @@
+import { existsSync, readdirSync, rmdirSync, rmSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import * as v from "valibot";
+import { getOrMake } from "../core/get-or-make.ts";
+import { attempt } from "../host/files/attempt.ts";
+import { isOwnFile, isReportPage } from "../host/files/own-files.ts";
+import { documentIn } from "../host/run-folder/regular-file.ts";
+import {
+  EXPORT_LIST,
+  FILE_LIST,
+  filesIn,
+  recordedFiles,
+  wasExported,
+  writtenDigest,
+} from "../host/run-folder/written-files.ts";
+import { snapshotFilesIn } from "../host/snapshots/read-snapshot.ts";
+
+const LOCK = "plan.lock.json";
+/** The locks of all versions have these fields. */
+const AnyLock = v.object({
+  plan: v.object({
+    topology: v.object({ nodes: v.array(v.object({ name: v.string() })) }),
+    services: v.optional(v.array(v.object({ name: v.string() }))),
+  }),
+  digest: v.pipe(v.string(), v.startsWith("blake2b-256:")),
+  environment: v.object({ build: v.string(), sourceDigests: v.optional(v.array(v.string())) }),
+});
+
+/** Returns true if a run has made this folder. The name of a file proves nothing, nor does a copy of one file. */
+export function isProvenRun(folder: string): boolean {
+  const hasMore = ["events.ndjson", "logs"].some((name) => existsSync(join(folder, name)));
+  return hasMore && documentIn(join(folder, LOCK), AnyLock) !== null;
+}
+
+const DOCUMENTS = [
+  ...[LOCK, "binding.json", "events.ndjson", "run.json", "guardian.log"],
+  ...["kubernetes.json", "kubernetes.log", "engine.json", "docker-compose.yml"],
+  ...[".reserved", ".kept.json", ".relay-port"],
+];
+/** What the built-in kinds of node have in their folders. */
+const OF_A_NODE = ["node.json", "user.yaml", "deployment.yaml", "config.yaml", "state", "db", "recovery"];
+/** The kinds of file that a scenario can import. */
+const SOURCE = /\.([cm]?[jt]sx?|jsonc?)$/;
+/** The temporary files and folders that a killed run leaves. */
+const TEMPORARY = /^\.[\w.-]+\.\d+\.[\da-f]{8}$|^\.try-[\da-f-]{36}$|(^|\/)\.(restoring|saving|archive)-\w{6}\//;
+
+/** Returns the files in a run's folder that nomos-run or the nodes wrote, and the others, relative to that folder. */
+export function filesOfRun(folder: string): { readonly own: readonly string[]; readonly foreign: readonly string[] } {
+  const lock = documentIn(join(folder, LOCK), AnyLock);
+  const { topology, services = [] } = lock?.plan ?? {};
+  const digests = lock?.environment.sourceDigests;
+  const names = new Set([...(topology?.nodes ?? []), ...services].map(({ name }) => name));
+  const recorded = recordedFiles(folder);
+  const listed = new Set(recorded);
+  const snapshots = new Map<string, readonly string[]>();
+  const isOwn = (path: string): boolean => {
+    const [top = "", below, inNode = ""] = path.split("/");
+    if (path === FILE_LIST || path === EXPORT_LIST || TEMPORARY.test(path)) return true;
+    if (path === "report.html" || path === "comparison.html") return isOwnFile(join(folder, path), isReportPage);
+    if (below === undefined && path.endsWith(".csv")) return isOwnFile(join(folder, path), wasExported(folder, path));
+    if (recorded && !listed.has(path)) return false;
+    if (below === undefined) return DOCUMENTS.includes(path);
+    if (top === "snapshots") {
+      const files = getOrMake(snapshots, dirname(path), () => snapshotFilesIn(join(folder, dirname(path))));
+      return files.includes(basename(path));
+    }
+    if (top === "logs") return below.endsWith(".log") && names.has(basename(below, ".log"));
+    if (top === "nodes") return names.has(below) && (recorded !== null || OF_A_NODE.includes(inNode));
+    if (top !== "sources") return false;
+    if (digests) return isOwnFile(join(folder, path), (text) => digests.includes(writtenDigest(path, text)));
+    return recorded !== null || SOURCE.test(path);
+  };
+  const { own = [], foreign = [] } = Object.groupBy(filesIn(folder), (path) => (isOwn(path) ? "own" : "foreign"));
+  return { own, foreign };
+}
+
+/** Deletes these files of a run, and the folders that are then empty. @throws the system's error */
+export function deleteRun(folder: string, own: readonly string[]): void {
+  // These go last, so that another try still knows the run and its files.
+  const last = ["events.ndjson", FILE_LIST, EXPORT_LIST, LOCK];
+  for (const path of own.toSorted((a, b) => last.indexOf(a) - last.indexOf(b)))
+    rmSync(join(folder, path), { force: true });
+  removeEmpty(folder);
+}
+
+function removeEmpty(folder: string): void {
+  for (const entry of readdirSync(folder, { withFileTypes: true })) {
+    if (entry.isDirectory()) removeEmpty(join(folder, entry.name));
+  }
+  attempt(() => rmdirSync(folder), ["ENOTEMPTY", "EEXIST"]);
+}
