@@ -23,7 +23,7 @@ const GROUPS: Groups = [
 const FLAG_GROUPS: Groups = [
   ["Selection", ["grep", "grep-invert", "tag", "list", "phrases"]],
   ["Project", ["setup", "config", "no-config"]],
-  ["Scenario", ["seed", "duration", "profile", "set", "snapshot", "strict", "fail-on-known-faults"]],
+  ["Scenario", ["seed", "duration", "profile", "set", "snapshot", "strict", "fail-on-known-faults", "retire-fault"]],
   [
     "Nodes",
     ["backend", "in-cluster", "node-kind", "node-bin", "node-image", "node-release", "node-source", "node-files"],

@@ -24,12 +24,14 @@ export class KnownFaults {
     return [...this.#occurred.values()];
   }
 
-  /** Returns the known fault that a finding shows, and counts it. Undefined if the finding is new. */
+  /** Returns the known fault that a finding shows, and counts it unless it is retired. Undefined if the finding is new. */
   take(finding: Finding): KnownFault | undefined {
     const fault = this.#evidence.knownFaults?.find(
-      (one) => recognises(one, finding) && !this.#buildsAt(finding).some((build) => isFixed(one, build)),
+      (one) =>
+        recognises(one, finding) &&
+        (this.isRetired(one) || !this.#buildsAt(finding).some((build) => isFixed(one, build))),
     );
-    if (!fault) return undefined;
+    if (!fault || this.isRetired(fault)) return fault;
     const { id, title, upstream, confirmedIn } = fault;
     const earlier = this.#occurred.get(id);
     const builds = confirmedIn ? this.#buildsAt(finding) : [];
@@ -42,6 +44,11 @@ export class KnownFaults {
       ...((!isConfirmed || earlier?.unconfirmed) && { unconfirmed: true }),
     });
     return fault;
+  }
+
+  /** A retired fault fails the run, even if a new finding of its kind would only be a warning. */
+  isRetired({ id }: KnownFault): boolean {
+    return this.#evidence.plan.retiredFaults?.includes(id) === true;
   }
 
   /** Returns the builds that may have caused a finding. There are none if the run didn't start the nodes. */
@@ -83,7 +90,7 @@ function isOneOf(builds: readonly string[], { release, commit }: Build): boolean
 /** A candidate of a release may lack the fix, and a build from source has no place in the order of releases. */
 function isFixed({ fixedIn }: KnownFault, { release }: Build): boolean {
   if (fixedIn === undefined || release.startsWith(`${fixedIn}-`)) return false;
-  return release.localeCompare(fixedIn, "en", { numeric: true }) >= 0;
+  return fixedIn.startsWith(`${release}-`) || release.localeCompare(fixedIn, "en", { numeric: true }) >= 0;
 }
 
 /** Warns about the scenario's known faults that an expectation looked for and didn't find. */
@@ -91,6 +98,7 @@ export function withAbsentFaults(judgement: Judgement, { plan }: Recorded, expec
   if (judgement.notJudged || judgement.outcome === "inconclusive") return judgement;
   const absent = (plan.knownFaults ?? [])
     .filter((fault) => fault.expectation === expectation && !judgement.known?.some(({ id }) => id === fault.id))
+    .filter(({ id }) => !plan.retiredFaults?.includes(id))
     .map(({ id }): Finding => {
       const text = `the known fault ${id} didn't occur; if it is fixed, remove it from the scenario`;
       return { kind: "known-fault-absent", text, fields: { id } };

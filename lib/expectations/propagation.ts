@@ -114,7 +114,10 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
   const blocks = { canonical: chain.canonical, fates, arrivals: () => arrivals };
   const faults = new KnownFaults(evidence);
   const all = judgeLostBlocks(evidence, window, blocks, options).unheard;
-  const unheard = all.filter((one) => !faults.take(findingOf(one, evidence, window, fates)) || plan.failOnKnownFaults);
+  const unheard = all.filter((one) => {
+    const fault = faults.take(findingOf(one, evidence, window, fates));
+    return !fault || faults.isRetired(fault) || plan.failOnKnownFaults;
+  });
   const known = faults.occurred.length > 0 && { known: faults.occurred };
   if (unheard.length > 0) {
     const findings = listed(unheard.flatMap(({ node, unexplained }) => unexplained.map((one) => lostText(node, one))));

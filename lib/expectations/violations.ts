@@ -16,7 +16,7 @@ export interface Examined {
 
 /**
  * Returns the judgement of a check that fails exactly if a rule is broken. Findings of known faults are only counted,
- * unless the plan fails on them.
+ * unless the plan fails on them or has retired them.
  */
 export function judgeViolations(evidence: Evidence, examined: Examined): Judgement {
   const { facts, figures } = examined;
@@ -24,12 +24,15 @@ export function judgeViolations(evidence: Evidence, examined: Examined): Judgeme
   const ofKnown: Finding[] = [];
   const isNew = (finding: Finding) => {
     const fault = faults.take(finding);
-    if (fault) ofKnown.push({ ...finding, text: `known fault ${fault.id}: ${finding.text}` });
+    if (fault && faults.isRetired(fault))
+      ofKnown.push({ ...finding, text: `retired fault ${fault.id} is back: ${finding.text}` });
+    else if (fault && evidence.plan.failOnKnownFaults)
+      ofKnown.push({ ...finding, text: `known fault ${fault.id}: ${finding.text}` });
     return !fault;
   };
   const fresh = examined.violations.filter(isNew);
   const warnings = examined.warnings?.filter(isNew) ?? [];
-  const violations = evidence.plan.failOnKnownFaults ? [...fresh, ...ofKnown] : fresh;
+  const violations = [...fresh, ...ofKnown];
   const known = faults.occurred;
   const rest = { figures, limits: {}, ...(warnings.length > 0 && { warnings }), ...(known.length > 0 && { known }) };
   const [worst] = violations;

@@ -211,6 +211,8 @@ export const PlanSchema = v.object({
   knownFaults: v.optional(v.array(KnownFaultSchema)),
   /** Set if known faults fail the run like new ones. */
   failOnKnownFaults: v.optional(v.literal(true)),
+  /** The known faults that count as fixed, so that their return fails the run. */
+  retiredFaults: v.optional(v.array(v.string())),
   /** The capabilities that the faults of `allowFaults` need. */
   allowed: v.optional(v.array(v.picklist(CAPABILITIES))),
   /** The snapshot that the run starts from: its folder, the digest of its description, and its nodes' version. */

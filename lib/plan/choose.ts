@@ -58,6 +58,8 @@ export interface Settings {
   readonly strict?: boolean | undefined;
   /** `--fail-on-known-faults` */
   readonly failOnKnownFaults?: boolean | undefined;
+  /** `--retire-fault` */
+  readonly retiredFaults?: readonly string[] | undefined;
   readonly sets?: readonly SetField[];
   readonly environment?: Environment;
 }

@@ -22,6 +22,7 @@ import { planNodeFolders } from "./node-folders.ts";
 import { knownWorkloads, PieceResolver } from "./pieces.ts";
 import { type Problem, RefusedPlan, WrongParts } from "./problem.ts";
 import { planPrograms, withInstalls } from "./programs.ts";
+import { withRetiredFaults } from "./retired-faults.ts";
 import { applySets } from "./sets.ts";
 import { shown } from "./shown.ts";
 import { checkSnapshot, plannedSnapshot, withSnapshot } from "./snapshot.ts";
@@ -121,8 +122,9 @@ function examine(
   const draft = draftPlan(inputs, choice, consensus);
   find(draft.objections);
   const drafted = snapshot ? { ...draft.plan, snapshot: plannedSnapshot(snapshot, nodeKind) } : draft.plan;
-  const set = applySets(drafted, resized.sets, sources);
-  problems.push(...set.problems);
+  const retired = withRetiredFaults(drafted, settings.retiredFaults ?? [], registry);
+  const set = applySets(retired.plan, resized.sets, sources);
+  problems.push(...retired.problems, ...set.problems);
   const writtenMs = new Map([...draft.writtenMs].filter(([path]) => sources.overrideOf(path) === undefined));
 
   const { plan, found } = fitToNodes(

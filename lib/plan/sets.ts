@@ -30,6 +30,7 @@ const FIXED: readonly (readonly [pattern: string, instead: string])[] = [
   ["workloads.*.kind", "Choose workloads in the scenario file."],
   ["workloads.*.name", "Rename workloads in the scenario file."],
   ["workloads.*.custom", "Choose workloads in the scenario file."],
+  ["retiredFaults", "Use --retire-fault."],
   ["knownFaults", "List known faults in the scenario file."],
   ["expectations.*.kind", "Choose expectations in the scenario file."],
   ["expectations.*.name", "Rename expectations in the scenario file."],

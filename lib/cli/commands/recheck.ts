@@ -6,6 +6,8 @@ import type { Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import type { SetField } from "../../plan/choose.ts";
 import { withLaterOptions, withOtherLimits } from "../../plan/later-options.ts";
+import { RefusedPlan } from "../../plan/problem.ts";
+import { withRetiredFaults } from "../../plan/retired-faults.ts";
 import { readRecordedRun } from "../../recorded/recorded-run.ts";
 import { printableJson } from "../../report/printable.ts";
 import {
@@ -21,7 +23,7 @@ import { deciding } from "../../run/run-report.ts";
 import { countsAs, markedEnd } from "../../suite/outcome.ts";
 import { type CommandDetail, JSON_OPTION, VERBOSE_OPTION } from "../command.ts";
 import { verdictExit } from "../exit-codes.ts";
-import { FAIL_ON_KNOWN_OPTION, readSet } from "../planning/plan-flags.ts";
+import { KNOWN_FAULT_OPTIONS, readSet } from "../planning/plan-flags.ts";
 import { recordedScenario, SCENARIO_OPTION } from "../recorded/recorded-scenario.ts";
 import { findRunFolder, OUT_OPTION } from "../recorded/run-places.ts";
 import { builtIn } from "../registry.ts";
@@ -34,7 +36,7 @@ export const recheckCommand: CommandDetail = {
       summary: "Judge with a different limit: expectations.<name>.<option>=value",
       repeatable: true,
     },
-    FAIL_ON_KNOWN_OPTION,
+    ...KNOWN_FAULT_OPTIONS,
     SCENARIO_OPTION,
     VERBOSE_OPTION,
     JSON_OPTION,
@@ -52,7 +54,9 @@ export const recheckCommand: CommandDetail = {
     const { lock, report, events } = readRecordedRun(folder);
     const { registry } = builtIn();
     const asked = args.has("fail-on-known-faults") ? { ...lock.plan, failOnKnownFaults: true as const } : lock.plan;
-    const plan = withOtherLimits(withLaterOptions(asked, registry), sets, registry);
+    const retired = withRetiredFaults(asked, args.values("retire-fault"), registry);
+    if (retired.problems.length > 0) throw new RefusedPlan("the recheck", retired.problems);
+    const plan = withOtherLimits(withLaterOptions(retired.plan, registry), sets, registry);
     const subject = customExpectations(lock.plan);
     const place = args.value("scenario");
     const own = subject ? await recordedScenario({ folder, lock, subject, place, allowsChanges: true }, world) : null;

@@ -8,10 +8,10 @@ import type { OptionSpec } from "../command.ts";
 import type { World } from "../world.ts";
 import { filledProgramsOf, nodeBinaryOf, nodeFoldersOf, PROGRAM_OPTIONS } from "./program-flags.ts";
 
-export const FAIL_ON_KNOWN_OPTION: OptionSpec = {
-  flags: "--fail-on-known-faults",
-  summary: "Let known faults of the nodes fail the run, like new ones",
-};
+export const KNOWN_FAULT_OPTIONS: readonly OptionSpec[] = [
+  { flags: "--fail-on-known-faults", summary: "Let known faults of the nodes fail the run, like new ones" },
+  { flags: "--retire-fault <name>", summary: "Let this known fault fail the run if it comes back", repeatable: true },
+];
 
 /** Flags that change the plan. */
 export const PLAN_OPTIONS: readonly OptionSpec[] = [
@@ -27,7 +27,7 @@ export const PLAN_OPTIONS: readonly OptionSpec[] = [
   { flags: "--snapshot <folder>", summary: "Start the network from a snapshot, with its chain, keys and wallets" },
   { flags: "--set <path=value>", summary: "Replace a field of the plan, by its path in plan --json", repeatable: true },
   { flags: "--strict", summary: "Refuse a scenario that its nodes can't carry, instead of fitting it to them" },
-  FAIL_ON_KNOWN_OPTION,
+  ...KNOWN_FAULT_OPTIONS,
 ];
 
 export function planSettings(args: Arguments, { env }: Pick<World, "env">): Settings {
@@ -47,6 +47,7 @@ export function planSettings(args: Arguments, { env }: Pick<World, "env">): Sett
     snapshot: args.value("snapshot"),
     strict: args.has("strict"),
     failOnKnownFaults: args.has("fail-on-known-faults"),
+    retiredFaults: args.values("retire-fault"),
     durationMs: readDuration(args.value("duration")),
     sets: args.values("set").map((written) => readSet(written)),
     environment,

@@ -50,6 +50,7 @@ const ENTRIES: Readonly<Record<Key, Entry>> = {
   set: { about: "plan" },
   strict: { about: "plan" },
   failOnKnownFaults: { about: "plan" },
+  retireFault: { about: "plan" },
   jobs: { about: "command", flags: ["ui", "metrics-port", "in-cluster", "pause-on-failure"] },
   retries: { about: "command" },
   maxFailures: { about: "command" },
@@ -89,7 +90,9 @@ export function applyProject(project: Project, flags: readonly string[], args: A
   const isSuite = args.positionals.every((path) => attempt(() => statSync(resolve(world.folder, path)))?.isDirectory());
   const applies = ({ key, flag }: Default) =>
     flags.includes(flag) &&
-    (isWhole || key === "out" || (flags.includes("config") && ENTRIES[key].about === "command")) &&
+    (isWhole ||
+      key === "out" ||
+      (flags.includes("config") ? ENTRIES[key].about === "command" : key === "retireFault")) &&
     // The reporters of a suite write its results, which `up` must not replace.
     (key !== "reporter" || flags.includes("last-failed")) &&
     // The parent of a job has decided these, and no flag could take `keepOnFailure` back.
@@ -185,10 +188,12 @@ function defaultsOf(layers: readonly Layer[], project: Project, near: (path: str
   return all;
 }
 
-function isBeaten({ key, flag, name }: Default, args: Arguments, env: World["env"]): boolean {
+function isBeaten({ key, flag, name, value }: Default, args: Arguments, env: World["env"]): boolean {
   const isGiven = (variable: string | undefined) =>
     ENVIRONMENT.some((one) => one.key === variable && valueInForce(one, env) !== null);
   const nameOf = (written: string) => /^([^=/]+)=/.exec(written)?.[1];
+  // Retiring one more fault must not excuse the others again.
+  if (key === "retireFault") return args.values(flag).includes(value);
   if (key === "set") {
     const isDuration = name === "durationMs" && args.has("duration");
     const byFlags = [...args.values("set"), ...args.values("matrix")].map(nameOf);

@@ -8,7 +8,7 @@ import { type Arguments, flagsOf } from "../arguments.ts";
 import type { Command, OptionSpec } from "../command.ts";
 import type { World } from "../world.ts";
 
-/** The commands with these flags take all their defaults from the project file. Others take only `out`. */
+/** The commands with these flags take all their defaults from the project file. Others take only `out` and `retireFault`. */
 export const PROJECT_OPTIONS: readonly OptionSpec[] = [
   { flags: "--setup <name>", summary: "Use this set-up of the project file" },
   { flags: "--config <file>", summary: `The project file; by default ${PROJECT_FILE} in this folder or above` },
@@ -25,7 +25,8 @@ export interface Configured {
 /** Adds the project file's defaults to the arguments, and its variables to the environment. @throws CodedError */
 export async function withProject(command: Command, args: Arguments, world: World): Promise<Configured> {
   const flags = flagsOf(command).map(({ long }) => long);
-  const isWanted = flags.includes("config") || (flags.includes("out") && !args.has("out"));
+  const isWanted =
+    flags.includes("config") || flags.includes("retire-fault") || (flags.includes("out") && !args.has("out"));
   const path = isWanted ? projectFile(args, world) : undefined;
   if (path === undefined) return { args, placed: (thrown) => thrown };
   // Imported on demand, because the loader is slow to load.

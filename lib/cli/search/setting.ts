@@ -82,6 +82,7 @@ export function flagsFor(
     ...(isKindClear ? [] : ["--node-kind", kindName(plan.nodeKind)]),
     ...paths.flatMap(([flag, path]) => (path === undefined ? [] : flagWords(flag, path))),
     ...programFlags(plan, args),
+    ...(plan.retiredFaults ?? []).flatMap((name) => flagWords("retire-fault", name)),
     ...sets.flatMap((set) => flagWords("set", set)),
   ];
 }

@@ -124,6 +124,7 @@ const DEFAULTS: Readonly<Record<keyof ProjectDefaults, Check>> = {
   ),
   strict: toggle,
   failOnKnownFaults: toggle,
+  retireFault: texts,
   jobs: count(1, "auto"),
   retries: count(0),
   maxFailures: count(1),

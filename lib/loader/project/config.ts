@@ -43,6 +43,8 @@ export interface ProjectDefaults {
   readonly strict?: boolean | undefined;
   /** Like `--fail-on-known-faults`. */
   readonly failOnKnownFaults?: boolean | undefined;
+  /** Like `--retire-fault`, which adds to it. Outside a set-up, it holds for every command with that flag. */
+  readonly retireFault?: OneOrMore | undefined;
   /** Like `--jobs`. */
   readonly jobs?: number | "auto" | undefined;
   /** Like `--retries`. */

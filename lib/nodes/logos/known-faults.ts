@@ -2,6 +2,8 @@ import type { BuildFault } from "../../model/known-fault.ts";
 
 /** The commit whose source was read for each row, and which was run. */
 const AUGUST_2026 = ["3ae4ba9f4"];
+/** The first release that is known to be later than the fixes of October 2026. Some releases of 0.3 may have them too. */
+const AFTER_OCTOBER_2026 = "0.4.0-rc.2";
 const ISSUES = "logos-blockchain/logos-blockchain";
 
 /** The reasons with which the node refuses a client's mistake. Its handlers turn every error into status 500. */
@@ -34,6 +36,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     },
     upstream: `${ISSUES}#2576`,
     confirmedIn: AUGUST_2026,
+    fixedIn: AFTER_OCTOBER_2026,
   },
   {
     id: "final-stream-gap",
@@ -89,6 +92,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     where: { after: "fork" },
     upstream: `${ISSUES}#2796`,
     confirmedIn: AUGUST_2026,
+    fixedIn: AFTER_OCTOBER_2026,
   },
   {
     id: "zero-transfer",

@@ -153,3 +153,25 @@ test("each row of a node kind's table has a condition, a build and an expectatio
     assert.ok(Object.keys(where).length > 0 && confirmedIn.length > 0 && expectations.has(expectation), id);
   }
 });
+
+test("a fault that a candidate fixes is also fixed in its release", () => {
+  const fault = { ...FAULT, fixedIn: "0.4.0-rc.2" };
+  const on = (version: string) => judged([fall()], fault, recorded().at(0, "build.found", { version })).outcome;
+  for (const version of ["0.3.6", "0.4.0-rc.1"]) assert.equal(on(version), "passed", version);
+  for (const version of ["0.4.0-rc.2", "0.4.0-rc.10", "0.4.0", "0.4.1"]) assert.equal(on(version), "failed", version);
+});
+
+test("a retired fault fails on every build, even as a warning, and other faults stay known", () => {
+  for (const version of ["0.0.0", "0.3.4"]) {
+    const retired = recorded({ retiredFaults: [id] }).at(0, "build.found", { version });
+    const { outcome, summary, known } = judged([], { ...FAULT, fixedIn: "0.3.4" }, retired, [fall()]);
+    assert.deepEqual([outcome, summary, known], ["failed", "retired fault short-fall is back: it fell", undefined]);
+  }
+  assert.equal(judged([fall()], FAULT, recorded({ retiredFaults: ["other"] })).outcome, "passed");
+});
+
+test("a retired fault of real nodes changes only their plans", () => {
+  const on = (nodeKind: string) =>
+    resolve(mesh().build(), { drawnSeed: "1", nodeKind, retiredFaults: ["rival-blocks"] }, builtIn().registry).plan;
+  assert.deepEqual([on("logos").retiredFaults, on("embedded").retiredFaults], [["rival-blocks"], undefined]);
+});

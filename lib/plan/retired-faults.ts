@@ -1,0 +1,27 @@
+import type { Plan } from "../model/plan.ts";
+import type { Registry } from "../model/registry.ts";
+import { available } from "./nearest.ts";
+import type { Problem } from "./problem.ts";
+import { shown } from "./shown.ts";
+
+/**
+ * Lets the known faults with these names fail a plan's run. A project retires a fault for all its scenarios, so one of
+ * another kind of node is no mistake, and leaves the plan as it is.
+ */
+export function withRetiredFaults(
+  plan: Plan,
+  names: readonly string[],
+  { nodeKinds }: Registry,
+): { readonly plan: Plan; readonly problems: readonly Problem[] } {
+  if (names.length === 0) return { plan, problems: [] };
+  const own = [plan, nodeKinds.get(plan.nodeKind)].flatMap((one) => one?.knownFaults?.map(({ id }) => id) ?? []);
+  const all = [plan, ...nodeKinds.values()].flatMap((one) => one.knownFaults?.map(({ id }) => id) ?? []);
+  const problems = [...new Set(names)]
+    .filter((name) => !all.includes(name))
+    .map((name): Problem => {
+      const message = `there is no known fault ${shown(name)} to retire`;
+      return { code: "NR-PLAN-KNOWN-FAULT", message, hint: available(name, all), at: `--retire-fault ${name}` };
+    });
+  const retiredFaults = own.filter((id) => names.includes(id) || plan.retiredFaults?.includes(id));
+  return { plan: retiredFaults.length > 0 ? { ...plan, retiredFaults } : plan, problems };
+}
