@@ -23,6 +23,8 @@ const MAX_FUNDS = 3e15 / UNITS_PER_TOKEN;
 
 /** Every node holds the keys of named wallets, so all nodes propose at once when one of their notes wins a slot. */
 const MAX_NAMED_SHARE = 0.01;
+/** The same holds for numbered wallets. With more than this share, such ties can keep healthy nodes on their own branches. */
+const MAX_FUNDS_SHARE = 0.1;
 
 /** Finds the parts of a plan that `logos-blockchain-node` doesn't support. */
 export function logosObjections(plan: Plan): readonly Objection[] {
@@ -106,7 +108,29 @@ function* genesisObjections(plan: Plan): Iterable<Objection> {
   if (wallets.totalFunds > MAX_FUNDS) {
     const message = `the wallets hold ${figure(wallets.totalFunds)} tokens in total, but the limit for logos nodes is ${figure(MAX_FUNDS)}`;
     yield unsupported("wallets.totalFunds", message, `Use at most ${MAX_FUNDS} tokens.`);
+  } else {
+    yield* fundsObjections(wallets.totalFunds, stake);
   }
+}
+
+/** Only the ratio of the stakes matters to a test, so all of them can rise until they outweigh the wallets. */
+function* fundsObjections(tokens: number, stake: number): Iterable<Objection> {
+  const weight = (tokens * UNITS_PER_TOKEN) / UNITS_PER_STAKE;
+  if (weight <= stake * MAX_FUNDS_SHARE) return;
+  const message = `the wallets' ${figure(tokens)} tokens weigh over ${100 * MAX_FUNDS_SHARE} % of the stake in the lottery of logos nodes, so healthy nodes could finalise different chains`;
+  const most = Math.floor((stake * UNITS_PER_STAKE * MAX_FUNDS_SHARE) / UNITS_PER_TOKEN);
+  const objection = unsupported(
+    "wallets.totalFunds",
+    message,
+    `Use at most ${most} tokens, or raise the nodes' stakes.`,
+  );
+  const factor = Math.min(Math.ceil(weight / (stake * MAX_NAMED_SHARE)), Math.floor(MAX_STAKE / stake));
+  const apply = (plan: Plan): Plan => {
+    const nodes = plan.topology.nodes.map((node) => ({ ...node, stake: node.stake * factor }));
+    return { ...plan, topology: { ...plan.topology, nodes } };
+  };
+  const fits = [{ path: "topology.stake", to: stake * factor, rewrite: { from: stake, apply } }];
+  yield weight <= stake * factor * MAX_FUNDS_SHARE ? { ...objection, fits } : objection;
 }
 
 /** Returns the changes to as many wallets as the genesis holds, each with the same funds as before. */

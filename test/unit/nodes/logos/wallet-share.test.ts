@@ -1,0 +1,24 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { builtIn } from "../../../../lib/cli/registry.ts";
+import { resolve } from "../../../../lib/plan/resolve.ts";
+import { scenario } from "../../../../lib/scenario/scenario.ts";
+
+function planned(tokens: number) {
+  const written = scenario("rich")
+    .topologyWith((t) => t.validators(2).stake(1, 3_000))
+    .initializeWallet(tokens, 4)
+    .build();
+  return resolve(written, { nodeKind: "logos", drawnSeed: "1" }, builtIn().registry).plan;
+}
+
+test("the stakes of logos nodes rise, in the same ratio, until wallets rarely win the lottery", () => {
+  const stakes = (tokens: number) => planned(tokens).topology.nodes.map(({ stake }) => stake);
+  assert.deepEqual(stakes(1e6), [1_000, 3_000]);
+  assert.deepEqual(stakes(1e8), [250_000, 750_000]);
+  assert.ok(planned(1e8).fitted?.some(({ path }) => path === "topology.stake"));
+});
+
+test("wallets that no stake can outweigh are refused", () => {
+  assert.throws(() => planned(2e10), /weigh over 10 % of the stake/);
+});
