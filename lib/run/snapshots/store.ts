@@ -116,6 +116,10 @@ export function recordRestored(
     ...(stored && { stored }),
     ...(isForeign && { walletOf }),
   });
+  if (!stored && height > 0) {
+    const text = `the run can't check that ${node} loads its saved chain, because the snapshot ${manifest.name} doesn't record what ${of} had stored; if an older nomos-run saved it, save it again`;
+    recorder.emit("warning", { text });
+  }
   if (!isForeign) return;
   const text = `${node} will follow the chain but make no blocks, because its state has the notes of ${walletOf} and not its own stake`;
   recorder.emit("warning", { text });

@@ -146,3 +146,22 @@ test("a wrong use of snapshots says what to write instead", async () => {
     assert.match(`${message} ${hint}`, text);
   }
 });
+
+test("a snapshot of an older version warns that the restored chain isn't checked", async () => {
+  using folder = temporaryFolder("nomos-run-test-");
+  const to = join(folder.path, "saved");
+  const saving = await simulateSteps(async ({ nodes, expect, snapshots }) => {
+    await expect(nodes).toReachHeight(3);
+    await snapshots.save("three", { to });
+  });
+  assertPassed(saving);
+  const warnings = async () => {
+    const { events } = await simulateSteps(({ nodes, expect }) => expect(nodes).toAdvance(1), mesh().fromSnapshot(to));
+    return events.flatMap((event) => (event.type === "warning" ? event.text : [])).join("\n");
+  };
+  assert.equal(await warnings(), "");
+  const path = join(to, "snapshot.json");
+  const older = JSON.parse(readFileSync(path, "utf8"), (key, value) => (key === "stored" ? undefined : value));
+  writeFileSync(path, JSON.stringify(older));
+  assert.match(await warnings(), /can't check that validator-0 loads/);
+});
