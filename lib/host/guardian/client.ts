@@ -4,6 +4,7 @@ import { withDeadline } from "../../core/wait.ts";
 import type { SpawnedProcess, Spawner, SpawnListener, SpawnSpec } from "../../model/spawner.ts";
 import { processesOf, signalProcess, sweepProcesses } from "../processes/processes.ts";
 import { isKeeper, type ProcessIdentity } from "../processes/run-marks.ts";
+import { interpreterProblem } from "../programs/interpreter.ts";
 import { permissionError } from "../runtime/permission.ts";
 import { selfCommand } from "../runtime/self.ts";
 import { type GuardianOptions, launchGuardian } from "./launch.ts";
@@ -206,8 +207,13 @@ const SPAWN_HINTS: Readonly<Record<string, (spec: SpawnSpec) => string>> = {
 
 function spawnError(spec: SpawnSpec, answer: GuardianMessage): CodedError {
   if (answer.type !== "refused") return new CodedError("NR-CORE-INTERNAL", `unexpected spawn reply: ${answer.type}`);
-  const hint = SPAWN_HINTS[answer.errno]?.(spec);
-  return new CodedError("NR-HOST-SPAWN", `could not start ${spec.name}: ${answer.message}`, hint ? { hint } : {});
+  const script = answer.errno === "ENOENT" ? interpreterProblem(spec.command) : null;
+  const hint = script?.hint ?? SPAWN_HINTS[answer.errno]?.(spec);
+  return new CodedError(
+    "NR-HOST-SPAWN",
+    `could not start ${spec.name}: ${script?.why ?? answer.message}`,
+    hint ? { hint } : {},
+  );
 }
 
 /** Finds the processes that a guardian started just before it died, and reports them to their listeners. */

@@ -3,6 +3,7 @@ import process from "node:process";
 import { CodedError, systemCode } from "../../core/errors.ts";
 import type { ToolAnswer } from "../../host/programs/ask-tool.ts";
 import { linuxProgram } from "../../host/programs/elf.ts";
+import { interpreterProblem } from "../../host/programs/interpreter.ts";
 import { plainLine } from "../../model/log-text.ts";
 import type { RenderedFile } from "../../model/node-program.ts";
 import { ANSWER_MS, type AskProgram } from "./ask-program.ts";
@@ -78,6 +79,8 @@ async function diagnose(path: string, answer: ToolAnswer, { name, givePath }: Wa
       `Try running it yourself: ${path} --version.`,
     );
   }
+  const script = answer.code === 0 ? null : interpreterProblem(path);
+  if (script) return refuse(`can't start: ${script.why}`, script.hint);
   const library = /version `([A-Z]+_[\d.]+)' not found/.exec(`${answer.stderr}\n${answer.stdout}`)?.[1];
   if (library !== undefined) return refuse(`needs a newer C library that provides ${library}`, NEWER_SYSTEM);
   const release = `Use the release for ${OWN_SYSTEM}-${OWN_PROCESSOR}.`;

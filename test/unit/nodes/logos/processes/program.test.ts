@@ -130,6 +130,21 @@ describe("findProgram", { concurrency: 2 }, () => {
     await refuses(find(without), `NR-NODE-PROGRAM ${without} needs the GNU C library | ${NEWER}`);
   });
 
+  it("findProgram says what is wrong with a script's interpreter", async (t) => {
+    for (const [line, message] of [
+      ["#!/bin/sh\r", /interpreter .* Windows line ends/],
+      ["#!/usr/bin/env sh\r", /interpreter .* Windows line ends/],
+      ["#! /no/such/shell -e", /interpreter .*\/no\/such\/shell.* wasn't found/],
+      ["#!/usr/bin/env no-such-shell", /interpreter .*no-such-shell.* wasn't found/],
+      ["#!/tmp", /interpreter .*\/tmp.* can't be run/],
+    ] as const) {
+      await assert.rejects(async () => await find(program(t, `${line}\nexit 1\n`)), {
+        code: "NR-NODE-PROGRAM",
+        message,
+      });
+    }
+  });
+
   it("findProgram rejects a program that isn't the node", async (t) => {
     const other = program(t, script("echo other 1.2.3"));
     await refuses(
