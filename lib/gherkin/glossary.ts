@@ -9,9 +9,10 @@ import { CodedError, errorText } from "../core/errors.ts";
 import type { Problem } from "../plan/problem.ts";
 import { isPlainObject } from "../plan/read.ts";
 import { shown } from "../plan/shown.ts";
+import { wrongUse } from "../steps/failure.ts";
 import type { FeatureTable, PhraseDefinition, Phrases } from "./own-phrases.ts";
-import type { Sentence } from "./parse.ts";
-import type { Given, Phrase } from "./phrase.ts";
+import { PLACEHOLDER, type Sentence } from "./parse.ts";
+import { checkExact, type Given, type Phrase, wrongSentence } from "./phrase.ts";
 import { CHAIN_PHRASES } from "./phrases/chain.ts";
 import { CYCLE_PHRASES } from "./phrases/cycles.ts";
 import { FEE_PHRASES } from "./phrases/fees.ts";
@@ -87,6 +88,7 @@ export class Glossary {
         const given = expression.match(text)?.map((argument) => ({
           type: argument.getParameterType().name ?? "",
           value: argument.getValue<unknown>(null),
+          text: argument.group.value ?? "",
         }));
         return given ? [{ phrase, given }] : [];
       });
@@ -104,7 +106,8 @@ export class Glossary {
 
   /** Returns true if a line is a known sentence, with or without a keyword. */
   knowsLine(line: string): boolean {
-    return sentencesIn(line).some((text) => this.matches(text).length > 0);
+    // A digit suits a placeholder both as a number and between quotes.
+    return [line, line.replace(PLACEHOLDER, "1")].flatMap(sentencesIn).some((text) => this.matches(text).length > 0);
   }
 
   /** Returns true if one of these lines is a known sentence but for a few letters. */
@@ -166,17 +169,34 @@ function ownPhrase(text: string, written: Phrases[string], home: string): Phrase
   return {
     text,
     read(cast, given) {
+      for (const one of given) if (typeof one.value === "number") checkExact(one.text);
       const { table, docString } = cast.takeArgument();
       const last = [...(table ? [featureTable(table)] : []), ...(docString === undefined ? [] : [docString])];
       const values = [...given.map(({ value }) => value), ...last] as never[];
-      if (plan) cast.build((scenario) => plan(scenario, ...values));
+      if (plan) {
+        cast.build((scenario) => {
+          const result = plan(scenario, ...values);
+          checkWritten(text, result, wrongSentence);
+          if (result instanceof Promise && /\bawait\b/.test(String(plan))) {
+            const message = "a phrase's plan can't use await, because the scenario is built before it would go on";
+            throw wrongSentence(message, "Await the value at the top of the project file.");
+          }
+        });
+      }
       if (!run) return undefined;
       return async (stage) => {
         const found = given.map((one) => (one.type === "wallet" ? stage.wallet(String(one.value)) : stage.find(one)));
-        await run(stage.world, ...([...found, ...last] as never[]));
+        checkWritten(text, await run(stage.world, ...([...found, ...last] as never[])), wrongUse);
       };
     },
   };
+}
+
+/** In cucumber-js, a step returns one of these words if it has tested nothing. */
+function checkWritten(text: string, result: unknown, error: typeof wrongUse): void {
+  if (result !== "pending" && result !== "skipped") return;
+  const hint = "Write its steps, or skip its scenarios with { plan: (scenario) => scenario.skip(REASON) }.";
+  throw error(`the phrase ${JSON.stringify(text)} returned "${result}", so its scenario can't pass`, hint);
 }
 
 function featureTable(table: readonly (readonly string[])[]): FeatureTable {
@@ -186,7 +206,11 @@ function featureTable(table: readonly (readonly string[])[]): FeatureTable {
   return {
     raw,
     rows,
-    hashes: () => rows().map((row) => Object.fromEntries(header.map((key, i) => [key, row[i] ?? ""]))),
+    hashes() {
+      const twice = header.find((key, i) => header.indexOf(key) < i);
+      if (twice) throw wrongSentence(`two columns of the table are named ${twice}`, "Rename one, or use rows().");
+      return rows().map((row) => Object.fromEntries(header.map((key, i) => [key, row[i] ?? ""])));
+    },
   };
 }
 

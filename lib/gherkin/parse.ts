@@ -1,5 +1,5 @@
-import { AstBuilder, compile, Errors, GherkinClassicTokenMatcher, Parser } from "@cucumber/gherkin";
-import type { Background, GherkinDocument, Pickle, Scenario, Step } from "@cucumber/messages";
+import { AstBuilder, compile, dialects, Errors, GherkinClassicTokenMatcher, Parser } from "@cucumber/gherkin";
+import type { Background, GherkinDocument, Pickle, Scenario, Step, TableRow } from "@cucumber/messages";
 import type { Place } from "../plan/call-site.ts";
 import type { LineSpan } from "../plan/marks.ts";
 import { type Problem, RefusedPlan } from "../plan/problem.ts";
@@ -28,10 +28,31 @@ export interface FeatureScenario {
   readonly sentences: readonly Sentence[];
 }
 
+/** A line of free text. A step with a mistyped keyword becomes one. */
+export interface Prose {
+  readonly line: number;
+  /** The line, and what it becomes with each example of its outline. */
+  readonly texts: readonly string[];
+  /** True if it stands where the first steps of a scenario or a background would. */
+  readonly isBeforeSteps: boolean;
+  /** True if it begins like `Then:`. */
+  readonly hasKeyword: boolean;
+}
+
+/** A part of a feature that Gherkin passes over in silence. */
+export interface Unread {
+  readonly line: number;
+  readonly message: string;
+  readonly hint: string;
+}
+
+export const PLACEHOLDER = /<([^<>]+)>/g;
+
 export interface Feature {
   readonly scenarios: readonly FeatureScenario[];
-  /** The lines of free text. A step with a mistyped keyword becomes one of them. */
-  readonly prose: readonly { readonly text: string; readonly line: number }[];
+  readonly prose: readonly Prose[];
+  /** The cells and columns of tables that no sentence would get. */
+  readonly lostCells: readonly Unread[];
   /** The lines of outlines that have no example, and so would never run. */
   readonly idleOutlines: readonly number[];
 }
@@ -51,6 +72,12 @@ export function parseFeature(file: string, text: string): Feature {
   const lines = text.split("\n").map((line) => line.trim());
   const described = [...(document.feature ? [document.feature] : []), ...rules, ...blocks, ...examples];
   const pickled = new Set(pickles.map(({ astNodeIds }) => astNodeIds[0]));
+  const dialect = dialects[document.feature?.language ?? "en"];
+  const keywords = (["given", "when", "then", "and", "but"] as const).flatMap((kind) => dialect?.[kind] ?? []);
+  const rows = [
+    ...examples.flatMap(({ tableHeader, tableBody }) => (tableHeader ? [tableHeader, ...tableBody] : [])),
+    ...[...steps.values()].flatMap(({ dataTable }) => dataTable?.rows ?? []),
+  ];
   return {
     scenarios: pickles.map((pickle) => ({
       title: titleOf(pickle, scenarios),
@@ -69,13 +96,56 @@ export function parseFeature(file: string, text: string): Feature {
         };
       }),
     })),
-    prose: described.flatMap(({ description, location }) =>
-      description
-        .split("\n")
-        .map((line) => ({ text: line.trim(), line: lines.indexOf(line.trim(), location.line) + 1 })),
+    prose: described.flatMap((part) =>
+      part.description.split("\n").map((written) => {
+        const text = written.trim();
+        return {
+          line: lines.indexOf(text, part.location.line) + 1,
+          texts: [...new Set([text, ...scenarios.flatMap((one) => (one === part ? withExamples(text, one) : []))])],
+          isBeforeSteps: "steps" in part,
+          hasKeyword: keywords.some((keyword) => text.toLowerCase().startsWith(`${keyword.trim().toLowerCase()}:`)),
+        };
+      }),
     ),
+    lostCells: [...rows.flatMap((row) => unclosedCell(row, lines)), ...scenarios.flatMap(lostColumns)],
     idleOutlines: scenarios.filter(({ id }) => !pickled.has(id)).map(({ location }) => location.line),
   };
+}
+
+function valuesIn(row: TableRow | undefined): string[] {
+  return row?.cells.map(({ value }) => value) ?? [];
+}
+
+function withExamples(text: string, { examples }: Scenario): string[] {
+  return examples.flatMap(({ tableHeader, tableBody }) =>
+    tableBody.map((row) =>
+      text.replace(PLACEHOLDER, (all, name) => valuesIn(row)[valuesIn(tableHeader).indexOf(name)] ?? all),
+    ),
+  );
+}
+
+function unclosedCell({ location: { line } }: TableRow, lines: readonly string[]): Unread[] {
+  if (/\|\s*(#[^|]*)?$/.test(lines[line - 1] ?? "")) return [];
+  return [{ line, message: "Gherkin would drop the text after the last | of this row", hint: "End the row with |." }];
+}
+
+function lostColumns({ name, steps, examples }: Scenario): Unread[] {
+  const uses = steps.flatMap(({ text, docString, dataTable, location: { line } }) => {
+    const all = [text, docString?.content, ...(dataTable?.rows.flatMap(valuesIn) ?? [])].join("\n");
+    return [...all.matchAll(PLACEHOLDER)].map(([, column = ""]) => ({ column, line }));
+  });
+  return examples.flatMap(({ tableHeader }) => {
+    const columns = valuesIn(tableHeader);
+    const twice = columns.find((column, i) => columns.indexOf(column) < i);
+    if (tableHeader && twice)
+      return { line: tableHeader.location.line, message: `two columns are named ${twice}`, hint: "Rename one." };
+    // Either alone may be meant: a column as a remark, and angle brackets as text.
+    const unused = columns.find((one) => !name.includes(`<${one}>`) && !uses.some(({ column }) => column === one));
+    const unfilled = uses.find(({ column }) => !columns.includes(column));
+    if (!unused || !unfilled) return [];
+    const message = `the examples have no column for <${unfilled.column}>, and nothing uses their column ${unused}`;
+    return { line: unfilled.line, message, hint: `Correct the name, or use <${unused}> in the outline's title.` };
+  });
 }
 
 function spansOf(

@@ -12,6 +12,8 @@ export interface Given {
   /** The name in the braces of the expression. */
   readonly type: string;
   readonly value: unknown;
+  /** The part of the sentence that the value was read from. */
+  readonly text: string;
 }
 
 /** A kind of sentence. */
@@ -99,8 +101,18 @@ export function whole(what: string, value: string | number): number {
   throw wrongSentence(`${what} must be a whole number from 0, not ${JSON.stringify(value)}`, hint);
 }
 
+/** Refuses a decimal number that JavaScript would round. */
+export function checkExact(text: string): void {
+  const digitsOf = (number: string) => number.replace(/e.*|\D/gi, "").replace(/^0+|0+$/g, "");
+  if (digitsOf(text) === digitsOf(String(Number(text)))) return;
+  const hint = "Use fewer digits. Your own phrase gets the exact value with {biginteger} or {bigdecimal}.";
+  throw wrongSentence(`${text} has too many digits and would be rounded`, hint);
+}
+
 function written(given: readonly Given[]): unknown[] {
-  return given.map(({ value }) => (typeof value === "number" ? whole("each number of this sentence", value) : value));
+  return given.map(({ value, text }) =>
+    typeof value === "number" ? whole("each number of this sentence", text) : value,
+  );
 }
 
 /** Returns the options of a wait with this deadline. With 0 seconds, it still looks once. */

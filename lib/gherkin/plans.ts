@@ -50,19 +50,27 @@ export function isForeign(file: string, text: string, glossary: Glossary): boole
 }
 
 /** Finds the parts that Gherkin passes over in silence, although their author meant them to run. */
-function unreadParts(file: string, { prose, idleOutlines, scenarios }: Feature, glossary: Glossary): Problem[] {
+function unreadParts(
+  file: string,
+  { prose, lostCells, idleOutlines, scenarios }: Feature,
+  glossary: Glossary,
+): Problem[] {
   const problem = (line: number, message: string, hint: string): Problem => ({
     code: CODE,
     at: `${file}:${line}`,
     message,
     hint,
   });
-  const lost = prose.filter(({ text }) => glossary.knowsLine(text));
+  const lost = prose.filter(
+    ({ texts, isBeforeSteps, hasKeyword }) =>
+      texts.some((text) => glossary.knowsLine(text)) || (isBeforeSteps && (hasKeyword || glossary.nearlyKnows(texts))),
+  );
   const hint = "Check its keyword, such as Given, and the Scenario: above it. To keep it as text, begin it with #.";
   const problems = [
     ...lost.map(({ line }) =>
       problem(line, "this sentence would not run, because Gherkin reads it as a description", hint),
     ),
+    ...lostCells.map((one) => problem(one.line, one.message, one.hint)),
     ...idleOutlines.map((line) => problem(line, "this outline has no example", "Add a row to its table of examples.")),
   ];
   if (problems.length > 0 || scenarios.length > 0) return problems;

@@ -1,9 +1,10 @@
 import { parse } from "yaml";
+import { CodedError } from "../../core/errors.ts";
 import type { Json } from "../../model/plan.ts";
 import { isPlainObject } from "../../plan/read.ts";
 import type { JsonObject } from "../../plan/written.ts";
 import type { Cast } from "../cast.ts";
-import { onLogos, type Phrase, planning, whole, wrongSentence } from "../phrase.ts";
+import { checkExact, onLogos, type Phrase, planning, whole, wrongSentence } from "../phrase.ts";
 
 const BOOTSTRAP_PERIOD = "cryptarchia.service.bootstrap.prolonged_bootstrap_period";
 
@@ -131,9 +132,15 @@ function readValue(text: string): Json {
 }
 
 function yamlOrText(text: string): Json {
+  const exact = (_key: unknown, value: unknown) => {
+    if (typeof value !== "bigint") return value;
+    checkExact(String(value));
+    return Number(value);
+  };
   try {
-    return parse(text, { logLevel: "error" }) as Json;
-  } catch {
+    return parse(text, exact, { logLevel: "error", intAsBigInt: true }) as Json;
+  } catch (thrown) {
+    if (thrown instanceof CodedError) throw thrown;
     // The node's own tests take whatever isn't YAML as text.
     return text;
   }

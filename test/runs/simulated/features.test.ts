@@ -211,3 +211,10 @@ test("trySubmit returns a node's refusal, and isPending reads its mempool", asyn
   });
   assertPassed(await simulate(steps.build(), { seed: "features" }));
 });
+
+test("a phrase that returns pending or skipped, as in cucumber-js, doesn't pass", async () => {
+  for (const word of ["pending", "skipped"]) {
+    const { message } = wrongUseIn(await run([...APART, "it rains"], { "it rains": async () => word }));
+    assert.match(message, new RegExp(`returned "${word}"`));
+  }
+});

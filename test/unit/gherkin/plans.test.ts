@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { Glossary, PHRASES } from "../../../lib/gherkin/glossary.ts";
+import { type FeatureTable } from "../../../lib/gherkin/own-phrases.ts";
 import { isForeign } from "../../../lib/gherkin/plans.ts";
 import { lastWritten } from "../../../lib/gherkin/write-ahead-log.ts";
 import { refusalOf } from "../../../lib/plan/written.ts";
@@ -226,4 +227,57 @@ test("the funds of a timed run are LGO, so that its wallets don't outweigh the s
     return planOf(lines).document.wallets?.totalFunds;
   };
   assert.deepEqual([tokens(2_000_000_000, 40), tokens(2_000_000_000, 400), tokens(900, 40)], [20_000, 40_000, 900]);
+});
+
+const outline = (first: string, table = "| n |\n| 7 |") =>
+  `Feature: F\nScenario Outline: S\n${first}\n${ONE_NODE.map((line) => `And ${line}\n`).join("")}Examples:\n${table}`;
+
+for (const [what, text, line, message] of [
+  ["a number's placeholder after a wrong keyword", outline("Gven topology has <n> validators"), 3, "a description"],
+  ["a whole sentence from the examples", outline("given <n>", "| n |\n| we use IBD peers |"), 3, "a description"],
+  ["a mistyped outline", "Feature: F\nSenario Outline: S\nGiven topology has <n> validators", 3, "a description"],
+  ["a keyword with a colon", outline("Given:it rains"), 3, "a description"],
+  ["a typo in both keyword and sentence", outline("Gven we use IBD pears"), 3, "a description"],
+  ["a second column of the same name", outline("", "| n | n |\n| 1 | 2 |"), 7, "two columns"],
+  ["a cell without its closing bar", outline("", "| n |\n| 1 | 2"), 8, "after the last"],
+  ["a column whose placeholder is mistyped", outline('Given I start node "<m>"'), 3, "no column for <m>"],
+] as const) {
+  test(`nothing is dropped: ${what}`, () => {
+    assert.throws(() => plansOf(text), new RegExp(`a\\.feature:${line}.*\\n.*${message}`));
+  });
+}
+
+test("a description may have placeholders, and a row a comment", () => {
+  assert.equal(plansOf(outline("Note: it starts <n> nodes", "| n |\n| 1 | # the least")).length, 1);
+});
+
+test("nothing is rounded: a number reaches a phrase as it was written, or is refused", () => {
+  const refusal = (type: string, number: string) =>
+    refusalOf(planOf([...ONE_NODE, `pay ${number}`], { [`pay {${type}}`]: () => undefined }))?.message ?? "";
+  for (const type of ["int", "long", "float", "double"])
+    assert.match(refusal(type, "-18014398509481985"), /feature:5.*-18014398509481985 .* rounded/s, type);
+  assert.match(refusal("float", "1.000000000000000001"), /rounded/);
+  for (const number of ["0.10", "-.5", "007", "0", "0.00000001"]) assert.equal(refusal("float", number), "");
+  assert.equal(refusal("biginteger", "18014398509481985"), "");
+  for (const value of ["18014398509481985", "[1, 18014398509481985]"]) {
+    const { message } = problemOf([`I have user config override "a.b" as "${value}"`, ...ONE_NODE]);
+    assert.match(message, /18014398509481985 .* rounded/);
+  }
+});
+
+test("nothing is dropped: a phrase's plan that is pending or waits, and a table's second column of one name", () => {
+  const refusal = (plan: (scenario: unknown, ...values: never[]) => unknown, ...table: string[]) =>
+    refusalOf(planOf([...ONE_NODE, "it rains", ...table], { "it rains": { plan } }))?.message ?? "";
+  assert.match(
+    refusal(() => "pending"),
+    /returned "pending"/,
+  );
+  assert.match(
+    refusal(async () => void (await Promise.resolve())),
+    /can't use await/,
+  );
+  assert.match(
+    refusal((_, table: FeatureTable) => table.hashes(), "| a | a |", "| 1 | 2 |"),
+    /two columns/,
+  );
 });
