@@ -21,7 +21,8 @@ export {
 export type { FeatureTable, FeatureWorld, Phrases } from "./gherkin/own-phrases.ts";
 export { defineConfig, type ProjectConfig, type ProjectDefaults } from "./loader/project/config.ts";
 export type { Capability } from "./model/capability.ts";
-export type { Cluster, LinkCondition, Node, NodeControl, RunningNode, StoppedNode } from "./model/cluster.ts";
+export type { Cluster, Node, NodeControl, RunningNode, StoppedNode } from "./model/cluster.ts";
+export type { LinkCondition } from "./model/conditions.ts";
 export type { EventOf, EventSink, EventType, RunEvent } from "./model/events.ts";
 export type { Evidence } from "./model/expectation.ts";
 export type { BlockFeed, HeadChange, SeenBlock } from "./model/feed.ts";
@@ -63,9 +64,9 @@ export type {
   TransferShares,
 } from "./scenario/transactions.ts";
 export type { WaitOptions } from "./steps/check.ts";
-export type { StepNode } from "./steps/nodes/node.ts";
 export type { SavedState } from "./steps/nodes/restore.ts";
 export type { Query } from "./steps/nodes/routes.ts";
+export type { StepNode } from "./steps/nodes/step-node.ts";
 export type { NodeStream } from "./steps/nodes/stream.ts";
 export type { StepService } from "./steps/service.ts";
 export type { Snapshot } from "./steps/snapshots.ts";

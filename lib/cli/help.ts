@@ -1,8 +1,8 @@
 import { cac } from "cac";
 import { wrapped } from "../plan/shown.ts";
-import { readFlag } from "./arguments.ts";
 import { COMMON_OPTIONS, type Command, type ListedCommand, type OptionSpec } from "./command.ts";
 import type { Output } from "./output.ts";
+import { readFlag } from "./read-arguments.ts";
 
 /** The commands that most people need, in the order in which they need them. */
 const FIRST_COMMANDS = ["init", "demo", "doctor", "run", "plan", "why", "report", "replay", "explore", "clean"];

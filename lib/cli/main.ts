@@ -9,13 +9,14 @@ import { requireNode } from "../host/runtime/runtime.ts";
 import { didYouMean } from "../plan/nearest.ts";
 import { renderError, renderOrigin } from "../report/error-text.ts";
 import { scenarioError } from "../run/own-error-text.ts";
-import { type Arguments, readArguments, soundArguments } from "./arguments.ts";
+import type { Arguments } from "./arguments.ts";
 import { type Command, loadCommand } from "./command.ts";
 import { COMMANDS } from "./commands.ts";
 import { bisectExit, EXIT, errorExit } from "./exit-codes.ts";
 import { printCommandHelp, printHelp } from "./help.ts";
 import { heedNohup } from "./interrupts.ts";
 import { loadingWorld, withProject } from "./project/find.ts";
+import { readArguments, soundArguments } from "./read-arguments.ts";
 import { VERSION_LINE } from "./version.ts";
 import { processWorld, type World } from "./world.ts";
 

@@ -2,7 +2,6 @@ import { CodedError } from "../core/errors.ts";
 import type {
   Cluster,
   DiskCondition,
-  LinkCondition,
   Node,
   NodeControl,
   NodeEnd,
@@ -10,6 +9,7 @@ import type {
   ProcessObservation,
   RunningNode,
 } from "../model/cluster.ts";
+import type { LinkCondition } from "../model/conditions.ts";
 import type { EventSink } from "../model/events.ts";
 import { finalPanics, type LoggedPanic, type Panic } from "../model/log-text.ts";
 import type { NodeStop } from "../model/node-stop.ts";

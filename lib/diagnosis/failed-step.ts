@@ -1,7 +1,7 @@
 import { overlap } from "../evidence/folds/away.ts";
 import { atTime, duration } from "../evidence/text.ts";
 import { blame, blameFault, faultBehind, faultsOf, stallOf } from "./blame.ts";
-import { causeText } from "./culprit-text.ts";
+import { causeText } from "./cause-text.ts";
 import { nodeFate } from "./fates.ts";
 import type { History } from "./history.ts";
 import type { Victim } from "./victims.ts";

@@ -28,8 +28,8 @@ import { noOptions } from "../plan/bounds.ts";
 import { deeperFinality } from "../plan/fit.ts";
 import { healthyNetwork } from "../plan/forecast.ts";
 import { chance, figure } from "../plan/shown.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, notJudged, undecided } from "./findings.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 import { lateIn, violation } from "./lateness.ts";
 
 /** Fitting raises the security parameter to at most this. Beyond it, the wait for finality would dwarf the run. */

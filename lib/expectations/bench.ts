@@ -8,8 +8,8 @@ import type { Outcome } from "../model/verdict.ts";
 import { positive } from "../plan/bounds.ts";
 import { nearestOrAll } from "../plan/nearest.ts";
 import { ENDPOINTS, type Endpoint, measureRound, type Phase, ROUNDS } from "./bench-measure.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, worstOutcome } from "./findings.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 import { marginsOf } from "./margins.ts";
 import { samplesFor } from "./percentiles.ts";
 

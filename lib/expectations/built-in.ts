@@ -1,6 +1,6 @@
 import type * as v from "valibot";
 import type { Duration } from "../core/duration.ts";
-import type { ExpectationKind, OptionsSchema } from "../model/expectation.ts";
+import type { ExpectationKind } from "../model/expectation.ts";
 import { agreement } from "./agreement.ts";
 import { bench } from "./bench.ts";
 import { chainRules } from "./chain-rules.ts";
@@ -86,12 +86,6 @@ export const BUILT_IN_EXPECTATIONS: ReadonlyMap<string, ExpectationKind> = new M
 
 /** Name of a built-in expectation, as `expect` and `without` take it. */
 export type ExpectationName = keyof typeof EXPECTATIONS;
-/**
- * A built-in expectation. Its kind must be a key of `EXPECTATIONS`, so forgetting to add it there is a compile error.
- */
-export interface BuiltInExpectation<Schema extends OptionsSchema> extends ExpectationKind<Schema> {
-  readonly kind: ExpectationName;
-}
 type OptionsInput<N extends ExpectationName> = v.InferInput<(typeof EXPECTATIONS)[N]["options"]>;
 /** Options of a built-in expectation; some have none. A limit `xMs` can also be written as `x`, a duration. */
 export type ExpectationOptions<N extends ExpectationName> = keyof OptionsInput<N> extends never

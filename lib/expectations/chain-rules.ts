@@ -1,9 +1,9 @@
 import { noOptions } from "../plan/bounds.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { observeBlend } from "./chain-rules/blend.ts";
 import { auditBeforeStop, collectAnswers, observeAnswers } from "./chain-rules/observe.ts";
 import { judgeRules } from "./chain-rules/rules.ts";
 import { keepUp } from "./keep-up.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 import { liveness } from "./liveness.ts";
 
 /** Expects that each node keeps the rules of consensus, and that its routes and streams agree with its chain. */

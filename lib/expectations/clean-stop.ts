@@ -5,8 +5,8 @@ import { atTime, counted, duration, seconds } from "../evidence/text.ts";
 import type { EventOf } from "../model/events.ts";
 import type { Finding } from "../model/verdict.ts";
 import { positive } from "../plan/bounds.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { notJudged } from "./findings.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 import { judgeViolations } from "./violations.ts";
 
 /** The limit on the time of a stop. */

@@ -17,8 +17,8 @@ import { hasSteps } from "../model/steps.ts";
 import { isExpectationThat } from "../model/traits.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { notNegative } from "../plan/bounds.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, notJudged, resultWith } from "./findings.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 
 const KIND = "compatibility";
 const count = v.pipe(v.number(), v.integer(), v.minValue(0));

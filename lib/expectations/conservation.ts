@@ -5,8 +5,8 @@ import type { Evidence } from "../model/expectation.ts";
 import { namedValues } from "../model/plan-wallets.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { conclude, listed, undecided } from "./findings.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 import { type RecordedLedger, recordedLedgers } from "./ledger/transfers.ts";
 import { readBalances } from "./read-balances.ts";
 

@@ -9,8 +9,8 @@ import type { Plan } from "../model/plan.ts";
 import { isWorkloadThat } from "../model/traits.ts";
 import { positive } from "../plan/bounds.ts";
 import { USUAL_SLOTS } from "../plan/forecast.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, notJudged, resultWith } from "./findings.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 import { lateIn, violated, violation } from "./lateness.ts";
 import { marginsOf } from "./margins.ts";
 

@@ -12,9 +12,9 @@ import type { RunEvent } from "../model/events.ts";
 import type { PlannedNode } from "../model/plan.ts";
 import { hasSteps } from "../model/steps.ts";
 import { notNegative, percent } from "../plan/bounds.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { faultTimes } from "./fault-times.ts";
 import { inWindow, listed } from "./findings.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 import { marginsOf } from "./margins.ts";
 
 /** Limits on skipped faults and on outages of the whole network. */

@@ -22,10 +22,10 @@ import {
   readLateness,
   shareFigures,
 } from "./blob-fate.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { outsideOutages } from "./fault-times.ts";
 import { conclude, inWindow, listed, percentOf, percentText } from "./findings.ts";
 import { unhealthyGenerators } from "./generator-health.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 import { lateIn, tooMany, violated } from "./lateness.ts";
 import { marginsOf } from "./margins.ts";
 import type { Sample } from "./percentiles.ts";

@@ -2,8 +2,8 @@ import { largest } from "../core/statistics/extremes.ts";
 import { finalHeights, findDivergence, foldFinality } from "../evidence/folds/finality.ts";
 import { names } from "../evidence/text.ts";
 import { noOptions } from "../plan/bounds.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, resultWith } from "./findings.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 
 /**
  * Expects that two nodes disagree at their LIB, as a partition that outlasts finality should cause. Replaces agreement.

@@ -13,8 +13,8 @@ import type { Plan } from "../model/plan.ts";
 import type { Judgement } from "../model/verdict.ts";
 import type { Forecast } from "../model/workload.ts";
 import { runMs } from "../plan/forecast.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, undecided } from "./findings.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 import { lateIn, violated, violation } from "./lateness.ts";
 import { AFTER_FAULT_MS } from "./propagation.ts";
 

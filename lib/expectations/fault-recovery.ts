@@ -1,8 +1,8 @@
 import { type FaultLife, foldFaults } from "../evidence/folds/faults.ts";
 import { counted, names } from "../evidence/text.ts";
 import { noOptions } from "../plan/bounds.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, resultWith } from "./findings.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 import { lateIn, violated, violation } from "./lateness.ts";
 
 /**

@@ -6,8 +6,8 @@ import { wholeFromOne } from "../model/plan.ts";
 import { runsIn } from "../model/traits.ts";
 import type { Finding } from "../model/verdict.ts";
 import { notNegative } from "../plan/bounds.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { undecided } from "./findings.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 import { recordUsage } from "./poll-nodes.ts";
 import { judgeViolations } from "./violations.ts";
 

@@ -1,7 +1,8 @@
 import { formatDuration } from "../core/duration.ts";
 import { duration, seconds } from "../evidence/text.ts";
+import type { Objection } from "../model/objection.ts";
 import type { Plan } from "../model/plan.ts";
-import type { Forecast, Objection } from "../model/workload.ts";
+import type { Forecast } from "../model/workload.ts";
 import { latencyPercent } from "./threshold.ts";
 
 /** The pace of a healthy chain. */

@@ -4,10 +4,11 @@ import { foldTransactions, type TxLife } from "../evidence/folds/transactions.ts
 import type { Window } from "../evidence/folds/window.ts";
 import { names } from "../evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
+import type { Objection } from "../model/objection.ts";
 import type { Plan } from "../model/plan.ts";
 import { isExpectationThat } from "../model/traits.ts";
 import type { Figure, Outcome } from "../model/verdict.ts";
-import type { Forecast, Objection } from "../model/workload.ts";
+import type { Forecast } from "../model/workload.ts";
 import { hopelessLimit } from "./healthy-latency.ts";
 import type { Bound } from "./margins.ts";
 import { judgePercentile, type Sample } from "./percentiles.ts";

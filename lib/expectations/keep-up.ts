@@ -14,8 +14,8 @@ import type { RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { notNegative, positive } from "../plan/bounds.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, notJudged, resultWith, suspectsIn, switchedOffBy } from "./findings.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 import { lateIn, violation } from "./lateness.ts";
 
 /** Busy nodes miss requests and messages for a few seconds. Both limits are this time, plus a number of slots. */

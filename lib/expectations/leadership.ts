@@ -17,8 +17,8 @@ import type { Evidence } from "../model/expectation.ts";
 import type { Finding, Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
 import { chance } from "../plan/shown.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { notJudged, suspectsIn } from "./findings.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 import { judgeViolations } from "./violations.ts";
 
 /** Expects that every node with stake makes blocks while it is online, and none while it is bootstrapping. */

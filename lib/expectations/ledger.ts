@@ -3,8 +3,8 @@ import type { EventOf, RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Finding, Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { MAX_FINDINGS, notJudged } from "./findings.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 import { closeLedger, compareBeforeStop, watchLedger } from "./ledger/audit.ts";
 import { judgeViolations, kindsBy } from "./violations.ts";
 

@@ -10,8 +10,8 @@ import { counted } from "../evidence/text.ts";
 import type { Finding, Judgement } from "../model/verdict.ts";
 import { shortestRunMs } from "../plan/forecast.ts";
 import { chance } from "../plan/shown.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, percentText, suspectsIn, undecided } from "./findings.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 import { lateIn, violated, violation } from "./lateness.ts";
 import { marginsOf } from "./margins.ts";
 

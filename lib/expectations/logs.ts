@@ -7,8 +7,8 @@ import { plainLine } from "../model/log-text.ts";
 import type { RunContext } from "../model/run-context.ts";
 import { serviceNames } from "../model/service.ts";
 import type { Judgement } from "../model/verdict.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { listed, resultWith, undecided } from "./findings.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 
 const logRule = v.strictObject({
   /** Source and flags of a regular expression. */

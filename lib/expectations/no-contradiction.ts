@@ -5,8 +5,8 @@ import { foldLeaders } from "../evidence/folds/leaders.ts";
 import { atTime, counted, names } from "../evidence/text.ts";
 import type { EventOf, RunEvent } from "../model/events.ts";
 import { noOptions } from "../plan/bounds.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { listed, undecided } from "./findings.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 
 /**
  * Expects that no node contradicts itself: it must not sign two blocks for one slot, or report a height that its own

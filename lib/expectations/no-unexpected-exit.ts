@@ -6,8 +6,8 @@ import { findWindow } from "../evidence/folds/window.ts";
 import { atTime, counted, fingerprint, names, seconds } from "../evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { positive } from "../plan/bounds.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { listed, resultWith, undecided } from "./findings.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 
 /** A node that doesn't answer for longer than this has hung. Busy nodes miss requests for a few seconds. */
 const HUNG_MS = 30_000;

@@ -6,8 +6,8 @@ import type { Evidence } from "../model/expectation.ts";
 import type { Finding, Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
 import { ANSWER_MS } from "../traffic/odd-requests/options.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { undecided } from "./findings.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 import { judgeViolations, kindsBy, merged } from "./violations.ts";
 
 /** The run notices the exit of a node within this time, in ms. */

@@ -7,8 +7,8 @@ import type { EventOf, RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Finding, Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow } from "./findings.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 import { judgeViolations, kindsBy, merged } from "./violations.ts";
 
 /** Expects that valid transactions of every kind get into the chain, and that wrong ones never do. */

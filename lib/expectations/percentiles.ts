@@ -2,7 +2,6 @@ import * as v from "valibot";
 import { counted } from "../evidence/text.ts";
 import type { Outcome } from "../model/verdict.ts";
 import { wholeFromOne } from "../plan/bounds.ts";
-import type { ExpectationName } from "./built-in.ts";
 import { keepsTo, type ThresholdLimit } from "./threshold.ts";
 
 /**
@@ -32,7 +31,7 @@ export interface PercentileResult {
 
 /** A limit on a percentile, and the minimum number of samples needed to judge it. */
 export interface PercentileLimit {
-  readonly of: ExpectationName;
+  readonly of: string;
   readonly op: ThresholdLimit["op"];
   readonly limit: number;
   readonly minSamples: number | null;

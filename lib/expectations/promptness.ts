@@ -5,8 +5,8 @@ import type { Evidence } from "../model/expectation.ts";
 import { isExpectationThat, runsIn } from "../model/traits.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, notJudged } from "./findings.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 import {
   blocksPassedOn,
   bootstrapsWithoutLeading,

@@ -5,15 +5,15 @@ import { foldQueryCoverage, QUERY_INTERVAL_MS } from "../evidence/folds/query-co
 import type { Window } from "../evidence/folds/window.ts";
 import { atTime, duration, seconds } from "../evidence/text.ts";
 import type { EventData, EventOf } from "../model/events.ts";
+import type { Objection } from "../model/objection.ts";
 import type { Plan } from "../model/plan.ts";
 import type { PrometheusAnswer, PrometheusSample } from "../model/prometheus.ts";
 import type { RunContext } from "../model/run-context.ts";
 import { runsIn } from "../model/traits.ts";
 import type { Outcome } from "../model/verdict.ts";
-import type { Objection } from "../model/workload.ts";
 import { notNegative, percent } from "../plan/bounds.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, worstOutcome } from "./findings.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 import { comparisonMargins } from "./margins.ts";
 import { COMPARISONS, keepsTo, worstValue } from "./threshold.ts";
 

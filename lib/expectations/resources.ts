@@ -5,8 +5,8 @@ import type { Window } from "../evidence/folds/window.ts";
 import { counted, names } from "../evidence/text.ts";
 import type { EventOf, RunEvent } from "../model/events.ts";
 import { positive } from "../plan/bounds.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { conclude, inWindow, listed, undecided } from "./findings.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 import { marginsOf } from "./margins.ts";
 import { recordUsage } from "./poll-nodes.ts";
 

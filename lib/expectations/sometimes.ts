@@ -4,8 +4,8 @@ import type { Window } from "../evidence/folds/window.ts";
 import { atTime } from "../evidence/text.ts";
 import type { RunEvent } from "../model/events.ts";
 import { wholeFromOne } from "../plan/bounds.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed } from "./findings.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 import { recordMempools } from "./poll-nodes.ts";
 
 /** States that a run must reach. */

@@ -5,8 +5,8 @@ import { counted, seconds } from "../evidence/text.ts";
 import { STEPS } from "../model/steps.ts";
 import type { Finding } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { resultWith } from "./findings.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 import { lateIn, violation } from "./lateness.ts";
 
 const MOST_WARNINGS = 20;

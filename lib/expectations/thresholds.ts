@@ -8,10 +8,10 @@ import type { Json } from "../model/plan.ts";
 import { isExpectationThat } from "../model/traits.ts";
 import type { Detail, Figure, Outcome, Topic } from "../model/verdict.ts";
 import { notNegative } from "../plan/bounds.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { demandsLoad } from "./demands-load.ts";
 import { inWindow, listed, worstOutcome } from "./findings.ts";
 import { hopelessLimit } from "./healthy-latency.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 import { comparisonMargins } from "./margins.ts";
 import {
   judgePercentile,

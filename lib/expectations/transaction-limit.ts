@@ -18,8 +18,8 @@ import type { Judgement, Outcome } from "../model/verdict.ts";
 import { positive } from "../plan/bounds.ts";
 import { figure } from "../plan/shown.ts";
 import { type LimitOptions, type RateUnit, transactionsIn } from "../traffic/transactions/options.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, percentText, undecided } from "./findings.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 
 /** Options for judging the result of `findLimit`. They default to the search's settings. */
 const schema = v.strictObject({

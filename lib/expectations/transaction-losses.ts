@@ -1,30 +1,13 @@
 import { awayTimes, overlap } from "../evidence/folds/away.ts";
 import type { ChainEvidence } from "../evidence/folds/chain.ts";
-import { Forgetting, foldTraces, type Traced } from "../evidence/folds/traces.ts";
+import { Forgetting, foldTraces } from "../evidence/folds/traces.ts";
 import type { TxLife } from "../evidence/folds/transactions.ts";
 import type { Window } from "../evidence/folds/window.ts";
 import { atTime, counted } from "../evidence/text.ts";
-import type { EventOf } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
-import type { Finding } from "../model/verdict.ts";
 import { unspread } from "./transaction-spread.ts";
+import type { Loss, Tracing } from "./transaction-tracing.ts";
 import type { Examined } from "./violations.ts";
-
-/** The traces of a run, and what is needed to read them. */
-export interface Tracing {
-  readonly evidence: Evidence;
-  readonly window: Window;
-  readonly rules: EventOf<"mempool.rules">;
-  readonly traced: readonly Traced[];
-  readonly forgetting: Forgetting;
-  readonly accepted: readonly TxLife[];
-}
-
-/** A broken rule, and the transactions that it cost. */
-export interface Loss {
-  readonly finding: Finding;
-  readonly txs: readonly string[];
-}
 
 /**
  * Counts the transactions that were sent again, and finds the losses that the protocol doesn't allow. It allows that a

@@ -7,7 +7,7 @@ import { Excuses } from "../evidence/judgement/excuses.ts";
 import { atTime, counted, seconds } from "../evidence/text.ts";
 import type { RunEvent } from "../model/events.ts";
 import { lateIn } from "./lateness.ts";
-import type { Loss, Tracing } from "./transaction-losses.ts";
+import type { Loss, Tracing } from "./transaction-tracing.ts";
 
 /** A node that has started again gets this long to connect, in ms. */
 const CONNECT_MS = 10_000;

@@ -9,8 +9,8 @@ import { positive } from "../plan/bounds.ts";
 import { figure } from "../plan/shown.ts";
 import { intendedWithin, loadStages } from "../traffic/transactions/load.ts";
 import { RATE_UNIT, transactionsIn } from "../traffic/transactions/options.ts";
-import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, undecided } from "./findings.ts";
+import type { BuiltInExpectation } from "./kind.ts";
 import { lateIn, violation } from "./lateness.ts";
 import { marginsOf } from "./margins.ts";
 

@@ -1,7 +1,7 @@
 import type { Shard } from "../batch/shard.ts";
 import { counted } from "../evidence/text.ts";
 import type { Verdict } from "../model/verdict.ts";
-import { RefusedPlan } from "../plan/problem.ts";
+import { RefusedPlan } from "../plan/written.ts";
 import { type Coverage, CoverageTotals, count, reasonOf } from "../search/coverage.ts";
 import { bugOf, leadsOf } from "../search/failure.ts";
 import { SEARCH_FALSE_ALARM } from "../search/false-alarms.ts";

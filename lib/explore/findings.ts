@@ -4,9 +4,8 @@ import type { WrittenDocument } from "../plan/written.ts";
 import { bugOf, type Failure, identityOf, leadsOf } from "../search/failure.ts";
 import { inParallel, type Trial } from "../search/trial.ts";
 import { FailureFile, freePath } from "./failure-file.ts";
-import type { Memory } from "./memory.ts";
-import type { SavedRun } from "./saved-scenarios.ts";
-import { type Means, type Shrunk, shrinkInto } from "./shrinking.ts";
+import type { FindingsOptions, SavedRun } from "./saved-scenarios.ts";
+import { type Shrunk, shrinkInto } from "./shrinking.ts";
 
 /** The runs that show one bug. The other fields describe the first of them. */
 export interface Group {
@@ -24,12 +23,6 @@ export interface Group {
   readonly isNew: boolean;
   runs: number;
   shrunk?: Shrunk;
-}
-
-export interface FindingsOptions extends Omit<Means, "budgetMs"> {
-  /** The folder of the saved scenarios. */
-  readonly saved: string;
-  readonly memory?: Memory | undefined;
 }
 
 /** A trial, or a saved scenario. `isOwn` is true if that file stands for the bug. */

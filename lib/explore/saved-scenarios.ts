@@ -4,11 +4,12 @@ import { existsSync } from "node:fs";
 import { join, relative } from "node:path";
 import { counted } from "../evidence/text.ts";
 import { folderContent } from "../loader/folder.ts";
-import { RefusedPlan } from "../plan/problem.ts";
+import { RefusedPlan } from "../plan/written.ts";
 import { bugOf, leadsOf } from "../search/failure.ts";
 import { asStartError, failedToStart } from "../search/start-failure.ts";
 import { inParallel, isDecided, type Trial } from "../search/trial.ts";
-import type { FindingsOptions } from "./findings.ts";
+import type { Memory } from "./memory.ts";
+import type { Means } from "./shrinking.ts";
 import { asError } from "./shrinking.ts";
 
 /** The end of a saved scenario that doesn't count as its verdict says. */
@@ -70,4 +71,10 @@ function refusedRun(path: string, thrown: unknown, options: FindingsOptions): Sa
   const run = savedRun(path, asError(thrown), options);
   const isOutdated = thrown instanceof RefusedPlan && thrown.problems.every(({ code }) => code === "NR-SNAPSHOT-FIT");
   return isOutdated && run.bugs.length > 0 ? { ...run, state: "skipped" } : run;
+}
+
+export interface FindingsOptions extends Omit<Means, "budgetMs"> {
+  /** The folder of the saved scenarios. */
+  readonly saved: string;
+  readonly memory?: Memory | undefined;
 }

@@ -1,6 +1,6 @@
 import { counted } from "../evidence/text.ts";
-import { RefusedPlan } from "../plan/problem.ts";
 import type { WrittenDocument } from "../plan/written.ts";
+import { RefusedPlan } from "../plan/written.ts";
 import { type Failure, isSame } from "../search/failure.ts";
 import { measureRate, type Rate, Shrinker } from "../search/shrink.ts";
 import { isDecided, shows, type Trial } from "../search/trial.ts";

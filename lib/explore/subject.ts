@@ -5,7 +5,7 @@ import { attempt } from "../host/files/attempt.ts";
 import { BUILD } from "../host/runtime/build-stamp.ts";
 import type { Registry } from "../model/registry.ts";
 import { nodeKindHas, runsIn } from "../model/traits.ts";
-import type { Settings } from "../plan/choose.ts";
+import type { Settings } from "../plan/inputs.ts";
 import { type ResolvedPlan, resolve } from "../plan/resolve.ts";
 import type { WrittenPlan } from "../plan/written.ts";
 import { prepareEarly } from "../run/node-program.ts";

@@ -8,7 +8,7 @@ import { isTaken } from "../host/files/own-files.ts";
 import { temporaryFolder } from "../host/files/temporary-folder.ts";
 import { systemClock } from "../host/machine/system-clock.ts";
 import { checkLatest, pointLatest } from "../host/run-folder/latest.ts";
-import { RefusedPlan } from "../plan/problem.ts";
+import { RefusedPlan } from "../plan/written.ts";
 import { TRIALS_PREFIX } from "../recorded/stored-runs.ts";
 import type { Trial } from "../search/trial.ts";
 import type { Crew, WorkerProcess } from "./crew.ts";

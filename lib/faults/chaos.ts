@@ -1,13 +1,14 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import type { NodeKind } from "../model/node-kind.ts";
+import type { Objection } from "../model/objection.ts";
 import type { Plan } from "../model/plan.ts";
 import { isExpectationThat, isWorkloadThat } from "../model/traits.ts";
-import type { Objection, WorkloadKind } from "../model/workload.ts";
+import type { WorkloadKind } from "../model/workload.ts";
 import { within } from "../plan/problem.ts";
 import { delaysOverHops } from "./checks/delays.ts";
 import { heldMs, stopsAll } from "./checks/faults.ts";
-import { checkFaultFigures, healAllowanceMs } from "./checks/figures.ts";
+import { checkFaultFigures } from "./checks/figures.ts";
 import { missedShares } from "./checks/missed-shares.ts";
 import { briefUpgrades } from "./checks/mixed-time.ts";
 import { checkChaos } from "./checks/restarts.ts";
@@ -18,6 +19,7 @@ import { awaitedBy, MOMENT_TEXTS } from "./moments.ts";
 import { type ChaosOptions, ChaosOptionsSchema } from "./options.ts";
 import { ChaosWorkload } from "./run/workload.ts";
 import type { PlannedFault } from "./schedule.ts";
+import { healAllowanceMs } from "./span.ts";
 
 /** The maximum number of faults that `plan` lists. It covers an hour with one fault every 20 s. */
 const LISTED = 200;

@@ -2,12 +2,12 @@ import { formatDuration } from "../core/duration.ts";
 import { getOrMake } from "../core/get-or-make.ts";
 import type { Plan, PlannedNode } from "../model/plan.ts";
 import { lastsMs } from "./checks/cuts.ts";
-import { spanMs } from "./checks/figures.ts";
 import { missingFor, whyUnfit } from "./fit.ts";
 import { kindOf } from "./kinds.ts";
 import { awaitedBy } from "./moments.ts";
 import type { ChaosOptions } from "./options.ts";
 import { absentAt, faultSchedule, joinTimes, type PlannedFault } from "./schedule.ts";
+import { spanMs } from "./span.ts";
 
 /** A scheduled fault, with a prediction of whether the run will skip it. */
 export interface ForeseenFault extends PlannedFault {

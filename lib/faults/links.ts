@@ -1,6 +1,6 @@
-import type { LinkCondition } from "../model/cluster.ts";
+import type { LinkCondition } from "../model/conditions.ts";
 import type { PlannedNode } from "../model/plan.ts";
-import type { LinkEffect } from "./kind.ts";
+import type { LinkEffect } from "./act.ts";
 
 type Named = Pick<PlannedNode, "name">;
 

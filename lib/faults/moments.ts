@@ -2,9 +2,9 @@
 
 import * as v from "valibot";
 import type { NodeKind } from "../model/node-kind.ts";
+import type { Objection } from "../model/objection.ts";
 import type { Plan } from "../model/plan.ts";
 import { faultHas, kindName, runsIn } from "../model/traits.ts";
-import type { Objection } from "../model/workload.ts";
 import { nearestOrAll } from "../plan/nearest.ts";
 import { isNot, type Read } from "../plan/read.ts";
 

@@ -1,8 +1,9 @@
 /** Faults of services. A service has no stake and no links, so the rules of the quorum don't apply to it. */
 
+import type { Objection } from "../model/objection.ts";
 import type { PlannedService } from "../model/plan.ts";
 import { faultHas, faultsThat } from "../model/traits.ts";
-import type { Objection, RosterEntry } from "../model/workload.ts";
+import type { RosterEntry } from "../model/workload.ts";
 import type { FaultOptions } from "./options.ts";
 
 const KINDS = faultsThat("hitsProcesses");

@@ -3,7 +3,7 @@ import { nearestOrAll } from "../plan/nearest.ts";
 import type { JsonObject } from "../plan/written.ts";
 import type { ScenarioBuilder } from "../scenario/scenario.ts";
 import type { Sentence } from "./parse.ts";
-import { type Given, wrongSentence } from "./phrase.ts";
+import { type Given, wrongSentence } from "./sentence.ts";
 
 /** What a scenario needs of a run. */
 export type Need = "logos" | "local" | "compose" | "k8s";

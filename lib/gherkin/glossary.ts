@@ -12,7 +12,7 @@ import { shown } from "../plan/shown.ts";
 import { wrongUse } from "../steps/failure.ts";
 import type { FeatureTable, PhraseDefinition, Phrases } from "./own-phrases.ts";
 import { PLACEHOLDER, type Sentence } from "./parse.ts";
-import { checkExact, type Given, type Phrase, wrongSentence } from "./phrase.ts";
+import { checkExact, type Phrase } from "./phrase.ts";
 import { CHAIN_PHRASES } from "./phrases/chain.ts";
 import { CYCLE_PHRASES } from "./phrases/cycles.ts";
 import { FEE_PHRASES } from "./phrases/fees.ts";
@@ -25,6 +25,7 @@ import { TIMED_RUN_PHRASES } from "./phrases/timed-run.ts";
 import { TRANSACTION_PHRASES } from "./phrases/transactions.ts";
 import { UNSUPPORTED_PHRASES } from "./phrases/unsupported.ts";
 import { WALLET_PHRASES } from "./phrases/wallets.ts";
+import { type Given, wrongSentence } from "./sentence.ts";
 
 /** The phrases of the node's own feature files, by subject. */
 export const PHRASES: Readonly<Record<string, readonly Phrase[]>> = {

@@ -1,5 +1,5 @@
 import type { ScenarioBuilder } from "../scenario/scenario.ts";
-import type { StepNode } from "../steps/nodes/node.ts";
+import type { StepNode } from "../steps/nodes/step-node.ts";
 import type { Steps } from "../steps/steps.ts";
 import type { KnownTransaction } from "../steps/wallets/transaction.ts";
 import type { StepWallet } from "../steps/wallets/wallet.ts";

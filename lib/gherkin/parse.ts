@@ -2,7 +2,8 @@ import { AstBuilder, compile, dialects, Errors, GherkinClassicTokenMatcher, Pars
 import type { Background, GherkinDocument, Pickle, Scenario, Step, TableRow } from "@cucumber/messages";
 import type { Place } from "../plan/call-site.ts";
 import type { LineSpan } from "../plan/marks.ts";
-import { type Problem, RefusedPlan } from "../plan/problem.ts";
+import type { Problem } from "../plan/problem.ts";
+import { RefusedPlan } from "../plan/written.ts";
 
 /** A step of a feature file. */
 export interface Sentence {

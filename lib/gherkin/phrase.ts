@@ -1,20 +1,11 @@
-import { CodedError } from "../core/errors.ts";
-import type { StepNode } from "../steps/nodes/node.ts";
+import type { StepNode } from "../steps/nodes/step-node.ts";
 import type { KnownTransaction } from "../steps/wallets/transaction.ts";
 import type { Cast } from "./cast.ts";
+import { type Given, wrongSentence } from "./sentence.ts";
 import type { Holder, Stage } from "./stage.ts";
 
 /** The work of a sentence during the run. */
 export type Action = (stage: Stage) => Promise<unknown>;
-
-/** The value of a parameter, as the sentence has it. */
-export interface Given {
-  /** The name in the braces of the expression. */
-  readonly type: string;
-  readonly value: unknown;
-  /** The part of the sentence that the value was read from. */
-  readonly text: string;
-}
 
 /** A kind of sentence. */
 export interface Phrase {
@@ -89,11 +80,6 @@ export function skipping(text: string, skips: string): Phrase {
   return { text, skips, read: () => undefined };
 }
 
-/** Creates the error for a sentence that matches a phrase, but can't be carried out. */
-export function wrongSentence(message: string, hint: string): CodedError {
-  return new CodedError("NR-FEATURE-SENTENCE", message, { hint });
-}
-
 /** Reads a whole number that isn't negative. */
 export function whole(what: string, value: string | number): number {
   if (/^\d+$/.test(String(value)) && Number.isSafeInteger(Number(value))) return Number(value);
@@ -113,9 +99,4 @@ function written(given: readonly Given[]): unknown[] {
   return given.map(({ value, text }) =>
     typeof value === "number" ? whole("each number of this sentence", text) : value,
   );
-}
-
-/** Returns the options of a wait with this deadline. With 0 seconds, it still looks once. */
-export function within(seconds: number): { readonly within: `${number}s` } {
-  return { within: `${Math.max(seconds, 0.001)}s` };
 }

@@ -1,8 +1,9 @@
 import { CodedError, errorText } from "../core/errors.ts";
 import { atSite } from "../plan/call-site.ts";
 import { NO_MARKS } from "../plan/marks.ts";
-import { type Problem, RefusedPlan } from "../plan/problem.ts";
-import { refusedPlan, type WrittenPlan } from "../plan/written.ts";
+import type { Problem } from "../plan/problem.ts";
+import type { WrittenPlan } from "../plan/written.ts";
+import { RefusedPlan, refusedPlan } from "../plan/written.ts";
 import { type ScenarioBuilder, scenarioOfFile } from "../scenario/scenario.ts";
 import { Cast } from "./cast.ts";
 import type { Glossary } from "./glossary.ts";

@@ -1,7 +1,7 @@
 import { must } from "../core/errors.ts";
-import type { Sight } from "../steps/check.ts";
 import { wrongUse } from "../steps/failure.ts";
-import type { StepNode } from "../steps/nodes/node.ts";
+import type { StepNode } from "../steps/nodes/step-node.ts";
+import type { Sight } from "../steps/sight.ts";
 import type { Snapshot } from "../steps/snapshots.ts";
 import type { Steps } from "../steps/steps.ts";
 import { type KnownTransaction, StepTransaction } from "../steps/wallets/transaction.ts";
@@ -9,7 +9,7 @@ import type { Recipient, StepWallet } from "../steps/wallets/wallet.ts";
 import { type Cast, isKey } from "./cast.ts";
 import { accountName, SPONSOR } from "./network.ts";
 import type { FeatureWorld } from "./own-phrases.ts";
-import { type Given, within } from "./phrase.ts";
+import { type Given, within } from "./sentence.ts";
 
 /** A wallet of a feature. */
 export interface Holder {

@@ -3,7 +3,7 @@ import type { ErrorCode } from "../core/error-codes.ts";
 import { CodedError, errorText, systemCode } from "../core/errors.ts";
 import { withoutUrlPasswords } from "../core/redaction.ts";
 import { jsonOrNull } from "../host/files/attempt.ts";
-import type { KubeContext } from "./kubeconfig.ts";
+import type { KubeContext } from "./context.ts";
 
 export interface ApiAnswer {
   readonly status: number;

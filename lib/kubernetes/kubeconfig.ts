@@ -5,18 +5,11 @@ import yaml from "yaml";
 import { CodedError, must, systemCode } from "../core/errors.ts";
 import { readText } from "../host/files/text-file.ts";
 import { isInRange } from "../host/machine/address-range.ts";
+import type { KubeContext } from "./context.ts";
 import { configError } from "./errors.ts";
 import { kubeconfigPaths, usesPodAccount, type Variables } from "./kubeconfig-files.ts";
 
 const SET_KUBECONFIG = "Set KUBECONFIG to your cluster's file.";
-
-export interface KubeContext {
-  readonly name: string;
-  readonly server: string;
-  /** The context's default namespace. */
-  readonly namespace: string;
-  readonly config: KubeConfig;
-}
 
 /** The fields of a context, cluster or user that are read here. The library reads the others. */
 interface Entry {

@@ -4,8 +4,8 @@ import { createSecureContext } from "node:tls";
 import type { Clock } from "../core/clock.ts";
 import { errorText, systemCode } from "../core/errors.ts";
 import { withDeadline } from "../core/wait.ts";
+import type { KubeContext } from "./context.ts";
 import { loginError } from "./errors.ts";
-import type { KubeContext } from "./kubeconfig.ts";
 
 const LOGIN_MS = 30_000;
 

@@ -8,8 +8,8 @@ import { attempt } from "../host/files/attempt.ts";
 import { foldersAbove } from "../host/files/paths.ts";
 import { decodeText, LINE_BREAK } from "../host/files/text-file.ts";
 import type { Exports } from "./exported-plans.ts";
-import type { Opening } from "./formats.ts";
 import type { ScenarioModules } from "./modules.ts";
+import type { Opening } from "./opening.ts";
 import { PROJECT_FILE } from "./project/config.ts";
 import { pointedProject, pointerOf } from "./project/pointer.ts";
 

@@ -9,13 +9,14 @@ import { LINE_BREAK } from "../host/files/text-file.ts";
 import { permissionError } from "../host/runtime/permission.ts";
 import type { Task } from "../model/task.ts";
 import { meant, nearestOrAll } from "../plan/nearest.ts";
-import type { RefusedPlan } from "../plan/problem.ts";
 import { isTask } from "../plan/task.ts";
+import type { RefusedPlan } from "../plan/written.ts";
 import { isWrittenPlan, refusalOf, type WrittenPlan } from "../plan/written.ts";
 import { scenarioError } from "./errors.ts";
 import { type ExportedPlans, type Exports, exportedPlans, isBuilder } from "./exported-plans.ts";
-import { formatOf, type Opening } from "./formats.ts";
+import { formatOf } from "./formats.ts";
 import { type ScenarioModules, scenarioModules } from "./modules.ts";
+import type { Opening } from "./opening.ts";
 import { pointersFor } from "./project/pointer.ts";
 
 /** Time limit for a scenario file's top-level code, including what it awaits. */

@@ -1,6 +1,6 @@
 import * as v from "valibot";
+import type { Json } from "./json.ts";
 import { NodeSettingsSchema } from "./node-settings.ts";
-import type { Json, Plan } from "./plan.ts";
 
 // The type is annotated because the inferred one would expand infinitely in declaration files.
 const patch: v.GenericSchema<unknown, Json> = v.custom<Json>(
@@ -70,7 +70,12 @@ export const DEFAULT_BLEND: BlendSettings = {
 export const DEFAULT_MINING: MiningSettings = { reward: 1_000_000, rewards: 1_000, difficulty: 1 };
 export const DEFAULT_EPOCH: EpochPhases = { stakeStabilization: 3, nonceBuffer: 3, nonceStabilization: 4 };
 
-type Network = Pick<Plan, "chain" | "consensus" | "topology">;
+/** The parts of a plan that decide its chain's providers and times. */
+interface Network {
+  readonly chain?: ChainDefinition | undefined;
+  readonly consensus: { readonly k: number; readonly f: number };
+  readonly topology: { readonly nodes: readonly { readonly name: string }[] };
+}
 
 /** Returns the names of the nodes that the genesis declares as Blend providers. */
 export function providersOf({ chain, topology: { nodes } }: Network): readonly string[] {
@@ -94,17 +99,17 @@ export function epochSlots({ chain, consensus: { k, f } }: Network): number {
 }
 
 /** Returns how long the nodes have to wait for slot 0. @param leastMs what the backend needs */
-export function genesisDelayMs({ chain }: Pick<Plan, "chain">, leastMs = 0): number {
+export function genesisDelayMs({ chain }: Pick<Network, "chain">, leastMs = 0): number {
   return Math.max(leastMs, chain?.genesisInMs ?? 0);
 }
 
 /** Returns the time of slot 0, counted from the reservation of the addresses. It is negative for a past genesis. */
-export function genesisOffsetMs(plan: Pick<Plan, "chain">, leastMs: number): number {
+export function genesisOffsetMs(plan: Pick<Network, "chain">, leastMs: number): number {
   const agoMs = plan.chain?.genesisAgoMs;
   return agoMs === undefined ? genesisDelayMs(plan, leastMs) : -agoMs;
 }
 
 /** Returns the time for which a node that starts in a running network may follow the chain without leading, in ms. */
-export function bootstrapMs({ chain }: Pick<Plan, "chain">): number {
+export function bootstrapMs({ chain }: Pick<Network, "chain">): number {
   return chain?.settings?.bootstrapPeriodMs ?? 0;
 }

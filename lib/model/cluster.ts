@@ -1,4 +1,5 @@
 import type { BoundNode } from "./binding.ts";
+import type { LinkCondition } from "./conditions.ts";
 import type { EventData, NodeProcess } from "./events.ts";
 import type { NodeClient } from "./node-client.ts";
 import type { PlannedNode } from "./plan.ts";
@@ -43,26 +44,6 @@ export interface NodeEnd extends Pick<EventData<"node.ended">, "signal" | "code"
   readonly start: number;
   readonly expected: boolean;
   readonly why: string;
-}
-
-/**
- * Conditions that a fault imposes on everything that one node sends to another. A loss of 1 in both directions is a
- * partition: the two nodes have no connection at all. With a loss of 1 in one direction, messages in the other
- * direction still arrive.
- */
-export interface LinkCondition {
-  /** The name of the node that sends. */
-  readonly from: string;
-  /** The name of the node that receives. */
-  readonly to: string;
-  /** Minimum delay added to each message, in ms. */
-  readonly delayMs: number;
-  /** Maximum random delay on top of that, in ms, uniformly distributed. Messages stay in order. */
-  readonly jitterMs: number;
-  /** Probability that a message is lost, 0 to 1. */
-  readonly loss: number;
-  /** Maximum bandwidth in kbit/s; unlimited when absent. */
-  readonly bandwidthKbit?: number;
 }
 
 /**

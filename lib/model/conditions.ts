@@ -1,5 +1,4 @@
 import { CodedError } from "../core/errors.ts";
-import type { LinkCondition } from "./cluster.ts";
 
 /** Conditions that faults impose on one node, in the form that node kinds render and apply. */
 export interface NodeConditions {
@@ -43,4 +42,24 @@ export function refuseNarrowLinks(links: readonly LinkCondition[]): void {
   const message = `can't limit the bandwidth from ${from} to ${to} to ${bandwidthKbit} kbit/s: this backend doesn't support it`;
   const hint = 'Use --backend compose, and add "link.bandwidth" to the needs of your workload.';
   throw new CodedError("NR-NODE-STATE", message, { hint });
+}
+
+/**
+ * Conditions that a fault imposes on everything that one node sends to another. A loss of 1 in both directions is a
+ * partition: the two nodes have no connection at all. With a loss of 1 in one direction, messages in the other
+ * direction still arrive.
+ */
+export interface LinkCondition {
+  /** The name of the node that sends. */
+  readonly from: string;
+  /** The name of the node that receives. */
+  readonly to: string;
+  /** Minimum delay added to each message, in ms. */
+  readonly delayMs: number;
+  /** Maximum random delay on top of that, in ms, uniformly distributed. Messages stay in order. */
+  readonly jitterMs: number;
+  /** Probability that a message is lost, 0 to 1. */
+  readonly loss: number;
+  /** Maximum bandwidth in kbit/s; unlimited when absent. */
+  readonly bandwidthKbit?: number;
 }

@@ -3,10 +3,11 @@ import type { RunningNode } from "./cluster.ts";
 import type { RunEvent } from "./events.ts";
 import type { KnownFault } from "./known-fault.ts";
 import type { NodeKind } from "./node-kind.ts";
+import type { Objection } from "./objection.ts";
 import type { Json, Plan, PlannedPiece } from "./plan.ts";
 import type { RunContext } from "./run-context.ts";
 import type { Judgement, Margin, Topic } from "./verdict.ts";
-import type { AttachMeans, Forecast, Objection } from "./workload.ts";
+import type { AttachMeans, Forecast } from "./workload.ts";
 
 /** The only input that a judgement may use: the plan and the recorded events, never the live network. */
 export interface Evidence {

@@ -6,8 +6,8 @@ import type { BuildFault } from "./known-fault.ts";
 import type { NodeChain } from "./node-chain.ts";
 import type { NodeProgram } from "./node-program.ts";
 import type { SafeRange, VariedSettings } from "./node-settings.ts";
+import type { Objection } from "./objection.ts";
 import type { Plan } from "./plan.ts";
-import type { Objection } from "./workload.ts";
 
 /** The health check of services, and of nodes without a blockchain. */
 export interface ServiceCheck {

@@ -13,10 +13,10 @@ import type { ProgramBuild } from "./events.ts";
 import type { BlobCode } from "./node-chain.ts";
 import type { NodeClient, Transport } from "./node-client.ts";
 import type { Stopping } from "./node-stop.ts";
+import type { Objection } from "./objection.ts";
 import type { Json, Plan, PlannedNode, PlannedProgram } from "./plan.ts";
 import type { SnapshotSupport } from "./snapshot.ts";
 import type { NodeIdentity, StartSettings } from "./start-settings.ts";
-import type { Objection } from "./workload.ts";
 
 /** A file that is delivered into a node's folder before the node starts. */
 export interface RenderedFile {

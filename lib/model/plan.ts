@@ -1,6 +1,7 @@
 import * as v from "valibot";
 import { CAPABILITIES } from "./capability.ts";
 import { ChainDefinitionSchema } from "./chain-definition.ts";
+import type { Json } from "./json.ts";
 import { KnownFaultSchema } from "./known-fault.ts";
 import { KubernetesSchema } from "./kubernetes.ts";
 
@@ -8,8 +9,8 @@ export const wholeFromOne = v.pipe(v.number(), v.integer(), v.minValue(1));
 const count = v.pipe(v.number(), v.integer(), v.minValue(0));
 const ms = v.pipe(v.number(), v.minValue(0));
 
-/** Plain JSON. Options of workloads and expectations can hold nothing else. */
-export type Json = string | number | boolean | null | readonly Json[] | { readonly [key: string]: Json };
+export type { Json };
+
 // The type is annotated because the inferred one would expand infinitely in declaration files.
 const json: v.GenericSchema<unknown, Json> = v.custom<Json>(
   (value) => value !== undefined && typeof value !== "function",

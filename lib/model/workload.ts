@@ -1,42 +1,9 @@
 import type * as v from "valibot";
-import type { ErrorCode } from "../core/error-codes.ts";
 import type { Capability } from "./capability.ts";
 import type { NodeKind } from "./node-kind.ts";
-import type { Json, Plan, PlannedNode, PlannedPiece } from "./plan.ts";
+import type { Objection } from "./objection.ts";
+import type { Plan, PlannedNode, PlannedPiece } from "./plan.ts";
 import type { RunContext } from "./run-context.ts";
-
-/**
- * A problem found in a plan, before it is traced to a line, flag or variable. `path` is the dotted path of the field:
- * within a workload or expectation if that reports it, otherwise within the plan.
- */
-export interface Objection {
-  readonly code: ErrorCode;
-  readonly path: string;
-  /** What is wrong, including the value and the limit. */
-  readonly message: string;
-  /** How to fix the problem. */
-  readonly hint: string;
-  /** Changes that together remove the problem and keep the meaning of the test. Without them, the plan is refused. */
-  readonly fits?: readonly Fit[];
-}
-
-/** A change that fits a plan to its nodes. */
-export interface Fit {
-  /** Dotted path of the field. It starts where the objection's path does, unless `fromRoot` is set. */
-  readonly path: string;
-  readonly fromRoot?: true;
-  readonly to: Json;
-  /** Set if the change is allowed only where the scenario left the default. */
-  readonly onlyDefault?: true;
-  /** Set if the change is allowed only where no line, flag or variable has set the field. */
-  readonly onlyImplied?: true;
-  /** The reason to show for the change, if the message of its objection doesn't suit. */
-  readonly reason?: string;
-  /** Set if the change alters the load, which a scenario that judges throughput doesn't allow. */
-  readonly changesLoad?: true;
-  /** For a change that is more than one field: the old value to show, and the function that makes the change. */
-  readonly rewrite?: { readonly from: Json; apply(plan: Plan): Plan };
-}
 
 /** The predicted behaviour of a run, shared by all plan checks. Block figures are 0 if there is no blockchain. */
 export interface Forecast {

@@ -4,10 +4,11 @@ import type { FoundProgram, PreparedNodes } from "../model/node-program.ts";
 import type { Plan } from "../model/plan.ts";
 import { kindName } from "../model/traits.ts";
 import { checkBuilds } from "./checks/programs.ts";
-import { type Problem, RefusedPlan } from "./problem.ts";
+import type { Problem } from "./problem.ts";
 import type { ResolvedPlan } from "./resolve.ts";
 import { shown } from "./shown.ts";
 import { checkSnapshotVersion } from "./snapshot.ts";
+import { RefusedPlan } from "./written.ts";
 
 type Located = Pick<ResolvedPlan, "plan" | "sources">;
 

@@ -2,76 +2,16 @@ import { must } from "../core/errors.ts";
 import type { Consensus } from "../model/node-chain.ts";
 import type { NodeKind } from "../model/node-kind.ts";
 import type { FastProfile } from "../model/node-program.ts";
+import type { Objection } from "../model/objection.ts";
 import { type Plan, PROFILES } from "../model/plan.ts";
-import type { Backend, Registry } from "../model/registry.ts";
+import type { Backend } from "../model/registry.ts";
 import { kindName, nodeKindHas, runsIn } from "../model/traits.ts";
-import type { Objection } from "../model/workload.ts";
 import { DEFAULT_RUN_MS } from "./bounds.ts";
 import type { Environment } from "./environment.ts";
+import type { Inputs } from "./inputs.ts";
 import { available } from "./nearest.ts";
-import { type FilledProgram, kindOfPrograms } from "./programs.ts";
+import { kindOfPrograms } from "./programs.ts";
 import { shown } from "./shown.ts";
-import type { Sources } from "./sources.ts";
-import type { WrittenPlan } from "./written.ts";
-
-/** A parsed `--set path=value` flag. */
-export interface SetField {
-  /** Dotted path of a field, as `plan --json` shows it. */
-  readonly path: string;
-  /** The new value as text. The type of the current value determines how it is read. */
-  readonly value: string;
-  /** The flag as written, for messages: `--set wallets.count=5`. */
-  readonly at: string;
-}
-
-/** Settings from outside the scenario file. Flags override the environment, which overrides the file. */
-export interface Settings {
-  /** `--seed` */
-  readonly seed?: string | undefined;
-  /** A random seed from the caller, for when no other is given. */
-  readonly drawnSeed: string;
-  /** `--profile`: `default` or `fast`. */
-  readonly profile?: string | undefined;
-  /** `--backend`: the backend; `local` by default. */
-  readonly deployer?: string | undefined;
-  /** `--node-kind`; by default the kind of the program that is named, else `embedded`. */
-  readonly nodeKind?: string | undefined;
-  /** `--node-bin`: path of a real node's program. */
-  readonly nodeBinary?: string | undefined;
-  /** The kind of node that this program is. */
-  readonly nodeBinaryKind?: string | undefined;
-  /** The files, images and releases that flags give the scenario's named programs. */
-  readonly programs?: readonly FilledProgram[];
-  /** Returns the kind of node that a program's file is; undefined if it doesn't show that. */
-  kindOfFile?(path: string): string | undefined;
-  /** `--node-source`: path of a built checkout of the node. */
-  readonly nodeSource?: string | undefined;
-  /** `--node-files`: path of a folder with the nodes' finished files. */
-  readonly nodeFiles?: string | undefined;
-  /** `--snapshot`: path of the snapshot to start from. */
-  readonly snapshot?: string | undefined;
-  /** `--duration`, in ms; not scaled by the profile. */
-  readonly durationMs?: number | undefined;
-  /** Set if the drive may be lengthened on every kind of node, whoever chose its length. */
-  readonly lengthens?: boolean;
-  /** `--strict`: refuse a plan instead of fitting it to its nodes. */
-  readonly strict?: boolean | undefined;
-  /** `--fail-on-known-faults` */
-  readonly failOnKnownFaults?: boolean | undefined;
-  /** `--retire-fault` */
-  readonly retiredFaults?: readonly string[] | undefined;
-  readonly sets?: readonly SetField[];
-  readonly environment?: Environment;
-}
-
-/** Everything that a plan is resolved from. */
-export interface Inputs extends Pick<WrittenPlan, "document" | "customs"> {
-  readonly settings: Settings;
-  readonly environment: Environment;
-  readonly registry: Registry;
-  /** Records which flags and variables override the scenario. */
-  readonly sources: Sources;
-}
 
 /** The backend, node kind, profile and seed of a plan. */
 export interface Choice {

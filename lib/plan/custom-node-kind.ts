@@ -7,7 +7,6 @@ import type { NodeAccess, RenderedFile, RenderedNode } from "../model/node-progr
 import type { Plan, PlannedNode } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import { chainlessClient, withStartArgs } from "./own-program.ts";
-import type { Customs } from "./written.ts";
 
 /**
  * Faults that work with any program, because a backend can inject them without the program's help. Link faults need a
@@ -109,7 +108,10 @@ export function nodeKind<Client>(definition: CustomNodeKind<Client>): DefinedNod
 }
 
 /** Returns the registry with the scenario's custom node kind added. */
-export function withCustomNodeKind(registry: Registry, { nodeKind: custom }: Pick<Customs, "nodeKind">): Registry {
+export function withCustomNodeKind(
+  registry: Registry,
+  { nodeKind: custom }: { readonly nodeKind?: CustomNodeKind | undefined },
+): Registry {
   if (!custom) return registry;
   return { ...registry, nodeKinds: new Map([...registry.nodeKinds, [custom.name, asNodeKind(custom)]]) };
 }

@@ -1,8 +1,9 @@
 import { withoutUrlPasswords } from "../core/redaction.ts";
 import { PROFILES } from "../model/plan.ts";
 import { ORIGINAL_VARIABLES, twinOf } from "./original-variables.ts";
-import { type Problem, RefusedPlan } from "./problem.ts";
+import type { Problem } from "./problem.ts";
 import { shown as quoted } from "./shown.ts";
+import { RefusedPlan } from "./written.ts";
 
 interface Definition<Value = unknown> {
   readonly name: string;

@@ -4,10 +4,10 @@
  */
 import { formatDuration } from "../core/duration.ts";
 import { hasOwnPace } from "../model/node-kind.ts";
+import type { Fit, Objection } from "../model/objection.ts";
 import type { Fitted, Json, Plan } from "../model/plan.ts";
-import type { Fit, Objection } from "../model/workload.ts";
 import type { CheckContext } from "./checks/context.ts";
-import type { Inputs } from "./choose.ts";
+import type { Inputs } from "./inputs.ts";
 import { knownExpectations } from "./pieces.ts";
 import { replaceField } from "./sets.ts";
 

@@ -1,12 +1,13 @@
 import * as v from "valibot";
 import type { Plan, PlannedPiece } from "../model/plan.ts";
-import type { SetField } from "./choose.ts";
+import type { SetField } from "./inputs.ts";
 import { builtInKind, checkOptions, type Kinds, scaleDurations } from "./pieces.ts";
-import { type Problem, RefusedPlan } from "./problem.ts";
+import type { Problem } from "./problem.ts";
 import { applySets } from "./sets.ts";
 import { shown } from "./shown.ts";
 import { Sources } from "./sources.ts";
 import type { JsonObject } from "./written.ts";
+import { RefusedPlan } from "./written.ts";
 
 /** Adds the options that didn't exist yet when a plan was recorded. Returns current plans unchanged. */
 export function withLaterOptions(plan: Plan, registry: Kinds): Plan {

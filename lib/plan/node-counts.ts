@@ -1,5 +1,5 @@
 import { MAX_NODES } from "./bounds.ts";
-import type { SetField } from "./choose.ts";
+import type { SetField } from "./inputs.ts";
 import type { Problem } from "./problem.ts";
 import { shown } from "./shown.ts";
 import type { Sources } from "./sources.ts";

@@ -1,6 +1,6 @@
 import type { NodeKind } from "../model/node-kind.ts";
-import type { Objection } from "../model/workload.ts";
-import type { Inputs } from "./choose.ts";
+import type { Objection } from "../model/objection.ts";
+import type { Inputs } from "./inputs.ts";
 
 const FLAGS = [
   ["nodeSource", "--node-source"],

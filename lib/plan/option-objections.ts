@@ -1,5 +1,5 @@
 import * as v from "valibot";
-import type { Objection } from "../model/workload.ts";
+import type { Objection } from "../model/objection.ts";
 import { shown } from "./shown.ts";
 
 /** Checks options against a schema and returns one objection per issue. `path` is the options' path in the plan. */

@@ -1,9 +1,9 @@
 import * as v from "valibot";
 import type { NodeKind } from "../model/node-kind.ts";
+import type { Objection } from "../model/objection.ts";
 import type { Json, Plan, PlannedPiece } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import { hasSteps, isSteps, STEPS } from "../model/steps.ts";
-import type { Objection } from "../model/workload.ts";
 import { available } from "./nearest.ts";
 import { optionObjections } from "./option-objections.ts";
 import { shown } from "./shown.ts";

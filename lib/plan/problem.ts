@@ -1,7 +1,5 @@
 import type { ErrorCode } from "../core/error-codes.ts";
-import { CodedError, must } from "../core/errors.ts";
-import type { Objection } from "../model/workload.ts";
-import type { WrittenPlan } from "./written.ts";
+import type { Objection } from "../model/objection.ts";
 
 /** An error in the user's input, or a warning about it. */
 export interface Problem {
@@ -24,42 +22,6 @@ export function within(path: string, objections: readonly Objection[] = []): Obj
     path: below(one.path),
     ...(fits && { fits: fits.map((fit) => (fit.fromRoot ? fit : { ...fit, path: below(fit.path) })) }),
   }));
-}
-
-/** What remains usable of a plan after `build()` refused it. */
-export interface RefusedDraft {
-  /** The plan without the refused values. */
-  readonly written: WrittenPlan;
-  /** Paths of the refused values. Checks must not rely on these parts of the plan. */
-  readonly wrong: readonly string[];
-}
-
-/** An error that lists all problems of a plan together. */
-export class RefusedPlan extends CodedError {
-  readonly what: string;
-  readonly problems: readonly Problem[];
-  readonly draft: RefusedDraft | undefined;
-
-  /**
-   * @param what the refused input: `the plan "chaos"`, `the environment`
-   * @param draft allows further checks that depend on flags, backend and node kind
-   */
-  constructor(what: string, problems: readonly Problem[], draft?: RefusedDraft) {
-    const count = problems.length === 1 ? "1 problem" : `${problems.length} problems`;
-    super("NR-PLAN-REFUSED", [`${what} was refused: ${count}`, ...problems.map(problemText)].join("\n"));
-    this.name = "RefusedPlan";
-    this.what = what;
-    this.problems = problems;
-    this.draft = draft;
-  }
-}
-
-/** Merges one or more refusals into a single one, without duplicate problems. */
-export function allRefused(refused: readonly RefusedPlan[]): RefusedPlan {
-  const whats = [...new Set(refused.map(({ what }) => what))];
-  const problems = new Map(refused.flatMap((one) => one.problems.map((problem) => [problemText(problem), problem])));
-  const what = whats.length === 1 ? must(whats[0], "what was refused") : `each of ${whats.length} plans`;
-  return new RefusedPlan(what, [...problems.values()]);
 }
 
 /** Formats a problem in three lines: its place and code, the message and the hint. Code to paste follows. */

@@ -1,14 +1,13 @@
 /** Resolves the programs that a scenario names: where each comes from, and which nodes start with it. */
 
+import type { Objection } from "../model/objection.ts";
 import type { PlannedProgram, PlannedTask } from "../model/plan.ts";
 import { kindName, nodeKindHas } from "../model/traits.ts";
-import type { Objection, RosterEntry } from "../model/workload.ts";
-import type { Inputs } from "./choose.ts";
+import type { RosterEntry } from "../model/workload.ts";
+import type { Inputs } from "./inputs.ts";
 import { available } from "./nearest.ts";
 import { shown } from "./shown.ts";
-import type { JsonObject } from "./written.ts";
-
-type Source = NonNullable<PlannedProgram["source"]>;
+import type { Source, WrittenProgram } from "./written.ts";
 
 /** The flag that gives a program each type of source. */
 export const SOURCE_FLAGS = {
@@ -17,22 +16,6 @@ export const SOURCE_FLAGS = {
   release: "node-release",
   checkout: "node-source",
 } as const;
-
-export interface WrittenProgram {
-  readonly name: string;
-  readonly source?: Source | undefined;
-  readonly patch?: JsonObject | undefined;
-  readonly embeddedPatch?: JsonObject | undefined;
-  readonly nodes: readonly string[];
-}
-
-/** A source that a flag gives one of the scenario's programs. */
-export interface FilledProgram {
-  readonly name: string;
-  readonly source: Source;
-  /** The flag as written, for messages. */
-  readonly at: string;
-}
 
 /** Only this kind has images and releases that can run side by side. It is also assumed for an unknown file. */
 const RELEASED_KIND = "logos";

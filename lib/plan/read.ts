@@ -1,8 +1,8 @@
 import * as v from "valibot";
 import { DURATION_HINT, parseDuration } from "../core/duration.ts";
 import type { ErrorCode } from "../core/error-codes.ts";
+import type { Objection } from "../model/objection.ts";
 import type { Json } from "../model/plan.ts";
-import type { Objection } from "../model/workload.ts";
 import { notNegative, positive } from "./bounds.ts";
 import { shown } from "./shown.ts";
 import type { JsonObject } from "./written.ts";

@@ -1,26 +1,28 @@
 import { digestOf } from "../core/canonical-json.ts";
 import { must } from "../core/errors.ts";
 import type { NodeKind } from "../model/node-kind.ts";
+import type { Objection } from "../model/objection.ts";
 import { OBSERVABILITY_URLS, type Plan } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import { hasSteps } from "../model/steps.ts";
-import type { Forecast, Objection } from "../model/workload.ts";
+import type { Forecast } from "../model/workload.ts";
 import { DEFAULT_RUN_MS, DEFAULT_STEPS_MS } from "./bounds.ts";
 import { withChainDefaults } from "./chain-defaults.ts";
 import { checkAll, type Findings } from "./checks/all.ts";
 import type { CapabilityRow } from "./checks/capabilities.ts";
 import type { CheckContext } from "./checks/context.ts";
 import { plannedSetup } from "./checks/setup.ts";
-import { type Choice, choose, type Inputs, type ResolvedConsensus, resolveConsensus, type Settings } from "./choose.ts";
+import { type Choice, choose, type ResolvedConsensus, resolveConsensus } from "./choose.ts";
 import { withCustomNodeKind } from "./custom-node-kind.ts";
 import { NO_ENVIRONMENT } from "./environment.ts";
 import { nextFits, withFits } from "./fit.ts";
+import type { Inputs, Settings } from "./inputs.ts";
 import { kubernetesSettings } from "./kubernetes.ts";
 import type { Marks } from "./marks.ts";
 import { withNodeCounts } from "./node-counts.ts";
 import { planNodeFolders } from "./node-folders.ts";
 import { knownWorkloads, PieceResolver } from "./pieces.ts";
-import { type Problem, RefusedPlan, WrongParts } from "./problem.ts";
+import { type Problem, WrongParts } from "./problem.ts";
 import { planPrograms, withInstalls } from "./programs.ts";
 import { withRetiredFaults } from "./retired-faults.ts";
 import { applySets } from "./sets.ts";
@@ -28,7 +30,8 @@ import { shown } from "./shown.ts";
 import { checkSnapshot, plannedSnapshot, withSnapshot } from "./snapshot.ts";
 import { Sources } from "./sources.ts";
 import { canBeLaidOut, roster, withNeighbours } from "./topology.ts";
-import { type Customs, refusalOf, type WrittenPlan } from "./written.ts";
+import type { Customs, WrittenPlan } from "./written.ts";
+import { RefusedPlan, refusalOf } from "./written.ts";
 
 /** A plan that can run, with its forecast and warnings. */
 export interface ResolvedPlan {

@@ -1,10 +1,10 @@
 import { formatDuration } from "../core/duration.ts";
+import type { Objection } from "../model/objection.ts";
 import type { Registry } from "../model/registry.ts";
-import type { Objection } from "../model/workload.ts";
 import { knownWorkloads } from "./pieces.ts";
-import { RefusedPlan } from "./problem.ts";
 import type { ResolvedPlan } from "./resolve.ts";
 import { figure, shown } from "./shown.ts";
+import { RefusedPlan } from "./written.ts";
 
 const MIB = 2 ** 20;
 

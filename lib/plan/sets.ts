@@ -3,7 +3,7 @@ import { parseDuration } from "../core/duration.ts";
 import { must } from "../core/errors.ts";
 import { OPTIONAL_KUBERNETES_PATHS } from "../model/kubernetes.ts";
 import type { Json, Plan } from "../model/plan.ts";
-import type { SetField } from "./choose.ts";
+import type { SetField } from "./inputs.ts";
 import { meant, nearest } from "./nearest.ts";
 import type { Problem } from "./problem.ts";
 import { shown } from "./shown.ts";

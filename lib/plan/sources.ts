@@ -1,5 +1,5 @@
-import type { Objection } from "../model/workload.ts";
-import { type Problem } from "./problem.ts";
+import type { Objection } from "../model/objection.ts";
+import type { Problem } from "./problem.ts";
 
 /** Records which line, flag or variable set each part of a plan, so that problems can name their cause. */
 export class Sources {

@@ -1,9 +1,7 @@
-import { LAYOUTS, type Plan, type PlannedNode, type Role } from "../model/plan.ts";
+import { LAYOUTS, type PlannedNode, type Role } from "../model/plan.ts";
 import type { RosterEntry } from "../model/workload.ts";
 import { DEFAULT_STAKE, MAX_LINKS } from "./bounds.ts";
-import type { WrittenDocument } from "./written.ts";
-
-export type Layout = Plan["topology"]["layout"];
+import type { Layout, WrittenDocument } from "./written.ts";
 
 /** Returns all nodes in the order of their indices: `validator-0 ...`, then `executor-0 ...`. */
 export function roster(topology: WrittenDocument["topology"]): RosterEntry[] {

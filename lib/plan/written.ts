@@ -1,17 +1,17 @@
+import { CodedError, must } from "../core/errors.ts";
 import type { Capability } from "../model/capability.ts";
 import type { ChainDefinition } from "../model/chain-definition.ts";
 import type { Expectation } from "../model/expectation.ts";
 import type { KubernetesSettings } from "../model/kubernetes.ts";
 import type { Consensus } from "../model/node-chain.ts";
-import type { Json, NodeLimits, Observability, Plan } from "../model/plan.ts";
+import type { Json, NodeLimits, Observability, Plan, PlannedProgram } from "../model/plan.ts";
 import type { ServiceCode } from "../model/service.ts";
 import type { Task } from "../model/task.ts";
 import type { Workload } from "../model/workload.ts";
 import type { CustomNodeKind } from "./custom-node-kind.ts";
 import type { Marks } from "./marks.ts";
-import type { Problem, RefusedPlan } from "./problem.ts";
-import type { WrittenProgram } from "./programs.ts";
-import type { Layout } from "./topology.ts";
+import type { Problem } from "./problem.ts";
+import { problemText } from "./problem.ts";
 
 export type JsonObject = { readonly [key: string]: Json };
 
@@ -116,9 +116,6 @@ export interface WrittenDocument {
 /** A global symbol, so that plans from another copy of this module are recognised. */
 const WRITTEN = Symbol.for("nomos-run.written-plan");
 
-/** The key of a plan's refusal. It is a global symbol, so that other copies of this module can read it. */
-const REFUSED = Symbol.for("nomos-run.refused-plan");
-
 /** The result of `build()`, which scenario files export. Everything except `customs` can be serialised. */
 export interface WrittenPlan<Wallets extends object = object> {
   /** Only a type, which gives `deploy` the names of the plan's wallets. */
@@ -146,6 +143,57 @@ export function writtenPlan(parts: Omit<WrittenPlan, typeof WRITTEN>): WrittenPl
 export function isWrittenPlan(value: unknown): value is WrittenPlan {
   return typeof value === "object" && value !== null && (value as { [WRITTEN]?: unknown })[WRITTEN] === 1;
 }
+
+export type Source = NonNullable<PlannedProgram["source"]>;
+
+export interface WrittenProgram {
+  readonly name: string;
+  readonly source?: Source | undefined;
+  readonly patch?: JsonObject | undefined;
+  readonly embeddedPatch?: JsonObject | undefined;
+  readonly nodes: readonly string[];
+}
+
+export type Layout = Plan["topology"]["layout"];
+
+/** What remains usable of a plan after `build()` refused it. */
+export interface RefusedDraft {
+  /** The plan without the refused values. */
+  readonly written: WrittenPlan;
+  /** Paths of the refused values. Checks must not rely on these parts of the plan. */
+  readonly wrong: readonly string[];
+}
+
+/** An error that lists all problems of a plan together. */
+export class RefusedPlan extends CodedError {
+  readonly what: string;
+  readonly problems: readonly Problem[];
+  readonly draft: RefusedDraft | undefined;
+
+  /**
+   * @param what the refused input: `the plan "chaos"`, `the environment`
+   * @param draft allows further checks that depend on flags, backend and node kind
+   */
+  constructor(what: string, problems: readonly Problem[], draft?: RefusedDraft) {
+    const count = problems.length === 1 ? "1 problem" : `${problems.length} problems`;
+    super("NR-PLAN-REFUSED", [`${what} was refused: ${count}`, ...problems.map(problemText)].join("\n"));
+    this.name = "RefusedPlan";
+    this.what = what;
+    this.problems = problems;
+    this.draft = draft;
+  }
+}
+
+/** Merges one or more refusals into a single one, without duplicate problems. */
+export function allRefused(refused: readonly RefusedPlan[]): RefusedPlan {
+  const whats = [...new Set(refused.map(({ what }) => what))];
+  const problems = new Map(refused.flatMap((one) => one.problems.map((problem) => [problemText(problem), problem])));
+  const what = whats.length === 1 ? must(whats[0], "what was refused") : `each of ${whats.length} plans`;
+  return new RefusedPlan(what, [...problems.values()]);
+}
+
+/** The key of a plan's refusal. It is a global symbol, so that other copies of this module can read it. */
+const REFUSED = Symbol.for("nomos-run.refused-plan");
 
 /** Returns a placeholder for a plan that `build()` refused. The error appears only if a user chooses this plan. */
 export function refusedPlan(written: WrittenPlan, refusal: RefusedPlan): WrittenPlan {

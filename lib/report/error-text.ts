@@ -1,5 +1,5 @@
 import { CodedError, type ErrorFacets, errorText, quotedText } from "../core/errors.ts";
-import { RefusedPlan } from "../plan/problem.ts";
+import { RefusedPlan } from "../plan/written.ts";
 import { printable, printableOutput, printableSource } from "./printable.ts";
 
 /**

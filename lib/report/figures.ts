@@ -8,8 +8,8 @@ import type { RunEvent } from "../model/events.ts";
 import { isSteps } from "../model/steps.ts";
 import { isExpectationThat } from "../model/traits.ts";
 import type { Figure, Margin } from "../model/verdict.ts";
+import type { JudgedExpectation } from "../run/judged.ts";
 import type { RunReport } from "../run/run-report.ts";
-import type { JudgedExpectation } from "../run/stages/judge.ts";
 
 /** The unit of a figure's raw value. It is empty for counts and for texts. */
 export type Unit = "ms" | "%" | "MiB" | "slots" | "tx/s" | "tx/block" | "";

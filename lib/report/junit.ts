@@ -1,7 +1,7 @@
 import { standingOf } from "../model/standing.ts";
 import { isSteps } from "../model/steps.ts";
+import type { JudgedExpectation } from "../run/judged.ts";
 import type { RunReport } from "../run/run-report.ts";
-import type { JudgedExpectation } from "../run/stages/judge.ts";
 import { markedEnd, markedText } from "../suite/outcome.ts";
 import type { Skipped } from "../suite/test.ts";
 import { type CommandResult, labelled, type Unfinished } from "./command-result.ts";

@@ -1,8 +1,8 @@
 import { appendFile, readFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { errorText } from "../core/errors.ts";
-import type { CommandFile } from "../steps/by-hand.ts";
 import { wrongUse } from "../steps/failure.ts";
+import type { CommandFile } from "../steps/tools.ts";
 
 /** A result is cut off after this many characters. */
 const LONGEST_RESULT = 2_000;

@@ -6,6 +6,7 @@ import type { PreparedNodes } from "../model/node-program.ts";
 import { hasLoad, hasSteps } from "../model/steps.ts";
 import { hasCode } from "./coded.ts";
 import { type EarlyEnd, untilEarlyEnd, watchForCertainFailure } from "./early-end.ts";
+import type { Conducted } from "./judged.ts";
 import { endGuardian } from "./part-from-guardian.ts";
 import { pauseAfterFailure } from "./pause.ts";
 import { fitToProofs } from "./proof-time.ts";
@@ -15,7 +16,7 @@ import { withUnspentNotes } from "./snapshots/origin.ts";
 import { snapshotStore } from "./snapshots/store.ts";
 import { deploy, reserve } from "./stages/deploy.ts";
 import { drive } from "./stages/drive.ts";
-import { type Conducted, judge } from "./stages/judge.ts";
+import { judge } from "./stages/judge.ts";
 import { settle } from "./stages/settle.ts";
 import { openWindow } from "./window.ts";
 

@@ -5,12 +5,12 @@ import { testFields } from "../suite/outcome.ts";
 import { hasCode } from "./coded.ts";
 import { conduct } from "./conduct.ts";
 import { leftovers } from "./inventory.ts";
+import type { Conducted } from "./judged.ts";
 import { leaveToGuardian } from "./part-from-guardian.ts";
 import { fittedLoads } from "./proof-time.ts";
 import { beginRun, type Run, type RunOptions } from "./run.ts";
 import { deciding, describeError, type ReportedError, type RunReport } from "./run-report.ts";
 import { stageDeadlines } from "./stage-runner.ts";
-import type { Conducted } from "./stages/judge.ts";
 import { inVirtualTime } from "./virtual-time.ts";
 
 /** Records an error in the event stream and in `run.json`. */

@@ -1,12 +1,10 @@
 import { errorText } from "../core/errors.ts";
 import { withDeadline } from "../core/wait.ts";
-import type { Cluster, RunningNode } from "../model/cluster.ts";
+import type { Cluster } from "../model/cluster.ts";
 import type { StopKind } from "../model/expectation.ts";
 import { hasCode } from "./coded.ts";
 import { overriding } from "./own-listeners.ts";
 import type { Network, Run } from "./run.ts";
-
-export type LastLook = (node: RunningNode, stop: StopKind, signal: AbortSignal) => Promise<void>;
 
 /** A look delays a kill by at most this long. Before a stop, it may also wait some slots for a second answer. */
 const LOOK_MS = { kill: 1_000, stop: 5_000 } as const;

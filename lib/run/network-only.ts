@@ -5,8 +5,8 @@ import { serviceNames } from "../model/service.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import { withNeighbours } from "../plan/topology.ts";
 import { boot } from "./conduct.ts";
+import type { Conducted } from "./judged.ts";
 import type { Run } from "./run.ts";
-import type { Conducted } from "./stages/judge.ts";
 
 /** Reduces a plan to its network: without workloads and expectations, and with every node up from the start. */
 export function networkOnly<Resolved extends Pick<ResolvedPlan, "plan">>(resolved: Resolved): Resolved {

@@ -1,28 +1,8 @@
 import { failedStep } from "../evidence/folds/steps.ts";
 import type { EventData, EventSink } from "../model/events.ts";
-import type { Failure } from "../steps/failure.ts";
 import { StepRunner } from "../steps/steps.ts";
-import type { Source } from "../steps/tools.ts";
 import type { Network, Run } from "./run.ts";
 import { stepHost } from "./steps.ts";
-
-/** A network whose steps have failed, and which stays as it is until the pause ends. */
-export interface PausedNetwork {
-  readonly failure: Failure;
-  readonly source: Source | undefined;
-  readonly folder: string;
-  readonly isSimulated: boolean;
-  readonly nodes: readonly { readonly name: string; readonly state: string }[];
-  /** Aborts when the run must end. */
-  readonly signal: AbortSignal;
-  /** Waits for the real world. In a simulation, no time passes meanwhile. */
-  outside<T>(work: () => Promise<T>): Promise<T>;
-  /**
-   * Runs a person's command with the names of `byHand`. If it fails, the next one can still run.
-   * @param onWait is told what a wait of the command sees
-   */
-  command<T>(run: (scope: Record<string, unknown>) => Promise<T>, onWait: (seen: string) => void): Promise<T>;
-}
 
 /** Lends the network to a person if a step has failed and the run was asked to pause. */
 export async function pauseAfterFailure(run: Run, network: Network): Promise<void> {

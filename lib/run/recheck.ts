@@ -5,8 +5,9 @@ import { lotteryOf } from "../model/node-kind.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import { worstVerdict } from "../model/verdict.ts";
+import type { Conducted } from "./judged.ts";
 import { type CustomPieces, makeExpectations } from "./pieces.ts";
-import { type Conducted, eventsToJudge, judgeAll, verdictOf } from "./stages/judge.ts";
+import { eventsToJudge, judgeAll, verdictOf } from "./stages/judge.ts";
 
 /**
  * Judges a recorded run again from its event stream alone. Like the run itself, it uses only the events from before the

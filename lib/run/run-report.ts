@@ -13,9 +13,9 @@ import { type Fitted, FittedSchema } from "../model/plan.ts";
 import type { Verdict } from "../model/verdict.ts";
 import type { Forecast } from "../model/workload.ts";
 import type { TestFields } from "../suite/outcome.ts";
+import type { JudgedExpectation } from "./judged.ts";
 import { scenarioError } from "./own-error-text.ts";
 import { STAGES, type StageTiming } from "./stage-runner.ts";
-import type { JudgedExpectation } from "./stages/judge.ts";
 
 /** An error that ended a run, or one from its teardown. */
 export type ReportedError = Readonly<EventData<"error">>;

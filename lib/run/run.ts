@@ -5,9 +5,10 @@ import type { Guardian } from "../host/guardian/client.ts";
 import type { MachineWatch } from "../host/machine/machine-watch.ts";
 import type { LineWriter } from "../host/run-folder/line-writer.ts";
 import type { Capability } from "../model/capability.ts";
-import type { Cluster } from "../model/cluster.ts";
+import type { Cluster, RunningNode } from "../model/cluster.ts";
 import type { Deployer } from "../model/deployer.ts";
 import type { EventSink, RunEvent } from "../model/events.ts";
+import type { StopKind } from "../model/expectation.ts";
 import type { BlockFeed } from "../model/feed.ts";
 import type { Health } from "../model/health.ts";
 import type { NodeKind } from "../model/node-kind.ts";
@@ -20,12 +21,11 @@ import { problemLine } from "../plan/problem.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import type { TaskPlace } from "../tasks/prepare.ts";
 import { InventoryBook } from "./inventory.ts";
-import type { LastLook } from "./last-looks.ts";
-import type { PausedNetwork } from "./pause.ts";
+import type { Conducted } from "./judged.ts";
+import type { PausedNetwork } from "./paused-network.ts";
 import type { CustomPieces } from "./pieces.ts";
 import { Recorder } from "./recorder.ts";
 import { StageRunner, stageDeadlines } from "./stage-runner.ts";
-import type { Conducted } from "./stages/judge.ts";
 import { TeardownStack } from "./teardown.ts";
 
 /** Condition for leaving the nodes up after the run. */
@@ -190,3 +190,5 @@ export interface Network {
 export function currentSlot({ clock, plan }: Run, { chainStart }: Network): number {
   return Math.floor((clock.now() - chainStart) / plan.consensus.slotMs);
 }
+
+export type LastLook = (node: RunningNode, stop: StopKind, signal: AbortSignal) => Promise<void>;

@@ -3,7 +3,8 @@ import { systemClock } from "../host/machine/system-clock.ts";
 import type { EventSink } from "../model/events.ts";
 import type { Plan } from "../model/plan.ts";
 import type { TaskEvent } from "../model/task.ts";
-import { runTasks, type TaskRunner } from "../tasks/run-tasks.ts";
+import { runTasks } from "../tasks/run-tasks.ts";
+import type { TaskRunner } from "../tasks/task-context.ts";
 
 /** Minimum interval between a task's progress events. */
 const PROGRESS_EVERY_MS = 2_000;

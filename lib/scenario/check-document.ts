@@ -1,5 +1,5 @@
 import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
-import type { Objection } from "../model/workload.ts";
+import type { Objection } from "../model/objection.ts";
 import { checkNames, checkWithout } from "../plan/checks/expectations.ts";
 import { checkFunds, checkNodeCount, checkNodeIndices } from "../plan/checks/network.ts";
 import { knownWorkloads } from "../plan/pieces.ts";

@@ -1,16 +1,17 @@
+import type { Objection } from "../model/objection.ts";
 import type { Json } from "../model/plan.ts";
 import type { ServiceCode } from "../model/service.ts";
 import type { Task } from "../model/task.ts";
-import type { Objection } from "../model/workload.ts";
 import type { CustomNodeKind } from "../plan/custom-node-kind.ts";
 import { type Marks, NO_MARKS } from "../plan/marks.ts";
-import { type Problem, RefusedPlan } from "../plan/problem.ts";
+import type { Problem } from "../plan/problem.ts";
 import { asText, shown } from "../plan/shown.ts";
 import { Sources } from "../plan/sources.ts";
 import {
   type CustomExpectation,
   type Customs,
   type CustomWorkload,
+  RefusedPlan,
   refusedPlan,
   type WrittenDocument,
   type WrittenPiece,

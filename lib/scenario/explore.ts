@@ -2,7 +2,7 @@ import { FAULT_KINDS, type FaultMethod, type FaultName, faultMethod } from "../f
 import { LAYOUTS } from "../model/plan.ts";
 import { MAX_NODES } from "../plan/bounds.ts";
 import { isNot, type Read, readPositive, readWhole, refusal } from "../plan/read.ts";
-import type { Layout } from "../plan/topology.ts";
+import type { Layout } from "../plan/written.ts";
 import { readKnown } from "./custom-pieces.ts";
 import type { Draft } from "./draft.ts";
 import type { Site } from "./part.ts";

@@ -1,8 +1,8 @@
 import validRange from "semver/ranges/valid.js";
 import { getOrMake } from "../core/get-or-make.ts";
+import type { Objection } from "../model/objection.ts";
 import { PROFILES } from "../model/plan.ts";
 import { BACKEND_NAMES, NODE_KIND_NAMES } from "../model/traits.ts";
-import type { Objection } from "../model/workload.ts";
 import { callStack, type Place } from "../plan/call-site.ts";
 import { asTag, type LineSpan, MARKS_PATH, NEEDS, type RunCondition, type TestNeed } from "../plan/marks.ts";
 import { available } from "../plan/nearest.ts";

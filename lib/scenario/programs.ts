@@ -1,8 +1,8 @@
 import { readNames } from "../faults/fields.ts";
-import { SOURCE_FLAGS, type WrittenProgram } from "../plan/programs.ts";
+import { SOURCE_FLAGS } from "../plan/programs.ts";
 import { isNot, type Read, readJsonObject, readName } from "../plan/read.ts";
 import { shown } from "../plan/shown.ts";
-import type { JsonObject } from "../plan/written.ts";
+import type { JsonObject, WrittenProgram } from "../plan/written.ts";
 import type { Draft } from "./draft.ts";
 import type { Site } from "./part.ts";
 

@@ -1,6 +1,6 @@
 import { FAULT_KINDS, type FaultMethod, type FaultName, faultMethod } from "../faults/kinds.ts";
+import type { Objection } from "../model/objection.ts";
 import { STEPS } from "../model/steps.ts";
-import type { Objection } from "../model/workload.ts";
 import { available } from "../plan/nearest.ts";
 import { asText, shown } from "../plan/shown.ts";
 import type { Draft } from "./draft.ts";

@@ -6,7 +6,7 @@ import { MAX_NODES } from "../plan/bounds.ts";
 import { callSite } from "../plan/call-site.ts";
 import { type Read, readDuration, readJsonObject, readWhole, refusal } from "../plan/read.ts";
 import { shown } from "../plan/shown.ts";
-import type { Layout } from "../plan/topology.ts";
+import type { Layout } from "../plan/written.ts";
 import type { Draft } from "./draft.ts";
 import { type Limits, takeLimits } from "./limits.ts";
 import type { Site } from "./part.ts";

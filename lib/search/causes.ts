@@ -12,7 +12,7 @@ import type { UsualError } from "../model/node-program.ts";
 import type { Plan } from "../model/plan.ts";
 import { isExpectationThat } from "../model/traits.ts";
 import type { Finding } from "../model/verdict.ts";
-import type { JudgedExpectation } from "../run/stages/judge.ts";
+import type { JudgedExpectation } from "../run/judged.ts";
 import { type Failure, identityOf, type Trace, violationsOf } from "./failure.ts";
 
 /** What a failed run has left. */

@@ -8,7 +8,7 @@ import type { RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { isExpectationThat } from "../model/traits.ts";
 import type { Customs } from "../plan/written.ts";
-import type { JudgedExpectation } from "../run/stages/judge.ts";
+import type { JudgedExpectation } from "../run/judged.ts";
 import { chaosOf } from "./document.ts";
 import type { Theme } from "./themes/theme.ts";
 import { THEMES } from "./themes/themes.ts";

@@ -5,8 +5,8 @@ import type { Evidence } from "../model/expectation.ts";
 import { isExpectationThat } from "../model/traits.ts";
 import type { Finding } from "../model/verdict.ts";
 import { brokenLimits } from "../report/figures.ts";
+import type { JudgedExpectation } from "../run/judged.ts";
 import type { RunReport } from "../run/run-report.ts";
-import type { JudgedExpectation } from "../run/stages/judge.ts";
 
 /** One way in which a run failed. The expectation and the kind of finding are its identity. */
 export interface Failure {

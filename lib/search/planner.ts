@@ -1,7 +1,7 @@
 import type { NodeKind } from "../model/node-kind.ts";
-import { RefusedPlan } from "../plan/problem.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import type { WrittenDocument } from "../plan/written.ts";
+import { RefusedPlan } from "../plan/written.ts";
 
 /** Resolves the documents of a search, all with the same backend, nodes and custom code. */
 export interface Planner {

@@ -1,6 +1,6 @@
-import { RefusedPlan } from "../plan/problem.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import type { WrittenDocument } from "../plan/written.ts";
+import { RefusedPlan } from "../plan/written.ts";
 import type { Candidate, Cut } from "./candidate.ts";
 import { BOLD_CUTS, CUTS } from "./cuts.ts";
 import type { Failure } from "./failure.ts";

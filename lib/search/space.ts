@@ -3,10 +3,10 @@ import { FAULT_KINDS, type FaultName, faultMethod, kindOf } from "../faults/kind
 import { LAYOUTS } from "../model/plan.ts";
 import { hasSteps } from "../model/steps.ts";
 import { isExpectationThat, kindName } from "../model/traits.ts";
-import { RefusedPlan } from "../plan/problem.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import { chance } from "../plan/shown.ts";
 import type { SearchBounds, WrittenDocument } from "../plan/written.ts";
+import { RefusedPlan } from "../plan/written.ts";
 import { isChaos, reliesOnNodes } from "./document.ts";
 import { SEARCH_FALSE_ALARM, withRareFalseAlarms } from "./false-alarms.ts";
 

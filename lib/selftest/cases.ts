@@ -1,10 +1,10 @@
 import type { Duration } from "../core/duration.ts";
-import type { Misbehaviour } from "../devnet/misbehaviour/misbehaviour.ts";
 import { minority } from "../faults/targets.ts";
 import type { Json } from "../model/plan.ts";
 import type { WrittenPlan } from "../plan/written.ts";
 import type { ChaosBuilder } from "../scenario/chaos.ts";
 import { type ScenarioBuilder, scenario } from "../scenario/scenario.ts";
+import type { SelftestCase } from "./case.ts";
 import { HEALTH_CASES } from "./health-cases.ts";
 import { LEDGER_CASES } from "./ledger-cases.ts";
 import { RULE_CASES } from "./rule-cases.ts";
@@ -16,32 +16,6 @@ const DRIVE: Duration = "60s";
 const LONG_DRIVE: Duration = "200s";
 /** Misbehaviour that would block startup is delayed until this slot, by which time even real processes are up. */
 const BEGINS = 20;
-
-/** The failure that a case must cause. */
-export interface Catch {
-  /** The expectation that must fail. */
-  readonly expectation: string;
-  /** Patterns that its judgement must match: the misbehaving nodes, or what they did if they can't be identified. */
-  readonly names: readonly RegExp[];
-}
-
-/** A network with or without misbehaving nodes. */
-export interface SelftestCase {
-  readonly name: string;
-  /** Describes the misbehaviour for `selftest --list` and the documentation. */
-  readonly what: string;
-  /**
-   * Null if every expectation must pass, because the network is healthy or the misbehaviour is too slight to detect
-   * reliably.
-   */
-  readonly caught: Catch | null;
-  /** The misbehaviour, and the indexes of the nodes that have it; validators come first. */
-  readonly misbehaviour?: Partial<Misbehaviour> & Pick<Misbehaviour, "kind">;
-  readonly nodes?: readonly number[];
-  readonly drive?: Duration;
-  /** Adds the case's workloads, faults and expectations to the scenario. */
-  extend?(it: ScenarioBuilder): ScenarioBuilder;
-}
 
 /** Misbehaviour that each built-in expectation must catch, and healthy networks that must pass. */
 export const SELFTEST_CASES: readonly SelftestCase[] = [

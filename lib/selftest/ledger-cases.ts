@@ -1,5 +1,5 @@
 import type { ScenarioBuilder } from "../scenario/scenario.ts";
-import type { SelftestCase } from "./cases.ts";
+import type { SelftestCase } from "./case.ts";
 
 const EVERY_NODE = [0, 1, 2, 3, 4];
 

@@ -1,6 +1,6 @@
 import { chainRules } from "../expectations/chain-rules.ts";
 import type { ScenarioBuilder } from "../scenario/scenario.ts";
-import type { SelftestCase } from "./cases.ts";
+import type { SelftestCase } from "./case.ts";
 
 const ALL = [0, 1, 2, 3, 4];
 

@@ -3,17 +3,7 @@ import { CodedError, errorText } from "../core/errors.ts";
 import { isPlainObject } from "../plan/read.ts";
 import { shown } from "../plan/shown.ts";
 import { wrongUse } from "./failure.ts";
-import type { StepTools } from "./tools.ts";
-
-/** A file to which a person appends commands. */
-export interface CommandFile {
-  /** Absolute. */
-  readonly path: string;
-  /** Returns its lines that have ended. */
-  lines(): Promise<readonly string[]>;
-  /** Runs a line as JavaScript, and keeps what it declares in `scope`. Returns its value as text, if it has one. */
-  run(text: string, line: number, scope: Record<string, unknown>): Promise<string | undefined>;
-}
+import type { CommandFile, StepTools } from "./tools.ts";
 
 /**
  * Keeps the network up, and runs each line of a file as it is appended, until a line `end`.

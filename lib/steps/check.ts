@@ -7,7 +7,8 @@ import { isPlainObject, readDuration, readWhole } from "../plan/read.ts";
 import { shown } from "../plan/shown.ts";
 import { timeForBlocks } from "./deadline.ts";
 import { argument, countsAsFailure, StepFailure, wrongUse } from "./failure.ts";
-import { type Need, Outlook } from "./outlook.ts";
+import { Outlook } from "./outlook.ts";
+import type { Sight } from "./sight.ts";
 import type { StepTools } from "./tools.ts";
 
 /** Options that every wait has. */
@@ -16,22 +17,6 @@ export interface WaitOptions {
   readonly within?: Duration;
   /** Once the condition holds, it must keep holding for this time, or for this many more blocks. */
   readonly staysFor?: Duration | { readonly blocks: number };
-}
-
-/** One look at a condition, or at the part of it that concerns one node. */
-export interface Sight {
-  /** Null if that can't be told, as for a node that doesn't answer. Then neither the wait nor its `not` ends. */
-  readonly holds: boolean | null;
-  /** A sentence such as `validator-1 is at height 3`. */
-  readonly seen: string;
-  /** The nodes to blame if it is not as wanted; by default all of the condition's. */
-  readonly nodes?: readonly string[];
-  /** Set if it can't change any more, so that a wait for the opposite fails at once. */
-  readonly isFinal?: boolean;
-  /** Set if it can't change by itself. A wait for the opposite fails early if no such thing is under way. */
-  readonly needs?: Need | undefined;
-  /** While it is seen, the wait goes on for up to this long after its deadline, in ms. */
-  readonly graceMs?: number;
 }
 
 /** Something that a step waits for. */

@@ -1,7 +1,8 @@
 import { available } from "../plan/nearest.ts";
 import { checker } from "./check.ts";
 import { wrongUse } from "./failure.ts";
-import { isStepNode, type NodeWaits, nodeWaits, type StepNode } from "./nodes/node.ts";
+import { isStepNode, type NodeWaits, nodeWaits } from "./nodes/node.ts";
+import type { StepNode } from "./nodes/step-node.ts";
 import { isStepService, type ServiceWaits, type StepService, serviceWaits } from "./service.ts";
 import type { StepTools } from "./tools.ts";
 import { type ValueAssertions, type ValueWaits, valueAssertions, valueWaits } from "./values.ts";

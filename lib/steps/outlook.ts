@@ -1,11 +1,9 @@
 import { CodedError } from "../core/errors.ts";
 import { hasLoad } from "../model/steps.ts";
 import { countsAsFailure } from "./failure.ts";
+import type { Need } from "./sight.ts";
 import type { StepTools } from "./tools.ts";
 import { restingLedger } from "./wallets/under-way.ts";
-
-/** The only thing that can change what a wait sees: a step, such as a start, or else a transaction. */
-export type Need = "step" | "transaction";
 
 /** A wait asks this often whether it can still come true, in ms. */
 const ASK_MS = 1_000;

@@ -6,10 +6,11 @@ import { type Service, untilReady } from "../model/service.ts";
 import { readDuration } from "../plan/read.ts";
 import { SERVICE_VALUES } from "../plan/service-values.ts";
 import { shown } from "../plan/shown.ts";
-import { type Check, checkKeys, type Sight, type WaitOptions } from "./check.ts";
+import { type Check, checkKeys, type WaitOptions } from "./check.ts";
 import { argument, StepFailure, wrongUse } from "./failure.ts";
 import { type NodeRoutes, nodeRoutes } from "./nodes/routes.ts";
 import { type StateWaits, stateWaits } from "./nodes/state-waits.ts";
+import type { Sight } from "./sight.ts";
 import type { StepTools } from "./tools.ts";
 
 export interface ServiceStart {

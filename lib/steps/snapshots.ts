@@ -4,8 +4,8 @@ import { shown } from "../plan/shown.ts";
 import { whyNoSnapshots } from "../plan/snapshot.ts";
 import { wrongUse } from "./failure.ts";
 import { nodeNames } from "./nodes/known.ts";
-import type { StepNode } from "./nodes/node.ts";
 import { type SavedState, savedState, whileStopped } from "./nodes/restore.ts";
+import type { StepNode } from "./nodes/step-node.ts";
 import type { StepTools } from "./tools.ts";
 
 /** The saved states of nodes, with all that a later run needs to go on with their chain. */

@@ -4,7 +4,6 @@ import type { BoundNodes } from "../model/node-program.ts";
 import type { RunContext } from "../model/run-context.ts";
 import type { SnapshotStore } from "../model/snapshot.ts";
 import type { Branches } from "./branches.ts";
-import type { CommandFile } from "./by-hand.ts";
 
 /** A call in the user's file. */
 export type Source = NonNullable<EventData<"step.started">["source"]>;
@@ -84,4 +83,14 @@ export interface StepTools extends StepHost {
   readonly branches: Pick<Branches, "noteRead" | "setStuck" | "share" | "standstill">;
   /** Returns true if the user's code may be waiting for a timer, a socket or a process. */
   hasOwnWork(): boolean;
+}
+
+/** A file to which a person appends commands. */
+export interface CommandFile {
+  /** Absolute. */
+  readonly path: string;
+  /** Returns its lines that have ended. */
+  lines(): Promise<readonly string[]>;
+  /** Runs a line as JavaScript, and keeps what it declares in `scope`. Returns its value as text, if it has one. */
+  run(text: string, line: number, scope: Record<string, unknown>): Promise<string | undefined>;
 }

@@ -1,9 +1,10 @@
 import { shown } from "../plan/shown.ts";
-import { checker, checkKeys, type Sight, type WaitOptions } from "./check.ts";
+import { checker, checkKeys, type WaitOptions } from "./check.ts";
 import { wrongUse } from "./failure.ts";
 import { nodeNames } from "./nodes/known.ts";
-import type { StepNode } from "./nodes/node.ts";
+import type { StepNode } from "./nodes/step-node.ts";
 import { viewOf } from "./nodes/views.ts";
+import type { Sight } from "./sight.ts";
 import type { StepTools } from "./tools.ts";
 
 /** One look at a condition of your own. */

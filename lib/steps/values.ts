@@ -1,7 +1,8 @@
 import { isPlainObject } from "../plan/read.ts";
-import { type Check, type Sight, type WaitOptions } from "./check.ts";
+import type { Check, WaitOptions } from "./check.ts";
 import { equals, isCollection, isObject, matches, some } from "./equality.ts";
 import { StepFailure, wrongUse } from "./failure.ts";
+import type { Sight } from "./sight.ts";
 import type { StepTools } from "./tools.ts";
 
 type Amount = number | bigint;

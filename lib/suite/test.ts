@@ -1,6 +1,7 @@
 import { digestOf } from "../core/canonical-json.ts";
 import { MARKS_PATH, type Marks, NO_MARKS } from "../plan/marks.ts";
-import { refusalOf, type WrittenPlan } from "../plan/written.ts";
+import type { WrittenPlan } from "../plan/written.ts";
+import { refusalOf } from "../plan/written.ts";
 
 /** An exported plan, as lists and reporters show it. */
 export interface Test {

@@ -6,32 +6,12 @@ import type { Task, TaskEvent, TaskOutcome } from "../model/task.ts";
 import { type Freshness, freshnessOf } from "./freshness.ts";
 import { isAbandoned, withLock } from "./lock.ts";
 import { commit, type Staging, stage, taskFile } from "./outputs.ts";
-import {
-  type AskedTask,
-  checkTools,
-  hiddenError,
-  inOrder,
-  type PreparedTask,
-  prepareTask,
-  type TaskPlace,
-} from "./prepare.ts";
+import { type AskedTask, checkTools, hiddenError, inOrder, type PreparedTask, prepareTask } from "./prepare.ts";
+import type { TaskRunner } from "./task-context.ts";
 import { openTaskContext } from "./task-context.ts";
 
 /** How long a cancelled task may take to stop before it is abandoned. */
 const END_MS = 8_000;
-
-/** The settings for running tasks. */
-export interface TaskRunner extends TaskPlace {
-  /** All tasks by name, including those that others may need. */
-  readonly known: ReadonlyMap<string, Task>;
-  readonly clock: Clock;
-  readonly signal: AbortSignal;
-  /** Id that marks the tasks' processes as part of a run. */
-  readonly runId: string;
-  /** True to run the requested tasks even if they are up to date. Doesn't apply to their dependencies. */
-  readonly force: boolean;
-  report(event: TaskEvent): void;
-}
 
 /** A dry run's prediction of whether a task would run, and why. */
 export interface TaskOutlook {

@@ -1,3 +1,4 @@
+import type { Clock } from "../core/clock.ts";
 import { packTar, unpackTar } from "../host/files/archive.ts";
 import { download } from "../host/files/download.ts";
 import { makeFolder } from "../host/files/paths.ts";
@@ -7,11 +8,11 @@ import { quoteWord } from "../host/programs/command-words.ts";
 import { findShell } from "../host/programs/find-tool.ts";
 import { commandError, openShell } from "../host/programs/shell.ts";
 import type { Shell } from "../model/shell.ts";
-import type { TaskContext } from "../model/task.ts";
+import type { Task, TaskContext, TaskEvent } from "../model/task.ts";
 import { proxiedFetch } from "../nodes/client/proxied-fetch.ts";
 import type { Staging } from "./outputs.ts";
+import type { TaskPlace } from "./prepare.ts";
 import { type PreparedTask, secretsOf } from "./prepare.ts";
-import type { TaskRunner } from "./run-tasks.ts";
 
 interface OpenContext {
   readonly context: TaskContext;
@@ -131,4 +132,17 @@ function quoted(word: string, variables: readonly (readonly [name: string, secre
   const [name, secret] = found;
   const parts = word.split(secret).map((part) => (part === "" ? "" : quoted(part, variables)));
   return parts.join(`"$${name}"`);
+}
+
+/** The settings for running tasks. */
+export interface TaskRunner extends TaskPlace {
+  /** All tasks by name, including those that others may need. */
+  readonly known: ReadonlyMap<string, Task>;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+  /** Id that marks the tasks' processes as part of a run. */
+  readonly runId: string;
+  /** True to run the requested tasks even if they are up to date. Doesn't apply to their dependencies. */
+  readonly force: boolean;
+  report(event: TaskEvent): void;
 }

@@ -1,5 +1,5 @@
+import type { Objection } from "../model/objection.ts";
 import type { Plan } from "../model/plan.ts";
-import type { Objection } from "../model/workload.ts";
 
 /** Named wallets that belong to one workload, so that no other traffic spends their notes. */
 type OwnWallets = NonNullable<Plan["wallets"]["named"]>;

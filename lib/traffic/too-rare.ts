@@ -1,7 +1,7 @@
 import { formatDuration } from "../core/duration.ts";
 import { duration } from "../evidence/text.ts";
+import type { Objection } from "../model/objection.ts";
 import type { Plan } from "../model/plan.ts";
-import type { Objection } from "../model/workload.ts";
 import { longerDrive } from "../plan/fit.ts";
 
 /** Refuses a rate so low that the run ends before the second send. @param rate the rate in words, for the message */

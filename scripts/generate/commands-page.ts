@@ -1,6 +1,6 @@
-import { readFlag } from "../../lib/cli/arguments.ts";
 import { COMMON_OPTIONS, type Command, loadCommand, type OptionSpec } from "../../lib/cli/command.ts";
 import { COMMANDS } from "../../lib/cli/commands.ts";
+import { readFlag } from "../../lib/cli/read-arguments.ts";
 import { ENVIRONMENT } from "../../lib/plan/environment.ts";
 import { table } from "./marked-tables.ts";
 

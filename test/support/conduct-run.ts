@@ -7,8 +7,8 @@ import { referenceKind } from "../../lib/nodes/reference/kind.ts";
 import { resolve } from "../../lib/plan/resolve.ts";
 import type { WrittenPlan } from "../../lib/plan/written.ts";
 import { conduct } from "../../lib/run/conduct.ts";
+import type { Conducted } from "../../lib/run/judged.ts";
 import { beginRun, type RunOptions } from "../../lib/run/run.ts";
-import type { Conducted } from "../../lib/run/stages/judge.ts";
 import { BUILT_IN_WORKLOADS } from "../../lib/scenario/workloads.ts";
 
 /** Results of a scenario's stages, and the events that were judged. */

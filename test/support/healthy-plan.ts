@@ -1,9 +1,9 @@
 import { type Random, randomStream } from "../../lib/core/random.ts";
 import { createSimulationDeployer } from "../../lib/deployers/simulation/simulation.ts";
 import { all, leaders, minority, one, scenario } from "../../lib/index.ts";
-import { RefusedPlan } from "../../lib/plan/problem.ts";
 import { resolve } from "../../lib/plan/resolve.ts";
 import type { WrittenPlan } from "../../lib/plan/written.ts";
+import { RefusedPlan } from "../../lib/plan/written.ts";
 import type { ChaosBuilder } from "../../lib/scenario/chaos.ts";
 import { registryOf } from "./simulate.ts";
 

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { readArguments } from "../../lib/cli/arguments.ts";
 import { exploreCommand } from "../../lib/cli/commands/explore.ts";
+import { readArguments } from "../../lib/cli/read-arguments.ts";
 import { Session } from "../../lib/cli/search/session.ts";
 import { openSetting } from "../../lib/cli/search/setting.ts";
 import { processWorld } from "../../lib/cli/world.ts";

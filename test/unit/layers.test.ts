@@ -3,6 +3,7 @@ import { globSync, readFileSync } from "node:fs";
 import { posix } from "node:path";
 import test from "node:test";
 import { parseSync } from "oxc-parser";
+import { getOrMake } from "../../lib/core/get-or-make.ts";
 import { LAYERS } from "./layers.ts";
 
 interface Import {
@@ -12,7 +13,13 @@ interface Import {
   readonly typeOnly: boolean;
 }
 
+const parsed = new Map<string, Import[]>();
+
 function importsOf(file: string): Import[] {
+  return getOrMake(parsed, file, () => readImports(file));
+}
+
+function readImports(file: string): Import[] {
   const source = readFileSync(file, "utf8");
   const { module } = parseSync(file, source);
   const line = (offset: number) => source.slice(0, offset).split("\n").length;
@@ -89,13 +96,28 @@ test("a layer imports only from itself, earlier layers and its own packages", ()
   assert.deepEqual(violations, []);
 });
 
-test("there are no circular imports, even through import()", () => {
+/** The only imports that may close a circle. They may import only types. */
+const BACK_REFERENCES = [
+  // The public API is recursive: a scenario's builder returns these builders, and their `apply()` returns it.
+  { from: /^lib\/scenario\/(topology|workload-builder)\.ts$/, to: "./scenario.ts" },
+  // These two go once `Entry` and `Routes` have files of their own.
+  { from: /^test\/stand-in\/chain\/lottery\.ts$/, to: "./chain.ts" },
+  { from: /^test\/stand-in\/http\/[\w-]+-routes\.ts$/, to: "./server.ts" },
+];
+
+function isBackReference({ file, specifier, typeOnly }: Import): boolean {
+  return typeOnly && BACK_REFERENCES.some(({ from, to }) => from.test(file) && specifier === to);
+}
+
+test("there are no circular imports, even of types or through import()", () => {
+  // Nothing imports a test file, so none is part of a circle.
+  const modules = globSync("{lib,test,scripts,bench}/**/*.{ts,mjs}").filter((file) => !file.endsWith(".test.ts"));
   const imported = new Map(
-    files.map((file) => [
+    modules.map((file) => [
       file,
-      importsOf(file).flatMap(({ specifier, typeOnly }) =>
-        specifier.startsWith(".") && !typeOnly ? [posix.join(posix.dirname(file), specifier)] : [],
-      ),
+      importsOf(file)
+        .filter((entry) => entry.specifier.startsWith(".") && !isBackReference(entry))
+        .map(({ specifier }) => posix.join(posix.dirname(file), specifier)),
     ]),
   );
   assert.deepEqual(circleIn(imported), []);

@@ -2,8 +2,8 @@ import * as v from "valibot";
 import { ERROR_CODES } from "../../core/error-codes.ts";
 import { BUILD } from "../../host/runtime/build-stamp.ts";
 import { RUNTIME } from "../../host/runtime/runtime.ts";
-import { readFlag } from "../arguments.ts";
 import { type CommandDetail, type ListedCommand, loadCommand, type OptionSpec } from "../command.ts";
+import { readFlag } from "../read-arguments.ts";
 import { SCENARIO_API } from "../scenario-api.ts";
 
 /** Shows the version of this build. With `--json`, also lists its commands, scenario API and error codes. */

@@ -4,7 +4,7 @@ import { CodedError } from "../../core/errors.ts";
 import { firstNotPlainUtf8 } from "../../host/files/text-file.ts";
 import { readTarget } from "../../loader/loader.ts";
 import { checkTypes, findCompiler, noCompiler } from "../../loader/type-check.ts";
-import { allRefused } from "../../plan/problem.ts";
+import { allRefused } from "../../plan/written.ts";
 import type { CommandDetail } from "../command.ts";
 import { loadPlan } from "../planning/load-plans.ts";
 import type { World } from "../world.ts";

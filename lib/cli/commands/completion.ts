@@ -1,8 +1,8 @@
 import { must } from "../../core/errors.ts";
 import { valueError } from "../../core/refusals.ts";
 import { nearestOrAll } from "../../plan/nearest.ts";
-import { type Flag, flagsOf, spellings } from "../arguments.ts";
 import { type Command, type CommandDetail, loadCommand } from "../command.ts";
+import { type Flag, flagsOf, spellings } from "../read-arguments.ts";
 
 export const completionCommand: CommandDetail = {
   options: [],

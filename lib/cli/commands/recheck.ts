@@ -4,10 +4,10 @@ import { keepYoungGenerationSmall } from "../../host/runtime/lean-heap.ts";
 import type { RunEvent } from "../../model/events.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
-import type { SetField } from "../../plan/choose.ts";
+import type { SetField } from "../../plan/inputs.ts";
 import { withLaterOptions, withOtherLimits } from "../../plan/later-options.ts";
-import { RefusedPlan } from "../../plan/problem.ts";
 import { withRetiredFaults } from "../../plan/retired-faults.ts";
+import { RefusedPlan } from "../../plan/written.ts";
 import { readRecordedRun } from "../../recorded/recorded-run.ts";
 import { printableJson } from "../../report/printable.ts";
 import {

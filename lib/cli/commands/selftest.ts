@@ -1,14 +1,15 @@
 import { invalidFlag, valueError } from "../../core/refusals.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
-import type { Settings } from "../../plan/choose.ts";
 import { readEnvironment } from "../../plan/environment.ts";
+import type { Settings } from "../../plan/inputs.ts";
 import { didYouMean } from "../../plan/nearest.ts";
 import { resolve } from "../../plan/resolve.ts";
 import { tableText } from "../../report/screen.ts";
 import type { RunReport } from "../../run/run-report.ts";
 import { passedText } from "../../run/stages/judge.ts";
 import type { Parts } from "../../run/start.ts";
-import { SELFTEST_CASES, type SelftestCase, selftestPlan } from "../../selftest/cases.ts";
+import type { SelftestCase } from "../../selftest/case.ts";
+import { SELFTEST_CASES, selftestPlan } from "../../selftest/cases.ts";
 import type { Arguments } from "../arguments.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { EXIT, SIGNAL_EXIT } from "../exit-codes.ts";

@@ -18,7 +18,8 @@ import {
 } from "../../report/task-progress.ts";
 import { BUILT_IN_TASKS } from "../../tasks/built-in.ts";
 import { findTask, stepsOf, taskConfiguration } from "../../tasks/prepare.ts";
-import { runTasks, type TaskOutlook, type TaskRunner, taskOutlooks } from "../../tasks/run-tasks.ts";
+import { runTasks, type TaskOutlook, taskOutlooks } from "../../tasks/run-tasks.ts";
+import type { TaskRunner } from "../../tasks/task-context.ts";
 import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
 import { EXIT, SIGNAL_EXIT } from "../exit-codes.ts";

@@ -17,9 +17,9 @@ import {
   whyForeign,
 } from "../../loader/loader.ts";
 import type { Registry } from "../../model/registry.ts";
-import type { Settings } from "../../plan/choose.ts";
-import { RefusedPlan } from "../../plan/problem.ts";
+import type { Settings } from "../../plan/inputs.ts";
 import { refusedForAll } from "../../plan/resolve.ts";
+import { RefusedPlan } from "../../plan/written.ts";
 import type { LeftOut } from "../../report/command-result.ts";
 import { forgetOwnSecrets } from "../own-secrets.ts";
 import { SCENARIO_API } from "../scenario-api.ts";

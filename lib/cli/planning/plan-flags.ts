@@ -1,8 +1,8 @@
 import { durationMs } from "../../core/duration.ts";
 import { invalidFlag, valueError } from "../../core/refusals.ts";
 import { kindOfFile } from "../../host/programs/kind-of-file.ts";
-import type { SetField, Settings } from "../../plan/choose.ts";
 import { readEnvironment } from "../../plan/environment.ts";
+import type { SetField, Settings } from "../../plan/inputs.ts";
 import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
 import type { World } from "../world.ts";

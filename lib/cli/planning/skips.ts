@@ -2,9 +2,9 @@
 
 import { getOrMake } from "../../core/get-or-make.ts";
 import type { Registry } from "../../model/registry.ts";
-import type { Settings } from "../../plan/choose.ts";
-import { RefusedPlan } from "../../plan/problem.ts";
+import type { Settings } from "../../plan/inputs.ts";
 import { choiceOf, resolve } from "../../plan/resolve.ts";
+import { RefusedPlan } from "../../plan/written.ts";
 import { factsOf, missingNeeds, skipReason, waitsForVersion } from "../../suite/conditions.ts";
 import type { Selected } from "./select-tests.ts";
 

@@ -9,14 +9,13 @@ import { setupsHint } from "../../loader/project/check.ts";
 import type { ProjectDefaults } from "../../loader/project/config.ts";
 import { ENVIRONMENT, type Environment, valueInForce } from "../../plan/environment.ts";
 import { twinOf } from "../../plan/original-variables.ts";
-import { RefusedPlan } from "../../plan/problem.ts";
+import { RefusedPlan } from "../../plan/written.ts";
 import { shortPath } from "../../report/result-lines.ts";
 import type { Arguments } from "../arguments.ts";
 import { forgetOwnSecrets } from "../own-secrets.ts";
 import { IS_CHILD } from "../planning/idle-variables.ts";
 import { readReporters } from "../running/run-flags.ts";
 import type { World } from "../world.ts";
-import type { Configured } from "./find.ts";
 import type { Project } from "./load.ts";
 
 type Key = Exclude<keyof ProjectDefaults, "tests" | "env"> | "out";
@@ -221,4 +220,11 @@ function checkReporter({ value, at }: Default, world: World): void {
     const message = `reporter can't be ${JSON.stringify(value)}`;
     throw new RefusedPlan("the project file", [{ code: "NR-CLI-PROJECT", message, hint: thrown.hint ?? "", at }]);
   }
+}
+
+/** A command line with the defaults of its project file. */
+export interface Configured {
+  readonly args: Arguments;
+  /** Gives an error about a flag the line of the project file, if the flag came from there. */
+  placed(thrown: unknown): unknown;
 }

@@ -4,9 +4,11 @@ import { invalidFlag, optionError } from "../../core/refusals.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { foldersAbove } from "../../host/files/paths.ts";
 import { PROJECT_FILE } from "../../loader/project/config.ts";
-import { type Arguments, flagsOf } from "../arguments.ts";
+import type { Arguments } from "../arguments.ts";
 import type { Command, OptionSpec } from "../command.ts";
+import { flagsOf } from "../read-arguments.ts";
 import type { World } from "../world.ts";
+import type { Configured } from "./apply.ts";
 
 /** The commands with these flags take all their defaults from the project file. Others take only `out` and `retireFault`. */
 export const PROJECT_OPTIONS: readonly OptionSpec[] = [
@@ -14,13 +16,6 @@ export const PROJECT_OPTIONS: readonly OptionSpec[] = [
   { flags: "--config <file>", summary: `The project file; by default ${PROJECT_FILE} in this folder or above` },
   { flags: "--no-config", summary: "Take no defaults from a project file" },
 ];
-
-/** A command line with the defaults of its project file. */
-export interface Configured {
-  readonly args: Arguments;
-  /** Gives an error about a flag the line of the project file, if the flag came from there. */
-  placed(thrown: unknown): unknown;
-}
 
 /** Adds the project file's defaults to the arguments, and its variables to the environment. @throws CodedError */
 export async function withProject(command: Command, args: Arguments, world: World): Promise<Configured> {

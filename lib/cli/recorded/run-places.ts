@@ -7,7 +7,7 @@ import { listRuns } from "../../host/processes/runs.ts";
 import { isRunFolder, MADE_FIRST, runsBelow, unpackedArchive } from "../../host/run-folder/copied-runs.ts";
 import { ENVIRONMENT, valueInForce } from "../../plan/environment.ts";
 import { nearestOrAll } from "../../plan/nearest.ts";
-import { RefusedPlan } from "../../plan/problem.ts";
+import { RefusedPlan } from "../../plan/written.ts";
 import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
 import type { World } from "../world.ts";

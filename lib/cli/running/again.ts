@@ -2,8 +2,9 @@ import { withoutUrlPasswords } from "../../core/redaction.ts";
 import { Secrets } from "../../core/secrets.ts";
 import { quoteWord } from "../../host/programs/command-words.ts";
 import { readEnvironment } from "../../plan/environment.ts";
-import { type Arguments, readFlag } from "../arguments.ts";
+import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
+import { readFlag } from "../read-arguments.ts";
 import type { World } from "../world.ts";
 import { RUN_OPTIONS } from "./run-flags.ts";
 

@@ -1,5 +1,5 @@
 import { invalidFlag, optionError, valueError } from "../../core/refusals.ts";
-import type { SetField } from "../../plan/choose.ts";
+import type { SetField } from "../../plan/inputs.ts";
 import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
 import { readSet } from "../planning/plan-flags.ts";

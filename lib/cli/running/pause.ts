@@ -13,8 +13,9 @@ import { printable } from "../../report/printable.ts";
 import type { Reporter } from "../../report/reporter.ts";
 import { paintFor, tableText, wrap } from "../../report/screen.ts";
 import { openCommands } from "../../run/command-file.ts";
-import type { PausedNetwork } from "../../run/pause.ts";
-import { type CommandFile, isCommand } from "../../steps/by-hand.ts";
+import type { PausedNetwork } from "../../run/paused-network.ts";
+import { isCommand } from "../../steps/by-hand.ts";
+import type { CommandFile } from "../../steps/tools.ts";
 import type { World } from "../world.ts";
 
 const FILE = "commands.txt";

@@ -5,7 +5,7 @@ import { attempt } from "../../host/files/attempt.ts";
 import { systemClock, wallNow } from "../../host/machine/system-clock.ts";
 import type { Verdict } from "../../model/verdict.ts";
 import { type CommandResult, countRuns, type Unfinished } from "../../report/command-result.ts";
-import { createReporter, type ReporterName } from "../../report/create.ts";
+import { createReporter } from "../../report/create.ts";
 import { createGithubReporter } from "../../report/github.ts";
 import { createJunitReporter } from "../../report/junit.ts";
 import { printableJson } from "../../report/printable.ts";
@@ -17,16 +17,8 @@ import { isCi } from "../ci.ts";
 import type { World } from "../world.ts";
 import { openJobSummary } from "./job-summary.ts";
 import { checkTarget, isOwnTarget, isReplaced, openTarget, ownOutput } from "./report-target.ts";
+import type { ReporterRequest } from "./run-flags.ts";
 import { readReporters } from "./run-flags.ts";
-
-/** One `--reporter NAME` or `--reporter NAME=FILE`. */
-export interface ReporterRequest {
-  readonly name: ReporterName;
-  /** Absolute path of the file; null for standard output. */
-  readonly file: string | null;
-  /** Set if nobody asked for it, so that `list` replaces it when there are several runs. */
-  readonly isDefault?: true;
-}
 
 /** The reporters that all runs of one command share. */
 export interface Reporting extends CallReporter {

@@ -1,6 +1,7 @@
 import { resolve } from "node:path";
 import { invalidFlag, optionError } from "../../core/refusals.ts";
 import { type Environment, readEnvironment } from "../../plan/environment.ts";
+import type { ReporterName } from "../../report/create.ts";
 import { REPORTERS } from "../../report/create.ts";
 import type { Keep } from "../../run/run.ts";
 import type { Arguments } from "../arguments.ts";
@@ -8,7 +9,6 @@ import { isCi } from "../ci.ts";
 import { type OptionSpec, VERBOSE_OPTION } from "../command.ts";
 import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
 import type { World } from "../world.ts";
-import type { ReporterRequest } from "./reporting.ts";
 
 /** Flags that control a run but don't change its plan. */
 export const RUN_OPTIONS: readonly OptionSpec[] = [
@@ -128,3 +128,12 @@ export const LOOP_OPTIONS: readonly OptionSpec[] = [
     summary: "Pause at a failed step with the network up: show addresses and logs, and take typed steps",
   },
 ];
+
+/** One `--reporter NAME` or `--reporter NAME=FILE`. */
+export interface ReporterRequest {
+  readonly name: ReporterName;
+  /** Absolute path of the file; null for standard output. */
+  readonly file: string | null;
+  /** Set if nobody asked for it, so that `list` replaces it when there are several runs. */
+  readonly isDefault?: true;
+}

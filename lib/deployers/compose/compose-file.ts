@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import type { ContainerSpec } from "../../docker/containers/container.ts";
+import type { ContainerSpec } from "../../docker/containers/container-settings.ts";
 import { CONTAINER_SETTINGS, publishedPorts } from "../../docker/containers/container-settings.ts";
 import { IMAGE_HOME } from "../../docker/images/root-files.ts";
 import { NETWORKS, type Reservation } from "./reserve.ts";

@@ -7,8 +7,8 @@ import { fetchState, putState } from "../../docker/containers/container-state.ts
 import type { Engine } from "../../docker/engine/engine.ts";
 import { recordInInventory, shortId } from "../../docker/runs/things.ts";
 import type { BoundNode } from "../../model/binding.ts";
-import type { FilteredPeer, LinkCondition, ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
-import type { NodeConditions } from "../../model/conditions.ts";
+import type { FilteredPeer, ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
+import type { LinkCondition, NodeConditions } from "../../model/conditions.ts";
 import type { Inventory } from "../../model/inventory.ts";
 import type { RenderedFile, RenderedNode } from "../../model/node-program.ts";
 import type { StartSettings } from "../../model/start-settings.ts";

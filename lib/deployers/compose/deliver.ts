@@ -1,4 +1,4 @@
-import type { ContainerSpec } from "../../docker/containers/container.ts";
+import type { ContainerSpec } from "../../docker/containers/container-settings.ts";
 import type { DeployContext } from "../../model/deployer.ts";
 import { cutWarning } from "../../model/log-limit.ts";
 import type { BoundNodes } from "../../model/node-program.ts";

@@ -8,9 +8,10 @@ import { watchRemovals } from "../../docker/runs/removals.ts";
 import { sweepArguments, sweepEngine, sweepEnvironment, sweepWhenBack } from "../../docker/runs/sweep.ts";
 import { itemId, removalOf, shortId } from "../../docker/runs/things.ts";
 import { selfCommand } from "../../host/runtime/self.ts";
-import type { Binding } from "../../model/binding.ts";
+import type { Binding, BoundNode } from "../../model/binding.ts";
 import type { Capability } from "../../model/capability.ts";
 import type { DeployContext, Deployment, Leftover } from "../../model/deployer.ts";
+import type { Transport } from "../../model/node-client.ts";
 import type { PreparedNodes } from "../../model/node-program.ts";
 import type { NodeLimits } from "../../model/plan.ts";
 import { isService } from "../../model/service.ts";
@@ -21,7 +22,6 @@ import { writeNodeFiles } from "../managed/node-files.ts";
 import { RelayProcess } from "../managed/relay-process.ts";
 import { relayTasks } from "../managed/relays.ts";
 import { gatewayOf } from "./addresses.ts";
-import type { ComposeDeployerOptions } from "./compose.ts";
 import { COMPOSE_FILE, composeFile } from "./compose-file.ts";
 import { ContainerDriver } from "./container-driver.ts";
 import { deliver } from "./deliver.ts";
@@ -219,4 +219,12 @@ async function sweepRun(
     sweepEngine(engine, { runId, clock, graceMs: signal.aborted ? 0 : GRACE_MS, inFlight }),
   );
   return left.map((item) => ({ kind: item.kind, id: `${shortId(item.id)} (${item.name})`, remove: removalOf(item) }));
+}
+
+export interface ComposeDeployerOptions {
+  /** The environment, whose DOCKER_* variables select the engine. */
+  readonly env: Readonly<Record<string, string | undefined>>;
+  /** Returns the host for published ports if it isn't the engine's, as when the runner itself is in a container. */
+  readonly host?: () => string | undefined;
+  readonly openTransport: (node: BoundNode) => Transport;
 }

@@ -1,7 +1,8 @@
 import type { Clock } from "../../core/clock.ts";
 import { CodedError } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
-import type { ContainerProgram, ContainerSpec } from "../../docker/containers/container.ts";
+import type { ContainerProgram } from "../../docker/containers/container.ts";
+import type { ContainerSpec } from "../../docker/containers/container-settings.ts";
 import type { Engine } from "../../docker/engine/engine.ts";
 import { buildImage, imageNamed } from "../../docker/images/image.ts";
 import { imageUser, OWN_USER } from "../../docker/images/image-user.ts";

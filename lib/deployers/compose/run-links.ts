@@ -6,7 +6,8 @@ import { toolsImage } from "../../docker/packet-filter/tools-image.ts";
 import { type Traffic, trafficOf } from "../../docker/packet-filter/traffic.ts";
 import type { BoundNode } from "../../model/binding.ts";
 import type { Capability } from "../../model/capability.ts";
-import type { FilteredPeer, LinkCondition } from "../../model/cluster.ts";
+import type { FilteredPeer } from "../../model/cluster.ts";
+import type { LinkCondition } from "../../model/conditions.ts";
 import type { Inventory } from "../../model/inventory.ts";
 
 /** Identifies a run and the engine whose kernel injects its link faults. */

@@ -5,9 +5,10 @@ import { loadContext } from "../../kubernetes/kubeconfig.ts";
 import { usesPodAccount, type Variables } from "../../kubernetes/kubeconfig-files.ts";
 import { kubeObject } from "../../kubernetes/resources.ts";
 import type { BoundNode } from "../../model/binding.ts";
-import type { LinkCondition } from "../../model/cluster.ts";
+import type { LinkCondition } from "../../model/conditions.ts";
 import type { DeployContext, Deployment } from "../../model/deployer.ts";
-import { type PreparedProgram } from "../../model/node-program.ts";
+import type { Transport } from "../../model/node-client.ts";
+import type { PreparedProgram } from "../../model/node-program.ts";
 import type { PlannedNode } from "../../model/plan.ts";
 import { chainStartAfter } from "../managed/chain-start.ts";
 import { ManagedCluster } from "../managed/cluster.ts";
@@ -16,7 +17,6 @@ import { IN_PODS } from "./boot.ts";
 import { deliverPods, mapConcurrently, type PodNode } from "./deliver.ts";
 import { Forwards } from "./forwards.ts";
 import { releaseSecret } from "./helm-release.ts";
-import type { KubernetesDeployerOptions } from "./kubernetes.ts";
 import { sweepDespiteLostMachines } from "./lost-machines.ts";
 import { Machines } from "./machines.ts";
 import { boundToService, serviceOf } from "./objects.ts";
@@ -216,4 +216,11 @@ function partitionMethod(enforcement: Enforcement, cutsItself: boolean, kind: st
   throw new CodedError("NR-K8S-PARTITION", message, {
     hint: "Use --backend compose, or a cluster whose network plugin applies policies to open connections.",
   });
+}
+
+export interface KubernetesDeployerOptions {
+  /** Environment with KUBECONFIG, and with everything that login plugins need. */
+  readonly env: Variables;
+  /** Opens a connection to a node, for a runner inside the cluster. */
+  readonly openTransport: (node: BoundNode) => Transport;
 }

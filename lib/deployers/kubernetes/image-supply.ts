@@ -6,8 +6,8 @@ import type { Variables } from "../../kubernetes/kubeconfig-files.ts";
 import { type KubeObject, kubeObject, objectPath } from "../../kubernetes/resources.ts";
 import type { EventSink } from "../../model/events.ts";
 import type { ImageRegistry } from "./image-registry.ts";
-import type { PodImage } from "./node-images.ts";
 import { memberName, type Release } from "./objects.ts";
+import type { PodImage } from "./pod-settings.ts";
 
 /** The name of the Secret with the user's login, without the release's prefix. */
 export const LOGIN_SECRET = "registry";

@@ -1,17 +1,8 @@
-import type { Variables } from "../../kubernetes/kubeconfig-files.ts";
-import type { BoundNode } from "../../model/binding.ts";
 import { CAPABILITIES, DISK_FAULTS } from "../../model/capability.ts";
 import type { Deployer } from "../../model/deployer.ts";
-import type { Transport } from "../../model/node-client.ts";
+import type { KubernetesDeployerOptions } from "./deployment.ts";
 import { checkSettings, openKubernetes } from "./deployment.ts";
 import { RELAYED } from "./relayed.ts";
-
-export interface KubernetesDeployerOptions {
-  /** Environment with KUBECONFIG, and with everything that login plugins need. */
-  readonly env: Variables;
-  /** Opens a connection to a node, for a runner inside the cluster. */
-  readonly openTransport: (node: BoundNode) => Transport;
-}
 
 /** Unprivileged pods can't shape their traffic. */
 const POD_CAPABILITIES = CAPABILITIES.filter(

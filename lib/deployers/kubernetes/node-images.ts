@@ -8,22 +8,9 @@ import { configError } from "../../kubernetes/errors.ts";
 import { imageOfRecipe, type LocalImage, withArchives } from "../../kubernetes/registry/local-image.ts";
 import type { KubernetesSettings } from "../../model/kubernetes.ts";
 import type { RenderedNode } from "../../model/node-program.ts";
-import type { PodSettings } from "./settings.ts";
+import type { PodImage, PodSettings } from "./pod-settings.ts";
 
 const REGISTRY = /^(https?:\/\/)?([\w.-]+|\[[\da-f:]+\])(:\d+)?(\/[a-z0-9]+([._-]+[a-z0-9]+)*)*\/?$/;
-
-export interface PodImage {
-  readonly name: string;
-  readonly pullPolicy: string;
-  /** The hint to show if the cluster can't pull the image. */
-  readonly hint: string;
-  /** The labels of the machines that can run it, if they are known. */
-  readonly machines?: Readonly<Record<string, string>> | undefined;
-  /** Its contents, if they come from this machine. */
-  readonly local?: LocalImage;
-  /** True if the registry is known to have it. */
-  readonly isPublished?: boolean;
-}
 
 /** A node's image and the path of its program in it. The path is null for nomos-run itself. */
 export interface PodProgram {

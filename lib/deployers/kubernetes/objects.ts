@@ -19,9 +19,8 @@ import type { PlannedNode, Role } from "../../model/plan.ts";
 import { isService } from "../../model/service.ts";
 import { nodeKindHas } from "../../model/traits.ts";
 import { DEFAULT_MEMORY_MIB } from "../managed/driver.ts";
-import type { PodImage } from "./node-images.ts";
+import type { PodImage, PodSettings } from "./pod-settings.ts";
 import { adaptTemplate } from "./pod-template.ts";
-import type { PodSettings } from "./settings.ts";
 
 /** A node's ports in its pod. 18080 is the real node's default API port. */
 export const POD_PORTS = { apiPort: 18_080, testingPort: 18_081, peerPort: 18_082 } as const;

@@ -1,7 +1,6 @@
 import type { V1PodTemplateSpec } from "@kubernetes/client-node";
 import { patched } from "../../model/pod-patch.ts";
-import type { PodImage } from "./node-images.ts";
-import type { PodSettings } from "./settings.ts";
+import type { PodImage, PodSettings } from "./pod-settings.ts";
 
 const OPEN_IDS = { fsGroup: null, runAsUser: null, runAsGroup: null };
 

@@ -5,7 +5,7 @@ import { type KubeObject, kubeObject, PART_LABEL, type RunPart } from "../../kub
 import { rulesFor } from "../../kubernetes/rights.ts";
 import { AS_WORKER, type JobTerms, WIND_DOWN_MS } from "../../kubernetes/supervisor/job-host.ts";
 import { memberName, metadataOf, type PodShape, podTemplateOf, type Release, secretOf } from "./objects.ts";
-import type { PodSettings } from "./settings.ts";
+import type { PodSettings } from "./pod-settings.ts";
 import type { Tenancy } from "./tenancy.ts";
 
 /** The names of the two Jobs, without the release. */

@@ -3,23 +3,14 @@ import { posix, resolve } from "node:path";
 import type { Clock } from "../../core/clock.ts";
 import { configError } from "../../kubernetes/errors.ts";
 import type { Variables } from "../../kubernetes/kubeconfig-files.ts";
-import { KUBERNETES_DEFAULTS, type KubernetesSettings } from "../../model/kubernetes.ts";
-import type { NodeLimits, Plan } from "../../model/plan.ts";
+import { KUBERNETES_DEFAULTS } from "../../model/kubernetes.ts";
+import type { Plan } from "../../model/plan.ts";
 import { nodeKindHas } from "../../model/traits.ts";
 import { IN_IMAGES, KZG_FILE } from "../../nodes/nomos/places.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import { shown } from "../../plan/shown.ts";
-import { ownImage, type PodImage } from "./node-images.ts";
-
-/** The plan's Kubernetes settings, with the backend's defaults filled in. */
-export interface PodSettings extends KubernetesSettings {
-  readonly security: "restricted" | "baseline";
-  readonly limits: NodeLimits;
-  /** The nomos-run image, which contains the supervisor. */
-  readonly ownImage: PodImage;
-  /** Pushes an image if the registry lacks it. Only runs with a registry have this. */
-  readonly publish?: (image: PodImage) => Promise<PodImage>;
-}
+import { ownImage } from "./node-images.ts";
+import type { PodSettings } from "./pod-settings.ts";
 
 /** The parts of a plan that its pods depend on. */
 export type PodPlan = Pick<Plan, "kubernetes" | "nodeKind"> & {

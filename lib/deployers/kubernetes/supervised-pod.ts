@@ -13,10 +13,10 @@ import {
   type ProgramExit,
   type ProgramState,
 } from "../../kubernetes/supervisor/protocol.ts";
-import type { PodImage } from "./node-images.ts";
 import { memberName, type PodShape, pullerName, secretOf, statefulSetOf } from "./objects.ts";
 import { type Obstacle, obstacleOf } from "./obstacles.ts";
 import { podRoute } from "./pod-route.ts";
+import type { PodImage } from "./pod-settings.ts";
 import { SupervisorClient } from "./supervisor-client.ts";
 import type { Tenancy } from "./tenancy.ts";
 

@@ -1,11 +1,12 @@
 import { NO_RELAY_FAULTS, type RelayFaults } from "../../host/relay/protocol.ts";
 import { logLines } from "../../host/run-folder/log-lines.ts";
 import type { BoundNode } from "../../model/binding.ts";
-import type { Cluster, LinkCondition, NodeStates, ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
+import type { Cluster, NodeStates, ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
+import type { LinkCondition } from "../../model/conditions.ts";
 import { refuseNarrowLinks } from "../../model/conditions.ts";
-import { type DeployContext } from "../../model/deployer.ts";
+import type { DeployContext } from "../../model/deployer.ts";
 import { plainLines } from "../../model/log-text.ts";
-import { type Transport } from "../../model/node-client.ts";
+import type { Transport } from "../../model/node-client.ts";
 import type { BoundNodes, RenderedNode } from "../../model/node-program.ts";
 import type { PlannedNode } from "../../model/plan.ts";
 import { isService } from "../../model/service.ts";

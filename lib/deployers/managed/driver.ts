@@ -1,11 +1,5 @@
-import type {
-  DiskCondition,
-  FilteredPeer,
-  LinkCondition,
-  ProcessObservation,
-  ProcessUsage,
-} from "../../model/cluster.ts";
-import type { NodeConditions } from "../../model/conditions.ts";
+import type { DiskCondition, FilteredPeer, ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
+import type { LinkCondition, NodeConditions } from "../../model/conditions.ts";
 import type { NodeProcess } from "../../model/events.ts";
 import { USUAL_STOPPING } from "../../model/node-stop.ts";
 import type { ProcessSignal } from "../../model/spawner.ts";

@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Clock } from "../../core/clock.ts";
 import type { BoundNode } from "../../model/binding.ts";
-import type { DiskCondition, LinkCondition, NodeEnd } from "../../model/cluster.ts";
+import type { DiskCondition, NodeEnd } from "../../model/cluster.ts";
+import type { LinkCondition } from "../../model/conditions.ts";
 import { CLEAR_CONDITIONS, conditionsOf, type NodeConditions } from "../../model/conditions.ts";
 import type { EventSink, ProgramBuild } from "../../model/events.ts";
 import type { NodeClient } from "../../model/node-client.ts";

@@ -1,5 +1,6 @@
 import { createSharedMemo, type SharedMemo } from "../../devnet/machine/shared-memo.ts";
-import type { LinkCondition, NodeStates, ProcessObservation } from "../../model/cluster.ts";
+import type { NodeStates, ProcessObservation } from "../../model/cluster.ts";
+import type { LinkCondition } from "../../model/conditions.ts";
 import { conditionsOf, refuseNarrowLinks } from "../../model/conditions.ts";
 import type { DeployContext } from "../../model/deployer.ts";
 import type { NodeAccess } from "../../model/node-program.ts";

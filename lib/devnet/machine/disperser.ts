@@ -3,7 +3,7 @@ import { REFUSALS } from "../../chain/http/refusal.ts";
 import type { BlobId, SignedTx } from "../../chain/types.ts";
 import { signBlobOp } from "../../chain/wallet.ts";
 import { errorText } from "../../core/errors.ts";
-import type { NodeContext } from "./parts.ts";
+import type { NodeContext } from "./context.ts";
 import type { Shares } from "./shares.ts";
 import type { DisperseRequest, Refusal } from "./types.ts";
 

@@ -1,6 +1,6 @@
 import type { BlobId, Share } from "../../chain/types.ts";
 import { type Random, randomStream } from "../../core/random.ts";
-import type { NodeContext } from "./parts.ts";
+import type { NodeContext } from "./context.ts";
 import type { Shares } from "./shares.ts";
 
 /** How many slots to wait for a member's reply before asking the next member. */

@@ -1,7 +1,7 @@
 import { verifyShare } from "../../chain/blob.ts";
 import type { BlobId, Share } from "../../chain/types.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
-import type { NodeContext } from "./parts.ts";
+import type { NodeContext } from "./context.ts";
 
 /** The shares that this node holds as a member of subnetworks. */
 export class Shares {

@@ -1,6 +1,6 @@
 import type { Block, HeaderId } from "../../chain/types.ts";
 import type { BlockTree, TreeNode } from "./block-tree.ts";
-import type { NodeContext } from "./parts.ts";
+import type { NodeContext } from "./context.ts";
 import type { Message } from "./types.ts";
 
 /** A reply has at most this many blocks, and ends with the block that reaches this many transactions. */

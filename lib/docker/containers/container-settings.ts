@@ -1,9 +1,10 @@
 import { createHash } from "node:crypto";
 import type Docker from "dockerode";
 import type { BoundNode } from "../../model/binding.ts";
+import type { RenderedFile } from "../../model/node-program.ts";
+import type { ImageUser } from "../images/image-user.ts";
 import { IMAGE_HOME } from "../images/root-files.ts";
 import { containerLabels } from "../runs/labels.ts";
-import type { ContainerSpec } from "./container.ts";
 
 /** Settings of every node's container, whether this program or the compose tools start it. */
 export const CONTAINER_SETTINGS = {
@@ -63,4 +64,37 @@ export function containerOptions(spec: ContainerSpec, name: string, carried: Rea
   const body = { ...options, Labels: containerLabels(runId, bound.name, { folder, configHash }) };
   // Without `_query` and `_body`, the library also puts the whole body into the URL, including the node's files.
   return { name, _query: { name }, _body: body satisfies Docker.ContainerCreateOptions };
+}
+
+export interface ContainerSpec {
+  readonly runId: string;
+  readonly bound: BoundNode;
+  /** Names of the network that nodes share and of the one that the runner uses. */
+  readonly networks: { readonly peers: string; readonly control: string };
+  readonly image: string;
+  /** The user that the container runs as and that owns its files. */
+  readonly user: ImageUser;
+  /** Overrides the image's entrypoint. */
+  readonly entrypoint?: readonly string[];
+  /** The arguments to pass to the entrypoint. */
+  readonly args: readonly string[];
+  readonly env: Readonly<Record<string, string>>;
+  readonly files: readonly RenderedFile[];
+  /** True if the program is nomos-run, which can receive small files through its environment. */
+  readonly takesCarried?: boolean;
+  /** Paths of the node's state, relative to its folder. */
+  readonly state: readonly string[];
+  /** The signal for a graceful shutdown; SIGTERM by default. */
+  readonly stopSignal?: "SIGINT" | "SIGKILL";
+  /** True if the standard input stays open for `write`. */
+  readonly takesInput?: boolean;
+  /** Memory limit; the container gets no swap. */
+  readonly memoryBytes: number;
+  /** Processor limit; none if absent. */
+  readonly cpus?: number;
+  /** Absolute path of the run folder, which contains `docker-compose.yml`. */
+  readonly folder: string;
+  readonly logFile: string;
+  /** Called each time older lines are removed because the log is full. */
+  readonly onLogCut: () => void;
 }

@@ -6,57 +6,23 @@ import { buffer } from "node:stream/consumers";
 import { finished } from "node:stream/promises";
 import { isDeepStrictEqual } from "node:util";
 import type Docker from "dockerode";
-import type { BoundNode } from "../../model/binding.ts";
 import type { ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
 import type { RenderedFile } from "../../model/node-program.ts";
 import type { ProcessSignal } from "../../model/spawner.ts";
 import type { Engine } from "../engine/engine.ts";
 import { ifThere } from "../engine/errors.ts";
 import { homeArchive, setOwner } from "../images/home-archive.ts";
-import type { ImageUser } from "../images/image-user.ts";
 import { IMAGE_HOME } from "../images/root-files.ts";
 import { NodeLog } from "../logs/node-log.ts";
 import { framesOf } from "../logs/output.ts";
 import { projectOf } from "../runs/labels.ts";
 import { identityOf, inspectContainer } from "../runs/things.ts";
 import { carrying } from "./carried-files.ts";
+import type { ContainerSpec } from "./container-settings.ts";
 import { containerOptions } from "./container-settings.ts";
 import type { ContainerState } from "./container-state.ts";
 import { usageOf } from "./container-usage.ts";
 import { ranOutOfMemory } from "./memory-kill.ts";
-
-export interface ContainerSpec {
-  readonly runId: string;
-  readonly bound: BoundNode;
-  /** Names of the network that nodes share and of the one that the runner uses. */
-  readonly networks: { readonly peers: string; readonly control: string };
-  readonly image: string;
-  /** The user that the container runs as and that owns its files. */
-  readonly user: ImageUser;
-  /** Overrides the image's entrypoint. */
-  readonly entrypoint?: readonly string[];
-  /** The arguments to pass to the entrypoint. */
-  readonly args: readonly string[];
-  readonly env: Readonly<Record<string, string>>;
-  readonly files: readonly RenderedFile[];
-  /** True if the program is nomos-run, which can receive small files through its environment. */
-  readonly takesCarried?: boolean;
-  /** Paths of the node's state, relative to its folder. */
-  readonly state: readonly string[];
-  /** The signal for a graceful shutdown; SIGTERM by default. */
-  readonly stopSignal?: "SIGINT" | "SIGKILL";
-  /** True if the standard input stays open for `write`. */
-  readonly takesInput?: boolean;
-  /** Memory limit; the container gets no swap. */
-  readonly memoryBytes: number;
-  /** Processor limit; none if absent. */
-  readonly cpus?: number;
-  /** Absolute path of the run folder, which contains `docker-compose.yml`. */
-  readonly folder: string;
-  readonly logFile: string;
-  /** Called each time older lines are removed because the log is full. */
-  readonly onLogCut: () => void;
-}
 
 /** The settings that follow from a node's program. They can't change once a container is created. */
 export type ContainerProgram = Pick<

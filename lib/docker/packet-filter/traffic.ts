@@ -1,4 +1,4 @@
-import type { LinkCondition } from "../../model/cluster.ts";
+import type { LinkCondition } from "../../model/conditions.ts";
 
 /** The faults in a container's traffic with its peers. Addresses are those in the peers' network. */
 export interface Traffic {

@@ -1,8 +1,8 @@
 import { formatDuration } from "../../core/duration.ts";
 import { longestSafePartition, partitionConflict } from "../../evidence/judgement/partition.ts";
 import { hasOwnPace, type NodeKind } from "../../model/node-kind.ts";
+import type { Objection } from "../../model/objection.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
-import type { Objection } from "../../model/workload.ts";
 import { deeperFinality } from "../../plan/fit.ts";
 import { occupancyOf } from "../../plan/forecast.ts";
 import { chance } from "../../plan/shown.ts";

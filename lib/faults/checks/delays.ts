@@ -1,13 +1,13 @@
 import { formatDuration } from "../../core/duration.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import { HEALING_SLOTS } from "../../evidence/judgement/partition.ts";
-import type { LinkCondition } from "../../model/cluster.ts";
+import type { LinkCondition } from "../../model/conditions.ts";
 import type { NodeKind } from "../../model/node-kind.ts";
+import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
-import type { Objection } from "../../model/workload.ts";
 import { type Crossing, HOP_MS, lateBlocks, mostHops, slowestCrossing } from "../../plan/checks/late-blocks.ts";
+import type { LinkEffect } from "../act.ts";
 import type { PlannedChaos } from "../foresee.ts";
-import type { LinkEffect } from "../kind.ts";
 import { safeDelayMs } from "../kinds/delay.ts";
 import { kindOf } from "../kinds.ts";
 import { byPair, combined, linkConditions } from "../links.ts";

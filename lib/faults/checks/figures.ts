@@ -1,8 +1,8 @@
 import { formatDuration } from "../../core/duration.ts";
 import type { NodeKind } from "../../model/node-kind.ts";
+import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
 import { isExpectationThat, isWorkloadThat } from "../../model/traits.ts";
-import type { Objection } from "../../model/workload.ts";
 import { longerDrive } from "../../plan/fit.ts";
 import { within } from "../../plan/problem.ts";
 import { stakeOf } from "../../plan/topology.ts";
@@ -12,24 +12,11 @@ import { awaitedBy, checkMoment } from "../moments.ts";
 import type { ChaosOptions } from "../options.ts";
 import { absentAt, type PlannedFault } from "../schedule.ts";
 import { hitsServices, writtenNames } from "../services.ts";
+import { spanMs } from "../span.ts";
 import { keepsQuorum, stakePercent } from "../targets.ts";
-import { checkCuts, checkSilence, lastsMs, RETURN_MS } from "./cuts.ts";
+import { checkCuts, checkSilence } from "./cuts.ts";
 import { checkOverlappingDelays } from "./delays.ts";
 import { checkUpgrades } from "./upgrades.ts";
-
-/**
- * Returns the minimum time from an instant fault, such as a restart, to the end of the drive, in ms. This lets the
- * process restart, even on a busy machine, and leaves five slots to show that its chain grows.
- */
-export function healAllowanceMs(slotMs: number): number {
-  return RETURN_MS + 5 * slotMs;
-}
-
-/** Returns the time from a fault's start until the network must have recovered. */
-export function spanMs(fault: PlannedFault, slotMs: number): number {
-  const backlog = kindOf(fault).backlogMs?.(fault.options) ?? 0;
-  return lastsMs(fault) + backlog + healAllowanceMs(slotMs);
-}
 
 /** The maximum number of peers that a hint lists. */
 const LISTED_PEERS = 5;

@@ -1,8 +1,8 @@
 import { formatDuration } from "../../core/duration.ts";
 import { overlap, type Span } from "../../evidence/folds/away.ts";
 import { names } from "../../evidence/text.ts";
+import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
-import type { Objection } from "../../model/workload.ts";
 import { kindOf } from "../kinds.ts";
 import { type PlannedFault, stopsNodes } from "../schedule.ts";
 import { lastsMs, RETURN_MS } from "./cuts.ts";

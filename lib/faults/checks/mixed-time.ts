@@ -1,8 +1,8 @@
 import { formatDuration } from "../../core/duration.ts";
 import type { NodeKind } from "../../model/node-kind.ts";
+import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
 import { isExpectationThat } from "../../model/traits.ts";
-import type { Objection } from "../../model/workload.ts";
 import { occupancyOf } from "../../plan/forecast.ts";
 import { chance } from "../../plan/shown.ts";
 import type { PlannedChaos } from "../foresee.ts";

@@ -1,6 +1,7 @@
 import { formatDuration } from "../../core/duration.ts";
+import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
-import type { Objection, RosterEntry } from "../../model/workload.ts";
+import type { RosterEntry } from "../../model/workload.ts";
 import { within } from "../../plan/problem.ts";
 import { figure } from "../../plan/shown.ts";
 import { stakeOf } from "../../plan/topology.ts";

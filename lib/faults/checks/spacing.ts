@@ -1,16 +1,16 @@
 import * as v from "valibot";
 import { formatDuration } from "../../core/duration.ts";
+import type { Fit, Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
 import { aNodeOf, isWorkloadThat } from "../../model/traits.ts";
-import type { Fit, Objection } from "../../model/workload.ts";
 import { longerDrive } from "../../plan/fit.ts";
 import { within } from "../../plan/problem.ts";
 import { kindOf } from "../kinds.ts";
 import { ChaosOptionsSchema, type FaultOptions, type RandomRestarts } from "../options.ts";
 import { faultSchedule, type PlannedFault, stopsNodes } from "../schedule.ts";
 import { hitsServices, writtenNames } from "../services.ts";
+import { healAllowanceMs } from "../span.ts";
 import { heldMs } from "./faults.ts";
-import { healAllowanceMs } from "./figures.ts";
 
 /**
  * Suggests more room for restarts that follow each other faster than real nodes come back. The run would skip most of

@@ -1,6 +1,6 @@
 import { formatDuration } from "../../core/duration.ts";
+import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
-import type { Objection } from "../../model/workload.ts";
 import { whyNoChange } from "../fit.ts";
 import type { PlannedChaos } from "../foresee.ts";
 import { kindOf } from "../kinds.ts";

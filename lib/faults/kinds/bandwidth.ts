@@ -1,12 +1,13 @@
 import * as v from "valibot";
 import { parseQuantity } from "../../core/duration.ts";
 import type { Look } from "../../core/wait.ts";
-import type { LinkCondition } from "../../model/cluster.ts";
+import type { LinkCondition } from "../../model/conditions.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { isNot, type Read } from "../../plan/read.ts";
 import { figure } from "../../plan/shown.ts";
+import type { LinkEffect } from "../act.ts";
 import { LINK_FIELDS, type LinkFault } from "../fields.ts";
-import type { FaultKind, Fields, LinkEffect, OptionsOf } from "../kind.ts";
+import type { FaultKind, Fields, OptionsOf } from "../kind.ts";
 import { linkPairs } from "../links.ts";
 import { linksAct, linksInUse } from "../run/links.ts";
 

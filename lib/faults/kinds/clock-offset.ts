@@ -3,8 +3,9 @@ import { type Duration, formatDuration } from "../../core/duration.ts";
 import type { Look } from "../../core/wait.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { type Read, readDuration, readMilliseconds } from "../../plan/read.ts";
+import type { Act } from "../act.ts";
 import { LASTING_FIELDS, type LastingFault } from "../fields.ts";
-import type { Act, FaultKind, Fields, OptionsOf } from "../kind.ts";
+import type { FaultKind, Fields, OptionsOf } from "../kind.ts";
 import { CALL_TIMEOUT_MS, doneIf, everyLook, gauge, orNotYet } from "../run/processes.ts";
 
 export interface ClockOffset extends LastingFault {

@@ -1,8 +1,9 @@
 import { must } from "../../core/errors.ts";
 import type { DiskCondition } from "../../model/cluster.ts";
 import type { RunContext } from "../../model/run-context.ts";
+import type { Act } from "../act.ts";
 import { LASTING_FIELDS } from "../fields.ts";
-import type { Act, FaultKind, OptionsOf } from "../kind.ts";
+import type { FaultKind, OptionsOf } from "../kind.ts";
 import { doneIf, everyLook, startAll } from "../run/processes.ts";
 
 /** Makes every write of a node fail. The node may exit. At the end it gets room again, and a new process. */

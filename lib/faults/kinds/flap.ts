@@ -1,8 +1,9 @@
 import { type Duration, formatDuration } from "../../core/duration.ts";
 import { HEALING_SLOTS } from "../../evidence/judgement/partition.ts";
 import { positive } from "../../plan/bounds.ts";
+import type { Act, LinkEffect } from "../act.ts";
 import { duration, LINK_FIELDS, type LinkFault } from "../fields.ts";
-import type { Act, FaultKind, Fields, LinkEffect, OptionsOf } from "../kind.ts";
+import type { FaultKind, Fields, OptionsOf } from "../kind.ts";
 import { linkPairs } from "../links.ts";
 import { type LinkBook, linksAct } from "../run/links.ts";
 import { createLossObserver } from "../run/loss-observer.ts";

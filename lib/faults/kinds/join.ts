@@ -1,8 +1,9 @@
 import * as v from "valibot";
 import { figure } from "../../plan/shown.ts";
 import { stakeOf } from "../../plan/topology.ts";
+import type { Act } from "../act.ts";
 import { readNames } from "../fields.ts";
-import type { Act, FaultKind, FaultTimes, Fields, OptionsOf } from "../kind.ts";
+import type { FaultKind, FaultTimes, Fields, OptionsOf } from "../kind.ts";
 import { connectedGroups } from "../links.ts";
 import { everyLook, lookForNewProcess } from "../run/processes.ts";
 import { candidates, keepsQuorum, nodeName } from "../targets.ts";

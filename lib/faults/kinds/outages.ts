@@ -1,5 +1,6 @@
+import type { Act } from "../act.ts";
 import { LASTING_FIELDS } from "../fields.ts";
-import type { Act, FaultKind, OptionsOf } from "../kind.ts";
+import type { FaultKind, OptionsOf } from "../kind.ts";
 import type { Moment } from "../moments.ts";
 import { killNode } from "../run/kills.ts";
 import { everyLook, onAll, startAll } from "../run/processes.ts";

@@ -1,8 +1,9 @@
 import * as v from "valibot";
 import { type Duration, formatDuration } from "../../core/duration.ts";
 import { positive } from "../../plan/bounds.ts";
+import type { Act } from "../act.ts";
 import { duration, LASTING_FIELDS, type LastingFault } from "../fields.ts";
-import type { Act, FaultKind, Fields, OptionsOf } from "../kind.ts";
+import type { FaultKind, Fields, OptionsOf } from "../kind.ts";
 import { everyLook, startAll } from "../run/processes.ts";
 import { candidates } from "../targets.ts";
 import { killRunning, setDisks } from "./disk-full.ts";

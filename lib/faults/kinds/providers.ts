@@ -8,12 +8,13 @@ import { providersOf } from "../../model/chain-definition.ts";
 import type { RunningNode } from "../../model/cluster.ts";
 import type { Declaration } from "../../model/node-client.ts";
 import type { Reply, ServiceClient } from "../../model/node-services.ts";
+import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import type { NodeIdentity } from "../../model/start-settings.ts";
-import type { Objection } from "../../model/workload.ts";
+import type { Act } from "../act.ts";
 import { readNames } from "../fields.ts";
-import type { Act, FaultKind, FaultTimes, Fields, OptionsOf } from "../kind.ts";
+import type { FaultKind, FaultTimes, Fields, OptionsOf } from "../kind.ts";
 import { CALL_TIMEOUT_MS, doneIf, everyLook, orNotYet } from "../run/processes.ts";
 import { nodeName } from "../targets.ts";
 

@@ -1,5 +1,6 @@
+import type { Act } from "../act.ts";
 import { type NodeFault, targets } from "../fields.ts";
-import type { Act, FaultKind, Fields, OptionsOf } from "../kind.ts";
+import type { FaultKind, Fields, OptionsOf } from "../kind.ts";
 import { everyLook, lookForNewProcess } from "../run/processes.ts";
 
 const fields = { targets: targets("one") } satisfies Fields<NodeFault>;

@@ -1,8 +1,9 @@
 import type { Look } from "../../core/wait.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { isService } from "../../model/service.ts";
+import type { Act } from "../act.ts";
 import { LASTING_FIELDS } from "../fields.ts";
-import type { Act, FaultKind, OptionsOf } from "../kind.ts";
+import type { FaultKind, OptionsOf } from "../kind.ts";
 import { CALL_TIMEOUT_MS, doneIf, everyLook, gauge, orNotYet, startAll } from "../run/processes.ts";
 
 /** Deletes the state of nodes, which must then fetch the whole chain again. */

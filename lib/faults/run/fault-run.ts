@@ -3,8 +3,8 @@ import { CodedError, errorText } from "../../core/errors.ts";
 import { waitFor } from "../../core/wait.ts";
 import type { Recovery } from "../../model/health.ts";
 import type { RunContext } from "../../model/run-context.ts";
+import type { Act } from "../act.ts";
 import { heldMs } from "../checks/faults.ts";
-import type { Act } from "../kind.ts";
 import type { PlannedFault } from "../schedule.ts";
 import { slownessMs } from "../slowness.ts";
 

@@ -1,9 +1,10 @@
 import { getOrMake } from "../../core/get-or-make.ts";
 import type { Look } from "../../core/wait.ts";
 import { counted } from "../../evidence/text.ts";
-import { type Cluster, isLinked, type LinkCondition } from "../../model/cluster.ts";
+import { type Cluster, isLinked } from "../../model/cluster.ts";
+import type { LinkCondition } from "../../model/conditions.ts";
 import type { RunContext } from "../../model/run-context.ts";
-import type { Act, LinkEffect } from "../kind.ts";
+import type { Act, LinkEffect } from "../act.ts";
 import { combined, linkConditions } from "../links.ts";
 
 /** Verifies that link conditions have taken effect. */

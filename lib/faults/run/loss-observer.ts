@@ -1,5 +1,6 @@
 import type { Look } from "../../core/wait.ts";
-import { isLinked, type LinkCondition } from "../../model/cluster.ts";
+import { isLinked } from "../../model/cluster.ts";
+import type { LinkCondition } from "../../model/conditions.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { byPair, type Pairs } from "../links.ts";
 import { type LinkBook, type LinkObserver, linksInUse } from "./links.ts";

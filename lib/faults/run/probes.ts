@@ -1,5 +1,6 @@
 import { errorText } from "../../core/errors.ts";
-import type { LinkCondition, RunningNode } from "../../model/cluster.ts";
+import type { RunningNode } from "../../model/cluster.ts";
+import type { LinkCondition } from "../../model/conditions.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import type { Pairs } from "../links.ts";
 import type { LinkBook } from "./links.ts";

@@ -1,5 +1,6 @@
-import type { StepNode } from "../../steps/nodes/node.ts";
-import { acting, type Phrase, planning, within, wrongSentence } from "../phrase.ts";
+import type { StepNode } from "../../steps/nodes/step-node.ts";
+import { acting, type Phrase, planning } from "../phrase.ts";
+import { within, wrongSentence } from "../sentence.ts";
 import type { Stage } from "../stage.ts";
 
 export const CHAIN_PHRASES: readonly Phrase[] = [

@@ -1,6 +1,7 @@
 import type { StepTransaction } from "../../steps/wallets/transaction.ts";
 import type { Cast } from "../cast.ts";
-import { type Action, type Phrase, planning, within, wrongSentence } from "../phrase.ts";
+import { type Action, type Phrase, planning } from "../phrase.ts";
+import { within, wrongSentence } from "../sentence.ts";
 import type { Holder, Stage } from "../stage.ts";
 
 /** The time that the transactions of one round get to be included, in seconds. */

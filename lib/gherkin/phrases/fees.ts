@@ -1,8 +1,9 @@
-import type { StepNode } from "../../steps/nodes/node.ts";
+import type { StepNode } from "../../steps/nodes/step-node.ts";
 import type { Fee } from "../../steps/wallets/funding.ts";
 import type { StepTransaction } from "../../steps/wallets/transaction.ts";
 import type { Cast } from "../cast.ts";
-import { type Action, acting, onLogos, type Phrase, planning, within, wrongSentence } from "../phrase.ts";
+import { type Action, acting, onLogos, type Phrase, planning } from "../phrase.ts";
+import { within, wrongSentence } from "../sentence.ts";
 import type { GasRecord, Holder, Stage } from "../stage.ts";
 
 /** The numbers of the specification of the fee market. */

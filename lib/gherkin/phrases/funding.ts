@@ -1,8 +1,9 @@
-import type { StepNode } from "../../steps/nodes/node.ts";
+import type { StepNode } from "../../steps/nodes/step-node.ts";
 import type { KnownTransaction } from "../../steps/wallets/transaction.ts";
 import type { Recipient, StepWallet } from "../../steps/wallets/wallet.ts";
 import type { Cast } from "../cast.ts";
-import { acting, onLogos, type Phrase, planning, whole, within, wrongSentence } from "../phrase.ts";
+import { acting, onLogos, type Phrase, planning, whole } from "../phrase.ts";
+import { within, wrongSentence } from "../sentence.ts";
 
 /** The node's own tests pay no reserve, and don't wait for a free note unless the sentence says so. */
 const AT_ONCE = { reservePercent: 0, ...within(0) };

@@ -1,6 +1,7 @@
 import { must } from "../../core/errors.ts";
 import { type Cast, known, NODE_WALLETS } from "../cast.ts";
-import { type Action, acting, type Phrase, planning, whole, within, wrongSentence } from "../phrase.ts";
+import { type Action, acting, type Phrase, planning, whole } from "../phrase.ts";
+import { within, wrongSentence } from "../sentence.ts";
 import type { Stage } from "../stage.ts";
 
 export const NODE_PHRASES: readonly Phrase[] = [

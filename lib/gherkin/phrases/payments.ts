@@ -2,8 +2,9 @@ import { must } from "../../core/errors.ts";
 import { total } from "../../steps/wallets/funding.ts";
 import type { KnownTransaction } from "../../steps/wallets/transaction.ts";
 import type { Recipient } from "../../steps/wallets/wallet.ts";
-import { acting, onLogos, type Phrase, planning, within, wrongSentence } from "../phrase.ts";
-import { type Holder, type Stage } from "../stage.ts";
+import { acting, onLogos, type Phrase, planning } from "../phrase.ts";
+import { within, wrongSentence } from "../sentence.ts";
+import type { Holder, Stage } from "../stage.ts";
 import { transferFunds } from "./funding.ts";
 
 /** No transaction has this many outputs, so the step refuses it. */

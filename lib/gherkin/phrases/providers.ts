@@ -1,8 +1,9 @@
 import { must } from "../../core/errors.ts";
 import { wrongUse } from "../../steps/failure.ts";
-import type { StepNode } from "../../steps/nodes/node.ts";
+import type { StepNode } from "../../steps/nodes/step-node.ts";
 import type { Cast } from "../cast.ts";
-import { acting, onLogos, type Phrase, planning, within } from "../phrase.ts";
+import { acting, onLogos, type Phrase, planning } from "../phrase.ts";
+import { within } from "../sentence.ts";
 import type { Stage } from "../stage.ts";
 import { send } from "./payments.ts";
 

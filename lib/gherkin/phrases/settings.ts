@@ -4,7 +4,8 @@ import type { Json } from "../../model/plan.ts";
 import { isPlainObject } from "../../plan/read.ts";
 import type { JsonObject } from "../../plan/written.ts";
 import type { Cast } from "../cast.ts";
-import { checkExact, onLogos, type Phrase, planning, whole, wrongSentence } from "../phrase.ts";
+import { checkExact, onLogos, type Phrase, planning, whole } from "../phrase.ts";
+import { wrongSentence } from "../sentence.ts";
 
 const BOOTSTRAP_PERIOD = "cryptarchia.service.bootstrap.prolonged_bootstrap_period";
 

@@ -1,5 +1,6 @@
 import { known } from "../cast.ts";
-import { type Phrase, planning, wrongSentence } from "../phrase.ts";
+import { type Phrase, planning } from "../phrase.ts";
+import { wrongSentence } from "../sentence.ts";
 
 const BACKENDS = {
   local: "local",

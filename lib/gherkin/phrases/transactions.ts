@@ -1,10 +1,11 @@
 import { hexToBytes } from "../../core/bytes.ts";
-import type { StepNode } from "../../steps/nodes/node.ts";
+import type { StepNode } from "../../steps/nodes/step-node.ts";
 import type { KnownTransaction } from "../../steps/wallets/transaction.ts";
 import type { Content } from "../../steps/wallets/verbs.ts";
 import type { Cast } from "../cast.ts";
 import { STRANGER } from "../network.ts";
-import { type Action, acting, onLogos, type Phrase, planning, within, wrongSentence } from "../phrase.ts";
+import { type Action, acting, onLogos, type Phrase, planning } from "../phrase.ts";
+import { within, wrongSentence } from "../sentence.ts";
 import type { Stage } from "../stage.ts";
 import { lastWritten } from "../write-ahead-log.ts";
 import { send } from "./payments.ts";

@@ -1,10 +1,11 @@
-import type { Sight } from "../../steps/check.ts";
+import type { Sight } from "../../steps/sight.ts";
 import { amountOf } from "../../steps/wallets/arguments.ts";
 import { total } from "../../steps/wallets/funding.ts";
 import { StepTransaction } from "../../steps/wallets/transaction.ts";
 import { known } from "../cast.ts";
 import { SPONSOR } from "../network.ts";
-import { acting, type Phrase, planning, within, wrongSentence } from "../phrase.ts";
+import { acting, type Phrase, planning } from "../phrase.ts";
+import { within, wrongSentence } from "../sentence.ts";
 import { type Holder, READY_SECONDS, type Stage } from "../stage.ts";
 
 type Relation = "at least" | "at most" | "exactly";

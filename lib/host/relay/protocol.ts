@@ -1,5 +1,5 @@
 import type { Address } from "../../model/binding.ts";
-import type { LinkCondition } from "../../model/cluster.ts";
+import type { LinkCondition } from "../../model/conditions.ts";
 
 /** A node that a relay serves. A port of 0 lets the system choose one. */
 export interface RelayedNode {

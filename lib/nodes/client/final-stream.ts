@@ -3,7 +3,7 @@ import { ROUTES } from "../../chain/http/routes.ts";
 import { hex32Schema, u64Schema } from "../../chain/json.ts";
 import type { FinalLine } from "../../model/chain-rules.ts";
 import type { NodeClient } from "../../model/node-client.ts";
-import type { Caller } from "./node-client.ts";
+import type { Caller } from "./caller.ts";
 
 const OPEN_TIMEOUT_MS = 5_000;
 /** A line has about 100 characters. A node that never ends one must not fill the runner's memory. */

@@ -7,7 +7,7 @@ import { must } from "../../core/errors.ts";
 import type { RunningNode } from "../../model/cluster.ts";
 import type { ChainOperations, OperationsClient, TxAnswer } from "../../model/operations.ts";
 import type { Plan } from "../../model/plan.ts";
-import { Caller } from "../client/node-client.ts";
+import { Caller } from "../client/caller.ts";
 import { type EncodedAct, encodeAct, sizeOf } from "./act-encoding.ts";
 import { ECONOMY } from "./economy.ts";
 import { reasonOf, WALLET_TIMEOUT_MS } from "./ledger.ts";

@@ -6,7 +6,7 @@ import type { Account, BookReader, ChainBooks, Funding, NewNote } from "../../mo
 import type { RunningNode } from "../../model/cluster.ts";
 import type { CallOptions } from "../../model/node-client.ts";
 import type { Json, Plan } from "../../model/plan.ts";
-import { Caller } from "../client/node-client.ts";
+import { Caller } from "../client/caller.ts";
 import { get } from "../real/client.ts";
 import { withOwnIds } from "./declaration-ids.ts";
 import { decodeBlock, decodeGenesis, WHOLE_BLOCK } from "./decode.ts";

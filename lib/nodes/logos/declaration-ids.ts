@@ -1,6 +1,6 @@
 import type { BookReader, Operation } from "../../model/books.ts";
 import type { CallOptions } from "../../model/node-client.ts";
-import type { Caller } from "../client/node-client.ts";
+import type { Caller } from "../client/caller.ts";
 import { idOfDeclaration } from "./declarations.ts";
 import { DECLARATIONS } from "./services.ts";
 

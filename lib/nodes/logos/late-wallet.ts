@@ -1,5 +1,5 @@
 import type { Transport } from "../../model/node-client.ts";
-import { Caller } from "../client/node-client.ts";
+import { Caller } from "../client/caller.ts";
 import { overlaid } from "./overlaid.ts";
 
 const ATTEMPTS = 3;

@@ -5,7 +5,7 @@ import { bytesToHex, hexToBytes } from "../../core/bytes.ts";
 import { CodedError, must } from "../../core/errors.ts";
 import type { LedgerClient, Output, OwnedNote, TxDraft } from "../../model/ledger.ts";
 import type { NodeResponse } from "../../model/node-client.ts";
-import type { Caller } from "../client/node-client.ts";
+import type { Caller } from "../client/caller.ts";
 import { atLatestBlock } from "./late-wallet.ts";
 import { noteId } from "./note-id.ts";
 import { BLOCK_OPERATIONS, inscriptionsOf } from "./operations.ts";

@@ -2,7 +2,7 @@ import * as v from "valibot";
 import { u64Schema } from "../../chain/json.ts";
 import type { BlockUsage } from "../../model/chain-rules.ts";
 import type { NodeClient } from "../../model/node-client.ts";
-import type { Caller } from "../client/node-client.ts";
+import type { Caller } from "../client/caller.ts";
 import { get } from "../real/client.ts";
 import { headBytes } from "./transaction.ts";
 

@@ -1,6 +1,6 @@
 import { epochSlots, type MiningSettings } from "../../model/chain-definition.ts";
+import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
-import type { Objection } from "../../model/workload.ts";
 import type { NetworkPlan } from "../real/network.ts";
 import { unsupported } from "../real/restrictions.ts";
 import type { Dialect } from "./dialect.ts";

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Objection } from "../../model/workload.ts";
+import type { Objection } from "../../model/objection.ts";
 import { unsupported } from "../real/restrictions.ts";
 import { type Build, labelOf } from "./builds.ts";
 import type { ChainFiles } from "./definition.ts";

@@ -1,6 +1,6 @@
 import { boundNode } from "../../model/binding.ts";
+import type { Objection } from "../../model/objection.ts";
 import type { Json, Plan } from "../../model/plan.ts";
-import type { Objection } from "../../model/workload.ts";
 import { merge } from "../merge.ts";
 import { sampleNetwork } from "../real/network.ts";
 import { defectOf, patchObjections, SAMPLE_METRICS_URL } from "../real/patches.ts";

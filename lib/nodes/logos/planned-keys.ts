@@ -1,6 +1,6 @@
 import { leavesOf } from "../../core/canonical-json.ts";
+import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
-import type { Objection } from "../../model/workload.ts";
 
 /** Keys of the deployment file that the plan's deadlines and verdicts rely on, and what to do instead of a patch. */
 const PLANNED_KEYS: Readonly<Record<string, string>> = {

@@ -1,8 +1,8 @@
 import { CodedError, must } from "../../core/errors.ts";
 import { wallNow } from "../../host/machine/system-clock.ts";
 import type { PreparedNodes, PrepareRequest } from "../../model/node-program.ts";
+import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
-import type { Objection } from "../../model/workload.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import type { Variables } from "../real/ask-program.ts";
 import { type Tracing, tracingOf } from "../real/tracing.ts";

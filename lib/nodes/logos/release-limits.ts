@@ -1,8 +1,8 @@
 import * as v from "valibot";
 import { readSubject } from "../../expectations/threshold.ts";
+import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
 import { isExpectationThat, isWorkloadThat } from "../../model/traits.ts";
-import type { Objection } from "../../model/workload.ts";
 import { unsupported } from "../real/restrictions.ts";
 import type { Tracing } from "../real/tracing.ts";
 import { miningObjections, miningWarnings } from "./mining.ts";

@@ -7,7 +7,7 @@ import { bytesToHex, hexToBytes } from "../../core/bytes.ts";
 import type { OwnedNote, TxDraft } from "../../model/ledger.ts";
 import type { NodeResponse } from "../../model/node-client.ts";
 import type { FundingOrder, LedgerEvent, NodeFunded, Reply, ServiceClient } from "../../model/node-services.ts";
-import type { Caller } from "../client/node-client.ts";
+import type { Caller } from "../client/caller.ts";
 import { get, post } from "../real/client.ts";
 import { costOf, fundRequest, inscribeOp, reasonOf } from "./ledger.ts";
 import { BLOCK_OPERATIONS, outputsOf, transactionsSchema } from "./operations.ts";

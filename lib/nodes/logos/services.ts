@@ -1,7 +1,7 @@
 import * as v from "valibot";
 import { hex32Schema, u64Schema } from "../../chain/json.ts";
 import type { Declaration, NodeClient } from "../../model/node-client.ts";
-import type { Caller } from "../client/node-client.ts";
+import type { Caller } from "../client/caller.ts";
 import { get } from "../real/client.ts";
 
 const declarationSchema = v.object({

@@ -2,9 +2,9 @@
 
 import { epochSlots } from "../../model/chain-definition.ts";
 import type { NodeSettings, SafeRange, VariedSettings } from "../../model/node-settings.ts";
+import type { Objection } from "../../model/objection.ts";
 import type { Json, Plan } from "../../model/plan.ts";
 import { runsIn } from "../../model/traits.ts";
-import type { Objection } from "../../model/workload.ts";
 import { merge } from "../merge.ts";
 import { unsupported } from "../real/restrictions.ts";
 import type { NodeDialect } from "./dialect.ts";

@@ -2,7 +2,7 @@ import { ROUTES } from "../../chain/http/routes.ts";
 import { must } from "../../core/errors.ts";
 import type { Account, BookReader, ChainBooks, DecodedTx, NewNote } from "../../model/books.ts";
 import type { RunningNode } from "../../model/cluster.ts";
-import { Caller } from "../client/node-client.ts";
+import { Caller } from "../client/caller.ts";
 import type { JsonLedgerTx } from "../real/transaction.ts";
 import type { Common } from "./client.ts";
 import { NOMOS_ROUTES } from "./routes.ts";

@@ -1,8 +1,8 @@
 import { basename } from "node:path";
 import { boundNode } from "../../model/binding.ts";
 import type { Executable } from "../../model/node-program.ts";
+import type { Objection } from "../../model/objection.ts";
 import type { Json, PlannedNode } from "../../model/plan.ts";
-import type { Objection } from "../../model/workload.ts";
 import { merge } from "../merge.ts";
 import type { AskProgram } from "../real/ask-program.ts";
 import { sampleNetwork } from "../real/network.ts";

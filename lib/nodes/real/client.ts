@@ -4,7 +4,7 @@ import { JSON_TYPE, type RequestShape, type Route } from "../../chain/http/route
 import { ROUTES } from "../../chain/http/routes.ts";
 import { CodedError } from "../../core/errors.ts";
 import type { NodeClient } from "../../model/node-client.ts";
-import type { Caller } from "../client/node-client.ts";
+import type { Caller } from "../client/caller.ts";
 
 type Schema<A> = v.GenericSchema<unknown, A>;
 

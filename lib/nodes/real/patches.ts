@@ -1,7 +1,7 @@
 import { plainLine } from "../../model/log-text.ts";
 import type { RenderedFile } from "../../model/node-program.ts";
+import type { Objection } from "../../model/objection.ts";
 import type { Json, PlannedNode } from "../../model/plan.ts";
-import type { Objection } from "../../model/workload.ts";
 import { isObject } from "../merge.ts";
 import type { AskProgram } from "./ask-program.ts";
 import { refusalOf } from "./program.ts";

@@ -1,5 +1,5 @@
+import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
-import type { Objection } from "../../model/workload.ts";
 
 /** The node's units per token of the plan. A fee is about 1,200 units, and wallets have 100 tokens by default. */
 export const UNITS_PER_TOKEN = 100_000;

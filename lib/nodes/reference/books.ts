@@ -10,7 +10,8 @@ import type { Account, BookReader, ChainBooks, DecodedBlock, DecodedTx, Operatio
 import type { CallOptions, NodeClient } from "../../model/node-client.ts";
 import type { NodeAccess } from "../../model/node-program.ts";
 import type { Plan } from "../../model/plan.ts";
-import { Caller, createNodeClient } from "../client/node-client.ts";
+import { Caller } from "../client/caller.ts";
+import { createNodeClient } from "../client/node-client.ts";
 import { outlineOf, wholeTx } from "../client/outline.ts";
 import { namedKey } from "./named-keys.ts";
 

@@ -1,4 +1,5 @@
-import type { Forecast, Objection } from "../../model/workload.ts";
+import type { Objection } from "../../model/objection.ts";
+import type { Forecast } from "../../model/workload.ts";
 import { forecast as forecastOf } from "../forecast.ts";
 import {
   type CapabilityRow,

@@ -1,9 +1,9 @@
 import { CAPABILITIES, type Capability } from "../../model/capability.ts";
+import type { Objection } from "../../model/objection.ts";
 import type { NodeLimits, Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import { STEPS } from "../../model/steps.ts";
 import { kindName } from "../../model/traits.ts";
-import type { Objection } from "../../model/workload.ts";
 import { knownWorkloads } from "../pieces.ts";
 import { figure } from "../shown.ts";
 import type { Customs } from "../written.ts";

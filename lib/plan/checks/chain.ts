@@ -2,8 +2,8 @@ import { formatDuration } from "../../core/duration.ts";
 import { counted } from "../../evidence/text.ts";
 import { type ChainDefinition, providersOf } from "../../model/chain-definition.ts";
 import { optionOf } from "../../model/node-settings.ts";
+import type { Fit, Objection } from "../../model/objection.ts";
 import { kindName, runsIn } from "../../model/traits.ts";
-import type { Fit, Objection } from "../../model/workload.ts";
 import type { CapabilityRow } from "./capabilities.ts";
 import type { CheckContext } from "./context.ts";
 

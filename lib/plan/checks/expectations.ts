@@ -1,6 +1,7 @@
+import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
-import type { AttachMeans, Forecast, Objection } from "../../model/workload.ts";
+import type { AttachMeans, Forecast } from "../../model/workload.ts";
 import { available } from "../nearest.ts";
 import { builtInKind, type Kinds, knownExpectations, knownWorkloads, nodeKindOf } from "../pieces.ts";
 import { within } from "../problem.ts";

@@ -1,9 +1,10 @@
 import { formatDuration } from "../../core/duration.ts";
 import { lateConflict, NATURAL_CONFLICT_LIMIT } from "../../evidence/judgement/natural-conflict.ts";
 import type { NodeKind } from "../../model/node-kind.ts";
+import type { Objection } from "../../model/objection.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
 import { isExpectationThat, runsIn } from "../../model/traits.ts";
-import type { Forecast, Objection } from "../../model/workload.ts";
+import type { Forecast } from "../../model/workload.ts";
 import { healthyNetwork } from "../forecast.ts";
 import { chance } from "../shown.ts";
 import type { CheckContext } from "./context.ts";

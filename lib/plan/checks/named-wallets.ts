@@ -1,5 +1,5 @@
+import type { Objection } from "../../model/objection.ts";
 import { namedValues } from "../../model/plan-wallets.ts";
-import type { Objection } from "../../model/workload.ts";
 import { MAX_NAMED_NOTES } from "../bounds.ts";
 import { figure } from "../shown.ts";
 import type { CheckContext } from "./context.ts";

@@ -1,5 +1,5 @@
+import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
-import type { Objection } from "../../model/workload.ts";
 import { MAX_LINKS, MAX_NODES } from "../bounds.ts";
 import { linkCount } from "../topology.ts";
 import type { WrittenDocument } from "../written.ts";

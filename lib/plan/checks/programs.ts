@@ -1,8 +1,8 @@
 import { digestOf } from "../../core/canonical-json.ts";
 import type { PreparedProgram } from "../../model/node-program.ts";
+import type { Objection } from "../../model/objection.ts";
 import type { Plan, PlannedProgram } from "../../model/plan.ts";
 import { kindName, runsIn } from "../../model/traits.ts";
-import type { Objection } from "../../model/workload.ts";
 import { DEFAULT_DEPLOYER } from "../choose.ts";
 import { unknownProgram } from "../programs.ts";
 import type { CheckContext } from "./context.ts";

@@ -1,6 +1,6 @@
+import type { Objection } from "../../model/objection.ts";
 import type { Plan, PlannedService } from "../../model/plan.ts";
 import { serviceNames, startsWithRun } from "../../model/service.ts";
-import type { Objection } from "../../model/workload.ts";
 import { available } from "../nearest.ts";
 import { within } from "../problem.ts";
 import { shown } from "../shown.ts";

@@ -1,6 +1,6 @@
+import type { Objection } from "../../model/objection.ts";
 import type { PlannedTask } from "../../model/plan.ts";
 import type { Task } from "../../model/task.ts";
-import type { Objection } from "../../model/workload.ts";
 import { didYouMean } from "../nearest.ts";
 import { isSecret, meaningOf, objection, withoutSecrets } from "../task.ts";
 import type { Customs, WrittenDocument } from "../written.ts";

@@ -1,7 +1,8 @@
 import { formatDuration } from "../../core/duration.ts";
+import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
-import type { Forecast, Objection } from "../../model/workload.ts";
+import type { Forecast } from "../../model/workload.ts";
 import { longerDrive } from "../fit.ts";
 import { runMs } from "../forecast.ts";
 import { knownExpectations } from "../pieces.ts";

@@ -2,7 +2,7 @@ import { type RunCulprit, runCulprits } from "../../diagnosis/culprits.ts";
 import type { History } from "../../diagnosis/history.ts";
 import { BLAMELESS } from "../../diagnosis/victims.ts";
 import type { RunEvent } from "../../model/events.ts";
-import type { JudgedExpectation } from "../../run/stages/judge.ts";
+import type { JudgedExpectation } from "../../run/judged.ts";
 import type { ChartName, Focus, Limit } from "./data.ts";
 
 /** The chart for a failure that has no limit to draw. The heights of the nodes show all others. */

@@ -1,7 +1,7 @@
 import { STARVED_PERCENT } from "../../evidence/folds/machine-trouble.ts";
 import type { RunEvent } from "../../model/events.ts";
 import { isExpectationThat } from "../../model/traits.ts";
-import type { JudgedExpectation } from "../../run/stages/judge.ts";
+import type { JudgedExpectation } from "../../run/judged.ts";
 import { brokenLimits, limitsOf, type ShownLimit, valueText } from "../figures.ts";
 import type { Limit, Series } from "./data.ts";
 

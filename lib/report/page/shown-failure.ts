@@ -1,4 +1,5 @@
-import { causeText, tallyText } from "../../diagnosis/culprit-text.ts";
+import { causeText } from "../../diagnosis/cause-text.ts";
+import { tallyText } from "../../diagnosis/culprit-text.ts";
 import { runCulprits, talliesOf } from "../../diagnosis/culprits.ts";
 import { stepText } from "../../diagnosis/failed-step.ts";
 import type { History } from "../../diagnosis/history.ts";

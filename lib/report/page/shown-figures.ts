@@ -4,7 +4,7 @@ import type { History } from "../../diagnosis/history.ts";
 import { usedBy } from "../../diagnosis/margin.ts";
 import { foldSteps } from "../../evidence/folds/steps.ts";
 import type { Figure } from "../../model/verdict.ts";
-import type { JudgedExpectation } from "../../run/stages/judge.ts";
+import type { JudgedExpectation } from "../../run/judged.ts";
 import type { RunRecord } from "../../run/start.ts";
 import { hasDirection } from "../comparison.ts";
 import { brokenLimits, type KeyFigure, keyFigures, labelOf, limitsOf, showFigure, valueText } from "../figures.ts";

@@ -19,29 +19,12 @@ import { lotteryOf } from "../../model/node-kind.ts";
 import { standingOf } from "../../model/standing.ts";
 import { isExpectationThat } from "../../model/traits.ts";
 import { type Judgement, type Verdict, worstVerdict } from "../../model/verdict.ts";
-import type { Place } from "../../plan/call-site.ts";
+import type { Conducted, JudgedExpectation } from "../judged.ts";
 import { ownError } from "../own-error-text.ts";
 import type { PlannedExpectation } from "../pieces.ts";
 import type { Network, Run } from "../run.ts";
 import type { Window } from "../window.ts";
 import { stopNodes, stopsNodes } from "./stop-nodes.ts";
-
-/** An expectation's judgement, as `run.json` holds it. */
-export interface JudgedExpectation extends Judgement {
-  readonly expectation: string;
-  readonly kind: string;
-  /** The place in the user's file at which the judgement threw. */
-  readonly source?: Place | undefined;
-  /** The summary without that place. */
-  readonly unplaced?: string | undefined;
-}
-
-/** Result of the stages up to the judgement. */
-export interface Conducted {
-  readonly verdict: Verdict;
-  readonly why: string;
-  readonly expectations: readonly JudgedExpectation[];
-}
 
 /**
  * Judges a snapshot of the events so far, so that no expectation sees the events of earlier judgements. A recheck sees

@@ -1,8 +1,9 @@
 import { errorText } from "../../core/errors.ts";
 import { queriesOf } from "../../expectations/promql.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
-import { allRefused, type Problem, RefusedPlan } from "../../plan/problem.ts";
+import type { Problem } from "../../plan/problem.ts";
 import type { ResolvedPlan } from "../../plan/resolve.ts";
+import { allRefused, RefusedPlan } from "../../plan/written.ts";
 import { prometheusAt } from "./prometheus.ts";
 import { QueryError } from "./prometheus-api.ts";
 import { HEADERS_VARIABLE, prometheusFetch } from "./prometheus-login.ts";

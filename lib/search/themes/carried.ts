@@ -1,4 +1,4 @@
-import { RefusedPlan } from "../../plan/problem.ts";
+import { RefusedPlan } from "../../plan/written.ts";
 import { faultsOf, withFaults } from "../document.ts";
 import { drawScenario } from "../draw.ts";
 import { withFoundations } from "../mixes.ts";

@@ -1,6 +1,7 @@
 /** The theme of long chains, and the plans that grow such a chain or go on from its snapshot. */
-import { RefusedPlan } from "../../plan/problem.ts";
+
 import type { WrittenDocument } from "../../plan/written.ts";
+import { RefusedPlan } from "../../plan/written.ts";
 import { REQUEST_WALLET } from "../../traffic/odd-requests/options.ts";
 import { OPERATION_WALLETS } from "../../traffic/operations/options.ts";
 import { withOwnWallets } from "../../traffic/own-wallets.ts";

@@ -2,7 +2,7 @@ import type { BlockOperation, GasPrices, LedgerEvent } from "../../model/node-se
 import { shown } from "../../plan/shown.ts";
 import { StepFailure, wrongUse } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
-import { HEX_32 } from "../wallets/verbs.ts";
+import { HEX_32 } from "../wallets/arguments.ts";
 import type { Loose } from "./bodies.ts";
 import { servicesFor } from "./service-calls.ts";
 

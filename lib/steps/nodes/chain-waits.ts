@@ -2,8 +2,9 @@ import { getOrMake } from "../../core/get-or-make.ts";
 import { counted, names } from "../../evidence/text.ts";
 import type { NodeView } from "../../model/feed.ts";
 import { readWhole } from "../../plan/read.ts";
-import type { Check, Sight, WaitOptions } from "../check.ts";
+import type { Check, WaitOptions } from "../check.ts";
 import { argument } from "../failure.ts";
+import type { Sight } from "../sight.ts";
 import type { StepTools } from "../tools.ts";
 import { allViews, eachView, finalHeight, nodesText, viewOf } from "./views.ts";
 

@@ -2,7 +2,7 @@ import { must } from "../../core/errors.ts";
 import { quoteLog } from "../../evidence/log-quote.ts";
 import type { RunningNode } from "../../model/cluster.ts";
 import type { StartSettings } from "../../model/start-settings.ts";
-import type { Sight } from "../check.ts";
+import type { Sight } from "../sight.ts";
 import type { StepTools } from "../tools.ts";
 import { startsOf } from "./start-options.ts";
 import { askEach } from "./state-waits.ts";

@@ -1,4 +1,4 @@
-import { type Duration, formatDuration } from "../../core/duration.ts";
+import { formatDuration } from "../../core/duration.ts";
 import { whyNoChange } from "../../faults/fit.ts";
 import { lookForProgram } from "../../faults/kinds/upgrade.ts";
 import type { RunningNode } from "../../model/cluster.ts";
@@ -6,31 +6,16 @@ import { programsIn } from "../../model/programs.ts";
 import type { StartSettings } from "../../model/start-settings.ts";
 import { kindName } from "../../model/traits.ts";
 import { readDuration } from "../../plan/read.ts";
-import { checkKeys, type Sight } from "../check.ts";
+import { checkKeys } from "../check.ts";
 import { argument, StepFailure, wrongUse } from "../failure.ts";
 import { Outlook } from "../outlook.ts";
+import type { Sight } from "../sight.ts";
 import type { StepTools } from "../tools.ts";
 import { Launch } from "./launch.ts";
-import type { StepNode } from "./node.ts";
-import { peerNames, readProgram, SETTINGS, type StartOptions, settingsWith, startsOf } from "./start-options.ts";
+import { peerNames, readProgram, SETTINGS, settingsWith, startsOf } from "./start-options.ts";
 import { askEach } from "./state-waits.ts";
+import type { Lifecycle, StartOptions } from "./step-node.ts";
 import { nodesText, runningNode } from "./views.ts";
-
-/** Starts, connects and stops a node. */
-export interface Lifecycle {
-  /** Starts the node, and waits until it answers and has shown its chain. */
-  start(options?: StartOptions): Promise<void>;
-  /** Shuts the node down: SIGTERM, and SIGKILL after 5 s. A `logos` node gets SIGINT and 30 s. */
-  stop(): Promise<void>;
-  /** Kills the node with SIGKILL. */
-  kill(): Promise<void>;
-  /** Stops the node and starts it again. It keeps its state. */
-  restart(options?: StartOptions): Promise<void>;
-  /** Stops the node if it runs, and starts it with another of the scenario's programs. It keeps its state. */
-  upgrade(program: string, options?: Omit<StartOptions, "program">): Promise<void>;
-  /** Adds a running node to this one's peers, and waits until the two are connected. */
-  connect(other: StepNode, options?: { readonly within?: Duration }): Promise<void>;
-}
 
 /** A node answers within seconds, but a busy machine or a long stored chain can slow it down. */
 const ANSWER_MS = 60_000;

@@ -1,10 +1,12 @@
 import type { NodeEnd } from "../../model/cluster.ts";
 import { shown } from "../../plan/shown.ts";
-import { type Check, checkKeys, type Sight } from "../check.ts";
+import { type Check, checkKeys } from "../check.ts";
 import { wrongUse } from "../failure.ts";
+import type { Sight } from "../sight.ts";
 import type { StepTools } from "../tools.ts";
 import { Launch } from "./launch.ts";
-import { SETTINGS, type StartOptions, settingsWith, startsOf } from "./start-options.ts";
+import { SETTINGS, settingsWith, startsOf } from "./start-options.ts";
+import type { StartOptions } from "./step-node.ts";
 import { nodesText } from "./views.ts";
 
 /** Waits for a start to fail. */

@@ -1,4 +1,3 @@
-import type { Duration } from "../../core/duration.ts";
 import type { NodeStarts } from "../../model/cluster.ts";
 import type { StartSettings } from "../../model/start-settings.ts";
 import { kindName } from "../../model/traits.ts";
@@ -8,23 +7,7 @@ import { shown } from "../../plan/shown.ts";
 import { argument, wrongUse } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
 import { nodeNames } from "./known.ts";
-import type { StepNode } from "./node.ts";
-
-/** The options of a node's start. It keeps each option for its later starts, until one of them replaces it. */
-export interface StartOptions {
-  /** The nodes that it dials. By default it dials none after `startedBySteps()`, and else its neighbours. */
-  readonly peers?: StepNode | readonly StepNode[];
-  /** The nodes from which it downloads the chain before it goes online. It dials them too. */
-  readonly downloadFrom?: StepNode | readonly StepNode[];
-  /** Further arguments for its program. */
-  readonly args?: readonly string[];
-  /** Merged into its configuration, after that of `nodeConfigPatch`. */
-  readonly patch?: Readonly<Record<string, unknown>>;
-  /** One of the programs that the scenario names. */
-  readonly program?: string;
-  /** The deadline for its first answer; 60 s by default. Later starts don't keep it. */
-  readonly within?: Duration;
-}
+import type { StartOptions } from "./step-node.ts";
 
 export const SETTINGS = ["peers", "downloadFrom", "args", "patch", "program"] as const;
 

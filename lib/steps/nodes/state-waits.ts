@@ -3,8 +3,9 @@ import { counted } from "../../evidence/text.ts";
 import type { RunningNode } from "../../model/cluster.ts";
 import { readWhole } from "../../plan/read.ts";
 import { shown } from "../../plan/shown.ts";
-import type { Check, Sight, WaitOptions } from "../check.ts";
+import type { Check, WaitOptions } from "../check.ts";
 import { argument, countsAsFailure, wrongUse } from "../failure.ts";
+import type { Sight } from "../sight.ts";
 import type { StepTools } from "../tools.ts";
 import { nodesText, runningNode, whyNotOnline } from "./views.ts";
 

@@ -1,6 +1,7 @@
 import { errorText } from "../../core/errors.ts";
 import { counted } from "../../evidence/text.ts";
-import { checker, type Sight, type WaitOptions } from "../check.ts";
+import { checker, type WaitOptions } from "../check.ts";
+import type { Sight } from "../sight.ts";
 import type { StepTools } from "../tools.ts";
 import { type Loose, readBody } from "./bodies.ts";
 

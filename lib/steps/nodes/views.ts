@@ -3,7 +3,7 @@ import { names } from "../../evidence/text.ts";
 import type { RunningNode } from "../../model/cluster.ts";
 import type { NodeView } from "../../model/feed.ts";
 import type { CallOptions } from "../../model/node-client.ts";
-import type { Sight } from "../check.ts";
+import type { Sight } from "../sight.ts";
 import type { StepHost, StepTools } from "../tools.ts";
 
 /** Titles count nodes instead of naming them if there are more than this. */

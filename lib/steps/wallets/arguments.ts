@@ -83,3 +83,5 @@ export function amountOf(count: number, noun = "unit"): string {
 export function grouped(count: number): string {
   return String(count).replace(/\B(?=(\d{3})+$)/g, ",");
 }
+
+export const HEX_32 = /^[0-9a-f]{64}$/;

@@ -10,8 +10,9 @@ import { EARLIER_CHANGE, fundApart, fundChained } from "./batch-funding.ts";
 import { claimsOf } from "./claims.ts";
 import { type Funded, lowest } from "./funding.ts";
 import { checkSize, type Request, shortageText } from "./issue.ts";
+import type { Issued } from "./issued.ts";
 import { blocksToInclude, ledgerOn, NotYet, notesOn, patiently } from "./reading.ts";
-import { type Issued, StepTransaction, submit } from "./transaction.ts";
+import { StepTransaction, submit } from "./transaction.ts";
 
 type Via = {
   /** The node or nodes that get the transactions. */

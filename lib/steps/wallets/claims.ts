@@ -2,8 +2,9 @@ import { type ChannelId, type MessageId, type NoteId, ZERO_ID } from "../../chai
 import { getOrMake } from "../../core/get-or-make.ts";
 import { viewOf } from "../nodes/views.ts";
 import type { StepTools } from "../tools.ts";
+import type { Issued } from "./issued.ts";
 import { NotYet } from "./reading.ts";
-import { hasOutlivedNodes, type Issued } from "./transaction.ts";
+import { hasOutlivedNodes } from "./transaction.ts";
 import { blocksFrom, blocksWith, spentBy } from "./under-way.ts";
 
 /** A node proves one transaction at a time, so a longer queue would make its other answers time out. */

@@ -10,8 +10,9 @@ import type { StepTools } from "../tools.ts";
 import { amountOf } from "./arguments.ts";
 import { claimsOf } from "./claims.ts";
 import { type Fee, type Funded, fund, lowest, type Order, type Shortage, total } from "./funding.ts";
+import type { Issued } from "./issued.ts";
 import { blocksToInclude, ledgerOn, NotYet, notesOn, patiently, walletChain } from "./reading.ts";
-import { type Issued, StepTransaction, submit } from "./transaction.ts";
+import { StepTransaction, submit } from "./transaction.ts";
 
 /** The owner of notes. */
 export interface Account {

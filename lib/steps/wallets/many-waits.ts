@@ -1,9 +1,9 @@
 import type { TxHash } from "../../chain/types.ts";
 import type { RunningNode } from "../../model/cluster.ts";
 import type { NodeView } from "../../model/feed.ts";
-import type { Sight } from "../check.ts";
 import { askEach } from "../nodes/state-waits.ts";
 import { finalHeight, viewOf } from "../nodes/views.ts";
+import type { Sight } from "../sight.ts";
 import type { StepTools } from "../tools.ts";
 import { amountOf, grouped } from "./arguments.ts";
 import type { Watched } from "./transaction.ts";

@@ -5,7 +5,8 @@ import type { LedgerClient, OwnedNote } from "../../model/ledger.ts";
 import type { NamedWallets } from "../../model/node-chain.ts";
 import { countsAsFailure, StepFailure, wrongUse } from "../failure.ts";
 import { runningNode, viewOf } from "../nodes/views.ts";
-import { type Need, Outlook } from "../outlook.ts";
+import { Outlook } from "../outlook.ts";
+import type { Need } from "../sight.ts";
 import type { StepTools } from "../tools.ts";
 import { sorted } from "./funding.ts";
 

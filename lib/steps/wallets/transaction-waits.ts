@@ -1,11 +1,12 @@
 import { CodedError, errorText } from "../../core/errors.ts";
 import type { NodeView, SeenBlock } from "../../model/feed.ts";
 import { shown } from "../../plan/shown.ts";
-import { type Check, checkKeys, type Sight, type WaitOptions } from "../check.ts";
+import { type Check, checkKeys, type WaitOptions } from "../check.ts";
 import { timeForBlend } from "../deadline.ts";
 import { countsAsFailure, wrongUse } from "../failure.ts";
 import { askEach } from "../nodes/state-waits.ts";
 import { finalHeight, nodesText, runningNode, viewOf } from "../nodes/views.ts";
+import type { Sight } from "../sight.ts";
 import type { StepTools } from "../tools.ts";
 import {
   amountOf,
@@ -16,9 +17,10 @@ import {
   runningNames,
   someNodes,
 } from "./arguments.ts";
+import type { Issued } from "./issued.ts";
 import { MOST_DESCRIBED, watchMany } from "./many-waits.ts";
 import { blocksToInclude, walletChain } from "./reading.ts";
-import { hasOutlivedNodes, type Issued, type KnownTransaction, offer, type Watched, watchedOf } from "./transaction.ts";
+import { hasOutlivedNodes, type KnownTransaction, offer, type Watched, watchedOf } from "./transaction.ts";
 import { blocksWith, finalRival, needOf } from "./under-way.ts";
 
 export interface OnOptions extends WaitOptions {

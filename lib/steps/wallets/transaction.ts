@@ -1,5 +1,4 @@
 import type { SeenBlock } from "../../model/feed.ts";
-import type { SealedTx } from "../../model/ledger.ts";
 import type { LedgerEvent } from "../../model/node-services.ts";
 import { readFlag } from "../../plan/read.ts";
 import { shown } from "../../plan/shown.ts";
@@ -10,28 +9,11 @@ import type { Loose } from "../nodes/bodies.ts";
 import { checkBlend, servicesFor } from "../nodes/service-calls.ts";
 import { nodesText, runningNode, viewOf } from "../nodes/views.ts";
 import type { StepTools } from "../tools.ts";
-import { type NodeRef, oneNode, runningNames, someNodes } from "./arguments.ts";
-import { type Funded, total } from "./funding.ts";
+import { HEX_32, type NodeRef, oneNode, runningNames, someNodes } from "./arguments.ts";
+import { total } from "./funding.ts";
+import type { Issued } from "./issued.ts";
 import { ledgerOn } from "./reading.ts";
 import { blocksWith, noteSent } from "./under-way.ts";
-import { HEX_32 } from "./verbs.ts";
-
-/** A signed transaction, and what the steps have done with it. */
-export interface Issued extends Funded {
-  readonly sealed: SealedTx;
-  /** Words such as `alice's payment of 10 units to bob`. */
-  readonly label: string;
-  /** The node whose chain it was built on. */
-  readonly via: string;
-  /** True if it was built so that no chain may include it. */
-  readonly isInvalid?: boolean;
-  /** Set once a node has accepted it: the start that each running node was in then. */
-  sentDuring?: ReadonlyMap<string, number>;
-  /** True if a node has refused it. */
-  wasRefused?: boolean;
-  /** True if a node has taken it to send it through Blend. */
-  wasBlended?: boolean;
-}
 
 const labels = new WeakMap<KnownTransaction, string>();
 const issued = new WeakMap<KnownTransaction, Issued>();

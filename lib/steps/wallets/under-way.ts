@@ -4,7 +4,7 @@ import type { RunningNode } from "../../model/cluster.ts";
 import type { NodeView, SeenBlock } from "../../model/feed.ts";
 import { finalHeight, viewOf, whyNotOnline } from "../nodes/views.ts";
 import type { StepTools } from "../tools.ts";
-import type { Issued } from "./transaction.ts";
+import type { Issued } from "./issued.ts";
 
 /** The transactions of the steps that a node has accepted, by their hashes and by the notes that they spend. */
 interface Sent {

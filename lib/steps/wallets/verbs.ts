@@ -9,7 +9,7 @@ import { MAX_INSCRIPTION_BYTES } from "../../traffic/inscriptions/options.ts";
 import { checkKeys } from "../check.ts";
 import { argument, wrongUse } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
-import { amountOf, NEEDS_LOGOS } from "./arguments.ts";
+import { amountOf, HEX_32, NEEDS_LOGOS } from "./arguments.ts";
 import type { Batch } from "./batch.ts";
 import { total } from "./funding.ts";
 import type { Account, Purpose } from "./issue.ts";
@@ -21,7 +21,6 @@ const MAX_OUTPUTS = MAX_COUNT - 1;
 const MOST_AT_ONCE = 100_000;
 /** Titles count recipients instead of naming them if there are more than this. */
 const MOST_NAMED = 3;
-export const HEX_32 = /^[0-9a-f]{64}$/;
 
 export function payment(payments: readonly { readonly to: Account; readonly amount: unknown }[]): Purpose {
   argument(readWhole("the number of outputs of pay", payments.length, 1, MAX_OUTPUTS));

@@ -6,25 +6,14 @@ import { checkKeys } from "../check.ts";
 import { timeForBlocks } from "../deadline.ts";
 import { argument, wrongUse } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
-import { NEEDS_LOGOS, type NodeRef, oneNode, readFee, runningNames } from "./arguments.ts";
+import { HEX_32, NEEDS_LOGOS, type NodeRef, oneNode, readFee, runningNames } from "./arguments.ts";
 import { asLast, asList, issueBatch, type StepTransactions } from "./batch.ts";
 import { claimsOf } from "./claims.ts";
 import { type Fee, total } from "./funding.ts";
 import { type Account, DEFECTS, issue, type Purpose, type Request } from "./issue.ts";
 import { notesOn, patiently, walletChain } from "./reading.ts";
 import type { StepTransaction } from "./transaction.ts";
-import {
-  type Content,
-  chainFor,
-  deposit,
-  HEX_32,
-  inscription,
-  join,
-  manyPayments,
-  payment,
-  split,
-  sweep,
-} from "./verbs.ts";
+import { type Content, chainFor, deposit, inscription, join, manyPayments, payment, split, sweep } from "./verbs.ts";
 
 /** A note of a wallet. Its value is in the chain's smallest units. */
 export interface WalletNote {

@@ -7,8 +7,7 @@ import { TESTNET_IMAGE } from "../../nodes/nomos/places.ts";
 import { task } from "../../plan/task.ts";
 import { engineFor } from "../engine.ts";
 import { checkImageName, nameList, yesOrNo } from "../option-checks.ts";
-
-export type Option = "tag" | "archive" | "bundle" | "tar" | "packages" | "base" | "circuits" | "kzg" | "testnet-image";
+import type { Option } from "./options.ts";
 
 /** Builds a node image in the Docker Engine that will run the containers. */
 export const buildImageTask = task<Option>("build-image", {

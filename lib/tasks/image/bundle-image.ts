@@ -9,7 +9,7 @@ import { linuxProgram } from "../../host/programs/elf.ts";
 import type { TaskContext } from "../../model/task.ts";
 import { metaIn, TAR_FOLDER } from "../../nodes/nomos/bundle-meta.ts";
 import { IN_IMAGES, KZG_FILE } from "../../nodes/nomos/places.ts";
-import type { Option } from "./build-image.ts";
+import type { Option } from "./options.ts";
 
 const { programs: PROGRAMS, circuits: CIRCUITS, kzgFile: KZG } = IN_IMAGES;
 /** Folder in which real nodes keep their recovery data. */

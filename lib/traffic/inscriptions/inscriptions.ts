@@ -1,5 +1,6 @@
 import * as v from "valibot";
-import type { Objection, WorkloadKind } from "../../model/workload.ts";
+import type { Objection } from "../../model/objection.ts";
+import type { WorkloadKind } from "../../model/workload.ts";
 import { blockIntervalMs } from "../../plan/forecast.ts";
 import { figure } from "../../plan/shown.ts";
 import { tooRare } from "../too-rare.ts";

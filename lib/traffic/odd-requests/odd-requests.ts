@@ -1,7 +1,8 @@
 import * as v from "valibot";
 import { counted } from "../../evidence/text.ts";
+import type { Objection } from "../../model/objection.ts";
 import { kindName } from "../../model/traits.ts";
-import type { Objection, WorkloadKind } from "../../model/workload.ts";
+import type { WorkloadKind } from "../../model/workload.ts";
 import { available } from "../../plan/nearest.ts";
 import { figure, shown } from "../../plan/shown.ts";
 import { missingWallets, onlyOwnNodes } from "../own-wallets.ts";

@@ -1,9 +1,10 @@
 import * as v from "valibot";
 import { formatDuration } from "../../core/duration.ts";
 import { names } from "../../evidence/text.ts";
+import type { Objection } from "../../model/objection.ts";
 import type { ChainFeature } from "../../model/operations.ts";
 import { kindName } from "../../model/traits.ts";
-import type { Objection, WorkloadKind } from "../../model/workload.ts";
+import type { WorkloadKind } from "../../model/workload.ts";
 import { blockIntervalMs } from "../../plan/forecast.ts";
 import { figure } from "../../plan/shown.ts";
 import { missingWallets, onlyOwnNodes } from "../own-wallets.ts";

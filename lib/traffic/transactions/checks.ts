@@ -1,7 +1,7 @@
 import { MAX_BLOCK_TXS } from "../../chain/ledger.ts";
 import { formatDuration } from "../../core/duration.ts";
+import type { Fit, Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
-import type { Fit, Objection } from "../../model/workload.ts";
 import { figure } from "../../plan/shown.ts";
 import { tooRare } from "../too-rare.ts";
 import {

@@ -6,6 +6,7 @@ import type { Random } from "../../core/random.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import type { Lane } from "./lane.ts";
 import type { Lanes } from "./lanes.ts";
+import type { Material } from "./material.ts";
 import { groupedShares, type InvalidKind, paysOthers, type TransactionsOptions } from "./options.ts";
 
 /** An invalid transaction, which must never enter the chain. */
@@ -62,19 +63,6 @@ export class Content {
     if (this.#recipients.float() * 100 >= percent) return undefined;
     return this.#recipients.pick(this.#lanes.wallets().filter(({ pk }) => pk !== owner.pk));
   }
-}
-
-/** A note and its owner. */
-export interface OwnedNote {
-  readonly note: NoteId;
-  readonly owner: Wallet;
-}
-
-/** A lane's notes, from which invalid transactions are made. */
-export interface Material extends OwnedNote {
-  readonly value: bigint;
-  /** A note spent in a final block, with that block's height; null if there is none yet. */
-  readonly spent: (OwnedNote & { readonly height: number }) | null;
 }
 
 /** Returns the LIB height from which nodes must refuse the transaction: 0 if always, null if they never have to. */

@@ -1,11 +1,11 @@
 import type { NotePublicKey } from "../../chain/types.ts";
 import { must } from "../../core/errors.ts";
+import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { isWorkloadThat } from "../../model/traits.ts";
-import type { Objection } from "../../model/workload.ts";
 import { figure } from "../../plan/shown.ts";
-import { type TxSender } from "../senders.ts";
+import type { TxSender } from "../senders.ts";
 import { enough, floored, rateFits } from "./checks.ts";
 import { loadStages, peakRate, ratePerBlock, SENDERS_PER_TX } from "./load.ts";
 import { groupedShares, type TransactionsOptions } from "./options.ts";

@@ -3,7 +3,7 @@ import { type Wallet as KeyedWallet, type RowTransfer, signRowTransfer, walletWi
 import type { SignedAhead, Wallet } from "../../model/sign-ahead.ts";
 import type { Offered } from "../offer.ts";
 import type { PlannedStart } from "../open-loop.ts";
-import type { Material, OwnedNote } from "./content.ts";
+import type { Material, OwnedNote } from "./material.ts";
 
 /** A lane's transaction that isn't final: it has yet to enter the chain, or a reorganisation can still remove it. */
 export interface Transfer extends PlannedStart, Offered {

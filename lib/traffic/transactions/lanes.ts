@@ -5,9 +5,9 @@ import type { Random } from "../../core/random.ts";
 import type { BlockFeed, HeadChange, SeenBlock } from "../../model/feed.ts";
 import type { SignAhead, Wallet } from "../../model/sign-ahead.ts";
 import type { PlannedStart } from "../open-loop.ts";
-import type { Material } from "./content.ts";
 import { Lane, type Transfer } from "./lane.ts";
 import { REUSE_DEPTH_BLOCKS } from "./load.ts";
+import type { Material } from "./material.ts";
 
 /** A transaction is resent to another node if this many blocks pass without including it. */
 const PATIENCE_BLOCKS = 3;

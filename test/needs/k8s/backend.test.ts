@@ -11,7 +11,7 @@ import { KUBERNETES_DEFAULTS } from "../../../lib/model/kubernetes.ts";
 import type { Plan } from "../../../lib/model/plan.ts";
 import { CLUSTER_ENV, loadImage } from "../../cluster/cluster.ts";
 import { eventually } from "../../support/eventually.ts";
-import type { BackendRun } from "../../unit/deployers/processes/conformance.ts";
+import type { BackendRun } from "../../unit/deployers/processes/backend-under-test.ts";
 import { conformance } from "../../unit/deployers/processes/conformance.ts";
 import { copiesStates } from "../../unit/deployers/processes/saved-states.ts";
 import { standInPlan } from "../../unit/deployers/processes/stand-in/kind.ts";

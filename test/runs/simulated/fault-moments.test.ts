@@ -4,7 +4,7 @@ import { must } from "../../../lib/core/errors.ts";
 import { createSharedMemo } from "../../../lib/devnet/machine/shared-memo.ts";
 import { all } from "../../../lib/faults/targets.ts";
 import type { EventOf, EventType, RunEvent } from "../../../lib/model/events.ts";
-import { RefusedPlan } from "../../../lib/plan/problem.ts";
+import { RefusedPlan } from "../../../lib/plan/written.ts";
 import type { ChaosBuilder } from "../../../lib/scenario/chaos.ts";
 import { scenario } from "../../../lib/scenario/scenario.ts";
 import { simulate } from "../../support/simulate.ts";

@@ -9,7 +9,7 @@ import { chaosIn } from "../../../lib/faults/foresee.ts";
 import { ChaosOptionsSchema } from "../../../lib/faults/options.ts";
 import { all, leaders, minority, one } from "../../../lib/faults/targets.ts";
 import type { EventOf, EventType } from "../../../lib/model/events.ts";
-import { RefusedPlan } from "../../../lib/plan/problem.ts";
+import { RefusedPlan } from "../../../lib/plan/written.ts";
 import type { ChaosBuilder } from "../../../lib/scenario/chaos.ts";
 import { scenario } from "../../../lib/scenario/scenario.ts";
 import { type SimulatedRun, simulate } from "../../support/simulate.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import test from "node:test";
 import type { FeatureTable, FeatureWorld, Phrases } from "../../../lib/gherkin/own-phrases.ts";
 import type { ScenarioBuilder } from "../../../lib/scenario/scenario.ts";
-import type { StepNode } from "../../../lib/steps/nodes/node.ts";
+import type { StepNode } from "../../../lib/steps/nodes/step-node.ts";
 import type { StepWallet } from "../../../lib/steps/wallets/wallet.ts";
 import { FILE, planOf, plansOf, TWO_WALLETS } from "../../support/features.ts";
 import { simulate } from "../../support/simulate.ts";

@@ -5,8 +5,8 @@ import { basename, join } from "node:path";
 import test from "node:test";
 import { builtIn } from "../../../lib/cli/registry.ts";
 import type { RunEvent } from "../../../lib/model/events.ts";
-import { RefusedPlan } from "../../../lib/plan/problem.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
+import { RefusedPlan } from "../../../lib/plan/written.ts";
 import { importScenario } from "../../support/scenario-file.ts";
 import { simulate } from "../../support/simulate.ts";
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import test from "node:test";
-import { readArguments } from "../../../lib/cli/arguments.ts";
 import { loadCommand } from "../../../lib/cli/command.ts";
 import { COMMANDS } from "../../../lib/cli/commands.ts";
+import { readArguments } from "../../../lib/cli/read-arguments.ts";
 import { must } from "../../../lib/core/errors.ts";
 import { readEnvironment } from "../../../lib/plan/environment.ts";
 import { ask } from "../../support/ask.ts";

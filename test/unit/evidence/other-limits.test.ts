@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { builtIn } from "../../../lib/cli/registry.ts";
 import { withOtherLimits } from "../../../lib/plan/later-options.ts";
-import { RefusedPlan } from "../../../lib/plan/problem.ts";
+import { RefusedPlan } from "../../../lib/plan/written.ts";
 import { pieceOf, planOf } from "../../support/recording.ts";
 
 const rules = [{ pattern: "panic", flags: "", must: false, nodes: null }];

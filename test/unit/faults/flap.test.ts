@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import type { Flap } from "../../../lib/index.ts";
 import { CAPABILITIES } from "../../../lib/model/capability.ts";
-import { RefusedPlan } from "../../../lib/plan/problem.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
+import { RefusedPlan } from "../../../lib/plan/written.ts";
 import { scenario } from "../../../lib/scenario/scenario.ts";
 import { registry as limited } from "../plan/registry.ts";
 

@@ -3,7 +3,7 @@ import test from "node:test";
 import { randomStream } from "../../../lib/core/random.ts";
 import { VirtualClock } from "../../../lib/deployers/simulation/virtual-clock.ts";
 import { Line } from "../../../lib/host/relay/line.ts";
-import type { LinkCondition } from "../../../lib/model/cluster.ts";
+import type { LinkCondition } from "../../../lib/model/conditions.ts";
 
 const under = (effect: Partial<LinkCondition>) => ({ from: "a", to: "b", delayMs: 0, jitterMs: 0, loss: 0, ...effect });
 

@@ -5,8 +5,8 @@ import { createLocalDeployer } from "../../../lib/deployers/local/local.ts";
 import { createSimulationDeployer } from "../../../lib/deployers/simulation/simulation.ts";
 import { leaders, one } from "../../../lib/faults/targets.ts";
 import { type CustomNodeKind, nodeKind } from "../../../lib/plan/custom-node-kind.ts";
-import { RefusedPlan } from "../../../lib/plan/problem.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
+import { RefusedPlan } from "../../../lib/plan/written.ts";
 import { type ScenarioBuilder, scenario } from "../../../lib/scenario/scenario.ts";
 import { registryOf } from "../../support/simulate.ts";
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import type { Settings } from "../../../lib/plan/choose.ts";
 import { readEnvironment } from "../../../lib/plan/environment.ts";
-import { allRefused, RefusedPlan } from "../../../lib/plan/problem.ts";
+import type { Settings } from "../../../lib/plan/inputs.ts";
 import { refusedForAll, resolve } from "../../../lib/plan/resolve.ts";
+import { allRefused, RefusedPlan } from "../../../lib/plan/written.ts";
 import { registry } from "./registry.ts";
 import { problemsOf, scenarioFolder } from "./scenario-files.ts";
 

@@ -6,8 +6,8 @@ import { createSimulationDeployer } from "../../../lib/deployers/simulation/simu
 import { combined } from "../../../lib/faults/links.ts";
 import { minority, scenario } from "../../../lib/index.ts";
 import { conditionsOf, refuseNarrowLinks } from "../../../lib/model/conditions.ts";
-import { RefusedPlan } from "../../../lib/plan/problem.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
+import { RefusedPlan } from "../../../lib/plan/written.ts";
 import { registry } from "./registry.ts";
 
 const openTransport = () => assert.fail("nothing is deployed");

@@ -5,11 +5,11 @@ import { builtIn } from "../../../lib/cli/registry.ts";
 import { ChaosOptionsSchema } from "../../../lib/faults/options.ts";
 import { faultSchedule } from "../../../lib/faults/schedule.ts";
 import { one } from "../../../lib/faults/targets.ts";
-import type { Settings } from "../../../lib/plan/choose.ts";
 import { describePlan } from "../../../lib/plan/describe/text.ts";
+import type { Settings } from "../../../lib/plan/inputs.ts";
 import { lockPlan, readLock } from "../../../lib/plan/lock.ts";
-import { RefusedPlan } from "../../../lib/plan/problem.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
+import { RefusedPlan } from "../../../lib/plan/written.ts";
 import { type ScenarioBuilder, scenario } from "../../../lib/scenario/scenario.ts";
 
 const { registry } = builtIn();

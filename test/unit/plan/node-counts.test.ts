@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { readSet } from "../../../lib/cli/planning/plan-flags.ts";
 import { builtIn } from "../../../lib/cli/registry.ts";
-import { RefusedPlan } from "../../../lib/plan/problem.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
+import { RefusedPlan } from "../../../lib/plan/written.ts";
 import { scenario } from "../../../lib/scenario/scenario.ts";
 
 function planned(validators: number, executors: number, ...sets: string[]) {

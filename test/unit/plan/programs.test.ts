@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import * as v from "valibot";
-import { readArguments } from "../../../lib/cli/arguments.ts";
 import { planCommand } from "../../../lib/cli/commands/plan.ts";
 import { planSettings } from "../../../lib/cli/planning/plan-flags.ts";
+import { readArguments } from "../../../lib/cli/read-arguments.ts";
 import { builtIn } from "../../../lib/cli/registry.ts";
 import type { Upgrade } from "../../../lib/faults/kinds/upgrade.ts";
 import { ChaosOptionsSchema } from "../../../lib/faults/options.ts";
 import { faultSchedule } from "../../../lib/faults/schedule.ts";
 import { leaders, one } from "../../../lib/faults/targets.ts";
-import { RefusedPlan } from "../../../lib/plan/problem.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
+import { RefusedPlan } from "../../../lib/plan/written.ts";
 import type { ProgramOptions } from "../../../lib/scenario/programs.ts";
 import { type ScenarioBuilder, scenario } from "../../../lib/scenario/scenario.ts";
 

@@ -3,8 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { pathToFileURL } from "node:url";
-import { RefusedPlan } from "../../../lib/plan/problem.ts";
 import type { WrittenPlan } from "../../../lib/plan/written.ts";
+import { RefusedPlan } from "../../../lib/plan/written.ts";
 
 const LIBRARY = pathToFileURL(join(import.meta.dirname, "../../../lib/index.ts")).href;
 

@@ -14,8 +14,9 @@ import { resultsOf } from "../../../lib/report/results.ts";
 import { heightOf } from "../../../lib/report/shorten.ts";
 import { highlightsOf, resultText, summaryHtml } from "../../../lib/report/summary.ts";
 import { verdictBlock, viewOf } from "../../../lib/report/verdict-block.ts";
+import type { JudgedExpectation } from "../../../lib/run/judged.ts";
 import type { RunReport } from "../../../lib/run/run-report.ts";
-import { type JudgedExpectation, verdictOf } from "../../../lib/run/stages/judge.ts";
+import { verdictOf } from "../../../lib/run/stages/judge.ts";
 import { event, header, paper, report } from "./fixture.ts";
 
 function judged(name: string, more: Partial<JudgedExpectation> = {}): JudgedExpectation {

@@ -3,7 +3,7 @@ import test from "node:test";
 import { XMLParser } from "fast-xml-parser";
 import { CodedError } from "../../../lib/core/errors.ts";
 import { VirtualClock } from "../../../lib/deployers/simulation/virtual-clock.ts";
-import { RefusedPlan } from "../../../lib/plan/problem.ts";
+import { RefusedPlan } from "../../../lib/plan/written.ts";
 import { createReporter } from "../../../lib/report/create.ts";
 import { renderError } from "../../../lib/report/error-text.ts";
 import { createGithubReporter } from "../../../lib/report/github.ts";

@@ -7,8 +7,8 @@ import type { RunEvent } from "../../../lib/model/events.ts";
 import { brokenLimits, limitSentence, showFigure } from "../../../lib/report/figures.ts";
 import { heightOf, shortIds } from "../../../lib/report/shorten.ts";
 import { verdictBlock } from "../../../lib/report/verdict-block.ts";
+import type { JudgedExpectation } from "../../../lib/run/judged.ts";
 import type { RunReport } from "../../../lib/run/run-report.ts";
-import type { JudgedExpectation } from "../../../lib/run/stages/judge.ts";
 import { scratch } from "../../support/program.ts";
 import { event, header, paper, report } from "./fixture.ts";
 

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { foldHistory } from "../../../lib/diagnosis/fold-history.ts";
 import { scenario } from "../../../lib/index.ts";
 import type { RunEvent } from "../../../lib/model/events.ts";
-import type { JudgedExpectation } from "../../../lib/run/stages/judge.ts";
+import type { JudgedExpectation } from "../../../lib/run/judged.ts";
 import { traced } from "../../../lib/search/causes.ts";
 import { CoverageTotals, coverageOf } from "../../../lib/search/coverage.ts";
 import { bugOf, type Failure, failuresOf, isSame, leadsOf, type Trace } from "../../../lib/search/failure.ts";

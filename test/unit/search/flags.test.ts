@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { readArguments } from "../../../lib/cli/arguments.ts";
 import { shrinkCommand } from "../../../lib/cli/commands/shrink.ts";
+import { readArguments } from "../../../lib/cli/read-arguments.ts";
 import { flagsFor } from "../../../lib/cli/search/setting.ts";
 import { scenario } from "../../../lib/index.ts";
 import { plannerOf } from "./support.ts";

@@ -5,7 +5,7 @@ import { compileFunction } from "node:vm";
 import { Secrets } from "../../../lib/core/secrets.ts";
 import { chaosIn } from "../../../lib/faults/foresee.ts";
 import { type Plan, type RunEvent, scenario, type WrittenPlan } from "../../../lib/index.ts";
-import type { Settings } from "../../../lib/plan/choose.ts";
+import type { Settings } from "../../../lib/plan/inputs.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
 import { chaosOf, documentOf, fixedSchedule, isChaos, withFaults } from "../../../lib/search/document.ts";
 import { scenarioSource } from "../../../lib/search/print.ts";

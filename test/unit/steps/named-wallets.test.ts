@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { builtIn } from "../../../lib/cli/registry.ts";
-import { RefusedPlan } from "../../../lib/plan/problem.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
+import { RefusedPlan } from "../../../lib/plan/written.ts";
 import { type ScenarioBuilder, scenario } from "../../../lib/scenario/scenario.ts";
 
 type Write = (plain: ScenarioBuilder) => ScenarioBuilder;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { builtIn } from "../../../lib/cli/registry.ts";
 import { must } from "../../../lib/core/errors.ts";
-import type { Settings } from "../../../lib/plan/choose.ts";
+import type { Settings } from "../../../lib/plan/inputs.ts";
 import { readName } from "../../../lib/plan/read.ts";
 import { choiceOf, resolve } from "../../../lib/plan/resolve.ts";
 import { type ScenarioBuilder, scenario } from "../../../lib/scenario/scenario.ts";

@@ -1,5 +1,5 @@
 import type { MetricFamily } from "../../../telemetry/exposition.ts";
-import type { NodeParts } from "./handlers.ts";
+import type { NodeParts } from "./node-parts.ts";
 
 /** Returns all metrics for `/metrics`. They use the real node's names where it has an equivalent. */
 export function metricFamilies(node: NodeParts): readonly MetricFamily[] {

@@ -11,7 +11,7 @@ import type { NodeClient, Transport } from "../../../model/node-client.ts";
 import type { Reply, ServiceClient } from "../../../model/node-services.ts";
 import type { Json } from "../../../model/plan.ts";
 import type { Exit } from "../../../model/spawner.ts";
-import type { Caller } from "../../client/node-client.ts";
+import type { Caller } from "../../client/caller.ts";
 import { peerId } from "../../real/keys.ts";
 import { type NetworkPlan, sampleNetwork } from "../../real/network.ts";
 import type { blockSchema } from "../decode.ts";

@@ -1,5 +1,5 @@
 import { errorText } from "../../../core/errors.ts";
-import { Caller } from "../../client/node-client.ts";
+import { Caller } from "../../client/caller.ts";
 import { createLogosClient, createLogosServices } from "../client.ts";
 import { overlaid } from "../overlaid.ts";
 import { keepsRunning, lostItsNode } from "./alive.ts";

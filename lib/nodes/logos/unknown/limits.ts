@@ -3,8 +3,8 @@
 import * as v from "valibot";
 import { hex32Schema } from "../../../chain/json.ts";
 import { epochSlots } from "../../../model/chain-definition.ts";
+import type { Objection } from "../../../model/objection.ts";
 import type { Json, Plan } from "../../../model/plan.ts";
-import type { Objection } from "../../../model/workload.ts";
 import { unsupported } from "../../real/restrictions.ts";
 import type { ChainFiles } from "../definition.ts";
 import { genesisRoots } from "../genesis.ts";

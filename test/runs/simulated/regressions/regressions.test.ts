@@ -4,8 +4,8 @@ import { basename, join } from "node:path";
 import test from "node:test";
 import { foldFaults } from "../../../../lib/evidence/folds/faults.ts";
 import type { Verdict } from "../../../../lib/model/verdict.ts";
-import { RefusedPlan } from "../../../../lib/plan/problem.ts";
 import type { WrittenPlan } from "../../../../lib/plan/written.ts";
+import { RefusedPlan } from "../../../../lib/plan/written.ts";
 import { importScenario } from "../../../support/scenario-file.ts";
 import { simulate } from "../../../support/simulate.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { globSync } from "node:fs";
 import { basename, join } from "node:path";
 import test from "node:test";
-import { RefusedPlan } from "../../../../lib/plan/problem.ts";
+import { RefusedPlan } from "../../../../lib/plan/written.ts";
 import { importScenario } from "../../../support/scenario-file.ts";
 import { simulate } from "../../../support/simulate.ts";
 

@@ -5,40 +5,11 @@ import { describe, it } from "node:test";
 import { CodedError, must } from "../../../../lib/core/errors.ts";
 import { waitFor } from "../../../../lib/core/wait.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
-import type { Cluster, Node, NodeEnd, RunningNode } from "../../../../lib/model/cluster.ts";
-import type { RunEvent } from "../../../../lib/model/events.ts";
-import type { InventoryItem } from "../../../../lib/model/inventory.ts";
+import type { Cluster, NodeEnd, RunningNode } from "../../../../lib/model/cluster.ts";
 import { takesLessThan, timed } from "../../../support/takes-less-than.ts";
+import type { BackendUnderTest } from "./backend-under-test.ts";
 import { copiesStates } from "./saved-states.ts";
 import { standInPlan } from "./stand-in/kind.ts";
-
-/** A run on the backend under test. */
-export interface BackendRun {
-  readonly folder: string;
-  readonly cluster: Cluster;
-  readonly events: readonly RunEvent[];
-  /** Returns the inventory's items that still exist. */
-  left(): Promise<InventoryItem[]>;
-  created(): number;
-  /** Removes the run and returns what could not be removed. */
-  sweep(): Promise<readonly unknown[]>;
-  [Symbol.asyncDispose](): Promise<void>;
-}
-
-/** A backend, with the extra operations that the suite needs. */
-export interface BackendUnderTest {
-  readonly name: string;
-  start(plan: ReturnType<typeof standInPlan>): Promise<BackendRun>;
-  /** Kills the node's process from outside the run. */
-  crash(node: RunningNode): Promise<void>;
-  /** Absent if each node has ports of its own, which no other program can take. */
-  readonly sharedPorts?: {
-    /** Makes another program use the port of a stopped node. */
-    take(cluster: Cluster, node: string): Promise<AsyncDisposable>;
-    /** Returns the error that the backend must report for that. */
-    taken(node: Node): { readonly code: string; readonly text: RegExp };
-  };
-}
 
 /** Waits until the node answers, and returns the number of starts that its API reports. */
 async function startsSaid(cluster: Cluster, name: string): Promise<number> {

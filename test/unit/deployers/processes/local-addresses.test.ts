@@ -6,8 +6,8 @@ import { CodedError } from "../../../../lib/core/errors.ts";
 import { loopbackCandidates, MOST_NODES_IN_BLOCK, portCandidates } from "../../../../lib/deployers/local/addresses.ts";
 import { createLocalDeployer } from "../../../../lib/deployers/local/local.ts";
 import { reserveAddresses } from "../../../../lib/deployers/local/reserve.ts";
-import { RefusedPlan } from "../../../../lib/plan/problem.ts";
 import { resolve } from "../../../../lib/plan/resolve.ts";
+import { RefusedPlan } from "../../../../lib/plan/written.ts";
 import { scenario } from "../../../../lib/scenario/scenario.ts";
 import { registryOf } from "../../../support/simulate.ts";
 

@@ -7,7 +7,8 @@ import { loopbackCandidates, portCandidates } from "../../../../lib/deployers/lo
 import { createLocalDeployer, type LocalDeployerOptions } from "../../../../lib/deployers/local/local.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import type { Plan } from "../../../../lib/model/plan.ts";
-import { type BackendUnderTest, conformance } from "./conformance.ts";
+import type { BackendUnderTest } from "./backend-under-test.ts";
+import { conformance } from "./conformance.ts";
 import { standInPlan } from "./stand-in/kind.ts";
 import { listenAt, openTransport, type Reserved, startOn } from "./start-on.ts";
 

@@ -5,7 +5,7 @@ import { must } from "../../../../lib/core/errors.ts";
 import { temporaryFolder } from "../../../../lib/host/files/temporary-folder.ts";
 import type { Cluster } from "../../../../lib/model/cluster.ts";
 import { eventually } from "../../../support/eventually.ts";
-import type { BackendUnderTest } from "./conformance.ts";
+import type { BackendUnderTest } from "./backend-under-test.ts";
 import { standInPlan } from "./stand-in/kind.ts";
 
 /** The stand-in's state has a byte for each start. This many take several requests to a pod. */

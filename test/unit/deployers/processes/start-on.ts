@@ -16,7 +16,7 @@ import { genesisOf, type NodeKind } from "../../../../lib/model/node-kind.ts";
 import type { Plan } from "../../../../lib/model/plan.ts";
 import { startBuiltGuardian } from "../../../support/built-program.ts";
 import { bindAlone } from "../../../support/node-kinds.ts";
-import type { BackendRun } from "./conformance.ts";
+import type { BackendRun } from "./backend-under-test.ts";
 import { standInKind } from "./stand-in/kind.ts";
 
 /**

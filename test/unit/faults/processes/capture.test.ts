@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { wallNow } from "../../../../lib/host/machine/system-clock.ts";
-import type { Cluster, LinkCondition } from "../../../../lib/model/cluster.ts";
+import type { Cluster } from "../../../../lib/model/cluster.ts";
+import type { LinkCondition } from "../../../../lib/model/conditions.ts";
 import { takesLessThan } from "../../../support/takes-less-than.ts";
 import { type Capture, captureMissing, type Seen, startCapture, WIRE } from "./capture.ts";
 import { hasPeers, peerConnections, running, startNetwork, until } from "./network.ts";

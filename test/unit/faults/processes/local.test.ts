@@ -3,7 +3,8 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
-import type { Cluster, LinkCondition } from "../../../../lib/model/cluster.ts";
+import type { Cluster } from "../../../../lib/model/cluster.ts";
+import type { LinkCondition } from "../../../../lib/model/conditions.ts";
 import { takesLessThan } from "../../../support/takes-less-than.ts";
 import { hasPeers, listens, peerConnections, pidOf, running, startNetwork, travelMs, until } from "./network.ts";
 

@@ -11,7 +11,7 @@ import { createLogosKind } from "../../../../lib/nodes/logos/kind.ts";
 import { miningObjections } from "../../../../lib/nodes/logos/mining.ts";
 import { returnConfig, timersConfig } from "../../../../lib/nodes/logos/settings.ts";
 import { chainEntries } from "../../../../lib/plan/describe/chain.ts";
-import { RefusedPlan } from "../../../../lib/plan/problem.ts";
+import { RefusedPlan } from "../../../../lib/plan/written.ts";
 import type { ChainOptions } from "../../../../lib/scenario/chain.ts";
 import { scenario } from "../../../../lib/scenario/scenario.ts";
 import { declarationId, noteIds } from "../../../stand-in/chain/hashes.ts";

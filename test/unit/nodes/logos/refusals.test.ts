@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { RefusedPlan } from "../../../../lib/plan/problem.ts";
+import { RefusedPlan } from "../../../../lib/plan/written.ts";
 import { type ScenarioBuilder, scenario } from "../../../../lib/scenario/scenario.ts";
 import { plannedForRealNodes } from "./planned.ts";
 

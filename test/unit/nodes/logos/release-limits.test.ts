@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { must } from "../../../../lib/core/errors.ts";
-import type { Objection } from "../../../../lib/model/workload.ts";
+import type { Objection } from "../../../../lib/model/objection.ts";
 import { dialectsOf, type MetricsForm } from "../../../../lib/nodes/logos/dialect.ts";
 import { releaseLimits } from "../../../../lib/nodes/logos/release-limits.ts";
 import { tracingOf } from "../../../../lib/nodes/real/tracing.ts";

@@ -3,8 +3,8 @@ import test from "node:test";
 import { builtIn } from "../../../../lib/cli/registry.ts";
 import { nomosObjections } from "../../../../lib/nodes/nomos/restrictions.ts";
 import { readEnvironment } from "../../../../lib/plan/environment.ts";
-import { RefusedPlan } from "../../../../lib/plan/problem.ts";
 import { resolve } from "../../../../lib/plan/resolve.ts";
+import { RefusedPlan } from "../../../../lib/plan/written.ts";
 import { scenario } from "../../../../lib/scenario/scenario.ts";
 import { registry } from "../../plan/registry.ts";
 

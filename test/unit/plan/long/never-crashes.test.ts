@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import fc from "fast-check";
 import { scenario } from "../../../../lib/index.ts";
-import { RefusedPlan } from "../../../../lib/plan/problem.ts";
 import { refusedForAll, resolve } from "../../../../lib/plan/resolve.ts";
+import { RefusedPlan } from "../../../../lib/plan/written.ts";
 import { shippedPlan } from "../../../support/scenario-file.ts";
 import { registry } from "../registry.ts";
 

@@ -4,8 +4,8 @@ import { inspect } from "node:util";
 import { CodedError, errorText } from "../../../../lib/core/errors.ts";
 import { BUILT_IN_EXPECTATIONS } from "../../../../lib/expectations/built-in.ts";
 import { type ScenarioBuilder, scenario, share, task } from "../../../../lib/index.ts";
-import { RefusedPlan } from "../../../../lib/plan/problem.ts";
 import { refusedForAll, resolve } from "../../../../lib/plan/resolve.ts";
+import { RefusedPlan } from "../../../../lib/plan/written.ts";
 import { registry } from "../registry.ts";
 
 const ODD: readonly unknown[] = [

@@ -17,7 +17,7 @@ import {
 } from "../../../../../lib/chain/wallet.ts";
 import { must } from "../../../../../lib/core/errors.ts";
 import { systemClock } from "../../../../../lib/host/machine/system-clock.ts";
-import { Caller } from "../../../../../lib/nodes/client/node-client.ts";
+import { Caller } from "../../../../../lib/nodes/client/caller.ts";
 import { createUndiciTransport } from "../../../../../lib/nodes/client/undici-transport.ts";
 import { boot, layOut, patient, reaches, type TestNode, until } from "../network.ts";
 import { raw } from "./raw.ts";

@@ -1,7 +1,7 @@
 /** A scenario and its flags as data, so that a test can draw one and change it as a user would. */
 import fc from "fast-check";
 import type { Duration } from "../../../../../lib/core/duration.ts";
-import type { Settings } from "../../../../../lib/plan/choose.ts";
+import type { Settings } from "../../../../../lib/plan/inputs.ts";
 import type { WrittenPlan } from "../../../../../lib/plan/written.ts";
 import { scenario } from "../../../../../lib/scenario/scenario.ts";
 

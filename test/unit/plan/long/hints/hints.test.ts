@@ -3,8 +3,9 @@ import test from "node:test";
 import fc from "fast-check";
 import { builtIn } from "../../../../../lib/cli/registry.ts";
 import { durationMs } from "../../../../../lib/core/duration.ts";
-import { type Problem, RefusedPlan } from "../../../../../lib/plan/problem.ts";
+import type { Problem } from "../../../../../lib/plan/problem.ts";
 import { refusedForAll, resolve } from "../../../../../lib/plan/resolve.ts";
+import { RefusedPlan } from "../../../../../lib/plan/written.ts";
 import { type Choices, choices, settingsOf, written } from "./choices.ts";
 
 const { registry } = builtIn();

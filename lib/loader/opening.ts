@@ -1,0 +1,16 @@
+import type { Exports } from "./exported-plans.ts";
+import type { ScenarioModules } from "./modules.ts";
+
+/** A file that is being loaded. */
+export interface Opening {
+  /** Its absolute path. */
+  readonly path: string;
+  /** The project file that the user has named. */
+  readonly namedProject: string | undefined;
+  /** Keeps each file that is read, for the digest and for copies. */
+  readonly modules: ScenarioModules;
+  /** Imports a script, with a deadline and with coded errors. */
+  importScript(path: string, modules: ScenarioModules): Promise<Exports>;
+  /** Returns modules whose files don't count as the scenario's. */
+  otherModules(): ScenarioModules;
+}

@@ -1,0 +1,2 @@
+/** Plain JSON. Options of workloads and expectations can hold nothing else. */
+export type Json = string | number | boolean | null | readonly Json[] | { readonly [key: string]: Json };
