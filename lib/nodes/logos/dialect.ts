@@ -61,7 +61,7 @@ const V0_2_0: GenesisForm = {
   isVersioned: true,
   noteField: "locked_note_id",
 };
-const V0_2_1: GenesisForm = { ...V0_2_0, timeBytes: 4 };
+const V0_2_1: GenesisForm = { ...V0_2_0, lengthBytes: 1, timeBytes: 4 };
 const V0_3_0: GenesisForm = { ...V0_2_1, lengthBytes: 1, root: "body_root" };
 const V0_3_1: GenesisForm = { ...V0_3_0, isVersioned: false, noteField: "service_note_id" };
 

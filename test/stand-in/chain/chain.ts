@@ -1,4 +1,5 @@
 import { EventEmitter } from "node:events";
+import { isChanged } from "../command/formats.ts";
 import { type StorageMarket, sizeOf, storageAfter } from "./fees.ts";
 import { bodyRoot, headerId } from "./hashes.ts";
 import { Ledger } from "./ledger.ts";
@@ -71,6 +72,7 @@ export class Chain extends EventEmitter<Events> {
     for (let before = -1; before !== chosen.length && chosen.length < 1_024; ) {
       before = chosen.length;
       rest = rest.filter((transaction) => {
+        if (transaction.ops.some(({ opcode }) => isChanged(`drops-opcode ${opcode}`))) return true;
         if (chosen.length === 1_024 || ledger.apply(transaction, slot, state)) return true;
         chosen.push(transaction);
         return false;

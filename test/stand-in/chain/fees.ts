@@ -1,19 +1,25 @@
 import { isChanged } from "../command/formats.ts";
 import { transactionBytes } from "./hashes.ts";
+import { signaturesIn } from "./proofs.ts";
 import type { Operation, Transaction } from "./types.ts";
 
 /** Each operation's gas and proof size in bytes. These figures reproduce the fees in the recordings. */
 const COSTS: Record<Operation["opcode"], { gas: number; proof: number }> = {
   0: { gas: isChanged("cheaper-transfer") ? 500 : 590, proof: 128 },
+  16: { gas: 0, proof: 2 },
   17: { gas: isChanged("cheaper-inscription") ? 50 : 56, proof: 64 },
   18: { gas: 590, proof: 128 },
+  19: { gas: 0, proof: 2 },
+  20: { gas: 0, proof: 2 },
   32: { gas: 646, proof: 192 },
   33: { gas: 590, proof: 128 },
 };
+/** What each signature of a channel's keys adds. */
+const SIGNATURE = { gas: 56, proof: 66 };
 
 /** Returns the minimum fee of a transaction. The price of execution gas is fixed at 1. */
-export function leastFee(ops: Operation[], storagePrice: number): number {
-  const costs = ops.map(({ opcode }) => COSTS[opcode]);
+export function leastFee(ops: Operation[], storagePrice: number, signatures = 0): number {
+  const costs = [...ops.map(({ opcode }) => COSTS[opcode]), ...Array.from({ length: signatures }, () => SIGNATURE)];
   const gas = costs.reduce((sum, cost) => sum + cost.gas, 0);
   const size = costs.reduce((sum, cost) => sum + cost.proof, transactionBytes(ops).length);
   return gas + size * storagePrice;
@@ -25,8 +31,9 @@ const known = new WeakMap<Transaction, { base: number; size: number }>();
 export function leastFeeOf(transaction: Transaction, storagePrice: number): number {
   let parts = known.get(transaction);
   if (!parts) {
-    const base = leastFee(transaction.ops, 0);
-    parts = { base, size: leastFee(transaction.ops, 1) - base };
+    const signatures = transaction.proofs.flatMap(signaturesIn).length;
+    const base = leastFee(transaction.ops, 0, signatures);
+    parts = { base, size: leastFee(transaction.ops, 1, signatures) - base };
     known.set(transaction, parts);
   }
   return parts.base + parts.size * storagePrice;

@@ -1,6 +1,6 @@
 import { isChanged } from "../command/formats.ts";
-import { hasForks, isSince, noteField } from "../command/version.ts";
-import { fromHex, hash, text, u8, u32, u64, ZERO } from "../crypto/bytes.ts";
+import { hasForks, isSince, noteField, RECORDED, thresholdField } from "../command/version.ts";
+import { fromHex, hash, text, u8, u16, u32, u64, ZERO } from "../crypto/bytes.ts";
 import { fromLittleEndian, toLittleEndianHex } from "../crypto/keys.ts";
 import { absorb, EMPTY, FIELD } from "../crypto/poseidon2.ts";
 import { fork } from "./fork.ts";
@@ -9,21 +9,29 @@ import type { Declaration, Header, Operation, Output } from "./types.ts";
 
 function locatorBytes(locators: string[]): Buffer {
   const encoded = locators.map(multiaddrBytes);
-  return Buffer.concat([
-    u8(encoded.length),
-    ...encoded.flatMap((locator) => [u32(locator.length).subarray(0, 2), locator]),
-  ]);
+  return Buffer.concat([u8(encoded.length), ...encoded.flatMap((locator) => [u16(locator.length), locator])]);
 }
+
+const inputBytes = (inputs: string[]) => [u8(inputs.length), ...inputs.map(fromHex)];
+const outputBytes = (outputs: Output[]) => [
+  u8(outputs.length),
+  ...outputs.flatMap(({ value, pk }) => [u64(value), fromHex(pk)]),
+];
 
 /** Encodes an operation for hashing, without its opcode. */
 export function payloadBytes({ opcode, payload }: Operation): Buffer {
   switch (opcode) {
     case 0:
+      return Buffer.concat([...inputBytes(payload.inputs), ...outputBytes(payload.outputs)]);
+    case 16:
       return Buffer.concat([
-        u8(payload.inputs.length),
-        ...payload.inputs.map(fromHex),
-        u8(payload.outputs.length),
-        ...payload.outputs.flatMap(({ value, pk }) => [u64(value), fromHex(pk)]),
+        fromHex(payload.channel + (payload.parent ?? "")),
+        u16(payload.keys.length),
+        ...payload.keys.map(fromHex),
+        u32(payload.posting_timeframe),
+        u32(payload.posting_timeout),
+        u16(payload.configuration_threshold),
+        u16(payload[thresholdField()] ?? 0),
       ]);
     case 17: {
       const content = fromHex(payload.inscription);
@@ -32,14 +40,21 @@ export function payloadBytes({ opcode, payload }: Operation): Buffer {
     }
     case 18: {
       const { channel_id, inputs, metadata } = payload;
-      return Buffer.concat([
-        fromHex(channel_id),
-        u8(inputs.length),
-        ...inputs.map(fromHex),
-        u32(metadata.length),
-        Buffer.from(metadata),
-      ]);
+      return Buffer.concat([fromHex(channel_id), ...inputBytes(inputs), u32(metadata.length), Buffer.from(metadata)]);
     }
+    case 19: {
+      const rest =
+        "inputs" in payload
+          ? inputBytes(payload.inputs)
+          : [...outputBytes(payload.outputs), u32(payload.withdraw_nonce)];
+      return Buffer.concat([fromHex(payload.channel_id), ...rest]);
+    }
+    case 20:
+      return Buffer.concat([
+        fromHex(payload.channel_id),
+        ...inputBytes(payload.inputs),
+        ...outputBytes(payload.outputs),
+      ]);
     case 32: {
       const { locators, provider_id, zk_id } = payload;
       return Buffer.concat([u8(0), locatorBytes(locators), fromHex(provider_id + zk_id + payload[noteField()])]);
@@ -77,13 +92,16 @@ function transactionRoot(hashes: string[]): string {
 export const bodyRoot = (transactions: { hash: string }[]): string =>
   hash(text("BODY_ROOT_V1"), u8(0), fromHex(transactionRoot(transactions.map((transaction) => transaction.hash))));
 
-/** The sources don't show how releases with eras derive this id. So it differs there, and no client can rely on it. */
-export const declarationId = ({ payload }: Declaration): string =>
-  hash(
-    text(isSince("0.3.1") ? "unknown" : "BN"),
-    fromHex(payload.provider_id + payload.zk_id),
-    locatorBytes(payload.locators),
-  );
+export function declarationId({ payload: { provider_id, zk_id, locators } }: Declaration): string {
+  if (isChanged("declaration-id")) return hash(text("OTHER"), fromHex(provider_id + zk_id));
+  if (isSince("0.4.0")) return hash(u8(0), fromHex(zk_id));
+  // The sources don't show how 0.3.1 to 0.3.6 derive this id. So it differs there, and no client can rely on it.
+  const service = text(isSince("0.3.1") ? "unknown" : "BN");
+  if (isSince(RECORDED)) return hash(service, fromHex(provider_id + zk_id), locatorBytes(locators));
+  // Releases 0.2 hash the key as it lies in memory, in Montgomery form.
+  const stored = toLittleEndianHex((fromLittleEndian(fromHex(zk_id)) << 256n) % FIELD);
+  return hash(service, fromHex(provider_id + stored), ...locators.map(multiaddrBytes));
+}
 
 /** Up to release 0.3.0, headers have a version field, which is part of their id. */
 export function headerId(header: Omit<Header, "id">): string {
@@ -99,11 +117,11 @@ export function headerId(header: Omit<Header, "id">): string {
 
 const NOTE_PREFIX = absorb(EMPTY, fromLittleEndian(text(isChanged("note-id") ? "OTHER" : "NOTE_ID_V1")));
 
-/** Returns the ids of the notes that a transfer creates. */
-export function noteIds(transfer: Operation & { payload: { outputs: Output[] } }): string[] {
-  const operation = fromHex(hash(text("OPERATION_ID_V1"), payloadBytes(transfer)));
+/** Returns the ids of the notes that an operation creates. A deposit doesn't list them, so its caller must. */
+export function noteIds(op: Operation, outputs = "outputs" in op.payload ? op.payload.outputs : []): string[] {
+  const operation = fromHex(hash(text("OPERATION_ID_V1"), payloadBytes(op)));
   const common = absorb(NOTE_PREFIX, fromLittleEndian(operation) % FIELD);
-  return transfer.payload.outputs.map(({ value, pk }, index) => {
+  return outputs.map(({ value, pk }, index) => {
     const elements = [BigInt(index), BigInt(value), fromLittleEndian(fromHex(pk)), 1n];
     return toLittleEndianHex(elements.reduce(absorb, common)[0]);
   });

@@ -1,5 +1,9 @@
+import { isChanged } from "../command/formats.ts";
 import type { Deployment } from "../config/deployment.ts";
 import { genesisTime } from "../config/deployment.ts";
+
+/** How far 0.2.2 was off when it read letters of the chain's name as the time. */
+const MISREAD_MS = 835_550_149_000;
 
 /** The chain's parameters, and the values derived from the current time. */
 export class Rules {
@@ -18,7 +22,7 @@ export class Rules {
     this.finalDepth = cryptarchia.security_param;
     this.chance = numerator / denominator;
     this.slotMs = time.slot_duration;
-    this.startMs = genesisTime(cryptarchia.genesis_block);
+    this.startMs = genesisTime(cryptarchia.genesis_block) - (isChanged("genesis-time") ? MISREAD_MS : 0);
     const phases = Object.values(cryptarchia.epoch_config).reduce((sum, phase) => sum + phase, 0);
     this.epochSlots = phases * Math.floor((this.finalDepth * denominator) / numerator);
     this.faucet = cryptarchia.faucet_pk;

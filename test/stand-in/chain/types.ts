@@ -5,6 +5,20 @@ interface Transfer {
   payload: { inputs: string[]; outputs: Output[] };
 }
 
+export interface Configuration {
+  opcode: 16;
+  payload: {
+    channel: string;
+    parent?: string;
+    keys: string[];
+    posting_timeframe: number;
+    posting_timeout: number;
+    configuration_threshold: number;
+    transfer_threshold?: number;
+    withdraw_threshold?: number;
+  };
+}
+
 interface Inscription {
   opcode: 17;
   payload: { channel_id: string; inscription: string; parent: string; signer: string };
@@ -13,6 +27,17 @@ interface Inscription {
 interface Deposit {
   opcode: 18;
   payload: { channel_id: string; inputs: string[]; metadata: number[] };
+}
+
+interface ChannelWithdrawal {
+  opcode: 19;
+  /** The second form is that of 0.2.0. */
+  payload: { channel_id: string; inputs: string[] } | { channel_id: string; outputs: Output[]; withdraw_nonce: number };
+}
+
+interface ChannelTransfer {
+  opcode: 20;
+  payload: { channel_id: string; inputs: string[]; outputs: Output[] };
 }
 
 export interface Declaration {
@@ -37,7 +62,20 @@ export interface Output {
   pk: string;
 }
 
-export type Operation = Transfer | Inscription | Deposit | Declaration | Withdrawal;
+export interface Note extends Output {
+  /** Set while a channel holds the note. Its keys then decide about it, instead of the owner. */
+  channel?: string;
+}
+
+export type Operation =
+  | Transfer
+  | Configuration
+  | Inscription
+  | Deposit
+  | ChannelWithdrawal
+  | ChannelTransfer
+  | Declaration
+  | Withdrawal;
 
 export interface ZkSignature {
   pi_a: string;
@@ -48,6 +86,7 @@ export interface ZkSignature {
 export type Proof =
   | { ZkSig: ZkSignature }
   | { Ed25519Sig: string }
+  | { ChannelMultiSigProof: { signatures: { signature: string; channel_key_index: number }[] } }
   | { ZkAndEd25519Sigs: { zk_sig: ZkSignature; ed25519_sig: string } };
 
 export interface Transaction {
@@ -71,5 +110,5 @@ export interface Block {
   transactions: Transaction[];
 }
 
-/** The stand-in creates and accepts proofs that are all zeros. */
+/** Nobody checks the proofs of a genesis, so they are all zeros. */
 export const ZERO_PROOF: ZkSignature = { pi_a: "00".repeat(32), pi_b: "00".repeat(64), pi_c: "00".repeat(32) };

@@ -7,7 +7,8 @@ export const BLOCK_FORMAT = process.env["STAND_IN_BLOCK_FORMAT"] || "0";
 
 /**
  * One way in which this stand-in differs from its release: `field PATH NAME` renames a field in the answers of a route,
- * `route PATH` removes a route, and other words are asked for where they apply.
+ * `route PATH` removes a route, and `refuses-opcode N`, `drops-opcode N` and `exits-on-opcode N` break one kind of
+ * operation. Other words are asked for where they apply.
  */
 const CHANGE = process.env["STAND_IN_CHANGE"] ?? "";
 

@@ -7,15 +7,21 @@ export const version = (): string => process.env["STAND_IN_VERSION"] || FROM_SOU
 /** The place of the recorded build among the releases: after all of 0.2, and before 0.3.0. */
 export const RECORDED = "0.2.99";
 
+/** The ledger compares versions for every operation, and `localeCompare` would build a collator each time. */
+const ORDER = new Intl.Collator("en", { numeric: true });
+
 /** Returns true if the stand-in imitates this release or a later one. */
 export const isSince = (release: string): boolean =>
-  (version() === FROM_SOURCE ? RECORDED : version()).localeCompare(release, "en", { numeric: true }) >= 0;
+  ORDER.compare(version() === FROM_SOURCE ? RECORDED : version(), release) >= 0;
 
 /** Returns true if transactions have a fork digest. One candidate had it before 0.4. */
 export const hasForks = (): boolean => isSince("0.4.0") || version() === "0.3.5-rc.1";
 
 /** The field in which a declaration names its note. */
 export const noteField = () => (isSince("0.3.1") ? "service_note_id" : "locked_note_id");
+
+/** The field that says how many of a channel's keys must sign to move its money. */
+export const thresholdField = () => (isSince("0.2.1") ? "transfer_threshold" : "withdraw_threshold");
 
 export const versionText = (): string => `logos-blockchain-node ${version()}
 commit:  unknown

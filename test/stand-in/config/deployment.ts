@@ -1,6 +1,7 @@
 import { bodyRoot, headerId } from "../chain/hashes.ts";
 import type { Block, Header } from "../chain/types.ts";
 import { hasForks, isSince, RECORDED } from "../command/version.ts";
+import { fromLittleEndian } from "../crypto/keys.ts";
 import { hex, nanoseconds, nanosecondsWithUnit } from "./common.ts";
 import {
   any,
@@ -286,8 +287,12 @@ const sinceEras = (value: unknown, place: Place) => {
 };
 
 export type Deployment = Decoded<typeof flat> | Decoded<typeof sinceEras>;
-export const decodeDeployment = (value: unknown): Deployment =>
-  isSince("0.3.1") ? decodeFile(sinceEras, value) : decodeFile(flat, value);
+
+export function decodeDeployment(value: unknown): Deployment {
+  const deployment = isSince("0.3.1") ? decodeFile(sinceEras, value) : decodeFile(flat, value);
+  genesisTime(deployment.cryptarchia.genesis_block);
+  return deployment;
+}
 
 /** Since 0.4, the pool of rewards and a list of keys follow the name, the time and the nonce. */
 function checkParameters({ transactions: [first] }: Block): void {
@@ -302,8 +307,11 @@ function checkParameters({ transactions: [first] }: Block): void {
 export function genesisTime(block: Block): number {
   const inscription = block.transactions[0]?.ops.find((op) => op.opcode === 17);
   const bytes = Buffer.from(inscription?.payload.inscription ?? "", "hex");
-  // The length of the chain's name had eight bytes in releases 0.2, and so had the time in the first of them.
-  const start = (isSince(RECORDED) ? 1 : 8) + (bytes[0] ?? 0);
-  if (bytes.length < start + (isSince("0.2.1") ? 4 : 8)) throw new DecodeError("genesis block must name its time");
-  return bytes.readUInt32LE(start) * 1_000;
+  const [lengthBytes, timeBytes] = isSince("0.2.1") ? [1, 4] : [8, 8];
+  const numberAt = (at: number, size: number) => Number(fromLittleEndian(bytes.subarray(at, at + size)));
+  const start = lengthBytes + numberAt(0, lengthBytes);
+  // Bytes after the nonce are ignored. So wider numbers can pass, and then give a wrong time.
+  if (bytes.length < start + timeBytes + 32)
+    throw new DecodeError("Invalid cryptarchia inscription: Decoding error: unexpected end of input");
+  return numberAt(start, timeBytes) * 1_000;
 }

@@ -1,8 +1,22 @@
 import { transactionHash } from "../chain/hashes.ts";
 import type { Operation, Proof, Transaction } from "../chain/types.ts";
-import { hasForks, noteField } from "../command/version.ts";
+import { hasForks, isSince, noteField, thresholdField } from "../command/version.ts";
 import { fieldElement, hex, multiaddr } from "./common.ts";
-import { choice, DecodeError, type Decoder, inside, list, parsed, string, struct, Tagged, u8, u64 } from "./decode.ts";
+import {
+  choice,
+  DecodeError,
+  type Decoder,
+  inside,
+  list,
+  parsed,
+  string,
+  struct,
+  Tagged,
+  u8,
+  u16,
+  u32,
+  u64,
+} from "./decode.ts";
 
 const bytes = parsed((text) => {
   if (text.length % 2) throw new Error("odd number of digits");
@@ -17,26 +31,58 @@ export const provider = {
   provider_id: hex(),
   zk_id: fieldElement,
 };
-const PAYLOADS: Record<number, Decoder<unknown>> = {
-  0: struct({ inputs: list(fieldElement), outputs: list(output) }),
-  17: struct({ channel_id: hex(), inscription: bytes, parent: hex(), signer: hex() }),
-  18: struct({ channel_id: hex(), inputs: list(fieldElement), metadata: list(u8) }),
-  32: (value, place) => struct({ ...provider, [noteField()]: fieldElement })(value, place),
-  33: (value, place) => struct({ declaration_id: hex(), nonce: u64, [noteField()]: fieldElement })(value, place),
+
+const bounded =
+  <T>(inner: Decoder<T>, most: number, least = 0): Decoder<T[]> =>
+  (value, place) => {
+    const items = list(inner)(value, place);
+    if (items.length >= least && items.length <= most) return items;
+    throw new DecodeError(`Length ${items.length} is not between ${least} and ${most}`, place.path);
+  };
+const inputs = bounded(fieldElement, 255);
+const outputs = bounded(output, 255);
+const channel_id = hex();
+
+/** These are functions because tests change the version within one process. */
+const PAYLOADS: Record<number, () => Decoder<unknown> | null> = {
+  0: () => struct({ inputs, outputs }),
+  16: () =>
+    struct({
+      channel: hex(),
+      ...(isSince("0.3.0") && { parent: hex() }),
+      keys: bounded(hex(), 65_535, 1),
+      posting_timeframe: u32,
+      posting_timeout: u32,
+      configuration_threshold: u16,
+      [thresholdField()]: u16,
+    }),
+  17: () => struct({ channel_id, inscription: bytes, parent: hex(), signer: hex() }),
+  18: () => struct({ channel_id, inputs, metadata: list(u8) }),
+  19: () => (isSince("0.2.1") ? struct({ channel_id, inputs }) : struct({ channel_id, outputs, withdraw_nonce: u32 })),
+  20: () => (isSince("0.2.1") ? struct({ channel_id, inputs, outputs }) : null),
+  32: () => struct({ ...provider, [noteField()]: fieldElement }),
+  33: () => struct({ declaration_id: hex(), nonce: u64, ...(!isSince("0.4.0") && { [noteField()]: fieldElement }) }),
 };
 
 const operation: Decoder<Operation> = (value, place) => {
   const { opcode, payload } = struct({ opcode: u8, payload: (inner: unknown) => inner })(value, place);
-  const decode = PAYLOADS[opcode];
+  const decode = PAYLOADS[opcode]?.();
   if (!decode) throw new DecodeError(`Unsupported opcode: ${opcode}`, place.path);
   return { opcode, payload: decode(payload, inside(place, "payload")) } as Operation;
 };
-export const operations = list(operation);
+export const operations = bounded(operation, 255);
 
 const zkSignature = struct({ pi_a: hex(), pi_b: hex(128), pi_c: hex() });
+const channelSignatures: Decoder<unknown> = (value, place) => {
+  const read = struct({ signatures: list(struct({ signature: hex(128), channel_key_index: u16 })) })(value, place);
+  const indices = read.signatures.map((one) => one.channel_key_index);
+  if (indices.every((index, at) => index > (indices[at - 1] ?? -1))) return read;
+  throw new DecodeError(`Signature indices are not strictly increasing: [${indices.join(", ")}].`, place.path);
+};
 const PROOFS: Record<string, Decoder<unknown>> = {
   ZkSig: zkSignature,
   Ed25519Sig: hex(128),
+  ChannelMultiSigProof: channelSignatures,
   ZkAndEd25519Sigs: struct({ zk_sig: zkSignature, ed25519_sig: hex(128) }),
 };
 

@@ -3,6 +3,7 @@ import { blake2b } from "@noble/hashes/blake2.js";
 export const fromHex = (hex: string): Buffer => Buffer.from(hex, "hex");
 export const text = (value: string): Buffer => Buffer.from(value, "utf8");
 export const u8 = (value: number): Buffer => Buffer.from([value]);
+export const u16 = (value: number): Buffer => Buffer.from([value & 255, value >> 8]);
 export const ZERO = "00".repeat(32);
 
 export function u32(value: number): Buffer {

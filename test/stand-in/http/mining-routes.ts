@@ -1,4 +1,3 @@
-import { ZERO_PROOF } from "../chain/types.ts";
 import { fieldElement } from "../config/common.ts";
 import { struct } from "../config/decode.ts";
 import type { Node } from "../node/node.ts";
@@ -20,8 +19,8 @@ function claim(node: Node, request: Request) {
   const pool = node.user.sdp.wallet.funding_pk;
   const payment = { ops: [], outputs: [{ value: REWARD * miner.tickets, pk }], change: pool, from: [pool] };
   const fees = { maxFee: 2 ** 64, priorityPercent: 0, priorityUnits: 0 };
-  const { ops, hash } = node.wallet.pay({ ...payment, ...fees }, node.chain.tip);
-  node.submit({ hash, ops, proofs: [{ ZkSig: ZERO_PROOF }] });
+  const { ops, hash, proof } = node.wallet.pay({ ...payment, ...fees }, node.chain.tip);
+  node.submit({ hash, ops, proofs: [proof] });
   miner.tickets = 0;
   return json({ tx_hash: hash });
 }

@@ -1,35 +1,22 @@
-import { declarationId } from "../chain/hashes.ts";
-import type { Declaration } from "../chain/types.ts";
 import { version } from "../command/version.ts";
 import { hex, multiaddr } from "../config/common.ts";
 import { any, string, struct, wrongType } from "../config/decode.ts";
-import { fromHex } from "../crypto/bytes.ts";
 import { ed25519PublicKey, peerId } from "../crypto/keys.ts";
 import type { Node } from "../node/node.ts";
 import { empty, failure, json, mislabelled } from "./answer.ts";
 import { readBody } from "./input.ts";
 import type { Routes } from "./server.ts";
 
-/** Returns the Blend providers declared in the genesis block. */
-function declarations({ chain }: Node) {
-  const ops = chain.genesis.block.transactions.flatMap((transaction) => transaction.ops);
-  return ops.filter((op): op is Declaration => op.opcode === 32);
-}
-
 function blendInfo(node: Node) {
   const { blend, kms } = node.user;
   const key = kms.backend.keys[blend.non_ephemeral_signing_key_id];
   const own = key ? ed25519PublicKey(key.secret) : blend.non_ephemeral_signing_key_id;
-  const providers = declarations(node).map((op) => op.payload.provider_id);
+  const providers = [...node.chain.genesis.ledger.providers.values()].map(({ declared }) => declared.provider_id);
   const enough = providers.length >= node.deployment.blend.common.minimum_network_size;
   const others = providers.filter((provider) => provider !== own).map((provider) => [peerId(provider), true]);
   const takesPart = enough && providers.includes(own);
   const core_info = takesPart ? { current_epoch_peers: others, old_epoch_peers: null } : null;
   return json({ node_id: peerId(own), core_info });
-}
-
-function unknownDeclaration(id: string): never {
-  throw failure(500, `Declaration DeclarationId([${[...fromHex(id)].join(", ")}]) not found in ledger`);
 }
 
 export const networkRoutes: Routes = {
@@ -58,10 +45,6 @@ export const networkRoutes: Routes = {
   "POST /sdp/declaration": (_, request) => {
     readBody(request, struct({ service_type: string, locators: any, provider_id: hex(), zk_id: hex() }));
     throw failure(500, "Failed to receive a message from the SDP service: channel closed");
-  },
-  "POST /sdp/set-declaration-id": (node, request) => {
-    const id = readBody(request, hex());
-    return declarations(node).some((op) => declarationId(op) === id) ? json(null) : unknownDeclaration(id);
   },
   "POST /leader/claim": () => {
     throw failure(500, "Chain leader service error: Wallet API error: No claimable voucher found");

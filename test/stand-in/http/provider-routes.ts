@@ -1,9 +1,12 @@
 import { declarationId } from "../chain/hashes.ts";
-import { DELAY_EPOCHS } from "../chain/ledger.ts";
-import { type Declaration, type Operation, type Proof, ZERO_PROOF } from "../chain/types.ts";
+import { zkSign } from "../chain/proofs.ts";
+import { DELAY_EPOCHS } from "../chain/provider.ts";
+import type { Declaration, Operation } from "../chain/types.ts";
 import { isSince, noteField } from "../command/version.ts";
 import { hex, multiaddr } from "../config/common.ts";
 import { optional, or, struct } from "../config/decode.ts";
+import { fromHex } from "../crypto/bytes.ts";
+import { ed25519Sign } from "../crypto/keys.ts";
 import type { Node } from "../node/node.ts";
 import { failure, json } from "./answer.ts";
 import { type Request, readBody } from "./input.ts";
@@ -21,12 +24,16 @@ function showDeclarations({ chain: { tip } }: Node) {
 }
 
 /** Lets the node's wallet pay for an operation, and submits it. Returns the transaction's id. */
-function send(node: Node, op: Operation, proof: Proof): string {
+function send(node: Node, op: Operation, declared: Declaration["payload"]): string {
   const payer = node.user.sdp.wallet.funding_pk;
   const payment = { ops: [op], outputs: [], change: payer, from: [payer] };
   const fees = { maxFee: 2 ** 64, priorityPercent: 12, priorityUnits: 0 };
-  const { ops, hash } = node.wallet.pay({ ...payment, ...fees }, node.chain.tip);
-  node.submit({ hash, ops, proofs: [proof, { ZkSig: ZERO_PROOF }] });
+  const { ops, hash, proof } = node.wallet.pay({ ...payment, ...fees }, node.chain.tip);
+  const owner = node.chain.tip.ledger.notes.get(declared[noteField()] ?? "")?.pk ?? "";
+  const zk_sig = zkSign(hash, [owner, declared.zk_id]);
+  const secret = op.opcode === 32 && node.user.kms.backend.keys[declared.provider_id]?.secret;
+  const own = secret ? { ZkAndEd25519Sigs: { zk_sig, ed25519_sig: ed25519Sign(secret, hash) } } : { ZkSig: zk_sig };
+  node.submit({ hash, ops, proofs: [own, proof] });
   return hash;
 }
 
@@ -43,8 +50,7 @@ function join(node: Node, request: Request) {
   const payload = { service_type: "BN", locators: [String(body["locator"])], ...keys, [noteField()]: note };
   const op = { opcode: 32, payload } as Declaration;
   const declaration_id = declarationId(op);
-  const proof = { ZkAndEd25519Sigs: { zk_sig: ZERO_PROOF, ed25519_sig: "00".repeat(64) } };
-  const tx_id = chain.tip.ledger.providers.has(declaration_id) ? null : send(node, op, proof);
+  const tx_id = chain.tip.ledger.providers.has(declaration_id) ? null : send(node, op, op.payload);
   if (isSince("0.4.0")) return json({ declaration_id, tx_id });
   return json(tx_id === null && isSince("0.3.1") ? null : declaration_id);
 }
@@ -52,14 +58,22 @@ function join(node: Node, request: Request) {
 function withdraw(node: Node, request: Request) {
   const declaration_id = readBody(request, hex());
   const own = node.chain.tip.ledger.providers.get(declaration_id);
-  const payload = own && { declaration_id, nonce: own.nonce + 1, [noteField()]: own.declared[noteField()] };
-  const tx_id = payload ? send(node, { opcode: 33, payload }, { ZkSig: ZERO_PROOF }) : null;
+  const note = own && !isSince("0.4.0") && { [noteField()]: own.declared[noteField()] };
+  const payload = own && { declaration_id, nonce: own.nonce + 1, ...note };
+  const tx_id = payload ? send(node, { opcode: 33, payload }, own.declared) : null;
   return json(isSince("0.4.0") ? { declaration_id, tx_id } : null);
+}
+
+function adopt({ chain }: Node, request: Request) {
+  const id = readBody(request, optional(hex()));
+  if (id === null || chain.tip.ledger.providers.has(id)) return json(null);
+  throw failure(500, `Declaration DeclarationId([${[...fromHex(id)].join(", ")}]) not found in ledger`);
 }
 
 /** Providers come and go in the ledger, but the stand-in sends nothing through Blend. */
 export const providerRoutes: Routes = {
   "POST /blend/join": join,
+  "POST /sdp/set-declaration-id": adopt,
   "POST /sdp/withdrawal": withdraw,
   "GET /mantle/sdp/declarations": showDeclarations,
   "GET /mantle/sdp/snapshot": showDeclarations,

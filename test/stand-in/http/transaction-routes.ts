@@ -1,43 +1,30 @@
-import type { Proof, Transaction } from "../chain/types.ts";
+import { refusalOf } from "../chain/admission.ts";
+import { isChanged } from "../command/formats.ts";
+import { isSince, thresholdField } from "../command/version.ts";
 import { hex } from "../config/common.ts";
 import { list, optional, or, struct } from "../config/decode.ts";
 import { transaction } from "../config/transaction.ts";
-import { ed25519Verify } from "../crypto/keys.ts";
+import type { Node } from "../node/node.ts";
 import { failure, json, Refusal, text } from "./answer.ts";
-import { readBody, readId, readQuery } from "./input.ts";
+import { type Request, readBody, readId, readQuery } from "./input.ts";
 import type { Routes } from "./server.ts";
 
-const refuse = (reason: string) =>
-  new Refusal(text(422, `Failed to deserialize the JSON body into the target type: ${reason}`));
-
-/** Runs the checks that the real node does on submission. Fees and parents are only checked by the leader. */
-function checkProofs({ hash, ops, proofs }: Transaction): void {
-  if (proofs.length !== ops.length) {
-    throw refuse(`The number of proofs (${proofs.length}) does not match the number of operations (${ops.length})`);
-  }
-  for (const [index, op] of ops.entries()) {
-    const proof = proofs[index] as Proof;
-    if (op.opcode !== 17) continue;
-    if (!("Ed25519Sig" in proof)) throw refuse("Channel verification error: Invalid proof type");
-    if (!ed25519Verify(op.payload.signer, hash, proof.Ed25519Sig)) {
-      throw refuse("Channel verification error: Invalid signature");
-    }
-  }
+function submit(node: Node, request: Request): string {
+  const added = readBody(request, transaction);
+  const fatal = added.proofs.length > 0 && added.ops.find(({ opcode }) => isChanged(`exits-on-opcode ${opcode}`));
+  if (fatal) node.log.panic(`not implemented: opcode ${fatal.opcode}`, "core/src/mantle/ops/mod.rs:1:1");
+  const reason = refusalOf(added);
+  if (reason) throw new Refusal(text(422, `Failed to deserialize the JSON body into the target type: ${reason}`));
+  node.submit(added);
+  return added.hash;
 }
 
 export const transactionRoutes: Routes = {
   "POST /mempool/add/tx": (node, request) => {
-    const added = readBody(request, transaction);
-    checkProofs(added);
-    node.submit(added);
+    submit(node, request);
     return json(null);
   },
-  "POST /blend/transactions/disperse": (node, request) => {
-    const added = readBody(request, transaction);
-    checkProofs(added);
-    node.submit(added);
-    return json(added.hash);
-  },
+  "POST /blend/transactions/disperse": (node, request) => json(submit(node, request)),
   "GET /mempool/view": ({ mempool }) => json([...mempool.waiting.keys()]),
   "GET /mantle/metrics": ({ mempool }) =>
     json({ pending_items: mempool.waiting.size, last_item_timestamp: mempool.lastArrival }),
@@ -56,15 +43,17 @@ export const transactionRoutes: Routes = {
     const channel = chain.tip.ledger.channels.get(readId(request, hex()));
     if (!channel) throw failure(404, "Channel not found");
     return json({
-      accredited_keys: [channel.key],
-      configuration_threshold: 1,
+      accredited_keys: channel.keys,
+      configuration_threshold: channel.configurationThreshold,
       tip_message: channel.message,
+      ...(isSince("0.3.0") && { config_tip_hash: channel.configuration }),
       tip_slot: channel.slot,
-      tip_sequencer: 0,
+      tip_sequencer: channel.writer,
       tip_sequencer_starting_slot: channel.startingSlot,
-      posting_timeframe: 0,
-      posting_timeout: 0,
-      transfer_threshold: 1,
+      posting_timeframe: channel.timeframe,
+      posting_timeout: channel.timeout,
+      ...(!isSince("0.2.1") && { balance: channel.balance, withdrawal_nonce: channel.withdrawals }),
+      [thresholdField()]: channel.transferThreshold,
     });
   },
 };

@@ -1,6 +1,6 @@
 import type { Entry } from "../chain/chain.ts";
 import { forkField } from "../chain/fork.ts";
-import { type Operation, ZERO_PROOF } from "../chain/types.ts";
+import { zkSign } from "../chain/proofs.ts";
 import { isChanged } from "../command/formats.ts";
 import { isSince, RECORDED } from "../command/version.ts";
 import { fieldElement, hex } from "../config/common.ts";
@@ -51,13 +51,13 @@ async function transfer(node: Node, request: Request) {
   const at = ledgerAt(node, body.tip);
   const outputs = [{ value: body.amount, pk: body.recipient_public_key }];
   const payment = { ops: [], outputs, change: body.change_public_key, from: body.funding_public_keys };
-  const { ops, hash } = pay(node, { ...payment, maxFee: 2 ** 64, priorityPercent: 0, priorityUnits: 0 }, at);
+  const { ops, hash, proof } = pay(node, { ...payment, maxFee: 2 ** 64, priorityPercent: 0, priorityUnits: 0 }, at);
   if (body.amount === 0) {
     const payload = "Preverification should not fail.: TransferVerificationError(Outputs(ZeroValueNote))";
     node.log.panic(payload, "services/wallet/src/lib.rs:974:14");
   }
   await prove();
-  node.submit({ hash, ops, proofs: [{ ZkSig: ZERO_PROOF }] });
+  node.submit({ hash, ops, proofs: [proof] });
   return mislabelled({ hash }, 201);
 }
 
@@ -65,7 +65,7 @@ async function fund(node: Node, request: Request) {
   const body = readBody(request, FUND);
   const at = ledgerAt(node, body.tip);
   const { mantle_tx, pending_transfer } = body.tx_builder;
-  const { ops }: { ops: Operation[] } = pay(
+  const { ops, proof } = pay(
     node,
     {
       ops: mantle_tx.ops,
@@ -79,7 +79,7 @@ async function fund(node: Node, request: Request) {
     at,
   );
   await prove();
-  return json({ tip: at.id, funded_tx: { ...forkField(), ops }, transfer_proof: { ZkSig: ZERO_PROOF } });
+  return json({ tip: at.id, funded_tx: { ...forkField(), ops }, transfer_proof: proof });
 }
 
 const askedFor = new Set<string>();
@@ -110,11 +110,11 @@ export const walletRoutes: Routes = {
     return json({ sig: ed25519Sign(key.secret, tx_hash) });
   },
   "POST /wallet/sign/zk": async ({ user }, request) => {
-    const { pks } = readBody(request, struct({ tx_hash: hex(), pks: list(fieldElement) }));
+    const { tx_hash, pks } = readBody(request, struct({ tx_hash: hex(), pks: list(fieldElement) }));
     const missing = pks.find((pk) => user.kms.backend.keys[pk]?.kind !== "Zk");
     const reason = `Failed to get multiple signature: NotRegisteredKeyId("${missing}")`;
     if (missing) throw failure(500, `KMS API error: ${reason}`);
     await prove();
-    return json({ sig: ZERO_PROOF });
+    return json({ sig: zkSign(tx_hash, pks) });
   },
 };

@@ -1,7 +1,10 @@
 import type { Chain, Entry } from "../chain/chain.ts";
 import { leastFee } from "../chain/fees.ts";
 import { transactionHash } from "../chain/hashes.ts";
-import type { Operation, Output } from "../chain/types.ts";
+import { zkSign } from "../chain/proofs.ts";
+import { isLocked } from "../chain/provider.ts";
+import type { Operation, Output, Proof } from "../chain/types.ts";
+import { noteField } from "../command/version.ts";
 import type { UserConfig } from "../config/user.ts";
 
 /** Thrown for a request that the wallet rejects. */
@@ -16,6 +19,16 @@ interface Payment {
   /** What to pay beyond the least fee: a share of it, and a number of units. */
   priorityPercent: number;
   priorityUnits: number;
+}
+
+/** The proofs don't exist yet, so the wallet pays for as many signatures as the channels demand. */
+function signaturesFor(ops: Operation[], { ledger: { channels } }: Entry): number {
+  let count = 0;
+  for (const { opcode, payload } of ops) {
+    if (opcode === 16) count += channels.get(payload.channel)?.configurationThreshold ?? 0;
+    if (opcode === 19 || opcode === 20) count += channels.get(payload.channel_id)?.transferThreshold ?? 0;
+  }
+  return count;
 }
 
 /** Selects notes owned by this node's keys and pays with them. */
@@ -33,18 +46,24 @@ export class Wallet {
   }
 
   notes(key: string, at: Entry): [string, Output][] {
-    return [...at.ledger.notes].filter(([, { pk }]) => pk === key);
+    return [...at.ledger.notes].filter(([, { pk, channel }]) => pk === key && !channel);
   }
 
   /**
    * Adds a transfer that pays for the outputs and the fee. Its notes are reserved until the transaction is in a block.
    */
-  pay(payment: Payment, at: Entry): { ops: Operation[]; hash: string } {
+  pay(payment: Payment, at: Entry): { ops: Operation[]; hash: string; proof: Proof } {
     const { height } = this.chain.tip;
     const keys = new Set(payment.from.filter((key) => this.keys.has(key)));
-    const free = [...at.ledger.notes].filter(
-      ([id, { pk }]) => keys.has(pk) && (this.reserved.get(id) ?? 0) <= height && this.chain.tip.ledger.notes.has(id),
+    const providers = [...at.ledger.providers.values()];
+    const named = payment.ops.flatMap(({ opcode, payload }) =>
+      opcode === 32 ? [payload[noteField()]] : "inputs" in payload ? payload.inputs : [],
     );
+    const free = [...at.ledger.notes]
+      .filter(([id, { pk, channel }]) => keys.has(pk) && !channel && !isLocked(id, providers, at.epoch))
+      .filter(
+        ([id]) => !named.includes(id) && (this.reserved.get(id) ?? 0) <= height && this.chain.tip.ledger.notes.has(id),
+      );
     const wanted = payment.outputs.reduce((sum, { value }) => sum + value, 0);
     const inputs: string[] = [];
     let available = 0;
@@ -54,7 +73,9 @@ export class Wallet {
       const ops = this.spend(payment, inputs, available - wanted, at);
       if (!ops) continue;
       for (const input of inputs) this.reserved.set(input, height + this.patience);
-      return { ops, hash: transactionHash(ops) };
+      const hash = transactionHash(ops);
+      const owners = free.slice(0, inputs.length).map(([, { pk }]) => pk);
+      return { ops, hash, proof: { ZkSig: zkSign(hash, owners) } };
     }
     throw new WalletError(`Wallet does not have enough funds, available=${available}`);
   }
@@ -67,7 +88,7 @@ export class Wallet {
         { opcode: 0, payload: { inputs: [...inputs], outputs: [...payment.outputs, ...change] } },
       ];
     };
-    const least = leastFee(withChange(1), at.storagePrice);
+    const least = leastFee(withChange(1), at.storagePrice, signaturesFor(payment.ops, at));
     const fee = Math.ceil((least * (100 + payment.priorityPercent)) / 100) + payment.priorityUnits;
     if (fee > payment.maxFee) {
       throw new WalletError(`Transaction fee ${fee} exceeds the maximum of ${payment.maxFee}`);

@@ -5,6 +5,7 @@ import { Chain, type Entry } from "../../stand-in/chain/chain.ts";
 import { leastFee, storageAfter } from "../../stand-in/chain/fees.ts";
 import { transactionHash } from "../../stand-in/chain/hashes.ts";
 import { draw } from "../../stand-in/chain/lottery.ts";
+import { zkSign } from "../../stand-in/chain/proofs.ts";
 import { Rules } from "../../stand-in/chain/rules.ts";
 import type { Operation, Transaction } from "../../stand-in/chain/types.ts";
 import { decodeDeployment } from "../../stand-in/config/deployment.ts";
@@ -30,7 +31,12 @@ function extend(chain: Chain, parent: Entry, slot: number, note = NOTE, transact
 }
 
 function transactionOf(ops: Operation[]): Transaction {
-  return { hash: transactionHash(ops), ops, proofs: [] };
+  const hash = transactionHash(ops);
+  // The signature of a message is checked on submission, and not by the leader.
+  const proofs = ops.map(({ opcode }) =>
+    opcode === 17 ? { Ed25519Sig: "" } : { ZkSig: zkSign(hash, [keysOf("a").fee.public]) },
+  );
+  return { hash, ops, proofs };
 }
 
 /** Spends a genesis note. Whatever the outputs don't use is the fee. */

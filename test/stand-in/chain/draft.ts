@@ -1,0 +1,196 @@
+import { isSince, noteField } from "../command/version.ts";
+import { hash, ZERO } from "../crypto/bytes.ts";
+import { flawOf } from "./admission.ts";
+import { type Channel, configured, newChannel, turnAt } from "./channel.ts";
+import { declarationId, noteIds, payloadBytes } from "./hashes.ts";
+import { isSignedByOwners, KINDS, meetsThreshold } from "./proofs.ts";
+import { DELAY_EPOCHS, isLocked, isStanding, newProvider, type Provider } from "./provider.ts";
+import type { Note, Operation, Output, Proof } from "./types.ts";
+
+/** Thrown for a transaction that the ledger doesn't allow. */
+export class Invalid extends Error {}
+
+function need(condition: unknown, reason: string): asserts condition {
+  if (!condition) throw new Invalid(reason);
+}
+
+interface State {
+  notes: Map<string, Note>;
+  channels: Map<string, Channel>;
+  providers: Map<string, Provider>;
+}
+type Op<Code> = Extract<Operation, { opcode: Code }>;
+
+const sum = (notes: Output[]) => notes.reduce((total, { value }) => total + value, 0);
+
+/** Note ids are slow to compute, so they are cached per operation. */
+const idsOf = new WeakMap<Operation, string[]>();
+
+/** The changes of one transaction. Each operation sees those before it, but the ledger sees none until `commit`. */
+export class Draft {
+  /** What the transfers leave for the fee. */
+  paid = 0;
+  private readonly notes = new Map<string, Note | undefined>();
+  private readonly channels = new Map<string, Channel>();
+  private readonly providers = new Map<string, Provider>();
+  private readonly ledger: State;
+  private readonly id: string;
+  private readonly slot: number;
+  private readonly epoch: number;
+
+  constructor(ledger: State, id: string, slot: number, epoch: number) {
+    this.ledger = ledger;
+    this.id = id;
+    this.slot = slot;
+    this.epoch = epoch;
+  }
+
+  add(op: Operation, proof: Proof | undefined): void {
+    need(proof && KINDS[op.opcode].proof in proof, "IncorrectProofType");
+    const flaw = flawOf(op, proof, this.id);
+    if (flaw) throw new Invalid(flaw);
+    switch (op.opcode) {
+      case 0:
+        this.paid += sum(this.spendOwn(op.payload.inputs, proof)) - sum(op.payload.outputs);
+        return this.make(op, op.payload.outputs);
+      case 16:
+        return this.configure(op, proof);
+      case 17:
+        return this.inscribe(op);
+      case 18:
+        return this.deposit(op, proof);
+      case 19:
+        return this.withdraw(op, proof);
+      case 20:
+        return this.move(op, proof);
+      case 32:
+        return this.enlist(op, proof);
+      case 33:
+        return this.retire(op, proof);
+    }
+  }
+
+  commit(): void {
+    for (const [id, note] of this.notes) {
+      if (note) this.ledger.notes.set(id, note);
+      else this.ledger.notes.delete(id);
+    }
+    for (const [id, channel] of this.channels) this.ledger.channels.set(id, channel);
+    for (const [id, provider] of this.providers) this.ledger.providers.set(id, provider);
+  }
+
+  private channel(id: string): Channel | undefined {
+    return this.channels.get(id) ?? this.ledger.channels.get(id);
+  }
+
+  private allProviders(): Provider[] {
+    return [...this.ledger.providers.values(), ...this.providers.values()];
+  }
+
+  private note(id: string, channel?: string): Output {
+    const note = (this.notes.has(id) ? this.notes : this.ledger.notes).get(id);
+    need(note && note.channel === channel, "InvalidNote");
+    return { value: note.value, pk: note.pk };
+  }
+
+  private spend(id: string, channel?: string): Output {
+    const note = this.note(id, channel);
+    need(!isLocked(id, this.allProviders(), this.epoch), "LockedNote");
+    this.notes.set(id, undefined);
+    return note;
+  }
+
+  private spendOwn(ids: string[], proof: Proof): Output[] {
+    const notes = ids.map((id) => this.spend(id));
+    const owners = notes.map(({ pk }) => pk);
+    need(isSignedByOwners(this.id, proof, owners), "InvalidProof");
+    return notes;
+  }
+
+  private make(op: Operation, outputs: Output[], channel?: string): void {
+    const ids = idsOf.get(op) ?? noteIds(op, outputs);
+    idsOf.set(op, ids);
+    for (const [index, output] of outputs.entries()) {
+      this.notes.set(ids[index] as string, channel ? { ...output, channel } : output);
+    }
+  }
+
+  private configure(op: Op<16>, proof: Proof): void {
+    const before = this.channel(op.payload.channel);
+    // Anyone may create a channel, so the signatures of its first configuration aren't read.
+    need(!before || meetsThreshold(this.id, proof, before.keys, before.configurationThreshold), "InvalidSignature");
+    need(!isSince("0.3.0") || op.payload.parent === (before?.configuration ?? ZERO), "InvalidParent");
+    this.channels.set(op.payload.channel, configured(before, op, this.slot));
+  }
+
+  private inscribe(op: Op<17>): void {
+    const { channel_id, parent, signer } = op.payload;
+    const channel = this.channel(channel_id) ?? newChannel([signer], this.slot);
+    const turn = turnAt(channel, this.slot);
+    need(channel.keys[turn.writer] === signer, "UnauthorizedSigner");
+    need(parent === channel.message, "InvalidParent");
+    this.channels.set(channel_id, { ...channel, ...turn, message: hash(payloadBytes(op)), slot: this.slot });
+  }
+
+  private deposit(op: Op<18>, proof: Proof): void {
+    const { channel_id, inputs } = op.payload;
+    const channel = this.channel(channel_id);
+    need(channel, "ChannelNotFound");
+    const notes = this.spendOwn(inputs, proof);
+    if (isSince("0.2.1")) this.make(op, notes, channel_id);
+    else this.channels.set(channel_id, { ...channel, balance: channel.balance + sum(notes) });
+  }
+
+  /** Returns a channel whose keys have agreed to move its money. */
+  private agreeing(id: string, proof: Proof): Channel {
+    const channel = this.channel(id);
+    need(channel, "ChannelNotFound");
+    need(meetsThreshold(this.id, proof, channel.keys, channel.transferThreshold), "InvalidSignature");
+    return channel;
+  }
+
+  private withdraw(op: Op<19>, proof: Proof): void {
+    const { payload } = op;
+    const channel = this.agreeing(payload.channel_id, proof);
+    if ("inputs" in payload) {
+      for (const id of payload.inputs) this.notes.set(id, this.spend(id, payload.channel_id));
+      return;
+    }
+    const balance = channel.balance - sum(payload.outputs);
+    need(payload.withdraw_nonce === channel.withdrawals, "InvalidWithdrawNonce");
+    need(balance >= 0, "InsufficientFunds");
+    this.channels.set(payload.channel_id, { ...channel, balance, withdrawals: channel.withdrawals + 1 });
+    this.make(op, payload.outputs);
+  }
+
+  private move(op: Op<20>, proof: Proof): void {
+    const { channel_id, inputs, outputs } = op.payload;
+    this.agreeing(channel_id, proof);
+    need(sum(inputs.map((id) => this.spend(id, channel_id))) === sum(outputs), "UnbalancedTransfer");
+    this.make(op, outputs, channel_id);
+  }
+
+  private enlist(op: Op<32>, proof: Proof): void {
+    const { provider_id, zk_id, [noteField()]: note = "" } = op.payload;
+    const others = this.allProviders().filter((one) => isStanding(one, this.epoch));
+    const isSame = ({ declared }: Provider) =>
+      isSince("0.2.1")
+        ? declared.provider_id === provider_id || declared.zk_id === zk_id
+        : declarationId({ opcode: 32, payload: declared }) === declarationId(op);
+    need(!others.some(isSame), "DuplicateDeclaration");
+    need(!isLocked(note, others, this.epoch), "LockedNote");
+    need(isSignedByOwners(this.id, proof, [this.note(note).pk, zk_id]), "InvalidProof");
+    this.providers.set(declarationId(op), newProvider(op, this.epoch));
+  }
+
+  private retire({ payload }: Op<33>, proof: Proof): void {
+    const { declaration_id: id, nonce } = payload;
+    const before = this.providers.get(id) ?? this.ledger.providers.get(id);
+    need(before?.withdraw_at === null && nonce > before.nonce, "InvalidWithdrawal");
+    const { zk_id, [noteField()]: note = "" } = before.declared;
+    if (isSince("0.4.0")) need(Math.floor(nonce / 2 ** 32) === before.created, "InvalidNonce");
+    else need(payload[noteField()] === note, "InvalidLockedNote");
+    need(isSignedByOwners(this.id, proof, [this.note(note).pk, zk_id]), "InvalidProof");
+    this.providers.set(id, { ...before, nonce, withdraw_at: this.epoch + DELAY_EPOCHS });
+  }
+}
