@@ -3,6 +3,7 @@
 import { globSync, realpathSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import * as v from "valibot";
+import { errorText } from "../core/errors.ts";
 import { invalidFlag } from "../core/refusals.ts";
 import type { Hide } from "../core/secrets.ts";
 import { writeFileAtomicallySync } from "../host/files/atomic-files.ts";
@@ -125,18 +126,18 @@ export class TimeRecord {
   }
 
   /**
-   * Adds the times to the record in `out`. Times only save time, so a failure is ignored.
+   * Adds the times to the record in `out`. Times only save time, so a failure is only a warning.
    * @param given records that must stay as they are, because the next shard reads them too
    */
-  save(out: string, given: readonly string[] = []): void {
+  save(out: string, warn: (text: string) => void, given: readonly string[] = []): void {
     const path = join(out, FILE);
     if (this.#entries.size === 0 || given.includes(attempt(() => realpathSync(path)) ?? path)) return;
     const older = entriesIn(out).filter((one) => !this.#entries.has(keyOf(one)));
     const times = [...older, ...this.#entries.values()].slice(-MOST_ENTRIES);
     try {
       writeFileAtomicallySync(replaceable(path, isRecord), `${JSON.stringify({ v: 1, times }, null, 2)}\n`);
-    } catch {
-      // The name may belong to a file of the user.
+    } catch (thrown) {
+      warn(printable(`the times of these runs aren't recorded: ${errorText(thrown)}`));
     }
   }
 }

@@ -1,8 +1,9 @@
-import { existsSync, realpathSync, statSync } from "node:fs";
+import { existsSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { isBuiltin } from "node:module";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { CodedError } from "../core/errors.ts";
+import { attempt } from "../host/files/attempt.ts";
 import { spelledPath } from "../host/files/paths.ts";
 import { readText } from "../host/files/text-file.ts";
 import type { SettingsReader } from "./typescript-settings.ts";
@@ -26,6 +27,33 @@ export function importedFile(specifier: string, parent: string, settings: Settin
     .map(fileLike)
     .find((each) => each !== undefined && !/\.d\.[cm]?ts$/.test(each));
   return file === undefined ? undefined : moduleUrl(file);
+}
+
+const ANY_IMPORT = /\b(?:from|import|require)\s*\(?\s*["'`](\.\.?\/[^"'`\n]*)["'`]/g;
+const LATE_IMPORT = /\bimport\s*\(\s*["'`](\.\.?\/[^"'`\n]*)["'`]/g;
+
+function filesNamedIn(path: string, text: string, pattern: RegExp): string[] {
+  const urls = [...text.matchAll(pattern)].flatMap(([, specifier = ""]) => fileByPath(specifier, path) ?? []);
+  return urls.map((url) => fileURLToPath(url));
+}
+
+/** Returns the texts of these files and of all that they import by relative paths. It runs none of them. */
+export function readWithImports(paths: readonly string[]): ReadonlyMap<string, string> {
+  const texts = new Map<string, string>();
+  const reached = new Set(paths);
+  for (const path of reached) {
+    const text = isFile(path) ? attempt(() => readFileSync(path, "utf8")) : null;
+    if (text === null) continue;
+    texts.set(path, text);
+    for (const imported of filesNamedIn(path, text, ANY_IMPORT)) reached.add(imported);
+  }
+  return texts;
+}
+
+/** Returns the further files that `import("./file.ts")` may load during a run. @param loaded texts by their paths */
+export function lateImports(loaded: ReadonlyMap<string, string>): readonly string[] {
+  const named = [...loaded].flatMap(([path, text]) => (isInPackage(path) ? [] : filesNamedIn(path, text, LATE_IMPORT)));
+  return [...readWithImports(named).keys()].filter((path) => !loaded.has(path));
 }
 
 function fileByPath(specifier: string, parent: string): string | undefined {

@@ -6,7 +6,7 @@ import { secretVariables } from "../core/secret-variables.ts";
 import { attempt } from "../host/files/attempt.ts";
 import { orWriteError } from "../host/files/disk-errors.ts";
 import { isSecret } from "../plan/task.ts";
-import { isInPackage } from "./imports.ts";
+import { isInPackage, lateImports } from "./imports.ts";
 import { commonFolder, settingsAbove } from "./layout.ts";
 import type { LoadedScenario } from "./loader.ts";
 
@@ -25,6 +25,8 @@ export interface KeptSources {
   readonly scenario: string;
   /** File contents by path in the run folder. */
   readonly files: ReadonlyMap<string, string>;
+  /** Those of the paths that are imported only during the run, so that the scenario's digest doesn't cover them. */
+  readonly late: readonly string[];
 }
 
 /**
@@ -38,7 +40,8 @@ export function sourcesOf(
 ): KeptSources {
   const { name, texts } = loaded;
   const size = [...texts.values()].reduce((sum, { length }) => sum + length, 0);
-  const imported = loaded.files.filter((path) => size <= MAX_CHARACTERS || !isInPackage(path));
+  const late = lateImports(new Map([...texts].filter(([path]) => loaded.files.includes(path))));
+  const imported = [...loaded.files, ...late].filter((path) => size <= MAX_CHARACTERS || !isInPackage(path));
   const own = realpathSync(loaded.path);
   const root = commonFolder([own, ...imported]);
   const placeOf = (path: string) => join(FOLDER, relative(root, path));
@@ -50,7 +53,7 @@ export function sourcesOf(
     if (text !== null) files.set(placeOf(path), isInPackage(placeOf(path)) ? text : redact(text));
   }
   for (const [path, text] of loaded.pointers) files.set(placeOf(path), text);
-  return { scenario: placeOf(own) + (name === "default" ? "" : `#${name}`), files };
+  return { scenario: placeOf(own) + (name === "default" ? "" : `#${name}`), files, late: late.map(placeOf) };
 }
 
 function sourceRedactor(

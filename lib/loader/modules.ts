@@ -1,7 +1,6 @@
-import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import nodeModule, { createRequire } from "node:module";
-import { dirname, relative, resolve as resolvePath } from "node:path";
+import { dirname, resolve as resolvePath } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseExactly } from "../core/canonical-json.ts";
 import { CodedError, errorText, systemCode } from "../core/errors.ts";
@@ -11,6 +10,7 @@ import { RUNTIME } from "../host/runtime/runtime.ts";
 import { insideExecutable } from "../host/runtime/self.ts";
 import { type ScenarioCompiler, scenarioCompiler } from "./compiler.ts";
 import { importedFile, isInPackage, moduleUrl } from "./imports.ts";
+import { digestOfSources, IMPORTS, LOADED, MISSING, ROOTS, type Source, withImports } from "./loaded-files.ts";
 import { SettingsReader } from "./typescript-settings.ts";
 
 /** Module name under which scenarios import this program's API. */
@@ -45,35 +45,6 @@ export interface FailedImport {
   readonly specifier: string;
   /** The importing file. */
   readonly path: string;
-}
-
-/**
- * The files that any scenario has loaded, and what each imports, by URL. Node loads a file only once, so the hooks of a
- * later scenario don't see the files that it shares with an earlier one.
- */
-const LOADED = new Map<string, Source>();
-const IMPORTS = new Map<string, Set<string>>();
-/** The paths at which a file would mend the last failed import of a module, by the URL of the module. */
-const MISSING = new Map<string, readonly string[]>();
-
-/** Returns the URL of a module and those of all that it imports, directly or not. */
-function withImports(url: string): ReadonlySet<string> {
-  const reached = new Set([url]);
-  for (const one of reached) for (const imported of IMPORTS.get(one) ?? []) reached.add(imported);
-  return reached;
-}
-
-/** The URLs of the files that were imported directly, in that order. */
-const ROOTS: string[] = [];
-
-/** The returned function lists the user's files that were imported since this call, even if that failed. */
-export function followImports(): () => readonly string[] {
-  const from = ROOTS.length;
-  return () => {
-    const urls = new Set(ROOTS.slice(from).flatMap((root) => [...withImports(root)]));
-    const missing = [...urls].flatMap((url) => MISSING.get(url) ?? []);
-    return [...[...urls].map((url) => fileURLToPath(url)), ...missing].filter((path) => !isInPackage(path));
-  };
 }
 
 /** Registers loader hooks for one scenario. Call this once for each scenario. */
@@ -192,12 +163,7 @@ export function scenarioModules(options: {
         throw errors.original(error);
       }
     },
-    digest(folder) {
-      const hash = createHash("sha256");
-      const files = [...digested].map(([path, source]) => `${relative(folder, path)}\0${source.length}\0${source}`);
-      for (const file of files.sort()) hash.update(file);
-      return `sha256:${hash.digest("hex")}`;
-    },
+    digest: (folder) => digestOfSources(digested, folder),
   };
 }
 
@@ -260,16 +226,6 @@ class HookErrors {
     if (!(error instanceof Error) || this.#thrown.has(error)) return error;
     return [...this.#thrown.keys()].findLast(({ message }) => error.message.includes(message)) ?? error;
   }
-}
-
-/** The content of a file of a scenario. */
-interface Source {
-  /** The text, with line endings normalised to LF. */
-  readonly text: string;
-  /** The text that goes into the scenario's digest: for UTF-8 the whole file, including a byte-order mark. */
-  readonly digested: string;
-  /** True if the file is UTF-8, so that Node can load it without conversion. */
-  readonly isPlain: boolean;
 }
 
 /**

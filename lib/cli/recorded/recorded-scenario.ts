@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { CodedError } from "../../core/errors.ts";
 import { Secrets } from "../../core/secrets.ts";
+import { readRegular } from "../../host/run-folder/regular-file.ts";
 import { type KeptSources, sourcesOf } from "../../loader/kept-sources.ts";
 import { readTarget } from "../../loader/loader.ts";
 import { pointerOf } from "../../loader/project/pointer.ts";
@@ -81,7 +82,10 @@ export async function recordedScenario(wanted: Wanted, world: World): Promise<Re
   return { scenario: loaded.scenario, customs, sources: sourcesOf(loaded, world.env), isChanged };
 }
 
-async function loadOriginal({ lock, subject, place, allowsChanges }: Wanted, world: World): Promise<LoadedPlan> {
+async function loadOriginal(
+  { folder, lock, subject, place, allowsChanges }: Wanted,
+  world: World,
+): Promise<LoadedPlan> {
   const { scenario, scenarioDigest } = lock.environment;
   const file = place ?? scenario;
   const mayDiffer = allowsChanges && place !== undefined;
@@ -94,7 +98,15 @@ async function loadOriginal({ lock, subject, place, allowsChanges }: Wanted, wor
     if (!(cause instanceof CodedError) || cause.code !== "NR-HOST-SCENARIO-FILE") throw cause;
     throw refused(cause.message, "Name the original file with --scenario FILE.", cause);
   });
-  if (loaded.digest === scenarioDigest || mayDiffer) return loaded;
+  if (mayDiffer) return loaded;
+  if (loaded.digest === scenarioDigest) {
+    const { files, late } = sourcesOf(loaded, world.env);
+    const changed = late.find(
+      (path) => existsSync(join(folder, path)) && readRegular(join(folder, path)) !== files.get(path),
+    );
+    if (changed === undefined) return loaded;
+    throw refused("a file that it imports has changed since the run", `Restore it from ${join(folder, changed)}.`);
+  }
   const other = allowsChanges ? ", or judge with the changed one: --scenario FILE" : "";
   throw refused(
     `${file} has changed since the run`,

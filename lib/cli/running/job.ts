@@ -1,24 +1,35 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Outcome } from "../../batch/prepared-run.ts";
 import { CodedError } from "../../core/errors.ts";
 import { selfCommand } from "../../host/runtime/self.ts";
+import { importedBy, ROOTS } from "../../loader/loaded-files.ts";
 import type { RunReport } from "../../run/run-report.ts";
 import { IS_CHILD } from "../planning/idle-variables.ts";
 import type { Call } from "./call.ts";
 
 const KEEP_FLAGS = { always: ["--keep"], "on-failure": ["--keep-on-failure"], "on-success": [], never: [] };
 const RESULT = '{"type":"result"';
+const FILES = '{"type":"job"';
+
+interface JobFiles {
+  /** The name of the run's folder. The id doesn't tell it, because simulations of equal plans share one. */
+  readonly name: string;
+  /** The user's files that the job has loaded. */
+  readonly imported: readonly string[];
+}
 
 /**
  * Executes one run in a child process, because runs that share an event loop would disturb each other's timing.
  * @param words the arguments that describe the run
  * @throws CodedError NR-RUN-JOB if the process ends without a verdict
  */
-export async function runAsJob(words: readonly string[], { settings, interrupts, world }: Call): Promise<Outcome> {
+export async function runAsJob(
+  words: readonly string[],
+  { settings, interrupts, world }: Call,
+): Promise<Outcome & Pick<JobFiles, "imported">> {
   const { out, keep, page } = settings;
   const flags = ["--out", out, "--reporter", "json", ...KEEP_FLAGS[keep], ...(page ? [] : ["--no-report"])];
   const { command, args } = selfCommand([...words, ...flags, ...(settings.debug ? ["--debug"] : [])]);
@@ -33,26 +44,27 @@ export async function runAsJob(words: readonly string[], { settings, interrupts,
   for (const signal of [interrupts.first, interrupts.second])
     signal.addEventListener("abort", () => job.kill("SIGINT"), { signal: over.signal });
   let result = "";
+  let files = "";
   createInterface({ input: job.stdout }).on("line", (line) => {
     // A scenario's own code may print too.
     if (line.includes(RESULT)) result = line.slice(line.indexOf(RESULT));
+    else if (line.includes(FILES)) files = line.slice(line.indexOf(FILES));
   });
   const [code, signal] = await once(job, "close").finally(() => over.abort());
-  if (!result.endsWith("}")) {
+  if (!result.endsWith("}") || !files.endsWith("}")) {
     const how = signal ?? `exit code ${code}`;
     throw new CodedError("NR-RUN-JOB", `nomos-run ${words.join(" ")} ended without a verdict: ${how}`, {
       hint: "Run that command alone. If the machine ran out of memory, use fewer --jobs.",
     });
   }
   const { type: _, ...report } = JSON.parse(result) as RunReport & { readonly type: string };
-  return { report, folder: newestFolder(join(out, "runs", report.runId)) };
+  const { name, imported } = JSON.parse(files) as JobFiles;
+  return { report, folder: join(out, "runs", name), imported };
 }
 
-/** Identical simulations share a run id, so the folders of later ones have a numeric suffix. */
-function newestFolder(first: string): string {
-  let newest = first;
-  for (let n = 2; existsSync(join(`${first}-${n}`, "plan.lock.json")); n++) {
-    if (existsSync(join(`${first}-${n}`, "run.json"))) newest = `${first}-${n}`;
-  }
-  return newest;
+/** Tells the parent what the report doesn't say, if this process is a job. */
+export function tellParent(folder: string, { env, output }: Call["world"]): void {
+  if (env[IS_CHILD] === undefined) return;
+  const files: JobFiles = { name: basename(folder), imported: importedBy(ROOTS) };
+  output.write(`${JSON.stringify({ type: "job", ...files })}\n`);
 }

@@ -36,7 +36,7 @@ import type { World } from "../world.ts";
 import { commandLine } from "./again.ts";
 import type { Batch } from "./batch.ts";
 import type { Call } from "./call.ts";
-import { runAsJob } from "./job.ts";
+import { runAsJob, tellParent } from "./job.ts";
 import { openOutlets } from "./outlets.ts";
 import { openReporting, together } from "./reporting.ts";
 import { mayBeRepeated } from "./retries.ts";
@@ -212,7 +212,8 @@ async function runRounds(
     isStopped = true;
   };
   const workers = await Promise.allSettled(Array.from({ length: rounds.jobs }, () => work().finally(stop)));
-  if (schedule.planned > 1 || rounds.shard) taken.save(call.settings.out, rounds.shard && rounds.earlier?.given);
+  if (schedule.planned > 1 || rounds.shard)
+    taken.save(call.settings.out, notes.warn, rounds.shard && rounds.earlier?.given);
   const errors = workers.filter((worker) => worker.status === "rejected");
   const failure = interrupts.signal ? undefined : errors.shift();
   for (const { reason } of errors) world.errors.write(renderError(reason, { debug: false }));
@@ -295,6 +296,7 @@ async function runHere(run: PreparedRun, call: Call, marking: Marking): Promise<
   const there = async () => (await import("./in-cluster.ts")).runInCluster(run, call, onStart);
   try {
     const { folder, ...outcome } = await (settings.inCluster ? there() : here());
+    tellParent(folder, world);
     const report = marking(outcome.report);
     must(call.watched, "the reporter of a run").end(report);
     return finished(run, report, folder, call);
@@ -303,6 +305,7 @@ async function runHere(run: PreparedRun, call: Call, marking: Marking): Promise<
     throw thrown;
   } finally {
     call.watched = null;
+    world.round?.ran(run);
   }
 }
 
@@ -315,7 +318,8 @@ async function runConcurrently(run: PreparedRun, call: Call, marking: Marking): 
   if (!reporting.isList) notes.info(`started: ${printable(commandLine(run.again, world.env))}`);
   const begunAt = wallNow();
   const end = reporting.begin?.(titleOf(run, hideOwnSecrets));
-  const { folder, ...outcome } = await runAsJob(run.again, call).finally(end);
+  const { folder, imported, ...outcome } = await runAsJob(run.again, call).finally(end);
+  world.round?.ran(run, imported);
   const report = marking(outcome.report);
   const reporter = reporterOf(run, { runId: report.runId, folder, program: report.nodeProgram }, begunAt, call);
   for (const line of logLines(join(folder, "events.ndjson"))) if (line.endsWith("}")) reporter.event(JSON.parse(line));

@@ -91,3 +91,17 @@ test("ends at once if the command line is wrong", async (t) => {
   }
   assert.ok(!existsSync(join(cwd, ".nomos-run")));
 });
+
+for (const jobs of ["1", "2"]) {
+  test(`watches a file that the steps import, with --jobs ${jobs}`, async (t) => {
+    const files = {
+      "a.scenario.ts": scenarioText("a", 'expect((await import("./" + "n.ts")).N).toBe(1);'),
+      "b.scenario.ts": scenarioText("b", "expect(1).toBe(1);"),
+      "n.ts": "export const N = 1;",
+    };
+    const { round, save } = watching(t, files, ["--backend", "sim", "--jobs", jobs]);
+    assert.match(await round(), /files: 2 passed/);
+    save("n.ts", "export const N = 2;");
+    assert.match(await round(), /running 1 file[^]*1 not passed \(tests\/a\.scenario\.ts\)/);
+  });
+}

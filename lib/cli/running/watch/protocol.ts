@@ -39,5 +39,7 @@ export interface Round {
   loading(file: string): Disposable;
   /** @param program the nodes' program, if it is a known file */
   started(run: PreparedRun, program: string | undefined): void;
+  /** Notes what the steps of a run have imported. @param imported the files, if another process made the run */
+  ran(run: PreparedRun, imported?: readonly string[]): void;
   ended(all: readonly PreparedRun[], notPassed: readonly PreparedRun[]): void;
 }

@@ -3,8 +3,8 @@
 import { once } from "node:events";
 import { resolve } from "node:path";
 import type { PreparedRun } from "../../../batch/prepared-run.ts";
+import { importedBy, ROOTS } from "../../../loader/loaded-files.ts";
 import { readTarget, withoutLine } from "../../../loader/loader.ts";
-import { followImports } from "../../../loader/modules.ts";
 import type { Plan } from "../../../model/plan.ts";
 import { main } from "../../main.ts";
 import { scenarioFilesIn } from "./changes.ts";
@@ -29,7 +29,14 @@ export async function runRound(): Promise<number> {
 }
 
 function roundOf({ seed, only }: Order, tell: (news: News) => void): Round {
-  const shared = followImports();
+  /** The modules that were loaded for each scenario file, and the paths that it is known to use. */
+  const roots = new Map<string, readonly string[]>();
+  const used = new Map<string, readonly string[]>();
+  const tellUses = (file: string, more: readonly string[] = []) => {
+    const paths = [...new Set([...(used.get(file) ?? []), ...importedBy(roots.get(file) ?? []), ...more])];
+    used.set(file, paths);
+    tell({ type: "uses", file, paths });
+  };
   const pathOf = (written: string) => readTarget(withoutLine(written, process.cwd()).written, process.cwd()).path;
   const fileOf = ({ test }: PreparedRun) => pathOf(test?.file ?? "");
   return {
@@ -37,15 +44,21 @@ function roundOf({ seed, only }: Order, tell: (news: News) => void): Round {
     isPartial: only !== null,
     begin(written, programs) {
       const places = written.map(pathOf);
-      tell({ type: "uses", paths: shared() });
+      tell({ type: "uses", paths: importedBy(ROOTS) });
       tell({ type: "runs", paths: programs.map((path) => resolve(path)) });
       tell({ type: "found", places, files: scenarioFilesIn(places) ?? [] });
     },
     leavesOut: (written) => only?.includes(pathOf(written)) === false,
     loading(written) {
-      const imported = followImports();
-      return { [Symbol.dispose]: () => tell({ type: "uses", file: pathOf(written), paths: imported() }) };
+      const [file, from] = [pathOf(written), ROOTS.length];
+      return {
+        [Symbol.dispose]() {
+          roots.set(file, ROOTS.slice(from));
+          tellUses(file);
+        },
+      };
     },
+    ran: (run, imported) => tellUses(fileOf(run), imported),
     started(run, program) {
       const paths = [...(program ? [program] : []), ...programsOf(run.resolved.plan)];
       tell({ type: "runs", file: fileOf(run), paths: paths.map((path) => resolve(path)) });
