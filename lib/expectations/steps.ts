@@ -1,6 +1,6 @@
 import { largest } from "../core/statistics/extremes.ts";
 import { foldFaults } from "../evidence/folds/faults.ts";
-import { failedStep, foldSteps, type StepLife } from "../evidence/folds/steps.ts";
+import { failedCheck, failedStep, foldSteps, type StepLife } from "../evidence/folds/steps.ts";
 import { counted, seconds } from "../evidence/text.ts";
 import { STEPS } from "../model/steps.ts";
 import type { Finding } from "../model/verdict.ts";
@@ -22,8 +22,8 @@ export const steps: BuiltInExpectation<typeof noOptions> = {
 
   figures: () => ["steps", "passed", "longestMs"],
   kindsOfFinding(_, { events }) {
-    const failed = failedStep(events);
-    return failed ? [failed.source ? `line ${failed.source.line}` : `step ${failed.step}`] : [];
+    const failed = failedCheck(events);
+    return failed ? [failed.name] : [];
   },
   describe: () => ["every step passes"],
 

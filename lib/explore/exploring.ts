@@ -211,7 +211,7 @@ export class Exploration {
     const themes = isDecided(trial) ? coverage.themes : [];
     const isUnexplained = trial.verdict === "inconclusive" && coverage.reasons.length === 0;
     const reasons = isUnexplained ? [reasonOf({ expectation: "the run", summary: trial.why })] : coverage.reasons;
-    const marked = leadsOf(trial.failures).flatMap((failure) => this.findings.known.get(bugOf(failure)) ?? []);
+    const marked = leadsOf(trial.failures).flatMap((failure) => this.findings.markOf(failure) ?? []);
     const known = [...coverage.known, ...marked];
     this.coverage.add({ ...coverage, themes, known, reasons: trial.verdict === "inconclusive" ? reasons : [] });
     if (!carried || (!isDecided(trial) && !isRepeat)) return;

@@ -3,6 +3,7 @@ import { dirname, join, relative } from "node:path";
 import type { Hide } from "../core/secrets.ts";
 import { counted, duration } from "../evidence/text.ts";
 import { writeFileAtomicallySync } from "../host/files/atomic-files.ts";
+import { attempt } from "../host/files/attempt.ts";
 import { writeError } from "../host/files/disk-errors.ts";
 import { isOwnFile, isTaken } from "../host/files/own-files.ts";
 import { isScript } from "../loader/formats.ts";
@@ -10,10 +11,11 @@ import { type LoadedScenario, tasksFileBeside } from "../loader/loader.ts";
 import { hasSteps } from "../model/steps.ts";
 import type { WrittenDocument } from "../plan/written.ts";
 import { faultsOf, isChaos } from "../search/document.ts";
-import { bugOf, type Failure, identityOf } from "../search/failure.ts";
+import { bugOf, type Failure, identityOf, withFormerName } from "../search/failure.ts";
 import { findingPage, isUnedited } from "../search/finding-page.ts";
 import { type Lender, scenarioSource } from "../search/print.ts";
 import type { Rate } from "../search/shrink.ts";
+import { comment } from "../search/source-text.ts";
 import type { SearchSession, SearchSetting } from "./context.ts";
 
 interface PageFacts {
@@ -36,6 +38,20 @@ interface PageFacts {
 
 function pageOf(scenario: string): string {
   return scenario.replace(/(\.scenario)?\.\w+$/, ".md");
+}
+
+function headingOf(failure: Failure): string {
+  return `Fails ${identityOf(failure)}:`;
+}
+
+/**
+ * Returns the failures that a file's opening comment names, or all if no search wrote it. That comment is all that is
+ * left of a finding's record after the file was renamed, or copied without coverage.json.
+ */
+export function namedInHeading(path: string, failures: readonly Failure[]): readonly Failure[] {
+  const text = attempt(() => readFileSync(path, "utf8")) ?? "";
+  if (!/^\/\/ Fails .*:\r?\n\/\/ .*nomos-run run /m.test(text)) return failures;
+  return failures.filter((failure) => withFormerName(failure).some((one) => text.includes(comment(headingOf(one)))));
 }
 
 /** The scenario file that shows a failure. */
@@ -68,7 +84,7 @@ export class FailureFile {
       throw writeError(folder, thrown, "file");
     }
     const hide = this.#hide;
-    const heading = [`Fails ${identityOf(this.failure)}:`, this.command];
+    const heading = [headingOf(this.failure), this.command];
     const lender = this.#original && lenderOf(this.#original, realpathSync(folder));
     writeFileAtomicallySync(this.path, scenarioSource(hide(document), hide(heading), hide(lender)));
   }

@@ -1,7 +1,7 @@
 import { rmSync } from "node:fs";
 import { basename, relative, resolve } from "node:path";
 import type { WrittenDocument } from "../plan/written.ts";
-import { bugOf, type Failure, identityOf, leadsOf } from "../search/failure.ts";
+import { bugOf, type Failure, identityOf, leadsOf, withFormerName } from "../search/failure.ts";
 import { inParallel, type Trial } from "../search/trial.ts";
 import { FailureFile, freePath } from "./failure-file.ts";
 import type { FindingsOptions, SavedRun } from "./saved-scenarios.ts";
@@ -46,7 +46,12 @@ export class Findings {
 
   /** Returns one failure for each bug of a trial that isn't known. */
   leadsOf({ failures }: Trial): readonly Failure[] {
-    return leadsOf(failures).filter((failure) => !this.known.has(bugOf(failure)));
+    return leadsOf(failures).filter((failure) => this.markOf(failure) === undefined);
+  }
+
+  /** Returns the name of the marked file that makes a failure known. */
+  markOf(failure: Failure): string | undefined {
+    return withFormerName(failure).flatMap((one) => this.known.get(bugOf(one)) ?? [])[0];
   }
 
   /** Returns true if a trial shows a bug that has no group yet. */
@@ -110,7 +115,7 @@ export class Findings {
     const file = new FailureFile(path, failure, setting, session);
     const folder = run.folder && session.shown(run.folder);
     const name = relative(saved, path);
-    const isNew = !this.#foundBefore.has(bug);
+    const isNew = !withFormerName(failure).some((one) => this.#foundBefore.has(bugOf(one)));
     const mayShrink = earlier === undefined || memory?.awaitsShrinking(name) === true;
     const group = { ...run, folder, file, trial, seconds: session.seconds, runs: 1, mayShrink, isNew };
     this.groups.set(bug, group);

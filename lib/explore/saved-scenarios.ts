@@ -5,9 +5,10 @@ import { join, relative } from "node:path";
 import { counted } from "../evidence/text.ts";
 import { folderContent } from "../loader/folder.ts";
 import { RefusedPlan } from "../plan/written.ts";
-import { bugOf, leadsOf } from "../search/failure.ts";
+import { bugOf, leadsOf, withFormerName } from "../search/failure.ts";
 import { asStartError, failedToStart } from "../search/start-failure.ts";
 import { inParallel, isDecided, type Trial } from "../search/trial.ts";
+import { namedInHeading } from "./failure-file.ts";
 import type { Memory } from "./memory.ts";
 import type { Means } from "./shrinking.ts";
 import { asError } from "./shrinking.ts";
@@ -49,14 +50,14 @@ export async function runSavedScenarios(options: FindingsOptions, heedsMarks: bo
 }
 
 /** A file stands for the bug for which a search saved it. Any other file stands for all that it shows. */
-export function savedRun(path: string, ran: Trial, { saved, memory }: FindingsOptions): SavedRun {
-  const own = memory?.findingIn(relative(saved, path));
+export function savedRun(path: string, ran: Trial, options: FindingsOptions): SavedRun {
+  const own = findingOf(path, ran, options);
   const failures = ran.failures.map((one) =>
     own && one.trace && bugOf(one) === own.alias ? { ...one, trace: { ...one.trace, bug: own.bug } } : one,
   );
   const isError = failedToStart(ran) && !failures.some((one) => bugOf(one) === own?.bug);
   const trial = isError ? asStartError(ran) : { ...ran, failures };
-  const bugs = own ? [own.bug] : leadsOf(trial.failures).map(bugOf);
+  const bugs = own ? [own.bug] : namedInHeading(path, leadsOf(trial.failures)).map(bugOf);
   const mark = trial.expectedFailure;
   if (!mark) return { path, trial, bugs, known: [] };
   const unexpected = failures.filter(({ expectation }) => mark.expectations?.includes(expectation) === false);
@@ -64,6 +65,17 @@ export function savedRun(path: string, ran: Trial, { saved, memory }: FindingsOp
   if (!isDecided(trial)) return run;
   if (!failures.some((one) => bugs.includes(bugOf(one)))) return { ...run, state: "passed unexpectedly" };
   return trial.marked || failedToStart(trial) ? { ...run, state: "failed as expected" } : run;
+}
+
+/** Returns the record of a saved file. A bug that an earlier version named by its line gets its lasting name. */
+function findingOf(path: string, { failures }: Trial, { saved, memory, session }: FindingsOptions) {
+  const name = relative(saved, path);
+  const stored = memory?.findingIn(name);
+  const same = failures.find((failure) => withFormerName(failure).some((one) => bugOf(one) === stored?.bug));
+  if (!memory || !stored || !same || bugOf(same) === stored.bug) return stored;
+  session.note(`the bug of ${session.shown(path)}, ${stored.bug}, is now called ${bugOf(same)}`);
+  memory.addFinding(name, bugOf(same), !memory.awaitsShrinking(name));
+  return memory.findingIn(name);
 }
 
 /** A finding's snapshot suits only one version of the nodes, which must not end each search of a later one with an error. */

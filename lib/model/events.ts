@@ -337,6 +337,8 @@ export const EVENT_SCHEMAS = {
     failure: v.optional(v.object({ nodes: v.array(id), expected: v.string(), seen: v.string() })),
     /** Set if a check without a deadline failed, which no trouble of the machine explains. */
     isProof: v.optional(v.literal(true)),
+    /** Identifies the check that failed: a digest of the code that made it, and the user's words for it. */
+    check: v.optional(v.object({ code: v.string(), label: v.optional(v.string()) })),
   }),
   /** A custom workload's `settle` failed, so what it sent may not be ready to judge. */
   "workload.unsettled": v.object({ workload: v.string(), why: v.string() }),

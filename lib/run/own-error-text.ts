@@ -23,7 +23,12 @@ function sourceSuffix(source: Place | undefined): string {
 
 /** Returns the innermost frame of a stack that is in the user's own files. */
 export function userPlace(stack: string): Place | undefined {
-  return [...placesIn(stack)].find(isUsers);
+  return userPlaces(stack)[0];
+}
+
+/** Returns all calls in the user's own files, innermost first. */
+export function userPlaces(stack: string): Place[] {
+  return [...placesIn(stack)].filter(isUsers);
 }
 
 function isUsers(place: Place): boolean {

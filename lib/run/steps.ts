@@ -6,10 +6,11 @@ import type { Workload } from "../model/workload.ts";
 import { StepFailure } from "../steps/failure.ts";
 import { StepRunner, type StepsFunction } from "../steps/steps.ts";
 import type { StepHost } from "../steps/tools.ts";
+import { digestOfCalls } from "./check-identity.ts";
 import { openCommands } from "./command-file.ts";
 import { contextFor } from "./context.ts";
 import { withLastLooks } from "./last-looks.ts";
-import { userPlace } from "./own-error-text.ts";
+import { userPlaces } from "./own-error-text.ts";
 import { watchOwnWork } from "./own-work.ts";
 import type { Network, Run } from "./run.ts";
 import { snapshotStore } from "./snapshots/store.ts";
@@ -55,7 +56,8 @@ export function stepHost(run: Run, network: Network, driveEnds: number, signal: 
       },
     }),
     snapshots: () => snapshotStore(run, network),
-    sourceOf: (error) => userPlace(error?.stack ?? presentStack()),
+    callsOf: (error) => userPlaces(error?.stack ?? presentStack()),
+    digestOfCalls,
   };
 }
 

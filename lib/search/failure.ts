@@ -1,3 +1,4 @@
+import { failedCheck } from "../evidence/folds/steps.ts";
 import { Excuses } from "../evidence/judgement/excuses.ts";
 import { fingerprint } from "../evidence/text.ts";
 import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
@@ -14,6 +15,8 @@ export interface Failure {
   readonly expectation: string;
   /** The kind of finding, such as the figure that broke its limit. Empty if the expectation has only one. */
   readonly finding: string;
+  /** What earlier versions called the finding. Their runs and saved scenarios have that name. */
+  readonly formerly?: string | undefined;
   readonly summary: string;
   /** Absent if nobody has looked for its cause. */
   readonly trace?: Trace | undefined;
@@ -44,9 +47,19 @@ export function bugOf(failure: Failure): string {
   return failure.trace?.bug ?? identityOf(failure);
 }
 
+/** Returns a failure as it is, and as earlier versions named it. */
+export function withFormerName(failure: Failure): readonly Failure[] {
+  const { finding, formerly, trace } = failure;
+  if (formerly === undefined) return [failure];
+  return [
+    failure,
+    { ...failure, finding: formerly, trace: trace && { ...trace, bug: trace.bug.replace(finding, formerly) } },
+  ];
+}
+
 /** Returns true if a failure is the wanted one again. Another crash, or a node without the telling warning, is not. */
 export function isSame(failure: Failure, wanted: Failure): boolean {
-  if (identityOf(failure) !== identityOf(wanted)) return false;
+  if (!withFormerName(failure).map(identityOf).includes(identityOf(wanted))) return false;
   if (wanted.trace?.role === "crash") return bugOf(failure) === bugOf(wanted);
   const warning = wanted.trace?.warning;
   return warning === undefined || failure.trace?.signs?.includes(warning) === true;
@@ -88,6 +101,7 @@ export function failuresOf(
 ): readonly Failure[] {
   if (verdict !== "failed") return [];
   const rank = ({ kind }: JudgedExpectation) => Number(BUILT_IN_EXPECTATIONS.get(kind)?.dependsOnPace ?? false);
+  const check = failedCheck(recorded.events);
   const judged = expectations
     .filter(({ outcome }) => outcome === "failed")
     .toSorted((a, b) => rank(a) - rank(b))
@@ -97,7 +111,12 @@ export function failuresOf(
           // The summary of a judgement describes only its first violation.
           const [first] = violationsOf(one, finding, recorded);
           const summary = first && first !== one.violations?.[0] && namesKinds(one) ? first.text : one.summary;
-          return { expectation: one.expectation, finding, summary };
+          return {
+            expectation: one.expectation,
+            finding,
+            summary,
+            ...(finding === check?.name && { formerly: check.byLine }),
+          };
         },
       ),
     );

@@ -24,6 +24,8 @@ export interface Condition {
   /** With `verb`, it makes `expect validator-1 to reach height 5`. */
   readonly subject: string;
   readonly verb: string;
+  /** Set if the user has put it into words. */
+  readonly label?: string;
   /** The nodes that it watches; none if it concerns the whole network. */
   readonly nodes: readonly string[];
   /** The number of new blocks that it may need. The default deadline follows from it. */
@@ -48,13 +50,13 @@ const LAST_LOOK_MS = 5_000;
 /** @param isWanted false for `not` */
 export function checker(tools: StepTools, isWanted: boolean): Check {
   return (condition) => {
-    const { subject, verb, nodes } = condition;
+    const { subject, verb, label, nodes } = condition;
     const { within, stay } = readOptions(condition);
     const withinMs = within ?? timeForBlocks(tools, nodes, condition.blocks) + (condition.extraMs ?? 0);
     const expected = `${subject} ${isWanted ? "to" : "not to"} ${verb}`;
     const staying = stay && `stay so for ${"ms" in stay ? formatDuration(stay.ms) : counted(stay.blocks, "block")}`;
     const title = `expect ${expected}${staying ? `, and to ${staying}` : ""}`;
-    return tools.step({ title, nodes, withinMs }, async () => {
+    return tools.step({ title, label, nodes, withinMs }, async () => {
       const watch = new Watch(tools, condition, isWanted);
       await watch.until(withinMs, `${expected} within ${formatDuration(withinMs)}`);
       if (stay) await watch.during(stay, `${expected}, and to ${staying}`);

@@ -1,4 +1,4 @@
-import { CodedError } from "../core/errors.ts";
+import { CodedError, errorText } from "../core/errors.ts";
 import type { EventData, EventType } from "../model/events.ts";
 import { Branches } from "./branches.ts";
 import { asWrongUse, countsAsFailure, type Failure, failureOf, StepFailure, wrongUse } from "./failure.ts";
@@ -8,6 +8,8 @@ interface OpenStep extends StepTitle {
   readonly step: number;
   readonly parent: OpenStep | undefined;
   readonly source: Source | undefined;
+  /** The user's calls that led to it, innermost first. */
+  readonly calls: readonly Source[];
   readonly startedAt: number;
 }
 
@@ -22,7 +24,7 @@ export class Journal {
   readonly #host: StepHost;
   readonly branches = new Branches<OpenStep>();
   readonly #open = this.branches.open;
-  readonly #promised = new Set<{ readonly source: Source | undefined }>();
+  readonly #promised = new Set<Pick<OpenStep, "calls">>();
   readonly #failed = new AbortController();
   #count = 0;
   /** Aborts when the drive ends, or with the error of the first step that fails. */
@@ -42,7 +44,7 @@ export class Journal {
 
   instant(about: StepTitle, work: () => void): void {
     this.signal.throwIfAborted();
-    const open = this.#begin(about, this.#host.sourceOf());
+    const open = this.#begin(about, this.#host.callsOf());
     try {
       work();
     } catch (thrown) {
@@ -52,7 +54,7 @@ export class Journal {
   }
 
   promiseCheck(): () => void {
-    const promised = { source: this.#host.sourceOf() };
+    const promised = { calls: this.#host.callsOf() };
     this.#promised.add(promised);
     return () => void this.#promised.delete(promised);
   }
@@ -67,8 +69,8 @@ export class Journal {
   /** Records an error that the user's code threw between steps. Returns the error that ends the steps. */
   thrown(thrown: unknown): unknown {
     if (this.signal.aborted) return this.signal.reason;
-    const source = thrown instanceof Error ? this.#host.sourceOf(thrown) : undefined;
-    return this.#fail(this.#begin(BETWEEN, source), thrown, isAssertion(thrown));
+    const calls = thrown instanceof Error ? this.#host.callsOf(thrown) : [];
+    return this.#fail(this.#begin({ ...BETWEEN, label: errorText(thrown) }, calls), thrown, isAssertion(thrown));
   }
 
   /** @throws CodedError NR-STEP-USE if nobody waits for a step that still runs, or a check was never made */
@@ -76,7 +78,7 @@ export class Journal {
     const [unmade] = this.#promised;
     if (unmade) {
       const idle = wrongUse("this expect(...) checks nothing", "Call one of its checks, such as .toBeOnline().");
-      throw this.#fail(this.#begin(BETWEEN, unmade.source), idle);
+      throw this.#fail(this.#begin(BETWEEN, unmade.calls), idle);
     }
     const [open] = this.#open;
     if (!open) return;
@@ -87,14 +89,14 @@ export class Journal {
   /** Ends the open steps after the drive has ended. @param failure set if the steps themselves took too long */
   breakOff(failure?: (about: StepTitle) => Failure): void {
     if (this.#failed.signal.aborted) return;
-    const last = [...this.#open].at(-1) ?? this.#begin(BETWEEN, undefined);
+    const last = [...this.#open].at(-1) ?? this.#begin(BETWEEN, []);
     if (failure) this.#fail(last, new StepFailure(failure(last)));
     else this.#cancelAll();
   }
 
   async #run<T>(about: StepTitle, work: () => Promise<T>): Promise<T> {
     const { isGroup } = about;
-    const open = this.#begin(about, this.#host.sourceOf());
+    const open = this.#begin(about, this.#host.callsOf());
     try {
       const result = await this.branches.run(open, work);
       this.signal.throwIfAborted();
@@ -112,13 +114,13 @@ export class Journal {
     }
   }
 
-  #begin(about: StepTitle, called: Source | undefined): OpenStep {
+  #begin(about: StepTitle, calls: readonly Source[]): OpenStep {
     const { clock } = this.#host.ctx;
     let parent = this.branches.present();
     while (parent && !(parent.isGroup && this.#open.has(parent))) parent = parent.parent;
     const sourceOfAll = about.sourceOfAll ?? parent?.sourceOfAll;
-    const source = sourceOfAll ?? about.source ?? called;
-    const open = { ...about, sourceOfAll, step: ++this.#count, parent, source, startedAt: clock.now() };
+    const source = sourceOfAll ?? about.source ?? calls[0];
+    const open = { ...about, sourceOfAll, step: ++this.#count, parent, source, calls, startedAt: clock.now() };
     this.#open.add(open);
     this.#emit("step.started", {
       step: open.step,
@@ -136,7 +138,7 @@ export class Journal {
     this.branches.apart(() => this.#host.ctx.events.emit(type, data));
   }
 
-  #end(open: OpenStep, result: Pick<EventData<"step.ended">, "outcome" | "failure" | "isProof">): void {
+  #end(open: OpenStep, result: Pick<EventData<"step.ended">, "outcome" | "failure" | "isProof" | "check">): void {
     if (!this.#open.delete(open)) return;
     this.#emit("step.ended", { step: open.step, ms: this.#host.ctx.clock.now() - open.startedAt, ...result });
   }
@@ -154,8 +156,13 @@ export class Journal {
   #fail(open: OpenStep, cause: unknown, isProof = false): CodedError {
     const thrown = asWrongUse(cause, this.#host.ctx.plan);
     const failure = failureOf(thrown, open);
+    const { source, calls, label } = open;
+    const check = {
+      code: this.#host.digestOfCalls(source ? [source, ...calls] : calls),
+      ...(label && { label: String(label) }),
+    };
     for (let step: OpenStep | undefined = open; step; step = step.parent) {
-      this.#end(step, { outcome: "failed", failure, ...(isProof && { isProof }) });
+      this.#end(step, { outcome: "failed", failure, ...(isProof && { isProof }), ...(step === open && { check }) });
     }
     this.#cancelAll();
     const at = open.source && `${open.source.file}:${open.source.line}`;

@@ -12,6 +12,8 @@ export type Source = NonNullable<EventData<"step.started">["source"]>;
 export interface StepTitle {
   /** An order in lower case, such as `start validator-1`. */
   readonly title: string;
+  /** The user's own words for what it checks. */
+  readonly label?: string | undefined;
   readonly nodes: readonly string[];
   readonly withinMs?: number;
   /** True if the steps that its work begins are part of this one. */
@@ -63,8 +65,10 @@ export interface StepHost {
   readonly openCommands?: (file: string) => Promise<CommandFile>;
   /** Only for backends and nodes that have snapshots. */
   snapshots(): SnapshotStore;
-  /** Returns the innermost call in the user's own files that led to this error, or to the present call. */
-  sourceOf(error?: Error): Source | undefined;
+  /** Returns the calls in the user's own files that led to this error, or to the present call, innermost first. */
+  callsOf(error?: Error): readonly Source[];
+  /** Returns a digest of the code of these calls. It doesn't depend on their lines. */
+  digestOfCalls(calls: readonly Source[]): string;
 }
 
 /** The tools that every kind of step is built from. `ctx.signal` also aborts when a step fails. */

@@ -49,6 +49,9 @@ export function until(tools: StepTools): Until {
       throw wrongUse(`look returned ${shown(found)}`, 'Return { holds: true, seen: "what was found" }.');
     };
     const { subject, verb } = condition;
-    return checker(tools, true)({ subject, verb, nodes, blocks: BLOCKS, options, look });
+    return checker(
+      tools,
+      true,
+    )({ subject, verb, label: `${subject} to ${verb}`, nodes, blocks: BLOCKS, options, look });
   };
 }

@@ -58,7 +58,7 @@ export function valueAssertions<T>(
 ): ValueAssertions<T> {
   return checksOf((verb, answer) => {
     const expected = `${label} ${isWanted ? "to" : "not to"} ${verb}`;
-    tools.instant({ title: `expect ${expected}`, nodes: [] }, () => {
+    tools.instant({ title: `expect ${expected}`, label, nodes: [] }, () => {
       const { holds, seen } = sightOf(value, answer(value));
       if (holds !== isWanted) throw new StepFailure({ nodes: [], expected, seen });
     });
@@ -71,7 +71,7 @@ export function valueWaits<T>(ask: () => T | Promise<T>, subject: string, check:
       const value = await ask();
       return [sightOf(value, answer(value))];
     };
-    return check({ subject, verb, nodes: [], blocks: OWN_BLOCKS, options, look });
+    return check({ subject, label: subject, verb, nodes: [], blocks: OWN_BLOCKS, options, look });
   }) as ValueWaits<T>;
 }
 

@@ -1,4 +1,6 @@
+import { digestOf } from "../../core/canonical-json.ts";
 import type { EventData, RunEvent } from "../../model/events.ts";
+import { fingerprint, wholeWords } from "../text.ts";
 
 /** The history of one step. */
 export interface StepLife extends EventData<"step.started"> {
@@ -16,12 +18,18 @@ export function foldSteps(events: readonly RunEvent[]): readonly StepLife[] {
       const { v: _v, seq: _seq, type: _type, t, ...started } = event;
       steps.set(event.step, { ...started, startedAt: t, ended: null });
     } else if (event.type === "step.ended") {
-      const { step, outcome, ms, failure } = event;
+      const { step, outcome, ms, failure, check } = event;
       const life = steps.get(step);
       if (life)
         steps.set(step, {
           ...life,
-          ended: { outcome, ms, ...(failure && { failure }), ...(event.isProof && { isProof: true }) },
+          ended: {
+            outcome,
+            ms,
+            ...(failure && { failure }),
+            ...(check && { check }),
+            ...(event.isProof && { isProof: true }),
+          },
         });
     }
   }
@@ -46,3 +54,26 @@ export function failedStep(events: readonly RunEvent[]): StepLife | undefined {
   }
   return { ...failed, title };
 }
+
+/**
+ * Names the check that failed. `name` survives edits elsewhere in its file. `byLine` is what earlier versions called
+ * it, and all that their runs tell.
+ */
+export function failedCheck(
+  events: readonly RunEvent[],
+): { readonly name: string; readonly byLine: string } | undefined {
+  const failed = failedStep(events);
+  if (!failed) return undefined;
+  const byLine = failed.source ? `line ${failed.source.line}` : `step ${failed.step}`;
+  const { code, label } = failed.ended?.check ?? {};
+  if (code === undefined) return { name: byLine, byLine };
+  const groups = foldSteps(events).filter(({ isTitle, ended }) => isTitle && ended?.outcome === "failed");
+  // Heights, ids and nodes differ between the trials that show one bug.
+  const texts = [...groups.map(({ title }) => title), ...(label ? [label] : [])].map((text) =>
+    fingerprint(text).toWellFormed(),
+  );
+  const words = texts.slice(-1).map((text) => wholeWords(text, MOST_CHARACTERS));
+  return { name: [...words, `check ${digestOf([code, texts]).slice(-8)}`].join(", "), byLine };
+}
+
+const MOST_CHARACTERS = 50;
