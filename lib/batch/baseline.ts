@@ -9,6 +9,7 @@ import { type Comparison, compareRuns, outcomeOf, type Sample, type Tolerances }
 import { keyFigures, stepsTime } from "../report/figures.ts";
 import { printable } from "../report/printable.ts";
 import { readReport } from "../run/run-report.ts";
+import { hasLastingName } from "../suite/identity.ts";
 
 /** One side of a comparison: a run, or all runs in a folder. */
 export interface Side {
@@ -34,40 +35,39 @@ export function samplesOf({ folders, isRun }: Side, warn: Warn): StoredSample[] 
     left.push(basename(folder));
     return [];
   };
-  const origins: Origin[] = [];
   const samples = folders.flatMap((folder): StoredSample[] => {
     if (!isRun && readReport(folder) === null) return leave(folder);
     const { lock, report } = readRunDocuments(folder);
     const { runId, verdict } = report;
     if (verdict === "error" || verdict === "interrupted") return leave(folder);
-    origins.push({ plan: lock.plan, scenario: lock.environment.scenario });
+    const { scenario, scenarioDigest: digest } = lock.environment;
+    const [, file = scenario, name = "default"] = /^(.*\.(?:[cm]?[jt]s|feature))#([^/]+)$/s.exec(scenario ?? "") ?? [];
+    const test = file === undefined ? undefined : { file, name, title: report.title ?? lock.plan.name, digest };
     // A baseline in a repository can do without its large event stream, and then has fewer figures.
     const stream = join(folder, "events.ndjson");
     const events = existsSync(stream) ? readEventsSoFar(stream).events : [];
     return [
-      { folder, runId, verdict, plan: lock.plan, figures: [...keyFigures(report, events), ...stepsTime(report)] },
+      { folder, runId, verdict, test, plan: lock.plan, figures: [...keyFigures(report, events), ...stepsTime(report)] },
     ];
   });
   if (left.length > 0 && !isRun) {
     warn(printable(`the comparison leaves out ${counted(left.length, "run")} that broke off: ${few(left)}`));
   }
-  warnOfTwins(origins, warn);
+  warnOfTwins(samples, warn);
   return samples;
 }
 
-interface Origin {
-  readonly plan: Sample["plan"];
-  readonly scenario: string | null | undefined;
-}
-
-/** A plan doesn't show its steps, so tests with one name and one network look like repeats of one test. */
-function warnOfTwins(origins: readonly Origin[], warn: Warn): void {
-  for (const runs of Map.groupBy(origins, ({ plan }) => JSON.stringify({ ...plan, seed: "" })).values()) {
-    // The folder of a checkout may differ from machine to machine.
-    const tests = new Set(runs.flatMap(({ scenario }) => (scenario ? [basename(scenario)] : [])));
+/** Only their positions tell the tests of a list apart that have one title and one network. */
+function warnOfTwins(samples: readonly Sample[], warn: Warn): void {
+  const keyOf = ({ plan, test }: Sample) =>
+    JSON.stringify([{ ...plan, name: "", seed: "" }, test?.title, test?.digest]);
+  for (const runs of Map.groupBy(samples, keyOf).values()) {
+    const tests = new Set(
+      runs.flatMap(({ test }) => (test && !hasLastingName(test) ? `${basename(test.file)}#${test.name}` : [])),
+    );
     if (tests.size < 2) continue;
-    const fact = `${few([...tests].sort())} are compared as one test, ${runs[0]?.plan.name}`;
-    warn(printable(`${fact}, which can hide a regression; give each its own name`));
+    const fact = `${few([...tests].sort())} have the same title, so they are compared by their positions`;
+    warn(printable(`${fact}, which can hide a regression; give each its own title`));
   }
 }
 
@@ -85,7 +85,7 @@ export interface Baseline {
   /** Returns the runs for whose sake these comparisons don't pass. */
   fallenShort<Run extends { readonly folder: string }>(runs: readonly Run[], comparisons: readonly Comparison[]): Run[];
   /** Returns the flags that name its runs of a scenario, and the tolerances; undefined if it has no such run. */
-  flagsFor(name: string): readonly string[] | undefined;
+  flagsFor(name: string, title?: string): readonly string[] | undefined;
 }
 
 /** @param toleranceFlags the flags that give these tolerances to a later command */
@@ -125,9 +125,11 @@ export function baselineOf(
       const ids = new Set(short.flatMap((one) => one.runs.after));
       return ids.size === 0 ? [] : runs.filter(({ folder }) => ids.has(readReport(folder)?.runId ?? ""));
     },
-    flagsFor(name) {
+    flagsFor(name, title = name) {
       // By then, `latest` or a folder of runs may stand for the very run that regressed.
-      const own = samples.filter(({ plan }) => plan.name === name).map(({ folder }) => `--baseline=${folder}`);
+      const own = samples
+        .filter(({ plan, test }) => plan.name === name || test?.title === title)
+        .map(({ folder }) => `--baseline=${folder}`);
       return own.length === 0 ? undefined : [...own, ...toleranceFlags];
     },
   };

@@ -8,6 +8,7 @@ import { writeFileAtomicallySync } from "../host/files/atomic-files.ts";
 import { jsonOrNull } from "../host/files/attempt.ts";
 import { isSummaryPage, type Proof, removeOwnFile, replaceable } from "../host/files/own-files.ts";
 import type { Fields } from "../report/command-result.ts";
+import type { TestIdentity } from "../suite/identity.ts";
 
 const FILE = "last-failed.json";
 export const SUMMARY_FILE = "summary.html";
@@ -19,6 +20,9 @@ const schema = v.array(
     fields: v.array(v.tuple([v.string(), v.string()])),
     title: v.optional(v.string()),
     compared: v.optional(v.array(v.string())),
+    origin: v.optional(
+      v.object({ file: v.string(), name: v.string(), title: v.string(), digest: v.string(), folder: v.string() }),
+    ),
     rounds: v.optional(v.tuple([round, round])),
   }),
 );
@@ -37,6 +41,16 @@ export interface OwedRun {
   readonly compared?: readonly string[] | undefined;
   /** Set if this stands for several repeats, which derive their seeds from that in `again`. */
   readonly rounds?: readonly [first: number, last: number] | undefined;
+  /** Absent in the records of earlier versions. */
+  readonly origin?: Origin | undefined;
+}
+
+/** What it takes to find the test of a run again. */
+export interface Origin extends TestIdentity {
+  /** The digest of the test's file and its imports. */
+  readonly digest: string;
+  /** The working folder of the command, relative to the project's folder. */
+  readonly folder: string;
 }
 
 /** Saves the runs that haven't passed, for `--last-failed`. @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */

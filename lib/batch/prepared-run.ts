@@ -10,7 +10,7 @@ import type { OwedRun } from "./last-call.ts";
 /** A plan that is ready to run. */
 export interface PreparedRun
   extends Pick<StartOptions, "resolved" | "scenarioDigest" | "scenario" | "secrets" | "sources">,
-    Pick<OwedRun, "again" | "title" | "rounds"> {
+    Pick<OwedRun, "again" | "title" | "rounds" | "origin"> {
   /** Absent if the plan doesn't come from a scenario file. */
   readonly test?: Test;
   /** Set if it is one of several rounds of its plan. */

@@ -79,9 +79,9 @@ export class Schedule {
 
   /** Returns the runs that `--last-failed` must repeat if the command ends now. */
   owed(baseline?: Pick<Baseline, "flagsFor">): readonly OwedRun[] {
-    const owedRun = ({ again, fields = [], title, resolved }: PreparedRun) => {
-      const compared = baseline?.flagsFor(resolved.plan.name);
-      return { again, fields, title, ...(compared && { compared }) };
+    const owedRun = ({ again, fields = [], title, resolved, origin }: PreparedRun) => {
+      const compared = baseline?.flagsFor(resolved.plan.name, origin?.title);
+      return { again, fields, title, ...(origin && { origin }), ...(compared && { compared }) };
     };
     return [
       ...[...this.#begun.keys()].map(owedRun),

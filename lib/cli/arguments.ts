@@ -10,6 +10,8 @@ export interface Arguments {
   values(name: string): readonly string[];
   /** Flags that the command doesn't know, if it accepts such flags. */
   readonly others: readonly OtherFlag[];
+  /** The options that the project file or one of its set-ups has. A printed command may have to override them. */
+  readonly projectKeys?: readonly string[];
 }
 
 /** A flag that the command doesn't know, such as an option of a task. */

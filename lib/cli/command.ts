@@ -1,3 +1,4 @@
+import type { ProjectDefaults } from "../loader/project/config.ts";
 import type { Arguments } from "./arguments.ts";
 import type { World } from "./world.ts";
 
@@ -21,6 +22,9 @@ interface CommandSummary {
   readonly summary: string;
 }
 
+/** `programs` stands for the files, images and releases of named programs. */
+export type ProjectKey = keyof ProjectDefaults | "programs";
+
 /** The part of a command that its own file in `commands/` defines. */
 export interface CommandDetail {
   readonly options: readonly OptionSpec[];
@@ -28,6 +32,11 @@ export interface CommandDetail {
   readonly takesOthers?: boolean;
   /** Example command lines, without the program's name, each with a description. */
   readonly examples: readonly (readonly [line: string, what: string])[];
+  /**
+   * The options of the project file that it takes, beside `env`, `out` and `retireFault`. Without this, a command with
+   * `--config` takes all, and any other only the last two.
+   */
+  fromProject?(args: Arguments): readonly ProjectKey[];
   /** Called instead of `run` if the arguments or the project file are refused. It must not throw. */
   onRefused?(args: Arguments, world: World): void;
   /**

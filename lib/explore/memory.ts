@@ -3,6 +3,7 @@ import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
 import { digestOf } from "../core/canonical-json.ts";
+import { CodedError } from "../core/errors.ts";
 import { writeFileAtomicallySync } from "../host/files/atomic-files.ts";
 import { attempt, jsonOrNull } from "../host/files/attempt.ts";
 import { writeError } from "../host/files/disk-errors.ts";
@@ -34,6 +35,18 @@ const schema = v.object({
 });
 type Stored = v.InferOutput<typeof schema>;
 
+const FILE = "coverage.json";
+
+function jsonIn(path: string): unknown {
+  return jsonOrNull(attempt(() => readFileSync(path, "utf8"))?.replace(/^\uFEFF/, "") ?? "");
+}
+
+/** Returns true if the coverage.json of a folder belongs to another tool. One that isn't JSON may have been ours. */
+export function hasForeignCoverage(folder: string): boolean {
+  const json = jsonIn(join(folder, FILE));
+  return typeof json === "object" && json !== null && !("nomos-run" in json);
+}
+
 export class Memory {
   /** What earlier searches have covered. */
   readonly earlier: Covered & { readonly trials: number };
@@ -45,7 +58,7 @@ export class Memory {
   /** @param build changes whenever the nodes' program does. @throws CodedError NR-HOST-WRITE */
   constructor(folder: string, subject: string, build: string) {
     this.#folder = folder;
-    this.#path = join(folder, "coverage.json");
+    this.#path = join(folder, FILE);
     this.#subject = subject;
     this.#build = build;
     this.earlier = this.#own(this.#read());
@@ -95,10 +108,16 @@ export class Memory {
 
   #read(): Stored {
     if (!isTaken(this.#path)) return { "nomos-run": "coverage 1", subjects: {}, findings: {} };
-    const text = attempt(() => readFileSync(this.#path, "utf8")) ?? "";
-    const stored = v.safeParse(schema, jsonOrNull(text.replace(/^\uFEFF/, "")));
-    if (!stored.success) throw foreignError(this.#path);
-    return stored.output;
+    const stored = v.safeParse(schema, jsonIn(this.#path));
+    if (stored.success) return stored.output;
+    if (hasForeignCoverage(this.#folder)) throw foreignError(this.#path);
+    throw new CodedError(
+      "NR-HOST-WRITE",
+      `${this.#path} is damaged or from a later version, so the bug of each saved scenario is unknown`,
+      {
+        hint: "Restore it, or resolve its merge conflict. To do without it, move it away.",
+      },
+    );
   }
 
   /** Reads the file again each time, because another search may share it. */

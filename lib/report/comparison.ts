@@ -1,9 +1,11 @@
 /** Compares the key figures of runs with those of a baseline, and tells a regression from noise. */
 
+import { getOrMake } from "../core/get-or-make.ts";
 import { meanOf, squaresOf, studentTail } from "../core/statistics/student.ts";
 import type { Plan } from "../model/plan.ts";
 import { hasSteps } from "../model/steps.ts";
 import type { Verdict } from "../model/verdict.ts";
+import { areAlike, mostAlike, sharedLevels, type TestIdentity } from "../suite/identity.ts";
 import { type Difference, documentDifferences } from "./differences.ts";
 import type { KeyFigure } from "./figures.ts";
 
@@ -13,6 +15,13 @@ export interface Sample {
   readonly plan: Plan;
   readonly verdict: Verdict;
   readonly figures: readonly KeyFigure[];
+  /** Absent if the plan has no file. */
+  readonly test?: RecordedTest | undefined;
+}
+
+interface RecordedTest extends TestIdentity {
+  /** The digest of its file and its imports. */
+  readonly digest: string | null;
 }
 
 /** The percentage by which each figure may get worse. A figure without a tolerance is shown, but not judged. */
@@ -108,42 +117,60 @@ export function outcomeOf(comparisons: readonly Comparison[]): "passed" | "faile
   return changes.some(({ tolerance, outcome }) => tolerance !== null && outcome !== "new") ? "passed" : "inconclusive";
 }
 
-/** Runs whose plans differ only in their seeds. */
+/** The runs of one test whose plans differ only in their seeds. A plan alone won't do, because it doesn't show steps. */
 interface Group {
   readonly plan: Plan;
-  readonly runs: readonly Sample[];
+  readonly test: RecordedTest;
+  readonly runs: Sample[];
 }
 
 function byPlan(samples: readonly Sample[]): readonly Group[] {
+  const groups = new Map<string, Group[]>();
   // Equal simulations would make the noise look smaller than it is. Their id is no proof: other builds have it too.
-  const distinct = new Map(samples.map((one) => [JSON.stringify([one.runId, one.verdict, one.figures]), one])).values();
-  const groups = new Map<string, { plan: Plan; runs: Sample[] }>();
-  for (const sample of distinct) {
+  const isCopy = (a: Sample, b: Sample) =>
+    a.runId === b.runId && a.verdict === b.verdict && JSON.stringify(a.figures) === JSON.stringify(b.figures);
+  for (const sample of samples) {
     const plan = { ...sample.plan, seed: "" };
-    const key = JSON.stringify(plan);
-    const group = groups.get(key) ?? { plan, runs: [] };
-    group.runs.push(sample);
-    groups.set(key, group);
+    const { test = { file: "", name: "default", title: plan.name, digest: null } } = sample;
+    const ofPlan = getOrMake(groups, JSON.stringify(plan), () => []);
+    const same = ofPlan.filter((one) => isSameTest(one.test, test));
+    const group = same.find((one) => one.test.name === test.name) ?? same[0];
+    if (!group) ofPlan.push({ plan, test, runs: [sample] });
+    else if (!group.runs.some((run) => isCopy(run, sample))) group.runs.push(sample);
   }
-  return [...groups.values()];
+  return [...groups.values()].flat();
 }
 
-/** Finds the baseline of a plan. In a matrix, two plans belong together only if each is the other's nearest. */
+/** The runs of one side can come from several checkouts of a file, or from before and after an edit. */
+function isSameTest(a: RecordedTest, b: RecordedTest): boolean {
+  return areAlike(a, b) && (a.digest === b.digest ? a.name === b.name : a.file === b.file);
+}
+
+/** Finds the baseline of a plan. Two tests, or two plans of a matrix, belong together only if each is the other's nearest. */
 function matchOf(group: Group, baselines: readonly Group[], groups: readonly Group[]): Group | undefined {
-  const named = (all: readonly Group[]) => all.filter(({ plan }) => plan.name === group.plan.name);
+  const alike = (to: Group, all: readonly Group[]) => {
+    const related = all.filter(({ plan, test }) => plan.name === to.plan.name || areAlike(test, to.test));
+    return mostAlike(to.test, related, ({ test }) => test);
+  };
   const nearest = (to: Group, among: readonly Group[]) =>
     among
-      .map((one) => ({ one, distance: documentDifferences(one.plan, to.plan).length }))
-      .sort((a, b) => a.distance - b.distance)[0]?.one;
-  const candidates = named(baselines);
+      .map((one) => ({
+        one,
+        distance: documentDifferences(one.plan, to.plan).length,
+        moved: Number(one.test.name !== to.test.name),
+      }))
+      .sort((a, b) => a.distance - b.distance || a.moved - b.moved)[0]?.one;
+  const candidates = alike(group, baselines);
   const match = nearest(group, candidates);
-  return match && (candidates.length === 1 || nearest(match, named(groups)) === group) ? match : undefined;
+  if (!match) return undefined;
+  const rivals = alike(match, groups);
+  return (candidates.length === 1 ? rivals.includes(group) : nearest(match, rivals) === group) ? match : undefined;
 }
 
 const FIELDS_IN_TITLE = 3;
 
 /** Adds to a scenario's name what tells its plan from the other plans of that name. */
-function titleOf({ plan }: Group, groups: readonly Group[]): string {
+function titleOf({ plan, test }: Group, groups: readonly Group[]): string {
   const others = groups.map((group) => group.plan).filter((other) => other !== plan && other.name === plan.name);
   const size = ({ topology }: Plan) => topology.nodes.length;
   const fields = others
@@ -151,7 +178,14 @@ function titleOf({ plan }: Group, groups: readonly Group[]): string {
     .flatMap((other) => documentDifferences(other, plan))
     .flatMap(({ path, after }) => (after === undefined ? [] : [`${path}=${JSON.stringify(after)}`]));
   const nodes = others.some((other) => size(other) !== size(plan)) ? [`nodes=${size(plan)}`] : [];
-  const shown = [...new Set([...nodes, ...fields])].slice(0, FIELDS_IN_TITLE);
+  const twins = groups.filter((one) => others.includes(one.plan) && documentDifferences(one.plan, plan).length === 0);
+  const levels = twins.map(({ test: { file } }) => (file === test.file ? 0 : sharedLevels(file, test.file)));
+  const path = test.file
+    .split("/")
+    .slice(-1 - Math.max(0, ...levels))
+    .join("/");
+  const file = twins.length === 0 ? [] : [`file=${path}${test.name === "default" ? "" : `#${test.name}`}`];
+  const shown = [...new Set([...file, ...nodes, ...fields])].slice(0, FIELDS_IN_TITLE);
   return shown.length === 0 ? plan.name : `${plan.name} [${shown.join(" ")}]`;
 }
 

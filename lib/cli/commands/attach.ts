@@ -60,6 +60,7 @@ export const attachCommand: CommandDetail = {
     ),
     ...without(RUN_OPTIONS, "keep"),
   ],
+  fromProject: () => [],
   examples: [
     ["attach watch.scenario.ts --run latest", "judge the newest network left up, without sending anything"],
     ["attach load.scenario.ts --run latest --allow-writes", "send the scenario's traffic to it"],

@@ -13,6 +13,7 @@ import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
 import { BISECT_SKIP, BISECT_STOP, EXIT, verdictExit } from "../exit-codes.ts";
 import { PLAN_OPTIONS } from "../planning/plan-flags.ts";
+import { NODE_KEYS, PROJECT_OPTIONS, SCENARIO_KEYS } from "../project/find.ts";
 import { readFlag } from "../read-arguments.ts";
 import { OUT_OPTION } from "../recorded/run-places.ts";
 import { readCount } from "../running/batch.ts";
@@ -31,6 +32,17 @@ export const bisectCommand: CommandDetail = {
     { flags: "--jobs <n>", summary: "Make n runs at a time, at most one for each CPU; 1 by default" },
     ...PLAN_OPTIONS,
     OUT_OPTION,
+    ...PROJECT_OPTIONS,
+  ],
+  fromProject: () => [
+    ...NODE_KEYS,
+    ...SCENARIO_KEYS,
+    "backend",
+    "profile",
+    "seed",
+    "duration",
+    "strict",
+    "failOnKnownFaults",
   ],
   examples: [
     ["bisect bug.scenario.ts --node-bin target/release/node", "exit with 0 if good, 1 if bad, and 125 if undecided"],
@@ -40,9 +52,9 @@ export const bisectCommand: CommandDetail = {
     const rate = readShare(args, "rate", 100) ?? 0.5;
     const needed = runsToRuleOut(rate, readShare(args, "confidence", 99.999));
     const jobs = Math.min(availableParallelism(), readCount(args, "jobs") ?? 1);
-    const flags = PLAN_OPTIONS.map(readFlag).flatMap(({ long, takes }) =>
-      args.values(long).map((value) => (takes ? `--${long}=${value}` : `--${long}`)),
-    );
+    const flags = [...PROJECT_OPTIONS, ...PLAN_OPTIONS]
+      .map(readFlag)
+      .flatMap(({ long, takes }) => args.values(long).map((value) => (takes ? `--${long}=${value}` : `--${long}`)));
     const wanted = args.value("expectation");
     const failureIn = ({ failures }: Trial) =>
       failures.find(({ expectation }) => (wanted ?? expectation) === expectation);

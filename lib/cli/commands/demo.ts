@@ -14,6 +14,7 @@ import type { Arguments } from "../arguments.ts";
 import { type CommandDetail, without } from "../command.ts";
 import { PLAN_OPTIONS, planSettings } from "../planning/plan-flags.ts";
 import { nodeBinaryOf } from "../planning/program-flags.ts";
+import { NODE_KEYS, PROJECT_OPTIONS } from "../project/find.ts";
 import { builtIn } from "../registry.ts";
 import { decidingWords } from "../running/again.ts";
 import { runAll } from "../running/run-all.ts";
@@ -37,7 +38,9 @@ export const demoCommand: CommandDetail = {
     { flags: "--bundle <file>", summary: "Bundle of nomos nodes to run, as in NOMOS_BINARIES_TAR" },
     ...without(PLAN_OPTIONS, "duration", "backend", "snapshot"),
     ...RUN_OPTIONS,
+    ...PROJECT_OPTIONS,
   ],
+  fromProject: (args) => (args.has("bundle") ? [] : [...NODE_KEYS, "profile"]),
   examples: [
     ["demo", "run one validator and one executor on this machine"],
     ["demo -t 60 -v 3 -e 2 local", "run five nodes for 60 seconds"],

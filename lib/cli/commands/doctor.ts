@@ -19,6 +19,7 @@ export const doctorCommand: CommandDetail = {
     OUT_OPTION,
     JSON_OPTION,
   ],
+  fromProject: () => [],
   examples: [
     ["doctor", "check all backends; exits with 0 if nodes can run as local processes"],
     ["doctor compose", "check all backends; exits with 0 if nodes can run in containers"],

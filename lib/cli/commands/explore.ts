@@ -1,4 +1,4 @@
-import { lstatSync, statSync } from "node:fs";
+import { existsSync, lstatSync, statSync } from "node:fs";
 import { resolve as absolute, dirname } from "node:path";
 import { SHARED_SEED, sharedDigest } from "../../batch/shard.ts";
 import { digestOf } from "../../core/canonical-json.ts";
@@ -6,11 +6,11 @@ import { valueError } from "../../core/refusals.ts";
 import { JOB_WORKERS } from "../../deployers/kubernetes/job-variables.ts";
 import { counted } from "../../evidence/text.ts";
 import { Exploration } from "../../explore/exploring.ts";
-import { Memory } from "../../explore/memory.ts";
+import { hasForeignCoverage, Memory } from "../../explore/memory.ts";
 import { exploreOutput, exploreResult } from "../../explore/results.ts";
 import { forgetShardResult, writeShardResult } from "../../explore/shard-results.ts";
 import { buildMark, calmNetwork } from "../../explore/subject.ts";
-import { attempt, codedErrorOf } from "../../host/files/attempt.ts";
+import { attempt } from "../../host/files/attempt.ts";
 import { readTarget } from "../../loader/loader.ts";
 import type { Registry } from "../../model/registry.ts";
 import { kindName, nodeKindHas } from "../../model/traits.ts";
@@ -19,16 +19,20 @@ import { problemLine } from "../../plan/problem.ts";
 import { type ResolvedPlan, resolve } from "../../plan/resolve.ts";
 import type { WrittenPlan } from "../../plan/written.ts";
 import { RefusedPlan } from "../../plan/written.ts";
+import { printable } from "../../report/printable.ts";
 import { documentOf, withFaults } from "../../search/document.ts";
 import { spaceOf } from "../../search/space.ts";
 import { carriedThemes } from "../../search/themes/carried.ts";
 import type { Arguments } from "../arguments.ts";
 import { type CommandDetail, JSON_OPTION, without } from "../command.ts";
 import { verdictExit } from "../exit-codes.ts";
+import { notesTo } from "../notes.ts";
 import { hideOwnSecrets } from "../own-secrets.ts";
 import { loadPlanFor } from "../planning/load-plans.ts";
 import { PLAN_OPTIONS, planSettings } from "../planning/plan-flags.ts";
 import { nodeBinaryOf } from "../planning/program-flags.ts";
+import { NODE_KEYS, PROJECT_OPTIONS, SCENARIO_KEYS } from "../project/find.ts";
+import { projectFolder } from "../project/place.ts";
 import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
 import { builtIn } from "../registry.ts";
 import { readCount } from "../running/batch.ts";
@@ -36,6 +40,8 @@ import { readShard } from "../running/shard-flags.ts";
 import { JOBS_OPTION, readBudget, readPace, Session, usualBudgetMs } from "../search/session.ts";
 import { flagsFor, needsOriginal, openSetting } from "../search/setting.ts";
 import type { World } from "../world.ts";
+
+const FINDINGS = "nomos-findings";
 
 /** Runs random scenarios, or variations of a given one, and saves the smallest form of each failure. */
 export const exploreCommand: CommandDetail = {
@@ -61,8 +67,17 @@ export const exploreCommand: CommandDetail = {
       summary: "Backend that the nodes run on; by default sim for embedded nodes, else local",
     },
     ...without(PLAN_OPTIONS, "backend", "strict"),
+    ...PROJECT_OPTIONS,
     JSON_OPTION,
     OUT_OPTION,
+  ],
+  // With the suite's seed, every search would make the same trials.
+  fromProject: ({ positionals }) => [
+    ...NODE_KEYS,
+    "backend",
+    "profile",
+    "failOnKnownFaults",
+    ...(positionals.length > 0 ? SCENARIO_KEYS : []),
   ],
   examples: [
     ["explore --node-bin ./node --budget 8h", "search a real node overnight, with all that it can carry"],
@@ -106,7 +121,7 @@ export const exploreCommand: CommandDetail = {
     const carried = loaded ? undefined : carriedThemes(space, setting.planner);
     const subject = `${plan.nodeKind} on ${plan.deployer}`;
     const memory = loaded
-      ? memoryIfPossible(saved, plan.name)
+      ? memoryIfPossible(saved, plan.name, world)
       : new Memory(saved, subject, await buildMark(resolved, parts));
     forgetShardResult(out, plan.name, shard);
 
@@ -159,9 +174,14 @@ export const exploreCommand: CommandDetail = {
 };
 
 /** A search with a file can do without its memory, so it accepts a folder that has another coverage.json. */
-function memoryIfPossible(saved: string, name: string): Memory | undefined {
-  const open = () => new Memory(saved, name, "");
-  return codedErrorOf(open) ? undefined : open();
+function memoryIfPossible(saved: string, name: string, { errors }: World): Memory | undefined {
+  if (!hasForeignCoverage(saved)) return new Memory(saved, name, "");
+  notesTo(errors).warn(
+    printable(
+      `${saved}/coverage.json belongs to another tool, so the search can't record the bug of each finding; use another folder with --to`,
+    ),
+  );
+  return undefined;
 }
 
 function simulatedIfPossible(written: WrittenPlan, settings: Settings, registry: Registry): ResolvedPlan {
@@ -180,7 +200,9 @@ function savedFolder(args: Arguments, { folder }: World): string {
   const [file] = args.positionals;
   const { path, name } = readTarget(file ?? "", folder);
   const beside = `${path.replace(/(\.scenario)?\.\w+$/, "")}${name ? `.${name}` : ""}.failures`;
-  const usual = file === undefined ? "nomos-findings" : beside;
+  // Findings that are already in the working folder must still run first.
+  const home = existsSync(absolute(folder, FINDINGS)) ? folder : projectFolder(args, folder);
+  const usual = file === undefined ? absolute(home, FINDINGS) : beside;
   const saved = absolute(folder, args.value("to") ?? usual);
   let nearest = saved;
   while (!attempt(() => lstatSync(nearest))) nearest = dirname(nearest);

@@ -11,7 +11,8 @@ import { isUnfinished } from "../../run/unfinished.ts";
 import { type CommandDetail, JSON_OPTION, without } from "../command.ts";
 import { notesTo } from "../notes.ts";
 import { PLAN_OPTIONS } from "../planning/plan-flags.ts";
-import { findRunFolder, OUT_OPTION } from "../recorded/run-places.ts";
+import { NODE_KEYS, PROJECT_OPTIONS, SCENARIO_KEYS } from "../project/find.ts";
+import { findRunFolder, namesScenario, OUT_OPTION } from "../recorded/run-places.ts";
 import { builtIn } from "../registry.ts";
 
 /** Exports a recorded run's tables, or a network definition, for use in other tools. */
@@ -24,7 +25,12 @@ export const exportCommand: CommandDetail = {
     { flags: "--compose <folder>", summary: "Write the network as a Compose project" },
     ...without(PLAN_OPTIONS, "duration", "backend", "snapshot", "fail-on-known-faults", "retire-fault"),
     OUT_OPTION,
+    ...PROJECT_OPTIONS,
   ],
+  fromProject: (args) =>
+    !["csv", "json"].some(args.has) && namesScenario(args.positionals[0] ?? "")
+      ? [...NODE_KEYS, ...SCENARIO_KEYS, "profile", "seed", "strict"]
+      : [],
   examples: [
     ["export latest --csv", "write one file each for blocks, transactions, blobs, faults and samples"],
     ["export latest transactions --csv", "print one table"],

@@ -13,7 +13,7 @@ import { tableText } from "../../report/screen.ts";
 import { readReport } from "../../run/run-report.ts";
 import { type MarkedEnd, markedEnd } from "../../suite/outcome.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
-import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
+import { OUT_OPTION, outFolder, warnOfStrayRuns } from "../recorded/run-places.ts";
 
 export const listCommand: CommandDetail = {
   options: [OUT_OPTION, JSON_OPTION],
@@ -24,6 +24,7 @@ export const listCommand: CommandDetail = {
   async run(args, world) {
     const { output } = world;
     const root = outFolder(args, world);
+    warnOfStrayRuns(root, world);
     const runs = readRuns(join(root, "runs"));
     if (args.has("json")) return output.write(`${printableJson(runs, 2)}\n`);
     if (runs.length === 0) return output.write(`there are no runs in ${root}\n`);

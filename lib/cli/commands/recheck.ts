@@ -42,6 +42,7 @@ export const recheckCommand: CommandDetail = {
     JSON_OPTION,
     OUT_OPTION,
   ],
+  fromProject: () => [],
   examples: [
     ["recheck latest", "judge the newest run; the exit code is that of the new verdict"],
     ["recheck latest --set expectations.liveness.falseAlarm=0.001", "judge it with a stricter limit"],

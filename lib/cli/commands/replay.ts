@@ -23,6 +23,7 @@ import { RUN_OPTIONS, runSettings } from "../running/run-flags.ts";
 /** Runs a recorded plan again. Its seed gives the same schedule of faults on the same nodes. */
 export const replayCommand: CommandDetail = {
   options: [...RUN_OPTIONS, SCENARIO_OPTION],
+  fromProject: () => [],
   examples: [
     ["replay latest", "repeat the newest run, even if it was cut off"],
     ["replay ./copied/run", "repeat a run that someone else recorded"],

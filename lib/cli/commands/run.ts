@@ -15,9 +15,10 @@ import { namedBinaries, nodeBinaryOf } from "../planning/program-flags.ts";
 import { SELECT_OPTIONS } from "../planning/select-tests.ts";
 import { loadingWorld, PROJECT_OPTIONS, withProject } from "../project/find.ts";
 import { readArguments, readFlag } from "../read-arguments.ts";
-import { outFolder } from "../recorded/run-places.ts";
+import { outFolder, warnOfStrayRuns } from "../recorded/run-places.ts";
 import { builtIn } from "../registry.ts";
 import { BATCH_OPTIONS, readBatch } from "../running/batch.ts";
+import { enterFolderOf, targetsNow } from "../running/last-failed.ts";
 import { forgetNamedReports } from "../running/reporting.ts";
 import { runAll } from "../running/run-all.ts";
 import { LOOP_OPTIONS, RUN_OPTIONS, runSettings } from "../running/run-flags.ts";
@@ -63,9 +64,9 @@ export const runCommand: CommandDetail = {
     const earlier = args.has("times")
       ? givenTimes(args.values("times"), world.folder, notesTo(world.errors).warn, hideOwnSecrets)
       : undefined;
-    const calls: readonly Invocation[] = args.has("last-failed")
+    const { calls, home } = args.has("last-failed")
       ? await failedCalls(args, how.out, world)
-      : [{ args, fields: [] }];
+      : { calls: [{ args, fields: [] }], home: world };
     const [first] = calls;
     if (!first) return notes.info("all runs of the previous command passed, so there is nothing to repeat");
     checkFiles(first.args);
@@ -75,7 +76,7 @@ export const runCommand: CommandDetail = {
     const baseline = await baselineOf(comparingArguments(args, calls), world);
     // With one run on each side, another seed would add noise that nothing can measure.
     const drawnSeed = (batch.times === 1 ? baseline?.seed : undefined) ?? round?.seed;
-    const tests = await prepareRuns(calls, { ...batch, drawnSeed, registry: parts.registry, world });
+    const tests = await prepareRuns(calls, { ...batch, drawnSeed, registry: parts.registry, world: home });
     const { prepared, leftOut } = tests;
     baseline?.check(
       prepared.map(({ resolved }) => resolved.plan.name),
@@ -95,7 +96,7 @@ export const runCommand: CommandDetail = {
       runs,
       { ...how, inCluster: how.inCluster || first.args.has("in-cluster") },
       parts,
-      loadingWorld(first.args, world),
+      loadingWorld(first.args, home),
       isChild ? undefined : { ...batch, shard, baseline, leftOut, skipped, earlier },
     );
   },
@@ -140,7 +141,12 @@ async function baselineOf(args: Arguments, world: World): Promise<Baseline | und
   throw optionError("--tolerance needs --baseline", "Name the runs to compare with: --baseline RUN.");
 }
 
-async function failedCalls(args: Arguments, out: string, world: World): Promise<readonly Invocation[]> {
+/** Returns the calls that repeat the failed runs, and the world of the folder in which they ran. */
+async function failedCalls(
+  args: Arguments,
+  out: string,
+  world: World,
+): Promise<{ calls: readonly Invocation[]; home: World }> {
   const planFlags = [...PLAN_OPTIONS, ...SELECT_OPTIONS].map((option) => readFlag(option).long);
   const flag = ["matrix", "repeat", "until-failure", "shard", "setup", ...planFlags].find(args.has);
   const other = flag === undefined ? args.positionals[0] : `--${flag}`;
@@ -150,12 +156,20 @@ async function failedCalls(args: Arguments, out: string, world: World): Promise<
       "--last-failed reuses the files, flags and seeds of the previous command.",
     );
   }
+  warnOfStrayRuns(out, world);
   const owed = ownSecrets().reveal(readLastFailed(out), "the previous command");
-  const calls: Invocation[] = [];
-  for (const { again, ...rest } of owed) {
+  const home = enterFolderOf(owed, args, world);
+  const calls = new Map<string, Invocation>();
+  for (const { again, origin, ...rest } of owed) {
+    const [, target = "", ...flags] = again;
     // The set-up's variables are in no flag.
-    const configured = await withProject(AS_COMMAND, readArguments(AS_COMMAND, again.slice(1)), world);
-    calls.push({ ...rest, args: configured.args });
+    const { args: own } = await withProject(AS_COMMAND, readArguments(AS_COMMAND, again.slice(1)), home);
+    for (const now of origin ? await targetsNow(target, origin, loadingWorld(own, home)) : [target]) {
+      const fields = rest.fields.map(
+        ([name, value]) => [name, name === "file" && now !== target ? now : value] as const,
+      );
+      calls.set(JSON.stringify([now, flags, rest.rounds]), { ...rest, fields, args: { ...own, positionals: [now] } });
+    }
   }
-  return calls;
+  return { calls: [...calls.values()], home };
 }

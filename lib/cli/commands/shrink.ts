@@ -38,6 +38,7 @@ export const shrinkCommand: CommandDetail = {
     JSON_OPTION,
     OUT_OPTION,
   ],
+  fromProject: () => [],
   examples: [
     ["shrink latest", "write the smallest scenario that fails as the newest run did"],
     ["shrink ./copied/run --budget 4h --to bug.scenario.ts", "shrink a run from CI, for up to four hours"],

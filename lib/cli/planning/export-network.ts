@@ -22,7 +22,7 @@ import { networkOnly } from "../../run/network-only.ts";
 import type { Arguments } from "../arguments.ts";
 import { notes } from "../notes.ts";
 import { revealedPlan } from "../recorded/revealed-plan.ts";
-import { findRunFolder } from "../recorded/run-places.ts";
+import { findRunFolder, namesScenario } from "../recorded/run-places.ts";
 import { builtIn } from "../registry.ts";
 import type { World } from "../world.ts";
 import { loadPlanFor } from "./load-plans.ts";
@@ -90,7 +90,7 @@ async function plannedNetwork(deployer: string, args: Arguments, world: World) {
   const [written = ""] = args.positionals;
   const { registry } = builtIn(nodeBinaryOf(args));
   const environment = readEnvironment(world.env);
-  if (/\.([cm]?[jt]s|tgz)(#.*)?$/.test(written)) {
+  if (namesScenario(written)) {
     const settings = { ...planSettings(args, world), deployer };
     const loaded = await loadPlanFor(written, settings, registry, world);
     const { plan, customs } = networkOnly(resolve(loaded.plan, settings, registry));

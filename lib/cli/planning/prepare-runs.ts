@@ -1,5 +1,6 @@
 /** Turns the tests that a command selects into runs. All are planned before the first starts. */
 
+import { relative } from "node:path";
 import type { OwedRun } from "../../batch/last-call.ts";
 import type { PreparedRun } from "../../batch/prepared-run.ts";
 import { few } from "../../diagnosis/words.ts";
@@ -15,6 +16,7 @@ import type { Skipped } from "../../suite/test.ts";
 import type { Arguments } from "../arguments.ts";
 import { notesTo } from "../notes.ts";
 import { loadingWorld, PROJECT_OPTIONS } from "../project/find.ts";
+import { projectFolder } from "../project/place.ts";
 import { decidingWords, flagWords } from "../running/again.ts";
 import type { Batch } from "../running/batch.ts";
 import type { World } from "../world.ts";
@@ -99,6 +101,8 @@ async function runsOf(
   { cells, registry, world }: Circumstances,
 ) {
   const common = { scenario: loaded.scenario, scenarioDigest: loaded.digest, sources: sourcesOf(loaded, world.env) };
+  const folder = relative(projectFolder(args, world.folder), world.folder);
+  const origin = { file: test.file, name: loaded.name, title: test.title, digest: loaded.digest, folder };
   return await allOrRefused(cells, (cell) => {
     const varied = cell.filter(({ path }) => path !== "seed");
     const variedWords = varied.flatMap(({ path, value }) => flagWords("set", `${path}=${value}`));
@@ -123,6 +127,7 @@ async function runsOf(
       withSeed,
       withDrawnSeed,
       test,
+      origin,
       title,
       rounds,
       fields: [...fields, ...cellFields],

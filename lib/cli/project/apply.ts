@@ -12,6 +12,8 @@ import { twinOf } from "../../plan/original-variables.ts";
 import { RefusedPlan } from "../../plan/written.ts";
 import { shortPath } from "../../report/result-lines.ts";
 import type { Arguments } from "../arguments.ts";
+import type { ProjectKey } from "../command.ts";
+import { notesTo } from "../notes.ts";
 import { forgetOwnSecrets } from "../own-secrets.ts";
 import { IS_CHILD } from "../planning/idle-variables.ts";
 import { readReporters } from "../running/run-flags.ts";
@@ -76,8 +78,17 @@ interface Default {
   readonly at: string;
 }
 
-/** @param flags the long names of the command's flags */
-export function applyProject(project: Project, flags: readonly string[], args: Arguments, world: World): Configured {
+/**
+ * @param flags the long names of the command's flags
+ * @param taken the only options that the command takes
+ */
+export function applyProject(
+  project: Project,
+  flags: readonly string[],
+  args: Arguments,
+  world: World,
+  taken?: readonly ProjectKey[],
+): Configured {
   // `--last-failed` applies the project again for each run, with the set-up that the run had.
   const isWhole = flags.includes("config") && !args.has("last-failed");
   const setup = isWhole ? chosenSetup(project, args) : undefined;
@@ -97,7 +108,16 @@ export function applyProject(project: Project, flags: readonly string[], args: A
     // The parent of a job has decided these, and no flag could take `keepOnFailure` back.
     (world.env[IS_CHILD] === undefined || ENTRIES[key].about !== "command") &&
     (isSuite || ENTRIES[key].about !== "choice");
-  const defaults = defaultsOf(layers, project, near).filter((one) => applies(one) && !isBeaten(one, args, world.env));
+  const offered = defaultsOf(layers, project, near).filter((one) => applies(one) && !isBeaten(one, args, world.env));
+  const isTaken = ({ key, flag, name }: Default) =>
+    !taken ||
+    key === "out" ||
+    key === "retireFault" ||
+    taken.includes(name !== undefined && PROGRAM_FLAGS.includes(flag) ? "programs" : key);
+  const defaults = offered.filter(isTaken);
+  const left = offered.filter((one) => !isTaken(one) && ENTRIES[one.key].about === "plan").map(({ key }) => key);
+  if (taken?.length && left.length > 0)
+    notesTo(world.errors).warn(`this command leaves out ${[...new Set(left)].join(", ")} of the project file`);
   for (const one of defaults.filter(({ key }) => key === "reporter")) checkReporter(one, world);
 
   const places = new Map(
@@ -105,7 +125,7 @@ export function applyProject(project: Project, flags: readonly string[], args: A
   );
   // Each round of a watch reads the file again, and an inherited value would beat it.
   const variables =
-    isWhole && (!args.has("watch") || world.round)
+    (isWhole || taken) && (!args.has("watch") || world.round)
       ? layers
           .toReversed()
           .flatMap(({ values, keys }) =>
@@ -124,11 +144,19 @@ export function applyProject(project: Project, flags: readonly string[], args: A
   const values = (flag: string) =>
     flag === "setup" && setup !== undefined ? [setup] : [...own(flag), ...args.values(flag)];
   const tests = layers.findLast((layer) => layer.values.tests !== undefined);
-  const takesTests = isWhole && args.positionals.length === 0;
+  const takesTests = isWhole && !taken && args.positionals.length === 0;
   const positionals = takesTests ? [tests?.values.tests ?? "."].flat().map(near) : args.positionals;
   const testsAt = takesTests && tests ? project.placeOf([...tests.keys, "tests"]) : undefined;
+  const projectKeys = [project.config, ...Object.values(project.config.setups ?? {})].flatMap(Object.keys);
   return {
-    args: { ...args, positionals, values, value: (flag) => values(flag)[0], has: (flag) => values(flag).length > 0 },
+    args: {
+      ...args,
+      projectKeys,
+      positionals,
+      values,
+      value: (flag) => values(flag)[0],
+      has: (flag) => values(flag).length > 0,
+    },
     placed(thrown) {
       if (thrown instanceof RefusedPlan) {
         const problems = thrown.problems.map((one) => {

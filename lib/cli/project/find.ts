@@ -1,32 +1,42 @@
 import { statSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { resolve } from "node:path";
 import { invalidFlag, optionError } from "../../core/refusals.ts";
+import { JOB_WORKERS } from "../../deployers/kubernetes/job-variables.ts";
 import { attempt } from "../../host/files/attempt.ts";
-import { foldersAbove } from "../../host/files/paths.ts";
 import { PROJECT_FILE } from "../../loader/project/config.ts";
 import type { Arguments } from "../arguments.ts";
 import type { Command, OptionSpec } from "../command.ts";
 import { flagsOf } from "../read-arguments.ts";
 import type { World } from "../world.ts";
 import type { Configured } from "./apply.ts";
+import { nearestProject } from "./place.ts";
 
-/** The commands with these flags take all their defaults from the project file. Others take only `out` and `retireFault`. */
+/** The commands with these flags take defaults from the project file: all, or those of their `fromProject`. */
 export const PROJECT_OPTIONS: readonly OptionSpec[] = [
   { flags: "--setup <name>", summary: "Use this set-up of the project file" },
   { flags: "--config <file>", summary: `The project file; by default ${PROJECT_FILE} in this folder or above` },
   { flags: "--no-config", summary: "Take no defaults from a project file" },
 ];
 
+/** The options of the project file that choose the nodes. */
+export const NODE_KEYS = ["nodeKind", "nodeBin", "nodeSource"] as const;
+/** The options that refer to parts of a scenario file. */
+export const SCENARIO_KEYS = ["programs", "set"] as const;
+
 /** Adds the project file's defaults to the arguments, and its variables to the environment. @throws CodedError */
 export async function withProject(command: Command, args: Arguments, world: World): Promise<Configured> {
   const flags = flagsOf(command).map(({ long }) => long);
   const isWanted =
-    flags.includes("config") || flags.includes("retire-fault") || (flags.includes("out") && !args.has("out"));
-  const path = isWanted ? projectFile(args, world) : undefined;
+    flags.includes("config") ||
+    command.fromProject ||
+    flags.includes("retire-fault") ||
+    (flags.includes("out") && !args.has("out"));
+  // The Job of a search gets the project's values as flags.
+  const path = isWanted && world.env[JOB_WORKERS] === undefined ? projectFile(args, world) : undefined;
   if (path === undefined) return { args, placed: (thrown) => thrown };
   // Imported on demand, because the loader is slow to load.
   const [{ loadProject }, { applyProject }] = await Promise.all([import("./load.ts"), import("./apply.ts")]);
-  return applyProject(await loadProject(path, world), flags, args, world);
+  return applyProject(await loadProject(path, world), flags, args, world, command.fromProject?.(args));
 }
 
 /** Returns the world in which a command with these arguments loads its files. */
@@ -46,13 +56,7 @@ function projectFile(args: Arguments, { folder }: World): string | undefined {
     if (attempt(() => statSync(resolve(folder, given)))?.isFile()) return resolve(folder, given);
     throw invalidFlag("--config", given, "There is no such file.");
   }
-  const found = [folder, ...foldersAbove(folder)]
-    .map((place) => join(place, PROJECT_FILE))
-    .find((path, i) => {
-      const file = attempt(() => statSync(path));
-      // The file is code, and anybody can put one into a shared folder such as /tmp.
-      return file?.isFile() && (i === 0 || [0, process.getuid?.()].includes(file.uid));
-    });
+  const found = nearestProject(folder);
   if (found !== undefined || !args.has("setup")) return found;
   throw optionError(`--setup needs a project file, but there is no ${PROJECT_FILE}`, "nomos-run init writes one.");
 }

@@ -3,6 +3,7 @@ import { basename, dirname, join, relative, resolve } from "node:path";
 import { systemCode } from "../../core/errors.ts";
 import { unknownRunError } from "../../core/refusals.ts";
 import { archiveFormat } from "../../host/files/archive.ts";
+import { foldersAbove } from "../../host/files/paths.ts";
 import { listRuns } from "../../host/processes/runs.ts";
 import { isRunFolder, MADE_FIRST, runsBelow, unpackedArchive } from "../../host/run-folder/copied-runs.ts";
 import { ENVIRONMENT, valueInForce } from "../../plan/environment.ts";
@@ -10,9 +11,11 @@ import { nearestOrAll } from "../../plan/nearest.ts";
 import { RefusedPlan } from "../../plan/written.ts";
 import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
+import { notesTo } from "../notes.ts";
+import { projectFolder } from "../project/place.ts";
 import type { World } from "../world.ts";
 
-/** Default folder for runs, relative to the working directory. */
+/** Default folder for runs, relative to the project's folder. */
 const DEFAULT_OUT = ".nomos-run";
 
 /** The flag shared by every command that creates or reads run folders. */
@@ -28,7 +31,26 @@ export function outFolder(args: Arguments, { env, folder }: World): string {
   const variable = ENVIRONMENT.find(({ key }) => key === "out");
   const found = variable ? valueInForce(variable, env) : null;
   if (found && "problem" in found) throw new RefusedPlan("the environment", [found.problem]);
-  return resolve(folder, typeof found?.value === "string" ? found.value : DEFAULT_OUT);
+  return typeof found?.value === "string"
+    ? resolve(folder, found.value)
+    : join(projectFolder(args, folder), DEFAULT_OUT);
+}
+
+/** Returns the folder of runs that an earlier version, or `--no-config`, has made in a subfolder of the project. */
+function strayOut(out: string, folder: string): string | undefined {
+  const own = join(folder, DEFAULT_OUT);
+  const isAbove = foldersAbove(folder).some((above) => join(above, DEFAULT_OUT) === out);
+  return isAbove && own !== out && isFolder(join(own, "runs")) ? own : undefined;
+}
+
+export function warnOfStrayRuns(out: string, { folder, errors }: World): void {
+  if (strayOut(out, folder) === undefined) return;
+  notesTo(errors).warn(`this folder has runs beside those of its project; to use them, add --out ${DEFAULT_OUT}`);
+}
+
+/** Returns true if an argument that may name a run names a scenario file instead. */
+export function namesScenario(written: string): boolean {
+  return /\.([cm]?[jt]s|tgz)(#.*)?$/.test(written);
 }
 
 /**
@@ -42,12 +64,14 @@ export function findRunFolder(written: string, args: Arguments, world: World): s
 
 function findIn(root: string, written: string, folder: string): string {
   const runs = join(root, "runs");
+  const stray = strayOut(root, folder);
   // Probably an unset shell variable; as a prefix it would match every run.
   if (written === "") throw unknownRunError("the run's name is empty", "nomos-run list shows all runs.");
   if (written === "latest") {
     const latest = join(root, "latest");
     if (isFolder(latest)) return realpathSync(latest);
     if (isRunFolder(resolve(folder, written))) return resolve(folder, written);
+    if (stray) return findIn(stray, written, folder);
     throw unknownRunError(
       "there is no latest run",
       `Nothing has run in ${root} yet; use --out to look in a different folder.`,
@@ -68,6 +92,8 @@ function findIn(root: string, written: string, folder: string): string {
       `Choose one of ${matches.join(", ")}.`,
     );
   }
+  if (stray && readdirSync(join(stray, "runs")).some((id) => id.startsWith(written)))
+    return findIn(stray, written, folder);
   const hint = ids.length === 0 ? "That folder has no runs." : nearestOrAll(written, ids.toReversed());
   throw unknownRunError(
     `there is no run ${JSON.stringify(written)} in ${root}`,

@@ -13,6 +13,7 @@ import type { Arguments } from "../arguments.ts";
 import { loadPlan } from "../planning/load-plans.ts";
 import { PLAN_OPTIONS, planSettings } from "../planning/plan-flags.ts";
 import { filledProgramsOf, nodeBinaryOf, nodeFoldersOf } from "../planning/program-flags.ts";
+import { loadingWorld, PROJECT_OPTIONS } from "../project/find.ts";
 import { readArguments } from "../read-arguments.ts";
 import { builtIn } from "../registry.ts";
 import { flagWords } from "../running/again.ts";
@@ -23,7 +24,7 @@ const FLAGS_ONLY = {
   name: "run",
   parameters: "",
   summary: "",
-  options: PLAN_OPTIONS,
+  options: [...PROJECT_OPTIONS, ...PLAN_OPTIONS],
   examples: [],
   run: async () => 0,
 };
@@ -45,7 +46,8 @@ export type OpenSetting = Awaited<ReturnType<typeof openSetting>>;
 /** Loads what the runs of a search need. The search and each of its workers do this once. */
 export async function openSetting(setting: Setting, world: World) {
   const args = readArguments(FLAGS_ONLY, setting.flags);
-  const original = setting.original === null ? null : await loadPlan(setting.original, world);
+  const load = (file: string) => loadPlan(file, loadingWorld(args, world));
+  const original = setting.original === null ? null : await load(setting.original);
   const parts = builtIn(nodeBinaryOf(args));
   const settings = planSettings(args, world);
   const customs = original?.plan.customs ?? NO_CUSTOMS;
@@ -60,7 +62,7 @@ export async function openSetting(setting: Setting, world: World) {
     kindOf: ({ plan }) => must(nodeKinds.get(plan.nodeKind), `node kind ${plan.nodeKind}`),
   };
   const isSimulated = ({ deployer }: Plan) => parts.deployers.get(deployer)?.simulate !== undefined;
-  return { flags: setting.flags, original, parts, settings, planner, isSimulated };
+  return { flags: setting.flags, load, original, parts, settings, planner, isSimulated };
 }
 
 /** Returns the flags with which a written scenario runs where this plan did. */
@@ -76,10 +78,14 @@ export function flagsFor(
   const paths = Object.entries({ "node-bin": nodeBinary, "node-source": nodeSource, "node-files": nodeFiles });
   const isKindClear = plan.customNodeKind || (nodeKindHas(plan.nodeKind, "isEmbedded") && !namesRealNodes);
   const sets = args.values("set").filter((set) => BORROWED.includes(set.replace(/^plan\./, "").split(".")[0] ?? ""));
+  const { projectKeys = [] } = args;
   return [
-    ...(plan.deployer === (values.deployer ?? DEFAULT_DEPLOYER) ? [] : ["--backend", plan.deployer]),
+    ...["setup", "config", "no-config"].flatMap((flag) => args.values(flag).flatMap((value) => flagWords(flag, value))),
+    ...(plan.deployer === (values.deployer ?? DEFAULT_DEPLOYER) && !projectKeys.includes("backend")
+      ? []
+      : ["--backend", plan.deployer]),
     // The written durations are already scaled.
-    ...(values.profile === undefined ? [] : ["--profile", "default"]),
+    ...(values.profile === undefined && !projectKeys.includes("profile") ? [] : ["--profile", "default"]),
     ...(isKindClear ? [] : ["--node-kind", kindName(plan.nodeKind)]),
     ...paths.flatMap(([flag, path]) => (path === undefined ? [] : flagWords(flag, path))),
     ...programFlags(plan, args),

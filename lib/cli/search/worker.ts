@@ -25,7 +25,7 @@ import { falseAlarmOf } from "../../search/false-alarms.ts";
 import { startFailure } from "../../search/start-failure.ts";
 import { markedEnd } from "../../suite/outcome.ts";
 import { listenForInterrupts } from "../interrupts.ts";
-import { type LoadedPlan, loadPlan } from "../planning/load-plans.ts";
+import { type LoadedPlan } from "../planning/load-plans.ts";
 import { commandLine, flagWords } from "../running/again.ts";
 import { processWorld, type World } from "../world.ts";
 import { checkExpectation, isIncurable } from "./bisect-mistakes.ts";
@@ -86,7 +86,7 @@ async function prepare(job: Job, setting: OpenSetting, world: World): Promise<Pr
     const { document, refused, themes } = drawScenario(job.space, job.seeds, planner, job.mix);
     return { resolved: planner.resolve(document), loaded: original, refused, themes };
   }
-  const loaded = await loadPlan(job.file, world);
+  const loaded = await setting.load(job.file);
   const given = settings.seed ?? loaded.plan.document.seed ?? settings.environment?.values.seed;
   const first = resolve(loaded.plan, { ...settings, drawnSeed: `${settings.drawnSeed}-${job.round}` }, parts.registry);
   // The keys of a snapshot derive from its seed.

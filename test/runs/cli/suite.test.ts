@@ -102,14 +102,10 @@ test("list, recheck, replay and bisect count a run of a test that is marked to f
 });
 
 test("a comparison warns of tests that it can't tell apart", async (t) => {
-  const { cwd, run } = project(
-    t,
-    `export const a = judged("twin", () => "passed").build();
-export const b = judged("twin", () => "passed").build();`,
-  );
+  const { cwd, run } = project(t, `export const all = [1, 2].map(() => judged("twin", () => "passed").build());`);
   assert.equal((await run("--seed", "1", "--out", "main")).code, 0);
   const { stderr } = await nomosRun(t, ["diff", "main", "main"], { cwd });
-  assert.match(stderr, /a\.scenario\.ts#a and a\.scenario\.ts#b are compared as one test, twin/);
+  assert.match(stderr, /a\.scenario\.ts#all\[0\] and a\.scenario\.ts#all\[1\] have the same title/);
 });
 
 test("repeats give each test one line, with the seeds that made it flaky", async (t) => {

@@ -1,0 +1,46 @@
+/** Finds the tests of `--last-failed` again, although their files may have changed. */
+
+import { resolve } from "node:path";
+import type { Origin, OwedRun } from "../../batch/last-call.ts";
+import { attempt } from "../../host/files/attempt.ts";
+import { printable } from "../../report/printable.ts";
+import { hasLastingName, mostAlike } from "../../suite/identity.ts";
+import { candidateOf } from "../../suite/test.ts";
+import type { Arguments } from "../arguments.ts";
+import { notesTo } from "../notes.ts";
+import { loadTarget } from "../planning/load-plans.ts";
+import { noTestsError } from "../planning/select-tests.ts";
+import { projectFolder } from "../project/place.ts";
+import type { World } from "../world.ts";
+
+/** Moves to the folder of the previous command, where the paths in its flags and in its tests' code start. */
+export function enterFolderOf([first]: readonly OwedRun[], args: Arguments, world: World): World {
+  if (!first?.origin || first.again.includes("--no-config")) return world;
+  const folder = resolve(projectFolder(args, world.folder), first.origin.folder);
+  if (folder === world.folder) return world;
+  if (attempt(() => process.chdir(folder)) === null)
+    throw noTestsError(`the previous command ran in ${folder}, which is gone`, "Name the tests to run.");
+  notesTo(world.errors).info(printable(`running in ${folder}, as the previous command did`));
+  return { ...world, folder };
+}
+
+/**
+ * Returns the arguments that select a recorded test now. If several tests could be it, they all run.
+ * @param target the argument that selected it then
+ * @throws CodedError NR-CLI-NO-TESTS if it is gone
+ */
+export async function targetsNow(target: string, origin: Origin, world: World): Promise<readonly string[]> {
+  const { file } = origin;
+  const load = (written: string) => loadTarget(written, true, world, () => undefined);
+  // A file whose default export is no plan can't be listed, but its other tests can be named.
+  const loaded = await load(file).catch(() => load(target));
+  const tests = loaded.map(({ plan, name }) => ({ file, name, title: candidateOf(plan, file, name, []).test.title }));
+  const titled = tests.filter(({ title }) => title === origin.title);
+  const isUnchanged = loaded[0]?.digest === origin.digest && titled.some(({ name }) => name === origin.name);
+  if (isUnchanged) return [target];
+  const named = tests.filter(({ name }) => name === origin.name && hasLastingName(origin));
+  const found = new Set([...named, ...mostAlike(origin, titled, (test) => test)]);
+  if (found.size > 0) return [...found].map(({ name }) => (name === origin.name ? target : `${file}#${name}`));
+  const message = `${file} has changed, and no longer has the failed test ${JSON.stringify(origin.title)}`;
+  throw noTestsError(message, "Run the file or its folder instead.");
+}

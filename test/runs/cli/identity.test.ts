@@ -1,0 +1,85 @@
+import assert from "node:assert/strict";
+import { readdirSync, renameSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import test, { type TestContext } from "node:test";
+import { HEAD, projectFolder } from "../../support/project-folder.ts";
+
+const FILE = "a.scenario.ts";
+
+test("--last-failed follows a test that moves in its list, and refuses if it is gone", async (t) => {
+  const list =
+    'export const all = ["good", "bad"].map((word) => stepped(word, ({ expect }) => expect(word).not.toBe("bad")));';
+  const { say, edit } = projectFolder(t, { [FILE]: HEAD + list });
+  await say("run");
+  edit(FILE, '"good", "bad"', '"bad", "good"');
+  assert.match(await say("run --last-failed"), /^exit 1.*all\[0\]/s);
+  edit(FILE, '"bad", ', "");
+  assert.match(await say("run --last-failed"), /^exit 64.*no longer has the failed test "bad"/s);
+});
+
+test("--last-failed runs all scenarios of an edited feature that have the title of the failed one", async (t) => {
+  const start = 'Scenario: Same\nGiven I have a cluster with capacity of 1 nodes\nAnd I start node "A"\n';
+  const { say, edit } = projectFolder(t, {
+    "a.feature": `Feature: F\n${start}Then node "A" is at height 99 in 1 seconds\n${start}`,
+  });
+  await say("run");
+  edit("a.feature", start, start + start);
+  assert.match(await say("run --last-failed"), /^exit 1.*height 99/s);
+});
+
+test("tests with one title are each compared with their own runs, also in another checkout and with jobs", async (t) => {
+  const sleeping = (name: string, time: string) =>
+    `export const ${name} = stepped("twin", ({ sleep }) => sleep("${time}"));\n`;
+  const { cwd, say, edit } = projectFolder(t, {
+    [`old/x/${FILE}`]: HEAD + sleeping("a", "60s"),
+    [`old/y/${FILE}`]: HEAD + sleeping("a", "2s") + sleeping("b", "50s"),
+  });
+  await say("run old --out main");
+  renameSync(join(cwd, "old"), join(cwd, "new"));
+  edit(`new/y/${FILE}`, '"2s"', '"4s"');
+  const said = await say("run new --baseline main --jobs 2");
+  assert.match(said, /^exit 1.*REGRESSED twin \[file=y\/a\.scenario\.ts#a\]/s);
+  assert.equal(said.match(/regressed: tolerance/g)?.length, 1, said);
+});
+
+const CHECKS = `${HEAD}export default stepped("checks", async ({ expect }) => {
+  const isFine = (bug) => process.env.BUG !== bug;
+  const holds = (value) => expect(value).toBe(true);
+  holds(isFine("first"));
+  holds(isFine("second"));
+  for (const bug of ["fees", "votes"]) expect(isFine(bug), bug).toBe(true);
+});`;
+const MEMORY = "a.failures/coverage.json";
+
+/** Returns a project in which the finding of this bug is marked to fail. */
+async function withMarked(t: TestContext, bug: string) {
+  const project = projectFolder(t, { [FILE]: CHECKS });
+  const explore = (BUG: string) =>
+    project.say(`explore ${FILE} --trials 1 --seed 1 --jobs 1 --shrink-budget 0s`, { env: { BUG } });
+  assert.match(await explore(bug), /^exit 1/);
+  const saved = readdirSync(join(project.cwd, "a.failures")).find((name) => name.endsWith(".ts"));
+  project.edit(`a.failures/${saved}`, ".build()", '.fail("filed").build()');
+  return { ...project, explore };
+}
+
+test("a mark that was stored by line survives edits, and covers no other call of the same helper", async (t) => {
+  const { explore, edit } = await withMarked(t, "first");
+  edit(MEMORY, /"bug": ".*"/, '"bug": "steps (line 5)"');
+  assert.match(await explore("first"), /^exit [02].*failed as expected/s);
+  edit(FILE, "  const holds", "  expect(1).toBe(1);\n\n    const holds");
+  edit(FILE, '("first"));', "('first')) // filed");
+  assert.match(await explore("first"), /^exit [02].*failed as expected/s);
+  assert.match(await explore("second"), /^exit 1/);
+});
+
+test("a damaged or lost coverage.json lets no mark cover another check", async (t) => {
+  const { cwd, explore, read, write } = await withMarked(t, "fees");
+  for (const text of [read(MEMORY).slice(0, -9), "", '{ "nomos-run": "coverage 2" }']) {
+    write(MEMORY, text);
+    assert.match(await explore("votes"), /^exit 3.*coverage\.json is damaged/s);
+  }
+  write(MEMORY, '{ "lines": 80 }');
+  assert.match(await explore("fees"), /^exit [02].*belongs to another tool.*failed as expected/s);
+  rmSync(join(cwd, MEMORY));
+  assert.match(await explore("votes"), /^exit 1.*steps \(votes, check/s);
+});
