@@ -5,11 +5,10 @@ import { pause } from "../core/wait.ts";
 import { jsonOrNull } from "../host/files/attempt.ts";
 import { writeError } from "../host/files/disk-errors.ts";
 import { isTaken } from "../host/files/own-files.ts";
-import { temporaryFolder } from "../host/files/temporary-folder.ts";
 import { systemClock } from "../host/machine/system-clock.ts";
 import { checkLatest, pointLatest } from "../host/run-folder/latest.ts";
 import { RefusedPlan } from "../plan/written.ts";
-import { TRIALS_PREFIX } from "../recorded/stored-runs.ts";
+import { makeTrialFolder } from "../recorded/trial-folders.ts";
 import type { Trial } from "../search/trial.ts";
 import type { Crew, WorkerProcess } from "./crew.ts";
 import { asLine, CANCEL, END, type Job, REPLY_MARK, type Reply, type Request, type Setting } from "./protocol.ts";
@@ -39,7 +38,7 @@ export class Workers implements AsyncDisposable {
   readonly #setting: Setting;
   readonly #crew: Crew;
   readonly #out: string;
-  readonly #scratch: ReturnType<typeof temporaryFolder>;
+  readonly #scratch: ReturnType<typeof makeTrialFolder>;
   readonly #all = new Set<Worker>();
   #idle: Worker[] = [];
   #turns: symbol[] = [];
@@ -53,7 +52,7 @@ export class Workers implements AsyncDisposable {
     checkLatest(out);
     try {
       mkdirSync(join(out, "runs"), { recursive: true });
-      this.#scratch = temporaryFolder(TRIALS_PREFIX, out);
+      this.#scratch = makeTrialFolder(out);
     } catch (thrown) {
       throw writeError(out, thrown);
     }

@@ -1,5 +1,5 @@
-import { existsSync, readdirSync, rmdirSync, rmSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { existsSync, readdirSync, realpathSync, rmdirSync, rmSync } from "node:fs";
+import { basename, dirname, join, relative } from "node:path";
 import * as v from "valibot";
 import { getOrMake } from "../core/get-or-make.ts";
 import { attempt } from "../host/files/attempt.ts";
@@ -14,16 +14,24 @@ import {
   writtenDigest,
 } from "../host/run-folder/written-files.ts";
 import { snapshotFilesIn } from "../host/snapshots/read-snapshot.ts";
+import { readWithImports } from "../loader/imports.ts";
+import { digestOfSources } from "../loader/loaded-files.ts";
 
 const LOCK = "plan.lock.json";
 /** The locks of all versions have these fields. */
 const AnyLock = v.object({
   plan: v.object({
     topology: v.object({ nodes: v.array(v.object({ name: v.string() })) }),
+    customNodeKind: v.optional(v.unknown()),
     services: v.optional(v.array(v.object({ name: v.string() }))),
   }),
   digest: v.pipe(v.string(), v.startsWith("blake2b-256:")),
-  environment: v.object({ build: v.string(), sourceDigests: v.optional(v.array(v.string())) }),
+  environment: v.object({
+    build: v.string(),
+    scenarioDigest: v.nullish(v.string()),
+    sources: v.optional(v.string()),
+    sourceDigests: v.optional(v.array(v.string())),
+  }),
 });
 
 /** Returns true if a run has made this folder. The name of a file proves nothing, nor does a copy of one file. */
@@ -38,18 +46,30 @@ const DOCUMENTS = [
   ...[".reserved", ".kept.json", ".relay-port"],
 ];
 /** What the built-in kinds of node have in their folders. */
-const OF_A_NODE = ["node.json", "user.yaml", "deployment.yaml", "config.yaml", "state", "db", "recovery"];
-/** The kinds of file that a scenario can import. */
-const SOURCE = /\.([cm]?[jt]sx?|jsonc?)$/;
+const OF_A_NODE = [
+  "node.json",
+  "user.yaml",
+  "deployment.yaml",
+  "keystore.yaml",
+  "config.yaml",
+  "state",
+  "db",
+  "recovery",
+];
+/** `nomos` nodes store each blob in a folder with its id. */
+const BLOB = /^[\da-f]{64}$/;
 /** The temporary files and folders that a killed run leaves. */
 const TEMPORARY = /^\.[\w.-]+\.\d+\.[\da-f]{8}$|^\.try-[\da-f-]{36}$|(^|\/)\.(restoring|saving|archive)-\w{6}\//;
 
 /** Returns the files in a run's folder that nomos-run or the nodes wrote, and the others, relative to that folder. */
 export function filesOfRun(folder: string): { readonly own: readonly string[]; readonly foreign: readonly string[] } {
   const lock = documentIn(join(folder, LOCK), AnyLock);
-  const { topology, services = [] } = lock?.plan ?? {};
+  const { topology, services = [], customNodeKind } = lock?.plan ?? {};
   const digests = lock?.environment.sourceDigests;
   const names = new Set([...(topology?.nodes ?? []), ...services].map(({ name }) => name));
+  // The user's own programs may write any file, so all that their folders had at the end of the run counts as theirs.
+  const custom = customNodeKind ? names : new Set(services.map(({ name }) => name));
+  const older = lock && !digests ? olderSources(folder, lock.environment) : [];
   const recorded = recordedFiles(folder);
   const listed = new Set(recorded);
   const snapshots = new Map<string, readonly string[]>();
@@ -65,13 +85,31 @@ export function filesOfRun(folder: string): { readonly own: readonly string[]; r
       return files.includes(basename(path));
     }
     if (top === "logs") return below.endsWith(".log") && names.has(basename(below, ".log"));
-    if (top === "nodes") return names.has(below) && (recorded !== null || OF_A_NODE.includes(inNode));
+    if (top === "nodes")
+      return (
+        names.has(below) &&
+        (OF_A_NODE.includes(inNode) || BLOB.test(inNode) || (recorded !== null && custom.has(below)))
+      );
     if (top !== "sources") return false;
     if (digests) return isOwnFile(join(folder, path), (text) => digests.includes(writtenDigest(path, text)));
-    return recorded !== null || SOURCE.test(path);
+    return older.includes(path);
   };
   const { own = [], foreign = [] } = Object.groupBy(filesIn(folder), (path) => (isOwn(path) ? "own" : "foreign"));
   return { own, foreign };
+}
+
+/** Earlier versions recorded one digest of the scenario and its imports. Returns these files if they still have it. */
+function olderSources(
+  folder: string,
+  { sources, scenarioDigest }: v.InferOutput<typeof AnyLock>["environment"],
+): readonly string[] {
+  if (sources === undefined) return [];
+  const root = realpathSync(folder);
+  const scenario = join(root, sources.replace(/#[^/#]*$/, ""));
+  const texts = readWithImports([scenario]);
+  return digestOfSources(texts, dirname(scenario)) === scenarioDigest
+    ? [...texts.keys()].map((path) => relative(root, path))
+    : [];
 }
 
 /** Deletes these files of a run, and the folders that are then empty. @throws the system's error */

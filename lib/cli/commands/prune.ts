@@ -1,4 +1,4 @@
-import { lstatSync, readdirSync } from "node:fs";
+import { lstatSync, readdirSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import { parseDuration, parseQuantity } from "../../core/duration.ts";
 import { errorText } from "../../core/errors.ts";
@@ -11,13 +11,15 @@ import { dropLatest } from "../../host/run-folder/latest.ts";
 import { runsIn } from "../../model/traits.ts";
 import { deleteRun, filesOfRun, isProvenRun } from "../../recorded/delete-run.ts";
 import { madeAt } from "../../recorded/stored-runs.ts";
+import { trialFoldersIn } from "../../recorded/trial-folders.ts";
 import { printable } from "../../report/printable.ts";
 import { type RunReport, readReport } from "../../run/run-report.ts";
 import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { notes } from "../notes.ts";
-import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
+import type { Output } from "../output.ts";
+import { OUT_OPTION, outFolder, warnOfStrayRuns } from "../recorded/run-places.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -39,6 +41,7 @@ export const pruneCommand: CommandDetail = {
     const { output } = world;
     const { keep, olderThanMs } = readRule(args);
     const out = outFolder(args, world);
+    warnOfStrayRuns(out, world);
     const isDry = args.has("dry-run");
     const runs = runFolders(join(out, "runs"));
     const alive = new Set(listRuns().map(({ runId }) => runId));
@@ -65,12 +68,37 @@ export const pruneCommand: CommandDetail = {
       output.write(`${isDry ? "would delete" : "deleted"} ${name}${but}\n`);
       deleted.push(folder);
     }
+    failed += pruneTrials(out, isDry, output);
     if (!isDry) dropLatest(out, deleted);
     const done = `${counted(deleted.length, "run")} ${isDry ? "would be deleted" : "deleted"}`;
     output.write(`${done}, ${runs.length - deleted.length} kept in ${printable(out)}\n`);
     return failed === 0 ? EXIT.passed : EXIT.error;
   },
 };
+
+const KEPT_TRIALS = {
+  running: "its search is still running",
+  unknown: "it may belong to a search of another machine or version; delete it yourself once that has ended",
+};
+
+/** Deletes what killed searches have left. Returns the number of folders that can't be deleted. */
+function pruneTrials(out: string, isDry: boolean, output: Output): number {
+  let failed = 0;
+  for (const { name, search } of trialFoldersIn(out)) {
+    if (search !== "ended") {
+      output.write(`kept ${printable(name)}: ${KEPT_TRIALS[search]}\n`);
+      continue;
+    }
+    try {
+      if (!isDry) rmSync(join(out, name), { recursive: true, force: true });
+      output.write(`${isDry ? "would delete" : "deleted"} ${printable(name)}, the trials of a killed search\n`);
+    } catch (thrown) {
+      notes.warn(`${printable(name)} can't be deleted: ${errorText(thrown)}`);
+      failed++;
+    }
+  }
+  return failed;
+}
 
 function readRule(args: Arguments): { readonly keep: number; readonly olderThanMs: number | undefined } {
   const [keep, age] = [args.value("keep"), args.value("older-than")];

@@ -18,7 +18,8 @@ import { EXIT } from "../../../lib/cli/exit-codes.ts";
 import { type Random, randomStream } from "../../../lib/core/random.ts";
 import { filesIn } from "../../../lib/host/run-folder/written-files.ts";
 import { ask } from "../../support/ask.ts";
-import { latestRun, nomosRun, scratch } from "../../support/program.ts";
+import { eventually } from "../../support/eventually.ts";
+import { latestRun, nomosRun, scratch, start } from "../../support/program.ts";
 
 const SCENARIO = `import { scenario } from "nomos-run";
 export default scenario("a").topologyWith((t) => t.validators(2))
@@ -169,4 +170,38 @@ test("diff isn't green if the second side lacks a shard, or runs that a shard ha
   rmSync(join(cwd, "branch/2"), { recursive: true });
   assert.deepEqual(await diff("main", "branch"), [EXIT.inconclusive, "INCONCLUSIVE because branch lacks shard 2/2"]);
   assert.deepEqual(await diff("main/1", "branch/1"), green, "one shard can be compared with the same shard");
+});
+
+test("prune keeps a file that joined a node during the run, and scripts among the sources of an older version", async (t) => {
+  const { cwd, older, newer } = await recorded(t);
+  const [added, edited] = [join(cwd, ".nomos-run/runs", older), join(cwd, ".nomos-run/runs", newer)];
+  const mine = ["nodes/validator-0/notes.txt", "sources/mine.ts"];
+  mkdirSync(join(added, "nodes/validator-0"), { recursive: true });
+  for (const path of mine) writeFileSync(join(added, path), "mine");
+  writeFileSync(join(edited, "sources/a.scenario.ts"), "// my attempt\n", { flag: "a" });
+  for (const folder of [added, edited]) {
+    const lock = JSON.parse(readFileSync(join(folder, "plan.lock.json"), "utf8"));
+    lock.environment.sourceDigests = undefined;
+    writeFileSync(join(folder, "plan.lock.json"), JSON.stringify(lock));
+    writeFileSync(join(folder, ".files.json"), JSON.stringify(filesIn(folder)));
+  }
+  await nomosRun(t, ["prune", "--keep", "0"], { cwd });
+  assert.deepEqual([filesIn(added).toSorted(), filesIn(edited)], [mine, ["sources/a.scenario.ts"]]);
+});
+
+test("prune deletes the trials of a search once it was killed, and no folder that only has such a name", async (t) => {
+  const cwd = scratch(t);
+  writeFileSync(join(cwd, "a.scenario.ts"), SCENARIO);
+  mkdirSync(join(cwd, ".nomos-run/.trials-mine"), { recursive: true });
+  const folders = () => readdirSync(join(cwd, ".nomos-run")).filter((name) => name.startsWith(".trials-"));
+  const prune = async (...flags: string[]) => (await nomosRun(t, ["prune", "--keep", "0", ...flags], { cwd })).stdout;
+  const { child, finished } = start(t, `explore ${SIM} --jobs 1`.split(" "), { cwd });
+  await eventually("the folder of the trials", () => assert.equal(folders().length, 2));
+  assert.match(await prune(), /its search is still running/);
+  child.kill("SIGKILL");
+  await finished;
+  assert.match(await prune("--dry-run"), /would delete \.trials-/);
+  assert.equal(folders().length, 2);
+  assert.match(await prune(), /kept \.trials-mine/);
+  assert.deepEqual(folders(), [".trials-mine"]);
 });
