@@ -54,6 +54,11 @@ export class FaultRun {
     return this.#phase === "begun" || this.#phase === "ended";
   }
 
+  /** True from the end of the fault until the network has recovered. */
+  get isRecovering(): boolean {
+    return this.#phase === "ended";
+  }
+
   /** True while the calls that inject the fault are under way. */
   get isBeginning(): boolean {
     return this.#isBeginning;

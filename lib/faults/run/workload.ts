@@ -1,15 +1,17 @@
+import { Changes } from "../../core/changes.ts";
 import { TaskSet } from "../../core/task-set.ts";
 import { NO_LEADER } from "../../evidence/folds/leaders.ts";
 import { programsIn } from "../../model/programs.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import type { Workload } from "../../model/workload.ts";
+import { lastsMs } from "../checks/cuts.ts";
 import { missingFor, whyNoChange, whyUnfit } from "../fit.ts";
 import { chaosIn, type ForeseenFault, optionalRounds, tooLate } from "../foresee.ts";
 import { kindOf } from "../kinds.ts";
 import { awaitedBy } from "../moments.ts";
 import type { ChaosOptions } from "../options.ts";
 import { hitsServices } from "../services.ts";
-import { spanMs } from "../span.ts";
+import { healAllowanceMs, spanMs } from "../span.ts";
 import { FaultRun } from "./fault-run.ts";
 import { linkBookOf } from "./links.ts";
 import { awaitMoment } from "./moments.ts";
@@ -21,6 +23,8 @@ export class ChaosWorkload implements Workload {
   readonly name: string;
   readonly #options: ChaosOptions;
   readonly #runs = new Map<string, FaultRun>();
+  /** Reports that a fault is over. */
+  readonly #over = new Changes();
 
   constructor(name: string, options: ChaosOptions) {
     this.name = name;
@@ -44,7 +48,7 @@ export class ChaosWorkload implements Workload {
 
   /** Completes the faults that were still open when the drive ended. */
   async settle(ctx: RunContext): Promise<void> {
-    await Promise.all([...this.#runs.values()].filter(({ isOpen }) => isOpen).map((fault) => fault.complete(ctx)));
+    await Promise.all(this.#open().map((fault) => fault.complete(ctx)));
   }
 
   async #follow(ctx: RunContext, schedule: readonly ForeseenFault[], from: number, tasks: TaskSet): Promise<void> {
@@ -70,6 +74,8 @@ export class ChaosWorkload implements Workload {
     const missed = foreseen.skipped ?? (awaitedBy(foreseen.options) && (await this.#missedMoment(ctx, foreseen)));
     const leader = foreseen.targets.length > 0 ? null : await newestLeader(ctx);
     const planned = leader === null ? foreseen : { ...foreseen, targets: [leader] };
+    const slackMs = !missed && this.#lacksOnlyRecovery(ctx, planned) ? this.#slackMs(ctx, foreseen) : 0;
+    if (slackMs > 0) await this.#awaitRecovery(ctx, planned, slackMs);
     const why = missed ?? this.#whyNot(ctx, planned);
     if (why !== null) {
       ctx.events.emit("fault.skipped", { fault: planned.fault, why });
@@ -83,6 +89,43 @@ export class ChaosWorkload implements Workload {
     );
     this.#runs.set(planned.fault, run);
     await run.run(ctx);
+    this.#over.notify();
+  }
+
+  /** Returns true if the only obstacle to a fault is the recovery from earlier ones. */
+  #lacksOnlyRecovery(ctx: RunContext, planned: ForeseenFault): boolean {
+    const inForce = this.#open().filter(({ isRecovering }) => !isRecovering);
+    return this.#whyNot(ctx, planned) !== null && this.#whyNot(ctx, planned, inForce) === null;
+  }
+
+  /** Recovery needs a new block, so without this wait the lottery would decide whether a fault runs. */
+  async #awaitRecovery(ctx: RunContext, planned: ForeseenFault, timeoutMs: number): Promise<void> {
+    const done = new AbortController();
+    const signal = AbortSignal.any([ctx.signal, done.signal]);
+    await Promise.race([
+      this.#over.until(() => !this.#lacksOnlyRecovery(ctx, planned), signal),
+      ctx.clock.sleep(timeoutMs, signal),
+    ]).finally(() => done.abort());
+  }
+
+  /** Returns how late a fault may start. It must still fit the drive, and end before the next fault is due. */
+  #slackMs({ plan }: RunContext, foreseen: ForeseenFault): number {
+    const { at, follows, options, targets } = foreseen;
+    // A fault that repeats gets another turn.
+    if (!options || options.everyMs !== null || options.minDelayMs !== null) return 0;
+    // A moment would have passed after a wait, and the leader would be another.
+    if (follows || awaitedBy(options) || targets.length === 0) return 0;
+    const { slotMs } = plan.consensus;
+    const ends = at + lastsMs(foreseen);
+    const next = chaosIn(plan, this.#options).foreseen.find(
+      (one) => !one.follows && !one.skipped && one.at > at && one.at >= ends,
+    );
+    const spare = plan.durationMs - at - spanMs(foreseen, slotMs);
+    return Math.min(healAllowanceMs(slotMs), spare, (next?.at ?? Infinity) - ends);
+  }
+
+  #open(): readonly FaultRun[] {
+    return [...this.#runs.values()].filter(({ isOpen }) => isOpen);
   }
 
   /** Waits for a fault's moment, until its next start is due or it no longer fits. Returns why it never came, or null. */
@@ -96,7 +139,11 @@ export class ChaosWorkload implements Workload {
   }
 
   /** Returns the reason why this fault can't run now; null if it can. */
-  #whyNot({ clock, cluster, driveEnds, plan }: RunContext, planned: ForeseenFault): string | null {
+  #whyNot(
+    { clock, cluster, driveEnds, plan }: RunContext,
+    planned: ForeseenFault,
+    others = this.#open(),
+  ): string | null {
     if (planned.targets.length === 0) return `the leader of the newest block is unknown (${NO_LEADER})`;
     const { nodes } = plan.topology;
     const members = hitsServices(planned, nodes) ? planned.targets.map((name) => cluster.node(name)) : cluster.nodes();
@@ -111,7 +158,7 @@ export class ChaosWorkload implements Workload {
       if (!first) return "none of its links has a running node at both ends";
       return `${first.planned.name} is not running: ${first.why ?? "it was never started"}`;
     }
-    const open = [...this.#runs.values()].filter(({ isOpen }) => isOpen).map((run) => run.planned);
+    const open = others.map((run) => run.planned);
     const unfit =
       whyUnfit(planned, { open, stopped, toJoin }, nodes, this.#options.maxUnavailable) ??
       whyNoChange(planned, programsIn(cluster)) ??
