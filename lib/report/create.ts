@@ -6,29 +6,42 @@ import { every, type Screen } from "./screen.ts";
 import { createTtyReporter } from "./tty.ts";
 import { verdictBlock } from "./verdict-block.ts";
 
+interface ReporterTraits {
+  /** Other text would corrupt a document. Annotations can share an output with text. */
+  readonly writes: "text" | "document" | "annotations";
+  /** Set if it prints the verdict of the whole command, which must come last. */
+  readonly endsCommand?: true;
+  readonly needsTerminal?: true;
+  /** Set if `summary` can write it from stored runs. */
+  readonly isForBuildServers?: true;
+}
+
 export const REPORTERS = ["list", "tty", "plain", "json", "junit", "github"] as const;
 /** Format of a report: for a suite, a terminal, a log, a program, a build server or GitHub Actions. */
 export type ReporterName = (typeof REPORTERS)[number];
 
-/**
- * Creates a reporter for one run. The `list`, `junit` and `github` reporters have their own factories, because they take
- * different inputs.
- */
-export function createReporter(
-  name: Exclude<ReporterName, "list" | "junit" | "github">,
-  header: RunHeader,
-  screen: Screen,
-  clock: Clock,
-): Reporter {
-  if (name === "json") return createJsonReporter(screen);
-  return name === "tty" ? createTtyReporter(header, screen, clock) : createPlainReporter(header, screen, clock);
+export const REPORTER_TRAITS: Readonly<Record<ReporterName, ReporterTraits>> = {
+  list: { writes: "text", endsCommand: true },
+  tty: { writes: "text", needsTerminal: true },
+  plain: { writes: "text" },
+  json: { writes: "document" },
+  junit: { writes: "document", isForBuildServers: true },
+  github: { writes: "annotations", isForBuildServers: true },
+};
+
+const RUN_REPORTERS = { tty: createTtyReporter, plain: createPlainReporter, json: createJsonReporter };
+/** The reporters that show one run at a time. The others need the whole command, and have their own factories. */
+export type RunReporterName = keyof typeof RUN_REPORTERS;
+
+export function createReporter(name: RunReporterName, header: RunHeader, screen: Screen, clock: Clock): Reporter {
+  return RUN_REPORTERS[name](header, screen, clock);
 }
 
 /**
  * Creates a reporter that writes each event as one line of JSON. The last line is the document of run.json, with `type`
  * `result`.
  */
-function createJsonReporter(screen: Pick<Screen, "write">): Reporter {
+function createJsonReporter(_header: RunHeader, screen: Pick<Screen, "write">): Reporter {
   return {
     ...SILENT,
     event: (event) => screen.write(`${printableJson(event)}\n`),

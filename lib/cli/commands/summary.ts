@@ -12,6 +12,7 @@ import { logLines } from "../../host/run-folder/log-lines.ts";
 import type { RunEvent } from "../../model/events.ts";
 import { readRunDocuments } from "../../recorded/recorded-run.ts";
 import { commandResult, countRuns, type Ended, labelled } from "../../report/command-result.ts";
+import { REPORTER_TRAITS, REPORTERS } from "../../report/create.ts";
 import { printable } from "../../report/printable.ts";
 import { shortPath } from "../../report/result-lines.ts";
 import { highlightsOf, resultText, summaryHtml } from "../../report/summary.ts";
@@ -88,9 +89,10 @@ async function writePage(path: string, html: string, { errors }: World): Promise
 }
 
 function buildServerReporters(args: Arguments, world: World) {
-  const other = args.values("reporter").find((text) => !/^(junit|github)(=|$)/.test(text));
-  if (other !== undefined) throw optionError(`summary has no reporter ${other}`, "Use junit or github.");
-  return readReporters(args.values("reporter"), world).filter(({ name }) => name === "junit" || name === "github");
+  const names = REPORTERS.filter((name) => REPORTER_TRAITS[name].isForBuildServers);
+  const other = args.values("reporter").find((text) => !names.some((name) => name === text.split("=")[0]));
+  if (other !== undefined) throw optionError(`summary has no reporter ${other}`, `Use ${names.join(" or ")}.`);
+  return readReporters(args.values("reporter"), world).filter(({ name }) => names.includes(name));
 }
 
 /** Tells the reporters about a recorded run, and returns its line of the summary. */

@@ -5,12 +5,12 @@ import { attempt } from "../../host/files/attempt.ts";
 import { systemClock, wallNow } from "../../host/machine/system-clock.ts";
 import type { Verdict } from "../../model/verdict.ts";
 import { type CommandResult, countRuns, type Unfinished } from "../../report/command-result.ts";
-import { createReporter } from "../../report/create.ts";
+import { createReporter, REPORTER_TRAITS, type ReporterName, type RunReporterName } from "../../report/create.ts";
 import { createGithubReporter } from "../../report/github.ts";
 import { createJunitReporter } from "../../report/junit.ts";
 import { printableJson } from "../../report/printable.ts";
 import type { CallReporter, Reporter, RunHeader } from "../../report/reporter.ts";
-import { isDumb } from "../../report/screen.ts";
+import { isDumb, type Screen } from "../../report/screen.ts";
 import { createListReporter } from "../../report/suite/list.ts";
 import type { Arguments } from "../arguments.ts";
 import { isCi } from "../ci.ts";
@@ -46,12 +46,12 @@ export function openReporting(asked: readonly ReporterRequest[], world: World): 
     }
   }
   const channels = requests.map((request) => openChannel(request, world));
-  const isList = (channel: CallReporter) => Number(requests[channels.indexOf(channel)]?.name === "list");
-  const listLast = channels.toSorted((a, b) => isList(a) - isList(b));
+  const comesLast = requests.map(({ name }) => REPORTER_TRAITS[name].endsCommand);
+  const listLast = [...channels.filter((_, i) => !comesLast[i]), ...channels.filter((_, i) => comesLast[i])];
   return {
-    isDocument: requests.some(({ name, file }) => file === null && (name === "json" || name === "junit")),
+    isDocument: requests.some(({ name, file }) => file === null && REPORTER_TRAITS[name].writes === "document"),
     open: (header) => together(channels.map((channel) => channel.open(header))),
-    isList: requests.some(({ name, file }) => file === null && name === "list"),
+    isList: requests.some(({ name, file }) => file === null && REPORTER_TRAITS[name].endsCommand),
     begin(title) {
       const ends = channels.map((channel) => channel.begin?.(title));
       return () => {
@@ -86,7 +86,8 @@ function withNamedOutput(asked: readonly ReporterRequest[]): readonly ReporterRe
   const named = asked.filter(({ file }) => file !== null && ownOutput(file) === "output");
   if (named.length === 0) return asked;
   const others = asked.filter(
-    (request) => !named.includes(request) && (request.file !== null || request.name === "github"),
+    (request) =>
+      !named.includes(request) && (request.file !== null || REPORTER_TRAITS[request.name].writes === "annotations"),
   );
   return [...named.map(({ name }) => ({ name, file: null })), ...others];
 }
@@ -97,44 +98,52 @@ function relativeTo(folder: string, path: string): string {
   return written === "" || written.startsWith("..") ? path : written;
 }
 
+/** The output of one reporter. */
+interface Destination extends Pick<ReturnType<typeof openTarget>, "append" | "replace"> {
+  readonly screen: Screen;
+  readonly isTerminal: boolean;
+}
+
+type Channel = Omit<CallReporter, "close"> & Partial<Pick<CallReporter, "close">>;
+
+const CHANNELS: Readonly<Record<ReporterName, (to: Destination, world: World) => Channel>> = {
+  list({ screen, isTerminal }, { env }) {
+    const isLive = isTerminal && !isCi(env) && !isDumb(env);
+    return createListReporter({ screen, isLive, clock: systemClock, now: wallNow });
+  },
+  // The panel needs a terminal that can move its cursor.
+  tty: ({ screen }, { env }) => runChannel(isDumb(env) ? "plain" : "tty", screen),
+  plain: ({ screen }) => runChannel("plain", screen),
+  json: ({ screen }) => jsonChannel(runChannel("json", screen).open, (text) => screen.write(text)),
+  junit: ({ replace }, world) => forBuildServer(createJunitReporter(replace, wallNow), world),
+  github: ({ append }, world) => forBuildServer(createGithubReporter(append, openJobSummary(world)), world),
+};
+
 function openChannel({ name, file }: ReporterRequest, world: World): CallReporter {
   const { append, replace, close } = openTarget(file, world);
-  if (name === "junit") {
-    const junit = createJunitReporter(replace, wallNow);
-    return { ...junit, open: (header) => junit.open(withRelativeSites(header, world)), close };
-  }
-  if (name === "github") {
-    const github = createGithubReporter(append, openJobSummary(world));
-    return {
-      ...github,
-      open: (header) => github.open(withRelativeSites(header, world)),
-      close() {
-        github.close();
-        close();
-      },
-    };
-  }
   const screen = file === null ? world.output : { write: append, columns: () => FILE_COLUMNS, color: false };
-  if (name === "list") {
-    const isLive = file === null && world.output.isTerminal && !isCi(world.env) && !isDumb(world.env);
-    const list = createListReporter({ screen, isLive, clock: systemClock, now: wallNow });
-    return {
-      ...list,
-      close() {
-        list.close();
-        close();
-      },
-    };
-  }
-  // The panel needs a terminal that can move its cursor.
-  const drawn = name === "tty" && isDumb(world.env) ? "plain" : name;
-  const open = (header: RunHeader) => createReporter(drawn, header, screen, systemClock);
-  if (name === "json") return { ...jsonChannel(open, (text) => screen.write(text)), close };
-  return { open, progress: () => undefined, finish: () => undefined, close };
+  const isTerminal = file === null && world.output.isTerminal;
+  const channel = CHANNELS[name]({ append, replace, screen, isTerminal }, world);
+  return {
+    ...channel,
+    close() {
+      channel.close?.();
+      close();
+    },
+  };
+}
+
+function runChannel(name: RunReporterName, screen: Screen): Channel {
+  const open = (header: RunHeader) => createReporter(name, header, screen, systemClock);
+  return { open, progress: () => undefined, finish: () => undefined };
+}
+
+function forBuildServer(channel: Channel, world: World): Channel {
+  return { ...channel, open: (header) => channel.open(withRelativeSites(header, world)) };
 }
 
 /** Programs take the last line for the end of the command, so it must not be a result that says something else. */
-function jsonChannel(open: CallReporter["open"], write: (text: string) => void): Omit<CallReporter, "close"> {
+function jsonChannel(open: CallReporter["open"], write: (text: string) => void): Channel {
   let hasBegun = false;
   let last: Verdict | undefined;
   const progress = (unfinished: readonly Unfinished[]) => {

@@ -2,7 +2,7 @@ import { resolve } from "node:path";
 import { invalidFlag, optionError } from "../../core/refusals.ts";
 import { type Environment, readEnvironment } from "../../plan/environment.ts";
 import type { ReporterName } from "../../report/create.ts";
-import { REPORTERS } from "../../report/create.ts";
+import { REPORTER_TRAITS, REPORTERS } from "../../report/create.ts";
 import type { Keep } from "../../run/run.ts";
 import type { Arguments } from "../arguments.ts";
 import { isCi } from "../ci.ts";
@@ -88,10 +88,11 @@ export function readReporters(written: readonly string[], world: World): readonl
   const onOutput = asked.filter(({ file }) => file === null).map(({ name }) => name);
   const conflict = (one: string, other: string, hint: string) =>
     optionError(`--reporter ${one} and --reporter ${other} both write to standard output`, hint);
-  const [first, second] = onOutput.filter((name) => name !== "github");
+  const [first, second] = onOutput.filter((name) => REPORTER_TRAITS[name].writes !== "annotations");
+  const annotating = onOutput.find((name) => REPORTER_TRAITS[name].writes === "annotations");
   if (first && second) throw conflict(first, second, `Write one to a file: --reporter ${second}=FILE.`);
-  if (onOutput.includes("github") && (first === "json" || first === "junit")) {
-    throw conflict("github", first, `Write the document to a file: --reporter ${first}=FILE.`);
+  if (annotating && first && REPORTER_TRAITS[first].writes === "document") {
+    throw conflict(annotating, first, `Write the document to a file: --reporter ${first}=FILE.`);
   }
   // CI systems often provide a terminal, but their logs can't redraw the live panel.
   const isWatched = world.output.isTerminal && !isCi(world.env);
@@ -111,9 +112,11 @@ function readReporter(text: string, { folder }: World): ReporterRequest {
   }
   if (equals < 0) return { name, file: null };
   const file = text.slice(equals + 1);
-  if (file === "" || name === "tty") {
-    const hint =
-      name === "tty" ? "The tty reporter needs a terminal; use plain=FILE." : `Write --reporter ${name}=FILE.`;
+  const { needsTerminal } = REPORTER_TRAITS[name];
+  if (file === "" || needsTerminal) {
+    const hint = needsTerminal
+      ? `The ${name} reporter needs a terminal; use plain=FILE.`
+      : `Write --reporter ${name}=FILE.`;
     throw invalidFlag("--reporter", text, hint);
   }
   // "-" means standard output, as in most programs.
