@@ -13,7 +13,7 @@ import type { PlannedNode } from "../model/plan.ts";
 import { hasSteps } from "../model/steps.ts";
 import { notNegative, percent } from "../plan/bounds.ts";
 import { faultTimes } from "./fault-times.ts";
-import { inWindow, listed } from "./findings.ts";
+import { inWindow, listed, summarise } from "./findings.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { marginsOf } from "./margins.ts";
 
@@ -81,8 +81,7 @@ export const coverage: BuiltInExpectation<typeof schema> = {
       ...(tooLong ? [allowance(maxOutageMs, longestOutageMs)] : []),
     ];
     return {
-      outcome: tooMany || tooLong || unfinished.length > 0 ? "inconclusive" : "passed",
-      summary: facts.join("; "),
+      ...summarise(tooMany || tooLong || unfinished.length > 0 ? "inconclusive" : "passed", facts),
       figures: {
         planned: faults.length,
         skipped: skipped.length,

@@ -13,7 +13,7 @@ import type { Plan } from "../model/plan.ts";
 import type { Judgement } from "../model/verdict.ts";
 import type { Forecast } from "../model/workload.ts";
 import { runMs } from "../plan/forecast.ts";
-import { inWindow, listed, undecided } from "./findings.ts";
+import { conclude, inWindow, listed, undecided } from "./findings.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { lateIn, violated, violation } from "./lateness.ts";
 import { AFTER_FAULT_MS } from "./propagation.ts";
@@ -107,8 +107,8 @@ function judge(evidence: Evidence, window: Window, { falseAlarm }: Options): Jud
   }
   if (undecidable.length > 0) {
     const who = names(undecidable.map(({ name }) => name));
-    const summary = `the window is too short to tell whether ${who} ever ${undecidable.length === 1 ? "leads" : "lead"}; ${all}`;
-    return { outcome: "inconclusive", summary, figures, limits, findings: listed(led.map(ledText)) };
+    const doubt = `the window is too short to tell whether ${who} ever ${undecidable.length === 1 ? "leads" : "lead"}`;
+    return { ...conclude(false, doubt, all), figures, limits, findings: listed(led.map(ledText)) };
   }
   const summary = `${all}, each with a share that matches its stake (overall false-alarm probability ${falseAlarm})`;
   return { outcome: "passed", summary, figures, limits, findings: [] };

@@ -54,12 +54,12 @@ export const faultRecovery: BuiltInExpectation<typeof noOptions> = {
     const result = resultWith({ figures, limits, findings, ...violated(evidence, violations) });
     if (unhealed.length > 0) return result("failed", `${targets(unhealed)} did not recover; ${facts}`);
     if (ineffective.length > 0) {
-      return result("inconclusive", `the faults on ${targets(ineffective)} had no visible effect; ${facts}`);
+      return result("inconclusive", `the faults on ${targets(ineffective)} had no visible effect`, facts);
     }
-    if (started === 0) return result("inconclusive", `no fault was started; ${facts}`);
+    if (started === 0) return result("inconclusive", "no fault was started", facts);
     if (never.length === 0) return result("passed", facts);
     const kinds = never.map(({ kind, why }) => `${kind} (${why || "the run ended before it was due"})`).join("; ");
-    return result("inconclusive", `no fault of this kind was started: ${kinds}; ${facts}`);
+    return result("inconclusive", `no fault of this kind was started: ${kinds}`, facts);
   }),
 };
 

@@ -66,13 +66,29 @@ export function worstOutcome(checks: readonly { readonly outcome: Outcome }[]): 
  * Returns the outcome and summary of a judgement. A failure takes precedence over any doubt.
  * @param doubt why the evidence is not enough to pass; null if it is
  */
-export function conclude(failed: boolean, doubt: string | null, facts: string): Pick<Judgement, "outcome" | "summary"> {
+export function conclude(
+  failed: boolean,
+  doubt: string | null,
+  facts: string,
+): Pick<Judgement, "outcome" | "summary" | "doubt"> {
   if (failed) return { outcome: "failed", summary: facts };
   if (doubt === null) return { outcome: "passed", summary: facts };
-  return { outcome: "inconclusive", summary: `${doubt}; ${facts}` };
+  return { outcome: "inconclusive", summary: `${doubt}; ${facts}`, doubt };
 }
 
-/** Returns a function that completes a judgement with its outcome and summary. */
+/** Returns a function that completes a judgement with its outcome and summary. Facts may follow the reason. */
 export function resultWith(rest: Omit<Judgement, "outcome" | "summary">) {
-  return (outcome: Outcome, summary: string): Judgement => ({ outcome, summary, ...rest });
+  return (outcome: Outcome, why: string, facts?: string): Judgement => ({
+    ...summarise(outcome, facts === undefined ? [why] : [why, facts]),
+    ...rest,
+  });
+}
+
+/** Joins the parts of a summary. The first is the reason for the outcome. */
+export function summarise(
+  outcome: Outcome,
+  parts: readonly string[],
+): Pick<Judgement, "outcome" | "summary" | "doubt"> {
+  const hasDoubt = outcome === "inconclusive" && parts.length > 1;
+  return { outcome, summary: parts.join("; "), ...(hasDoubt && { doubt: parts[0] }) };
 }

@@ -120,7 +120,7 @@ function judgeChains(evidence: Evidence, window: Window, options: Options): Judg
   }
   // A node on a branch of its own may have too little stake to make a block in time.
   if (healOf(events) === "late" && found.forked.length === 0) {
-    return result("inconclusive", `not every node was seen to follow the chain after the drive; ${OFF}`);
+    return result("inconclusive", "not every node was seen to follow the chain after the drive", OFF);
   }
   const forked = found.forked.length === 0 ? "" : `; ${some(found.forked)} finalised another branch`;
   if (figures.nodes === 0)

@@ -12,7 +12,7 @@ import type { RunContext } from "../model/run-context.ts";
 import { runsIn } from "../model/traits.ts";
 import type { Outcome } from "../model/verdict.ts";
 import { notNegative, percent } from "../plan/bounds.ts";
-import { inWindow, listed, worstOutcome } from "./findings.ts";
+import { inWindow, listed, summarise, worstOutcome } from "./findings.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { comparisonMargins } from "./margins.ts";
 import { COMPARISONS, keepsTo, worstValue } from "./threshold.ts";
@@ -86,8 +86,10 @@ export const promql: BuiltInExpectation<typeof schema> = {
     const outcome = worstOutcome(checked);
     const decisive = checked.filter((one) => one.outcome === outcome);
     return {
-      outcome,
-      summary: decisive.map((one) => `${ruleText(one)}: ${one.texts[0]}`).join("; "),
+      ...summarise(
+        outcome,
+        decisive.map((one) => `${ruleText(one)}: ${one.texts[0]}`),
+      ),
       figures: Object.fromEntries(checked.map(({ query, worst }) => [query, worst])),
       limits: Object.fromEntries(rules.map(({ query, op, limit }) => [`${query} ${op}`, limit])),
       findings: outcome === "passed" ? [] : listed(decisive.flatMap(({ texts }) => texts)),

@@ -9,7 +9,7 @@ import { isExpectationThat } from "../model/traits.ts";
 import type { Detail, Figure, Outcome, Topic } from "../model/verdict.ts";
 import { notNegative } from "../plan/bounds.ts";
 import { demandsLoad } from "./demands-load.ts";
-import { inWindow, listed, worstOutcome } from "./findings.ts";
+import { inWindow, listed, summarise, worstOutcome } from "./findings.ts";
 import { hopelessLimit } from "./healthy-latency.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { comparisonMargins } from "./margins.ts";
@@ -133,8 +133,10 @@ export function createThresholds(
         ...checked.flatMap(({ limit, worst }) => (worst ? detail("samples", limit, `: ${worst}`) : [])),
       ];
       return {
-        outcome,
-        summary: results.map(({ text }) => text).join("; "),
+        ...summarise(
+          outcome,
+          results.map(({ text }) => text),
+        ),
         figures: Object.fromEntries(limits.map(({ subject }, i) => [subject, checked[i]?.value ?? null])),
         limits: Object.fromEntries(limits.map((limit) => [`${limit.subject} ${limit.op}`, limitOf(limit)])),
         findings: listed(details.map(({ text }) => text)),

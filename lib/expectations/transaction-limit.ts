@@ -18,7 +18,7 @@ import type { Judgement, Outcome } from "../model/verdict.ts";
 import { positive } from "../plan/bounds.ts";
 import { figure } from "../plan/shown.ts";
 import { type LimitOptions, type RateUnit, transactionsIn } from "../traffic/transactions/options.ts";
-import { inWindow, listed, percentText, undecided } from "./findings.ts";
+import { inWindow, listed, percentText, summarise, undecided } from "./findings.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
 /** Options for judging the result of `findLimit`. They default to the search's settings. */
@@ -89,8 +89,7 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
   const { outcome, why } = outcomeOf(interval, probes, search);
   const aim = `${figure(percentile)} % included within ${formatDuration(withinMs)}`;
   return {
-    outcome,
-    summary: `${why}; ${aim}, ${probes.length} rates tried`,
+    ...summarise(outcome, [why, `${aim}, ${probes.length} rates tried`]),
     figures: { low: interval.low, high: interval.high, per, closed: interval.closed, probes: probes.length },
     limits: { percentile, withinMs, precision, confidence, atLeast },
     findings: listed(probes.map((probe) => finding(probe, per))),

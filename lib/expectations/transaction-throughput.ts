@@ -9,7 +9,7 @@ import { positive } from "../plan/bounds.ts";
 import { figure } from "../plan/shown.ts";
 import { intendedWithin, loadStages } from "../traffic/transactions/load.ts";
 import { RATE_UNIT, transactionsIn } from "../traffic/transactions/options.ts";
-import { inWindow, undecided } from "./findings.ts";
+import { inWindow, summarise, undecided } from "./findings.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { lateIn, violation } from "./lateness.ts";
 import { marginsOf } from "./margins.ts";
@@ -82,8 +82,10 @@ function judge(evidence: Evidence, window: Window, { atLeast, per }: Options): J
   const late = lateIn({ from: began.t, to: ended.t }, (1 - rate / atLeast) * (ended.t - began.t));
   return {
     ...(rate < atLeast && !doubtful && { violations: [violation("rate-too-low", facts, late)] }),
-    outcome: rate >= atLeast ? "passed" : doubtful ? "inconclusive" : "failed",
-    summary: doubtful ? `the generator itself was late with ${counted(unsent, "transaction")}; ${facts}` : facts,
+    ...summarise(
+      rate >= atLeast ? "passed" : doubtful ? "inconclusive" : "failed",
+      doubtful ? [`the generator itself was late with ${counted(unsent, "transaction")}`, facts] : [facts],
+    ),
     figures: { included, rate: Number(rate.toPrecision(4)), per },
     limits: { atLeast },
     findings: [],

@@ -8,14 +8,17 @@ export function withFirst(judgement: Judgement, kind: "machine" | "cause", texts
 }
 
 /**
- * Returns the findings of a judgement, each with its kind.
+ * Returns the findings of a judgement, each with its kind. One without a detail is `summarised` if the summary quotes it:
+ * custom checks and stored runs have no other way to say so.
  * @param added the lines that the run adds today. Records of earlier versions have no details, so these stand in
  */
 export function findingsOf(
-  { findings, details }: Pick<Judgement, "findings" | "details">,
+  { summary, findings, details }: Pick<Judgement, "summary" | "findings" | "details">,
   added: Partial<Record<"machine" | "cause", readonly string[]>>,
-): readonly (Detail | { readonly kind: "own"; readonly text: string })[] {
+): readonly (Detail | { readonly kind: "own" | "summarised"; readonly text: string })[] {
   const known =
     details ?? (["machine", "cause"] as const).flatMap((kind) => (added[kind] ?? []).map((text) => ({ kind, text })));
-  return findings.map((text) => known.find((one) => one.text === text) ?? { kind: "own", text });
+  return findings.map(
+    (text) => known.find((one) => one.text === text) ?? { kind: summary.includes(text) ? "summarised" : "own", text },
+  );
 }

@@ -33,6 +33,7 @@ const details: v.GenericSchema<readonly Detail[]> = v.array(
 const judgement = {
   outcome: v.picklist(["passed", "failed", "inconclusive"]),
   summary: v.string(),
+  doubt: v.optional(v.string()),
   figures,
   limits: figures,
   findings: v.array(v.string()),

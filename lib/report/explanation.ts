@@ -70,8 +70,8 @@ function reasonOf(judged: JudgedExpectation, trouble: readonly string[], history
   const tallies = talliesOf(judged, () => history);
   const causes = tallies.flatMap((tally) => tallyText(tally, history));
   const own = findingsOf(judged, { machine: trouble, cause: causes })
-    // An expectation may repeat its summary among its findings.
-    .filter(({ kind, text }) => kind === "samples" || (kind === "own" && !detail.includes(text)))
+    // The title of a near miss has the margins instead of the summary.
+    .filter(({ kind }) => kind === "samples" || kind === "own" || (kind === "summarised" && outcome === "passed"))
     .map(({ text }) => text);
   // Lost blocks say why nodes disagree, but not on what. Other counted causes replace the findings.
   const most = causes.length === 0 ? own.length : tallies.some(({ topic }) => topic === "lost-blocks") ? EXAMPLES : 0;

@@ -104,11 +104,13 @@ function judgementFailure(judged: JudgedExpectation, trouble: readonly string[])
   const outcome = judged.outcome === "failed" ? "failed" : "inconclusive";
   const headline = headlineOf(judged);
   const { first, quoted } = summaryOf(judged);
+  const showsSummary = outcome !== "failed" || brokenLimits(judged).length === 0;
   const own = findingsOf(judged, { machine: trouble })
     .filter(({ kind, text }) => kind !== "machine" && text !== judged.summary)
+    .filter(({ kind }) => !showsSummary || (kind !== "summarised" && kind !== "result"))
     .map((finding) => ("figure" in finding ? inWords(finding, judged) : finding.text));
   // Without findings, only the summary names the nodes.
-  const findings = (own.length > 0 ? own : [first]).filter((text) => !headline.includes(text));
+  const findings = own.length > 0 || showsSummary ? own : [first];
   return { outcome, title: `${expectation}: ${headline}`, expectation, quoted, source, findings };
 }
 

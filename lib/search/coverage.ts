@@ -100,9 +100,15 @@ function warningsOf({ expectation, warnings = [] }: JudgedExpectation): string[]
     .map(({ kind, fields }) => `${expectation}: ${wholeWords(String(fields["template"] ?? kind), 150)}`);
 }
 
-/** An inconclusive summary begins with its doubt. */
-export function reasonOf({ expectation, summary }: Pick<JudgedExpectation, "expectation" | "summary">): string {
-  return `${expectation}: ${wholeWords(fingerprint(summary.replace(/(?:validator|executor)-\d+(?:(?:, | and )(?:validator|executor)-\d+)+/g, "nodes").replace(/;.*/s, "")), 99)}`;
+const NODE_LIST = /(?:validator|executor)-\d+(?:(?:, | and )(?:validator|executor)-\d+)+/g;
+
+/** Says why a judgement is inconclusive, without the names and numbers that differ from trial to trial. */
+export function reasonOf({
+  expectation,
+  summary,
+  doubt = summary,
+}: Pick<JudgedExpectation, "expectation" | "summary" | "doubt">): string {
+  return `${expectation}: ${wholeWords(fingerprint(doubt.replace(NODE_LIST, "nodes")), 99)}`;
 }
 
 function statesIn({ kind, expectation, outcome, figures, limits }: JudgedExpectation): [string, boolean][] {

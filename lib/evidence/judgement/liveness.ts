@@ -54,6 +54,7 @@ export function judgeLiveness(evidence: LivenessEvidence, promise: LivenessPromi
   return {
     outcome: failed ? "failed" : doubt === null ? "passed" : "inconclusive",
     summary: doubt === null ? facts : `${doubt}; ${facts}`,
+    ...(!failed && doubt !== null && { doubt }),
     figures: {
       slots,
       blocks: count,

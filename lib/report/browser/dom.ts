@@ -1,5 +1,6 @@
 import { shortId } from "../../diagnosis/words.ts";
 import type { RunData, ShownFigure } from "../page/data.ts";
+import type { TextPart } from "../page/mentions.ts";
 
 /** Content of an element. Strings are never parsed as HTML. */
 export type Child = Node | string;
@@ -14,8 +15,8 @@ export interface View {
 /** Actions that navigate from one section of the page to another. */
 export interface Links {
   lookUp(id: string): void;
-  /** Returns true if the run has a node, service or fault of this name. */
-  knows(name: string): boolean;
+  /** Splits a text at the ids and names of the run. */
+  partsOf(text: string): readonly TextPart[];
   /** Selects a moment on the time axis, and shows the logs of that moment. */
   jumpTo(t: number): void;
 }
@@ -116,24 +117,11 @@ export function timeLink(t: number, { jumpTo }: Links): HTMLElement {
   return link(seconds(t), () => jumpTo(t));
 }
 
-/** An id, or a word that may be a name. A fault's name has its number behind it. */
-const CANDIDATE = /\b([\da-f]{64}\b|[\da-f]{10}\b|[a-z][\w-]*(?: \d{1,6}\b)?)/i;
-
 /** Turns the ids in a text, and the names that the run has, into links to their histories. */
-export function linked(text: string, { lookUp, knows }: Links): readonly Child[] {
-  const children: Child[] = [];
-  const add = (plain: string) => {
-    const last = children.at(-1);
-    if (typeof last === "string") children[children.length - 1] = last + plain;
-    else children.push(plain);
-  };
-  for (const part of text.split(CANDIDATE)) {
-    const [word = ""] = part.split(" ");
-    const id = /^([\da-f]{64}|[\da-f]{10})$/.test(part) ? part : [part, word].find(knows);
-    if (id) children.push(link(id.length === 64 ? shortId(id) : id, () => lookUp(id)));
-    add(part.slice(id?.length ?? 0));
-  }
-  return children;
+export function linked(whole: string, { lookUp, partsOf }: Links): readonly Child[] {
+  return partsOf(whole).map(({ text, isMention }) =>
+    isMention ? link(text.length === 64 ? shortId(text) : text, () => lookUp(text)) : text,
+  );
 }
 
 export function list(texts: readonly string[], links: Links): HTMLElement {

@@ -1,6 +1,8 @@
 /* Entry point of the HTML report's script, which the build bundles for browsers. */
 
+import { getOrMake } from "../../core/get-or-make.ts";
 import type { PageData } from "../page/data.ts";
+import { mentionFinder } from "../page/mentions.ts";
 import { allChanges, keyChanges, LETTERS, overlaid } from "./comparison.ts";
 import { box, h, type Links, note, type Summary, section, type View, viewOf } from "./dom.ts";
 import { logsView } from "./logs.ts";
@@ -21,15 +23,15 @@ const nav = h("nav", { className: "interactive" });
 /** Creates the parts of the page for one run. */
 function columnOf(index: number) {
   const axis = new TimeAxis();
-  const names = new WeakMap<object, ReadonlySet<string>>();
+  const finders = new WeakMap<object, Links["partsOf"]>();
   const links: Links = {
     lookUp: (id) => lives.lookUp(id),
-    knows(wanted) {
+    partsOf(text) {
       const history = page.runs[index]?.history;
-      if (!history) return false;
+      if (!history) return [{ text, isMention: false }];
       const { nodes, services = [], faults } = history;
-      if (!names.has(history)) names.set(history, new Set([...nodes, ...services, ...faults].map(({ name }) => name)));
-      return names.get(history)?.has(wanted) === true;
+      const make = () => mentionFinder([...nodes, ...services, ...faults].map(({ name }) => name));
+      return getOrMake(finders, history, make)(text);
     },
     jumpTo(t) {
       axis.select(t);
