@@ -109,6 +109,8 @@ export interface Deployer {
   readonly mostNodes?: number;
   /** Set when it enforces the plan's limits on memory and CPU time. */
   readonly holdsLimits?: true;
+  /** True if nodes are processes on a system without /proc, such as macOS, so their usage and sockets are unknown. */
+  readonly lacksProc?: boolean;
   /** Set if nodes run in pods. Plans then have Kubernetes settings, and the deployment prepares the nodes itself. */
   readonly hasPods?: true;
   /** Set when nodes exist before the run and stay after it. Such a run starts nothing, so it needs no guardian. */

@@ -51,6 +51,8 @@ export interface ResolvedPlan {
   readonly sources: Sources;
   /** Set if the run may fit nothing either. */
   readonly isStrict?: true;
+  /** Set if this system can't measure the nodes' processes. */
+  readonly isUnmeasured?: true;
 }
 
 /**
@@ -141,7 +143,17 @@ function examine(
   if (problems.length > 0 || !wrong.isEmpty || !found.sound) return { problems };
   const warnings = [...consensus.warnings, ...choice.warnings, ...found.warnings].map((one) => sources.locate(one));
   for (const [path, warning] of written.warnings ?? []) if (!sources.overrideOf(path)) warnings.push(warning);
-  const resolved = { ...found.sound, plan, digest: digestOf(plan), warnings, customs, marks, writtenMs, sources };
+  const resolved = {
+    ...found.sound,
+    plan,
+    digest: digestOf(plan),
+    warnings,
+    customs,
+    marks,
+    writtenMs,
+    sources,
+    ...(deployer.lacksProc && { isUnmeasured: true as const }),
+  };
   return { problems, resolved: inputs.settings.strict ? { ...resolved, isStrict: true } : resolved };
 }
 

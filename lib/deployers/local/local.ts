@@ -38,6 +38,7 @@ export function createLocalDeployer(options: LocalDeployerOptions): Deployer {
     capabilities: () => LOCAL_CAPABILITIES.filter((capability) => capability !== "disk.full" || findPrlimit() !== null),
     needsNodes: NODE_CONDITIONS,
     relayed: RELAYED,
+    lacksProc: process.platform !== "linux",
     mostNodes: SYSTEM_ADDRESSES.mostNodes,
     open: (context) => openLocal(context, options),
   };

@@ -106,7 +106,14 @@ export function blendWithoutEffect({ plan }: CheckContext): Objection[] {
 export function blendAroundRelays({ plan, deployer }: CheckContext, rows: readonly CapabilityRow[]): Objection[] {
   const isRelayed = ({ capability, neededBy }: CapabilityRow) =>
     neededBy.length > 0 && capability.startsWith("link.") && deployer.relayed?.includes(capability);
-  if (!plan.chain?.blend || !runsIn(plan.deployer, "pods") || !rows.some(isRelayed)) return [];
+  if (!plan.chain?.blend || !rows.some(isRelayed)) return [];
+  if (deployer.lacksProc) {
+    const message =
+      "on this system, relays can't tell which edge node of Blend sends a packet, so its blocks can cross a cut or slow link";
+    const hint = "Remove blend from chainWith, use --backend compose, or run on Linux.";
+    return [{ code: "NR-PLAN-CAPABILITY", path: "chain.blend", message, hint }];
+  }
+  if (!runsIn(plan.deployer, "pods")) return [];
   const message = `on ${plan.deployer}, relays make this plan's faults of links, but Blend's connections go around them, so blocks can cross a cut or slow link`;
   const hint = "Remove blend from chainWith, or use --backend local or compose.";
   return [{ code: "NR-PLAN-CAPABILITY", path: "chain.blend", message, hint }];

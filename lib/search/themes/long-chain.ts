@@ -17,7 +17,10 @@ const LONG_BLOCKS = 380;
 export const longChain: Theme = {
   name: "long-chain",
   about: "memory and disk use per block level off while the chain gets long, or a node downloads such a chain",
-  lacks: ({ isSimulated }) => (isSimulated ? "simulated nodes have no process to measure" : null),
+  lacks({ isSimulated, resolved }) {
+    if (isSimulated) return "simulated nodes have no process to measure";
+    return resolved.isUnmeasured ? "local processes are measured only on Linux" : null;
+  },
   share: 0.5,
   add(document, draw) {
     if (!draw.isGrown)
