@@ -3,6 +3,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { CodedError } from "../core/errors.ts";
 import { systemClock } from "../host/machine/system-clock.ts";
 import { readSystemFile } from "../host/machine/system-file.ts";
+import { exitIfStuck } from "../host/runtime/stuck-watch.ts";
 import { renderError } from "../report/error-text.ts";
 import { uncaughtError } from "../run/own-error-text.ts";
 import { type EndSignal, SIGNAL_EXIT } from "./exit-codes.ts";
@@ -36,14 +37,38 @@ export function heedNohup(): void {
   if (startedByNohup()) process.on("SIGHUP", () => undefined);
 }
 
-/** Calls `onFirst` as soon as the first signal arrives, so that the caller can acknowledge it. */
+/** Like {@link listenForSignals}, but a signal also ends a program that is stuck. Its guardians then remove its runs. */
 export function listenForInterrupts(world: World, onFirst?: (signal: EndSignal) => void): Interrupts {
+  const interrupts = listenForSignals(world, onFirst);
+  const stuck = new CodedError("NR-CLI-STUCK", "the program was too busy to stop, so it ends without a verdict", {
+    hint: "Its nodes are removed. Look for an endless loop or a blocking call in your workloads, steps and expectations.",
+  });
+  // The live panel hides the cursor.
+  const lastWords = (world.errors.isTerminal ? "\u001b[?25h\n" : "") + renderError(stuck, { debug: false });
+  const endWatch = exitIfStuck(
+    handledSignals().map((name) => [name, SIGNAL_EXIT[name]]),
+    lastWords,
+  );
+  const { release } = interrupts;
+  return Object.assign(interrupts, {
+    release() {
+      endWatch();
+      release();
+    },
+  });
+}
+
+function handledSignals(): readonly EndSignal[] {
+  return startedByNohup() ? END_SIGNALS.filter((name) => name !== "SIGHUP") : END_SIGNALS;
+}
+
+/** Calls `onFirst` as soon as the first signal arrives, so that the caller can acknowledge it. */
+export function listenForSignals(world: World, onFirst?: (signal: EndSignal) => void): Interrupts {
   const first = new AbortController();
   const second = new AbortController();
   let received: EndSignal | null = null;
   let isDuplicate = true;
   const released = new AbortController();
-  const handled = startedByNohup() ? END_SIGNALS.filter((name) => name !== "SIGHUP") : END_SIGNALS;
   const onSignal = (name: EndSignal) => {
     if (received) {
       if (!isDuplicate) second.abort(new CodedError("NR-CORE-INTERRUPTED", `cut short by a second signal, ${name}`));
@@ -56,7 +81,7 @@ export function listenForInterrupts(world: World, onFirst?: (signal: EndSignal) 
     first.abort(new CodedError("NR-CORE-INTERRUPTED", `interrupted by ${name}`));
     onFirst?.(name);
   };
-  const listeners = handled.map((name) => [name, () => onSignal(name)] as const);
+  const listeners = handledSignals().map((name) => [name, () => onSignal(name)] as const);
   for (const [name, listener] of listeners) process.on(name, listener);
   const removeUncaughtHandler = world.onUncaught((error) => {
     // A failed step rejects all steps beside it. Once it has its line, it is recorded, and decides the verdict.

@@ -33,6 +33,7 @@ export const ERROR_CODES = {
   "NR-CLI-PROJECT": { class: "refused", title: "The project file has a mistake" },
   "NR-CLI-RUN-ALIVE": { class: "refused", title: "The run is still in progress" },
   "NR-CLI-RUN-UNKNOWN": { class: "refused", title: "Unknown or ambiguous run" },
+  "NR-CLI-STUCK": { class: "error", title: "The program was stuck when it was told to stop" },
   "NR-CLI-TYPES": { class: "refused", title: "A scenario file has type errors" },
   "NR-CLI-VALUE": { class: "refused", title: "An option has an invalid value" },
   // core

@@ -24,7 +24,7 @@ import { leadsOf } from "../../search/failure.ts";
 import { falseAlarmOf } from "../../search/false-alarms.ts";
 import { startFailure } from "../../search/start-failure.ts";
 import { markedEnd } from "../../suite/outcome.ts";
-import { listenForInterrupts } from "../interrupts.ts";
+import { listenForSignals } from "../interrupts.ts";
 import { type LoadedPlan } from "../planning/load-plans.ts";
 import { commandLine, flagWords } from "../running/again.ts";
 import { processWorld, type World } from "../world.ts";
@@ -45,7 +45,8 @@ export async function runWorker(): Promise<number> {
   let answered = Promise.resolve();
   const interrupt = () => cancel.abort(new CodedError("NR-CORE-INTERRUPTED", "the search no longer needs this run"));
   const answer = async (request: Request, cancelled: AbortSignal) => {
-    const interrupts = listenForInterrupts(world);
+    // The search kills a worker that is stuck, so no trial needs a thread for that.
+    const interrupts = listenForSignals(world);
     const signal = AbortSignal.any([cancelled, interrupts.first]);
     setting ??= openSetting(request.setting, world);
     const reply = await setting.then((open) => runJob(request, open, signal, world)).catch(replyTo);
