@@ -1,7 +1,8 @@
 import { type Absence, awayTimes, isUnplannedSilence } from "../evidence/folds/away.ts";
 import type { ChainEvidence, SeenEvent } from "../evidence/folds/chain.ts";
+import { type Climb, type CommonRise, commonRises } from "../evidence/folds/climb.ts";
 import { foldReorganisations } from "../evidence/folds/reorganisations.ts";
-import { commonTimes, reachedTimes } from "../evidence/folds/staleness.ts";
+import { reachedTimes } from "../evidence/folds/staleness.ts";
 import { slotStart, type Window } from "../evidence/folds/window.ts";
 import { duration } from "../evidence/text.ts";
 import type { EventOf, RunEvent } from "../model/events.ts";
@@ -19,7 +20,7 @@ export function foldNodes(
   const byNode = Map.groupBy(events, (event) => ("node" in event ? event.node : null));
   const away = awayTimes(events, nodes, window.closedSeq);
   const reached = reachedTimes(events, nodes, window.closedSeq);
-  const common = commonTimes(reached);
+  const common = commonRises(reached);
   const switches = Map.groupBy(foldReorganisations(events, chain.blocks, window.closedSeq), ({ node }) => node);
   return nodes.map(({ name, stake }) => {
     const own = byNode.get(name) ?? [];
@@ -45,7 +46,7 @@ export function foldNodes(
         .filter(({ height, libHeight }, i) => height !== views[i - 1]?.height || libHeight !== views[i - 1]?.libHeight)
         .map(({ t, height, libHeight }) => [t, height, libHeight] as const),
       reorganisations: (switches.get(name) ?? []).map(({ t, depth }) => [t, depth] as const),
-      lag: longestLag(reached.get(name) ?? [], common, window),
+      lag: longestLag(reached.get(name), common, window),
       ...(fork && { fork }),
     };
   });
@@ -105,10 +106,10 @@ function stepOf(event: RunEvent): readonly string[] {
   }
 }
 
-function longestLag(reached: readonly number[], common: readonly number[], window: Window): NodeHistory["lag"] {
+function longestLag(reached: Climb | undefined, common: readonly CommonRise[], window: Window): NodeHistory["lag"] {
   let longest: NodeHistory["lag"] = null;
-  for (const [height, from] of common.entries()) {
-    const to = reached[height] ?? window.closedAt;
+  for (const { lowest: height, t: from } of common) {
+    const to = reached?.reachedAt(height) ?? window.closedAt;
     if (from >= window.openedAt && to - from > (longest ? longest.to - longest.from : 0))
       longest = { from, to, height };
   }

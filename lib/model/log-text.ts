@@ -8,7 +8,7 @@ const CONTROLS = new RegExp(
     // Colours and cursor movements.
     `(?:${ESC}\\[|\\x9b)[0-?]*[ -/]*[@-~]`,
     // Links, window titles and other strings. Without its terminator, the text stays, so that it can't hide a match.
-    `(?:${ESC}[\\]PX^_]|\\x9d)[^${BELL}${ESC}\\x9c]*(?:${BELL}|${ESC}\\\\|\\x9c)`,
+    `(?:${ESC}[\\]PX^_]|\\x9d)[^${BELL}${ESC}\\x9c\\x9d]*(?:${BELL}|${ESC}\\\\|\\x9c)`,
     // Short sequences, such as the choice of a character set that `tput sgr0` writes.
     `${ESC}[ -/]*[0-~]`,
     // NUL, bell, shift out and shift in.
@@ -41,6 +41,11 @@ export function timeOfLine(text: string): number | null {
   return Number.isNaN(time) ? null : time;
 }
 
+/** Reads the digits of a line. Hundreds of them would give infinity, which JSON, and so an event, can't hold. */
+export function loggedNumber(digits = ""): number {
+  return Math.min(Number(digits), Number.MAX_VALUE);
+}
+
 /** A panic further from the end than this didn't end the node. It leaves room for a backtrace. */
 const LAST_LINES = 200;
 const MOST_CHARACTERS = 300;
@@ -49,6 +54,8 @@ const MOST_CHARACTERS = 300;
 const PAYLOAD = /\bpanic[_.]payload(?:=|": ?)"((?:[^"\\]|\\.)*)"/;
 const LOCATION = /\bpanic[_.]location(?:=|": ?)"([^"]*)"/;
 const EVENT = /A panic occurred\b:? ?/g;
+/** Each mention of these words costs a search of its whole line. */
+const MOST_MENTIONS = 20;
 /** What precedes the event's message in a line of text, and in one that names it as a field. */
 const AS_MESSAGE = /^(?:.{0,40}\bERROR\s+(?:\S+: )*)?$|\b(?:msg|message)(?:=|": ?)"$/;
 /** Rust's own report. Its message follows, usually on the next line. Before Rust 1.73, it came first. */
@@ -73,7 +80,7 @@ export function panicIn(written: string, next = ""): Panic | null {
     const [, first, after, before, follows, begun] = report;
     return panicOf(after ?? before, first ?? begun ?? (follows || asTextLine(next)));
   }
-  for (const { index, 0: words } of line.matchAll(EVENT)) {
+  for (const { index, 0: words } of [...line.matchAll(EVENT)].slice(0, MOST_MENTIONS)) {
     const isMessage = AS_MESSAGE.test(line.slice(0, index));
     const rest = line.slice(index + words.length);
     const fields = isMessage ? line : rest;

@@ -14,10 +14,13 @@ const BUSY_MS = 15_000;
 const REAL_PACE = 0.5;
 /** The time for the proofs of work and of quota that a node makes before it sends a transaction through Blend. */
 const BLEND_WORK_MS = 120_000;
+/** A wait can aim at a height that a node reported. Beyond this, twice the mean time will do, and needs no search. */
+const MANY_BLOCKS = 1_000_000;
 
 /** Returns the smallest number of slots that all but surely have this many blocks. */
 export function slotsForBlocks(blocks: number, occupancy: number): number {
   if (blocks <= 0 || occupancy <= 0) return 0;
+  if (blocks > MANY_BLOCKS) return Math.ceil((2 * blocks) / occupancy);
   const isEnough = (slots: number) => binomialAtMost(slots, occupancy, blocks - 1) <= FALSE_ALARM;
   let high = blocks;
   while (!isEnough(high)) high *= 2;

@@ -7,6 +7,7 @@ import { systemClock, wallNow } from "../../lib/host/machine/system-clock.ts";
 import { readSnapshot } from "../../lib/host/snapshots/read-snapshot.ts";
 import type { Deployer } from "../../lib/model/deployer.ts";
 import type { RunEvent } from "../../lib/model/events.ts";
+import type { NodeKind } from "../../lib/model/node-kind.ts";
 import type { Plan } from "../../lib/model/plan.ts";
 import type { Registry } from "../../lib/model/registry.ts";
 import { referenceKind } from "../../lib/nodes/reference/kind.ts";
@@ -32,6 +33,8 @@ interface Options extends SimulationOptions {
   readonly snapshot?: string;
   /** Folder for logs; by default a temporary one, which is removed. */
   readonly folder?: string;
+  /** The embedded kind, changed. */
+  readonly nodeKind?: NodeKind;
   readonly interrupt?: AbortSignal;
   readonly listener?: (event: RunEvent) => void;
 }
@@ -67,7 +70,7 @@ export async function simulate(written: WrittenPlan, options: Options): Promise<
       ...resolved,
       warnings: [],
       registry,
-      nodeKind: referenceKind,
+      nodeKind: options.nodeKind ?? referenceKind,
       deployer,
       build: "test",
       folder: {

@@ -8,7 +8,7 @@ import { joinSearches } from "../../explore/shard-results.ts";
 import { writeFileAtomically } from "../../host/files/atomic-files.ts";
 import { isSummaryPage, removeOwnFile, replaceable } from "../../host/files/own-files.ts";
 import { isRunFolder } from "../../host/run-folder/copied-runs.ts";
-import { logLines } from "../../host/run-folder/log-lines.ts";
+import { eventLines } from "../../host/run-folder/log-lines.ts";
 import type { RunEvent } from "../../model/events.ts";
 import { readRunDocuments } from "../../recorded/recorded-run.ts";
 import { commandResult, countRuns, type Ended, labelled } from "../../report/command-result.ts";
@@ -102,7 +102,7 @@ function reported({ folder, title, fields = [], command }: Listed, reporting: Re
   const reporter = reporting.open({ runId, plan: lock.plan, folder, title });
   // Of all events, these reporters need only a few of a run that didn't pass.
   const events = join(folder, "events.ndjson");
-  for (const line of verdict !== "passed" && existsSync(events) ? logLines(events) : []) {
+  for (const line of verdict !== "passed" && existsSync(events) ? eventLines(events) : []) {
     if (WATCHED_EVENTS.some((type) => line.includes(`"type":"${type}"`)) && line.trimEnd().endsWith("}"))
       reporter.event(JSON.parse(line) as RunEvent);
   }

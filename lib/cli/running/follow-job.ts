@@ -4,7 +4,7 @@ import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 import { orAbort } from "../../core/wait.ts";
 import { MEMORY_HINT, type RunningJob } from "../../deployers/kubernetes/running-job.ts";
 import { jsonOrNull } from "../../host/files/attempt.ts";
-import { logLines } from "../../host/run-folder/log-lines.ts";
+import { eventLines } from "../../host/run-folder/log-lines.ts";
 import type { ProgramExit } from "../../kubernetes/supervisor/protocol.ts";
 import { sweepCluster } from "../../kubernetes/sweep.ts";
 import type { RunEvent } from "../../model/events.ts";
@@ -109,7 +109,7 @@ function lineReader(job: RunningJob, { folder, world, onEvent }: Follower) {
     const event = eventOf(line);
     if (event && event.seq > next) {
       await job.fetchFile("events.ndjson", folder, signal);
-      for (const older of logLines(join(folder, "events.ndjson"))) await pass(eventOf(older));
+      for (const older of eventLines(join(folder, "events.ndjson"))) await pass(eventOf(older));
     }
     if (event) await pass(event);
     else if (!line.startsWith('{"type":"result"')) world.errors.write(`${printableOutput(line)}\n`);

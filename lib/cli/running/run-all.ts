@@ -11,7 +11,7 @@ import { longestFirst, ownTimes, TimeRecord, type Times } from "../../batch/time
 import { CodedError, errorText, must } from "../../core/errors.ts";
 import { systemClock, wallNow } from "../../host/machine/system-clock.ts";
 import { cleanRun } from "../../host/processes/runs.ts";
-import { logLines } from "../../host/run-folder/log-lines.ts";
+import { eventLines } from "../../host/run-folder/log-lines.ts";
 import { JOB_RUN_ID } from "../../host/run-folder/run-id.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import type { LeftOut } from "../../report/command-result.ts";
@@ -322,7 +322,8 @@ async function runConcurrently(run: PreparedRun, call: Call, marking: Marking): 
   world.round?.ran(run, imported);
   const report = marking(outcome.report);
   const reporter = reporterOf(run, { runId: report.runId, folder, program: report.nodeProgram }, begunAt, call);
-  for (const line of logLines(join(folder, "events.ndjson"))) if (line.endsWith("}")) reporter.event(JSON.parse(line));
+  for (const line of eventLines(join(folder, "events.ndjson")))
+    if (line.endsWith("}")) reporter.event(JSON.parse(line));
   reporter.end(report);
   return finished(run, report, folder, call);
 }

@@ -5,6 +5,7 @@ import type { Clock } from "../../core/clock.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { CodedError, must } from "../../core/errors.ts";
 import { waitFor } from "../../core/wait.ts";
+import { ChainWalk } from "../../model/chain-walk.ts";
 import type { FoundChain } from "../../model/deployer.ts";
 import type { SeenBlock } from "../../model/feed.ts";
 import type { NodeClient } from "../../model/node-client.ts";
@@ -68,7 +69,9 @@ async function finalBlock(
 /** Returns true if `root` is the node's final block or one of its ancestors. */
 async function leadsTo({ client }: FoundNode, own: SeenBlock, root: SeenBlock, signal: AbortSignal): Promise<boolean> {
   let id: HeaderId = own.id;
+  const walk = new ChainWalk();
   for (let height = own.height; height > root.height; height--) {
+    walk.visit(id);
     const block = await client.outline(id, { signal });
     if (!block) return false;
     id = block.parent;

@@ -5,6 +5,8 @@ import type { NodeClient } from "../../model/node-client.ts";
 
 /** Number of blocks that are requested at a time. The node may serve other people too. */
 const AT_ONCE = 8;
+/** The rest of a longer list is asked for again, if the chain really leads there. */
+const MOST_LISTED = 2_048;
 
 /**
  * Reads the blocks between a node's tip and its final block. A block names only its parent, so following 1,000 of them
@@ -35,7 +37,7 @@ export class RecentBlocks {
   async #ancestors(client: NodeClient, from: HeaderId, to: HeaderId): Promise<readonly HeaderId[]> {
     if (this.#withoutLists.has(client)) return [];
     try {
-      return await client.headers({ from, to }, { signal: this.#signal });
+      return (await client.headers({ from, to }, { signal: this.#signal })).slice(0, MOST_LISTED);
     } catch (thrown) {
       if (this.#signal.aborted || !(thrown instanceof CodedError)) throw thrown;
       this.#withoutLists.add(client);

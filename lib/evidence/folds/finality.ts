@@ -2,6 +2,7 @@ import type { HeaderId } from "../../chain/types.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import { largest } from "../../core/statistics/extremes.ts";
 import { foldChain, type SeenEvent } from "./chain.ts";
+import { Climb } from "./climb.ts";
 import { shared } from "./shared.ts";
 
 /** Blocks that were seen to become final. */
@@ -19,7 +20,7 @@ export const foldFinality = shared((events, untilSeq): FinalityEvidence => {
   const { blocks } = foldChain(events, untilSeq);
   const current = new Map<string, Map<number, HeaderId>>();
   const chains: FinalChain[] = [];
-  const finalAt: number[] = [];
+  const final = new Climb();
   const stopped = new Set<string>();
   let era = 0;
   for (const event of events) {
@@ -45,9 +46,9 @@ export const foldFinality = shared((events, untilSeq): FinalityEvidence => {
     }
     enter(chain, blocks, event.lib);
     const height = blocks.get(event.lib)?.height ?? event.libHeight;
-    while (height !== null && finalAt.length <= height) finalAt.push(event.t);
+    if (height !== null) final.add(height, event.t);
   }
-  return { chains, finalAt: (height) => finalAt[height] };
+  return { chains, finalAt: (height) => final.reachedAt(height) };
 });
 
 /** Returns whether the chain of the new LIB contains the blocks that the node finalised before. */
@@ -94,8 +95,8 @@ export function findDivergence(chains: readonly FinalChain[]): Divergence | null
 }
 
 function divergenceIn(chains: readonly FinalChain[]): Divergence | null {
-  const highest = largest(finalHeights(chains));
-  for (let height = 0; height <= highest; height++) {
+  const heights = new Set(chains.flatMap(({ blocks }) => [...blocks.keys()]));
+  for (const height of [...heights].sort((a, b) => a - b)) {
     const holders = new Map<HeaderId, string[]>();
     for (const { node, blocks } of chains) {
       const id = blocks.get(height);

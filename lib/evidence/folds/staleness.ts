@@ -3,6 +3,7 @@ import type { Evidence } from "../../model/expectation.ts";
 import type { PlannedNode } from "../../model/plan.ts";
 import { LATE_SLOTS } from "../judgement/natural-conflict.ts";
 import { NOTICE_MS } from "./away.ts";
+import { Climb, commonRises } from "./climb.ts";
 import { foldUndisturbed } from "./undisturbed.ts";
 import type { Window } from "./window.ts";
 
@@ -46,10 +47,11 @@ export function foldStaleness(
   const isUndisturbed = foldUndisturbed(events, nodes, window);
   const worst = new Map<string, Stale>();
   let longestLagMs = 0;
-  for (const [height, seenAt] of commonTimes(reached).entries()) {
-    if (height <= window.fromHeight || seenAt < window.openedAt) continue;
+  for (const { lowest, highest, t: seenAt } of commonRises(reached)) {
+    const height = Math.max(lowest, window.fromHeight + 1);
+    if (height > highest || seenAt < window.openedAt) continue;
     for (const { name } of nodes) {
-      const reachedAt = reached.get(name)?.[height] ?? null;
+      const reachedAt = reached.get(name)?.reachedAt(height) ?? null;
       const lagMs = (reachedAt ?? window.closedAt) - seenAt;
       if (lagMs <= Math.min(longestLagMs, limitMs) || lagMs <= (worst.get(name)?.lagMs ?? 0)) continue;
       if (!isUndisturbed(name, seenAt - graceMs, seenAt + Math.min(limitMs, lagMs))) continue;
@@ -65,27 +67,11 @@ export function reachedTimes(
   events: readonly RunEvent[],
   nodes: readonly PlannedNode[],
   untilSeq: number,
-): ReadonlyMap<string, readonly number[]> {
-  const reached = new Map<string, number[]>(nodes.map(({ name }) => [name, []]));
+): ReadonlyMap<string, Climb> {
+  const reached = new Map(nodes.map(({ name }) => [name, new Climb()]));
   for (const event of events) {
     if (event.seq > untilSeq) break;
-    if (event.type !== "chain.view") continue;
-    const times = reached.get(event.node);
-    while (times && times.length <= event.height) times.push(event.t);
+    if (event.type === "chain.view") reached.get(event.node)?.add(event.height, event.t);
   }
   return reached;
-}
-
-/**
- * Returns when the network reached each height. With three or more nodes, that is when a second node reported it, so
- * that a withheld block doesn't make the others look slow.
- */
-export function commonTimes(reached: ReadonlyMap<string, readonly number[]>): readonly number[] {
-  const common: number[] = [];
-  for (;;) {
-    const times = [...reached.values()].flatMap((all) => all[common.length] ?? []).sort((a, b) => a - b);
-    const time = times[reached.size < 3 ? 0 : 1];
-    if (time === undefined) return common;
-    common.push(time);
-  }
 }

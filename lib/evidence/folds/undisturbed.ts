@@ -4,6 +4,9 @@ import { overlap, type Span } from "./away.ts";
 import { foldStakeAlive, linkFaults, type StakeAlive } from "./stake-alive.ts";
 import type { Window } from "./window.ts";
 
+/** This long before and after a run's events, all further slots are alike. */
+const STEADY_MS = 60_000;
+
 /** Returns whether no fault affected a node between two times, in ms on the run's clock. */
 export type Undisturbed = (node: string, from: number, to: number) => boolean;
 
@@ -17,7 +20,9 @@ export function foldUndisturbed(
   window: Window,
 ): Undisturbed {
   let folded: { readonly alive: StakeAlive; readonly links: readonly Span[] } | undefined;
-  const slotAt = (t: number) => Math.floor((t - window.chainStart) / window.slotMs);
+  // A time can come from the slot that a block claims, however far that is from the run.
+  const nearRun = (t: number) => Math.max(-STEADY_MS, Math.min(t, (events.at(-1)?.t ?? 0) + STEADY_MS));
+  const slotAt = (t: number) => Math.floor((nearRun(t) - window.chainStart) / window.slotMs);
   return (node, from, to) => {
     // Computed on demand, because judging a healthy run never needs it.
     folded ??= { alive: foldStakeAlive(events, nodes, window), links: linkFaults(events, window.closedSeq) };

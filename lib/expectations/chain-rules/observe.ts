@@ -18,6 +18,8 @@ const MOST_NODES = 8;
 const LOOK_MS = 250;
 /** A stream that broke while its node ran on is opened again after this time. */
 const REOPEN_MS = 5_000;
+/** Each line becomes an event, so a stream is given up after this many that repeat a block or name an unknown one. */
+const MOST_ODD_LINES = 1_000;
 
 /** What observing and collecting share. */
 interface Watch {
@@ -80,7 +82,10 @@ async function followFinals(ctx: RunContext, watch: Watch, name: string): Promis
       // A stream through a cluster's API server would cost what watching the node from inside its pod saves.
       if (!node.client.finalBlocks || node.client.transport.changed) return;
       if (feed.views().some((view) => view.node === name && view.start === node.start)) {
-        await readFinals(ctx, watch, node);
+        if ((await readFinals(ctx, watch, node)) === "flooded") {
+          const text = `${name} streamed over ${MOST_ODD_LINES} repeated or unknown final blocks, so its stream is no longer read`;
+          return ctx.events.emit("warning", { text, gaveUp: true });
+        }
         const isSame = () =>
           cluster.running().some(({ planned, start }) => planned.name === name && start === node.start);
         for (let ms = 0; ms < REOPEN_MS && !signal.aborted && isSame(); ms += LOOK_MS)
@@ -91,17 +96,24 @@ async function followFinals(ctx: RunContext, watch: Watch, name: string): Promis
   }
 }
 
-/** Records one connection to a node's stream, until it breaks. */
+/** Records one connection to a node's stream, until it breaks or floods. */
 async function readFinals({ events, feed, signal: over }: RunContext, { auditor, streamed }: Watch, node: RunningNode) {
   const closing = new AbortController();
   const signal = AbortSignal.any([over, closing.signal]);
   const { name } = node.planned;
   const lines = await auditor.ask(node, signal, () => node.client.finalBlocks?.(signal));
-  if (!lines) return closing.abort();
+  if (!lines) {
+    closing.abort();
+    return "ended";
+  }
+  const known = new Set<string>();
+  let odd = 0;
   const reach = (height: number) => streamed.set(name, Math.max(height, streamed.get(name) ?? 0));
   const read = async () => {
     try {
       for await (const line of lines) {
+        if (feed.block(line.block) && !known.has(line.block)) known.add(line.block);
+        else if (++odd > MOST_ODD_LINES) break;
         reach(line.height);
         events.emit("finals.streamed", { ...startOf(node), ...line });
       }
@@ -120,6 +132,7 @@ async function readFinals({ events, feed, signal: over }: RunContext, { auditor,
   await Promise.all([read(), begin()]);
   streamed.delete(name);
   if (!over.aborted) events.emit("finals.closed", startOf(node));
+  return odd > MOST_ODD_LINES ? "flooded" : "ended";
 }
 
 /** Audits a node that the last audit won't find in its present state. */

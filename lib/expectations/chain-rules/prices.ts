@@ -85,7 +85,8 @@ function usesOf({ all, blocks, protocol }: Facts): ReadonlyMap<HeaderId, Use> {
     const parent = blocks.get(seen.parent);
     let use: Use = { ...(uses.get(seen.parent) ?? (seen.height === 1 ? UNUSED : UNKNOWN)), factors: [] };
     const ended = parent || seen.height === 1 ? epochOf(seen) - epochOf(parent) : 0;
-    for (let i = 0; i < ended; i++) use = endEpoch(use);
+    // Each empty epoch halves the average, so this ends soon even if a block claims an absurd slot.
+    for (let i = 0; i < ended && use.bytes[1] + use.averageBytes[1] > 0; i++) use = endEpoch(use);
     const { gas = null, bytes = null } = used.get(seen.block) ?? {};
     const ownGas = gas === null ? ANY_GAS : ([gas, gas] as const);
     const ownBytes = bytes === null ? ANY_BYTES : ([bytes * (1 - SIZE_DOUBT), bytes * (1 + SIZE_DOUBT)] as const);

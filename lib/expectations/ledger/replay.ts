@@ -1,6 +1,7 @@
 import type { HeaderId } from "../../chain/types.ts";
 import { must } from "../../core/errors.ts";
 import type { DecodedBlock } from "../../model/books.ts";
+import { ChainWalk } from "../../model/chain-walk.ts";
 import { type Replayed, replayBlock } from "./rules.ts";
 import type { ModelState } from "./state.ts";
 
@@ -57,10 +58,14 @@ export class Replay {
     const missing: HeaderId[] = [];
     const fetched = new Map<HeaderId, DecodedBlock>();
     let id = tip;
+    const walk = new ChainWalk();
     while (!this.known(id)) {
       missing.push(id);
       const parent = source.parentOf(id);
-      if (parent === undefined) fetched.set(id, await source.read(id));
+      if (parent === undefined) {
+        walk.visit(id);
+        fetched.set(id, await source.read(id));
+      }
       id = parent ?? must(fetched.get(id), `block ${id}`).parent;
     }
     let state = must(this.known(id), `the state after block ${id}`);

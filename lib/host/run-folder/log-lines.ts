@@ -3,12 +3,28 @@ import { attempt } from "../files/attempt.ts";
 import { openRegular } from "./regular-file.ts";
 
 const CHUNK_BYTES = 256 * 1024;
+/** In characters. A longer line is read in pieces, so that a node which never ends one costs no more than others. */
+const LONGEST_LINE = 2 ** 20;
+
+/** Splits a text into lines, and those that are too long into pieces. The last one is still open. */
+export function splitLines(text: string, longest = LONGEST_LINE): string[] {
+  const lines = text.split("\n");
+  if (text.length <= longest) return lines;
+  return lines.flatMap((line) =>
+    Array.from({ length: Math.ceil(line.length / longest) || 1 }, (_, i) => line.slice(i * longest, (i + 1) * longest)),
+  );
+}
+
+/** Like {@link logLines}, for a file of events, whose lines must stay whole. */
+export function eventLines(path: string): Generator<string> {
+  return logLines(path, Infinity);
+}
 
 /**
  * Yields the lines of a log file without their newlines; none if the file doesn't exist. Reads synchronously, because
  * virtual time must not pass in between.
  */
-export function* logLines(path: string): Generator<string> {
+export function* logLines(path: string, longest?: number): Generator<string> {
   const file = attempt(() => openRegular(path), ["ENOENT"]);
   if (file === null) return;
   try {
@@ -16,7 +32,7 @@ export function* logLines(path: string): Generator<string> {
     const decoder = new TextDecoder();
     let rest = "";
     for (let read = readSync(file, chunk); read > 0; read = readSync(file, chunk)) {
-      const lines = (rest + decoder.decode(chunk.subarray(0, read), { stream: true })).split("\n");
+      const lines = splitLines(rest + decoder.decode(chunk.subarray(0, read), { stream: true }), longest);
       rest = lines.pop() ?? "";
       yield* lines;
     }

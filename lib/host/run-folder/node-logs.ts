@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { StringDecoder } from "node:string_decoder";
 import { timeOfLine } from "../../model/log-text.ts";
 import { attempt } from "../files/attempt.ts";
+import { splitLines } from "./log-lines.ts";
 import { withRegular } from "./regular-file.ts";
 
 const CHUNK_BYTES = 1 << 16;
@@ -56,7 +57,7 @@ export class LogReader {
       const length = withRegular(this.#path, (file) => readSync(file, buffer, 0, buffer.length, this.#position));
       if (length === 0) break;
       this.#position += length;
-      const texts = (this.#rest + this.#decoder.write(buffer.subarray(0, length))).split("\n");
+      const texts = splitLines(this.#rest + this.#decoder.write(buffer.subarray(0, length)));
       this.#rest = texts.pop() ?? "";
       for (const text of texts) {
         if (!this.#isInsideLine) yield this.#line(text);

@@ -1,6 +1,7 @@
 import type { HeaderId, NoteId } from "../../chain/types.ts";
 import { BoundedMap } from "../../core/bounded-map.ts";
 import { must } from "../../core/errors.ts";
+import { ChainWalk } from "../../model/chain-walk.ts";
 import type { JsonLedgerTx, JsonNote } from "../real/transaction.ts";
 import { noteIds } from "./transaction.ts";
 
@@ -33,7 +34,9 @@ export class NoteBook {
     const unread: [HeaderId, Movements][] = [];
     let id = tip;
     let notes = this.#known(id);
+    const walk = new ChainWalk();
     while (!notes) {
+      walk.visit(id);
       const block = await read(id);
       unread.push([id, block]);
       id = block.parent;

@@ -1,5 +1,6 @@
 import type { HeaderId } from "../../chain/types.ts";
 import { bytesToHex } from "../../core/bytes.ts";
+import { loggedNumber } from "../../model/log-text.ts";
 
 /** Colour codes stand around the time, the level and the target, but never inside the message. */
 const PROPOSAL = /proposed block (?:with id )?HeaderId\((?:([0-9a-f]{64})|\[(\d{1,3}(?:, \d{1,3}){31})\])\)/;
@@ -19,5 +20,5 @@ export function proposalIn(line: string): HeaderId | null {
 /** Returns how many transactions a leader has removed from its mempool, because they didn't apply to its block. */
 export function evictedIn(line: string): number | undefined {
   const count = / transactions \((\d+) removed\)/.exec(line)?.[1];
-  return count === undefined ? undefined : Number(count);
+  return count === undefined ? undefined : loggedNumber(count);
 }

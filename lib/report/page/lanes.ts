@@ -1,28 +1,28 @@
 import type { History, NodeHistory } from "../../diagnosis/history.ts";
 import { type Absence, NOTICE_MS, type Span } from "../../evidence/folds/away.ts";
-import { commonTimes } from "../../evidence/folds/staleness.ts";
+import { Climb, commonRises } from "../../evidence/folds/climb.ts";
 import { buildText } from "../../model/programs.ts";
 import type { Lane } from "./data.ts";
 
 /** Returns, for each node, the times from when the network reached a height until the node did. */
 export function lagsOf({ nodes, end }: History): ReadonlyMap<string, readonly Span[]> {
   const reached = new Map(nodes.map((node) => [node.name, reachedBy(node)]));
-  const common = commonTimes(reached);
+  const common = commonRises(reached);
   return new Map(
     [...reached].map(([name, own]) => {
       // A node that joins late isn't behind before it exists.
-      const [first] = own;
+      const first = own.rises[0]?.t;
       if (first === undefined) return [name, []];
-      const spans = common.map((from, height) => ({ from: Math.max(from, first), to: own[height] ?? end }));
+      const spans = common.map(({ t, lowest }) => ({ from: Math.max(t, first), to: own.reachedAt(lowest) ?? end }));
       return [name, spans.filter(({ from, to }) => to > from)];
     }),
   );
 }
 
-function reachedBy({ heights }: NodeHistory): readonly number[] {
-  const times: number[] = [];
-  for (const [t, height] of heights) while (times.length <= height) times.push(t);
-  return times;
+function reachedBy({ heights }: NodeHistory): Climb {
+  const climb = new Climb();
+  for (const [t, height] of heights) climb.add(height, t);
+  return climb;
 }
 
 /** Returns the lanes of all nodes and services: first the culprits, then the others by how long they were down or behind. */

@@ -1,6 +1,7 @@
 import type { ChainInfo, HeaderId, MessageId, TxHash } from "../../chain/types.ts";
 import { CodedError, errorText, must } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
+import { ChainWalk, EndlessChain } from "../../model/chain-walk.ts";
 import type { RunningNode } from "../../model/cluster.ts";
 import type { BlockFeed, BlockOutline, HeadChange, NodeView, SeenBlock } from "../../model/feed.ts";
 import { BlockTree, contradictions } from "./block-tree.ts";
@@ -247,10 +248,10 @@ export class ClusterFeed implements BlockFeed {
   }
 
   /**
-   * Records that a node is missing a block of its own chain. Later polls fail the same way, so only the first is
+   * Records that a node's chain lacks a block, or a beginning. Later polls fail the same way, so only the first is
    * recorded.
    */
-  #noteGap(node: RunningNode, tip: HeaderId, thrown: MissingBlock): void {
+  #noteGap(node: RunningNode, tip: HeaderId, thrown: CodedError): void {
     const name = node.planned.name;
     const now = this.#options.cluster.node(name);
     const same = now.state === "running" && now.start === node.start;
@@ -262,7 +263,17 @@ export class ClusterFeed implements BlockFeed {
   /** @param tipHeight the tip's height according to the node, if known */
   async #learn(node: RunningNode, tip: HeaderId, signal: AbortSignal, tipHeight?: number): Promise<void> {
     const { name } = node.planned;
-    for (const block of await this.#walkBack(node, tip, signal, tipHeight)) {
+    let blocks: readonly BlockOutline[];
+    try {
+      blocks = await this.#walkBack(node, tip, signal, tipHeight);
+    } catch (thrown) {
+      if (thrown instanceof EndlessChain) {
+        this.#detached.clear();
+        this.#noteGap(node, tip, thrown);
+      }
+      throw thrown;
+    }
+    for (const block of blocks) {
       const parent = this.#tree.get(block.parent);
       if (!parent) throw new CodedError("NR-RUN-FEED", `block ${block.id} has no known parent`);
       this.#detached.delete(block.id);
@@ -290,7 +301,9 @@ export class ClusterFeed implements BlockFeed {
   /** Fetches the blocks between a known one and `tip`. Returns them oldest first, without heights. */
   async #walkBack(node: RunningNode, tip: HeaderId, signal: AbortSignal, tipHeight = Number.POSITIVE_INFINITY) {
     const blocks: BlockOutline[] = [];
+    const walk = new ChainWalk();
     for (let id = tip; !this.#tree.has(id); ) {
+      walk.visit(id);
       const known = this.#options.recent?.get(id) ?? this.#detached.get(id);
       const block = known ?? (await node.client.outline(id, { signal }));
       if (!block && blocks.length >= tipHeight) throw foreignChain(node, tipHeight);

@@ -1,0 +1,23 @@
+/** Seeded, absurd values for fuzz tests. `scripts/soak absurd` runs those tests longer, with a new seed. */
+import { runInNewContext } from "node:vm";
+import { type Random, randomStream } from "../../lib/core/random.ts";
+
+const SEED = process.env["NOMOS_RUN_TEST_SEED"] ?? "absurd";
+const FACTOR = Number(process.env["NOMOS_RUN_TEST_FUZZ"] ?? 1);
+
+/** Numbers that a client accepts. */
+export const HUGE = [835_550_149, 2 ** 32, 10 ** 12, 2 ** 52];
+
+/** Yields the name and the random values of each round. */
+export function* rounds(name: string, count: number): Generator<readonly [string, Random]> {
+  for (let n = 1; n <= count * FACTOR; n++) yield [`${name}, seed ${SEED}, round ${n}`, randomStream(SEED, name, n)];
+}
+
+/** Names the input of synchronous code that throws or never ends. The time limit of a test can't stop such code. */
+export function ends<T>(what: string, work: () => T): T {
+  try {
+    return runInNewContext("work()", { work }, { timeout: 30_000 });
+  } catch (cause) {
+    throw new Error(what, { cause });
+  }
+}
