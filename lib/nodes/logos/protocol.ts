@@ -1,6 +1,6 @@
 import { DEFAULT_EPOCH, epochSlots } from "../../model/chain-definition.ts";
 import type { ChainLine, ChainProtocol } from "../../model/chain-rules.ts";
-import { plainLine } from "../../model/log-text.ts";
+import { loggedNumber, plainLine } from "../../model/log-text.ts";
 import type { Plan } from "../../model/plan.ts";
 
 /** The share of its error by which nodes correct their estimate of the stake. The public network has 1. */
@@ -14,10 +14,11 @@ const WORTH_READING =
   /blocks to replay|Error processing block: |recovery finished|epoch transition|skipped epochs|UnresolvedReference/;
 /** The reason is the last name before the details of an error. */
 const REFUSED = /Error processing block: (?:.*\breason: )?(\w+)/;
-const LACKS = /UnresolvedReference .* TxHashPrefix\(\[([\d, ]+)\]\)/;
-const LOADED = /Chain recovery finished.* tip_height=(\d+)/;
+// Without a bound on their gaps, a long line that repeats their first words would take minutes.
+const LACKS = /UnresolvedReference .{0,1000} TxHashPrefix\(\[([\d, ]+)\]\)/;
+const LOADED = /Chain recovery finished.{0,1000} tip_height=(\d+)/;
 const ESTIMATE =
-  / old_epoch=Epoch\((\d+)\) new_epoch=Epoch\((\d+)\).* old_total_stake=(\d+) new_total_stake=(\d+) slot=Slot\((\d+)\)/;
+  / old_epoch=Epoch\((\d+)\) new_epoch=Epoch\((\d+)\).{0,1000} old_total_stake=(\d+) new_total_stake=(\d+) slot=Slot\((\d+)\)/;
 
 const patchOf = ({ chain }: Plan) => JSON.stringify(chain?.deploymentPatch ?? {});
 
@@ -46,7 +47,7 @@ export const logosProtocol: ChainProtocol = {
     if (!WORTH_READING.test(line)) return null;
     const plain = plainLine(line);
     const loaded = LOADED.exec(plain);
-    if (loaded) return { type: "loaded", height: Number(loaded[1]) };
+    if (loaded) return { type: "loaded", height: loggedNumber(loaded[1]) };
     if (plain.includes("blocks to replay")) return { type: "loading" };
     const reason = REFUSED.exec(plain)?.[1];
     if (reason !== undefined) return { type: "refused", reason };
@@ -55,7 +56,7 @@ export const logosProtocol: ChainProtocol = {
       return { type: "lacks", txPrefix: bytes.map((byte) => Number(byte).toString(16).padStart(2, "0")).join("") };
     const found = ESTIMATE.exec(plain);
     if (!found) return null;
-    const [, fromEpoch = 0, toEpoch = 0, before = 0, after = 0, slot = 0] = found.map(Number);
+    const [, fromEpoch = 0, toEpoch = 0, before = 0, after = 0, slot = 0] = found.map(loggedNumber);
     return { type: "estimate", estimate: { slot, fromEpoch, toEpoch, before, after } };
   },
 };

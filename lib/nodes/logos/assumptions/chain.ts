@@ -2,6 +2,7 @@
 
 import { must } from "../../../core/errors.ts";
 import { withDeadline } from "../../../core/wait.ts";
+import { ChainWalk } from "../../../model/chain-walk.ts";
 import { finalPanics, shortened } from "../../../model/log-text.ts";
 import { quic } from "../../real/network.ts";
 import { LOGOS_ROUTES } from "../routes.ts";
@@ -22,6 +23,9 @@ import {
   same,
   until,
 } from "./bench.ts";
+
+/** The longest line of a stream. The blocks of this trial are far smaller. */
+const MOST_CHARACTERS = 8 * 2 ** 20;
 
 /** A backtrace or a note follows a panic, so the last lines alone wouldn't show it. */
 function lastWords(log: readonly string[]): string {
@@ -64,7 +68,10 @@ export const finality = assume("blocks become final", "agreement, settling", [gr
 
 const genesis = assume("the id of the genesis", EVERY_RUN, [blocks], async ({ leader: { client }, chain }) => {
   let { tip: id, height } = await client.info();
-  for (; height > 0; height--) id = must((await client.outline(id)) ?? undefined, `the block ${id}`).parent;
+  for (const walk = new ChainWalk(); height > 0; height--) {
+    walk.visit(id);
+    id = must((await client.outline(id)) ?? undefined, `the block ${id}`).parent;
+  }
   same("it", id, chain.genesisId);
 });
 
@@ -131,7 +138,11 @@ export const OF_CHAIN: readonly Assumption[] = [
       const request = { server: "api", method: "GET", path, timeoutMs: PATIENCE_MS, signal: inner } as const;
       const { status, chunks } = await must(leader.caller.transport.open?.(request), "a stream");
       let text = "";
-      for await (const chunk of chunks) if ((text += chunk).includes("\n")) break;
+      for await (const chunk of chunks) {
+        text += chunk;
+        if (chunk.includes("\n")) break;
+        if (text.length > MOST_CHARACTERS) throw differs("its first line doesn't end");
+      }
       same("its status", status, 200);
       read(JSON.parse(text.split("\n")[0] ?? ""));
     }),

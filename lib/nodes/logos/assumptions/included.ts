@@ -2,6 +2,7 @@
 
 import { must } from "../../../core/errors.ts";
 import type { DecodedTx, Operation } from "../../../model/books.ts";
+import { ChainWalk } from "../../../model/chain-walk.ts";
 import type { OwnedNote } from "../../../model/ledger.ts";
 import { decodeBlock, WHOLE_BLOCK } from "../decode.ts";
 import { LOGOS_ROUTES } from "../routes.ts";
@@ -16,7 +17,8 @@ export async function noteOf({ caller }: BenchNode, pk: string): Promise<OwnedNo
 /** Returns the newest transaction of the leader's chain whose operations name this id. Its own id may be unknown. */
 export async function naming({ leader: { client, caller }, blocks }: Bench, named: string) {
   let { tip: id, height } = await client.info();
-  for (; height > 0; height--) {
+  for (const walk = new ChainWalk(); height > 0; height--) {
+    walk.visit(id);
     const block = blocks.get(id) ?? (await caller.call(WHOLE_BLOCK, { id }));
     blocks.set(id, block);
     const at = block.transactions.findIndex(({ mantle_tx }) => JSON.stringify(mantle_tx.ops).includes(named));
