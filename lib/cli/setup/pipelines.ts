@@ -32,13 +32,20 @@ fi`;
 const HEAD = `# Runs all scenarios in two shards, keeps their run folders, and joins the results.
 # nomos-run comes from the address in the variable NOMOS_RUN_URL, or else from package.json or the runner's PATH.`;
 
-const NIGHTLY = `# Searches a node for bugs each night, once the variable NOMOS_NODE_URL has the address of its executable.
+const NIGHTLY = `# Searches a node for bugs each night, once the variable NOMOS_NODE_URL has the address of its executable
+# or of a release (.tar.gz).
 # Findings can show how to stop nodes, so switch this on only where logs and artifacts are private.`;
 
-const SEARCH = `mkdir -p .nomos/bin
+/** An archive is known by its content, because an address can end with a token. */
+const search = (budget: string) => `mkdir -p .nomos/bin
 curl --fail --silent --show-error --location --output .nomos/bin/node-under-test "$NOMOS_NODE_URL"
+if gzip --test <.nomos/bin/node-under-test 2>/dev/null; then
+  mv .nomos/bin/node-under-test .nomos/node.tar.gz
+  nomos-run task setup-node --archive=.nomos/node.tar.gz --dir=.nomos/node
+  cp .nomos/node/logos-blockchain-node .nomos/bin/node-under-test
+fi
 chmod +x .nomos/bin/node-under-test
-nomos-run explore --node-bin .nomos/bin/node-under-test --budget "\${NOMOS_SEARCH_BUDGET:-5h}" --out ${RESULTS}`;
+nomos-run explore --node-bin .nomos/bin/node-under-test --budget "\${NOMOS_SEARCH_BUDGET:-${budget}}" --out ${RESULTS}`;
 
 function indented(text: string, blanks: number): string {
   return text.replace(/^/gm, " ".repeat(blanks));
@@ -159,7 +166,7 @@ ${GITHUB_INSTALL}
           restore-keys: nomos-findings-
       - name: Search for bugs
         run: |
-${indented(SEARCH, 10)}
+${indented(search("5h"), 10)}
       - name: Remember this search
         if: always()
         uses: actions/cache/save@v5
@@ -220,11 +227,13 @@ nomos-run:search:
   rules:
     - if: $CI_PIPELINE_SOURCE == "schedule" && $NOMOS_NODE_URL
   needs: []
-  timeout: 6h
+  timeout: 3h # raise both limits with the budget; only your own runners allow more than 3 hours
+  variables:
+    RUNNER_SCRIPT_TIMEOUT: 170m # leaves time to save the findings, which a job that times out doesn't do
   cache: { key: nomos-findings, paths: [nomos-findings], when: always }
   script:
     - |
-${indented(SEARCH, 6)}
+${indented(search("140m"), 6)}
   artifacts:
     when: always
     expire_in: 14 days

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { pathToFileURL } from "node:url";
 import { parse } from "yaml";
+import { durationMs } from "../../../lib/core/duration.ts";
 import { EXECUTABLE, nomosRun, scratch } from "../../support/program.ts";
 import { ACTIONLINT } from "./actionlint.ts";
 
@@ -114,6 +115,19 @@ export default scenario("red").topologyWith((t) => t.validators(2)).without("agr
   const own = { NOMOS_RUN_URL, NOMOS_NODE_URL: NOMOS_RUN_URL, NOMOS_RUN_DEPLOYER: "local", NOMOS_SEARCH_BUDGET: "0s" };
   const search = await runJob("nomos-run:search", night, own);
   assert.match(search.stdout, /no trial ended in time/, search.stderr);
+
+  const release = scratch(t);
+  writeFileSync(join(release, "logos-blockchain-node"), "#!/bin/sh\n");
+  await bash(t, "tar -czf download logos-blockchain-node", release, {});
+  const unpacked = await runJob("nomos-run:search", night, {
+    ...own,
+    NOMOS_NODE_URL: pathToFileURL(join(release, "download")).href,
+  });
+  assert.equal(readFileSync(join(night, ".nomos/bin/node-under-test"), "utf8"), "#!/bin/sh\n", unpacked.stderr);
+
+  const { script, variables } = pipeline["nomos-run:search"];
+  const limitMs = durationMs(variables.RUNNER_SCRIPT_TIMEOUT);
+  assert.ok(durationMs(/BUDGET:-(\w+)/.exec(script[0])?.[1] ?? "") < limitMs && limitMs < durationMs("3h"));
 
   const without = await runJob("nomos-run:summary", checkout(t, root), { PATH: "/usr/bin:/bin" });
   assert.equal(without.code, 1);
