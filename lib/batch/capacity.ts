@@ -5,8 +5,10 @@
  * do, which covers wrong expectations and other programs.
  */
 
+import { availableParallelism } from "node:os";
 import type { Clock } from "../core/clock.ts";
 import { pause } from "../core/wait.ts";
+import { BLOCK_PROOFS, COSTLY_PROOF_MS } from "../evidence/folds/proving.ts";
 import { type Machine, thisMachine } from "../host/machine/headroom.ts";
 import { systemClock } from "../host/machine/system-clock.ts";
 import type { Plan } from "../model/plan.ts";
@@ -42,7 +44,18 @@ const REAL_NODE = { cpus: 0.05, bytes: 150 * MIB };
 /** A node that samples blobs polls without a pause. */
 const POLLING_NODE = { cpus: 0.4, bytes: 300 * MIB };
 
-export function demandOf({ deployer, nodeKind, topology }: Plan): Demand {
+/** A prover fills up to about this many CPUs while it works. */
+const PROVER_CPUS = 4;
+
+/** Returns the CPUs for the proofs of blocks, and as much again for those of transactions. */
+function provingCpus({ consensus: { f, slotMs } }: Plan, proofMs: number): number {
+  if (proofMs < COSTLY_PROOF_MS) return 0;
+  return (2 * f * BLOCK_PROOFS * proofMs * Math.min(PROVER_CPUS, availableParallelism())) / slotMs;
+}
+
+/** @param proofMs the time of a wallet's proof, if the nodes make any */
+export function demandOf(plan: Plan, proofMs = 0): Demand {
+  const { deployer, nodeKind, topology } = plan;
   // Nothing here shows how full a cluster is, so its runs are limited like simulations: one for each CPU.
   if (!runsIn(deployer, "processes") && !runsIn(deployer, "containers"))
     return { cpus: USABLE, bytes: 2 * RUNNER.bytes, isRealTime: !runsIn(deployer, "virtual time") };
@@ -50,8 +63,9 @@ export function demandOf({ deployer, nodeKind, topology }: Plan): Demand {
   const node = nodeKindHas(nodeKind, "isEmbedded") ? EMBEDDED_NODE : real;
   const count = topology.nodes.length;
   const cpus = RUNNER.cpus + count * node.cpus;
-  const settled = node === REAL_NODE && { settledCpus: SETTLED_SHARE * cpus };
-  return { cpus, ...settled, bytes: RUNNER.bytes + count * node.bytes, isRealTime: true };
+  const proving = provingCpus(plan, proofMs);
+  const settled = node === REAL_NODE && { settledCpus: SETTLED_SHARE * cpus + proving };
+  return { cpus: cpus + proving, ...settled, bytes: RUNNER.bytes + count * node.bytes, isRealTime: true };
 }
 
 interface Running extends Demand {

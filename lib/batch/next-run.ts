@@ -21,7 +21,7 @@ export async function nextRun(
   for (;;) {
     const next = isStopped() || signal.aborted ? undefined : schedule.peek();
     if (!next) return null;
-    const room = capacity?.reserve(demandOf(next.resolved.plan));
+    const room = capacity?.reserve(demandOf(next.resolved.plan, next.proofMs));
     if (room !== null) return { run: schedule.take() ?? next, [Symbol.dispose]: () => room?.[Symbol.dispose]() };
     await capacity?.changed(signal);
   }

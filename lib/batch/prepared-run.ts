@@ -11,6 +11,8 @@ import type { OwedRun } from "./last-call.ts";
 export interface PreparedRun
   extends Pick<StartOptions, "resolved" | "scenarioDigest" | "scenario" | "secrets" | "sources">,
     Pick<OwedRun, "again" | "title" | "rounds" | "origin"> {
+  /** The time of a wallet's proof in ms, if it was timed to decide how many runs fit the machine. */
+  readonly proofMs?: number | undefined;
   /** Absent if the plan doesn't come from a scenario file. */
   readonly test?: Test;
   /** Set if it is one of several rounds of its plan. */

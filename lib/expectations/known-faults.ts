@@ -88,7 +88,8 @@ function isOneOf(builds: readonly string[], { release, commit }: Build): boolean
 }
 
 /** A candidate of a release may lack the fix, and a build from source has no place in the order of releases. */
-function isFixed({ fixedIn }: KnownFault, { release }: Build): boolean {
+function isFixed({ fixedIn, onlyInReleases }: KnownFault, { release }: Build): boolean {
+  if (onlyInReleases && release === "0.0.0") return true;
   if (fixedIn === undefined || release.startsWith(`${fixedIn}-`)) return false;
   return fixedIn.startsWith(`${release}-`) || release.localeCompare(fixedIn, "en", { numeric: true }) >= 0;
 }

@@ -7,6 +7,7 @@ import type { EventOf, RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Finding, Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
+import { ACT_NAMES } from "../traffic/operations/plainest.ts";
 import { inWindow } from "./findings.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { judgeViolations, kindsBy, merged } from "./violations.ts";
@@ -72,13 +73,16 @@ function judge(evidence: Evidence, window: Window): Judgement {
     ...Map.groupBy(withRole("rival"), ({ made }) => made.n).values(),
   ].filter((group) => group.some((life) => life.isIncluded || isAccepted(life)));
   const missing = groups.filter((group) => !group.some(({ isIncluded }) => isIncluded));
+  const probes = events.filter((event) => event.type === "operation.probed");
   const violations = [
     ...withRole("wrong").flatMap(wronglyIncluded),
     ...groups.flatMap(bothIncluded),
     ...events.filter((event) => event.type === "operation.funded").flatMap(fundedTwice),
     ...missing.flat().flatMap(leftOut),
     ...lives.flatMap((life) =>
-      life.offers.flatMap((one) => (isTroubled(one.node, one.t, one.t) ? [] : misanswered(life, one))),
+      life.offers.flatMap((one) =>
+        isTroubled(one.node, one.t, one.t) ? [] : misanswered(life, one, probes.length > 0),
+      ),
     ),
   ];
   const count = (type: RunEvent["type"]) => events.filter((event) => event.type === type).length;
@@ -102,25 +106,31 @@ function judge(evidence: Evidence, window: Window): Judgement {
     ...(figures.handedOver > 0 ? [`${figures.handedOver} handed to another node`] : []),
   ].join(", ");
   const cause = ({ kind, fields }: Finding) => `${kind} ${fields["flaw"]} ${fingerprint(String(fields["said"]))}`;
-  const warnings = merged(
-    evidence,
-    offered(({ answer }) => answer === "unread")
-      .filter(({ made }) => made.role !== "wrong")
-      .map(unread),
-    ({ fields }) => String(fields["operation"]),
-  );
+  const unprobed = probes.length > 0 ? [] : offered(({ answer }) => answer === "unread");
+  const warnings = [
+    ...merged(evidence, untestedIn(probes), ({ fields }) => String(fields["act"])),
+    ...merged(evidence, unprobed.filter(({ made }) => made.role !== "wrong").map(unread), ({ fields }) =>
+      String(fields["operation"]),
+    ),
+    ...events.filter((event) => event.type === "operation.unsupported").map(unsupported),
+  ];
   const judgement = judgeViolations(evidence, {
     facts,
     figures,
     violations: merged(evidence, violations, cause),
     warnings,
   });
+  const untested = judgement.warnings?.find(({ kind }) => kind === "untested" || kind === "unknown-form");
+  if (untested && judgement.outcome !== "failed") {
+    const doubt = `${untested.fields["what"]} is untested`;
+    return { ...judgement, outcome: "inconclusive", doubt, summary: `${doubt}; ${facts}` };
+  }
   const doubt =
     figures.valid + figures.wrong === 0
       ? "no node answered a transaction"
       : missing.length > 0 && "the chain made too few blocks to judge all transactions";
   if (judgement.outcome === "failed" || !doubt || missing.flat().some(({ stuck }) => stuck)) return judgement;
-  return { ...judgement, outcome: "inconclusive", summary: `${doubt}; ${facts}` };
+  return { ...judgement, outcome: "inconclusive", doubt, summary: `${doubt}; ${facts}` };
 }
 
 function named({ made, operation }: Life): string {
@@ -163,6 +173,7 @@ function leftOut(life: Life): Finding[] {
 function misanswered(
   life: Life,
   { node, answer, status, said = "", again, t }: EventOf<"operation.offered">,
+  isFormKnown: boolean,
 ): Finding[] {
   const { role, mustRefuse } = life.made;
   const on = (kind: string, does: string) => [
@@ -177,7 +188,8 @@ function misanswered(
   if (isOpen && again && (answer === "refused" || answer === "failed")) {
     return on("resend-refused", `had accepted the valid ${named(life)}, but refused it ${reason}`);
   }
-  if (isOpen && answer === "refused") return on("valid-refused", `refused the valid ${named(life)} ${reason}`);
+  if (isOpen && (answer === "refused" || (answer === "unread" && isFormKnown)))
+    return on("valid-refused", `refused the valid ${named(life)} ${reason}`);
   return answer === "failed" ? on("status-5xx", `answered ${named(life)} ${reason}`) : [];
 }
 
@@ -188,4 +200,31 @@ function unread(life: Life): Finding {
     "unknown-form",
     `this build writes ${named(life)} in another form, so it wasn't tested: ${said}`,
   );
+}
+
+const BOTH_CAUSES = "Either nomos-run writes it in another form than this build reads, or the build has a fault";
+
+function untestedIn(probes: readonly EventOf<"operation.probed">[]): Finding[] {
+  const actNames: Readonly<Record<string, string>> = ACT_NAMES;
+  return probes.flatMap(({ act, node, outcome, said, t }) => {
+    if (outcome === "taken") return [];
+    const what = actNames[act] ?? act;
+    const why = {
+      refused: `${node} refused the plainest one with ${said}. ${BOTH_CAUSES}`,
+      "left-out": `${node} accepted the plainest one, but ${said}. ${BOTH_CAUSES}`,
+      undecided: `the plainest one came to no end at ${node}: ${said}`,
+    }[outcome];
+    return {
+      kind: "untested",
+      text: `${what} is untested: ${why}`,
+      node,
+      atMs: t,
+      fields: { act, what, outcome, said },
+    };
+  });
+}
+
+function unsupported({ names: left }: EventOf<"operation.unsupported">): Finding {
+  const text = `this build can't carry ${left.join(", ")}, so the run sent none`;
+  return { kind: "unsupported", text, fields: { template: text } };
 }

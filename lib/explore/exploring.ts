@@ -34,6 +34,8 @@ export interface ExploreOptions extends Means {
   readonly shrinkMs: number | undefined;
   /** Set for a search without a file. */
   readonly carried?: Carried | undefined;
+  /** How the build differs from what nomos-run assumes, by assumption. */
+  readonly differences?: Readonly<Record<string, string>>;
   readonly memory?: Memory | undefined;
 }
 

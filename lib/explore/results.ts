@@ -74,6 +74,8 @@ export function exploreResult(search: Exploration) {
     themes: all(themes, coverage.themes),
     mixed: all(pairsOf(themes), coverage.mixed),
     leftOut: carried?.leftOut ?? {},
+    differences: options.differences ?? {},
+    untested: Object.fromEntries(coverage.untested),
     earlier: { trials: memory?.earlier.trials ?? 0, themes: themes.filter((name) => memory?.earlier.themes[name]) },
     known: Object.fromEntries(coverage.known),
     warnings: Object.fromEntries(coverage.warnings),
@@ -128,6 +130,8 @@ function verdictOf(search: Exploration): { verdict: Verdict; why: string } {
   if (2 * (verdicts.get("passed") ?? 0) < trials) return inconclusive("most trials couldn't be judged");
   if (never.length > 0 && options.shard.count === 1) return inconclusive(`no trial reached ${names(never)}`);
   if (unsure) return inconclusive(`${unsure} couldn't be judged`);
+  const untested = [...coverage.untested.keys()];
+  if (untested.length > 0) return inconclusive(`${none}, but this stays untested: ${names(untested)}`);
   const early = search.isOutOfChance ? "; it ended early, because more would make a false alarm too likely" : "";
   const open = never.length > 0 ? `; nomos-run summary judges whether another shard reached ${names(never)}` : "";
   return { verdict: "passed", why: none + early + open };
@@ -154,6 +158,8 @@ function exploreText(result: ExploreResult, screen: Screen): string {
     ...[...Map.groupBy(Object.keys(leftOut), (theme) => leftOut[theme])].map(
       ([why, themes], i): Row => [i === 0 ? "left out" : "", `${themes.join(", ")}: ${why}`],
     ),
+    ...Object.entries(result.differences).map(([what, how], i): Row => [i === 0 ? "differs" : "", `${what}: ${how}`]),
+    ...Object.values(result.untested).map((text, i): Row => [i === 0 ? "untested" : "", text]),
     ["first error", result.firstError?.why],
     ["repeat", result.firstError?.command, "whole"],
   ];

@@ -1,8 +1,11 @@
 /** The network that a search without a file begins with. */
+
 import { statSync } from "node:fs";
 import { must } from "../core/errors.ts";
 import { attempt } from "../host/files/attempt.ts";
 import { BUILD } from "../host/runtime/build-stamp.ts";
+import type { NodeKind } from "../model/node-kind.ts";
+import type { Plan } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import { nodeKindHas, runsIn } from "../model/traits.ts";
 import type { Settings } from "../plan/inputs.ts";
@@ -52,4 +55,21 @@ export async function buildMark(
   if (!program) return [BUILD, JSON.stringify(nodeKind.program.source?.(plan))].join(" ");
   const file = attempt(() => statSync(program.program));
   return [program.version, file?.size, file?.mtimeMs].join(" ");
+}
+
+/** Asks the nodes' program which of the settings that a search varies it refuses. */
+export async function settingsRefusedBy(nodeKind: NodeKind, plan: Plan): Promise<string[]> {
+  const varied = Object.entries((nodeKind.chain && nodeKind.variedSettings) ?? {});
+  const refuses = async (some: typeof varied) => {
+    const settings = Object.fromEntries(some.map(([name, [value]]) => [name, value]));
+    const { objections = [] } = await nodeKind.program.prepare({
+      plan: { ...plan, chain: { ...plan.chain, settings } },
+      runId: "",
+    });
+    return objections.some(({ path }) => path === "chain.settings");
+  };
+  if (!(await refuses(varied))) return [];
+  const refused: string[] = [];
+  for (const one of varied) if (await refuses([one])) refused.push(one[0]);
+  return refused;
 }

@@ -36,6 +36,8 @@ export type Operation =
   | { readonly type: "move"; readonly inputs: readonly NoteId[]; readonly outputs: readonly NewNote[] }
   /** Gives notes of a channel back to their owners. They keep their ids. */
   | { readonly type: "release"; readonly inputs: readonly NoteId[] }
+  /** Pays new notes out of a channel that has only a balance. */
+  | { readonly type: "pay-out"; readonly outputs: readonly NewNote[] }
   /** Creates value, as the genesis and rewards do. */
   | { readonly type: "mint"; readonly outputs: readonly NewNote[] }
   /** Makes a note unspendable for ever. */
@@ -50,7 +52,13 @@ export type Operation =
   /** Gives a channel other keys and a tip that the kind can't compute. */
   | { readonly type: "configure"; readonly channel: ChannelId }
   /** Declares a service, and locks a note until the declaration is withdrawn. */
-  | { readonly type: "declare"; readonly declaration: string; readonly note: NoteId }
+  | {
+      readonly type: "declare";
+      readonly declaration: string;
+      readonly note: NoteId;
+      /** Other ids that a build may give it. */
+      readonly aliases?: readonly string[];
+    }
   | { readonly type: "activity" | "withdraw"; readonly declaration: string; readonly nonce: number }
   /** Something that the kind can't decode, such as `opcode 19`, and all that it might change. */
   | { readonly type: "unknown"; readonly name: string; readonly touches: readonly LedgerPart[] };

@@ -32,6 +32,8 @@ export interface KnownFault extends v.InferOutput<typeof KnownFaultSchema> {
   readonly confirmedIn?: readonly string[];
   /** The first release without it. There and later, the same finding is a new fault. */
   readonly fixedIn?: string;
+  /** Set if the sources have long had the fix, so that it is a new fault in any build from source. */
+  readonly onlyInReleases?: true;
 }
 
 /** A row of a node kind's table. */

@@ -28,6 +28,8 @@ export interface NodeRequest {
   readonly body?: string | Uint8Array | undefined;
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
+  /** Set if it only asks what the node can read, so that a refusal is as good an answer as any. */
+  readonly isProbe?: true;
   /** See {@link CallOptions.watchMs}. */
   readonly watchMs?: number | undefined;
 }
@@ -194,6 +196,8 @@ export interface NodeClient {
   readonly ledger?: LedgerClient;
   /** Returns the length of slots, and when slot 0 began in ms since 1970. Absent when the node kind can't tell. */
   slots?(options?: CallOptions): Promise<ReportedSlots>;
+  /** Returns the digest that binds a transaction to the present rules. Absent or undefined if the chain has none. */
+  forkDigest?(options?: CallOptions): Promise<string | undefined>;
   /** Returns the current slot by the node's own clock. Absent when only its metrics tell. */
   currentSlot?(options?: CallOptions): Promise<number>;
   /** Returns whether the node says that it waits for the genesis. Absent or null when the node can't tell. */

@@ -8,13 +8,15 @@ import type { CodedError } from "../core/errors.ts";
 import type { Binding, BoundNode } from "./binding.ts";
 import type { ChainBooks } from "./books.ts";
 import type { Capability } from "./capability.ts";
+import type { RunningNode } from "./cluster.ts";
 import type { NodeConditions } from "./conditions.ts";
 import type { ProgramBuild } from "./events.ts";
+import type { Json } from "./json.ts";
 import type { BlobCode } from "./node-chain.ts";
-import type { NodeClient, Transport } from "./node-client.ts";
+import type { CallOptions, NodeClient, Transport } from "./node-client.ts";
 import type { Stopping } from "./node-stop.ts";
 import type { Objection } from "./objection.ts";
-import type { Json, Plan, PlannedNode, PlannedProgram } from "./plan.ts";
+import type { Plan, PlannedNode, PlannedProgram } from "./plan.ts";
 import type { SnapshotSupport } from "./snapshot.ts";
 import type { NodeIdentity, StartSettings } from "./start-settings.ts";
 
@@ -153,6 +155,8 @@ export interface NodeProgram {
   readonly usualErrors?: readonly UsualError[];
   /** Match the errors that prove a bug, because no fault or load can cause them. `log-errors` fails on these. */
   readonly graveErrors?: readonly RegExp[];
+  /** Set if `doctor --node-bin` can try its builds. */
+  readonly hasDoctor?: true;
   /** Set if its nodes can push metrics by OTLP. */
   readonly pushesMetrics?: true;
   /** Longest pause or cut that its nodes' connections survive, in ms. Absent if the nodes connect again by themselves. */
@@ -224,11 +228,25 @@ export interface NodeAccess {
   readonly books?: () => Promise<ChainBooks>;
 }
 
+/** A value that a node reports differently from what the run wrote. */
+export interface Mismatch {
+  readonly what: string;
+  readonly reported: string;
+  readonly written: string;
+}
+
 /** The nodes of a plan at their addresses. */
 export interface BoundNodes extends NodeAccess {
   readonly binding: Binding;
   /** The id of the first block, if it isn't that of the plan's genesis. Null if only the nodes can compute it. */
   readonly genesisId?: HeaderId | null;
+  /**
+   * Compares what a node reports with what the run wrote. Throws as the node's client does.
+   * @param isAtGenesis false if transactions may have changed the ledger
+   */
+  readonly readBack?: (node: RunningNode, isAtGenesis: boolean, call: CallOptions) => Promise<Mismatch | null>;
+  /** Rises from 0 when `readBack` has learned something that changes the files of later starts. */
+  revision?(): number;
   /** Returns how a node finds a neighbour. Set if the nodes don't connect again by themselves, so that the run must. */
   contactOf?(node: string, neighbour: string): { readonly id: string; readonly address: string };
   /** Absent if the nodes are of a custom kind. */

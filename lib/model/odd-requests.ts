@@ -16,6 +16,8 @@ export interface RequestMaterial {
   readonly key: NotePublicKey;
   /** An id that nothing in the chain has. It is a valid key too. */
   readonly unknown: string;
+  /** Set if a node reads only transactions that have this digest. */
+  readonly forkDigest?: string | undefined;
 }
 
 export interface RequestParts {

@@ -28,7 +28,13 @@ export type Act =
       readonly signer: Signer;
     }
   /** Gives a channel its keys. `threshold` of them must sign each later change and each move of its notes. */
-  | ({ readonly type: "configure"; readonly keys: readonly Hex32[]; readonly threshold: number } & InChannel)
+  | ({
+      readonly type: "configure";
+      readonly keys: readonly Hex32[];
+      readonly threshold: number;
+      /** The channel's latest configuration, if it has one. */
+      readonly after?: Act | undefined;
+    } & InChannel)
   | { readonly type: "deposit"; readonly channel: ChannelId; readonly inputs: readonly OwnedNote[] }
   | ({ readonly type: "move"; readonly inputs: readonly OwnedNote[]; readonly outputs: readonly Output[] } & InChannel)
   | ({ readonly type: "withdraw"; readonly inputs: readonly OwnedNote[] } & InChannel)
@@ -38,15 +44,21 @@ export type Act =
       readonly note: OwnedNote;
       readonly provider: Signer;
       readonly at: RunningNode["bound"];
+      /** Set on a withdrawal whose declaration was never made. */
+      readonly isUndeclared?: true;
     };
 
 /** What a chain has beyond transfers and messages, which all have. */
 export type ChainFeature =
   | "fees"
-  /** Channels have configurations and notes. */
+  /** Channels have configurations, deposits and withdrawals. */
+  | "channels"
+  /** A channel keeps the notes that it gets, and not only their sum. */
   | "channel-notes"
   | "declarations"
-  /** A node funds payments and claims rewards. */
+  /** A node chooses the notes of a client's payment. */
+  | "funding"
+  /** A node has a wallet, and claims rewards. */
   | "node-wallet"
   /** A client can write a transaction that exceeds the limits. */
   | "excess";
@@ -67,7 +79,7 @@ export interface BuiltTx {
   readonly id: TxHash;
   /** The transaction in the form of its node kind. */
   readonly body: unknown;
-  /** Returns a note that one of the acts makes. That costs a hash. */
+  /** Returns a note that one of the acts makes or frees. That costs a hash. */
   noteOf(act: number, output: number): OwnedNote;
 }
 
@@ -82,16 +94,21 @@ export type TxAnswer =
 
 /** Writes transactions through one node. Its methods throw as those of the node's client do. */
 export interface OperationsClient {
+  /** Asks which of the chain's features this build lacks. Absent if builds don't differ in their operations. */
+  lacks?(signal: AbortSignal): Promise<readonly ChainFeature[]>;
   /** Returns a function that tells a fee which covers several rises of the prices. */
   prices(signal: AbortSignal): Promise<(acts: readonly Act[]) => number>;
   build(acts: readonly Act[], signal: AbortSignal): Promise<BuiltTx>;
   submit(tx: BuiltTx, signal: AbortSignal): Promise<TxAnswer>;
-  /** Lets the node's wallet choose the notes of a payment. Returns null if it refuses. */
+  /** Lets the node's wallet choose the notes of a payment. */
   fund?(
     from: NotePublicKey,
     output: Output,
     signal: AbortSignal,
-  ): Promise<{ readonly tx: BuiltTx; readonly inputs: readonly OwnedNote[]; readonly change: OwnedNote } | null>;
+  ): Promise<
+    | { readonly tx: BuiltTx; readonly inputs: readonly OwnedNote[]; readonly change: OwnedNote }
+    | { readonly refusal: string }
+  >;
   /** Lets the node claim the reward for one of its blocks. Returns null if it refuses. */
   claim?(signal: AbortSignal): Promise<TxHash | null>;
 }
@@ -100,7 +117,7 @@ export interface OperationsClient {
 export interface ChainOperations {
   readonly features: readonly ChainFeature[];
   readonly limits: ChainLimits;
-  /** Returns the id of a message or a configuration, which is the parent of the channel's next message. */
-  tipAfter(act: Extract<Act, { type: "message" | "configure" }>): MessageId;
+  /** Returns the id of a message, which is the parent of the channel's next message. */
+  tipAfter(act: Extract<Act, { type: "message" }>): MessageId;
   at(node: RunningNode): OperationsClient;
 }

@@ -140,6 +140,18 @@ export const TRAFFIC_EVENTS = {
   "blob.sampled": v.object(blobRead),
   /** The workload `operations` began its operation number `n`. */
   "operation.started": v.object({ n: int, kind: v.string() }),
+  /**
+   * Before the drive, a node got the plainest valid transaction with one type of operation. Unless a block has `taken`
+   * it, the run sends no more of that type. `said` quotes the node, or says what else happened.
+   */
+  "operation.probed": v.object({
+    act: v.string(),
+    node: id,
+    outcome: v.picklist(["taken", "refused", "left-out", "undecided"]),
+    said: v.string(),
+  }),
+  /** The build lacks what these kinds of operation and these flaws need, so the run leaves them out. */
+  "operation.unsupported": v.object({ names: v.array(v.string()) }),
   /** No operation could begin at the time of number `n`. */
   "operation.missed": v.object({ n: int, why: v.string() }),
   /** An operation ended before it had sent all its transactions. */

@@ -30,6 +30,8 @@ export interface Forecast {
 export interface Workload {
   /** Its name in the plan. */
   readonly name: string;
+  /** Tries what the nodes can do, while the network is still calm. Only built-in workloads have this. */
+  probe?(ctx: RunContext): Promise<void>;
   /** Runs until it is done or `ctx.signal` aborts. If it rejects, the run fails with that error as evidence. */
   start(ctx: RunContext): Promise<void>;
   /** Sends again what gets lost between the end of `start` and the settle stage. Runs until `ctx.signal` aborts. */

@@ -10,6 +10,7 @@ import type { Conducted } from "./judged.ts";
 import { endGuardian } from "./part-from-guardian.ts";
 import { pauseAfterFailure } from "./pause.ts";
 import { fitToProofs } from "./proof-time.ts";
+import { readBackOnceStarted, withReadBack } from "./read-back.ts";
 import type { Network, Run } from "./run.ts";
 import { restartServices, startServices } from "./services/start.ts";
 import { withUnspentNotes } from "./snapshots/origin.ts";
@@ -18,13 +19,16 @@ import { deploy, reserve } from "./stages/deploy.ts";
 import { drive } from "./stages/drive.ts";
 import { judge } from "./stages/judge.ts";
 import { settle } from "./stages/settle.ts";
-import { openWindow } from "./window.ts";
+import { openWindow, probedWorkloads } from "./window.ts";
 
 /** Boots a network, and waits until all nodes share a first block, unless steps are to start them. */
 export async function boot(run: Run): Promise<Network> {
   const prepared = (await preflight(run)) ?? (await tasks(run));
   const network = await deploy(run, await reserve(run, prepared));
-  if (run.plan.topology.startedBySteps) return network;
+  if (run.plan.topology.startedBySteps) {
+    readBackOnceStarted(run, network);
+    return network;
+  }
   await ready(run, network);
   await baseline(run, network);
   await startServices(run, network);
@@ -42,7 +46,7 @@ export async function conduct(run: Run): Promise<Conducted> {
   }
   const network = await boot(run);
   await fitToProofs(run, network);
-  const window = openWindow(run, network, plan.durationMs);
+  const window = openWindow(run, network, plan.durationMs, await probedWorkloads(run, network));
   const early = watchForCertainFailure(run, network);
   await drive(run, network, window, early);
   await pauseAfterFailure(run, network);
@@ -64,13 +68,16 @@ async function saveLastState(run: Run, network: Network): Promise<void> {
  * Waits until the nodes have formed a network. Blockchain nodes must agree on a first block.
  * @throws CodedError NR-RUN-NODE-DIED as soon as all nodes have exited
  */
-async function baseline({ stages }: Run, { cluster, health }: Network): Promise<void> {
+async function baseline(run: Run, network: Network): Promise<void> {
+  const { cluster, health } = network;
   const died = new AbortController();
   const unsubscribe = cluster.onEnd(({ node, why }) => {
     if (cluster.running().length === 0) died.abort(diedError(cluster, node, why));
   });
   try {
-    await stages.run("baseline", (signal, ms) => health.baseline(ms, AbortSignal.any([signal, died.signal])));
+    await run.stages.run("baseline", (signal, ms) =>
+      withReadBack(run, network, AbortSignal.any([signal, died.signal]), (inner) => health.baseline(ms, inner)),
+    );
   } finally {
     unsubscribe();
   }

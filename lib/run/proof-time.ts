@@ -19,8 +19,8 @@ const TRIALS = 4;
 /** Transactions keep this share of the cores, even if the proofs of blocks need all the rest. */
 const LEAST_CORES = 0.1;
 
-const canBeFitted = (piece: PlannedPiece) => isWorkloadThat("pays")(piece) || isWorkloadThat("inscribes")(piece);
-const proves = (piece: PlannedPiece) => canBeFitted(piece) || isWorkloadThat("sendsOperations")(piece);
+const proves = (piece: PlannedPiece) =>
+  (["pays", "inscribes", "sendsOperations"] as const).some((trait) => isWorkloadThat(trait)(piece));
 
 /** Times a proof, and lowers the rates of the workloads to what the provers carry. Warns where a rate must stay. */
 export async function fitToProofs(run: Run, network: Network): Promise<void> {
@@ -52,7 +52,7 @@ export async function fitToProofs(run: Run, network: Network): Promise<void> {
     run.isStrict ||
     knownExpectations(plan, registry).some(({ kind, options }) => kind.judgesThroughput?.(options)) ||
     loads.some(({ piece }) => sources.overrideOf(ratePath(piece)) !== undefined);
-  if (isMeant || !loads.every(({ piece }) => canBeFitted(piece))) {
+  if (isMeant) {
     const text = `${reason}. Busy provers delay the nodes' own blocks; they carry ${figure(100 * share)} % of this load`;
     return recorder.emit("warning", { text });
   }

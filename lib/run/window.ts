@@ -20,8 +20,24 @@ export interface Window {
   stopResending(): Promise<void>;
 }
 
+/** Creates the plan's workloads, and lets the built-in ones probe the nodes if these are running. */
+export async function probedWorkloads(run: Run, network: Network): Promise<readonly Workload[]> {
+  const { clock, customs, plan, registry, signal } = run;
+  const workloads = makeWorkloads(plan, registry, customs);
+  if (plan.topology.startedBySteps) return workloads;
+  for (const workload of workloads.filter(({ name }) => !customs.workloads.has(name))) {
+    await workload.probe?.(contextFor(run, network, clock.now(), workload.name, signal));
+  }
+  return workloads;
+}
+
 /** Opens the window. Its expectations observe in the background until the network is taken down. */
-export function openWindow(run: Run, network: Network, driveMs: number): Window {
+export function openWindow(
+  run: Run,
+  network: Network,
+  driveMs: number,
+  workloads = makeWorkloads(run.plan, run.registry, run.customs),
+): Window {
   const { clock, customs, plan, recorder, registry, teardown } = run;
   recorder.emit("window.opened", {
     slot: Math.max(0, currentSlot(run, network)) + 1,
@@ -29,7 +45,6 @@ export function openWindow(run: Run, network: Network, driveMs: number): Window 
   });
   const driveEnds = clock.now() + driveMs;
   const context = (piece: string, signal: AbortSignal) => contextFor(run, network, driveEnds, piece, signal);
-  const workloads = makeWorkloads(plan, registry, customs);
   const expectations = makeExpectations(plan, registry, customs);
   teardown.background("the observers", async (over) => {
     const signal = AbortSignal.any([over, run.signal]);

@@ -21,6 +21,8 @@ export interface Coverage {
   readonly known: readonly string[];
   /** Its warnings, without numbers and names. A trial that passes keeps no folder, so nothing else shows them. */
   readonly warnings: readonly string[];
+  /** The types of operation that the build didn't take in their plainest form, each with what happened. */
+  readonly untested?: Readonly<Record<string, string>>;
   /** True if a failure ended it early, or one of its workloads. */
   readonly isCut: boolean;
   /** The kind of each fault that took effect. */
@@ -79,6 +81,7 @@ export function coverageOf(
     themes: THEMES.filter((theme) => themes.includes(theme.name) && tookEffect(theme)).map(({ name }) => name),
     known: [...new Set(judged.flatMap(({ known = [] }) => known.map(({ id }) => id)))],
     warnings: [...new Set(judged.flatMap(warningsOf))],
+    untested: Object.fromEntries(judged.flatMap(untestedIn)),
     isCut: events.some(cutsShort),
     faults: kinds,
     states: Object.entries(states).flatMap(([state, isReached]) => (isReached ? [state] : [])),
@@ -91,6 +94,12 @@ export function coverageOf(
 function cutsShort(event: RunEvent): boolean {
   if (event.type === "workload.ended" || event.type === "step.ended") return event.outcome === "failed";
   return event.type === "window.cut";
+}
+
+/** A probe that came to no end says nothing about the build. */
+function untestedIn({ warnings = [] }: JudgedExpectation): [string, string][] {
+  const refused = warnings.filter(({ kind, fields }) => kind === "untested" && fields["outcome"] !== "undecided");
+  return refused.map(({ fields, text }) => [String(fields["what"]), text]);
 }
 
 function warningsOf({ expectation, warnings = [] }: JudgedExpectation): string[] {
@@ -133,6 +142,7 @@ export class CoverageTotals {
   readonly undecided = new Map<string, number>();
   readonly reasons = new Map<string, number>();
   readonly refused = new Map<string, number>();
+  readonly untested = new Map<string, string>();
   falseAlarm = 0;
 
   add(coverage: Coverage): void {
@@ -144,6 +154,7 @@ export class CoverageTotals {
     for (const [name, isReached] of Object.entries(coverage.sometimes)) count(this.sometimes, name, Number(isReached));
     for (const pair of pairsOf(coverage.faults)) count(this.pairs, pair);
     for (const pair of pairsOf(coverage.themes)) count(this.mixed, pair);
+    for (const [what, text] of Object.entries(coverage.untested ?? {})) this.untested.set(what, text);
     this.falseAlarm += coverage.falseAlarm;
   }
 }

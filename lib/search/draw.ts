@@ -13,7 +13,7 @@ import { withRareFalseAlarms } from "./false-alarms.ts";
 import type { TrialSeeds } from "./families.ts";
 import { withFoundations } from "./mixes.ts";
 import { checked, type Planner } from "./planner.ts";
-import { possibleFaults, type Space } from "./space.ts";
+import { asBuilt, possibleFaults, type Space } from "./space.ts";
 import type { Theme } from "./themes/theme.ts";
 import { THEMES } from "./themes/themes.ts";
 import { searched } from "./workloads.ts";
@@ -101,7 +101,13 @@ function withThemes(
     if (!withFoundations(theme, sofar.themes)) return sofar;
     if (!theme.add) return { ...sofar, themes };
     const random = randomStream(seed, "explore", "theme", theme.name);
-    const draw = { random, resolved: sofar.resolved, nodeKind: planner.kindOf(sofar.resolved), isSimulated, isGrown };
+    const draw = {
+      random,
+      resolved: sofar.resolved,
+      nodeKind: asBuilt(planner.kindOf(sofar.resolved), space),
+      isSimulated,
+      isGrown,
+    };
     for (let left = THEME_DRAWS; left > 0; left--) {
       const added = theme.add(sofar.document, draw);
       const loose = accept(added);

@@ -1,5 +1,6 @@
 import { randomStream } from "../core/random.ts";
 import { FAULT_KINDS, type FaultName, faultMethod, kindOf } from "../faults/kinds.ts";
+import type { NodeKind } from "../model/node-kind.ts";
 import { LAYOUTS } from "../model/plan.ts";
 import { hasSteps } from "../model/steps.ts";
 import { isExpectationThat, kindName } from "../model/traits.ts";
@@ -22,6 +23,15 @@ export interface Space extends Required<Omit<SearchBounds, "stakes" | "faults">>
   readonly isSimulated: boolean;
   /** Set if the base starts from a long chain that the search has grown. */
   readonly isGrown?: true;
+  /** The settings of the nodes' kind that this build refuses. */
+  readonly refusedSettings?: readonly string[];
+}
+
+/** Returns a kind of node with only those settings that the searched build takes. */
+export function asBuilt(nodeKind: NodeKind, { refusedSettings = [] }: Space): NodeKind {
+  if (!nodeKind.chain || refusedSettings.length === 0) return nodeKind;
+  const taken = Object.entries(nodeKind.variedSettings ?? {}).filter(([name]) => !refusedSettings.includes(name));
+  return { ...nodeKind, variedSettings: Object.fromEntries(taken) };
 }
 
 /**

@@ -8,7 +8,7 @@ import type { RunContext } from "../model/run-context.ts";
 import { blockIntervalMs } from "../plan/forecast.ts";
 import { type Offered, offerToNodes, type Refusal, requestError } from "./offer.ts";
 import { type PlannedStart, type Schedule, transactionLoop } from "./open-loop.ts";
-import { allIncluded, untilOver, WorkloadStage } from "./stage.ts";
+import { allIncluded, fittedShare, untilOver, WorkloadStage } from "./stage.ts";
 import { recordMempoolRules, traceWaiting } from "./tracing.ts";
 
 /** An accepted transaction is resent to another node if this many blocks pass without including it. */
@@ -70,8 +70,7 @@ export class Senders {
   ): Promise<void> {
     const stage = new WorkloadStage(this.#workload, ctx);
     recordMempoolRules(ctx);
-    const fits = ctx.recorded?.filter((event) => event.type === "load.fitted");
-    const share = fits?.find(({ workload }) => workload === this.#workload)?.share ?? 1;
+    const share = fittedShare(ctx, this.#workload);
     const loop = transactionLoop(ctx, this.#workload, {
       from: ctx.clock.now(),
       until: ctx.driveEnds,

@@ -79,3 +79,9 @@ export function allIncluded(
     },
   });
 }
+
+/** Returns the share of a workload's rate that the nodes' provers carry. */
+export function fittedShare({ recorded }: RunContext, workload: string): number {
+  const fits = recorded?.filter((event) => event.type === "load.fitted");
+  return fits?.find((fit) => fit.workload === workload)?.share ?? 1;
+}

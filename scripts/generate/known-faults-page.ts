@@ -32,6 +32,6 @@ function conditionText(condition: FieldCondition): string {
   return `is ${bounds.filter(Boolean).join(" and ")}`;
 }
 
-function builds(nodeKind: string, { confirmedIn, fixedIn }: BuildFault): string {
-  return `\`${nodeKind}\` ${confirmedIn.join(", ")}${fixedIn === undefined ? "" : `; fixed in ${fixedIn}`}`;
+function builds(nodeKind: string, { confirmedIn, fixedIn, onlyInReleases }: BuildFault): string {
+  return `\`${nodeKind}\` ${confirmedIn.join(", ")}${fixedIn === undefined ? "" : `; fixed in ${fixedIn}`}${onlyInReleases ? ", and new in any build from source" : ""}`;
 }

@@ -9,12 +9,12 @@ import { Exploration } from "../../explore/exploring.ts";
 import { hasForeignCoverage, Memory } from "../../explore/memory.ts";
 import { exploreOutput, exploreResult } from "../../explore/results.ts";
 import { forgetShardResult, writeShardResult } from "../../explore/shard-results.ts";
-import { buildMark, calmNetwork } from "../../explore/subject.ts";
+import { buildMark, calmNetwork, settingsRefusedBy } from "../../explore/subject.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { readTarget } from "../../loader/loader.ts";
 import type { Registry } from "../../model/registry.ts";
 import { kindName, nodeKindHas } from "../../model/traits.ts";
-import type { Settings } from "../../plan/inputs.ts";
+import type { SetField, Settings } from "../../plan/inputs.ts";
 import { problemLine } from "../../plan/problem.ts";
 import { type ResolvedPlan, resolve } from "../../plan/resolve.ts";
 import type { WrittenPlan } from "../../plan/written.ts";
@@ -31,6 +31,7 @@ import { hideOwnSecrets } from "../own-secrets.ts";
 import { loadPlanFor } from "../planning/load-plans.ts";
 import { PLAN_OPTIONS, planSettings } from "../planning/plan-flags.ts";
 import { nodeBinaryOf } from "../planning/program-flags.ts";
+import { canLookAt, ProofPace } from "../planning/proof-pace.ts";
 import { NODE_KEYS, PROJECT_OPTIONS, SCENARIO_KEYS } from "../project/find.ts";
 import { projectFolder } from "../project/place.ts";
 import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
@@ -98,7 +99,10 @@ export const exploreCommand: CommandDetail = {
     const { registry } = parts;
     const loaded = file === undefined ? null : await loadPlanFor(file, given, registry, world);
     const { written, settings } = loaded ? { written: loaded.plan, settings: given } : calmNetwork(given, registry);
-    const resolved = simulatedIfPossible(written, settings, registry);
+    const resolveWith = (more: readonly SetField[]) =>
+      simulatedIfPossible(written, { ...settings, sets: [...(settings.sets ?? []), ...more] }, registry);
+    const proofs = new ProofPace(given.nodeBinary, registry, world);
+    const resolved = resolveWith(client ? [] : await proofs.slots(resolveWith));
     const { plan } = resolved;
     const common = {
       flags: flagsFor(plan, args, world),
@@ -108,7 +112,9 @@ export const exploreCommand: CommandDetail = {
     const setting = await openSetting(common, world);
     const isSimulated = setting.isSimulated(plan);
     const document = documentOf(plan, setting.original?.plan.document, registry);
-    const space = spaceOf(document, resolved, written.document.explore ?? {}, isSimulated);
+    const canLook = !client && world.env[JOB_WORKERS] === undefined && canLookAt(plan, registry);
+    const refusedSettings = canLook && !loaded ? await settingsRefusedBy(setting.planner.kindOf(resolved), plan) : [];
+    const space = { ...spaceOf(document, resolved, written.document.explore ?? {}, isSimulated), refusedSettings };
     const out = outFolder(args, world);
     const budgetMs = askedMs ?? (args.has("trials") ? Infinity : usualBudgetMs(isSimulated));
     if (client) {
@@ -116,7 +122,7 @@ export const exploreCommand: CommandDetail = {
       return await client.exploreInCluster({ args: all, options, plan, loaded, registry, saved, out, budgetMs }, world);
     }
     const job = world.env[JOB_WORKERS] === undefined ? null : await import("../search/cluster/runner.ts");
-    const pace = job ? await job.paceInJob(world) : readPace(args, plan);
+    const pace = job ? await job.paceInJob(world) : readPace(args, plan, await proofs.proofMs(plan));
     const { jobs } = pace;
     const carried = loaded ? undefined : carriedThemes(space, setting.planner);
     const subject = `${plan.nodeKind} on ${plan.deployer}`;
@@ -124,6 +130,8 @@ export const exploreCommand: CommandDetail = {
       ? memoryIfPossible(saved, plan.name, world)
       : new Memory(saved, subject, await buildMark(resolved, parts));
     forgetShardResult(out, plan.name, shard);
+    const look = canLook ? await import("../node-doctor/first-look.ts") : null;
+    const differences = (await look?.differencesOf({ plan, nodeBinary: given.nodeBinary }, world)) ?? {};
 
     await using session = new Session(common, args, world, pace);
     const what = carried ? counted(carried.themes.length, "theme") : plan.name;
@@ -142,6 +150,7 @@ export const exploreCommand: CommandDetail = {
       out,
       seed: plan.seed,
       carried,
+      differences,
       memory,
       budgetMs,
       shrinkMs: shrinkMs ?? (loaded || budgetMs === Infinity ? usualBudgetMs(isSimulated) : undefined),

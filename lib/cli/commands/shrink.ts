@@ -18,6 +18,7 @@ import type { Arguments } from "../arguments.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { EXIT, verdictExit } from "../exit-codes.ts";
 import { nodeBinaryOf, PROGRAM_OPTIONS } from "../planning/program-flags.ts";
+import { ProofPace } from "../planning/proof-pace.ts";
 import { recordedScenario, SCENARIO_OPTION } from "../recorded/recorded-scenario.ts";
 import { revealedPlan } from "../recorded/revealed-plan.ts";
 import { findRunFolder, OUT_OPTION } from "../recorded/run-places.ts";
@@ -65,7 +66,8 @@ export const shrinkCommand: CommandDetail = {
     const hasFile =
       lock.environment.scenario !== undefined || [...plan.workloads, ...plan.expectations].some(({ custom }) => custom);
     const original = hasFile && needsOriginal(plan) ? (await recordedScenario(wanted, world)).scenario : null;
-    const common = { flags: flagsFor(plan, args, world, nodeBinaryOf(args) ?? recordedProgram(recorded)), original };
+    const nodeBinary = nodeBinaryOf(args) ?? recordedProgram(recorded);
+    const common = { flags: flagsFor(plan, args, world, nodeBinary), original };
     const setting = await openSetting(common, world);
     const nodeKind = withCustomNodeKind(registry, setting.original?.plan.customs ?? NO_CUSTOMS).nodeKinds.get(
       plan.nodeKind,
@@ -76,7 +78,7 @@ export const shrinkCommand: CommandDetail = {
       documentOf(plan, setting.original?.plan.document, registry),
       fixedSchedule(plan, events),
     );
-    const pace = readPace(args, plan);
+    const pace = readPace(args, plan, await new ProofPace(nodeBinary, registry, world).proofMs(plan));
     const means = {
       setting,
       jobs: pace.jobs,

@@ -8,7 +8,7 @@ import { makeFolder } from "../../host/files/paths.ts";
 import { systemClock, wallNow } from "../../host/machine/system-clock.ts";
 import { newRunId } from "../../host/run-folder/run-folder.ts";
 import { BUILD } from "../../host/runtime/build-stamp.ts";
-import { refusedTrial, type Tried } from "../../nodes/logos/assumptions/try-all.ts";
+import { refusedTrial, type Tried, tryAll } from "../../nodes/logos/assumptions/try-all.ts";
 import { findProgram, PROGRAM } from "../../nodes/logos/program.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import { printable } from "../../report/printable.ts";
@@ -19,7 +19,7 @@ import { listenForInterrupts } from "../interrupts.ts";
 import { notesTo } from "../notes.ts";
 import type { Output } from "../output.ts";
 import type { World } from "../world.ts";
-import { examine } from "./examine.ts";
+import { onSite } from "./site.ts";
 
 const PROGRESS_MS = 2_000;
 
@@ -50,9 +50,11 @@ export async function examineNode(path: string, out: string, asJson: boolean, wo
     const { assumptions, exchanges } =
       "refusal" in program
         ? refusedTrial(program.refusal)
-        : await examine(program, runId, interrupts.first, (total) => {
-            progress = `${++count} of ${total} assumptions tried`;
-          });
+        : await onSite(program, runId, interrupts.first, (site) =>
+            tryAll(site, (total) => {
+              progress = `${++count} of ${total} assumptions tried`;
+            }),
+          );
     const result = { v: 1, build: BUILD, version: fullVersion, treatedAs, assumptions };
     const file = join(out, `doctor-${runId}.json`);
     await writeFileAtomically(file, `${JSON.stringify({ ...result, exchanges }, null, 2)}\n`);

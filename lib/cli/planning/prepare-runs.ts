@@ -3,11 +3,11 @@
 import { relative } from "node:path";
 import type { OwedRun } from "../../batch/last-call.ts";
 import type { PreparedRun } from "../../batch/prepared-run.ts";
-import { few } from "../../diagnosis/words.ts";
+import { few } from "../../evidence/text.ts";
 import { quoteWord } from "../../host/programs/command-words.ts";
 import { sourcesOf } from "../../loader/kept-sources.ts";
 import type { Registry } from "../../model/registry.ts";
-import type { Settings } from "../../plan/inputs.ts";
+import type { SetField, Settings } from "../../plan/inputs.ts";
 import { resolve } from "../../plan/resolve.ts";
 import { allRefused, RefusedPlan } from "../../plan/written.ts";
 import type { LeftOut } from "../../report/command-result.ts";
@@ -22,6 +22,7 @@ import type { Batch } from "../running/batch.ts";
 import type { World } from "../world.ts";
 import { IS_CHILD } from "./idle-variables.ts";
 import { PLAN_OPTIONS, planSettings } from "./plan-flags.ts";
+import { ProofPace } from "./proof-pace.ts";
 import { noTestsError, type Selected, selectTests } from "./select-tests.ts";
 import { Skips } from "./skips.ts";
 
@@ -30,7 +31,7 @@ export interface Invocation extends Omit<OwedRun, "again"> {
   readonly args: Arguments;
 }
 
-interface Circumstances extends Pick<Batch, "cells"> {
+interface Circumstances extends Pick<Batch, "cells" | "jobs"> {
   /** Replaces the random seed. */
   readonly drawnSeed: string | undefined;
   readonly registry: Registry;
@@ -64,11 +65,12 @@ async function prepareCall(call: Invocation, circumstances: Circumstances): Prom
     notes.warn(printable(`${one.path} isn't run, because ${one.why}`));
   });
   const skips = new Skips(settings, registry);
+  const pace = new ProofPace(settings.nodeBinary, registry, world);
   const skipped: Skipped[] = [];
   const byTest = await allOrRefused(selected, async (one) => {
     const { test, isNamed, name } = one;
     const obstacle = await skips.of(one);
-    if (!obstacle) return await runsOf(one, test.id, call, settings, circumstances);
+    if (!obstacle) return await runsOf(one, test.id, call, settings, circumstances, pace);
     if (!isNamed) {
       skipped.push({ ...test, reason: obstacle.reason });
       return [];
@@ -79,7 +81,7 @@ async function prepareCall(call: Invocation, circumstances: Circumstances): Prom
     }
     if (world.env[IS_CHILD] === undefined)
       notes.info(printable(`${test.title} runs because you named it; a suite skips it: ${obstacle.reason}`));
-    return await runsOf(one, `${test.file}#${name}`, call, settings, circumstances);
+    return await runsOf(one, `${test.file}#${name}`, call, settings, circumstances, pace);
   });
   const byTitle = Map.groupBy(byTest, ([run]) => run?.test?.title);
   // CI servers drop test suites with duplicate names, so add the file name to tell such tests apart.
@@ -98,17 +100,24 @@ async function runsOf(
   target: string,
   { args, fields, title, rounds }: Invocation,
   settings: Settings,
-  { cells, registry, world }: Circumstances,
+  { cells, jobs, registry, world }: Circumstances,
+  pace: ProofPace,
 ) {
   const common = { scenario: loaded.scenario, scenarioDigest: loaded.digest, sources: sourcesOf(loaded, world.env) };
   const folder = relative(projectFolder(args, world.folder), world.folder);
   const origin = { file: test.file, name: loaded.name, title: test.title, digest: loaded.digest, folder };
-  return await allOrRefused(cells, (cell) => {
+  return await allOrRefused(cells, async (cell) => {
     const varied = cell.filter(({ path }) => path !== "seed");
-    const variedWords = varied.flatMap(({ path, value }) => flagWords("set", `${path}=${value}`));
     const sets = [...(settings.sets ?? []), ...varied];
-    const withSeed = (seed: string | undefined) => {
-      const resolved = resolve(loaded.plan, { ...settings, seed, sets }, registry);
+    const seed = cell.find(({ path }) => path === "seed")?.value ?? settings.seed;
+    const resolveWith = (more: readonly SetField[], given = seed) =>
+      resolve(loaded.plan, { ...settings, seed: given, sets: [...sets, ...more] }, registry);
+    const usual = resolveWith([]);
+    const paced = await pace.slots(resolveWith, usual);
+    const proofMs = jobs === "auto" ? await pace.proofMs(usual.plan) : undefined;
+    const variedWords = [...varied, ...paced].flatMap(({ path, value }) => flagWords("set", `${path}=${value}`));
+    const withSeed = (given: string | undefined) => {
+      const resolved = given === seed && paced.length === 0 ? usual : resolveWith(paced, given);
       const again = [
         "run",
         target,
@@ -117,8 +126,8 @@ async function runsOf(
       ];
       return { resolved, again };
     };
-    const seed = cell.find(({ path }) => path === "seed")?.value ?? settings.seed;
     const cellFields = cell.map(({ path, value }) => [path, value] as const);
+    // Shards compare this plan, so it leaves out what depends on their machines.
     const withDrawnSeed = (drawn: string) =>
       resolve(loaded.plan, { ...settings, seed, sets, drawnSeed: drawn }, registry).plan;
     return {
@@ -126,6 +135,7 @@ async function runsOf(
       ...withSeed(seed),
       withSeed,
       withDrawnSeed,
+      proofMs,
       test,
       origin,
       title,

@@ -36,7 +36,10 @@ export function jobsFor(
   if (asked === "auto") {
     if (ui || metrics || inCluster || pauses || planned <= 1) return { jobs: 1 };
     const capacity = new Capacity();
-    const most = prepared.reduce((max, { resolved }) => Math.max(max, capacity.most(demandOf(resolved.plan))), 1);
+    const most = prepared.reduce(
+      (max, { resolved, proofMs }) => Math.max(max, capacity.most(demandOf(resolved.plan, proofMs))),
+      1,
+    );
     return { jobs: Math.min(most, planned), capacity };
   }
   const wanted = Math.min(asked, planned);

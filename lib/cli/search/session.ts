@@ -141,9 +141,9 @@ export interface Pace {
 }
 
 /** A simulation fills a CPU. Nodes in real time mostly wait for the next slot, so a CPU carries several networks. */
-export function readPace(args: Arguments, plan: Plan): Pace {
+export function readPace(args: Arguments, plan: Plan, proofMs?: number): Pace {
   const asked = readJobCount(args) ?? "auto";
-  const demand = demandOf(plan);
+  const demand = demandOf(plan, proofMs);
   if (!demand.isRealTime) return { jobs: Math.min(availableParallelism(), asked === "auto" ? Infinity : asked) };
   if (asked !== "auto") return { jobs: Math.min(asked, MOST_JOBS) };
   const capacity = new Capacity();

@@ -26,7 +26,7 @@ export interface DrivenNode {
 export interface ManagedClusterOptions {
   /** Nodes in the plan's order. */
   readonly nodes: readonly DrivenNode[];
-  readonly access: Pick<BoundNodes, "connect" | "render">;
+  readonly access: Pick<BoundNodes, "connect" | "render" | "revision">;
   openTransport(node: BoundNode): Transport;
   /** Returns the link conditions that the nodes must apply themselves. Set only if drivers filter traffic. */
   ownLinks?(links: readonly LinkCondition[]): readonly LinkCondition[];
@@ -77,6 +77,7 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
         clock,
         links: () => ownLinks?.(this.#links) ?? this.#links,
         buildOf: (settings) => plan.programs && access.render(planned, undefined, settings).build,
+        revision: () => access.revision?.() ?? 0,
         connect: () => access.connect(bound, openTransport(bound)),
         onEnd: (end, stop) => this.ended(end, stop),
       });

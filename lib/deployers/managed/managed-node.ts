@@ -30,12 +30,15 @@ export interface ManagedNodeOptions {
   /** Returns the program that these settings choose; undefined if the plan names no programs. */
   buildOf(settings: StartSettings): ProgramBuild | undefined;
   connect(): NodeClient;
+  /** See `BoundNodes.revision`. */
+  revision(): number;
   onEnd(end: NodeEnd, stop?: NodeStop): void;
 }
 
 /** A node that the run starts and stops through the backend's driver. */
 export class ManagedNode extends BackendNode<NodeLife> {
   readonly #options: ManagedNodeOptions;
+  #revision = 0;
   #starts = 0;
   /** The settings that were last written to the node's files. */
   #rendered = { conditions: CLEAR_CONDITIONS, settings: this.settings };
@@ -129,9 +132,11 @@ export class ManagedNode extends BackendNode<NodeLife> {
   /** Writes the current conditions and settings into the node's files, so that they apply as soon as it starts. */
   async #prepare(): Promise<void> {
     const wanted = { conditions: this.#conditions(), settings: this.settings };
-    if (isDeepStrictEqual(wanted, this.#rendered)) return;
+    const revision = this.#options.revision();
+    if (isDeepStrictEqual(wanted, this.#rendered) && revision === this.#revision) return;
     await this.driver.redeliver(wanted.conditions, wanted.settings);
     this.#rendered = wanted;
+    this.#revision = revision;
   }
 
   /** Starts the node with the same addresses as before. @throws CodedError if an address was taken */

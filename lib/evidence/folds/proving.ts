@@ -12,6 +12,14 @@ export const MOST_PROVING = 0.5;
 /** The load is fitted to {@link MOST_PROVING} on average, so only a clear excess is trouble. */
 const TOO_BUSY = 0.6;
 
+/** A proof for a block or for Blend takes as long as this many of a wallet, because its circuit is larger. */
+export const BLOCK_PROOFS = 2.5;
+
+/** Returns the shortest slot, in whole seconds as ms, in which a leader proves beside one other prover. */
+export function slotForProofs(proofMs: number): number {
+  return 1_000 * Math.ceil((BLOCK_PROOFS * proofMs) / MOST_PROVING / 1_000);
+}
+
 const costlyProof = (events: readonly RunEvent[]) =>
   events.filter((event) => event.type === "proof.timed").find(({ ms }) => ms >= COSTLY_PROOF_MS);
 

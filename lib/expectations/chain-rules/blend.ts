@@ -139,8 +139,8 @@ export function* providersStayActive(facts: Facts): Iterable<Finding> {
     samples.flatMap(({ node, t, isCore }) => (isCore ? [[`${node} ${epochs.at(t)}`, epochs.at(t)] as const] : [])),
   );
   const chances = [...served.values()].filter(isCalm).length;
-  // A withdrawal raises the nonce by one too.
-  const hasProved = ({ nonce, withdrawn }: Standing) => nonce > (withdrawn === null ? 0 : 1);
+  // A withdrawal raises the nonce by one too. Since 0.4, the upper half of a nonce is the epoch of its declaration.
+  const hasProved = ({ nonce, withdrawn }: Standing) => nonce % 2 ** 32 > (withdrawn === null ? 0 : 1);
   if (chances < PROVIDER_EPOCHS || samples.some(({ providers }) => providers.some(hasProved))) return;
   const text = `no provider of Blend got a proof of its activity into the chain, although they served ${counted(chances, "calm epoch")} in all`;
   yield { kind: "providers-never-active", text, atMs: last.t, fields: { chances } };

@@ -113,6 +113,9 @@ class Draft {
         return;
       case "release":
         return this.#release(operation);
+      case "pay-out":
+        for (const note of operation.outputs) this.#totals.deposited -= this.#create(note);
+        return;
       case "mint":
         for (const note of operation.outputs) this.#totals.minted += this.#create(note);
         return;

@@ -1,12 +1,14 @@
 /** Writes the operations of `logos-blockchain-node` as JSON, and as the bytes that ids are computed from. */
 
+import { blake2b256 } from "../../chain/blake2b.ts";
 import { Writer } from "../../chain/encoding.ts";
-import type { NotePublicKey } from "../../chain/types.ts";
+import { type MessageId, type NotePublicKey, ZERO_ID } from "../../chain/types.ts";
 import { bytesToHex } from "../../core/bytes.ts";
 import type { Output, OwnedNote } from "../../model/ledger.ts";
+import type { Declaration } from "../../model/node-client.ts";
 import type { Act, ChannelSignature } from "../../model/operations.ts";
 import { quic } from "../real/network.ts";
-import { encodeInscription, encodeLedgerTx } from "../real/transaction.ts";
+import { encodeInscription, encodeLedgerTx, type JsonNote } from "../real/transaction.ts";
 import { encodeDeclaration, idOfDeclaration } from "./declarations.ts";
 import { ECONOMY } from "./economy.ts";
 
@@ -25,7 +27,24 @@ export interface EncodedAct extends Signing {
   readonly gas: number;
   /** The notes that it makes. */
   readonly outputs?: readonly Output[];
+  /** The notes that it frees. They keep their ids. */
+  readonly released?: readonly OwnedNote[];
 }
+
+/** The ways in which builds differ in their operations. */
+export interface ActForms {
+  /** A configuration names the one before it. */
+  readonly chainsConfigurations: boolean;
+  /** A channel has a balance instead of notes, so a withdrawal names its outputs. */
+  readonly hasChannelBalances: boolean;
+  /** The withdrawal of a declaration names the locked note. */
+  readonly retiresWithNote: boolean;
+}
+
+export const USUAL_FORMS: ActForms = { chainsConfigurations: false, hasChannelBalances: false, retiresWithNote: true };
+
+/** What a node lists of a declaration. Builds derive both values in different ways. */
+export type Listed = Pick<Declaration, "id" | "nonce">;
 
 const GAS = ECONOMY.gas_profile;
 const idsOf = (notes: readonly OwnedNote[]) => notes.map(({ id }) => id);
@@ -38,7 +57,7 @@ function withInputs(channel: string, notes: readonly OwnedNote[]): Writer {
   return out;
 }
 
-export function encodeAct(act: Act): EncodedAct {
+export function encodeAct(act: Act, forms = USUAL_FORMS, listed?: Listed): EncodedAct {
   switch (act.type) {
     case "transfer": {
       const payload = { inputs: idsOf(act.inputs), outputs: plain(act.outputs) };
@@ -54,17 +73,23 @@ export function encodeAct(act: Act): EncodedAct {
     }
     case "configure": {
       const { channel, keys, threshold, signatures } = act;
-      const out = new Writer().id(channel).u16(keys.length);
+      const parent = forms.chainsConfigurations && (act.after ? idOfAct(act.after, forms) : ZERO_ID);
+      const out = new Writer().id(channel);
+      if (parent) out.id(parent);
+      out.u16(keys.length);
       for (const key of keys) out.id(key);
       // Without a timeframe and a timeout, the first key writes all messages.
       const bytes = out.u32(0).u32(0).u16(threshold).u16(threshold).finish();
       const turns = { posting_timeframe: 0, posting_timeout: 0 };
       const payload = () => ({
         channel,
+        ...(parent && { parent }),
         keys,
         ...turns,
         configuration_threshold: threshold,
+        // Each build reads one of these two names, and ignores the other.
         transfer_threshold: threshold,
+        withdraw_threshold: threshold,
       });
       return { opcode: 16, payload, bytes, gas: GAS.channel_config * signatures.length, signatures };
     }
@@ -76,9 +101,14 @@ export function encodeAct(act: Act): EncodedAct {
     }
     case "withdraw": {
       const { channel, inputs, signatures } = act;
+      const signed = { opcode: 19, gas: GAS.channel_withdraw * signatures.length, signatures };
+      if (forms.hasChannelBalances) {
+        // No channel gets more than one withdrawal.
+        const paid = { channel_id: channel, outputs: plain(inputs), withdraw_nonce: 0 };
+        return { ...signed, payload: () => paid, bytes: encodePayOut(paid), outputs: paid.outputs };
+      }
       const payload = () => ({ channel_id: channel, inputs: idsOf(inputs) });
-      const gas = GAS.channel_withdraw * signatures.length;
-      return { opcode: 19, payload, bytes: withInputs(channel, inputs).finish(), gas, signatures };
+      return { ...signed, payload, bytes: withInputs(channel, inputs).finish(), released: inputs };
     }
     case "move": {
       const { channel, signatures } = act;
@@ -90,11 +120,29 @@ export function encodeAct(act: Act): EncodedAct {
     }
     case "declare":
     case "retire":
-      return encodeProvider(act);
+      return encodeProvider(act, forms, listed);
   }
 }
 
-function encodeProvider({ type, note, provider, at }: Extract<Act, { provider: unknown }>): EncodedAct {
+/** Returns the id of a message or a configuration. */
+export function idOfAct(act: Act, forms = USUAL_FORMS): MessageId {
+  return bytesToHex(blake2b256(encodeAct(act, forms).bytes));
+}
+
+export function encodePayOut(paid: {
+  channel_id: string;
+  outputs: readonly JsonNote[];
+  withdraw_nonce: number;
+}): Uint8Array {
+  const outputs = encodeLedgerTx({ inputs: [], outputs: paid.outputs }).subarray(1);
+  return new Writer().id(paid.channel_id).bytes(outputs).u32(paid.withdraw_nonce).finish();
+}
+
+function encodeProvider(
+  { type, note, provider, at }: Extract<Act, { provider: unknown }>,
+  forms: ActForms,
+  listed?: Listed,
+): EncodedAct {
   const fields = { locators: [quic(at.host, at.testingPort)] as const, provider_id: provider.key, zk_id: note.pk };
   // Each release reads one of the two names of the note, and ignores the other.
   const locked = { locked_note_id: note.id, service_note_id: note.id };
@@ -104,10 +152,11 @@ function encodeProvider({ type, note, provider, at }: Extract<Act, { provider: u
     const payload = () => ({ service_type: "BN", ...fields, ...locked });
     return { opcode: 32, payload, bytes, gas: GAS.sdp_declare, owners, signer: provider };
   }
-  const id = idOfDeclaration(fields);
-  const bytes = new Writer().id(id).u64(1).id(note.id).finish();
-  const payload = () => ({ declaration_id: id, nonce: 1, ...locked });
-  return { opcode: 33, payload, bytes, gas: GAS.sdp_withdraw, owners };
+  const [id, nonce] = listed ? [listed.id, listed.nonce + 1] : [idOfDeclaration(fields), 1];
+  const out = new Writer().id(id).u64(nonce);
+  if (forms.retiresWithNote) out.id(note.id);
+  const payload = () => ({ declaration_id: id, nonce, ...(forms.retiresWithNote && locked) });
+  return { opcode: 33, payload, bytes: out.finish(), gas: GAS.sdp_withdraw, owners };
 }
 
 /** Returns the size of an operation with its opcode and its proof. */

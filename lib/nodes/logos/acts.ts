@@ -1,18 +1,18 @@
 import * as v from "valibot";
-import { blake2b256 } from "../../chain/blake2b.ts";
 import type { Signer } from "../../chain/keys.ts";
 import type { TxHash } from "../../chain/types.ts";
 import { bytesToHex, hexToBytes } from "../../core/bytes.ts";
-import { must } from "../../core/errors.ts";
-import type { RunningNode } from "../../model/cluster.ts";
-import type { ChainOperations, OperationsClient, TxAnswer } from "../../model/operations.ts";
+import { CodedError, must } from "../../core/errors.ts";
+import type { NodeClient } from "../../model/node-client.ts";
+import type { Act, ChainOperations, OperationsClient, TxAnswer } from "../../model/operations.ts";
 import type { Plan } from "../../model/plan.ts";
 import { Caller } from "../client/caller.ts";
-import { type EncodedAct, encodeAct, sizeOf } from "./act-encoding.ts";
+import { type EncodedAct, encodeAct, idOfAct, type Listed, sizeOf } from "./act-encoding.ts";
 import { ECONOMY } from "./economy.ts";
 import { reasonOf, WALLET_TIMEOUT_MS } from "./ledger.ts";
 import { noteId, operationId, outputId } from "./note-id.ts";
 import { overlaid } from "./overlaid.ts";
+import { forkOf, probeFees, probeForms } from "./probes.ts";
 import { LOGOS_ROUTES } from "./routes.ts";
 import { NO_PROOF } from "./samples.ts";
 import { servicesOf } from "./service-client.ts";
@@ -26,11 +26,19 @@ const RESERVE_PERCENT = 400;
 const SUBMIT_MS = 25_000;
 
 /** Returns all operations of `logos-blockchain-node`. */
-export function logosOperations({ chain }: Plan): ChainOperations {
+export function logosOperations({ chain }: Pick<Plan, "chain">): ChainOperations {
   const blockBytes = ECONOMY.max_transactions_size;
   return {
     // Blend would wait for the providers that a wallet declares, and no node serves them.
-    features: ["fees", "channel-notes", "node-wallet", "excess", ...(chain?.blend ? [] : (["declarations"] as const))],
+    features: [
+      "fees",
+      "channels",
+      "channel-notes",
+      "funding",
+      "node-wallet",
+      "excess",
+      ...(chain?.blend ? [] : (["declarations"] as const)),
+    ],
     limits: {
       inputs: INPUTS_PER_TRANSFER,
       outputs: 255,
@@ -39,8 +47,8 @@ export function logosOperations({ chain }: Plan): ChainOperations {
       blockBytes,
       blockTxs: ECONOMY.max_transactions,
     },
-    tipAfter: (act) => bytesToHex(blake2b256(encodeAct(act).bytes)),
-    at: clientOf,
+    tipAfter: (act) => idOfAct(act),
+    at: ({ planned, client }) => operationsClient(planned.name, client),
   };
 }
 
@@ -55,12 +63,19 @@ const changingSchema = v.object({
 });
 const paymentSchema = v.object({ mantle_tx: v.object({ ops: v.tuple([v.object({ payload: transferSchema })]) }) });
 
-function clientOf({ planned, client }: RunningNode): OperationsClient {
-  const caller = new Caller(planned.name, client.transport);
+export function operationsClient(node: string, client: NodeClient): OperationsClient {
+  const caller = new Caller(node, client.transport);
   // A release that can't read a changing operation only leaves that operation untested, so the run goes on.
-  const tolerant = new Caller(planned.name, overlaid(client.transport, { onRefusal: () => undefined }));
+  const tolerant = new Caller(node, overlaid(client.transport, { onRefusal: () => undefined }));
   const slowly = (signal: AbortSignal) => ({ signal, timeoutMs: WALLET_TIMEOUT_MS });
-  let digest: string | null | undefined;
+  let fork: { fork_digest?: string } | undefined;
+
+  async function listedFor(act: Act, signal: AbortSignal): Promise<Listed | undefined> {
+    if (act.type !== "retire" || act.isUndeclared) return undefined;
+    const listed = (await client.declarations?.(slowly(signal)))?.find((one) => one.providerId === act.provider.key);
+    if (listed) return listed;
+    throw new CodedError("NR-NODE-STATE", `${node} doesn't list the declaration`);
+  }
 
   async function proofOf({ owners, signer, signatures }: EncodedAct, id: TxHash, signal: AbortSignal) {
     const by = (key: Signer) => bytesToHex(key.sign(hexToBytes(id)));
@@ -76,29 +91,47 @@ function clientOf({ planned, client }: RunningNode): OperationsClient {
   }
 
   return {
+    async lacks(signal) {
+      const { canFund, isFree } = await probeFees(caller, signal);
+      const { hasChannelBalances } = await probeForms(caller, signal);
+      const lacking = [isFree && "fees", !canFund && "funding", hasChannelBalances && "channel-notes"] as const;
+      return lacking.filter((feature) => feature !== false);
+    },
+
     async prices(signal) {
-      const prices = await caller.call(LOGOS_ROUTES.prices, {}, slowly(signal));
-      const [execution, storage] = [reserved(prices.execution_base_gas_price), reserved(prices.storage_gas_price)];
+      const forms = await probeForms(caller, signal);
+      // The reserve alone covers the first prices of a build that doesn't tell them.
+      const prices = await caller.find(LOGOS_ROUTES.prices, {}, slowly(signal));
+      const execution = reserved(prices?.execution_base_gas_price ?? 0);
+      const storage = reserved(prices?.storage_gas_price ?? 0);
       const head = headBytes({ fork_digest: "" }) * storage;
       return (acts) =>
-        acts.map(encodeAct).reduce((sum, one) => sum + one.gas * execution + sizeOf(one) * storage, head);
+        acts
+          .map((act) => encodeAct(act, forms))
+          .reduce((sum, one) => sum + one.gas * execution + sizeOf(one) * storage, head);
     },
 
     async build(acts, signal) {
-      if (digest === undefined)
-        digest = (await caller.find(LOGOS_ROUTES.fork, {}, slowly(signal)))?.fork_digest ?? null;
-      const encoded = acts.map(encodeAct);
+      fork ??= await forkOf(caller, signal);
+      const forms = await probeForms(caller, signal);
+      const encoded = await Promise.all(acts.map(async (act) => encodeAct(act, forms, await listedFor(act, signal))));
       const parts = encoded.flatMap(({ opcode, bytes }) => [Uint8Array.of(opcode), bytes]);
-      const id = domainHash("MANTLE_TXHASH_V1", hexToBytes(digest ?? ""), Uint8Array.of(acts.length), ...parts);
+      const id = domainHash(
+        "MANTLE_TXHASH_V1",
+        hexToBytes(fork.fork_digest ?? ""),
+        Uint8Array.of(acts.length),
+        ...parts,
+      );
       const ops_proofs: object[] = [];
       for (const one of encoded) ops_proofs.push(await proofOf(one, id, signal));
       const ops = encoded.map(({ opcode, payload }) => ({ opcode, payload: payload() }));
       const origins: string[] = [];
       return {
         id,
-        body: { mantle_tx: { ...(digest && { fork_digest: digest }), ops }, ops_proofs },
+        body: { mantle_tx: { ...fork, ops }, ops_proofs },
         noteOf(act, index) {
-          const { bytes, outputs } = must(encoded[act], `operation ${act}`);
+          const { bytes, outputs, released } = must(encoded[act], `operation ${act}`);
+          if (released) return must(released[index], `note ${index}`);
           const { value, pk } = must(outputs?.[index], `output ${index}`);
           const origin = (origins[act] ??= operationId(bytes));
           return { id: outputId(origin, index, { value, pk }), value, pk };
@@ -121,7 +154,7 @@ function clientOf({ planned, client }: RunningNode): OperationsClient {
     async fund(from, output, signal) {
       const order = { from, alsoFrom: [], outputs: [output], reservePercent: RESERVE_PERCENT };
       const reply = await servicesOf(caller, signal).fund(order);
-      if ("refusal" in reply) return null;
+      if ("refusal" in reply) return reply;
       const { sealed, draft } = reply.value;
       const [{ payload }] = v.parse(paymentSchema, sealed.body).mantle_tx.ops;
       const noteOf = (_act: number, index: number) => ({
@@ -129,7 +162,9 @@ function clientOf({ planned, client }: RunningNode): OperationsClient {
         id: noteId(payload, index),
       });
       const change = payload.outputs.findLastIndex(({ pk }) => pk === from);
-      return change < 0 ? null : { tx: { ...sealed, noteOf }, inputs: draft.inputs, change: noteOf(0, change) };
+      return change < 0
+        ? { refusal: "the payment has no change" }
+        : { tx: { ...sealed, noteOf }, inputs: draft.inputs, change: noteOf(0, change) };
     },
 
     async claim(signal) {

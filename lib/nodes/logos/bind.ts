@@ -1,8 +1,9 @@
 import { must } from "../../core/errors.ts";
 import { type Binding, boundNode } from "../../model/binding.ts";
 import type { ChainBooks, Funding } from "../../model/books.ts";
+import type { Json } from "../../model/json.ts";
 import type { BindContext, BoundNodes } from "../../model/node-program.ts";
-import type { Json, Plan } from "../../model/plan.ts";
+import type { Plan } from "../../model/plan.ts";
 import { programOf } from "../../model/programs.ts";
 import { merge } from "../merge.ts";
 import { peerId } from "../real/keys.ts";
@@ -13,10 +14,12 @@ import { logosBooks } from "./books.ts";
 import { type Build, labelOf } from "./builds.ts";
 import { createLogosClient } from "./client.ts";
 import { clockConfig, machineConfig } from "./config.ts";
-import { START } from "./files.ts";
+import { START, USER_FILE } from "./files.ts";
 import { withFundings } from "./fundings.ts";
 import { nodeKeys } from "./keys.ts";
 import { addressOf, blendAddressOf, dialConfig, downloadConfig, isConfined, peeringConfig } from "./peering.ts";
+import { patchesGenesis } from "./protocol.ts";
+import { correctedIds, ledgerMismatch, providersMismatch, timeMismatch } from "./read-back.ts";
 import { givingUp } from "./request-forms.ts";
 import { returnConfig, timersConfig } from "./settings.ts";
 
@@ -51,9 +54,29 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
   };
   /** The build with which each node was last started. */
   const running = new Map<string, Build>();
+  const declarationIds = new Map<string, string>();
+  const timed = startMs === undefined ? binding : { ...binding, chainStartMs: startMs };
+  const booksOf = () => (books ??= logosBooks({ plan, dialect: first.build.dialect, chain: first.chain, onFunded }));
+
+  const readBack: BoundNodes["readBack"] = async (node, isAtGenesis, call) => {
+    const wrongTime = await timeMismatch(node, plan, timed, call);
+    if (wrongTime) return wrongTime;
+    const { name } = node.planned;
+    const { chain } = defined.find(({ build }) => build === running.get(name)) ?? first;
+    if (chain.namesDeclarationIds) {
+      const fileOf = (one: string) => String(chain.filesOf(one).find(({ path }) => path === USER_FILE)?.content);
+      for (const [provider, id] of await correctedIds(node, plan, fileOf, call)) declarationIds.set(provider, id);
+    }
+    if (!isAtGenesis) return null;
+    const written = { books: booksOf(), knowsIds: genesisId !== null };
+    return (await ledgerMismatch(node, plan, written, call)) ?? (await providersMismatch(node, plan, call));
+  };
+
   return {
-    binding: startMs === undefined ? binding : { ...binding, chainStartMs: startMs },
+    binding: timed,
+    ...(plan.nodeFiles === undefined && !patchesGenesis(plan) && { readBack }),
     genesisId,
+    revision: () => declarationIds.size,
 
     startSettings: ["peers", "downloadFrom", "args", "patch", "program"],
 
@@ -82,12 +105,14 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
       const machine = merge(machineConfig(bound, server, pushed, build), clockConfig(server, build));
       const own = merge(machine, timersConfig(varied, build.dialect));
       const returning = returnConfig(varied, build.dialect, (peers ?? neighbours).map(idOf));
+      const id = chain.namesDeclarationIds && declarationIds.get(name);
+      const declared = id ? { sdp: { declaration_id: id } } : undefined;
       const files = (dialled: readonly string[], ofStart?: Json) => {
         const peering = confined ? peeringConfig(binding, name, dialled) : peers && dialConfig(peers.map(fullAddress));
         const download = downloadFrom && downloadConfig(downloadFrom.map(idOf));
         return chain.filesOf(
           name,
-          [ofStart, peering, download, configPatch, program?.configPatch, patch].reduce(merge, own),
+          [ofStart, declared, peering, download, configPatch, program?.configPatch, patch].reduce(merge, own),
         );
       };
       const dialled = peers ?? neighbours.filter((peer) => !late.has(peer));
@@ -116,6 +141,6 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
       return createLogosClient(name, watched, idOf(name));
     },
 
-    books: async () => (books ??= logosBooks({ plan, dialect: first.build.dialect, chain: first.chain, onFunded })),
+    books: async () => booksOf(),
   };
 }

@@ -4,18 +4,18 @@ import { type HeaderId, ZERO_ID } from "../../chain/types.ts";
 import { BoundedMap } from "../../core/bounded-map.ts";
 import type { Account, BookReader, ChainBooks, Funding, NewNote } from "../../model/books.ts";
 import type { RunningNode } from "../../model/cluster.ts";
+import type { Json } from "../../model/json.ts";
 import type { CallOptions } from "../../model/node-client.ts";
-import type { Json, Plan } from "../../model/plan.ts";
+import type { Plan } from "../../model/plan.ts";
 import { Caller } from "../client/caller.ts";
 import { get } from "../real/client.ts";
-import { withOwnIds } from "./declaration-ids.ts";
+import { noteAliases, withOwnIds } from "./declaration-ids.ts";
 import { decodeBlock, decodeGenesis, WHOLE_BLOCK } from "./decode.ts";
 import type { ChainFiles } from "./definition.ts";
 import type { Dialect, KeyRule, NodeDialect } from "./dialect.ts";
 import { nodeKeys, underRule } from "./keys.ts";
-import { reasonOf } from "./ledger.ts";
+import { channelTip, reasonOf } from "./ledger.ts";
 import { patchesGas } from "./protocol.ts";
-import { LOGOS_ROUTES } from "./routes.ts";
 import { BLOCK_EVENTS, PRICES } from "./service-client.ts";
 import { DECLARATIONS } from "./services.ts";
 import { parseYaml } from "./unknown/document.ts";
@@ -48,8 +48,8 @@ export function logosBooks({ plan, dialect, chain, onFunded }: Network): ChainBo
   const prices: Prices = new BoundedMap(PRICED_BLOCKS);
   const isKnownBuild = chain.genesisId !== null;
   const hasUsualGas = isKnownBuild && !patchesGas(plan);
-  // The sources of releases with eras don't show how they derive the id of a declaration.
-  const aliases = "layout" in dialect && !dialect.layout.hasEras ? null : new Map<string, string>();
+  const aliases = new Map<string, string>();
+  noteAliases(genesis, aliases);
   return {
     genesis,
     accounts,
@@ -60,7 +60,7 @@ export function logosBooks({ plan, dialect, chain, onFunded }: Network): ChainBo
     onFunded,
     readerOf(node) {
       const asked = readerOf(node, hasUsualGas ? prices : null);
-      const reader = aliases ? withOwnIds(asked, new Caller(node.planned.name, node.client.transport), aliases) : asked;
+      const reader = withOwnIds(asked, new Caller(node.planned.name, node.client.transport), aliases);
       const own = accounts.filter(({ keeper }) => keeper === node.planned.name);
       return isKnownBuild ? reader : { ...reader, whyForeign: (options) => whyForeign(reader, own, minted, options) };
     },
@@ -146,8 +146,7 @@ function readerOf({ planned, client }: RunningNode, known: Prices | null): BookR
 
     pending: (options) => caller.find(PENDING, {}, options),
     statuses: (txs, options) => client.txStatus(txs, options),
-    channelTip: async (id, options) =>
-      (await caller.find(LOGOS_ROUTES.channel, { id }, options))?.tip_message ?? ZERO_ID,
+    channelTip: async (id, options) => (await channelTip(caller, id, options)) ?? ZERO_ID,
 
     async declarations(options) {
       const listed = await caller.find(DECLARATIONS, {}, options);

@@ -9,8 +9,9 @@ import { Caller } from "../client/caller.ts";
 import { finalStreamOf } from "../client/final-stream.ts";
 import { baseClient } from "../real/client.ts";
 import { atLatestBlock } from "./late-wallet.ts";
-import { fundRequest, inscribeOp, ledgerOf, reasonOf, WALLET_TIMEOUT_MS } from "./ledger.ts";
+import { channelTip, fundRequest, inscribeOp, ledgerOf, reasonOf, WALLET_TIMEOUT_MS } from "./ledger.ts";
 import { marketOf } from "./market.ts";
+import { forkOf, probeFees } from "./probes.ts";
 import { LOGOS_ROUTES } from "./routes.ts";
 import { servicesOf } from "./service-client.ts";
 import { definitionCalls } from "./services.ts";
@@ -62,6 +63,7 @@ export function createLogosClient(node: string, transport: Transport, peer?: str
       return wallet && BigInt(wallet.balance);
     },
 
+    forkDigest: async (options) => (await forkOf(caller, options?.signal)).fork_digest,
     slots: (options) => caller.call(LOGOS_ROUTES.time, {}, options),
     currentSlot: async (options) => (await caller.call(LOGOS_ROUTES.slot, {}, options)).current_slot,
     peerIds: async (options) => (await caller.call(LOGOS_ROUTES.peers, {}, options)).connected_peers,
@@ -74,6 +76,7 @@ export function createLogosServices(node: string, transport: Transport, signal: 
 }
 
 function walletOf(caller: Caller): NodeWallet {
+  let hasInscribed = false;
   return {
     async pay({ from, to, amount }, options) {
       const request = {
@@ -97,21 +100,32 @@ function walletOf(caller: Caller): NodeWallet {
 
     async inscribe({ from, channel, parent: known, inscription }, options) {
       // A run that attaches to a network hasn't seen the messages of earlier runs, so ask the node for the latest one.
-      const existing = known === ZERO_ID ? await caller.find(LOGOS_ROUTES.channel, { id: channel }, options) : null;
-      const parent = existing?.tip_message ?? known;
+      const existing = known === ZERO_ID ? await channelTip(caller, channel, options) : null;
+      const parent = existing ?? known;
       const op = inscribeOp({ channel, parent, inscription });
       const fund = {
         ...fundRequest({ from, ops: [op], outputs: [], reservePercent: PRIORITY_PERCENT }),
         // Each release reads either this reserve or the one in percent, and ignores the other.
         priority_fee: PRIORITY_UNITS + inscription.length,
       };
-      const funded = await caller.tryCall(LOGOS_ROUTES.fund, fund, { timeoutMs: WALLET_TIMEOUT_MS, ...options });
+      const funded = (await probeFees(caller, options?.signal)).isFree
+        ? { value: { funded_tx: { ops: [op] }, transfer_proof: null } }
+        : await caller.tryCall(LOGOS_ROUTES.fund, fund, { timeoutMs: WALLET_TIMEOUT_MS, ...options });
       if ("refused" in funded) return refused(funded.refused);
       const { funded_tx, transfer_proof } = funded.value;
       const tx = transactionHash(funded_tx);
       const signature = bytesToHex(channelSigner().sign(hexToBytes(tx)));
-      const signed = { mantle_tx: funded_tx, ops_proofs: [{ Ed25519Sig: signature }, transfer_proof] };
+      const signed = {
+        mantle_tx: funded_tx,
+        ops_proofs: [{ Ed25519Sig: signature }, ...(transfer_proof ? [transfer_proof] : [])],
+      };
       const answer = await caller.tryCall(LOGOS_ROUTES.submit, signed, options);
+      // Another hash of transactions would make the node refuse every message, and the run would blame it for that.
+      hasInscribed ||= "value" in answer;
+      if ("refused" in answer && answer.refused.status === 422 && !hasInscribed) {
+        const how = `it refuses our first inscription: ${reasonOf(answer.refused).slice(0, 200)}`;
+        caller.transport.onUnknownForm?.(`POST ${LOGOS_ROUTES.submit.path}`, how);
+      }
       return "value" in answer ? { accepted: true, tx } : refused(answer.refused);
     },
   };

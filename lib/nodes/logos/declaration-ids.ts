@@ -23,6 +23,10 @@ export function withOwnIds(reader: BookReader, caller: Caller, aliases: Map<stri
     async block(id, isLive, options) {
       const block = await reader.block(id, isLive, options);
       if (!block) return null;
+      noteAliases(
+        block.txs.flatMap(({ operations }) => operations),
+        aliases,
+      );
       const renewals = block.txs.flatMap(({ operations }) => operations.filter(renews));
       await learn(
         renewals.map(({ declaration }) => declaration),
@@ -39,4 +43,11 @@ export function withOwnIds(reader: BookReader, caller: Caller, aliases: Map<stri
       return new Map([...listed].map(([id, standing]) => [own(id), standing]));
     },
   };
+}
+
+/** A node doesn't list the declarations of other branches, or those that have ended. So their likely ids are kept too. */
+export function noteAliases(operations: readonly Operation[], aliases: Map<string, string>): void {
+  for (const { declaration, aliases: ids = [] } of operations.filter((one) => one.type === "declare")) {
+    for (const id of ids) aliases.set(id, declaration);
+  }
 }

@@ -1,8 +1,11 @@
 import { Writer } from "../../chain/encoding.ts";
 import type { Hex32 } from "../../chain/types.ts";
 import { hexToBytes } from "../../core/bytes.ts";
-import type { Json } from "../../model/plan.ts";
+import type { Json } from "../../model/json.ts";
+import { elementFromHex, elementHex } from "../real/keys.ts";
+import { FIELD } from "../real/poseidon2.ts";
 import type { KeyedNode } from "./config.ts";
+import type { Dialect, NodeDialect } from "./dialect.ts";
 import { blendAddressOf } from "./peering.ts";
 import { domainHash } from "./transaction.ts";
 
@@ -40,19 +43,37 @@ export function encodeDeclaration(declared: Declared): Uint8Array {
 /** The settings that tell a node its declaration, which it needs to prove its activity. Older nodes take the id. */
 export type ProviderSetting = "declaration" | "declaration_id";
 
-export function providerConfig(setting: ProviderSetting, node: KeyedNode): Json {
+/** The id is a guess from the form of the files. A run corrects it once the node has listed its declaration. */
+export function providerConfig(setting: ProviderSetting, node: KeyedNode, dialect: Dialect | NodeDialect): Json {
   const declaration = declarationOf(node);
-  return { sdp: { [setting]: setting === "declaration" ? declaration : idOfDeclaration(declaration) } };
+  const idOf = "layout" in dialect && !dialect.layout.hasUncles ? earlyId : idOfDeclaration;
+  return { sdp: { [setting]: setting === "declaration" ? declaration : idOf(declaration) } };
 }
 
-/** Returns the id of the declaration with these fields. */
+/** Returns the id by which the model of the ledger knows a declaration. Builds of August 2026 have the same. */
 export function idOfDeclaration(provider: Provider): Hex32 {
   return domainHash(BLEND, hexToBytes(provider.provider_id), hexToBytes(provider.zk_id), encodeLocators(provider));
 }
 
-function encodeLocators({ locators: [locator] }: Provider): Uint8Array {
+/** Releases 0.2 hash the key in its Montgomery form, and the locator without a length. */
+export function earlyId(provider: Provider): Hex32 {
+  const key = elementHex((elementFromHex(provider.zk_id) << 256n) % FIELD);
+  return domainHash(BLEND, hexToBytes(provider.provider_id), hexToBytes(key), encodeLocator(provider));
+}
+
+/** Returns the ids that known builds give a declaration. Since October 2026, only its service and its key count. */
+export function knownIdsOf(provider: Provider): Hex32[] {
+  const latest = domainHash("", Uint8Array.of(BLEND_BYTE), hexToBytes(provider.zk_id));
+  return [earlyId(provider), idOfDeclaration(provider), latest];
+}
+
+function encodeLocators(provider: Provider): Uint8Array {
+  const address = encodeLocator(provider);
+  return new Writer().u8(1).u16(address.length).bytes(address).finish();
+}
+
+function encodeLocator({ locators: [locator] }: Provider): Uint8Array {
   const [, , host = "", , digits] = locator.split("/");
   const port = Number(digits);
-  const address = Uint8Array.of(...IP4, ...host.split(".").map(Number), ...UDP, port >> 8, port & 255, ...QUIC);
-  return new Writer().u8(1).u16(address.length).bytes(address).finish();
+  return Uint8Array.of(...IP4, ...host.split(".").map(Number), ...UDP, port >> 8, port & 255, ...QUIC);
 }

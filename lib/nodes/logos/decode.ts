@@ -9,7 +9,8 @@ import { type DecodedBlock, type DecodedTx, LEDGER_PARTS, type NewNote, type Ope
 import type { LedgerEvent } from "../../model/node-services.ts";
 import { get } from "../real/client.ts";
 import { encodeLedgerTx } from "../real/transaction.ts";
-import { idOfDeclaration } from "./declarations.ts";
+import { encodePayOut } from "./act-encoding.ts";
+import { idOfDeclaration, knownIdsOf } from "./declarations.ts";
 import { DEPOSIT, INPUT_BYTES, INSCRIPTION, OUTPUT_BYTES, TRANSFER } from "./ledger.ts";
 import { createdNotes, operationId, outputId } from "./note-id.ts";
 import { transactionsSchema } from "./operations.ts";
@@ -35,6 +36,7 @@ const depositSchema = v.object({
   // With another form of these fields, only the id inside the channel is wrong.
   metadata: v.fallback(bytesSchema(), new Uint8Array()),
 });
+const payOutSchema = v.object({ channel_id: hex32Schema, outputs: v.array(noteSchema), withdraw_nonce: u64Schema });
 const inscribeSchema = v.object({
   channel_id: hex32Schema,
   inscription: v.string(),
@@ -104,14 +106,19 @@ const READERS: Readonly<Record<number, (payload: unknown) => Priced | null>> = {
     const heldAs = (index: number, { value, owner }: NewNote) => outputId(origin, index, { value, pk: owner });
     return { operation: { type: "deposit", inputs, heldAs }, ...DEPOSIT };
   }),
-  19: reading(v.object({ inputs: ids }), ({ inputs }) => ({ operation: { type: "release", inputs } })),
+  19: reading(v.union([v.object({ inputs: ids }), payOutSchema]), (taken) => {
+    if ("inputs" in taken) return { operation: { type: "release", inputs: taken.inputs } };
+    const outputs = createdNotes({ inputs: [], outputs: taken.outputs }, operationId(encodePayOut(taken)));
+    return { operation: { type: "pay-out", outputs } };
+  }),
   20: reading(v.object({ channel_id: hex32Schema, ...transferSchema.entries }), (move) => {
     const origin = operationId(new Writer().id(move.channel_id).bytes(encodeLedgerTx(move)).finish());
     return { operation: { type: "move", inputs: move.inputs, outputs: createdNotes(move, origin) } };
   }),
   32: reading(declareSchema, (declared) => {
     const note = declared.locked_note_id ?? declared.service_note_id;
-    return note === undefined ? null : { operation: { type: "declare", declaration: idOfDeclaration(declared), note } };
+    const named = { declaration: idOfDeclaration(declared), aliases: knownIdsOf(declared) };
+    return note === undefined ? null : { operation: { type: "declare", ...named, note } };
   }),
   33: renewal("withdraw"),
   34: renewal("activity"),

@@ -1,7 +1,7 @@
 import type { HeaderId } from "../../chain/types.ts";
 import type { Binding } from "../../model/binding.ts";
+import type { Json } from "../../model/json.ts";
 import type { RenderedFile } from "../../model/node-program.ts";
-import type { Json } from "../../model/plan.ts";
 import type { NetworkPlan } from "../real/network.ts";
 import type { Dialect, NodeDialect } from "./dialect.ts";
 
@@ -11,6 +11,8 @@ export interface ChainFiles {
   readonly genesisId: HeaderId | null;
   /** The time of slot 0, if the files don't take it from the binding. */
   readonly startMs?: number;
+  /** Set if the files of providers name the ids of their declarations. */
+  readonly namesDeclarationIds?: true;
   /** The content of the deployment file. */
   readonly deployment: string;
   /** Renders the files of one node. `patch` is merged into its own file. */

@@ -50,8 +50,6 @@ export interface NodeDialect {
   readonly second: "1.000000000" | "1s";
   /** False if the node knows only gRPC for OTLP, and so has no setting for the protocol. */
   readonly choosesProtocol: boolean;
-  /** False if the node's wallet can't pay for a transaction that a client has made. */
-  readonly funds: boolean;
 }
 
 const V0_2_0: GenesisForm = {
@@ -62,10 +60,10 @@ const V0_2_0: GenesisForm = {
   noteField: "locked_note_id",
 };
 const V0_2_1: GenesisForm = { ...V0_2_0, lengthBytes: 1, timeBytes: 4 };
-const V0_3_0: GenesisForm = { ...V0_2_1, lengthBytes: 1, root: "body_root" };
+const V0_3_0: GenesisForm = { ...V0_2_1, root: "body_root" };
 const V0_3_1: GenesisForm = { ...V0_3_0, isVersioned: false, noteField: "service_note_id" };
 
-const USUAL: NodeDialect = { keyRule: "direct", second: "1.000000000", choosesProtocol: true, funds: true };
+const USUAL: NodeDialect = { keyRule: "direct", second: "1.000000000", choosesProtocol: true };
 /** The forms to try on a build whose genesis and deployment file come from elsewhere. */
 export const NODE_DIALECTS: readonly NodeDialect[] = [USUAL, { ...USUAL, second: "1s" }];
 
@@ -76,7 +74,7 @@ const changed = (base: Dialect, layout: Partial<Layout>, rest: Partial<Dialect> 
   layout: { ...base.layout, ...layout },
 });
 
-const FIRST = changed(PLAIN, { hasRetention: true }, { genesis: V0_2_0, choosesProtocol: false, funds: false });
+const FIRST = changed(PLAIN, { hasRetention: true }, { genesis: V0_2_0, choosesProtocol: false });
 /** No release has this form: it is that of the sources in August 2026. */
 const UNCLES = changed(PLAIN, { hasUncles: true }, { genesis: V0_3_0 });
 const REWARDS = changed(UNCLES, { hasRewards: true });
@@ -105,6 +103,18 @@ const RELEASES = new Map<string, readonly Dialect[]>([
   ...["0.3.5", "0.3.6"].map((version) => [version, ERAS] as const),
   ["0.4.0-rc.2", ECONOMY],
 ]);
+
+/**
+ * Returns a dialect with each width of the genesis's numbers, the narrowest first. A node refuses an inscription that is
+ * too short, but takes one that is too long and reads a wrong time from it. So the first that it accepts is its own.
+ */
+export function withAllWidths(dialect: Dialect): Dialect[] {
+  // The widths had settled before blocks got uncles.
+  if (dialect.layout.hasUncles) return [dialect];
+  return ([1, 8] as const).flatMap((lengthBytes) =>
+    ([4, 8] as const).map((timeBytes) => ({ ...dialect, genesis: { ...dialect.genesis, lengthBytes, timeBytes } })),
+  );
+}
 
 /** Builds from source report this version. */
 export const FROM_SOURCE = "0.0.0";

@@ -40,6 +40,7 @@ export function createLogosKind(env: Variables, path?: string): ChainKind {
       ...LOGOS_FAULTS,
       snapshots: { holdsWallet: true, infersStake: true },
       hasTestingApi: false,
+      hasDoctor: true,
       pushesMetrics: true,
       // Only SIGINT shuts its services down. Its makers' tests give a loaded node 30 s for that.
       stopping: { signal: "SIGINT", graceMs: 30_000, code: 1 },

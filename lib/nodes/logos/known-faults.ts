@@ -1,4 +1,5 @@
 import type { BuildFault } from "../../model/known-fault.ts";
+import { RELEASE_FAULTS } from "./release-faults.ts";
 
 /** The commit whose source was read for each row, and which was run. */
 const AUGUST_2026 = ["3ae4ba9f4"];
@@ -16,7 +17,8 @@ const MISTAKES = [
   "exceeds max_tx_fee",
   "Transaction builder error: Invalid ledger input bounds",
   "is missing in ledger",
-  "KMS API error: Failed to get (?:signature\\.|multiple signature: (?:NotRegisteredKeyId|KeyError\\(UnsupportedKey))",
+  "KMS API error: Failed to get (?:signature\\.|multiple signature: (?:NotRegisteredKeyId|KeyError\\((?:UnsupportedKey|ZkSignError\\(TooManyKeys)))",
+  "Declaration .* not found in ledger",
   "to_slot must be greater or equal",
 ];
 
@@ -118,7 +120,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
   },
   {
     id: "refusals-are-500",
-    title: "too little money, an unknown block, key or note, and a claim without a reward get status 500",
+    title: "too little money, an unknown block, key, note or declaration, and a claim without a reward get status 500",
     expectation: "odd-requests",
     kind: "status-5xx",
     where: { status: 500, said: { pattern: MISTAKES.join("|") } },
@@ -159,4 +161,5 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     },
     confirmedIn: AUGUST_2026,
   },
+  ...RELEASE_FAULTS,
 ];

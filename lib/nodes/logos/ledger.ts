@@ -1,14 +1,15 @@
 import * as v from "valibot";
-import type { NotePublicKey } from "../../chain/types.ts";
+import type { ChannelId, MessageId, NotePublicKey } from "../../chain/types.ts";
 import { channelSigner } from "../../chain/wallet.ts";
 import { bytesToHex, hexToBytes } from "../../core/bytes.ts";
 import { CodedError, must } from "../../core/errors.ts";
 import type { LedgerClient, Output, OwnedNote, TxDraft } from "../../model/ledger.ts";
-import type { NodeResponse } from "../../model/node-client.ts";
+import type { CallOptions, NodeResponse } from "../../model/node-client.ts";
 import type { Caller } from "../client/caller.ts";
 import { atLatestBlock } from "./late-wallet.ts";
 import { noteId } from "./note-id.ts";
 import { BLOCK_OPERATIONS, inscriptionsOf } from "./operations.ts";
+import { probeFees } from "./probes.ts";
 import { LOGOS_ROUTES } from "./routes.ts";
 import {
   headBytes,
@@ -64,9 +65,10 @@ export function ledgerOf(caller: Caller): LedgerClient {
 
     async prices(signal) {
       const prices = await caller.find(LOGOS_ROUTES.prices, {}, { signal });
+      if (!prices && (await probeFees(caller, signal)).isFree) return () => ({ least: 0, safe: 0 });
       if (!prices) {
         throw new CodedError("NR-NODE-KIND", `${caller.node} doesn't tell its gas prices, so wallets can't pay fees`, {
-          hint: "Use release 0.2.2 or later.",
+          hint: "Use a release.",
         });
       }
       const head = await fork(signal);
@@ -168,6 +170,14 @@ function partsOf(draft: TxDraft, author: NotePublicKey): Part[] {
 export function inscribeOp({ channel, parent, inscription }: NonNullable<TxDraft["message"]>): InscribeOp {
   const payload = { channel_id: channel, inscription: bytesToHex(inscription), parent, signer: channelSigner().key };
   return { opcode: 17, payload };
+}
+
+/** Returns the id of a channel's last message, or null if it has none. Releases 0.2 say that with status 500. */
+export async function channelTip(caller: Caller, id: ChannelId, options?: CallOptions): Promise<MessageId | null> {
+  const answer = await caller.tryCall(LOGOS_ROUTES.channel, { id }, options);
+  if ("value" in answer) return answer.value.tip_message;
+  if (answer.refused.status === 404 || reasonOf(answer.refused) === "channel not found") return null;
+  throw caller.refusal(LOGOS_ROUTES.channel, answer.refused);
 }
 
 interface Unfunded {

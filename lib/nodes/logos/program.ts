@@ -5,13 +5,21 @@ import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { quoteWord } from "../../host/programs/command-words.ts";
 import { findTool } from "../../host/programs/find-tool.ts";
-import type { Json } from "../../model/plan.ts";
+import type { Json } from "../../model/json.ts";
 import { type AskProgram, askProgram, type NodeImage, type Variables } from "../real/ask-program.ts";
 import { sampleNetwork } from "../real/network.ts";
 import { buildOf, refusalOf } from "../real/program.ts";
 import { metricsConfig, type ProgramForms } from "./config.ts";
 import type { ChainFiles, ChainSource, Definition } from "./definition.ts";
-import { dialectsNear, dialectsOf, FROM_SOURCE, KNOWN_RELEASES, METRICS_FORMS, type MetricsForm } from "./dialect.ts";
+import {
+  dialectsNear,
+  dialectsOf,
+  FROM_SOURCE,
+  KNOWN_RELEASES,
+  METRICS_FORMS,
+  type MetricsForm,
+  withAllWidths,
+} from "./dialect.ts";
 import { ownDefinition, START } from "./files.ts";
 import { withProviders } from "./providers.ts";
 
@@ -88,7 +96,7 @@ export async function findProgram(
   throw new CodedError("NR-NODE-VERSION", message, {
     hint: source
       ? "Use files that were made for this build. A named program can have its own --node-source NAME=FOLDER."
-      : `The supported releases are ${KNOWN_RELEASES}. ${OTHER_BUILDS}`,
+      : `nomos-run knows the files of ${KNOWN_RELEASES}. ${OTHER_BUILDS}`,
   });
 }
 
@@ -103,7 +111,9 @@ function guessesFor(reported: string, { version, keepsKnown }: ProgramSettings):
     const others = [...dialectsNear(reported)].filter(([dialect]) => !own?.includes(dialect));
     return [
       ...(own ?? []).map((dialect) => ({ definition: ownDefinition(dialect) })),
-      ...others.map(([dialect, treatedAs]) => ({ definition: ownDefinition(dialect), treatedAs })),
+      ...others.flatMap(([dialect, treatedAs]) =>
+        withAllWidths(dialect).map((one) => ({ definition: ownDefinition(one), treatedAs })),
+      ),
     ];
   }
   const named = dialectsOf(version);

@@ -25,6 +25,9 @@ const patchOf = ({ chain }: Plan) => JSON.stringify(chain?.deploymentPatch ?? {}
 /** Returns true if the operations of this chain don't cost the gas that wallets and judges count. */
 export const patchesGas = (plan: Plan) => patchOf(plan).includes('"gas_profile"');
 
+/** Returns true if a patch replaces the genesis or the slots that the run has written. */
+export const patchesGenesis = (plan: Plan) => /"(?:genesis_block|slot_duration\w*)"/.test(patchOf(plan));
+
 export const logosProtocol: ChainProtocol = {
   // A task in the background saves the tip, after the node has moved to it.
   storesWithinMs: 2_000,

@@ -1,6 +1,6 @@
 import { boundNode } from "../../model/binding.ts";
 import { providersOf } from "../../model/chain-definition.ts";
-import type { Json } from "../../model/plan.ts";
+import type { Json } from "../../model/json.ts";
 import { merge } from "../merge.ts";
 import { type ProviderSetting, providerConfig } from "./declarations.ts";
 import type { Definition } from "./definition.ts";
@@ -23,11 +23,16 @@ export function withProviders(
       const [first] = providers;
       if (first === undefined) return chain;
       const configOf = (setting: ProviderSetting, name: string) =>
-        providerConfig(setting, { bound: boundNode(binding, name), keys: nodeKeys(plan.seed, name, dialect.keyRule) });
+        providerConfig(
+          setting,
+          { bound: boundNode(binding, name), keys: nodeKeys(plan.seed, name, dialect.keyRule) },
+          dialect,
+        );
       chosen ??= check(configOf("declaration", first)).then((refusal) => (refusal ? "declaration_id" : "declaration"));
       const setting = await chosen;
       return {
         ...chain,
+        ...(setting === "declaration_id" && { namesDeclarationIds: true }),
         filesOf: (name, patch) =>
           chain.filesOf(name, providers.includes(name) ? merge(configOf(setting, name), patch) : patch),
       };

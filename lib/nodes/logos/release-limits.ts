@@ -2,7 +2,7 @@ import * as v from "valibot";
 import { readSubject } from "../../expectations/threshold.ts";
 import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
-import { isExpectationThat, isWorkloadThat } from "../../model/traits.ts";
+import { isExpectationThat } from "../../model/traits.ts";
 import { unsupported } from "../real/restrictions.ts";
 import type { Tracing } from "../real/tracing.ts";
 import { miningObjections, miningWarnings } from "./mining.ts";
@@ -23,12 +23,10 @@ export function releaseLimits(
   { metricsUrl }: Tracing,
 ): ReleaseLimits {
   const release = `${PROGRAM} ${program.version}`;
-  const unpaid = program.dialect.funds ? [] : inscriptionObjections(plan, release);
   // For a build from a checkout, its template shows whether it can mine.
   const own = "layout" in program.dialect && program.dialect;
-  const unmined = own ? miningObjections(plan, own, release) : [];
+  const lacking = own ? miningObjections(plan, own, release) : [];
   const warnings = [...untriedWarnings(program, release), ...(own ? miningWarnings(plan, own, release) : [])];
-  const lacking = [...unpaid, ...unmined];
   if (program.metricsForm !== null) return { objections: lacking, warnings };
   const lack = `${release} accepts no known setting for pushing metrics over HTTP`;
   const needs = [...thresholdObjections(plan, lack), ...urlObjections(plan, metricsUrl, lack)];
@@ -40,13 +38,6 @@ function untriedWarnings({ treatedAs }: Pick<LogosProgram, "treatedAs">, release
   if (treatedAs === undefined) return [];
   const message = `${release} is untried: it accepts the files of ${treatedAs}, so the run treats it like that release`;
   return [unsupported("nodeKind", message, "nomos-run doctor --node-bin FILE shows where it differs.")];
-}
-
-function inscriptionObjections({ workloads }: Plan, release: string): Objection[] {
-  const message = `${release} can't write inscriptions, because its wallet has no route that pays for them`;
-  return workloads
-    .filter(isWorkloadThat("sendsTexts"))
-    .map(({ name }) => unsupported(`workloads.${name}`, message, `Remove the workload, or ${NEWER}.`));
 }
 
 const thresholdsSchema = v.object({ limits: v.array(v.object({ subject: v.string() })) });

@@ -20,6 +20,7 @@ const malformed = (route: RouteSample): RouteSample => ({ ...route, onlyMalforme
 const ownAddress = ({ node: { bound } }: RequestMaterial) => quic(bound.host, bound.testingPort);
 const payer = ({ key, tip }: RequestMaterial) => ({ tip, change_public_key: key, funding_public_keys: [key] });
 const atTip = ({ tip }: RequestMaterial) => ({ tip });
+const forkIn = ({ forkDigest }: RequestMaterial) => (forkDigest ? { fork_digest: forkDigest } : {});
 export const NO_PROOF = { pi_a: "00".repeat(32), pi_b: "00".repeat(64), pi_c: "00".repeat(32) };
 const MAX_FEE = 1_000_000;
 
@@ -29,9 +30,10 @@ function numberAt(fields: Value | undefined, name: string): bigint | undefined {
 }
 
 /** Spends a note that doesn't exist, so that no variant of it can get into a block. */
-function unpayable({ unknown, key }: RequestMaterial) {
+function unpayable(material: RequestMaterial) {
+  const { unknown, key } = material;
   const payload = { inputs: [unknown], outputs: [{ value: 1, pk: key }] };
-  return { mantle_tx: { ops: [{ opcode: 0, payload }] }, ops_proofs: [{ ZkSig: NO_PROOF }] };
+  return { mantle_tx: { ...forkIn(material), ops: [{ opcode: 0, payload }] }, ops_proofs: [{ ZkSig: NO_PROOF }] };
 }
 
 /** Every route of `logos-blockchain-node`. A build that lacks one answers 404, which is a proper answer. */
@@ -47,6 +49,12 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
     "/mempool/view",
     "/blend/info",
     "/blend/transactions/pending",
+    "/chain/id",
+    "/chain/fork",
+    "/mantle/limits",
+    "/leader/aged-notes",
+    "/pow/status",
+    "/pow/rewards/claimable",
   ].map((path) => get(path)),
   malformed(get("/cryptarchia/lib-stream")),
   malformed(get("/cryptarchia/events/blocks/stream")),
@@ -69,6 +77,7 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
   get("/cryptarchia/blocks/{id}/events", ({ tip }) => ({ id: tip })),
   get("/cryptarchia/transaction/{id}", ({ tx }) => ({ id: tx })),
   get("/channel/{id}", ({ unknown }) => ({ id: unknown })),
+  get("/mantle/sdp/finalized/declaration/{id}", ({ unknown }) => ({ id: unknown })),
   get("/mantle/gas-prices", atTip),
   get("/leader/claim/vouchers", atTip),
   get("/wallet/{pk}/balance", ({ key, tip }) => ({ pk: key, tip })),
@@ -114,6 +123,7 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
   ),
   malformed(post("/sdp/set-declaration-id", ({ unknown }) => unknown)),
   malformed(post("/sdp/activity", () => ({ Blend: { epoch: 0 } }))),
+  malformed(post("/pow/claim", ({ key }) => ({ claim_address: key }))),
   post("/sdp/withdrawal", ({ unknown }) => unknown),
   malformed({ ...post("/admin/tracing/filter", () => ({})), method: "PUT" }),
 ];

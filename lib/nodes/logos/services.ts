@@ -3,6 +3,7 @@ import { hex32Schema, u64Schema } from "../../chain/json.ts";
 import type { Declaration, NodeClient } from "../../model/node-client.ts";
 import type { Caller } from "../client/caller.ts";
 import { get } from "../real/client.ts";
+import { earlyId } from "./declarations.ts";
 
 const declarationSchema = v.object({
   service_type: v.string(),
@@ -14,7 +15,18 @@ const declarationSchema = v.object({
   withdraw_at: v.nullish(u64Schema, null),
   nonce: u64Schema,
 });
-export const DECLARATIONS = get("/mantle/sdp/declarations", v.record(hex32Schema, declarationSchema));
+/** Release 0.2.0 lists declarations without their ids. */
+const unnamedSchema = v.pipe(
+  v.array(declarationSchema),
+  v.transform((all) =>
+    Object.fromEntries(all.map((one) => [earlyId({ ...one, locators: [one.locators[0] ?? ""] }), one])),
+  ),
+);
+const namedSchema = v.record(hex32Schema, declarationSchema);
+export const DECLARATIONS = get(
+  "/mantle/sdp/declarations",
+  v.lazy((answer) => (Array.isArray(answer) ? unnamedSchema : namedSchema)),
+);
 /** A node that is no core node says null. If the field could be missing, a new name for it would count against every provider. */
 const coreSchema = v.object({ current_epoch_peers: v.fallback(v.optional(v.array(v.unknown())), undefined) });
 export const BLEND_INFO = get("/blend/info", v.nullable(v.object({ core_info: v.nullable(coreSchema) })));

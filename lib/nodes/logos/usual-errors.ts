@@ -19,7 +19,7 @@ export const LOGOS_USUAL_ERRORS: readonly UsualError[] = [
   {
     name: "broken stream",
     pattern: new RegExp(
-      `^(?:Sending response failed|Failed to send blocks to peer|failed to send a (?:tip|block download) request|Error while starting download|Error while fetching blocks|Error while processing incoming request)\\b.*${BROKEN}`,
+      `^(?:Sending response failed|Failed to send blocks to peer|failed to send a (?:tip|block download) request|Error while starting download|Error while fetching blocks|Error while processing (?:incoming|tip|block download) request)\\b.*${BROKEN}`,
     ),
   },
   { name: "broken stream", pattern: /^Failed to receive message from inbound stream .*ConnectionLost/ },
@@ -29,7 +29,7 @@ export const LOGOS_USUAL_ERRORS: readonly UsualError[] = [
   {
     name: "no peers",
     pattern:
-      /^failed to broadcast message to topic: \S+ NoPeersSubscribedToTopic|^Failed to publish .*: NoPeers$|^Error while starting download: no candidate peers available/,
+      /^failed to broadcast message to topic: \S+ (?:NoPeersSubscribedToTopic|InsufficientPeers)|^Failed to publish .*: NoPeers$|^Error while starting download: no candidate peers available/,
   },
   // The node answers refusals with this status too. The line names neither the route nor the reason.
   { name: "status 500", pattern: /^response failed classification=Status code: 500\b/ },

@@ -3,7 +3,7 @@ import { faultsOf, withFaults } from "../document.ts";
 import { drawScenario } from "../draw.ts";
 import { withFoundations } from "../mixes.ts";
 import type { Planner } from "../planner.ts";
-import { possibleFaults, type Space } from "../space.ts";
+import { asBuilt, possibleFaults, type Space } from "../space.ts";
 import { type PlacedTheme, placed } from "./opening.ts";
 import type { Subject, Theme } from "./theme.ts";
 import { THEMES } from "./themes.ts";
@@ -19,7 +19,7 @@ const PROBES = 3;
 
 export function carriedThemes(space: Space, planner: Planner, offered = THEMES): Carried {
   const resolved = planner.resolve(withFaults(space.base, []), { lengthens: space.lengthens });
-  const subject = { resolved, nodeKind: planner.kindOf(resolved), isSimulated: space.isSimulated };
+  const subject = { resolved, nodeKind: asBuilt(planner.kindOf(resolved), space), isSimulated: space.isSimulated };
   const themes: Theme[] = [];
   const leftOut: Record<string, string> = {};
   for (const theme of offered) {

@@ -88,7 +88,7 @@ export const rivalsAcrossCuts: Theme = {
 export const channels: Theme = {
   name: "channels",
   about: "channels get messages, other keys, deposits and withdrawals",
-  lacks: lacking("channel-notes", "configurations of channels"),
+  lacks: lacking("channels", "configurations of channels"),
   add: (document, draw) =>
     withKinds(document, draw, someOf(draw.random, ["message", "configuration", "deposit", "withdrawal"])),
 };

@@ -41,7 +41,8 @@ export class OddRequestsWorkload implements Workload {
     const { clock, cluster, signal } = ctx;
     const random = ctx.random("order");
     const routes = routesOf(this.#options, must(ctx.nodeKind.chain?.routes?.(), "the routes of the nodes"));
-    const material = materialFor(ctx, must(cluster.nodes()[0], "a node"));
+    const forkDigest = await forkDigestOf(ctx);
+    const material = { ...materialFor(ctx, must(cluster.nodes()[0], "a node")), forkDigest };
     const cases = routes.map((route) => oddRequestsTo(route, material).map((_, index) => ({ route, index })));
     ctx.events.emit("requests.planned", { routes: routes.length, requests: cases.flat().length });
     /** The routes take turns, so that a short run reaches all. */
@@ -55,7 +56,7 @@ export class OddRequestsWorkload implements Workload {
     const busy = new Set<string>();
     const tasks = new TaskSet(signal);
     const ask = async (node: RunningNode, one: Case) => {
-      const request = await requestFor(ctx, node, one);
+      const request = await requestFor(ctx, node, one, forkDigest);
       if (!request) left.push(one);
       // `settle` sends the requests that are known to end a node.
       else if (!request.isFatal) await send(ctx, node, one.route, request);
@@ -131,6 +132,18 @@ function materialFor(ctx: RunContext, node: RequestMaterial["node"]): RequestMat
   return { node, tip: head.id, slot: head.slot, tx: block?.txs[0] ?? unknown, key, unknown };
 }
 
+/** Asks the first node that answers. */
+async function forkDigestOf({ cluster, signal }: RunContext): Promise<string | undefined> {
+  for (const { client } of cluster.running()) {
+    try {
+      return await client.forkDigest?.({ signal });
+    } catch (thrown) {
+      if (signal.aborted || !(thrown instanceof CodedError)) throw thrown;
+    }
+  }
+  return undefined;
+}
+
 /** Returns the node's tip if it answers and follows the chain. */
 async function tipOf({ client }: RunningNode, signal: AbortSignal): Promise<{ tip: string; slot: number } | null> {
   try {
@@ -144,9 +157,16 @@ async function tipOf({ client }: RunningNode, signal: AbortSignal): Promise<{ ti
 }
 
 /** Writes a request that refers to the node's own tip. Returns null if the node isn't at work. */
-async function requestFor(ctx: RunContext, node: RunningNode, { route, index }: Case): Promise<OddRequest | null> {
+async function requestFor(
+  ctx: RunContext,
+  node: RunningNode,
+  { route, index }: Case,
+  forkDigest: string | undefined,
+): Promise<OddRequest | null> {
   const tip = await tipOf(node, ctx.signal);
-  return tip && must(oddRequestsTo(route, { ...materialFor(ctx, node), ...tip })[index], "an odd request")();
+  return (
+    tip && must(oddRequestsTo(route, { ...materialFor(ctx, node), ...tip, forkDigest })[index], "an odd request")()
+  );
 }
 
 async function send(ctx: RunContext, node: RunningNode, route: RouteSample, request: OddRequest): Promise<void> {

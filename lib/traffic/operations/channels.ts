@@ -20,6 +20,7 @@ export interface Channel {
   readonly channel: ChannelId;
   readonly signers: readonly Signer[];
   readonly threshold: number;
+  readonly configured?: Act;
 }
 
 function longest({ options, chain }: Errand): number {
@@ -78,7 +79,7 @@ export async function openChannel(errand: Errand, isConfigured = errand.random.i
   const first = errand.opening(8);
   await errand.send("the first message of a channel", { acts: [first] });
   const opened = { channel: first.channel, signers: [first.signer], threshold: 1 };
-  return isConfigured ? await configure(errand, opened) : opened;
+  return isConfigured && errand.canSend("configure") ? await configure(errand, opened) : opened;
 }
 
 async function configure(errand: Errand, old: Channel): Promise<Channel> {
@@ -86,9 +87,16 @@ async function configure(errand: Errand, old: Channel): Promise<Channel> {
   const signers = times(errand.size(1, MOST_KEYS), () => errand.newSigner());
   const threshold = errand.size(1, signers.length);
   const keys = signers.map(({ key }) => key);
-  const act = { type: "configure", channel, keys, threshold, signatures: signaturesOf(errand, old) } as const;
+  const act = {
+    type: "configure",
+    channel,
+    keys,
+    threshold,
+    signatures: signaturesOf(errand, old),
+    after: old.configured,
+  } as const;
   await errand.send(`a configuration with ${threshold} of ${counted(keys.length, "key")}`, { acts: [act] });
-  return { channel, signers, threshold };
+  return { channel, signers, threshold, configured: act };
 }
 
 export async function configuration(errand: Errand): Promise<void> {
@@ -115,13 +123,13 @@ export async function withdrawal(errand: Errand): Promise<void> {
   const signed = () => ({ channel: opened.channel, signatures: signaturesOf(errand, opened) });
   let inputs = await depositInto(errand, opened, errand.size(1, errand.chain.limits.inputs - 1));
   await errand.perhapsIncluded();
-  if (errand.random.int(0, 1) === 0) {
+  if (errand.random.int(0, 1) === 0 && errand.canSend("move")) {
     const outputs = [{ value: sumOf(inputs), pk: must(inputs[0], "a deposited note").pk }];
     const acts = [{ type: "move", inputs, outputs, ...signed() } as const];
     inputs = [(await errand.send("a transfer inside a channel", { acts })).tx.noteOf(0, 0)];
   }
   const acts = [{ type: "withdraw", inputs, ...signed() } as const];
-  await errand.send(`a withdrawal of ${counted(inputs.length, "note")}`, { acts });
+  const { tx } = await errand.send(`a withdrawal of ${counted(inputs.length, "note")}`, { acts });
   await errand.perhapsIncluded();
-  await errand.send("inputs that left a channel", { inputs });
+  await errand.send("inputs that left a channel", { inputs: times(inputs.length, (index) => tx.noteOf(0, index)) });
 }

@@ -9,6 +9,7 @@ import type { RunContext } from "../../model/run-context.ts";
 import { unknownId } from "../draws.ts";
 import type { OperationsOptions } from "./options.ts";
 import { type Outbox, offer, type Posted } from "./outbox.ts";
+import { ACT_NAMES } from "./plainest.ts";
 
 /** One of the workload's wallets. It keeps its money in one note, which each of its transactions spends and renews. */
 export interface Purse {
@@ -18,6 +19,8 @@ export interface Purse {
   note?: OwnedNote | undefined;
   /** A key can have only one declaration. */
   hasDeclared?: true;
+  /** Set if a probe or a wrong transaction may have spent its note. The wallet then rests for good. */
+  isSpoilt?: boolean;
 }
 
 /** Ends an operation that can't go on. Whatever it has sent is still judged. */
@@ -44,12 +47,14 @@ export class Errand {
   /** The keys of the workload's other wallets. */
   readonly others: readonly NotePublicKey[];
   readonly node: RunningNode;
+  /** Returns false for a type of operation that this build didn't take in its plainest form. */
+  readonly canSend: (type: Act["type"] | "fund") => boolean;
   readonly client: OperationsClient;
   readonly random: Random;
   readonly #n: number;
   #prices: Promise<(acts: readonly Act[]) => number> | undefined;
 
-  constructor(n: number, given: Pick<Errand, "ctx" | "chain" | "options" | "purse" | "others" | "node">) {
+  constructor(n: number, given: Pick<Errand, "ctx" | "chain" | "options" | "purse" | "others" | "node" | "canSend">) {
     this.#n = n;
     this.ctx = given.ctx;
     this.chain = given.chain;
@@ -57,6 +62,7 @@ export class Errand {
     this.purse = given.purse;
     this.others = given.others;
     this.node = given.node;
+    this.canSend = given.canSend;
     this.client = given.chain.at(given.node);
     this.random = given.ctx.random(`operation ${n}`);
   }
@@ -108,6 +114,8 @@ export class Errand {
   }
 
   build(acts: readonly Act[]): Promise<BuiltTx> {
+    const untested = acts.find(({ type }) => !this.canSend(type));
+    if (untested) throw new Abandoned(`this build doesn't take ${ACT_NAMES[untested.type]}`);
     return this.client.build(acts, this.ctx.signal);
   }
 
@@ -156,6 +164,15 @@ export class Errand {
   async included(): Promise<void> {
     const { ctx } = this;
     while (this.purse.outbox.missing(ctx).length > 0) await ctx.clock.sleep(ctx.plan.consensus.slotMs / 2, ctx.signal);
+  }
+
+  /** Returns true if the chain of the operation's own node has a transaction. */
+  isAtNode({ id }: BuiltTx): boolean {
+    const { feed } = this.ctx;
+    const tip = feed.views().find(({ node }) => node === this.node.planned.name)?.tip;
+    let block = tip === undefined || feed.txDepth(id) === undefined ? undefined : feed.block(tip);
+    while (block && !block.txs.includes(id)) block = feed.block(block.parent);
+    return block !== undefined;
   }
 
   /** Lets the next transaction follow in the same block or in a later one, with equal chances. */

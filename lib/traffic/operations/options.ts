@@ -1,6 +1,7 @@
 import * as v from "valibot";
 import type { ChainFeature } from "../../model/operations.ts";
-import { notNegative, positive, wholeFromOne } from "../../plan/bounds.ts";
+import { wholeFromOne } from "../../model/plan.ts";
+import { notNegative, positive } from "../../plan/bounds.ts";
 
 /** The kinds of operation, each with what a chain needs for it. */
 export const OPERATION_NEEDS = {
@@ -12,11 +13,11 @@ export const OPERATION_NEEDS = {
   repeat: null,
   message: null,
   "large-message": null,
-  configuration: "channel-notes",
-  deposit: "channel-notes",
-  withdrawal: "channel-notes",
+  configuration: "channels",
+  deposit: "channels",
+  withdrawal: "channels",
   declaration: "declarations",
-  funded: "node-wallet",
+  funded: "funding",
   claim: "node-wallet",
   wrong: null,
   "byte-burst": null,
@@ -45,14 +46,14 @@ export const FLAW_NEEDS = {
   "too-many-messages": "excess",
   "message-too-long": "excess",
   "larger-than-block": "excess",
-  "zero-threshold": "channel-notes",
-  "no-keys": "channel-notes",
-  "too-few-signatures": "channel-notes",
-  "foreign-signature": "channel-notes",
-  "index-twice": "channel-notes",
-  "index-beyond-keys": "channel-notes",
-  "unknown-channel": "channel-notes",
-  "spend-deposit": "channel-notes",
+  "zero-threshold": "channels",
+  "no-keys": "channels",
+  "too-few-signatures": "channels",
+  "foreign-signature": "channels",
+  "index-twice": "channels",
+  "index-beyond-keys": "channels",
+  "unknown-channel": "channels",
+  "spend-deposit": "channels",
   "no-notes": "channel-notes",
   "note-twice": "channel-notes",
   "foreign-notes": "channel-notes",
@@ -93,6 +94,14 @@ export function carried<Name extends string>(
 
 export function kindsOf({ kinds }: OperationsOptions, features: readonly ChainFeature[]): readonly OperationKind[] {
   return kinds ?? carried(OPERATION_NEEDS, features).filter((kind) => !BURSTS.includes(kind));
+}
+
+/** Returns the kinds and flaws of these options that a chain with these features can carry. */
+export function sendable(options: OperationsOptions, features: readonly ChainFeature[]) {
+  const [allKinds, allFlaws] = [carried(OPERATION_NEEDS, features), carried(FLAW_NEEDS, features)];
+  const kinds = kindsOf(options, features).filter((kind) => allKinds.includes(kind));
+  const flaws = kinds.includes("wrong") ? (options.flaws ?? allFlaws).filter((flaw) => allFlaws.includes(flaw)) : [];
+  return { kinds: kinds.filter((kind) => kind !== "wrong" || flaws.length > 0), flaws };
 }
 
 /** The workload's own wallets. Each carries one operation at a time, and can pay for some bursts. */

@@ -52,6 +52,19 @@ export async function offer(
 }
 
 /**
+ * Returns the node that gets a transaction in a later round. Gossip may not pass on bytes that it has seen, so they
+ * may reach no other node. The first of these rounds therefore goes to the node that leads most often.
+ */
+export function nodeOfRound<Node extends { planned: { stake: number } }>(
+  running: readonly Node[],
+  round: number,
+): Node | undefined {
+  const next = running[round % running.length];
+  if (!next || round !== OWN_ROUNDS + 1) return next;
+  return running.reduce((most, node) => (node.planned.stake > most.planned.stake ? node : most), next);
+}
+
+/**
  * The transactions of one wallet that aren't final. Only this wallet spends their notes, so they stay valid in their
  * order on every branch, and sending the same bytes again repairs any loss.
  */
@@ -119,7 +132,7 @@ export class Outbox {
       if (ctx.feed.txDepth(posted.tx.id) !== undefined) return true;
       const running = ctx.cluster.running();
       const own = running.find(({ planned }) => planned.name === posted.node);
-      const node = own && round <= OWN_ROUNDS ? own : running[round % running.length];
+      const node = own && round <= OWN_ROUNDS ? own : nodeOfRound(running, round);
       if (node && (await offer(ctx, this.#chain, posted, node, own !== undefined)) === "accepted") isTaken = true;
     }
     return isTaken;

@@ -88,10 +88,13 @@ function farNode({ ctx: { cluster }, node, random }: Errand): RunningNode {
 /** The node's wallet chooses the notes. The expectation `ledger` judges its choice, also if the payment isn't sent. */
 export async function funded(errand: Errand): Promise<void> {
   const { client, purse, ctx } = errand;
+  if (!errand.canSend("fund")) throw new Abandoned("this build funds no payment");
   // Two clients may ask at once, and each must get other notes.
   const asked = times(errand.random.int(1, 2), async () => client.fund?.(purse.key, gift(errand), ctx.signal));
-  const answers = (await Promise.all(asked)).flatMap((answer) => answer ?? []);
-  if (answers.length === 0) throw new Abandoned("the node refused to fund a payment");
+  const replies = (await Promise.all(asked)).flatMap((reply) => reply ?? []);
+  const answers = replies.filter((reply) => "tx" in reply);
+  const refusal = replies.find((reply) => "refusal" in reply)?.refusal;
+  if (answers.length === 0) throw new Abandoned(`the node refused to fund a payment: ${refusal?.slice(0, 200)}`);
   const notes = answers.map(({ inputs }) => inputs.map(({ id }) => id));
   if (notes.length > 1) ctx.events.emit("operation.funded", { node: errand.node.planned.name, notes });
   // A node that lags chooses notes that the wallet has spent since.
@@ -109,14 +112,15 @@ export async function claim(errand: Errand): Promise<void> {
 
 /** Locks a part of the wallet's money for a provider. Half of the declarations are withdrawn again. */
 export async function declaration(errand: Errand): Promise<void> {
-  const { purse, random, node } = errand;
+  const { ctx, purse, random, node } = errand;
   if (purse.hasDeclared) throw new Abandoned("the wallet has already declared a provider");
   purse.hasDeclared = true;
   const [note = errand.note] = await ownNotes(errand, 1, Math.ceil((errand.note.value * random.int(30, 80)) / 100));
   const declared = { note, provider: errand.newSigner(), at: node.bound };
-  await errand.send("a declaration", { acts: [{ type: "declare", ...declared }] });
+  const { tx } = await errand.send("a declaration", { acts: [{ type: "declare", ...declared }] });
   if (random.int(0, 1) === 0) return;
-  await errand.included();
+  // Only the node knows the id of the declaration. The end of the drive limits this wait.
+  while (!errand.isAtNode(tx)) await ctx.clock.sleep(ctx.plan.consensus.slotMs / 2, ctx.signal);
   await errand.send("the withdrawal of a declaration", { acts: [{ type: "retire", ...declared }] });
 }
 

@@ -1,24 +1,15 @@
-import { CodedError, must } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
 import type { RunningNode } from "../../model/cluster.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import type { Workload } from "../../model/workload.ts";
 import { blockIntervalMs } from "../../plan/forecast.ts";
 import { deckOf } from "../draws.ts";
-import { allIncluded, untilOver, WorkloadStage } from "../stage.ts";
+import { allIncluded, fittedShare, untilOver, WorkloadStage } from "../stage.ts";
 import { byteBurst, configuration, deposit, largeMessage, message, withdrawal } from "./channels.ts";
-import { Abandoned, Errand, type Purse } from "./errand.ts";
-import {
-  BURSTS,
-  carried,
-  FLAW_NEEDS,
-  kindsOf,
-  OPERATION_WALLETS,
-  type OperationKind,
-  type OperationsOptions,
-} from "./options.ts";
-import { Outbox } from "./outbox.ts";
+import { Errand, type Purse } from "./errand.ts";
+import { BURSTS, type OperationKind, type OperationsOptions } from "./options.ts";
 import { chain, claim, countBurst, declaration, funded, join, payment, repeat, rivals, split } from "./payments.ts";
+import { OperationWallets } from "./wallets.ts";
 import { wrong } from "./wrong.ts";
 
 const SCRIPTS: Readonly<Record<Exclude<OperationKind, "wrong">, (errand: Errand) => Promise<void>>> = {
@@ -49,54 +40,54 @@ const BURST_BLOCKS = 50;
 export class OperationsWorkload implements Workload {
   readonly name: string;
   readonly #options: OperationsOptions;
-  #purses: readonly Purse[] = [];
+  #wallets: OperationWallets | undefined;
 
   constructor(name: string, options: OperationsOptions) {
     this.name = name;
     this.#options = options;
   }
 
+  get #purses(): readonly Purse[] {
+    return this.#wallets?.usable ?? [];
+  }
+
+  async probe(ctx: RunContext): Promise<void> {
+    const wallets = new OperationWallets(ctx, this.#options);
+    this.#wallets = wallets;
+    if (await wallets.ask(ctx)) await this.#repairing(ctx, () => wallets.probe(ctx));
+  }
+
   async start(ctx: RunContext): Promise<void> {
     const { clock, events, nodeKind, plan, signal } = ctx;
     const options = this.#options;
-    const operations = must(nodeKind.chain?.operations?.(plan), "the operations of the chain");
-    const named = must(nodeKind.chain?.namedWallets?.(plan), "the named wallets");
-    const purses: Purse[] = OPERATION_WALLETS.map(({ name }) => ({
-      key: named.keyOf(name),
-      outbox: new Outbox(operations),
-    }));
-    this.#purses = purses;
+    if (!this.#wallets) {
+      this.#wallets = new OperationWallets(ctx, options);
+      await this.#wallets.ask(ctx);
+    }
+    const wallets = this.#wallets;
+    const { kinds, flaws } = wallets.sendable;
+    if (kinds.length === 0) return;
+    const rate = options.rate * fittedShare(ctx, this.name);
     const random = ctx.random("turns");
-    const turns = kindsOf(options, operations.features).flatMap((kind) =>
-      Array<OperationKind>(kind === "wrong" ? WRONG_TURNS : 1).fill(kind),
-    );
+    const turns = kinds.flatMap((kind) => Array<OperationKind>(kind === "wrong" ? WRONG_TURNS : 1).fill(kind));
     const nextKind = deckOf(turns, ctx.random("kinds"));
-    const nextFlaw = deckOf(options.flaws ?? carried(FLAW_NEEDS, operations.features), ctx.random("flaws"));
+    const nextFlaw = deckOf(flaws, ctx.random("flaws"));
     const intervalMs = blockIntervalMs(plan, nodeKind);
     const busy = new Set<Purse>();
 
     const perform = async (n: number, kind: OperationKind, purse: Purse, node: RunningNode) => {
-      const others = purses.filter((other) => other !== purse).map(({ key }) => key);
-      const errand = new Errand(n, { ctx, chain: operations, options, purse, others, node });
-      try {
-        purse.note ??= (await named.at(node.client).notes(purse.key, signal)).toSorted((a, b) => b.value - a.value)[0];
-        await (kind === "wrong" ? wrong(errand, nextFlaw()) : SCRIPTS[kind](errand));
-      } catch (thrown) {
-        // Faults take nodes away in the middle of an operation, and other expectations judge a node that fails.
-        if (signal.aborted || !(thrown instanceof Abandoned || thrown instanceof CodedError)) throw thrown;
-        events.emit("operation.abandoned", { n, why: thrown.message });
-      } finally {
-        busy.delete(purse);
-      }
+      const script = kind === "wrong" ? (errand: Errand) => wrong(errand, nextFlaw()) : SCRIPTS[kind];
+      const why = await wallets.attempt(ctx, n, purse, node, script).finally(() => busy.delete(purse));
+      if (why !== null) events.emit("operation.abandoned", { n, why });
     };
 
     await this.#repairing(ctx, async ({ tasks }) => {
       const from = clock.now();
       let burstFrom = from;
-      for (let n = 0, at = from; at < ctx.driveEnds; at = from + (++n * intervalMs) / options.rate) {
+      for (let n = 0, at = from; at < ctx.driveEnds; at = from + (++n * intervalMs) / rate) {
         await clock.sleep(Math.max(0, at - clock.now()), signal);
         if (options.idle.some(({ atMs, forMs }) => at - from >= atMs && at - from < atMs + forMs)) continue;
-        const free = purses.filter((purse) => !busy.has(purse) && purse.outbox.missing(ctx).length === 0);
+        const free = wallets.usable.filter((purse) => !busy.has(purse) && purse.outbox.missing(ctx).length === 0);
         const nodes = answering(ctx);
         // A kind keeps its turn until it can begin.
         if (free.length === 0 || nodes.length === 0) {

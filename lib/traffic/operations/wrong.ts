@@ -35,8 +35,14 @@ const missigned = (
   async each(errand) {
     const opened = await openChannel(errand);
     const signed = { channel: opened.channel, signatures: spoil(signaturesOf(errand, opened), errand, opened) };
-    const configure = { type: "configure", keys: [errand.newSigner().key], threshold: 1, ...signed } as const;
-    return [configure, ...spending(await depositInto(errand, opened, 1), signed)];
+    const configure = {
+      type: "configure",
+      keys: [errand.newSigner().key],
+      threshold: 1,
+      after: opened.configured,
+      ...signed,
+    } as const;
+    return [configure, ...(errand.canSend("deposit") ? spending(await depositInto(errand, opened, 1), signed) : [])];
   },
 });
 
@@ -146,7 +152,13 @@ const FORGES: Readonly<Record<Flaw, Forge | Forges>> = {
   },
   async "unknown-declaration"(errand) {
     const note = must((await ownNotes(errand, 1, 2))[0], "a note");
-    const retire = { type: "retire", note, provider: errand.newSigner(), at: errand.node.bound } as const;
+    const retire = {
+      type: "retire",
+      note,
+      provider: errand.newSigner(),
+      at: errand.node.bound,
+      isUndeclared: true,
+    } as const;
     return await paying(errand, { acts: [retire] });
   },
 };
@@ -169,7 +181,9 @@ async function forge(errand: Errand, flaw: Flaw): Promise<BuiltTx[]> {
   const how = FORGES[flaw];
   if (typeof how === "function") return [await errand.build(await how(errand))];
   const txs = [];
-  for (const act of await how.each(errand)) txs.push(await errand.build(await paying(errand, { acts: [act] })));
+  // A refusal shows nothing unless the build takes the same operation without the flaw.
+  const acts = (await how.each(errand)).filter(({ type }) => errand.canSend(type));
+  for (const act of acts) txs.push(await errand.build(await paying(errand, { acts: [act] })));
   return txs;
 }
 
@@ -188,4 +202,6 @@ export async function wrong(errand: Errand, flaw: Flaw): Promise<void> {
   const until = ctx.feed.head().height + (isAccepted ? 3 : 0);
   // The end of the drive limits this wait.
   while (ctx.feed.head().height < until) await ctx.clock.sleep(ctx.plan.consensus.slotMs / 2, ctx.signal);
+  // A block that took one has spent the wallet's note. Its next transactions would be lost, and look like a second bug.
+  if (txs.some(({ id }) => ctx.feed.txDepth(id) !== undefined)) errand.purse.isSpoilt = true;
 }

@@ -31,6 +31,26 @@ describe("doctor --node-bin", { concurrency: 3 }, () => {
     );
   });
 
+  it("an operation that ends a node is named, and the trials go on", async (t) => {
+    const { differing, saved } = await doctor(t, { STAND_IN_CHANGE: "exits-on-opcode 20" });
+    assert.deepEqual(
+      differing.map(({ name }) => name),
+      ["a transfer inside a channel", "no node ends by itself"],
+      JSON.stringify(differing),
+    );
+    assert.partialDeepStrictEqual(JSON.parse(saved).assumptions, [
+      { name: "a start after SIGKILL keeps the chain", outcome: "holds" },
+    ]);
+  });
+
+  it("a build that takes any proof is named", async (t) => {
+    const { differing } = await doctor(t, { STAND_IN_CHANGE: "accepts-any-proof" });
+    assert.deepEqual(
+      differing.map(({ name }) => name),
+      ["a changed proof is refused"],
+    );
+  });
+
   it("a node that panics at its start is quoted with its panic, and not with the lines after it", async (t) => {
     const path = join(scratch(t), "node");
     const script = [

@@ -42,6 +42,7 @@ test("delays a restart by the node kind's minimum downtime, and cancels it at te
     planned: { name: place.name, role: "validator", index: 0, stake: 1, neighbours: [] },
     bound: place,
     driver,
+    revision: () => 0,
     restMs: 17_000,
     events: { emit: () => undefined },
     clock,

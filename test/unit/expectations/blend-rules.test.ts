@@ -93,6 +93,14 @@ test("providers that never get a proof into the chain fail, unless faults distur
   );
 });
 
+test("the epoch in the upper half of a nonce is no proof of activity", () => {
+  const late = (epoch: number) => ledger(epoch, 0).map((one) => ({ ...one, nonce: 2 ** 32 }));
+  assert.deepEqual(
+    kinds(late, (node, epoch) => isProvider(node) && epoch <= 4),
+    ["providers-never-active"],
+  );
+});
+
 test("core nodes without peers for an epoch fail, unless a fault explains it", () => {
   const lonely = { peersIn: (epoch: number) => Number(epoch !== 3) };
   const both = ["blend-without-peers validator-0", "blend-without-peers validator-1"];

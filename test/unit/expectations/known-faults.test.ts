@@ -175,3 +175,9 @@ test("a retired fault of real nodes changes only their plans", () => {
     resolve(mesh().build(), { drawnSeed: "1", nodeKind, retiredFaults: ["rival-blocks"] }, builtIn().registry).plan;
   assert.deepEqual([on("logos").retiredFaults, on("embedded").retiredFaults], [["rival-blocks"], undefined]);
 });
+
+test("a fault of old releases is new in a build from source", () => {
+  const fault = { ...FAULT, fixedIn: "0.3.0-rc.1", onlyInReleases: true } as const;
+  const on = (version: string) => judged([fall()], fault, recorded().at(0, "build.found", { version })).outcome;
+  assert.deepEqual(["0.2.2+abcdef0", "0.0.0+abcdef0", "0.3.0"].map(on), ["passed", "failed", "failed"]);
+});

@@ -1,29 +1,62 @@
-/** A node that ends in the middle of the trials is one difference, and not one for each trial that it leaves unanswered. */
+/** A node that ends in the middle of the trials is one difference. It starts again, so that the others can be tried. */
 
 import { CodedError } from "../../../core/errors.ts";
-import { type Assumption, assume, EVERY_RUN, type Site } from "./bench.ts";
-import { answers, starts } from "./chain.ts";
+import { type Assumption, assume, type Bench, differs, EVERY_RUN, type Site, until } from "./bench.ts";
+import { answers, endOf, starts } from "./chain.ts";
 
 /** A request can fail this long before the exit of its node is known. */
-const EXIT_NEWS_MS = 1_000;
-const UNANSWERED = ["NR-NODE-UNREACHABLE", "NR-NODE-TIMEOUT", "NR-CORE-DEADLINE"];
-
-const ended = <Node extends Site["leader"]>({ leader, follower }: Site<Node>) =>
-  [leader, follower].find((node) => node.exit());
+export const EXIT_NEWS_MS = 1_000;
+/** A node that ends more often stays down. */
+const MOST_EXITS = 6;
 
 export const keepsRunning: Assumption = {
-  ...assume("no node ends by itself", EVERY_RUN, [starts], async (bench) => {
-    const node = ended(bench);
-    if (node) await answers(bench, node);
+  ...assume("no node ends by itself", EVERY_RUN, [starts], async ({ exits: [first] }) => {
+    if (first) throw differs(first);
   }),
   // It must see the end of all trials before it.
   disturbs: true,
 };
 
-/** Returns true if a trial failed for an exit that {@link keepsRunning} names. */
-export async function lostItsNode(site: Site, assumption: Assumption, thrown: unknown): Promise<boolean> {
-  const isUnanswered = thrown instanceof CodedError && UNANSWERED.includes(thrown.code);
-  if (!isUnanswered || assumption.disturbs || assumption === starts) return false;
-  await site.clock.sleep(EXIT_NEWS_MS, site.signal);
-  return ended(site) !== undefined;
+/** Counts the nodes' exits, and starts them again. */
+export class Restarts {
+  readonly exits: string[] = [];
+  /** False once a node stays down. */
+  areAllUp = true;
+  readonly #site: Site;
+  #last: Promise<unknown> = Promise.resolve();
+
+  constructor(site: Site) {
+    this.#site = site;
+  }
+
+  /** Returns a function that tells whether a node has ended since now. */
+  watch(): () => boolean {
+    const { leader, follower } = this.#site;
+    const before = this.exits.length;
+    return () => this.exits.length > before || (leader.exit() ?? follower.exit()) !== null;
+  }
+
+  /** Starts the nodes that have ended, and then does the work. One runs at a time, so that an exit has one suspect. */
+  inTurn<T>(bench: Bench, work: () => Promise<T>): Promise<T> {
+    const done = this.#last.then(() => this.startEnded(bench)).then(work);
+    this.#last = done;
+    return done;
+  }
+
+  async startEnded(bench: Bench): Promise<void> {
+    for (const node of [bench.leader, bench.follower]) {
+      const end = this.areAllUp && (await endOf(node));
+      if (!end) continue;
+      this.areAllUp = this.exits.push(end) <= MOST_EXITS;
+      if (!this.areAllUp) return;
+      try {
+        await node.start();
+        await answers(bench, node);
+        await until(bench, "it to be online", async () => (await node.client.info()).mode === "Online");
+      } catch (thrown) {
+        if (bench.signal.aborted || !(thrown instanceof CodedError)) throw thrown;
+        this.areAllUp = false;
+      }
+    }
+  }
 }

@@ -69,7 +69,7 @@ export function recording(transport: Transport, tell: (exchange: Exchange) => vo
   return overlaid(transport, {
     async request(sent) {
       const response = await transport.request(sent);
-      told(sent, response.status, response.text);
+      if (!sent.isProbe) told(sent, response.status, response.text);
       return response;
     },
     ...(open && {

@@ -7,9 +7,9 @@ import { CodedError, errorText } from "../../../core/errors.ts";
 import { waitFor } from "../../../core/wait.ts";
 import type { Binding, BoundNode } from "../../../model/binding.ts";
 import { DEFAULT_EPOCH, DEFAULT_MINING } from "../../../model/chain-definition.ts";
+import type { Json } from "../../../model/json.ts";
 import type { NodeClient, Transport } from "../../../model/node-client.ts";
 import type { Reply, ServiceClient } from "../../../model/node-services.ts";
-import type { Json } from "../../../model/plan.ts";
 import type { Exit } from "../../../model/spawner.ts";
 import type { Caller } from "../../client/caller.ts";
 import { peerId } from "../../real/keys.ts";
@@ -42,7 +42,7 @@ export const PLAN: NetworkPlan = {
     ...SAMPLE.topology,
     nodes: SAMPLE.topology.nodes.map((node) => ({ ...node, stake: node.name === LEADER ? 100_000 : 1 })),
   },
-  wallets: { count: 24, totalFunds: 240 },
+  wallets: { count: 34, totalFunds: 340 },
   chain: {
     blend: { ...NO_BLEND, providers: 1 },
     epoch: { stakeStabilization: PHASE, nonceBuffer: PHASE, nonceStabilization: PHASE },
@@ -62,6 +62,11 @@ export const peerIdOf = (node: string) => peerId(nodeKeys(PLAN.seed, node).peer.
 
 export function layoutOf({ program: { dialect } }: Pick<Site, "program">): Partial<Dialect["layout"]> {
   return "layout" in dialect ? dialect.layout : {};
+}
+
+/** Marks an assumption about something that came after release 0.2.0, such as fees. */
+export function after020(assumption: Assumption): Assumption {
+  return { ...assumption, appliesTo: (site) => !layoutOf(site).hasRetention };
 }
 
 export interface Start {
@@ -110,6 +115,10 @@ export interface Site<Node = BenchProcess> {
 export interface Bench extends Site<BenchNode> {
   /** The blocks that any trial has read. */
   readonly blocks: Map<HeaderId, v.InferOutput<typeof blockSchema>>;
+  /** How nodes have ended by themselves. */
+  readonly exits: readonly string[];
+  /** Returns true if a node has ended by itself during this trial, so that waiting is useless. */
+  readonly hasLostNode: () => boolean;
 }
 
 /** Something that nomos-run relies on. */
@@ -176,7 +185,7 @@ export function patient(transport: Transport): Transport {
 
 /** Waits until `look` returns something. A node that is slow or still starting is asked again. */
 export function until<T>(
-  { clock, signal }: Bench,
+  { clock, signal, hasLostNode }: Bench,
   what: string,
   look: () => Promise<T | undefined | null | false>,
 ): Promise<T> {
@@ -187,6 +196,7 @@ export function until<T>(
     timeoutMs: PATIENCE_MS,
     intervalMs: 250,
     async look() {
+      if (hasLostNode()) throw new CodedError("NR-NODE-UNREACHABLE", "a node has ended");
       try {
         const value = await look();
         return value ? { done: true, value } : { done: false, seen: "nothing of it" };

@@ -10,9 +10,11 @@ import { BLOCK_EVENTS, PRICES } from "../service-client.ts";
 import { PHASE } from "../services.ts";
 import {
   type Assumption,
+  after020,
   assume,
   type Bench,
   type BenchNode,
+  type BenchProcess,
   differs,
   EVERY_RUN,
   LEADER,
@@ -34,11 +36,17 @@ function lastWords(log: readonly string[]): string {
   return log.slice(-2).map(shortened).join(" ") || "its log is empty";
 }
 
+/** Says how a node has ended; null while it runs. */
+export async function endOf(node: BenchProcess): Promise<string | null> {
+  const exit = node.exit();
+  return exit && `it ended with ${exit.signal ?? `code ${exit.code}`}: ${lastWords(await node.log())}`;
+}
+
 /** Waits for any answer of a node's API. */
 export function answers(bench: Bench, node: BenchNode): Promise<unknown> {
   return until(bench, "the node's API", async () => {
-    const exit = node.exit();
-    if (exit) throw differs(`it ended with ${exit.signal ?? `code ${exit.code}`}: ${lastWords(await node.log())}`);
+    const end = await endOf(node);
+    if (end) throw differs(end);
     const request = { server: "api", method: "GET", path: LOGOS_ROUTES.info.path, timeoutMs: 5_000 } as const;
     return (await node.client.transport.request(request)).status < 500;
   });
@@ -66,7 +74,7 @@ export const finality = assume("blocks become final", "agreement, settling", [gr
   }),
 );
 
-const genesis = assume("the id of the genesis", EVERY_RUN, [blocks], async ({ leader: { client }, chain }) => {
+export const genesis = assume("the id of the genesis", EVERY_RUN, [blocks], async ({ leader: { client }, chain }) => {
   let { tip: id, height } = await client.info();
   for (const walk = new ChainWalk(); height > 0; height--) {
     walk.visit(id);
@@ -86,7 +94,7 @@ export const follows = assume("blocks reach a peer", EVERY_RUN, [grows], (bench)
   until(bench, "a block on the second node", async () => (await bench.follower.client.info()).height > 0),
 );
 
-export const slots = assume("GET /time/info", "attach, waits for slots", [grows], async ({ leader, binding }) => {
+export const slots = assume("GET /time/info", EVERY_RUN, [starts], async ({ leader, binding }) => {
   const said = await leader.client.slots?.();
   same("the time of slot 0", said?.chainStartMs, binding.chainStartMs);
   same("the length of a slot", said?.slotMs ?? PLAN.consensus.slotMs, PLAN.consensus.slotMs);
@@ -103,10 +111,12 @@ export const soloGrows = assume("a chain goes on after empty epochs", "old snaps
   await until(bench, "a block", async () => (await bench.solo.client.info()).height > 0);
 });
 
-export const prices = assume("GET /mantle/gas-prices", "named wallets, chain-rules", [grows], async ({ leader }) => {
-  const { lib } = await leader.client.info();
-  same("the block that it is about", (await leader.caller.call(PRICES, { tip: lib })).tip, lib);
-});
+export const prices = after020(
+  assume("GET /mantle/gas-prices", "named wallets, chain-rules", [grows], async ({ leader }) => {
+    const { lib } = await leader.client.info();
+    same("the block that it is about", (await leader.caller.call(PRICES, { tip: lib })).tip, lib);
+  }),
+);
 
 export const OF_CHAIN: readonly Assumption[] = [
   starts,

@@ -1,6 +1,6 @@
 /** What nomos-run assumes about a node's own file. The program checks each setting without starting. */
 
-import type { Json } from "../../../model/plan.ts";
+import type { Json } from "../../../model/json.ts";
 import { merge } from "../../merge.ts";
 import { refusalOf } from "../../real/program.ts";
 import type { Tracing } from "../../real/tracing.ts";
@@ -8,7 +8,17 @@ import { clockConfig, machineConfig } from "../config.ts";
 import { START } from "../files.ts";
 import { downloadConfig, peeringConfig } from "../peering.ts";
 import { returnConfig, timersConfig } from "../settings.ts";
-import { type Assumption, assume, type Bench, differs, EVERY_RUN, FOLLOWER, LEADER, peerIdOf } from "./bench.ts";
+import {
+  type Assumption,
+  after020,
+  assume,
+  type Bench,
+  differs,
+  EVERY_RUN,
+  FOLLOWER,
+  LEADER,
+  peerIdOf,
+} from "./bench.ts";
 import { starts } from "./chain.ts";
 
 const PLAIN: Tracing = {
@@ -57,9 +67,11 @@ export const OF_FILES: readonly Assumption[] = [
   files,
   providers,
   time,
-  assume("the setting for metrics", "metrics, thresholds on them", [], async ({ program }) => {
-    if (program.metricsForm === null) throw differs("it accepts no known form");
-  }),
+  after020(
+    assume("the setting for metrics", "metrics, thresholds on them", [], async ({ program }) => {
+      if (program.metricsForm === null) throw differs("it accepts no known form");
+    }),
+  ),
   setting("log filters and traces", "NOMOS_LOG_FILTER, traces", ({ leader, program }) => {
     const tracing: Tracing = { ...PLAIN, filters: { libp2p: "DEBUG" }, tracesUrl: "http://127.0.0.1:1" };
     return machineConfig(leader.bound, null, tracing, program);
@@ -67,7 +79,14 @@ export const OF_FILES: readonly Assumption[] = [
   setting("fixed peers", "stars, chains, faults of links", ({ binding }) => peeringConfig(binding, LEADER, [FOLLOWER])),
   setting("timers and returns", "node settings, explore", ({ program: { dialect } }) => {
     const timers = timersConfig({ offlineGraceMs: 60_000, peerSearchMs: 60_000, timeRequestMs: 2_000 }, dialect);
-    return merge(timers, returnConfig({ initialDownload: true, bootstrapPeriodMs: 5_000 }, dialect, []));
+    return merge(timers, returnConfig({ bootstrapPeriodMs: 5_000 }, dialect, []));
   }),
+  after020(
+    setting(
+      "a patient download",
+      "initialDownload, explore",
+      ({ program }) => returnConfig({ initialDownload: true }, program.dialect, []) ?? {},
+    ),
+  ),
   setting("an initial download", "start({ downloadFrom })", () => downloadConfig([peerIdOf(FOLLOWER)])),
 ];

@@ -43,10 +43,8 @@ const declares = assume(
     const { follower } = bench;
     const note = await noteOf(follower, keysOf(FOLLOWER).stake.public);
     const id = valueOf(await follower.services.declare(follower.bound, note.id));
-    const { operations } = await included(bench, note.id, ["declare", "transfer"]);
+    await included(bench, note.id, ["declare", "transfer"]);
     same("the listed id", (await until(bench, "it in the list", () => declarationOf(bench, FOLLOWER))).id, id);
-    // Of releases with eras, the model learns the ids from the list.
-    if (!layoutOf(bench).hasEras) same("its id", id, operations.find((one) => one.type === "declare")?.declaration);
   },
 );
 

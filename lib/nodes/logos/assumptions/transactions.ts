@@ -1,15 +1,29 @@
 /** What nomos-run assumes about wallets, and about the ids and fees of transactions. Each trial has its own wallets. */
 
+import * as v from "valibot";
 import { ZERO_ID } from "../../../chain/types.ts";
 import { must } from "../../../core/errors.ts";
 import type { Operation } from "../../../model/books.ts";
 import type { TxDraft } from "../../../model/ledger.ts";
 import { genesisOps, PENDING } from "../books.ts";
 import { decodeGenesis } from "../decode.ts";
+import { channelTip } from "../ledger.ts";
 import { LOGOS_ROUTES } from "../routes.ts";
 import { parseYaml } from "../unknown/document.ts";
 import { walletKeys } from "../wallets.ts";
-import { type Assumption, assume, type Bench, differs, PLAN, same, shownBy, until, valueOf } from "./bench.ts";
+import {
+  type Assumption,
+  after020,
+  assume,
+  type Bench,
+  differs,
+  layoutOf,
+  PLAN,
+  same,
+  shownBy,
+  until,
+  valueOf,
+} from "./bench.ts";
 import { blocks, digest, follows, grows, prices } from "./chain.ts";
 import { included, naming, noteOf } from "./included.ts";
 
@@ -55,16 +69,18 @@ async function include(bench: Bench, pk: string, extra: Extra = {}, offBy?: numb
 /** The least fee must be enough, and one unit less must not. */
 function fee(of: string, needs: readonly Assumption[], extraOf: (bench: Bench, n: 0 | 1) => Promise<Extra>) {
   const [poor, exact] = [newWallet(), newWallet()];
-  return assume(`the fee of ${of}`, `${NAMED}, ledger, chain-rules`, [...needs, prices], async (bench) => {
-    const short = await signed(bench, poor(), await extraOf(bench, 0), -1);
-    await short.submit();
-    await include(bench, exact(), await extraOf(bench, 1), 0);
-    if (await naming(bench, short.note)) throw differs(`it takes ${short.paid}, which should be 1 too little`);
-  });
+  return after020(
+    assume(`the fee of ${of}`, `${NAMED}, ledger, chain-rules`, [...needs, prices], async (bench) => {
+      const short = await signed(bench, poor(), await extraOf(bench, 0), -1);
+      await short.submit();
+      await include(bench, exact(), await extraOf(bench, 1), 0);
+      if (await naming(bench, short.note)) throw differs(`it takes ${short.paid}, which should be 1 too little`);
+    }),
+  );
 }
 
 /** Creates an assumption whose trial pays from a wallet of its own. */
-function paying(
+export function paying(
   name: string,
   usedBy: string,
   needs: readonly Assumption[],
@@ -84,7 +100,7 @@ export const balance = paying(
 
 const genesisOf = ({ chain }: Bench) => decodeGenesis(genesisOps(parseYaml(chain.deployment, "the deployment file")));
 
-const noteIds = paying("the ids of notes", "ledger, conservation, Blend", [balance], async (bench, pk) => {
+export const noteIds = paying("the ids of notes", "ledger, conservation, Blend", [balance], async (bench, pk) => {
   const minted = genesisOf(bench).flatMap((operation) => (operation.type === "mint" ? operation.outputs : []));
   same("the id", (await noteOf(bench.leader, pk)).id, minted.find(({ owner }) => owner === pk)?.id);
 });
@@ -92,14 +108,28 @@ const noteIds = paying("the ids of notes", "ledger, conservation, Blend", [balan
 export const transfer = paying("a transfer and its id", `${NAMED}, inscriptions`, [balance, blocks, digest], include);
 const transferFee = fee("a transfer", [transfer], async () => ({}));
 
-const inscription = paying("an inscription and its id", "inscriptions", [transfer], (bench, pk) =>
+const [forger, witness] = [newWallet(), newWallet()];
+const proofsSchema = v.looseObject({ ops_proofs: v.array(v.unknown()) });
+
+/** A build with a mock verifier would take the flawed transactions of a search, and be blamed for each. */
+const changedProof = assume("a changed proof is refused", "wrong transactions", [transfer], async (bench) => {
+  const [forged, other] = [await signed(bench, forger()), await signed(bench, forger(), messageTo("66"))];
+  const ops_proofs = v.parse(proofsSchema, other.sealed.body).ops_proofs.slice(-1);
+  const body = { ...v.parse(proofsSchema, forged.sealed.body), ops_proofs };
+  await bench.leader.client.ledger?.submit({ ...forged.sealed, body }, bench.signal);
+  // A block that has the later transaction has had the chance to take this one.
+  await include(bench, witness());
+  if (await naming(bench, forged.note)) throw differs("a block took a transfer with the proof of another one");
+});
+
+export const inscription = paying("an inscription and its id", "inscriptions", [transfer], (bench, pk) =>
   include(bench, pk, messageTo("11")),
 );
 const inscriptionFee = fee("an inscription", [inscription, transferFee], async (_, n) => messageTo(`2${n}`));
 
 const channel = assume("GET /channel/{id}", "inscriptions, ledger", [inscription], async ({ leader: { caller } }) => {
   await caller.call(LOGOS_ROUTES.channel, { id: channelOf("11") });
-  same("an unknown channel", await caller.find(LOGOS_ROUTES.channel, { id: channelOf("ee") }), null);
+  same("an unknown channel", await channelTip(caller, channelOf("ee")), null);
 });
 
 const messageId = paying("the id of a message", "inscriptions, ledger", [channel], async (bench, pk) => {
@@ -112,17 +142,19 @@ const deposited = [newWallet(), newWallet(), newWallet()] as const;
 const depositOf = async ({ leader }: Bench, n: 0 | 1 | 2): Promise<Extra> => ({
   deposit: { channel: channelOf("11"), note: await noteOf(leader, deposited[n]()) },
 });
-const deposit = paying("a deposit and its id", `deposits of ${NAMED}`, [inscription], async (bench, pk) =>
+export const deposit = paying("a deposit and its id", `deposits of ${NAMED}`, [inscription], async (bench, pk) =>
   include(bench, pk, await depositOf(bench, 2)),
 );
 
-const fund = paying("POST /wallet/fund", "inscriptions", [inscription], async (bench, from) => {
-  const { id } = await noteOf(bench.leader, from);
-  const order = { from, channel: channelOf("33"), parent: ZERO_ID, inscription: new Uint8Array(1) };
-  const made = await must(bench.leader.client.wallet, "a wallet").inscribe(order);
-  if (!made.accepted) throw differs(`it answers ${made.status} ${made.reason}`.trim());
-  same("its id", (await included(bench, id, ["message", "transfer"])).id, made.tx);
-});
+const fund = after020(
+  paying("POST /wallet/fund", "inscriptions", [inscription], async (bench, from) => {
+    const { id } = await noteOf(bench.leader, from);
+    const order = { from, channel: channelOf("33"), parent: ZERO_ID, inscription: new Uint8Array(1) };
+    const made = await must(bench.leader.client.wallet, "a wallet").inscribe(order);
+    if (!made.accepted) throw differs(`it answers ${made.status} ${made.reason}`.trim());
+    same("its id", (await included(bench, id, ["message", "transfer"])).id, made.tx);
+  }),
+);
 
 const status = assume("POST /mantle/status", "transaction-inclusion, ledger", [grows], async ({ leader }) =>
   same("an unknown transaction", await leader.client.txStatus([ZERO_ID]), [{ type: "unknown" }]),
@@ -136,6 +168,7 @@ export const OF_TRANSACTIONS: readonly Assumption[] = [
   shownBy(transfer, "POST /wallet/sign/zk", `${NAMED}, the time of proofs`),
   shownBy(transfer, "POST /mempool/add/tx", `${NAMED}, inscriptions`),
   transferFee,
+  changedProof,
   paying("the id of a new note", "ledger, conservation", [transfer, noteIds], async (bench, pk) => {
     const sealed = await include(bench, pk);
     const isNew = async () => (await noteOf(bench.leader, pk)).id === sealed.lastOutputId?.();
@@ -150,8 +183,7 @@ export const OF_TRANSACTIONS: readonly Assumption[] = [
       genesisOf(bench).find((one) => one.type === "message"),
       "the genesis inscription",
     );
-    const found = await bench.leader.caller.find(LOGOS_ROUTES.channel, { id: first.channel });
-    same("its tip", found?.tip_message ?? null, first.id);
+    same("its tip", await channelTip(bench.leader.caller, first.channel), first.id);
   }),
   deposit,
   fee("a deposit", [deposit, transferFee], depositOf),
@@ -162,13 +194,15 @@ export const OF_TRANSACTIONS: readonly Assumption[] = [
     same("its id", (await until(bench, "a block with it", () => naming(bench, id))).id, made.tx);
   }),
   fund,
-  paying("the reserve in a funded fee", "inscriptions, steps", [fund, inscriptionFee], async ({ leader }, from) => {
-    const order = { from, alsoFrom: [], outputs: [], reservePercent: 50, ...messageTo("55") };
-    const { draft, minFee } = valueOf(await leader.services.fund(order));
-    const sum = (notes: readonly { value: number }[]) => notes.reduce((total, { value }) => total + value, 0);
-    const paid = sum(draft.inputs) - sum(draft.outputs);
-    if (Math.abs(paid / minFee - 1.5) > 0.05) throw differs(`it pays ${paid}, and not 50 % more than ${minFee}`);
-  }),
+  after020(
+    paying("the reserve in a funded fee", "inscriptions, steps", [fund, inscriptionFee], async ({ leader }, from) => {
+      const order = { from, alsoFrom: [], outputs: [], reservePercent: 50, ...messageTo("55") };
+      const { draft, minFee } = valueOf(await leader.services.fund(order));
+      const sum = (notes: readonly { value: number }[]) => notes.reduce((total, { value }) => total + value, 0);
+      const paid = sum(draft.inputs) - sum(draft.outputs);
+      if (Math.abs(paid / minFee - 1.5) > 0.05) throw differs(`it pays ${paid}, and not 50 % more than ${minFee}`);
+    }),
+  ),
   status,
   view,
   // The second node makes no blocks, so it keeps what the first one throws away.
@@ -185,8 +219,11 @@ export const OF_TRANSACTIONS: readonly Assumption[] = [
       same("its status", await client.txStatus([sealed.id]), [{ type: "pending" }]);
     },
   ),
-  paying("POST /blend/transactions/disperse", "payments through Blend", [transfer], async (bench, pk) => {
-    const refusal = await bench.leader.services.disperse((await signed(bench, pk)).sealed);
-    if (refusal !== null) throw differs(`the node refuses it: ${refusal}`);
-  }),
+  {
+    ...paying("POST /blend/transactions/disperse", "payments through Blend", [transfer], async (bench, pk) => {
+      const refusal = await bench.leader.services.disperse((await signed(bench, pk)).sealed);
+      if (refusal !== null) throw differs(`the node refuses it: ${refusal}`);
+    }),
+    appliesTo: (site) => layoutOf(site).hasUncles === true,
+  },
 ];

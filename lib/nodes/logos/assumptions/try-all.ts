@@ -1,15 +1,16 @@
-import { errorText } from "../../../core/errors.ts";
+import { CodedError, errorText } from "../../../core/errors.ts";
 import { Caller } from "../../client/caller.ts";
 import { createLogosClient, createLogosServices } from "../client.ts";
 import { overlaid } from "../overlaid.ts";
-import { keepsRunning, lostItsNode } from "./alive.ts";
+import { EXIT_NEWS_MS, keepsRunning, Restarts } from "./alive.ts";
 import { type Difference, differenceIn, type Exchange, recording } from "./answers.ts";
 import type { Assumption, Bench, BenchNode, BenchProcess, Site } from "./bench.ts";
-import { OF_CHAIN } from "./chain.ts";
+import { genesis, info, OF_CHAIN, blocks as readsBlocks, slots, starts } from "./chain.ts";
 import { files, OF_FILES, strictCheck } from "./files.ts";
+import { OF_OPERATIONS } from "./operations.ts";
 import { OF_PROCESS } from "./process.ts";
 import { OF_SERVICES } from "./services.ts";
-import { OF_TRANSACTIONS } from "./transactions.ts";
+import { noteIds, OF_TRANSACTIONS } from "./transactions.ts";
 
 /** Each stands after those that it needs. The stand-in of the tests must meet them all too. */
 const ASSUMPTIONS = [
@@ -18,9 +19,15 @@ const ASSUMPTIONS = [
   strictCheck,
   ...OF_TRANSACTIONS,
   ...OF_SERVICES,
+  ...OF_OPERATIONS,
   keepsRunning,
   ...OF_PROCESS,
 ];
+
+/** Without these forms, no run can be judged. Any other difference may be the very bug that a search should find. */
+export const ESSENTIAL: readonly string[] = [info, readsBlocks, genesis, slots, noteIds].map(({ name }) => name);
+
+const UNANSWERED = ["NR-NODE-UNREACHABLE", "NR-NODE-TIMEOUT", "NR-CORE-DEADLINE"];
 
 export type Tried = Pick<Assumption, "name" | "usedBy"> &
   (
@@ -48,16 +55,19 @@ export function refusedTrial(how: string): Trial {
  */
 export async function tryAll(site: Site, onTried: (total: number) => void): Promise<Trial> {
   const assumptions = ASSUMPTIONS.filter(({ appliesTo }) => appliesTo?.(site) ?? true);
+  const absent = new Set(ASSUMPTIONS.filter((one) => !assumptions.includes(one)).map(({ name }) => name));
   const exchanges = new Map<string, Exchange>();
   const ofRoutes = new Map<string, string>();
   const results = new Map<string, Promise<Tried>>();
   const blocks: Bench["blocks"] = new Map();
+  const restarts = new Restarts(site);
 
   const tryOne = async (assumption: Assumption): Promise<Tried> => {
     const { name, usedBy, needs, disturbs } = assumption;
     if (disturbs) await Promise.all([...results.values()]);
     for (const need of needs) {
       const before = await results.get(need.name);
+      if (need === keepsRunning && before?.outcome === "differs" && restarts.areAllUp) continue;
       if (before?.outcome === "differs") return { name, usedBy, outcome: "untried", because: before.name };
       if (before?.outcome === "untried") return { ...before, name, usedBy };
     }
@@ -65,6 +75,8 @@ export async function tryAll(site: Site, onTried: (total: number) => void): Prom
     const note = (exchange: Exchange) => {
       const key = `${exchange.method} ${exchange.path} ${exchange.body}`;
       const found = differenceIn(exchange);
+      // A route that this release is known to lack is no difference.
+      if (found && absent.has(found.route)) return;
       const earlier = exchanges.get(key);
       if (!earlier || !ofRoutes.size || !differenceIn(earlier)) exchanges.set(key, exchange);
       if (found && !ofRoutes.has(found.route)) ofRoutes.set(found.route, found.how);
@@ -79,16 +91,36 @@ export async function tryAll(site: Site, onTried: (total: number) => void): Prom
       return { ...node, client: createLogosClient(who, transport), caller: new Caller(who, transport), services };
     };
     const nodes = { leader: asked(site.leader), follower: asked(site.follower), solo: asked(site.solo) };
-    try {
-      await assumption.try({ ...site, ...nodes, blocks });
-      return { name, usedBy, outcome: "holds" };
-    } catch (thrown) {
-      site.signal.throwIfAborted();
-      if (met && met.route !== name) return { name, usedBy, outcome: "untried", because: met.route };
-      if (await lostItsNode(site, assumption, thrown))
-        return { name, usedBy, outcome: "untried", because: keepsRunning.name };
-      return { name, usedBy, outcome: "differs", how: errorText(thrown) };
-    }
+    const bench = { ...site, ...nodes, blocks, exits: restarts.exits, hasLostNode: () => false };
+    const untried = (because: string): Tried => ({ name, usedBy, outcome: "untried", because });
+    /** Returns null if a node has ended meanwhile. */
+    const attempt = async (): Promise<Tried | null> => {
+      const hasLostNode = disturbs || assumption === starts || needs.length === 0 ? () => false : restarts.watch();
+      try {
+        await assumption.try({ ...bench, hasLostNode });
+        return { name, usedBy, outcome: "holds" };
+      } catch (thrown) {
+        site.signal.throwIfAborted();
+        if (met && met.route !== name) return untried(met.route);
+        if (thrown instanceof CodedError && UNANSWERED.includes(thrown.code)) {
+          await site.clock.sleep(EXIT_NEWS_MS, site.signal);
+          if (hasLostNode()) return null;
+        }
+        return { name, usedBy, outcome: "differs", how: errorText(thrown) };
+      }
+    };
+    const again = async (): Promise<Tried> => {
+      if (!restarts.areAllUp) return untried(keepsRunning.name);
+      const result = await attempt();
+      // The first attempt may have left something in the chain that spoils the second.
+      if (result) return result.outcome === "holds" ? result : untried(keepsRunning.name);
+      await restarts.startEnded(bench);
+      return { name, usedBy, outcome: "differs", how: `a node ended in both attempts: ${restarts.exits.at(-1)}` };
+    };
+    if (assumption === keepsRunning) await restarts.startEnded(bench);
+    // While nodes start again, no other trial begins.
+    const first = restarts.exits.length > 0 && !disturbs ? restarts.inTurn(bench, attempt) : attempt();
+    return (await first) ?? (await restarts.inTurn(bench, again));
   };
 
   for (const assumption of assumptions) {

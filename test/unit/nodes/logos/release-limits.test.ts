@@ -44,7 +44,6 @@ test("a program that can't push metrics causes only a warning if the plan needs 
 test("each part of a plan that needs what the release lacks is refused", () => {
   assert.deepEqual(limitsOf(demanding(), "0.2.0", null), {
     objections: [
-      "workloads.inscriptions: logos-blockchain-node 0.2.0 can't write inscriptions, because its wallet has no route that pays for them | Remove the workload, or use release 0.2.1 or later.",
       `expectations.thresholds.options.limits.1: the threshold on max(mempool_transactions_pending) needs the nodes' metrics, but ${LACK} | Remove the threshold, or use release 0.2.1 or later.`,
       `observability.metricsOtlpIngestUrl: the nodes should push their metrics to ${URL}, but ${LACK} | Remove the URL, or use release 0.2.1 or later.`,
     ],

@@ -11,6 +11,7 @@ import { dialectsOf } from "../../../../../lib/nodes/logos/dialect.ts";
 import { filesOf, START } from "../../../../../lib/nodes/logos/files.ts";
 import { nodeKeys } from "../../../../../lib/nodes/logos/keys.ts";
 import { networkOf } from "../../../../../lib/nodes/logos/network.ts";
+import { findProgram } from "../../../../../lib/nodes/logos/program.ts";
 import { scenario } from "../../../../../lib/scenario/scenario.ts";
 import { leastFee } from "../../../../stand-in/chain/fees.ts";
 import { freePort } from "../../../../support/free-port.ts";
@@ -78,4 +79,19 @@ describe("older releases", { concurrency: 2 }, () => {
     const paid = Number(before - must(await client.balance(from), "a balance"));
     assert.ok(paid >= leastFee(ops, 2), `it paid ${paid} of ${leastFee(ops, 2)}`);
   });
+});
+
+it("a build from source gets the widths that it reads in the genesis", async (t) => {
+  for (const [release, widths] of [
+    ["0.2.0", [8, 8]],
+    ["0.2.2", [1, 4]],
+  ] as const) {
+    const path = join(scratch(t), "node");
+    const version = '[ "$1" = --version ] && exec echo logos-blockchain-node 0.0.0';
+    writeFileSync(path, `#!/bin/sh\n${version}\nSTAND_IN_VERSION=${release} exec "${STAND_IN}" "$@"\n`, {
+      mode: 0o755,
+    });
+    const { dialect } = await findProgram({ path, image: undefined, version: undefined }, {});
+    assert.deepEqual("genesis" in dialect && [dialect.genesis.lengthBytes, dialect.genesis.timeBytes], widths);
+  }
 });

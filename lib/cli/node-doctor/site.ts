@@ -20,10 +20,10 @@ import {
   LEADER,
   PLAN,
   patient,
+  type Site,
   SOLO,
   soloPlan,
 } from "../../nodes/logos/assumptions/bench.ts";
-import { type Trial, tryAll } from "../../nodes/logos/assumptions/try-all.ts";
 import { START } from "../../nodes/logos/files.ts";
 import type { LogosProgram } from "../../nodes/logos/program.ts";
 import type { NetworkPlan } from "../../nodes/real/network.ts";
@@ -37,17 +37,17 @@ interface Place {
   readonly signal: AbortSignal;
 }
 
-/** Boots three nodes of a program on loopback addresses, tries all assumptions on them, and removes them. */
-export async function examine(
+/** Prepares three nodes of a program on loopback addresses, lets `work` start and use them, and removes them. */
+export async function onSite<T>(
   program: LogosProgram,
   runId: string,
   interrupt: AbortSignal,
-  onTried: (total: number) => void,
-): Promise<Trial> {
+  work: (site: Site) => Promise<T>,
+): Promise<T> {
   await using cleanup = new DisposalStack();
-  const work = temporaryFolder("nomos-run-doctor-");
-  cleanup.defer(() => work[Symbol.dispose]());
-  const folder = work.path;
+  const temporary = temporaryFolder("nomos-run-doctor-");
+  cleanup.defer(() => temporary[Symbol.dispose]());
+  const folder = temporary.path;
   const addresses = await reserveAddresses(SYSTEM_ADDRESSES.candidates(runId, [LEADER, FOLLOWER, SOLO]), interrupt);
   cleanup.defer(() => addresses.release());
   const guardian = await startGuardianIn(folder, runId);
@@ -76,7 +76,7 @@ export async function examine(
   cleanup.defer(() => over.abort("the trial is over"));
   const files = { chain: await program.define(plan, binding), binding, blendRefusal };
   const time = { timeServer: await timeServer("127.0.0.1"), clock: systemClock, wallNow, signal };
-  return await tryAll({ program, ...files, ...nodes, ...time }, onTried);
+  return await work({ program, ...files, ...nodes, ...time });
 }
 
 function benchProcess(name: string, plan: NetworkPlan, binding: Binding, place: Place): BenchProcess {

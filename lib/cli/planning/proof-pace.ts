@@ -1,0 +1,70 @@
+/** Fits the profile `fast` to what the nodes' proofs cost on this machine. */
+
+import { getOrMake } from "../../core/get-or-make.ts";
+import { slotForProofs } from "../../evidence/folds/proving.ts";
+import { duration } from "../../evidence/text.ts";
+import type { Plan } from "../../model/plan.ts";
+import type { Registry } from "../../model/registry.ts";
+import { runsIn } from "../../model/traits.ts";
+import type { SetField } from "../../plan/inputs.ts";
+import type { ResolvedPlan } from "../../plan/resolve.ts";
+import { RefusedPlan } from "../../plan/written.ts";
+import { notesTo } from "../notes.ts";
+import type { World } from "../world.ts";
+import { IS_CHILD } from "./idle-variables.ts";
+
+const SLOT = "consensus.slotMs";
+
+/** Returns true if `doctor` can start a plan's program now, on the machine on which its nodes will run. */
+export function canLookAt(plan: Plan, { nodeKinds }: Registry): boolean {
+  const program = nodeKinds.get(plan.nodeKind)?.program;
+  const isHere = runsIn(plan.deployer, "processes") || runsIn(plan.deployer, "containers");
+  return (
+    isHere && program?.hasDoctor === true && program.source?.(plan).type !== "image" && !plan.setup && !plan.nodeFiles
+  );
+}
+
+export class ProofPace {
+  readonly #nodeBinary: string | undefined;
+  readonly #registry: Registry;
+  readonly #world: World;
+  readonly #times = new Map<string, Promise<number | undefined>>();
+  #hasTold = false;
+
+  constructor(nodeBinary: string | undefined, registry: Registry, world: World) {
+    this.#nodeBinary = nodeBinary;
+    this.#registry = registry;
+    this.#world = world;
+  }
+
+  /** Returns the time of a wallet's proof in ms. Undefined if it can't be timed before the run. */
+  async proofMs(plan: Plan): Promise<number | undefined> {
+    // The parent has timed it, and passes the result on as a flag.
+    if (this.#world.env[IS_CHILD] !== undefined || !canLookAt(plan, this.#registry)) return undefined;
+    // Imported on demand, because the code for real nodes is slow to load.
+    const { proofTimeOf } = await import("../node-doctor/first-look.ts");
+    const time = () => proofTimeOf({ plan, nodeBinary: this.#nodeBinary }, this.#world);
+    return await getOrMake(this.#times, JSON.stringify([plan.programs, plan.nodeSource]), time);
+  }
+
+  /** Returns the setting that gives each block's proof the time of a slot, if the profile `fast` needs one. */
+  async slots(resolveWith: (sets: readonly SetField[]) => ResolvedPlan, usual = resolveWith([])): Promise<SetField[]> {
+    const { plan, sources, isStrict } = usual;
+    if (plan.profile !== "fast" || plan.snapshot || isStrict || sources.isSet(SLOT)) return [];
+    const proofMs = (await this.proofMs(plan)) ?? 0;
+    const slotMs = slotForProofs(proofMs);
+    if (slotMs <= plan.consensus.slotMs) return [];
+    const sets = [{ path: SLOT, value: String(slotMs), at: "the time of a proof" }];
+    try {
+      resolveWith(sets);
+    } catch (thrown) {
+      // The run then keeps its slots, and names the prover if something is late.
+      if (thrown instanceof RefusedPlan) return [];
+      throw thrown;
+    }
+    const text = `a proof takes ${duration(proofMs)} here, so the profile fast has slots of ${duration(slotMs)}`;
+    if (!this.#hasTold) notesTo(this.#world.errors).info(text);
+    this.#hasTold = true;
+    return sets;
+  }
+}

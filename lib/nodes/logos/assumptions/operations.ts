@@ -1,0 +1,51 @@
+/** The operations that only the workload `operations` sends, each in its plainest form. */
+
+import { signerOf } from "../../../chain/keys.ts";
+import { hexToBytes } from "../../../core/bytes.ts";
+import type { Act } from "../../../model/operations.ts";
+import { ACT_NAMES, PLAINEST, type PlainSender } from "../../../traffic/operations/plainest.ts";
+import { operationsClient } from "../acts.ts";
+import { type Assumption, after020, type Bench, differs, same, until } from "./bench.ts";
+import { naming, noteOf } from "./included.ts";
+import { deposit, inscription, noteIds, paying, transfer } from "./transactions.ts";
+
+async function senderFor(bench: Bench, pk: string): Promise<PlainSender> {
+  const { leader, solo, signal } = bench;
+  const client = operationsClient(leader.bound.name, leader.client);
+  const feeOf = await client.prices(signal);
+  let note = await noteOf(leader, pk);
+  return {
+    pk,
+    at: solo.bound,
+    signer: signerOf(hexToBytes(note.id)),
+    async send(act, outputs = []) {
+      const acts = act ? [act] : [];
+      const withChange = (value: number): Act[] => [
+        ...acts,
+        { type: "transfer", inputs: [note], outputs: [...outputs, { value, pk }] },
+      ];
+      const change = outputs.reduce((left, { value }) => left - value, note.value - feeOf(withChange(1)));
+      const tx = await client.build(withChange(change), signal);
+      const answer = await client.submit(tx, signal);
+      const what = ACT_NAMES[act?.type ?? "transfer"];
+      if (answer.type !== "accepted") throw differs(`the node refuses ${what} with ${answer.status}: ${answer.text}`);
+      const { id, operations } = await until(bench, `a block with ${what}`, () => naming(bench, note.id));
+      same("its id", id, tx.id);
+      const unknown = operations.find((one) => one.type === "unknown");
+      if (unknown) throw differs(`the model of the ledger doesn't know ${unknown.name}`);
+      note = tx.noteOf(acts.length, outputs.length);
+      return tx;
+    },
+  };
+}
+
+const NEEDS: Partial<Record<Act["type"], Assumption>> = { configure: inscription, withdraw: deposit, move: deposit };
+
+export const OF_OPERATIONS: readonly Assumption[] = PLAINEST.filter(({ needs }) => needs !== null).map(
+  ({ act, needs, send }) => {
+    const tried = paying(ACT_NAMES[act], "operations, explore", [NEEDS[act] ?? transfer, noteIds], async (bench, pk) =>
+      send(await senderFor(bench, pk)),
+    );
+    return needs === "channel-notes" ? after020(tried) : tried;
+  },
+);

@@ -1,0 +1,112 @@
+/** Compares what a node reports with what the run wrote. A build can accept our files, and read something else in them. */
+
+import * as v from "valibot";
+import { CodedError } from "../../core/errors.ts";
+import { counted } from "../../evidence/text.ts";
+import { wallNow } from "../../host/machine/system-clock.ts";
+import type { Binding } from "../../model/binding.ts";
+import type { ChainBooks } from "../../model/books.ts";
+import { providersOf } from "../../model/chain-definition.ts";
+import type { RunningNode } from "../../model/cluster.ts";
+import type { CallOptions } from "../../model/node-client.ts";
+import type { Mismatch } from "../../model/node-program.ts";
+import type { Plan } from "../../model/plan.ts";
+import { Caller } from "../client/caller.ts";
+import { post } from "../real/client.ts";
+import { nodeKeys } from "./keys.ts";
+
+/** The clock of another machine may be this far off. The checks of the run judge smaller errors. */
+const CLOCK_SLACK_MS = 300_000;
+const SET_DECLARATION = post("/sdp/set-declaration-id", v.unknown());
+
+const unequal = (what: string, reported: string, written: string): Mismatch | null =>
+  reported === written ? null : { what, reported, written };
+const dateOf = (ms: number): string => new Date(ms).toJSON() ?? `${ms} ms after 1970`;
+
+export async function timeMismatch(
+  { client }: RunningNode,
+  { consensus: { slotMs } }: Plan,
+  { chainStartMs }: Binding,
+  call: CallOptions,
+): Promise<Mismatch | null> {
+  const [said, slot] = [await client.slots?.(call), await client.currentSlot?.(call)];
+  if (!said || slot === undefined) return null;
+  const due = Math.max(0, Math.floor((wallNow() - chainStartMs) / slotMs));
+  const isNear = Math.abs(slot - due) * slotMs <= CLOCK_SLACK_MS;
+  return (
+    unequal("the chain's start time", dateOf(said.chainStartMs), dateOf(chainStartMs)) ??
+    unequal("the length of a slot", `${said.slotMs ?? slotMs} ms`, `${slotMs} ms`) ??
+    (isNear ? null : unequal("the chain's time", `slot ${slot}`, `slot ${due}`))
+  );
+}
+
+/**
+ * Compares the notes of the node's own keys and of its share of the wallets, and the message of the genesis.
+ * @param knowsIds false if the judge can do without its own ids, because another tool made the genesis
+ */
+export async function ledgerMismatch(
+  node: RunningNode,
+  { topology }: Plan,
+  { books, knowsIds }: { books: ChainBooks; knowsIds: boolean },
+  call: CallOptions,
+): Promise<Mismatch | null> {
+  const { name } = node.planned;
+  const reader = books.readerOf(node);
+  const minted = books.genesis.flatMap((operation) => (operation.type === "mint" ? operation.outputs : []));
+  const first = topology.nodes.filter(({ joinsLate }) => !joinsLate);
+  const accounts = books.accounts.filter(({ keeper }, i) => (keeper ?? first[i % first.length]?.name) === name);
+  for (const account of accounts) {
+    const notes = minted.filter(({ owner }) => owner === account.key);
+    if (notes.length === 0) continue;
+    const said = await reader.holdings(account.key, null, call);
+    if (!said || "failure" in said)
+      throw new CodedError("NR-NODE-STATUS", `${name} doesn't list the notes of ${account.name}`);
+    const balance = notes.reduce((sum, { value }) => sum + value, 0n);
+    const wrongSum = unequal(`the balance of ${account.name}`, String(said.balance), String(balance));
+    if (wrongSum) return wrongSum;
+    const missing = knowsIds && notes.find(({ id }) => said.notes?.has(id) === false);
+    if (!missing) continue;
+    const other = [...(said.notes?.keys() ?? [])].find((id) => !notes.some((note) => note.id === id));
+    return unequal(`the id of a note of ${account.name}`, other ?? "none", missing.id);
+  }
+  const message = knowsIds && books.genesis.find((operation) => operation.type === "message");
+  const tip = message && (await reader.channelTip?.(message.channel, call));
+  return message && tip ? unequal("the id of the genesis's message", tip, message.id) : null;
+}
+
+export async function providersMismatch(
+  { client }: RunningNode,
+  plan: Plan,
+  call: CallOptions,
+): Promise<Mismatch | null> {
+  const providers = providersOf(plan);
+  if (providers.length === 0) return null;
+  const listed = new Set((await client.declarations?.(call))?.map(({ providerId }) => providerId));
+  const found = providers.filter((name) => listed.has(nodeKeys(plan.seed, name).blendSigning.public));
+  return unequal(
+    "the declarations of the genesis",
+    counted(found.length, "provider"),
+    counted(providers.length, "provider"),
+  );
+}
+
+/**
+ * Returns the ids of the declarations that the providers' files have guessed wrongly, and tells the node its own.
+ * @param fileOf returns the content of a node's own file
+ */
+export async function correctedIds(
+  { planned, client }: RunningNode,
+  plan: Plan,
+  fileOf: (node: string) => string,
+  call: CallOptions,
+): Promise<Map<string, string>> {
+  const listed = (await client.declarations?.(call)) ?? [];
+  const ids = new Map<string, string>();
+  for (const name of providersOf(plan)) {
+    const found = listed.find(({ providerId }) => providerId === nodeKeys(plan.seed, name).blendSigning.public);
+    if (found && !fileOf(name).includes(found.id)) ids.set(name, found.id);
+  }
+  const own = ids.get(planned.name);
+  if (own) await new Caller(planned.name, client.transport).call(SET_DECLARATION, own, call);
+  return ids;
+}

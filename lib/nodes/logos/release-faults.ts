@@ -1,0 +1,45 @@
+import type { BuildFault } from "../../model/known-fault.ts";
+
+/** The main line had these fixes before 0.3 branched off. */
+const UNTIL_0_3 = { fixedIn: "0.3.0-rc.1", onlyInReleases: true } as const;
+
+/** The faults of the releases 0.2 that later sources have fixed. Each was seen on a build, and read in its source. */
+export const RELEASE_FAULTS: readonly BuildFault[] = [
+  {
+    id: "refused-only-by-leaders",
+    title: "the node accepts and spreads a transaction that is wrong in every state, and only a leader drops it",
+    expectation: "operations",
+    kind: "wrong-accepted",
+    where: { flaw: { pattern: "^(?:no-inputs|zero-output|zero-threshold)$" } },
+    confirmedIn: ["0.2.0", "0.2.1", "0.2.2"],
+    ...UNTIL_0_3,
+  },
+  {
+    id: "empty-withdrawal",
+    title: "a block takes a withdrawal from a channel that names no note",
+    expectation: "operations",
+    kind: "wrong-included",
+    where: { flaw: "no-notes" },
+    upstream: "logos-blockchain/logos-blockchain#3298",
+    confirmedIn: ["0.2.2"],
+    ...UNTIL_0_3,
+  },
+  {
+    id: "channel-transfer-refused",
+    title: "the node refuses every transfer inside a channel, because it knows no type of proof for it",
+    expectation: "operations",
+    kind: "untested",
+    where: { act: "move", said: { pattern: "Incorrect proof type for ChannelTransfer" } },
+    confirmedIn: ["0.2.1", "0.2.2"],
+    ...UNTIL_0_3,
+  },
+  {
+    id: "unknown-channel-is-500",
+    title: "a question about a channel without messages gets status 500",
+    expectation: "odd-requests",
+    kind: "status-5xx",
+    where: { route: "GET /channel/{id}", said: { pattern: "channel not found" } },
+    confirmedIn: ["0.2.0", "0.2.1", "0.2.2"],
+    ...UNTIL_0_3,
+  },
+];

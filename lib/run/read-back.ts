@@ -1,0 +1,95 @@
+/** Ends a run whose nodes have read something else in their files than it wrote, before it can blame them for that. */
+
+import { CodedError, errorText } from "../core/errors.ts";
+import { pause } from "../core/wait.ts";
+import type { RunningNode } from "../model/cluster.ts";
+import { programOf } from "../model/programs.ts";
+import type { Network, Run } from "./run.ts";
+
+const RETRY_MS = 250;
+/** A node that has a block is asked this often. The checks of the run judge one that still doesn't answer. */
+const LAST_ATTEMPTS = 3;
+
+/** Asks the nodes while the network forms, because it may never do so if they have another time or no stake. */
+export async function withReadBack(
+  run: Run,
+  network: Network,
+  signal: AbortSignal,
+  form: (signal: AbortSignal) => Promise<void>,
+): Promise<void> {
+  if (!network.access.readBack) return await form(signal);
+  const over = new AbortController();
+  const inner = AbortSignal.any([signal, over.signal]);
+  const isAtGenesis = !run.plan.snapshot;
+  try {
+    await Promise.all([
+      form(inner),
+      ...network.cluster.running().map((node) => readBack(run, network, node, isAtGenesis, inner)),
+    ]);
+  } finally {
+    over.abort();
+  }
+}
+
+/** Asks each node when steps first start it. They may pay at once, so its ledger isn't compared. */
+export function readBackOnceStarted(run: Run, network: Network): void {
+  if (!network.access.readBack) return;
+  run.teardown.background("the reading back of settings", async (over) => {
+    const asked = new Map<string, Promise<void>>();
+    const giveUp = (thrown: unknown) => void (over.aborted || run.broken.abort(thrown));
+    while (!over.aborted && asked.size < run.plan.topology.nodes.length) {
+      for (const node of network.cluster.running().filter(({ planned }) => !asked.has(planned.name))) {
+        asked.set(node.planned.name, readBack(run, network, node, false, over).catch(giveUp));
+      }
+      await pause(run.clock, RETRY_MS, over);
+    }
+    await Promise.all(asked.values());
+  });
+}
+
+/** @throws CodedError NR-RUN-READ-BACK */
+async function readBack(
+  run: Run,
+  network: Network,
+  node: RunningNode,
+  isAtGenesis: boolean,
+  signal: AbortSignal,
+): Promise<void> {
+  const { access, cluster, feed } = network;
+  const { name } = node.planned;
+  if (isAltered(run, network, node)) return;
+  for (
+    let left = LAST_ATTEMPTS;
+    cluster.running().some((one) => one.planned.name === name && one.start === node.start);
+  ) {
+    if (feed.views().some((view) => view.node === name && view.height > 0)) left--;
+    const found = await access.readBack?.(node, isAtGenesis, { signal }).catch((thrown: unknown) => {
+      if (signal.aborted || !(thrown instanceof CodedError)) throw thrown;
+      return thrown;
+    });
+    if (!found) return;
+    if (!(found instanceof CodedError)) {
+      throw new CodedError(
+        "NR-RUN-READ-BACK",
+        `${name} reports ${found.what} as ${found.reported}, but the run expects ${found.written}`,
+        {
+          hint: "This build probably reads our files in another form, which says nothing against it. nomos-run doctor --node-bin FILE shows all that differs.",
+        },
+      );
+    }
+    if (left === 0) {
+      return run.recorder.emit("warning", {
+        text: `the run couldn't check how ${name} has read its files: ${errorText(found)}`,
+      });
+    }
+    await run.clock.sleep(RETRY_MS, signal);
+  }
+}
+
+/** Returns true if the scenario gives a node other keys, another state or another clock on purpose. */
+function isAltered({ nodeKind, plan }: Run, { cluster }: Network, { planned }: RunningNode): boolean {
+  const settings = cluster.starts?.settingsOf(planned.name) ?? {};
+  const patches = [planned.configPatch, programOf(plan, planned, settings)?.configPatch, settings.patch];
+  const keys = patches.flatMap((patch) => Object.keys(patch ?? {}));
+  return Boolean(settings.args?.length) || keys.some((key) => nodeKind.chain?.protocol?.alteringKeys.includes(key));
+}

@@ -1,0 +1,112 @@
+/** Sends the plainest operations before the drive, so that a form which we get wrong isn't taken for a fault. */
+
+import { signerOf } from "../../chain/keys.ts";
+import { hexToBytes } from "../../core/bytes.ts";
+import { CodedError, errorText } from "../../core/errors.ts";
+import { waitFor } from "../../core/wait.ts";
+import type { EventData } from "../../model/events.ts";
+import type { OwnedNote } from "../../model/ledger.ts";
+import type { BuiltTx } from "../../model/operations.ts";
+import { blockIntervalMs } from "../../plan/forecast.ts";
+import { Abandoned, type Errand } from "./errand.ts";
+import { ACT_NAMES, type PlainSender } from "./plainest.ts";
+
+/** By then, the transaction was sent three more times, once to another node. */
+const PATIENCE_BLOCKS = 16;
+/** A wallet refuses to fund while it takes in a block. */
+const FUNDING_ATTEMPTS = 3;
+const QUOTED = 200;
+
+export type Probed = keyof typeof ACT_NAMES;
+type Result = Pick<EventData<"operation.probed">, "outcome" | "said">;
+type Built = { readonly tx: BuiltTx; readonly change: OwnedNote } | { readonly refusal: string };
+
+/** One wallet's probes. Each throws `Abandoned` unless a block takes its transaction. */
+export class Probe {
+  readonly #errand: Errand;
+  readonly #taken: Set<Probed>;
+
+  /** @param taken gets each type of operation that a block takes */
+  constructor(errand: Errand, taken: Set<Probed>) {
+    this.#errand = errand;
+    this.#taken = taken;
+  }
+
+  get sender(): PlainSender {
+    const errand = this.#errand;
+    return {
+      pk: errand.purse.key,
+      at: errand.node.bound,
+      // A run that starts from a snapshot has the same seed, but another note.
+      signer: signerOf(hexToBytes(errand.note.id)),
+      send: (act, outputs = []) =>
+        this.#try(act?.type ?? "transfer", async () => {
+          const acts = act ? [act] : [];
+          const tx = await errand.build(await errand.paid({ acts, outputs }));
+          return { tx, change: tx.noteOf(acts.length, outputs.length) };
+        }),
+    };
+  }
+
+  async fund(): Promise<void> {
+    const { client, ctx, purse } = this.#errand;
+    const output = { value: 1, pk: this.#errand.unknownId() };
+    await this.#try("fund", async () => {
+      for (let attempt = 1; ; attempt++) {
+        const funded = (await client.fund?.(purse.key, output, ctx.signal)) ?? { refusal: "it has no wallet" };
+        if ("tx" in funded || attempt === FUNDING_ATTEMPTS) return funded;
+      }
+    });
+  }
+
+  async #try(act: Probed, build: () => Promise<Built>): Promise<BuiltTx> {
+    const { ctx, node } = this.#errand;
+    let built: Built | undefined;
+    let result: Result;
+    try {
+      built = await build();
+      result = "tx" in built ? await this.#send(built.tx, built.change) : { outcome: "refused", said: built.refusal };
+    } catch (thrown) {
+      if (ctx.signal.aborted || !(thrown instanceof CodedError)) throw thrown;
+      result = { outcome: "undecided", said: errorText(thrown) };
+    }
+    ctx.events.emit("operation.probed", {
+      act,
+      node: node.planned.name,
+      ...result,
+      said: result.said.slice(0, QUOTED),
+    });
+    if (result.outcome !== "taken" || !built || "refusal" in built) {
+      this.#errand.purse.isSpoilt = result.outcome !== "refused";
+      throw new Abandoned(`no block took ${ACT_NAMES[act]}`);
+    }
+    this.#taken.add(act);
+    return built.tx;
+  }
+
+  async #send(tx: BuiltTx, change: OwnedNote): Promise<Result> {
+    const { client, ctx, node, purse } = this.#errand;
+    const { clock, feed, plan, signal } = ctx;
+    const { name } = node.planned;
+    const answer = await client.submit(tx, signal);
+    if (answer.type !== "accepted") {
+      return { outcome: answer.type === "busy" ? "undecided" : "refused", said: `${answer.status}: ${answer.text}` };
+    }
+    purse.outbox.add([{ tx, node: name, takers: new Set([name]) }]);
+    purse.note = change;
+    const until = feed.head().height + PATIENCE_BLOCKS;
+    return await waitFor<Result>({
+      clock,
+      signal,
+      what: "a block with it",
+      timeoutMs: 2 * PATIENCE_BLOCKS * blockIntervalMs(plan, ctx.nodeKind),
+      intervalMs: plan.consensus.slotMs / 10,
+      look: () => {
+        if (this.#errand.isAtNode(tx)) return { done: true, value: { outcome: "taken", said: "" } };
+        const { height } = feed.head();
+        if (height < until || feed.txDepth(tx.id) !== undefined) return { done: false, seen: `height ${height}` };
+        return { done: true, value: { outcome: "left-out", said: `${PATIENCE_BLOCKS} blocks left it out` } };
+      },
+    });
+  }
+}

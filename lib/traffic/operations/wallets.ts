@@ -1,0 +1,122 @@
+import { CodedError, must } from "../../core/errors.ts";
+import type { RunningNode } from "../../model/cluster.ts";
+import type { NamedWallets } from "../../model/node-chain.ts";
+import type { ChainFeature, ChainOperations } from "../../model/operations.ts";
+import type { RunContext } from "../../model/run-context.ts";
+import { Abandoned, Errand, type Purse } from "./errand.ts";
+import { FLAW_NEEDS, OPERATION_NEEDS, OPERATION_WALLETS, type OperationsOptions, sendable } from "./options.ts";
+import { Outbox } from "./outbox.ts";
+import { PLAINEST } from "./plainest.ts";
+import { Probe, type Probed } from "./probe.ts";
+
+const isOfChannels = (feature: ChainFeature | null) => feature === "channels" || feature === "channel-notes";
+
+/** The wallets of the workload `operations`, and what they can send to this build. */
+export class OperationWallets {
+  readonly #options: OperationsOptions;
+  readonly #chain: ChainOperations;
+  readonly #named: NamedWallets;
+  readonly #all: readonly Purse[];
+  #features: readonly ChainFeature[];
+  /** The types of operation that blocks took before the drive. Undefined if there was no probe. */
+  #taken: ReadonlySet<Probed> | undefined;
+
+  constructor({ nodeKind, plan }: RunContext, options: OperationsOptions) {
+    this.#options = options;
+    this.#chain = must(nodeKind.chain?.operations?.(plan), "the operations of the chain");
+    this.#named = must(nodeKind.chain?.namedWallets?.(plan), "the named wallets");
+    this.#all = OPERATION_WALLETS.map(({ name }) => ({
+      key: this.#named.keyOf(name),
+      outbox: new Outbox(this.#chain),
+    }));
+    this.#features = this.#chain.features;
+  }
+
+  get usable(): readonly Purse[] {
+    return this.#all.filter(({ isSpoilt }) => !isSpoilt);
+  }
+
+  get sendable(): ReturnType<typeof sendable> {
+    return sendable(this.#options, this.#features);
+  }
+
+  /** Asks the nodes which features their builds lack. Returns false if nodes of this kind can't differ in that. */
+  async ask({ cluster, events, signal }: RunContext): Promise<boolean> {
+    const names = () => [...this.sendable.kinds, ...this.sendable.flaws];
+    const wanted = names();
+    const nodes = cluster.running().filter((node) => this.#chain.at(node).lacks);
+    for (const node of nodes) {
+      try {
+        const lacking = await this.#chain.at(node).lacks?.(signal);
+        this.#features = this.#features.filter((feature) => !lacking?.includes(feature));
+        // A snapshot can have the declarations of an earlier run.
+        const declared = (await node.client.declarations?.({ signal }))?.map(({ zkId }) => zkId);
+        for (const purse of this.#all) if (declared?.includes(purse.key)) purse.hasDeclared = true;
+      } catch (thrown) {
+        // The expectations judge a node that doesn't answer.
+        if (signal.aborted || !(thrown instanceof CodedError)) throw thrown;
+      }
+    }
+    const lost = wanted.filter((name) => !names().includes(name));
+    if (lost.length > 0) events.emit("operation.unsupported", { names: lost });
+    return nodes.length > 0;
+  }
+
+  /** Sends the plainest form of all that the drive will need, each with a wallet of its own. */
+  async probe(ctx: RunContext): Promise<void> {
+    const { kinds, flaws } = this.sendable;
+    const needed: (ChainFeature | null)[] = [
+      null,
+      ...kinds.map((kind) => OPERATION_NEEDS[kind]),
+      ...flaws.map((flaw) => FLAW_NEEDS[flaw]),
+    ];
+    // The operations on channels use each other.
+    if (needed.some(isOfChannels)) needed.push(...this.#features.filter(isOfChannels));
+    const nodes = ctx.cluster.running();
+    const taken = new Set<Probed>();
+    const provider = this.#all.findLast(({ hasDeclared }) => !hasDeclared);
+    const others = this.#all.filter((purse) => purse !== provider);
+    const send = async (act: Probed, work: (probe: Probe) => Promise<unknown>) => {
+      const purse = act === "retire" ? provider : others.pop();
+      const node = nodes[others.length % nodes.length];
+      if (!purse || !node) return;
+      if (purse === provider) purse.hasDeclared = true;
+      const said = await this.attempt(ctx, -1, purse, node, (errand) => work(new Probe(errand, taken)));
+      // A probe records its own end, unless it can't begin.
+      if (said !== null && !purse.note)
+        ctx.events.emit("operation.probed", { act, node: node.planned.name, outcome: "undecided", said });
+    };
+    await Promise.all([
+      ...PLAINEST.filter(({ needs }) => needed.includes(needs)).map((one) =>
+        send(one.act, (probe) => one.send(probe.sender)),
+      ),
+      ...(needed.includes("funding") ? [send("fund", (probe) => probe.fund())] : []),
+    ]);
+    this.#taken = taken;
+  }
+
+  /** Runs operation number `n` with a wallet at a node. Returns why it ended early, or null. */
+  async attempt(
+    ctx: RunContext,
+    n: number,
+    purse: Purse,
+    node: RunningNode,
+    work: (errand: Errand) => Promise<unknown>,
+  ): Promise<string | null> {
+    const others = this.#all.filter((other) => other !== purse).map(({ key }) => key);
+    const canSend = (type: Probed) =>
+      this.#taken?.has(type) ?? (type !== "move" || this.#features.includes("channel-notes"));
+    const errand = new Errand(n, { ctx, chain: this.#chain, options: this.#options, purse, others, node, canSend });
+    try {
+      purse.note ??= (await this.#named.at(node.client).notes(purse.key, ctx.signal)).toSorted(
+        (a, b) => b.value - a.value,
+      )[0];
+      await work(errand);
+      return null;
+    } catch (thrown) {
+      // Faults take nodes away in the middle of an operation, and other expectations judge a node that fails.
+      if (ctx.signal.aborted || !(thrown instanceof Abandoned || thrown instanceof CodedError)) throw thrown;
+      return thrown.message;
+    }
+  }
+}

@@ -1,0 +1,127 @@
+import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, it, type TestContext } from "node:test";
+import { writeStandIn } from "../../support/planted-builds.ts";
+import { latestRun, nomosRun, readEvents, readReport, scratch } from "../../support/program.ts";
+
+/** One node makes all blocks, so that no result depends on a fork. */
+const scenarioWith = (parts: string, nodes = "validators(1)") => `import { scenario } from "nomos-run";
+export default scenario("forms")
+  .topologyWith((t) => t.${nodes}.activeSlotCoeff(0.9).securityParam(6))
+  .chainWith({ epoch: { stakeStabilization: 99, nonceBuffer: 99, nonceStabilization: 99 } })
+  ${parts}
+  .build();
+`;
+const ADVANCE = ".steps(({ nodes, expect }) => expect(nodes).toAdvance(6))";
+const TWO = "validators(2).stake(0, 1_000_000)";
+
+async function run(t: TestContext, env: Readonly<Record<string, string>>, source: string, flags: string[] = []) {
+  const cwd = scratch(t);
+  writeFileSync(join(cwd, "forms.scenario.ts"), source);
+  const args = ["forms.scenario.ts", "--node-bin", writeStandIn(join(cwd, "node"), env), ...flags];
+  const { code, stdout, stderr } = await nomosRun(t, args, { cwd });
+  const folder = latestRun(cwd);
+  const report = readReport(folder);
+  const operations = report.expectations.find(({ kind }) => kind === "operations");
+  return { code, output: stdout + stderr, folder, report, operations, events: readEvents(folder) };
+}
+
+describe("a build that reads our files in another way", { concurrency: 3 }, () => {
+  const blend = scenarioWith(`.chainWith({ blend: {} })${ADVANCE}`, TWO);
+  for (const [change, source, message] of [
+    ["genesis-time", scenarioWith(ADVANCE), /reports the chain's start time as \S+, but the run expects /],
+    ["note-id", scenarioWith(ADVANCE), /reports the id of a note of the stake of validator-0 as /],
+    ["no-genesis-providers", blend, /the declarations of the genesis as 0 providers, but the run expects 2 providers/],
+  ] as const) {
+    it(`ends the run before its drive, and isn't blamed: ${change}`, async (t) => {
+      const { code, output, report, events } = await run(t, { STAND_IN_CHANGE: change }, source);
+      assert.deepEqual([code, report.errors[0]?.code], [3, "NR-RUN-READ-BACK"], output);
+      assert.match(report.errors[0]?.message ?? "", message);
+      assert.ok(!events.some(({ type }) => type === "window.opened"));
+    });
+  }
+
+  it("is noticed if steps start it", async (t) => {
+    const steps = ".steps(async ({ nodes: [a], expect }) => { await a.start(); await expect(a).toAdvance(20); })";
+    const { report, output } = await run(
+      t,
+      { STAND_IN_CHANGE: "genesis-time" },
+      scenarioWith(steps, "validators(1).startedBySteps()"),
+    );
+    assert.deepEqual([report.verdict, report.errors[0]?.code], ["error", "NR-RUN-READ-BACK"], output);
+  });
+
+  it("gets its own id of its declaration when it starts again", async (t) => {
+    const steps = `.chainWith({ blend: {} }).expect("ledger").steps(async ({ nodes: [, b] }) => {
+      console.log("listed", Object.keys(await b.get("/mantle/sdp/declarations")).join(" "));
+      await b.restart();
+    })`;
+    const { output, folder, report } = await run(t, { STAND_IN_CHANGE: "declaration-id" }, scenarioWith(steps, TWO));
+    const file = readFileSync(join(folder, "nodes/validator-1/user.yaml"), "utf8");
+    assert.match(output, new RegExp(`listed .*${/declaration_id"?: *"(\w{64})/.exec(file)?.[1]}`));
+    assert.equal(report.expectations.find(({ kind }) => kind === "ledger")?.outcome, "passed", output);
+  });
+});
+
+describe("operations on other builds", { concurrency: 3 }, () => {
+  const sending = (kinds: string) => scenarioWith(`.operationsWith((o) => o.${kinds})${ADVANCE}`);
+
+  for (const [version, acts] of [
+    ["0.2.0", "configure declare deposit message retire transfer withdraw"],
+    ["0.4.0-rc.2", "configure declare deposit fund message move retire transfer withdraw"],
+  ] as const) {
+    it(`each type is written in the form of ${version}`, async (t) => {
+      const kinds = 'kinds(["configuration", "withdrawal", "declaration", "funded"])';
+      const { operations, events, output, report } = await run(t, { STAND_IN_VERSION: version }, sending(kinds));
+      const probes = events.filter((event) => event.type === "operation.probed");
+      assert.deepEqual(
+        probes.filter(({ outcome }) => outcome !== "taken"),
+        [],
+      );
+      assert.equal([...new Set(probes.map(({ act }) => act))].sort().join(" "), acts);
+      const ledger = report.expectations.find(({ kind }) => kind === "ledger");
+      assert.deepEqual(
+        [operations?.outcome, ledger?.outcome, ledger?.warnings],
+        ["passed", "passed", undefined],
+        output,
+      );
+    });
+  }
+
+  for (const [change, said] of [
+    ["refuses-opcode 16", /refused the plainest one with 422: /],
+    ["drops-opcode 16", /accepted the plainest one, but 16 blocks left it out/],
+  ] as const) {
+    it(`a type that the build doesn't take is untested, and so are its flaws: ${change}`, async (t) => {
+      const kinds = 'kinds(["payment", "wrong"]).flaws(["zero-threshold"])';
+      const { operations, output, report } = await run(t, { STAND_IN_CHANGE: change }, sending(kinds));
+      assert.deepEqual([report.verdict, operations?.figures["wrong"]], ["inconclusive", 0], output);
+      assert.ok(Number(operations?.figures["included"]) > 0, output);
+      const text = operations?.warnings?.[0]?.text ?? "";
+      assert.match(text, /^a configuration of a channel is untested: .* another form .*, or the build has a fault$/);
+      assert.match(text, said);
+    });
+  }
+
+  it("another hash of transactions is an error, and no lost inscription", async (t) => {
+    const source = scenarioWith(`.inscriptionsWith((texts) => texts.rate(1))${ADVANCE}`);
+    const { report, output } = await run(t, { STAND_IN_CHANGE: "transaction-id" }, source);
+    assert.deepEqual([report.verdict, report.errors[0]?.code], ["error", "NR-NODE-FORM"], output);
+  });
+
+  it("the profile fast gives slow proofs longer slots", async (t) => {
+    const source = scenarioWith(".steps(async () => {})");
+    const { events, output } = await run(t, { STAND_IN_PROOF_MS: "250" }, source, ["--profile", "fast"]);
+    assert.match(output, /a proof takes \S+ here, so the profile fast has slots of/);
+    assert.ok(Number(events.find((event) => event.type === "chain.scheduled")?.slotMs) >= 2_000);
+  });
+
+  it("a search refuses a build that no run could understand, and writes no finding", async (t) => {
+    const cwd = scratch(t);
+    const node = writeStandIn(join(cwd, "node"), { STAND_IN_CHANGE: "field /cryptarchia/info height" });
+    const { code, stdout, stderr } = await nomosRun(t, ["explore", "--node-bin", node, "--trials", "1"], { cwd });
+    assert.deepEqual([code, stdout], [3, ""], stderr);
+    assert.match(stderr, /differs\s+in\s+what\s+every\s+run\s+needs,\s+GET\s+\/cryptarchia\/info/);
+  });
+});
