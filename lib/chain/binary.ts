@@ -1,7 +1,14 @@
 import { bytesToHex, equalBytes } from "../core/bytes.ts";
 import { CodedError } from "../core/errors.ts";
-import { HEADER_PREFIX, OPCODE, Writer, writeCommitments, writeHeader, writeMantleTx } from "./encoding.ts";
-import { MAX_BLOCK_TXS } from "./ledger.ts";
+import {
+  HEADER_PREFIX,
+  MAX_BLOCK_TXS,
+  OPCODE,
+  Writer,
+  writeCommitments,
+  writeHeader,
+  writeMantleTx,
+} from "./encoding.ts";
 import { blobId, headerId } from "./suite.ts";
 import type { Block, Commitments, Header, Hex32, LedgerTx, MantleTx, Op, OpProof, Share, SignedTx } from "./types.ts";
 

@@ -8,6 +8,8 @@ import type { Commitments, Header, Hex32, MantleTx, NoteId, NotePublicKey, Op, S
 
 /** The maximum number of operations, inputs or outputs in a transaction: each count is encoded as one byte. */
 export const MAX_COUNT = 255;
+/** The maximum number of transactions in a block. */
+export const MAX_BLOCK_TXS = 1_024;
 
 /** Opcodes of the operations that the embedded node supports. */
 export const OPCODE = { inscribe: 0x00, blob: 0x01 } as const;

@@ -1,9 +1,8 @@
 import * as v from "valibot";
 import { bytesToHex, concatBytes, hexToBytes } from "../core/bytes.ts";
 import { CodedError } from "../core/errors.ts";
-import { OPCODE } from "./encoding.ts";
+import { MAX_BLOCK_TXS, OPCODE } from "./encoding.ts";
 import { check } from "./http/codec.ts";
-import { MAX_BLOCK_TXS } from "./ledger.ts";
 import { headerId } from "./suite.ts";
 import type { BlobId, Block, Op, OpProof, SignedTx } from "./types.ts";
 

@@ -1,7 +1,7 @@
 import { Map as ImmutableMap, Set as ImmutableSet } from "immutable";
 import { BoundedMap } from "../core/bounded-map.ts";
 import { getOrMake } from "../core/get-or-make.ts";
-import { signedTxBytes } from "./encoding.ts";
+import { MAX_BLOCK_TXS, signedTxBytes } from "./encoding.ts";
 import { gasCost } from "./gas.ts";
 import { ledgerHash, messageId, noteId, notePk } from "./suite.ts";
 import {
@@ -31,8 +31,6 @@ export interface LedgerState {
   readonly leaderNotes: ImmutableSet<NoteId>;
 }
 
-/** The maximum number of transactions in a block. */
-export const MAX_BLOCK_TXS = 1_024;
 /**
  * The maximum size of a block's transactions, including proofs. It is large enough for any transaction that HTTP
  * accepts (10 MiB of JSON hold 2.9 MB), and small enough for any block to fit into one frame between peers.

@@ -1,4 +1,4 @@
-import { MAX_BLOCK_TXS } from "../chain/ledger.ts";
+import { MAX_BLOCK_TXS } from "../chain/encoding.ts";
 import { blindTimes } from "../evidence/folds/away.ts";
 import { foldBlobs } from "../evidence/folds/blobs.ts";
 import { type ChainEvidence, foldChain } from "../evidence/folds/chain.ts";

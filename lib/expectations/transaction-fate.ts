@@ -1,4 +1,4 @@
-import { MAX_BLOCK_TXS } from "../chain/ledger.ts";
+import { MAX_BLOCK_TXS } from "../chain/encoding.ts";
 import { getOrMake } from "../core/get-or-make.ts";
 import { binomialAtLeast } from "../core/statistics/binomial.ts";
 import type { Span } from "../evidence/folds/away.ts";

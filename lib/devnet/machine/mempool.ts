@@ -1,5 +1,6 @@
+import { MAX_BLOCK_TXS } from "../../chain/encoding.ts";
 import { ALREADY_IN_MEMPOOL, REFUSALS } from "../../chain/http/refusal.ts";
-import { type LedgerState, MAX_BLOCK_BYTES, MAX_BLOCK_TXS } from "../../chain/ledger.ts";
+import { type LedgerState, MAX_BLOCK_BYTES } from "../../chain/ledger.ts";
 import type { BlobId, SignedTx, TxHash } from "../../chain/types.ts";
 import { equalBytes } from "../../core/bytes.ts";
 import { getOrMake } from "../../core/get-or-make.ts";

@@ -1,5 +1,5 @@
-import { MAX_COUNT } from "../../chain/encoding.ts";
-import { MAX_BLOCK_BYTES, MAX_BLOCK_TXS } from "../../chain/ledger.ts";
+import { MAX_BLOCK_TXS, MAX_COUNT } from "../../chain/encoding.ts";
+import { MAX_BLOCK_BYTES } from "../../chain/ledger.ts";
 import { ledgerHash, messageId, noteId, txHash } from "../../chain/suite.ts";
 import type { Op, SignedTx } from "../../chain/types.ts";
 import { channelSigner, signTx, type Wallet } from "../../chain/wallet.ts";

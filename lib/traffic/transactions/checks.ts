@@ -1,4 +1,4 @@
-import { MAX_BLOCK_TXS } from "../../chain/ledger.ts";
+import { MAX_BLOCK_TXS } from "../../chain/encoding.ts";
 import { formatDuration } from "../../core/duration.ts";
 import type { Fit, Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";

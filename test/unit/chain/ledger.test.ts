@@ -1,16 +1,9 @@
 import assert from "node:assert/strict";
 import test from "node:test";
+import { MAX_BLOCK_TXS } from "../../../lib/chain/encoding.ts";
 import { gasCost } from "../../../lib/chain/gas.ts";
 import { type Signer, signerOf } from "../../../lib/chain/keys.ts";
-import {
-  type Applied,
-  applyBlock,
-  applyTx,
-  balanceOf,
-  MAX_BLOCK_TXS,
-  outputNotes,
-  totalValue,
-} from "../../../lib/chain/ledger.ts";
+import { type Applied, applyBlock, applyTx, balanceOf, outputNotes, totalValue } from "../../../lib/chain/ledger.ts";
 import { messageId, txHash } from "../../../lib/chain/suite.ts";
 import { type MantleTx, type Note, type SignedTx, ZERO_ID } from "../../../lib/chain/types.ts";
 import { verifyTx } from "../../../lib/chain/verify-tx.ts";
