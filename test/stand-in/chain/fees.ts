@@ -1,4 +1,5 @@
 import { isChanged } from "../command/formats.ts";
+import { isSince } from "../command/version.ts";
 import { transactionBytes } from "./hashes.ts";
 import { signaturesIn } from "./proofs.ts";
 import type { Operation, Transaction } from "./types.ts";
@@ -16,6 +17,9 @@ const COSTS: Record<Operation["opcode"], { gas: number; proof: number }> = {
 };
 /** What each signature of a channel's keys adds. */
 const SIGNATURE = { gas: 56, proof: 66 };
+
+/** In 0.2.0, both prices start at 0. A price only changes by a factor, so they stay there. */
+export const chargesFees = (): boolean => isSince("0.2.1");
 
 /** Returns the minimum fee of a transaction. The price of execution gas is fixed at 1. */
 export function leastFee(ops: Operation[], storagePrice: number, signatures = 0): number {

@@ -88,9 +88,11 @@ function transactionRoot(hashes: string[]): string {
   return hash(fromHex(transactionRoot(hashes.slice(0, half)) + transactionRoot(right)));
 }
 
-/** The zero byte in the hashed data is the number of uncle blocks. */
-export const bodyRoot = (transactions: { hash: string }[]): string =>
-  hash(text("BODY_ROOT_V1"), u8(0), fromHex(transactionRoot(transactions.map((transaction) => transaction.hash))));
+export function bodyRoot(transactions: { hash: string }[]): string {
+  const root = transactionRoot(transactions.map((transaction) => transaction.hash));
+  // The zero byte is the number of uncle blocks, which releases 0.2 don't have.
+  return isSince(RECORDED) ? hash(text("BODY_ROOT_V1"), u8(0), fromHex(root)) : root;
+}
 
 export function declarationId({ payload: { provider_id, zk_id, locators } }: Declaration): string {
   if (isChanged("declaration-id")) return hash(text("OTHER"), fromHex(provider_id + zk_id));
@@ -115,12 +117,13 @@ export function headerId(header: Omit<Header, "id">): string {
   );
 }
 
+export const operationId = (op: Operation): Buffer => fromHex(hash(text("OPERATION_ID_V1"), payloadBytes(op)));
+
 const NOTE_PREFIX = absorb(EMPTY, fromLittleEndian(text(isChanged("note-id") ? "OTHER" : "NOTE_ID_V1")));
 
 /** Returns the ids of the notes that an operation creates. A deposit doesn't list them, so its caller must. */
 export function noteIds(op: Operation, outputs = "outputs" in op.payload ? op.payload.outputs : []): string[] {
-  const operation = fromHex(hash(text("OPERATION_ID_V1"), payloadBytes(op)));
-  const common = absorb(NOTE_PREFIX, fromLittleEndian(operation) % FIELD);
+  const common = absorb(NOTE_PREFIX, fromLittleEndian(operationId(op)) % FIELD);
   return outputs.map(({ value, pk }, index) => {
     const elements = [BigInt(index), BigInt(value), fromLittleEndian(fromHex(pk)), 1n];
     return toLittleEndianHex(elements.reduce(absorb, common)[0]);

@@ -2,7 +2,7 @@ import { isChanged } from "../command/formats.ts";
 import { hash } from "../crypto/bytes.ts";
 import { type Channel, newChannel } from "./channel.ts";
 import { Draft, Invalid } from "./draft.ts";
-import { leastFeeOf } from "./fees.ts";
+import { chargesFees, leastFeeOf } from "./fees.ts";
 import { fork } from "./fork.ts";
 import { declarationId, noteIds, payloadBytes } from "./hashes.ts";
 import { newProvider, type Provider } from "./provider.ts";
@@ -51,7 +51,7 @@ export class Ledger {
       if (error instanceof Invalid) return error.message;
       throw error;
     }
-    if (draft.paid < leastFeeOf(transaction, storagePrice)) return "InsufficientBalance";
+    if (draft.paid < (chargesFees() ? leastFeeOf(transaction, storagePrice) : 0)) return "InsufficientBalance";
     draft.commit();
     return null;
   }

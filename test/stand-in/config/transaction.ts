@@ -42,6 +42,7 @@ const bounded =
 const inputs = bounded(fieldElement, 255);
 const outputs = bounded(output, 255);
 const channel_id = hex();
+export const deposit = struct({ channel_id, inputs, metadata: list(u8) });
 
 /** These are functions because tests change the version within one process. */
 const PAYLOADS: Record<number, () => Decoder<unknown> | null> = {
@@ -57,18 +58,28 @@ const PAYLOADS: Record<number, () => Decoder<unknown> | null> = {
       [thresholdField()]: u16,
     }),
   17: () => struct({ channel_id, inscription: bytes, parent: hex(), signer: hex() }),
-  18: () => struct({ channel_id, inputs, metadata: list(u8) }),
+  18: () => deposit,
   19: () => (isSince("0.2.1") ? struct({ channel_id, inputs }) : struct({ channel_id, outputs, withdraw_nonce: u32 })),
   20: () => (isSince("0.2.1") ? struct({ channel_id, inputs, outputs }) : null),
   32: () => struct({ ...provider, [noteField()]: fieldElement }),
   33: () => struct({ declaration_id: hex(), nonce: u64, ...(!isSince("0.4.0") && { [noteField()]: fieldElement }) }),
 };
 
-const operation: Decoder<Operation> = (value, place) => {
+const namedOperation: Decoder<Operation> = (value, place) => {
   const { opcode, payload } = struct({ opcode: u8, payload: (inner: unknown) => inner })(value, place);
   const decode = PAYLOADS[opcode]?.();
   if (!decode) throw new DecodeError(`Unsupported opcode: ${opcode}`, place.path);
   return { opcode, payload: decode(payload, inside(place, "payload")) } as Operation;
+};
+
+/** The recorded builds try each form in turn, so they can't say which field is wrong. */
+const operation: Decoder<Operation> = (value, place) => {
+  try {
+    return namedOperation(value, place);
+  } catch (error) {
+    if (isSince("0.3.0") || !(error instanceof DecodeError)) throw error;
+    throw new DecodeError("data did not match any variant of untagged enum OpDe", place.path);
+  }
 };
 export const operations = bounded(operation, 255);
 

@@ -1,4 +1,4 @@
-import { version } from "../command/version.ts";
+import { isSince, version } from "../command/version.ts";
 
 export interface Answer {
   status: number;
@@ -41,7 +41,11 @@ export class Refusal extends Error {
   }
 }
 
-export const failure = (code: number, message: string): Refusal => new Refusal(json({ code, message }, code));
+export const failure = (code: number, message: string): Refusal =>
+  new Refusal(isSince("0.2.1") ? json({ code, message }, code) : text(code, message));
+
+/** In 0.2.0, an unknown block or transaction looks like an unknown route. */
+export const notFound = (): Refusal => (isSince("0.2.1") ? failure(404, "Not found") : new Refusal(empty(404)));
 
 export const description = (paths: Record<string, unknown>): Answer =>
   json({

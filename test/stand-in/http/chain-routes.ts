@@ -1,11 +1,12 @@
 import type { Chain, Entry } from "../chain/chain.ts";
+import { eventsOf } from "../chain/events.ts";
 import { forkField } from "../chain/fork.ts";
 import type { Block, Transaction } from "../chain/types.ts";
-import { hasForks, isSince } from "../command/version.ts";
+import { hasForks, isSince, RECORDED } from "../command/version.ts";
 import { hex } from "../config/common.ts";
 import { choice, DecodeError, type Decoder, or, parsed, struct } from "../config/decode.ts";
 import type { Node } from "../node/node.ts";
-import { failure, json, lines, stream } from "./answer.ts";
+import { failure, json, lines, notFound, stream } from "./answer.ts";
 import { type Request, readId, readQuery } from "./input.ts";
 import type { Routes } from "./server.ts";
 
@@ -39,9 +40,10 @@ const showTransaction = ({ hash, ops, proofs }: Transaction) => ({
   mantle_tx: { hash, ...forkField(), ops },
   ops_proofs: proofs,
 });
-const showBlock = ({ header, transactions }: Block) => ({
-  header,
-  uncle_headers: [],
+const showBlock = ({ header: { body_root, ...header }, transactions }: Block) => ({
+  ...(isSince(RECORDED)
+    ? { header: { ...header, body_root }, uncle_headers: [] }
+    : { header: { ...header, block_root: body_root } }),
   transactions: transactions.map(showTransaction),
 });
 const showEntry = ({ block }: Entry) => showBlock(block);
@@ -62,6 +64,8 @@ function info({ chain, phase }: Node) {
   const { tip, final, online } = chain;
   const state = online ? "Online" : "Bootstrapping";
   const heads = { lib: final.id, lib_slot: final.slot, tip: tip.id, slot: tip.slot, height: tip.height };
+  const mode = phase === "AwaitingGenesisTime" ? "AwaitingStart" : { Started: state };
+  if (!isSince("0.2.1")) return json({ cryptarchia_info: heads, mode });
   return json({ cryptarchia_info: { ...heads, state }, phase });
 }
 
@@ -103,7 +107,7 @@ function transaction({ chain }: Node, request: Request): never {
     // The real node finds the transaction, but fails to serialise it.
     if (block.transactions.some(({ hash }) => hash === wanted)) throw failure(500, "Internal server error");
   }
-  throw failure(404, "Not found");
+  throw notFound();
 }
 
 function blockStream({ chain, lastBlockAt }: Node) {
@@ -141,12 +145,13 @@ export const chainRoutes: Routes = {
   "GET /cryptarchia/blocks/:id": ({ chain }, request) => {
     const entry = chain.stored(readId(request, hex()));
     // The real node doesn't return the genesis block.
-    if (!entry?.parent) throw failure(404, "Not found");
+    if (!entry?.parent) throw notFound();
     return json(showEntry(entry));
   },
   "GET /cryptarchia/blocks/:id/events": ({ chain }, request) => {
-    if (!chain.stored(readId(request, hex()))) throw failure(404, "Block not found");
-    return json([]);
+    const entry = chain.stored(readId(request, hex()));
+    if (!entry) throw failure(404, "Block not found");
+    return json(eventsOf(entry));
   },
   "GET /cryptarchia/transaction/:id": transaction,
   "GET /cryptarchia/events/blocks/stream": blockStream,

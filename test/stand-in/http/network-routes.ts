@@ -1,4 +1,4 @@
-import { version } from "../command/version.ts";
+import { isSince, version } from "../command/version.ts";
 import { hex, multiaddr } from "../config/common.ts";
 import { any, string, struct, wrongType } from "../config/decode.ts";
 import { ed25519PublicKey, peerId } from "../crypto/keys.ts";
@@ -31,8 +31,7 @@ export const networkRoutes: Routes = {
       n_peers: names.length,
       n_connections: names.length,
       n_pending_connections: 0,
-      discovered_peers: names,
-      n_discovered_peers: names.length,
+      ...(isSince("0.2.1") && { discovered_peers: names, n_discovered_peers: names.length }),
     });
   },
   "POST /network/dial_peer": async ({ peers, user }, request) => {

@@ -1,26 +1,29 @@
 import { declarationId } from "../chain/hashes.ts";
+import type { Ledger } from "../chain/ledger.ts";
 import { zkSign } from "../chain/proofs.ts";
-import { DELAY_EPOCHS } from "../chain/provider.ts";
+import { DELAY_EPOCHS, isStanding } from "../chain/provider.ts";
 import type { Declaration, Operation } from "../chain/types.ts";
 import { isSince, noteField } from "../command/version.ts";
 import { hex, multiaddr } from "../config/common.ts";
-import { optional, or, struct } from "../config/decode.ts";
+import { any, optional, or, struct } from "../config/decode.ts";
 import { fromHex } from "../crypto/bytes.ts";
 import { ed25519Sign } from "../crypto/keys.ts";
 import type { Node } from "../node/node.ts";
-import { failure, json } from "./answer.ts";
+import { failure, json, text } from "./answer.ts";
 import { type Request, readBody } from "./input.ts";
 import type { Routes } from "./server.ts";
 
-function showDeclarations({ chain: { tip } }: Node) {
-  const standing = [...tip.ledger.providers].filter(([, { withdraw_at }]) => tip.epoch <= (withdraw_at ?? tip.epoch));
+function showDeclarations({ providers }: Ledger, epoch: number) {
+  // 0.2.0 retains a withdrawn declaration for a while, and clients must allow for that in later releases too.
+  const kept = isSince("0.2.1") && !isSince("0.3.0") ? 0 : 1;
+  const standing = [...providers].filter(([, one]) => isStanding(one, epoch - kept));
   const shown = standing.map(([id, { declared, created, withdraw_at, nonce }]) => {
     const { service_type, provider_id, locators, zk_id } = declared;
     const note = { [noteField()]: declared[noteField()] };
     const times = { created, active: created + DELAY_EPOCHS, withdraw_at, nonce };
     return [id, { service_type, provider_id, ...note, locators, zk_id, ...times }] as const;
   });
-  return json(Object.fromEntries(shown));
+  return json(isSince("0.2.1") ? Object.fromEntries(shown) : shown.map(([, withoutId]) => withoutId));
 }
 
 /** Lets the node's wallet pay for an operation, and submits it. Returns the transaction's id. */
@@ -74,7 +77,12 @@ function adopt({ chain }: Node, request: Request) {
 export const providerRoutes: Routes = {
   "POST /blend/join": join,
   "POST /sdp/set-declaration-id": adopt,
+  // The stand-in can read no proof of activity.
+  "POST /sdp/activity": (_, request) => {
+    readBody(request, any);
+    return text(400, "Failed to parse the request body as JSON: expected value at line 1 column 2");
+  },
   "POST /sdp/withdrawal": withdraw,
-  "GET /mantle/sdp/declarations": showDeclarations,
-  "GET /mantle/sdp/snapshot": showDeclarations,
+  "GET /mantle/sdp/declarations": ({ chain: { tip } }) => showDeclarations(tip.ledger, tip.epoch),
+  "GET /mantle/sdp/snapshot": ({ chain: { tip } }) => showDeclarations(tip.aged, tip.epoch),
 };

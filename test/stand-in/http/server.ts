@@ -1,7 +1,7 @@
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { isIP } from "node:net";
 import { isChanged, renamedIn } from "../command/formats.ts";
-import { isSince } from "../command/version.ts";
+import { isSince, RECORDED } from "../command/version.ts";
 import type { Node } from "../node/node.ts";
 import { type Answer, description, empty, Refusal, text } from "./answer.ts";
 import { chainRoutes } from "./chain-routes.ts";
@@ -30,10 +30,22 @@ const ROUTES: Routes = {
   "GET /swagger-ui": () => empty(303, { location: "/swagger-ui/" }),
 };
 
-const TABLE = Object.entries(ROUTES).map(([name, handle]) => {
-  const [method = "", path = ""] = name.split(" ");
-  return { method, path, handle, pattern: new RegExp(`^${path.replace(":id", "([^/]+)")}$`) };
-});
+/** The first build that has each of these paths. */
+const ADDED: Record<string, string> = {
+  "/mantle/gas-prices": "0.2.1",
+  "/mantle/sdp/snapshot": "0.2.1",
+  "/wallet/fund": "0.2.1",
+  "/version": RECORDED,
+  "/blend/transactions/disperse": RECORDED,
+  "/blend/transactions/pending": RECORDED,
+};
+
+const TABLE = Object.entries(ROUTES)
+  .map(([name, handle]) => {
+    const [method = "", path = ""] = name.split(" ");
+    return { method, path, handle, pattern: new RegExp(`^${path.replace(":id", "([^/]+)")}$`) };
+  })
+  .filter(({ path }) => isSince(ADDED[path] ?? "0"));
 
 const COMMON_HEADERS = {
   vary: "origin, access-control-request-method, access-control-request-headers",

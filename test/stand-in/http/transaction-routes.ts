@@ -1,6 +1,8 @@
 import { refusalOf } from "../chain/admission.ts";
+import { sizeOf } from "../chain/fees.ts";
+import { KINDS } from "../chain/proofs.ts";
 import { isChanged } from "../command/formats.ts";
-import { isSince, thresholdField } from "../command/version.ts";
+import { isSince, RECORDED, thresholdField } from "../command/version.ts";
 import { hex } from "../config/common.ts";
 import { list, optional, or, struct } from "../config/decode.ts";
 import { transaction } from "../config/transaction.ts";
@@ -9,12 +11,20 @@ import { failure, json, Refusal, text } from "./answer.ts";
 import { type Request, readBody, readId, readQuery } from "./input.ts";
 import type { Routes } from "./server.ts";
 
+const BLOCK_BYTES = 2 ** 21;
+
 function submit(node: Node, request: Request): string {
   const added = readBody(request, transaction);
   const fatal = added.proofs.length > 0 && added.ops.find(({ opcode }) => isChanged(`exits-on-opcode ${opcode}`));
   if (fatal) node.log.panic(`not implemented: opcode ${fatal.opcode}`, "core/src/mantle/ops/mod.rs:1:1");
   const reason = refusalOf(added);
   if (reason) throw new Refusal(text(422, `Failed to deserialize the JSON body into the target type: ${reason}`));
+  // Only 0.2.0 lets such a proof get this far.
+  if (added.ops.some(({ opcode }, at) => !(KINDS[opcode].proof in (added.proofs[at] ?? {})))) {
+    node.log.panic("Mismatch between proof type and operation type", "core/src/mantle/encoding.rs:434:9");
+  }
+  const size = sizeOf(added);
+  if (size > BLOCK_BYTES) throw failure(500, `Item is too large: ${size} bytes exceeds maximum ${BLOCK_BYTES} bytes`);
   node.submit(added);
   return added.hash;
 }
@@ -36,12 +46,12 @@ export const transactionRoutes: Routes = {
   "GET /mantle/gas-prices": ({ chain }, request) => {
     const { tip } = readQuery(request, struct({ tip: or(optional(hex()), null) }));
     const entry = tip === null ? chain.tip : chain.entries.get(tip);
-    if (!entry) throw failure(500, `Ledger state corresponding to block 0x${tip} not found`);
+    if (!entry) throw failure(404, "Ledger state not found for block");
     return json({ tip: entry.id, execution_base_gas_price: 1, storage_gas_price: entry.storagePrice });
   },
   "GET /channel/:id": ({ chain }, request) => {
     const channel = chain.tip.ledger.channels.get(readId(request, hex()));
-    if (!channel) throw failure(404, "Channel not found");
+    if (!channel) throw isSince(RECORDED) ? failure(404, "Channel not found") : failure(500, "channel not found");
     return json({
       accredited_keys: channel.keys,
       configuration_threshold: channel.configurationThreshold,

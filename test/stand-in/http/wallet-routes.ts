@@ -1,12 +1,14 @@
 import type { Entry } from "../chain/chain.ts";
+import { chargesFees } from "../chain/fees.ts";
 import { forkField } from "../chain/fork.ts";
 import { zkSign } from "../chain/proofs.ts";
 import { isChanged } from "../command/formats.ts";
 import { isSince, RECORDED } from "../command/version.ts";
 import { fieldElement, hex } from "../config/common.ts";
 import { any, list, optional, or, struct, u64 } from "../config/decode.ts";
-import { operations, output } from "../config/transaction.ts";
-import { ed25519Sign } from "../crypto/keys.ts";
+import { deposit, operations, output } from "../config/transaction.ts";
+import { fromHex } from "../crypto/bytes.ts";
+import { ed25519Sign, fromLittleEndian } from "../crypto/keys.ts";
 import type { Node } from "../node/node.ts";
 import { prove } from "../node/prover.ts";
 import { WalletError } from "../node/wallet.ts";
@@ -18,13 +20,13 @@ const tip = or(optional(hex()), null);
 const payer = { tip, change_public_key: fieldElement, funding_public_keys: list(fieldElement) };
 const TRANSFER = struct({ ...payer, recipient_public_key: fieldElement, amount: u64 });
 const FUND = struct({
-  ...payer,
   tx_builder: struct({
     mantle_tx: struct({ ops: operations }),
     ledger_inputs: list(any),
     pending_transfer: struct({ inputs: list(any), outputs: list(output) }),
     channel_multi_sig_proofs: or(any, null),
   }),
+  ...payer,
   max_tx_fee: or(u64, 2 ** 64),
   priority_fee_percent: or(u64, 0),
   priority_fee: or(u64, 0),
@@ -49,10 +51,15 @@ function pay(...[{ wallet }, payment, at]: [Node, Parameters<Node["wallet"]["pay
 async function transfer(node: Node, request: Request) {
   const body = readBody(request, TRANSFER);
   const at = ledgerAt(node, body.tip);
+  // Without a fee, such a payment needs no note, and so has no key to sign with.
+  if (body.amount === 0 && !chargesFees()) {
+    const reason = 'KeyError(UnsupportedKey("Multi-key signature requires at least two keys."))';
+    throw failure(500, `KMS API error: Failed to get multiple signature: ${reason}`);
+  }
   const outputs = [{ value: body.amount, pk: body.recipient_public_key }];
   const payment = { ops: [], outputs, change: body.change_public_key, from: body.funding_public_keys };
   const { ops, hash, proof } = pay(node, { ...payment, maxFee: 2 ** 64, priorityPercent: 0, priorityUnits: 0 }, at);
-  if (body.amount === 0) {
+  if (body.amount === 0 && isSince(RECORDED)) {
     const payload = "Preverification should not fail.: TransferVerificationError(Outputs(ZeroValueNote))";
     node.log.panic(payload, "services/wallet/src/lib.rs:974:14");
   }
@@ -82,6 +89,22 @@ async function fund(node: Node, request: Request) {
   return json({ tip: at.id, funded_tx: { ...forkField(), ops }, transfer_proof: proof });
 }
 
+async function depositNotes(node: Node, request: Request) {
+  const body = readBody(request, struct({ deposit, ...payer, max_tx_fee: u64 }));
+  const at = node.chain.tip;
+  const owners = body.deposit.inputs.map((id) => {
+    const note = at.ledger.notes.get(id);
+    if (!note) throw failure(500, `Input note NoteId(${fromLittleEndian(fromHex(id))}) is missing in ledger`);
+    return note.pk;
+  });
+  const payment = { outputs: [], change: body.change_public_key, from: body.funding_public_keys };
+  const fees = { maxFee: body.max_tx_fee, priorityPercent: 0, priorityUnits: 0 };
+  const { ops, hash, proof } = pay(node, { ops: [{ opcode: 18, payload: body.deposit }], ...payment, ...fees }, at);
+  await prove();
+  node.submit({ hash, ops, proofs: [{ ZkSig: zkSign(hash, owners) }, proof] });
+  return json({ hash });
+}
+
 const askedFor = new Set<string>();
 
 function balance(node: Node, request: Request) {
@@ -93,8 +116,10 @@ function balance(node: Node, request: Request) {
     throw failure(500, `Requested wallet state for unknown block: 0x${node.chain.tip.id}`);
   }
   const at = stateAt(node, wanted, `Requested wallet state for unknown block: 0x${wanted}`);
-  if (!node.wallet.keys.has(key)) throw failure(404, "The requested address could not be found in the wallet");
   const notes = node.wallet.notes(key, at).map(([id, { value }]) => [id, value] as const);
+  // The real wallet looks a key up among its notes, so it doesn't know one of its own that has none.
+  if (!node.wallet.keys.has(key) || ![...at.ledger.notes.values()].some(({ pk }) => pk === key))
+    throw failure(404, "The requested address could not be found in the wallet");
   const sum = notes.reduce((total, [, value]) => total + value, 0);
   return mislabelled({ tip: at.id, balance: sum, notes: Object.fromEntries(notes), address: key });
 }
@@ -102,7 +127,8 @@ function balance(node: Node, request: Request) {
 export const walletRoutes: Routes = {
   "GET /wallet/:id/balance": balance,
   "POST /wallet/transactions/transfer-funds": transfer,
-  ...(isSince("0.2.1") && { "POST /wallet/fund": fund }),
+  "POST /wallet/fund": fund,
+  "POST /channel/deposit": depositNotes,
   "POST /wallet/sign/ed25519": ({ user }, request) => {
     const { tx_hash, pk } = readBody(request, struct({ tx_hash: hex(), pk: hex() }));
     const key = user.kms.backend.keys[pk];

@@ -2,6 +2,7 @@ import type { Chain } from "../chain/chain.ts";
 import { Mempool } from "../chain/mempool.ts";
 import type { Transaction } from "../chain/types.ts";
 import { BLOCK_FORMAT } from "../command/formats.ts";
+import { isSince, RECORDED } from "../command/version.ts";
 import type { Deployment } from "../config/deployment.ts";
 import type { UserConfig } from "../config/user.ts";
 import type { Content } from "../network/messages.ts";
@@ -56,7 +57,8 @@ export class Node {
     chain.on("block", () => {
       if (peers.connected.size > 0) return;
       const target = "logos_blockchain::network_service::backends::libp2p::gossipsub";
-      log.error(target, "failed to broadcast message to topic: /cryptarchia/1.0.0 NoPeersSubscribedToTopic");
+      const reason = isSince(RECORDED) ? "NoPeersSubscribedToTopic" : "InsufficientPeers";
+      log.error(target, `failed to broadcast message to topic: /cryptarchia/1.0.0 ${reason}`);
     });
   }
 

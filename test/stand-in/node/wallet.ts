@@ -1,10 +1,10 @@
 import type { Chain, Entry } from "../chain/chain.ts";
-import { leastFee } from "../chain/fees.ts";
+import { chargesFees, leastFee } from "../chain/fees.ts";
 import { transactionHash } from "../chain/hashes.ts";
 import { zkSign } from "../chain/proofs.ts";
 import { isLocked } from "../chain/provider.ts";
 import type { Operation, Output, Proof } from "../chain/types.ts";
-import { noteField } from "../command/version.ts";
+import { isSince, noteField } from "../command/version.ts";
 import type { UserConfig } from "../config/user.ts";
 
 /** Thrown for a request that the wallet rejects. */
@@ -42,7 +42,8 @@ export class Wallet {
   constructor({ wallet }: UserConfig, chain: Chain) {
     this.keys = new Set(Object.values(wallet.known_keys));
     this.chain = chain;
-    this.patience = wallet.pending_note_expiry_blocks;
+    // 0.2.0 reserves nothing, so two payments before the next block spend the same note.
+    this.patience = isSince("0.2.1") ? wallet.pending_note_expiry_blocks : 0;
   }
 
   notes(key: string, at: Entry): [string, Output][] {
@@ -63,7 +64,8 @@ export class Wallet {
       .filter(([id, { pk, channel }]) => keys.has(pk) && !channel && !isLocked(id, providers, at.epoch))
       .filter(
         ([id]) => !named.includes(id) && (this.reserved.get(id) ?? 0) <= height && this.chain.tip.ledger.notes.has(id),
-      );
+      )
+      .sort(([, one], [, other]) => other.value - one.value);
     const wanted = payment.outputs.reduce((sum, { value }) => sum + value, 0);
     const inputs: string[] = [];
     let available = 0;
@@ -88,10 +90,10 @@ export class Wallet {
         { opcode: 0, payload: { inputs: [...inputs], outputs: [...payment.outputs, ...change] } },
       ];
     };
-    const least = leastFee(withChange(1), at.storagePrice, signaturesFor(payment.ops, at));
+    const least = chargesFees() ? leastFee(withChange(1), at.storagePrice, signaturesFor(payment.ops, at)) : 0;
     const fee = Math.ceil((least * (100 + payment.priorityPercent)) / 100) + payment.priorityUnits;
     if (fee > payment.maxFee) {
-      throw new WalletError(`Transaction fee ${fee} exceeds the maximum of ${payment.maxFee}`);
+      throw new WalletError(`tx_fee(${fee}) exceeds max_tx_fee(${payment.maxFee})`);
     }
     return rest < fee ? null : withChange(rest - fee);
   }
