@@ -273,7 +273,7 @@ test("nothing is dropped: a phrase's plan that is pending or waits, and a table'
     /returned "pending"/,
   );
   assert.match(
-    refusal(async () => void (await Promise.resolve())),
+    refusal(async () => await Promise.resolve()),
     /can't use await/,
   );
   assert.match(
