@@ -100,9 +100,6 @@ test("a layer imports only from itself, earlier layers and its own packages", ()
 const BACK_REFERENCES = [
   // The public API is recursive: a scenario's builder returns these builders, and their `apply()` returns it.
   { from: /^lib\/scenario\/(topology|workload-builder)\.ts$/, to: "./scenario.ts" },
-  // These two go once `Entry` and `Routes` have files of their own.
-  { from: /^test\/stand-in\/chain\/lottery\.ts$/, to: "./chain.ts" },
-  { from: /^test\/stand-in\/http\/[\w-]+-routes\.ts$/, to: "./server.ts" },
 ];
 
 function isBackReference({ file, specifier, typeOnly }: Import): boolean {

@@ -1,6 +1,6 @@
 import { BLOCK_FORMAT } from "../command/formats.ts";
 import { fromHex, hash, text, u64 } from "../crypto/bytes.ts";
-import type { Entry } from "./chain.ts";
+import type { Entry } from "./entry.ts";
 import { bodyRoot, headerId } from "./hashes.ts";
 import type { Block, Transaction } from "./types.ts";
 

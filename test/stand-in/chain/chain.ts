@@ -1,26 +1,12 @@
 import { EventEmitter } from "node:events";
 import { isChanged } from "../command/formats.ts";
-import { type StorageMarket, sizeOf, storageAfter } from "./fees.ts";
+import type { Entry } from "./entry.ts";
+import { sizeOf, storageAfter } from "./fees.ts";
 import { bodyRoot, headerId } from "./hashes.ts";
 import { Ledger } from "./ledger.ts";
 import { stakeFor, totalStake } from "./lottery.ts";
 import type { Rules } from "./rules.ts";
 import type { Block, Transaction } from "./types.ts";
-
-/** A block in the tree, with the state derived from it and its ancestors. */
-export interface Entry extends StorageMarket {
-  block: Block;
-  id: string;
-  slot: number;
-  parent: Entry | null;
-  height: number;
-  ledger: Ledger;
-  epoch: number;
-  /** The notes that may lead in this epoch and their total value, and the notes for the next epoch. */
-  aged: Ledger;
-  stakeTotal: number;
-  next: Ledger;
-}
 
 interface Events {
   block: [entry: Entry];

@@ -1,5 +1,5 @@
 import { isSince, RECORDED } from "../command/version.ts";
-import type { Entry } from "./chain.ts";
+import type { Entry } from "./entry.ts";
 import { noteIds, operationId } from "./hashes.ts";
 import type { Output } from "./types.ts";
 

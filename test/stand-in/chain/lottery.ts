@@ -1,5 +1,5 @@
 import { fromHex, hash, u64 } from "../crypto/bytes.ts";
-import type { Entry } from "./chain.ts";
+import type { Entry } from "./entry.ts";
 import type { Ledger } from "./ledger.ts";
 import type { Rules } from "./rules.ts";
 

@@ -1,4 +1,5 @@
-import type { Chain, Entry } from "../chain/chain.ts";
+import type { Chain } from "../chain/chain.ts";
+import type { Entry } from "../chain/entry.ts";
 import { eventsOf } from "../chain/events.ts";
 import { forkField } from "../chain/fork.ts";
 import type { Block, Transaction } from "../chain/types.ts";
@@ -8,7 +9,7 @@ import { choice, DecodeError, type Decoder, or, parsed, struct } from "../config
 import type { Node } from "../node/node.ts";
 import { failure, json, lines, notFound, stream } from "./answer.ts";
 import { type Request, readId, readQuery } from "./input.ts";
-import type { Routes } from "./server.ts";
+import type { Routes } from "./routes.ts";
 
 const number = parsed((text) => {
   if (!/^\d+$/.test(text)) throw new Error("invalid digit found in string");

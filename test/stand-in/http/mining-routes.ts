@@ -3,7 +3,7 @@ import { struct } from "../config/decode.ts";
 import type { Node } from "../node/node.ts";
 import { json } from "./answer.ts";
 import { type Request, readBody } from "./input.ts";
-import type { Routes } from "./server.ts";
+import type { Routes } from "./routes.ts";
 
 const REWARD = 1_000;
 const miner = { isOn: false, tickets: 0 };

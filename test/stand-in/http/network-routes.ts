@@ -5,7 +5,7 @@ import { ed25519PublicKey, peerId } from "../crypto/keys.ts";
 import type { Node } from "../node/node.ts";
 import { empty, failure, json, mislabelled } from "./answer.ts";
 import { readBody } from "./input.ts";
-import type { Routes } from "./server.ts";
+import type { Routes } from "./routes.ts";
 
 function blendInfo(node: Node) {
   const { blend, kms } = node.user;

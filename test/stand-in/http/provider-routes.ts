@@ -11,7 +11,7 @@ import { ed25519Sign } from "../crypto/keys.ts";
 import type { Node } from "../node/node.ts";
 import { failure, json, text } from "./answer.ts";
 import { type Request, readBody } from "./input.ts";
-import type { Routes } from "./server.ts";
+import type { Routes } from "./routes.ts";
 
 function showDeclarations({ providers }: Ledger, epoch: number) {
   // 0.2.0 retains a withdrawn declaration for a while, and clients must allow for that in later releases too.

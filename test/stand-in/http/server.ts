@@ -5,15 +5,12 @@ import { isSince, RECORDED } from "../command/version.ts";
 import type { Node } from "../node/node.ts";
 import { type Answer, description, empty, Refusal, text } from "./answer.ts";
 import { chainRoutes } from "./chain-routes.ts";
-import type { Request } from "./input.ts";
 import { miningRoutes } from "./mining-routes.ts";
 import { networkRoutes } from "./network-routes.ts";
 import { providerRoutes } from "./provider-routes.ts";
+import type { Routes } from "./routes.ts";
 import { transactionRoutes } from "./transaction-routes.ts";
 import { walletRoutes } from "./wallet-routes.ts";
-
-/** Handlers by method and path. A path may contain one `:id` segment. */
-export type Routes = Record<string, (node: Node, request: Request) => Answer | Promise<Answer>>;
 
 const ROUTES: Routes = {
   ...chainRoutes,

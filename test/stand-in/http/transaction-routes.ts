@@ -9,7 +9,7 @@ import { transaction } from "../config/transaction.ts";
 import type { Node } from "../node/node.ts";
 import { failure, json, Refusal, text } from "./answer.ts";
 import { type Request, readBody, readId, readQuery } from "./input.ts";
-import type { Routes } from "./server.ts";
+import type { Routes } from "./routes.ts";
 
 const BLOCK_BYTES = 2 ** 21;
 

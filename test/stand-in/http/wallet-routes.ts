@@ -1,4 +1,4 @@
-import type { Entry } from "../chain/chain.ts";
+import type { Entry } from "../chain/entry.ts";
 import { chargesFees } from "../chain/fees.ts";
 import { forkField } from "../chain/fork.ts";
 import { zkSign } from "../chain/proofs.ts";
@@ -14,7 +14,7 @@ import { prove } from "../node/prover.ts";
 import { WalletError } from "../node/wallet.ts";
 import { failure, json, mislabelled } from "./answer.ts";
 import { type Request, readBody, readId, readQuery } from "./input.ts";
-import type { Routes } from "./server.ts";
+import type { Routes } from "./routes.ts";
 
 const tip = or(optional(hex()), null);
 const payer = { tip, change_public_key: fieldElement, funding_public_keys: list(fieldElement) };

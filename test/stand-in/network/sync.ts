@@ -1,4 +1,5 @@
-import type { Chain, Entry } from "../chain/chain.ts";
+import type { Chain } from "../chain/chain.ts";
+import type { Entry } from "../chain/entry.ts";
 import type { Block } from "../chain/types.ts";
 import type { Content, Tip } from "./messages.ts";
 import type { Peer, Peers } from "./peers.ts";

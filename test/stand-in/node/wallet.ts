@@ -1,4 +1,5 @@
-import type { Chain, Entry } from "../chain/chain.ts";
+import type { Chain } from "../chain/chain.ts";
+import type { Entry } from "../chain/entry.ts";
 import { chargesFees, leastFee } from "../chain/fees.ts";
 import { transactionHash } from "../chain/hashes.ts";
 import { zkSign } from "../chain/proofs.ts";

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { buildBlock } from "../../stand-in/chain/build.ts";
-import { Chain, type Entry } from "../../stand-in/chain/chain.ts";
+import { Chain } from "../../stand-in/chain/chain.ts";
+import type { Entry } from "../../stand-in/chain/entry.ts";
 import { leastFee, storageAfter } from "../../stand-in/chain/fees.ts";
 import { transactionHash } from "../../stand-in/chain/hashes.ts";
 import { draw } from "../../stand-in/chain/lottery.ts";
