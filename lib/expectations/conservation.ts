@@ -67,7 +67,8 @@ function judge({ events }: Evidence): Judgement {
   const wrong = readings.flatMap((reading) => wrongBalances(reading, owners));
   const invalid =
     foldTransactions(events).filter((life) => life.invalid && life.acceptances.length > 0).length +
-    events.filter((event) => event.type === "operation.made" && event.role !== "valid").length;
+    events.filter((event) => event.type === "operation.made" && event.role !== "valid").length +
+    events.filter((event) => event.type === "operation.probed" && event.outcome !== "taken").length;
   const full = mempools.flatMap(({ node, pending }) =>
     pending > invalid ? [{ node, pending: pending - invalid }] : [],
   );

@@ -7,7 +7,7 @@ import type { EventOf, RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Finding, Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
-import { ACT_NAMES } from "../traffic/operations/plainest.ts";
+import { actName } from "../traffic/operations/plainest.ts";
 import { inWindow } from "./findings.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { judgeViolations, kindsBy, merged } from "./violations.ts";
@@ -74,15 +74,15 @@ function judge(evidence: Evidence, window: Window): Judgement {
   ].filter((group) => group.some((life) => life.isIncluded || isAccepted(life)));
   const missing = groups.filter((group) => !group.some(({ isIncluded }) => isIncluded));
   const probes = events.filter((event) => event.type === "operation.probed");
+  // A probe says nothing about the other programs of a run.
+  const isFormKnown = probes.length > 0 && (evidence.plan.programs?.length ?? 1) === 1;
   const violations = [
     ...withRole("wrong").flatMap(wronglyIncluded),
     ...groups.flatMap(bothIncluded),
     ...events.filter((event) => event.type === "operation.funded").flatMap(fundedTwice),
     ...missing.flat().flatMap(leftOut),
     ...lives.flatMap((life) =>
-      life.offers.flatMap((one) =>
-        isTroubled(one.node, one.t, one.t) ? [] : misanswered(life, one, probes.length > 0),
-      ),
+      life.offers.flatMap((one) => (isTroubled(one.node, one.t, one.t) ? [] : misanswered(life, one, isFormKnown))),
     ),
   ];
   const count = (type: RunEvent["type"]) => events.filter((event) => event.type === type).length;
@@ -95,7 +95,9 @@ function judge(evidence: Evidence, window: Window): Judgement {
     abandoned: count("operation.abandoned"),
     valid: groups.length,
     included: groups.length - missing.length,
-    wrong: withRole("wrong").filter(({ offers }) => offers.some(({ answer }) => answer !== "none")).length,
+    wrong: withRole("wrong").filter(({ offers }) =>
+      offers.some(({ answer }) => answer !== "none" && (isFormKnown || answer !== "unread")),
+    ).length,
     resent: offered(({ again }) => again).length,
     handedOver: offered(({ handedOver }) => handedOver).length,
   };
@@ -106,7 +108,7 @@ function judge(evidence: Evidence, window: Window): Judgement {
     ...(figures.handedOver > 0 ? [`${figures.handedOver} handed to another node`] : []),
   ].join(", ");
   const cause = ({ kind, fields }: Finding) => `${kind} ${fields["flaw"]} ${fingerprint(String(fields["said"]))}`;
-  const unprobed = probes.length > 0 ? [] : offered(({ answer }) => answer === "unread");
+  const unprobed = isFormKnown ? [] : offered(({ answer }) => answer === "unread");
   const warnings = [
     ...merged(evidence, untestedIn(probes), ({ fields }) => String(fields["act"])),
     ...merged(evidence, unprobed.filter(({ made }) => made.role !== "wrong").map(unread), ({ fields }) =>
@@ -205,10 +207,9 @@ function unread(life: Life): Finding {
 const BOTH_CAUSES = "Either nomos-run writes it in another form than this build reads, or the build has a fault";
 
 function untestedIn(probes: readonly EventOf<"operation.probed">[]): Finding[] {
-  const actNames: Readonly<Record<string, string>> = ACT_NAMES;
   return probes.flatMap(({ act, node, outcome, said, t }) => {
     if (outcome === "taken") return [];
-    const what = actNames[act] ?? act;
+    const what = actName(act);
     const why = {
       refused: `${node} refused the plainest one with ${said}. ${BOTH_CAUSES}`,
       "left-out": `${node} accepted the plainest one, but ${said}. ${BOTH_CAUSES}`,

@@ -146,6 +146,7 @@ export const TRAFFIC_EVENTS = {
    */
   "operation.probed": v.object({
     act: v.string(),
+    tx: v.optional(id),
     node: id,
     outcome: v.picklist(["taken", "refused", "left-out", "undecided"]),
     said: v.string(),

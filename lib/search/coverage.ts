@@ -23,6 +23,8 @@ export interface Coverage {
   readonly warnings: readonly string[];
   /** The types of operation that the build didn't take in their plainest form, each with what happened. */
   readonly untested?: Readonly<Record<string, string>>;
+  /** The types of operation that it probed. */
+  readonly probed?: readonly string[];
   /** True if a failure ended it early, or one of its workloads. */
   readonly isCut: boolean;
   /** The kind of each fault that took effect. */
@@ -82,6 +84,7 @@ export function coverageOf(
     known: [...new Set(judged.flatMap(({ known = [] }) => known.map(({ id }) => id)))],
     warnings: [...new Set(judged.flatMap(warningsOf))],
     untested: Object.fromEntries(judged.flatMap(untestedIn)),
+    probed: [...new Set(events.flatMap((event) => (event.type === "operation.probed" ? event.act : [])))],
     isCut: events.some(cutsShort),
     faults: kinds,
     states: Object.entries(states).flatMap(([state, isReached]) => (isReached ? [state] : [])),
@@ -96,10 +99,8 @@ function cutsShort(event: RunEvent): boolean {
   return event.type === "window.cut";
 }
 
-/** A probe that came to no end says nothing about the build. */
 function untestedIn({ warnings = [] }: JudgedExpectation): [string, string][] {
-  const refused = warnings.filter(({ kind, fields }) => kind === "untested" && fields["outcome"] !== "undecided");
-  return refused.map(({ fields, text }) => [String(fields["what"]), text]);
+  return warnings.filter(({ kind }) => kind === "untested").map(({ fields, text }) => [String(fields["act"]), text]);
 }
 
 function warningsOf({ expectation, warnings = [] }: JudgedExpectation): string[] {
@@ -142,7 +143,9 @@ export class CoverageTotals {
   readonly undecided = new Map<string, number>();
   readonly reasons = new Map<string, number>();
   readonly refused = new Map<string, number>();
+  /** The types of operation that no trial could test. */
   readonly untested = new Map<string, string>();
+  readonly #tested = new Set<string>();
   falseAlarm = 0;
 
   add(coverage: Coverage): void {
@@ -154,7 +157,12 @@ export class CoverageTotals {
     for (const [name, isReached] of Object.entries(coverage.sometimes)) count(this.sometimes, name, Number(isReached));
     for (const pair of pairsOf(coverage.faults)) count(this.pairs, pair);
     for (const pair of pairsOf(coverage.themes)) count(this.mixed, pair);
-    for (const [what, text] of Object.entries(coverage.untested ?? {})) this.untested.set(what, text);
+    for (const act of coverage.probed ?? []) {
+      const why = coverage.untested?.[act];
+      if (why === undefined) this.#tested.add(act);
+      else this.untested.set(act, why);
+    }
+    for (const act of this.#tested) this.untested.delete(act);
     this.falseAlarm += coverage.falseAlarm;
   }
 }

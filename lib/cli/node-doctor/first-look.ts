@@ -1,12 +1,10 @@
 /** What a command learns about a build of the node before it starts any run. */
 
-import { readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import * as v from "valibot";
 import { digestOf } from "../../core/canonical-json.ts";
 import { CodedError } from "../../core/errors.ts";
 import { writeFileAtomically } from "../../host/files/atomic-files.ts";
-import { attempt } from "../../host/files/attempt.ts";
 import { makeFolder } from "../../host/files/paths.ts";
 import { systemClock, wallNow } from "../../host/machine/system-clock.ts";
 import { programDigest } from "../../host/programs/running-program.ts";
@@ -14,8 +12,9 @@ import { newRunId } from "../../host/run-folder/run-folder.ts";
 import { BUILD } from "../../host/runtime/build-stamp.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Site } from "../../nodes/logos/assumptions/bench.ts";
+import { OF_OPERATIONS } from "../../nodes/logos/assumptions/operations.ts";
 import { timeOfProof } from "../../nodes/logos/assumptions/proof.ts";
-import { ESSENTIAL, tryAll } from "../../nodes/logos/assumptions/try-all.ts";
+import { ESSENTIAL, type Tried, tryAll } from "../../nodes/logos/assumptions/try-all.ts";
 import { findBuilds, labelOf } from "../../nodes/logos/builds.ts";
 import type { LogosProgram } from "../../nodes/logos/program.ts";
 import { usualPlace } from "../../nodes/logos/source.ts";
@@ -69,10 +68,8 @@ export async function proofTimeOf(subject: Subject, world: World): Promise<numbe
   return build && (await look(build, world, () => `timing a proof of ${labelOf(build)}`, timeOfProof));
 }
 
-const savedSchema = v.pipe(v.string(), v.parseJson(), v.record(v.string(), v.string()));
-
 /**
- * Tries a build as `doctor` does, once for each binary. Returns how it differs, by assumption.
+ * Tries a build as `doctor` does, until it has passed once. Returns how it differs, by assumption.
  * @throws CodedError NR-NODE-FORM if no run could understand it
  */
 export async function differencesOf(subject: Subject, world: World): Promise<Readonly<Record<string, string>>> {
@@ -81,31 +78,32 @@ export async function differencesOf(subject: Subject, world: World): Promise<Rea
   if (!build || build.sample.genesisId === null) return {};
   const cache = cacheFolder(world.env);
   const name = digestOf([BUILD, build.fullVersion, build.sample.deployment, await programDigest(build.path)]);
-  const file = cache && join(cache, "builds", `${name}.json`);
-  const saved = v.safeParse(savedSchema, file && attempt(() => readFileSync(file, "utf8")));
-  if (saved.success) return saved.output;
+  const file = cache && join(cache, "builds", name);
+  if (file && existsSync(file)) return {};
 
   let [tried, all] = [0, 0];
   const status = () => `checking ${labelOf(build)}, which is new here: ${tried} of ${all} assumptions tried`;
+  const hopeless = new AbortController();
+  const note = (total: number, one: Tried) => {
+    [tried, all] = [tried + 1, total];
+    if (one.outcome !== "differs" || !ESSENTIAL.includes(one.name)) return;
+    const message = `${labelOf(build)} differs in what every run needs, ${one.name}: ${one.how}`;
+    const hint = "This says nothing about the node. nomos-run doctor --node-bin FILE shows all that differs.";
+    hopeless.abort(new CodedError("NR-NODE-FORM", message, { hint }));
+  };
   const { assumptions } = await look(build, world, status, (site) =>
-    tryAll(site, (total) => ([tried, all] = [tried + 1, total])),
+    tryAll({ ...site, signal: AbortSignal.any([site.signal, hopeless.signal]) }, note),
   );
-  const differing = assumptions.filter((one) => one.outcome === "differs");
-  const fatal = differing.find((one) => ESSENTIAL.includes(one.name));
-  if (fatal) {
-    throw new CodedError(
-      "NR-NODE-FORM",
-      `${labelOf(build)} differs in what every run needs, ${fatal.name}: ${fatal.how}`,
-      {
-        hint: "This says nothing about the node. nomos-run doctor --node-bin FILE shows all that differs.",
-      },
-    );
-  }
-  const differences = Object.fromEntries(differing.map((one) => [one.name, one.how]));
-  // Without the cache, the next search only checks again.
-  if (file)
+  hopeless.signal.throwIfAborted();
+  // Each trial probes its operations itself, and can tell a known fault among them.
+  const differing = assumptions
+    .filter((one) => one.outcome === "differs")
+    .filter((one) => !OF_OPERATIONS.some((other) => other.name === one.name));
+  // A busy machine can cause a difference, so only a pass is remembered. Without a cache, the next search checks again.
+  if (file && differing.length === 0) {
     await makeFolder(dirname(file))
-      .then(() => writeFileAtomically(file, JSON.stringify(differences)))
+      .then(() => writeFileAtomically(file, `${labelOf(build)}\n`))
       .catch(() => undefined);
-  return differences;
+  }
+  return Object.fromEntries(differing.map((one) => [one.name, one.how]));
 }

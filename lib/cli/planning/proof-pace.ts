@@ -1,7 +1,7 @@
 /** Fits the profile `fast` to what the nodes' proofs cost on this machine. */
 
 import { getOrMake } from "../../core/get-or-make.ts";
-import { slotForProofs } from "../../evidence/folds/proving.ts";
+import { COSTLY_PROOF_MS, slotForProofs } from "../../evidence/folds/proving.ts";
 import { duration } from "../../evidence/text.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
@@ -52,8 +52,9 @@ export class ProofPace {
     const { plan, sources, isStrict } = usual;
     if (plan.profile !== "fast" || plan.snapshot || isStrict || sources.isSet(SLOT)) return [];
     const proofMs = (await this.proofMs(plan)) ?? 0;
-    const slotMs = slotForProofs(proofMs);
-    if (slotMs <= plan.consensus.slotMs) return [];
+    if (proofMs < COSTLY_PROOF_MS) return [];
+    // Even the usual length is set, so that the command which repeats the run doesn't time a proof again.
+    const slotMs = Math.max(plan.consensus.slotMs, slotForProofs(proofMs));
     const sets = [{ path: SLOT, value: String(slotMs), at: "the time of a proof" }];
     try {
       resolveWith(sets);

@@ -92,9 +92,9 @@ export function operationsClient(node: string, client: NodeClient): OperationsCl
 
   return {
     async lacks(signal) {
-      const { canFund, isFree } = await probeFees(caller, signal);
+      const { isFree } = await probeFees(caller, signal);
       const { hasChannelBalances } = await probeForms(caller, signal);
-      const lacking = [isFree && "fees", !canFund && "funding", hasChannelBalances && "channel-notes"] as const;
+      const lacking = [isFree && "fees", isFree && "funding", hasChannelBalances && "channel-notes"] as const;
       return lacking.filter((feature) => feature !== false);
     },
 

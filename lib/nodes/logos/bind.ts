@@ -59,8 +59,11 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
   const booksOf = () => (books ??= logosBooks({ plan, dialect: first.build.dialect, chain: first.chain, onFunded }));
 
   const readBack: BoundNodes["readBack"] = async (node, isAtGenesis, call) => {
-    const wrongTime = await timeMismatch(node, plan, timed, call);
-    if (wrongTime) return wrongTime;
+    // One route that fails must not hide what the others show.
+    const time = timeMismatch(node, plan, timed, call);
+    return (await time.catch(() => null)) ?? (await readLedger(node, isAtGenesis, call)) ?? (await time);
+  };
+  const readLedger: NonNullable<BoundNodes["readBack"]> = async (node, isAtGenesis, call) => {
     const { name } = node.planned;
     const { chain } = defined.find(({ build }) => build === running.get(name)) ?? first;
     if (chain.namesDeclarationIds) {

@@ -6,7 +6,6 @@ import type { NodeResponse, Transport } from "../../model/node-client.ts";
 import type { Act } from "../../model/operations.ts";
 import type { Caller } from "../client/caller.ts";
 import { type ActForms, encodeAct, USUAL_FORMS } from "./act-encoding.ts";
-import { lacksRoute } from "./request-forms.ts";
 import { LOGOS_ROUTES } from "./routes.ts";
 
 const timeoutMs = 15_000;
@@ -37,12 +36,14 @@ async function post(
   return answer;
 }
 
-/** Tells whether a node can fund a transaction, and whether its chain is free of fees, as that of 0.2.0 is. */
+/** Tells whether a node's chain is free of fees, as that of 0.2.0 is. Such a node funds no transaction either. */
 export const probeFees = once(async (caller, signal) => {
-  const canFund = !lacksRoute(await post(caller, LOGOS_ROUTES.fund.path, {}, signal));
-  // Funding came before fees did. So a price of 0 on a build that funds is left to the checks.
-  const prices = canFund ? null : await caller.find(LOGOS_ROUTES.prices, {}, { timeoutMs, ...(signal && { signal }) });
-  return { canFund, isFree: !canFund && !prices?.execution_base_gas_price && !prices?.storage_gas_price };
+  const lacks = async (path: string) => (await post(caller, path, {}, signal)).status === 404;
+  // All three routes are later than 0.2.0. A build with any of them has at most moved the others.
+  return {
+    isFree:
+      (await lacks(LOGOS_ROUTES.prices.path)) && (await lacks(LOGOS_ROUTES.fund.path)) && (await lacks("/version")),
+  };
 });
 
 /** Returns what a transaction must have before its operations. */

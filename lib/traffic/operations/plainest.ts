@@ -32,6 +32,9 @@ export const ACT_NAMES: Readonly<Record<Act["type"] | "fund", string>> = {
   fund: "a payment that the node funds",
 };
 
+/** Names a type of operation from a stored event. */
+export const actName = (act: string): string => (ACT_NAMES as Readonly<Record<string, string>>)[act] ?? act;
+
 const VALUE = 100;
 
 const signed = ({ signer }: PlainSender) => ({ channel: signer.key, signatures: [{ index: 0, signer }] });

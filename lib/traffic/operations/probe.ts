@@ -24,10 +24,10 @@ type Built = { readonly tx: BuiltTx; readonly change: OwnedNote } | { readonly r
 /** One wallet's probes. Each throws `Abandoned` unless a block takes its transaction. */
 export class Probe {
   readonly #errand: Errand;
-  readonly #taken: Set<Probed>;
+  readonly #taken: Map<Probed, boolean>;
 
-  /** @param taken gets each type of operation that a block takes */
-  constructor(errand: Errand, taken: Set<Probed>) {
+  /** @param taken tells for each type of operation whether blocks took all its probes */
+  constructor(errand: Errand, taken: Map<Probed, boolean>) {
     this.#errand = errand;
     this.#taken = taken;
   }
@@ -73,14 +73,15 @@ export class Probe {
     ctx.events.emit("operation.probed", {
       act,
       node: node.planned.name,
+      ...(built && "tx" in built && { tx: built.tx.id }),
       ...result,
       said: result.said.slice(0, QUOTED),
     });
+    this.#taken.set(act, result.outcome === "taken" && this.#taken.get(act) !== false);
     if (result.outcome !== "taken" || !built || "refusal" in built) {
       this.#errand.purse.isSpoilt = result.outcome !== "refused";
       throw new Abandoned(`no block took ${ACT_NAMES[act]}`);
     }
-    this.#taken.add(act);
     return built.tx;
   }
 

@@ -73,7 +73,7 @@ export class OperationWallets {
     // The operations on channels use each other.
     if (needed.some(isOfChannels)) needed.push(...this.#features.filter(isOfChannels));
     const nodes = ctx.cluster.running();
-    const taken = new Set<Probed>();
+    const taken = new Map<Probed, boolean>();
     const provider = this.#all.findLast(({ hasDeclared }) => !hasDeclared);
     const others = this.#all.filter((purse) => purse !== provider);
     const send = async (act: Probed, work: (probe: Probe) => Promise<unknown>) => {
@@ -92,7 +92,7 @@ export class OperationWallets {
       ),
       ...(needed.includes("funding") ? [send("fund", (probe) => probe.fund())] : []),
     ]);
-    this.#taken = taken;
+    this.#taken = new Set([...taken.keys()].filter((act) => taken.get(act)));
   }
 
   /** Runs operation number `n` with a wallet at a node. Returns why it ended early, or null. */

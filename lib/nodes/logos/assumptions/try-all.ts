@@ -53,7 +53,7 @@ export function refusedTrial(how: string): Trial {
  * Tries all assumptions, side by side where they allow that. An answer of an unknown form counts against its route,
  * whichever assumption got it, so that one difference shows only once. Rejects only if the signal aborts.
  */
-export async function tryAll(site: Site, onTried: (total: number) => void): Promise<Trial> {
+export async function tryAll(site: Site, onTried: (total: number, tried: Tried) => void): Promise<Trial> {
   const assumptions = ASSUMPTIONS.filter(({ appliesTo }) => appliesTo?.(site) ?? true);
   const absent = new Set(ASSUMPTIONS.filter((one) => !assumptions.includes(one)).map(({ name }) => name));
   const exchanges = new Map<string, Exchange>();
@@ -126,7 +126,10 @@ export async function tryAll(site: Site, onTried: (total: number) => void): Prom
   for (const assumption of assumptions) {
     results.set(
       assumption.name,
-      tryOne(assumption).finally(() => onTried(assumptions.length)),
+      tryOne(assumption).then((tried) => {
+        onTried(assumptions.length, tried);
+        return tried;
+      }),
     );
   }
   const tried = new Map((await Promise.all(results.values())).map((one) => [one.name, one]));

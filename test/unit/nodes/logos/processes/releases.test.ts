@@ -59,9 +59,9 @@ async function started(t: TestContext, release: string) {
 }
 
 describe("older releases", { concurrency: 2 }, () => {
-  it("0.2.0 starts from its files, but can't pay for an inscription", async (t) => {
+  it("0.2.0 starts from its files, and takes an inscription without a fee", async (t) => {
     const { inscribe } = await started(t, "0.2.0");
-    assert.deepEqual(await inscribe(), { accepted: false, status: 404, reason: "" });
+    assert.partialDeepStrictEqual(await inscribe(), { accepted: true });
   });
 
   it("an inscription on 0.2.2 pays enough for the next price too", async (t) => {
