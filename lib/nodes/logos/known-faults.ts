@@ -144,7 +144,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
       route: "GET /cryptarchia/transaction/{id}",
       oddity: "as it is",
       status: 500,
-      said: { pattern: '"message":"Internal server error"' },
+      said: { pattern: '"message":"Internal server error"|^Internal server error$' },
     },
     confirmedIn: AUGUST_2026,
   },

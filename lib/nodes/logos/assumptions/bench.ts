@@ -119,6 +119,8 @@ export interface Bench extends Site<BenchNode> {
   readonly exits: readonly string[];
   /** Returns true if a node has ended by itself during this trial, so that waiting is useless. */
   readonly hasLostNode: () => boolean;
+  /** Returns when a wallet last made a proof. */
+  readonly lastProofAt: () => number;
 }
 
 /** Something that nomos-run relies on. */
@@ -167,6 +169,9 @@ export function same(what: string, found: unknown, expected: unknown): void {
 /** A block takes about a second. This leaves room for slow proofs on a busy machine. */
 export const PATIENCE_MS = 45_000;
 
+export const asksForProof = ({ method, path }: { method: string; path: string }) =>
+  method === "POST" && path.startsWith("/wallet/");
+
 /**
  * Returns the transport of all trials on a node. They run side by side, and a wallet answers nobody while it makes a proof.
  * So they ask for proofs in turn, and a slow answer doesn't count as a difference.
@@ -175,7 +180,7 @@ export function patient(transport: Transport): Transport {
   let last: Promise<unknown> = Promise.resolve();
   const request: Transport["request"] = (sent) => {
     const send = () => transport.request({ ...sent, timeoutMs: PATIENCE_MS });
-    if (sent.method !== "POST" || !sent.path.startsWith("/wallet/")) return send();
+    if (!asksForProof(sent)) return send();
     const answer = last.then(send, send);
     last = answer;
     return answer;
@@ -183,8 +188,28 @@ export function patient(transport: Transport): Transport {
   return askingAgain(overlaid(transport, { request }));
 }
 
-/** Waits until `look` returns something. A node that is slow or still starting is asked again. */
-export function until<T>(
+/**
+ * Waits until `look` returns something. A node makes few blocks while its wallet works through the proofs of other
+ * trials, so the wait begins again as long as those go on. Their number is fixed.
+ */
+export async function until<T>(
+  bench: Bench,
+  what: string,
+  look: () => Promise<T | undefined | null | false>,
+): Promise<T> {
+  for (;;) {
+    const late = bench.clock.now() + PATIENCE_MS / 2;
+    try {
+      return await untilDeadline(bench, what, look);
+    } catch (thrown) {
+      if (!(thrown instanceof CodedError) || thrown.code !== "NR-CORE-DEADLINE" || bench.lastProofAt() < late)
+        throw thrown;
+    }
+  }
+}
+
+/** A node that is slow or still starting is asked again. */
+function untilDeadline<T>(
   { clock, signal, hasLostNode }: Bench,
   what: string,
   look: () => Promise<T | undefined | null | false>,

@@ -43,7 +43,7 @@ const declares = assume(
     const { follower } = bench;
     const note = await noteOf(follower, keysOf(FOLLOWER).stake.public);
     const id = valueOf(await follower.services.declare(follower.bound, note.id));
-    await included(bench, note.id, ["declare", "transfer"]);
+    await included(bench, note.id, ["declare"]);
     same("the listed id", (await until(bench, "it in the list", () => declarationOf(bench, FOLLOWER))).id, id);
   },
 );
@@ -54,7 +54,7 @@ const withdraws = assume("a withdrawal", "withdraw", [declares], async (bench) =
   // The node drops the request without a word if its own ledger lacks the declaration.
   await until(bench, "it on its own node", async () => (await client.declarations?.())?.some((one) => one.id === id));
   valueOf(await services.withdraw(id));
-  await included(bench, id, ["withdraw", "transfer"]);
+  await included(bench, id, ["withdraw"]);
   same("the type of withdraw_at", typeof (await declarationOf(bench, FOLLOWER))?.withdrawnEpoch, "number");
 });
 

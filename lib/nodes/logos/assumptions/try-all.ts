@@ -4,7 +4,7 @@ import { createLogosClient, createLogosServices } from "../client.ts";
 import { overlaid } from "../overlaid.ts";
 import { EXIT_NEWS_MS, keepsRunning, Restarts } from "./alive.ts";
 import { type Difference, differenceIn, type Exchange, recording } from "./answers.ts";
-import type { Assumption, Bench, BenchNode, BenchProcess, Site } from "./bench.ts";
+import { type Assumption, asksForProof, type Bench, type BenchNode, type BenchProcess, type Site } from "./bench.ts";
 import { genesis, info, OF_CHAIN, blocks as readsBlocks, slots, starts } from "./chain.ts";
 import { files, OF_FILES, strictCheck } from "./files.ts";
 import { OF_OPERATIONS } from "./operations.ts";
@@ -60,6 +60,7 @@ export async function tryAll(site: Site, onTried: (total: number, tried: Tried) 
   const ofRoutes = new Map<string, string>();
   const results = new Map<string, Promise<Tried>>();
   const blocks: Bench["blocks"] = new Map();
+  let lastProofAt = site.clock.now();
   const restarts = new Restarts(site);
 
   const tryOne = async (assumption: Assumption): Promise<Tried> => {
@@ -74,6 +75,7 @@ export async function tryAll(site: Site, onTried: (total: number, tried: Tried) 
     let met: Difference | undefined;
     const note = (exchange: Exchange) => {
       const key = `${exchange.method} ${exchange.path} ${exchange.body}`;
+      if (asksForProof(exchange)) lastProofAt = site.clock.now();
       const found = differenceIn(exchange);
       // A route that this release is known to lack is no difference.
       if (found && absent.has(found.route)) return;
@@ -91,7 +93,14 @@ export async function tryAll(site: Site, onTried: (total: number, tried: Tried) 
       return { ...node, client: createLogosClient(who, transport), caller: new Caller(who, transport), services };
     };
     const nodes = { leader: asked(site.leader), follower: asked(site.follower), solo: asked(site.solo) };
-    const bench = { ...site, ...nodes, blocks, exits: restarts.exits, hasLostNode: () => false };
+    const bench = {
+      ...site,
+      ...nodes,
+      blocks,
+      exits: restarts.exits,
+      lastProofAt: () => lastProofAt,
+      hasLostNode: () => false,
+    };
     const untried = (because: string): Tried => ({ name, usedBy, outcome: "untried", because });
     /** Returns null if a node has ended meanwhile. */
     const attempt = async (): Promise<Tried | null> => {
