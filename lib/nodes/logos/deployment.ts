@@ -117,6 +117,7 @@ function blendOf({ layout }: Dialect, settings: BlendSettings): { readonly commo
 function consensusOf({ layout }: Dialect, plan: NetworkPlan): object {
   const { consensus, chain } = plan;
   const service = { inactivity_period: (chain?.blend ?? NO_BLEND).inactivityEpochs };
+  const window = chain?.settings?.uncleWindow ?? UNCLE_WINDOW;
   const reward = layout.statesEconomy
     ? { ...NO_REWARD, ...(chain?.mining && rewardRates(chain.mining, plan, NO_REWARD.target_claims_per_block)) }
     : { ...NO_REWARD, ...FIRST_REWARD, ...(chain?.mining && rewardSettings(chain.mining)) };
@@ -131,10 +132,12 @@ function consensusOf({ layout }: Dialect, plan: NetworkPlan): object {
           service_params: { BN: { ...service, ...(layout.hasRetention && { retention_period: 1 }), epoch: 0 } },
           min_stake: { threshold: 1, timestamp: 0 },
         },
-    ...(layout.hasUncles && {
-      uncle_reference_window_in_block: chain?.settings?.uncleWindow ?? UNCLE_WINDOW,
-      pow_config: { blend: chain?.blend ? EASY_BLEND_WORK : BLEND_WORK, ...(layout.hasRewards && { reward }) },
-    }),
+    ...(layout.earlyWindow && { [layout.earlyWindow]: window }),
+    ...(layout.hasUncles &&
+      layout.earlyWindow === undefined && {
+        uncle_reference_window_in_block: window,
+        pow_config: { blend: chain?.blend ? EASY_BLEND_WORK : BLEND_WORK, ...(layout.hasRewards && { reward }) },
+      }),
     ...(layout.statesEconomy && ECONOMY),
   };
 }

@@ -21,6 +21,8 @@ interface Layout {
   /** Services have a retention period. */
   readonly hasRetention?: true;
   readonly hasUncles?: true;
+  /** Set if it has uncles, but not yet all their settings: only this name for their window, or none. */
+  readonly earlyWindow?: "uncle_reference_window_in_block" | "window_absorption_parameter" | null;
   /** Work can be rewarded. Other settings of Blend came with that. */
   readonly hasRewards?: true;
   /** Each era has its own parameters. */
@@ -77,6 +79,10 @@ const changed = (base: Dialect, layout: Partial<Layout>, rest: Partial<Dialect> 
 const FIRST = changed(PLAIN, { hasRetention: true }, { genesis: V0_2_0, choosesProtocol: false });
 /** No release has this form: it is that of the sources in August 2026. */
 const UNCLES = changed(PLAIN, { hasUncles: true }, { genesis: V0_3_0 });
+/** The sources came to that form in these steps, the latest first. */
+const BEFORE_UNCLES = (["uncle_reference_window_in_block", "window_absorption_parameter", null] as const).map(
+  (earlyWindow) => changed(UNCLES, { earlyWindow }),
+);
 const REWARDS = changed(UNCLES, { hasRewards: true });
 const ERA = changed(REWARDS, { hasEras: true }, { genesis: V0_3_1 });
 /** The format of durations changed between two releases. The node's `--check-config` shows which one each file has. */
@@ -151,5 +157,6 @@ export function dialectsNear(version: string): ReadonlyMap<Dialect, string> {
   for (const [release, dialects] of ordered) {
     for (const dialect of dialects) near.set(dialect, near.get(dialect) ?? release);
   }
+  if (withoutSuffix(version) === FROM_SOURCE) for (const dialect of BEFORE_UNCLES) near.set(dialect, "August 2026");
   return near;
 }

@@ -38,7 +38,10 @@ async function post(
 
 /** Tells whether a node's chain is free of fees, as that of 0.2.0 is. Such a node funds no transaction either. */
 export const probeFees = once(async (caller, signal) => {
-  const lacks = async (path: string) => (await post(caller, path, {}, signal)).status === 404;
+  const lacks = async (path: string) => {
+    const { status, text } = await post(caller, path, {}, signal);
+    return status === 404 && text === "";
+  };
   // All three routes are later than 0.2.0. A build with any of them has at most moved the others.
   return {
     isFree:

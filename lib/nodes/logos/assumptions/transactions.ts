@@ -224,6 +224,6 @@ export const OF_TRANSACTIONS: readonly Assumption[] = [
       const refusal = await bench.leader.services.disperse((await signed(bench, pk)).sealed);
       if (refusal !== null) throw differs(`the node refuses it: ${refusal}`);
     }),
-    appliesTo: (site) => layoutOf(site).hasUncles === true,
+    appliesTo: (site) => layoutOf(site).hasUncles === true && layoutOf(site).earlyWindow === undefined,
   },
 ];

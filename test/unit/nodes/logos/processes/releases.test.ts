@@ -95,3 +95,11 @@ it("a build from source gets the widths that it reads in the genesis", async (t)
     assert.deepEqual("genesis" in dialect && [dialect.genesis.lengthBytes, dialect.genesis.timeBytes], widths);
   }
 });
+
+it("a build from between two known forms gets the files that it accepts", async (t) => {
+  const path = join(scratch(t), "node");
+  const version = '[ "$1" = --version ] && exec echo logos-blockchain-node 0.0.0';
+  const check = "grep -q window_absorption_parameter deployment.yaml && ! grep -q pow_config deployment.yaml";
+  writeFileSync(path, `#!/bin/sh\n${version}\n${check}\n`, { mode: 0o755 });
+  assert.equal((await findProgram({ path, image: undefined, version: undefined }, {})).treatedAs, "August 2026");
+});
