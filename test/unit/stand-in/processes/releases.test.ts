@@ -18,6 +18,8 @@ function comparable(fact: Extract<Fact, { name: string }>): object {
   // The rest of this message is the inner state of the node's parser.
   if ("said" in fact) return { ...fact, said: fact.said.replace(/(?<=Decoding error).*/, "") };
   const { path: _, answer, ...rest } = fact;
+  // A node adds its commit if it knows one, and the stand-in has none.
+  if (fact.name === "/version") return { ...rest, answer: answer.replace(/ \([\da-f]+\)/, "") };
   if (!/^[[{]/.test(answer)) return { ...rest, answer: answer.replace(/(?<=column )\d+$/, "") };
   const value = JSON.parse(answer, (key, item) => {
     if (key === "listen_addresses") return item.map((address: string) => address.replace(/udp\/\d+/, "udp"));
