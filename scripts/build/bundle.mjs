@@ -114,6 +114,7 @@ const LAZY_BUILTINS = [
   "node:net",
   "node:os",
   "node:tty",
+  "node:worker_threads",
   "node:zlib",
 ];
 
