@@ -91,8 +91,17 @@ function tracesOf(
   }
   const [first] = violations;
   const isSymptom = isExpectationThat("seesSymptoms")(judged) && (first?.lateSinceMs !== undefined || !first);
-  if (!isSymptom) return [{ bug, role: "proof", node: first?.node, atMs: first?.atMs }];
-  return [symptomTrace(bug, judged, first, remains, warningsOf)];
+  if (isSymptom) return [symptomTrace(bug, judged, first, remains, warningsOf)];
+  // Some checks have no violations as values, but their causes are counted by node.
+  const culprit = first ? undefined : culpritOf(judged, remains);
+  return [
+    { bug, role: "proof", node: first?.node ?? culprit?.node ?? undefined, atMs: first?.atMs ?? culprit?.firstAt },
+  ];
+}
+
+function culpritOf(judged: JudgedExpectation, { history }: Pick<Remains, "history">) {
+  const culprits = talliesOf(judged, () => history).flatMap((tally) => tally.culprits);
+  return culprits.find(({ node, cause }) => node !== null && !INNOCENT.includes(cause));
 }
 
 function panicName(location: string | undefined, message: string): string {
@@ -130,8 +139,7 @@ function symptomTrace(
   { history }: Remains,
   warningsOf: (node: string) => Warnings,
 ): Trace {
-  const culprits = talliesOf(judged, () => history).flatMap((tally) => tally.culprits);
-  const culprit = culprits.find(({ node, cause }) => node !== null && !INNOCENT.includes(cause));
+  const culprit = culpritOf(judged, { history });
   const node = violation?.node ?? culprit?.node ?? undefined;
   if (node === undefined) return { bug, role: "symptom", atMs: violation?.lateSinceMs };
   const ofNode = culprit?.node === node ? culprit : undefined;

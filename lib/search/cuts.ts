@@ -50,7 +50,7 @@ function* partsOf<T>(items: readonly T[]): Generator<readonly T[]> {
   }
 }
 
-function* fewerExpectations(document: WrittenDocument, _: ResolvedPlan, failure: Failure): Generator<Candidate> {
+export function* fewerExpectations(document: WrittenDocument, _: ResolvedPlan, failure: Failure): Generator<Candidate> {
   const automatic = automaticExpectations(document).map(({ name }) => name);
   const usual = document.expectations.flatMap((piece) => {
     const { falseAlarm, ...options } = piece.options;
@@ -78,7 +78,7 @@ function* earlierEnd(document: WrittenDocument, { plan }: ResolvedPlan): Generat
   }
 }
 
-function* lessTraffic(document: WrittenDocument): Generator<Candidate> {
+export function* lessTraffic(document: WrittenDocument): Generator<Candidate> {
   for (const { name } of document.workloads.filter((one) => !one.custom && !isChaos(one))) {
     yield [name, withoutWorkload(document, name)];
   }
@@ -107,7 +107,7 @@ function* fewerFaults(document: WrittenDocument): Generator<Candidate> {
 }
 
 /** Shortens the calm before each fault, and after the last. Faults that were apart stay apart. */
-function* lessWaiting(document: WrittenDocument, resolved: ResolvedPlan): Generator<Candidate> {
+export function* lessWaiting(document: WrittenDocument, resolved: ResolvedPlan): Generator<Candidate> {
   const { plan, forecast } = resolved;
   const faults = faultsOf(document);
   const step = 5 * unitOf(plan);
@@ -149,7 +149,7 @@ function* simplerForms(fault: FixedFault, plan: Plan): Generator<readonly [strin
 }
 
 /** Removes nodes that no fault names. The others move up, and faults follow them to their new names. */
-function* fewerNodes(document: WrittenDocument): Generator<Candidate> {
+export function* fewerNodes(document: WrittenDocument): Generator<Candidate> {
   // Steps take their nodes by position, so with fewer nodes the same line can fail for another reason.
   if (hasSteps(document)) return;
   const nodes = roster(document.topology);
@@ -165,7 +165,7 @@ function* fewerNodes(document: WrittenDocument): Generator<Candidate> {
   }
 }
 
-function* plainerNetwork(document: WrittenDocument): Generator<Candidate> {
+export function* plainerNetwork(document: WrittenDocument): Generator<Candidate> {
   const { topology, workloads, expectations } = document;
   yield ["equal stakes", { ...document, topology: { ...topology, stakes: {} } }];
   yield ["one down", withFaults(document, faultsOf(document), 1)];

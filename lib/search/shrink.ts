@@ -4,6 +4,7 @@ import { RefusedPlan } from "../plan/written.ts";
 import type { Candidate, Cut } from "./candidate.ts";
 import { BOLD_CUTS, CUTS } from "./cuts.ts";
 import type { Failure } from "./failure.ts";
+import { type Accept, guesses } from "./guesses.ts";
 import { checked, type Planner } from "./planner.ts";
 import { inParallel, isDecided, leastRate, runsToRuleOut, shows, type Trial } from "./trial.ts";
 
@@ -33,6 +34,10 @@ const SEEDS_CONFIDENCE = 0.98;
 /** A lower rate would take too many seeds. */
 const LEAST_RATE = 0.1;
 
+/** Most cuts have fewer candidates than there are workers. Together they keep all busy. */
+const ALL_CUTS: Cut = (...now) =>
+  CUTS.flatMap((cut, i) => [...cut(...now)].map(([change, document]): Candidate => [`${i} ${change}`, document]));
+
 /** Measures how often runs show a failure. */
 export async function measureRate(
   run: () => Promise<Trial>,
@@ -40,13 +45,16 @@ export async function measureRate(
 ): Promise<Rate> {
   const rate = { failed: 0, runs: 0 };
   let left = isExact ? 1 : MOST_MEASURED;
-  await inParallel(jobs, async () => {
-    while (!signal.aborted && rate.failed < ENOUGH_FAILURES && left-- > 0) {
+  while (!signal.aborted && rate.failed < ENOUGH_FAILURES && left > 0) {
+    // More runs than the rate so far calls for would only keep candidates waiting.
+    const needed = Math.ceil(((ENOUGH_FAILURES - rate.failed) * (rate.runs + 1)) / (rate.failed + 1));
+    await inParallel(Math.min(jobs, needed, left), async () => {
+      left--;
       const trial = await run();
       rate.runs += Number(isDecided(trial));
       rate.failed += Number(shows(trial, failure));
-    }
-  });
+    });
+  }
   return rate;
 }
 
@@ -71,9 +79,14 @@ export class Shrinker {
     this.#tried.add(this.#original.digest);
   }
 
-  /** Measures how often the unchanged scenario fails. A simulation that doesn't gets other seeds. */
+  /**
+   * Measures how often the unchanged scenario fails. A simulation that doesn't gets other seeds. In real time, a guess
+   * that fails makes this needless, and the rate is that of the one run which found the failure.
+   */
   async reproduce(): Promise<Rate> {
-    const { run, signal, isExact } = this.#options;
+    const { run, signal, isExact, failure } = this.#options;
+    const guessed = isExact ? [] : guesses(this.#best, failure, this.#accept);
+    if (await this.#tryOnce(() => this.#takeFirst(guessed, new Set(), 1))) return { failed: 1, runs: 1 };
     const rate = await measureRate(() => run(this.#best, signal), this.#options);
     if (rate.failed > 0 || !isExact || this.#original.plan.snapshot) return rate;
     const isFound = await this.#takeFirst(this.#reseeded(["", this.#best], MOST_MEASURED), new Set(), 1);
@@ -84,11 +97,20 @@ export class Shrinker {
   async shrink(rate: Rate): Promise<void> {
     const { isExact } = this.#options;
     const repeats = isExact ? 1 : runsToRuleOut(probabilityOf(rate));
+    if (!isExact) await this.#tryOnce(() => this.#exhaust(ALL_CUTS, 1));
     for (let before: WrittenDocument | undefined; before !== this.#best; ) {
       before = this.#best;
       for (const cut of CUTS) await this.#exhaust(cut, repeats);
       if (isExact && before === this.#best && !this.#original.plan.snapshot) await this.#cutWithOtherSeeds();
     }
+  }
+
+  /** One pass doesn't rule a candidate out, so those of this work get their full number of runs later. */
+  async #tryOnce<T>(work: () => Promise<T>): Promise<T> {
+    const result = await work();
+    this.#tried.clear();
+    this.#tried.add(this.#original.digest).add(this.#options.planner.resolve(this.#best).digest);
+    return result;
   }
 
   /** A seed may fail only by luck, which any change undoes. Then a smaller scenario still fails, but with other seeds. */
@@ -146,18 +168,21 @@ export class Shrinker {
     return false;
   }
 
-  *#worthTrying(candidates: Iterable<Candidate>, rejected: ReadonlySet<string>) {
+  readonly #accept: Accept = (document) => {
     const { planner, failure } = this.#options;
-    const listed = new Set<string>();
     const fits = ({ plan }: ResolvedPlan) => plan.fitted?.length ?? 0;
+    const resolved = checked(() => planner.resolve(document), this.#original);
+    // Fitting would undo the change.
+    if (resolved instanceof RefusedPlan || fits(resolved) > fits(this.#original)) return null;
+    const { expectations, workloads } = resolved.plan;
+    return [...expectations, ...workloads].some(({ name }) => name === failure.expectation) ? resolved : null;
+  };
+
+  *#worthTrying(candidates: Iterable<Candidate>, rejected: ReadonlySet<string>) {
+    const listed = new Set<string>();
     for (const [change, document] of candidates) {
-      if (rejected.has(change)) continue;
-      const resolved = checked(() => planner.resolve(document), this.#original);
-      // Fitting would undo the change.
-      if (resolved instanceof RefusedPlan || fits(resolved) > fits(this.#original)) continue;
-      const { plan, digest } = resolved;
-      const canFail = [...plan.expectations, ...plan.workloads].some(({ name }) => name === failure.expectation);
-      if (!canFail || this.#tried.has(digest) || listed.has(digest)) continue;
+      const digest = rejected.has(change) ? undefined : this.#accept(document)?.digest;
+      if (digest === undefined || this.#tried.has(digest) || listed.has(digest)) continue;
       listed.add(digest);
       yield { change, document, digest };
     }

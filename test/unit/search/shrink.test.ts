@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { randomStream } from "../../../lib/core/random.ts";
 import { scenario } from "../../../lib/index.ts";
 import { faultsOf } from "../../../lib/search/document.ts";
-import { Shrinker } from "../../../lib/search/shrink.ts";
+import { measureRate, Shrinker } from "../../../lib/search/shrink.ts";
 import { runsToRuleOut, type Trial } from "../../../lib/search/trial.ts";
 import { plannerOf } from "./support.ts";
 
@@ -72,4 +72,47 @@ test("a rarer failure needs more passes to be ruled out", () => {
     [1, 0.5, 0.2].map((rate) => runsToRuleOut(rate)),
     [1, 5, 14],
   );
+});
+
+test("a failure that always shows is repeated four times, however many workers are free", async () => {
+  const options = { failure, isExact: false, jobs: 16, signal: new AbortController().signal };
+  assert.deepEqual(await measureRate(async () => FAILED, options), { failed: 4, runs: 4 });
+  assert.deepEqual(await measureRate(async () => PASSED, options), { failed: 0, runs: 20 });
+});
+
+test("in real time, the last fault of the named node is tried before the original is repeated", async () => {
+  const written = scenario("three")
+    .topologyWith((t) => t.networkFull().validators(6))
+    .enableNodeControl()
+    .chaosWith((chaos) =>
+      chaos
+        .kill({ at: "30s", targets: "validator-1" })
+        .wipe({ at: "90s", targets: "validator-4" })
+        .pause({ at: "5m", targets: "validator-4" }),
+    )
+    .withRunDuration("8m")
+    .build();
+  const ran: [string, number, boolean][] = [];
+  await new Shrinker(written.document, {
+    failure: { ...failure, trace: { bug: "behind", role: "proof", node: "validator-4", atMs: 100_000 } },
+    isExact: false,
+    jobs: 1,
+    planner: plannerOf(written),
+    signal: new AbortController().signal,
+    async run(document) {
+      ran.push([
+        faultsOf(document)
+          .map(({ kind }) => kind)
+          .join(),
+        document.topology.validators,
+        Number(document.durationMs) < 60_000,
+      ]);
+      return FAILED;
+    },
+    onSmaller: () => undefined,
+  }).reproduce();
+  assert.deepEqual(ran, [
+    ["wipe", 3, true],
+    ["wipe", 3, true],
+  ]);
 });

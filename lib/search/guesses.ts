@@ -1,0 +1,53 @@
+/** A candidate on real nodes costs minutes. So shrinking begins with whole scenarios that the evidence suggests. */
+
+import { hasSteps } from "../model/steps.ts";
+import type { ResolvedPlan } from "../plan/resolve.ts";
+import type { WrittenDocument } from "../plan/written.ts";
+import type { Candidate, Cut } from "./candidate.ts";
+import { fewerExpectations, fewerNodes, lessTraffic, lessWaiting, plainerNetwork } from "./cuts.ts";
+import { type FixedFault, faultsOf, withFaults } from "./document.ts";
+import { driveFor } from "./episodes.ts";
+import type { Failure } from "./failure.ts";
+
+/** Returns the plan of a candidate, or null if it can't run or can't show the failure. */
+export type Accept = (document: WrittenDocument) => ResolvedPlan | null;
+
+/** Most checks compare a node with others, so a guess keeps this many. */
+const LEAST_NODES = 3;
+
+const fewNodes: Cut = (document) =>
+  [...fewerNodes(document)].filter(([, { topology }]) => topology.validators + topology.executors >= LEAST_NODES);
+
+/** Returns the guesses, the boldest first. There are none unless the failure has a time. */
+export function guesses(document: WrittenDocument, failure: Failure, accept: Accept): Candidate[] {
+  const { node, atMs, role } = failure.trace ?? {};
+  const original = accept(document);
+  if (atMs === undefined || !original || hasSteps(document)) return [];
+  const earlier = faultsOf(document).filter((fault) => fault.atMs <= atMs);
+  const own = earlier.filter(({ targets }) => [targets].flat().some((target) => target === node));
+
+  const guess = (faults: readonly FixedFault[], cuts: readonly Cut[]) => {
+    const plain = cutAll(withFaults(document, faults), [fewerExpectations], failure, accept);
+    // A symptom begins at its time, but a check may need the rest of the run to be sure of it.
+    const endMs =
+      role === "symptom" ? Infinity : Math.max(1_000 * Math.ceil(atMs / 1_000), driveFor(faults, original.plan));
+    const short = { ...plain, durationMs: Math.min(endMs, original.plan.durationMs) };
+    return cutAll(accept(short) ? short : plain, cuts, failure, accept);
+  };
+  const small = [lessTraffic, plainerNetwork, fewNodes];
+  return [
+    guess(own.slice(-1), [...small, lessWaiting]),
+    guess(own.slice(-1), small),
+    guess(own, [fewNodes]),
+    guess(earlier, []),
+  ].map((one, i) => [`guess ${i}`, one]);
+}
+
+/** Makes every change of these cuts that the checks accept, without a run. */
+function cutAll(document: WrittenDocument, cuts: readonly Cut[], failure: Failure, accept: Accept): WrittenDocument {
+  const now = accept(document);
+  if (!now) return document;
+  const changes = ([, candidate]: Candidate) => (accept(candidate) ?? now).digest !== now.digest;
+  const smaller = cuts.flatMap((cut) => [...cut(document, now, failure)]).find(changes);
+  return smaller ? cutAll(smaller[1], cuts, failure, accept) : document;
+}
