@@ -19,7 +19,7 @@ const blobRead = {
 /** The events of transactions, inscriptions and blobs. `EVENT_SCHEMAS` includes them. */
 export const TRAFFIC_EVENTS = {
   /** A real node's wallet needs `ms` for one proof. `cores` is absent if the nodes run on other machines. */
-  "proof.timed": v.object({ ms, cores: v.optional(int) }),
+  "proof.timed": v.object({ ms, cores: v.optional(int), fillsCores: v.optional(v.literal(true)) }),
   /** A workload sends only this `share` of its load, because proofs are slow. The other fields are as in a plan's `fitted`. */
   "load.fitted": v.object({
     workload: v.string(),

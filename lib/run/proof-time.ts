@@ -3,7 +3,7 @@
 import { availableParallelism } from "node:os";
 import type { NotePublicKey } from "../chain/types.ts";
 import { CodedError, errorText } from "../core/errors.ts";
-import { COSTLY_PROOF_MS, MOST_PROVING } from "../evidence/folds/proving.ts";
+import { BLOCK_PROOFS, COSTLY_PROOF_MS, MOST_PROVING } from "../evidence/folds/proving.ts";
 import { counted, duration } from "../evidence/text.ts";
 import { providersOf } from "../model/chain-definition.ts";
 import type { RunEvent } from "../model/events.ts";
@@ -31,7 +31,8 @@ export async function fitToProofs(run: Run, network: Network): Promise<void> {
   const ms = await timeProof(run, network);
   if (ms === null) return;
   const cores = deployer.hasPods ? undefined : availableParallelism();
-  recorder.emit("proof.timed", { ms, ...(cores && { cores }) });
+  const fillsCores = cores !== undefined && ms >= COSTLY_PROOF_MS && (await proofsCompete(run, network, ms));
+  recorder.emit("proof.timed", { ms, ...(cores && { cores }), ...(fillsCores && { fillsCores }) });
   if (ms < COSTLY_PROOF_MS) return;
 
   const sent = loads.reduce(
@@ -41,9 +42,10 @@ export async function fitToProofs(run: Run, network: Network): Promise<void> {
   const { share, of } = shareCarried({
     proofMs: ms,
     txsPerMs: sent / plan.durationMs,
-    blocksPerMs: 1 / forecast.blockIntervalMs,
+    blocksPerMs: BLOCK_PROOFS / forecast.blockIntervalMs,
     nodes: plan.topology.nodes.length,
     cores,
+    fillsCores,
   });
   if (share >= 1) return;
   const reason = `a proof takes ${duration(ms)}, so the planned load needs more than half of ${of}`;
@@ -76,17 +78,24 @@ export function fittedLoads(events: readonly RunEvent[]): Fitted[] {
 interface Demand {
   readonly proofMs: number;
   readonly txsPerMs: number;
+  /** The work for blocks, counted in a wallet's proofs. */
   readonly blocksPerMs: number;
   readonly nodes: number;
   /** Undefined if the nodes run on other machines. */
   readonly cores: number | undefined;
+  /** True if one proof keeps all cores busy. */
+  readonly fillsCores?: boolean;
 }
 
 /** Returns the share of the transactions that the provers carry, and what limits it. */
-export function shareCarried({ proofMs, txsPerMs, blocksPerMs, nodes, cores }: Demand): { share: number; of: string } {
+export function shareCarried({ proofMs, txsPerMs, blocksPerMs, nodes, cores, fillsCores }: Demand): {
+  share: number;
+  of: string;
+} {
   const ofNodes = MOST_PROVING * nodes;
+  const atOnce = fillsCores ? 1 : cores;
   const ofCores =
-    cores === undefined ? ofNodes : Math.max(LEAST_CORES * cores, MOST_PROVING * cores - blocksPerMs * proofMs);
+    atOnce === undefined ? ofNodes : Math.max(LEAST_CORES * atOnce, MOST_PROVING * atOnce - blocksPerMs * proofMs);
   const exact = Math.min(ofNodes, ofCores) / (txsPerMs * proofMs);
   const of = ofCores < ofNodes ? `this machine's ${counted(cores ?? 0, "core")}` : "each node's time";
   if (exact >= 1) return { share: 1, of };
@@ -116,6 +125,24 @@ async function timeProof(run: Run, { cluster }: Network) {
     }
   }
   return least;
+}
+
+/** Two proofs at once take this much longer than one if the prover has a thread for each core. */
+const COMPETING = 1.4;
+
+/** Returns true if the proofs of two nodes slow each other down, in two attempts. */
+async function proofsCompete(run: Run, { cluster }: Network, aloneMs: number): Promise<boolean> {
+  const kept = run.nodeKind.chain?.keptWallets?.(run.plan);
+  const pair = cluster.running().slice(0, 2);
+  if (!kept || pair.length < 2) return false;
+  const areSlow = async () => {
+    // The run goes on to judge a node that fails now.
+    const times = await Promise.allSettled(
+      pair.map(({ client, planned }) => proofTime(run, client, kept.payerOf(planned.name), false)),
+    );
+    return times.some((time) => time.status === "fulfilled" && time.value > COMPETING * aloneMs);
+  };
+  return (await areSlow()) && (await areSlow());
 }
 
 /** Times one proof, in ms. @param isFar true if the way to the node may take as long as a proof, and must be left out */

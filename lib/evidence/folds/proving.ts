@@ -80,7 +80,7 @@ export function foldProverTrouble(events: readonly RunEvent[]): ProverTrouble | 
     return trouble(`and proofs took ${percent(busiest.share)} of the time of ${busiest.node} (lower the rates)`);
   if (ms >= chain.slotMs)
     return trouble(`so no block is ready within its slot of ${duration(chain.slotMs)} (use longer slots)`);
-  const ofCores = cores === undefined ? 0 : shareOf(spans) / cores;
+  const ofCores = cores === undefined ? 0 : shareOf(spans) / (timed.fillsCores ? 1 : cores);
   if (ofCores <= TOO_BUSY) return null;
   return trouble(
     `and proofs took ${percent(ofCores)} of this machine's ${counted(cores ?? 0, "core")} (lower the rates)`,

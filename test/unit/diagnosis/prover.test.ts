@@ -81,6 +81,8 @@ test("the load is cut to half of the nodes' time, or of the cores beside the pro
   assert.deepEqual(shareCarried({ ...demand, cores: undefined }), { share: 0.5, of: "each node's time" });
   assert.deepEqual(shareCarried({ ...demand, cores: 2 }), { share: 0.2, of: "this machine's 2 cores" });
   assert.equal(shareCarried({ ...demand, nodes: 8, cores: 16 }).share, 1);
+  const withOneCore = shareCarried({ ...demand, cores: 1 }).share;
+  assert.equal(shareCarried({ ...demand, nodes: 8, cores: 16, fillsCores: true }).share, withOneCore);
   assert.equal(shareCarried({ ...demand, blocksPerMs: 0.001, cores: 1 }).share, 0.02);
 });
 
