@@ -12,6 +12,8 @@ export interface Objection {
   readonly message: string;
   /** How to fix the problem. */
   readonly hint: string;
+  /** Set if it asks for other stakes. A plan that has the stakes of its snapshot keeps them. */
+  readonly needsOtherStakes?: true;
   /** Changes that together remove the problem and keep the meaning of the test. Without them, the plan is refused. */
   readonly fits?: readonly Fit[];
 }

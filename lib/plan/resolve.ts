@@ -27,7 +27,7 @@ import { planPrograms, withInstalls } from "./programs.ts";
 import { withRetiredFaults } from "./retired-faults.ts";
 import { applySets } from "./sets.ts";
 import { shown } from "./shown.ts";
-import { checkSnapshot, plannedSnapshot, withSnapshot } from "./snapshot.ts";
+import { checkSnapshot, plannedSnapshot, withSavedStakes, withSnapshot } from "./snapshot.ts";
 import { Sources } from "./sources.ts";
 import { canBeLaidOut, roster, withNeighbours } from "./topology.ts";
 import type { Customs, WrittenPlan } from "./written.ts";
@@ -133,7 +133,14 @@ function examine(
   const writtenMs = new Map([...draft.writtenMs].filter(([path]) => sources.overrideOf(path) === undefined));
 
   const { plan, found } = fitToNodes(
-    { plan: set.plan, deployer, nodeKind, registry, customs, wrong },
+    {
+      plan: set.plan,
+      deployer,
+      nodeKind: snapshot ? withSavedStakes(nodeKind, snapshot) : nodeKind,
+      registry,
+      customs,
+      wrong,
+    },
     inputs,
     writtenMs,
   );

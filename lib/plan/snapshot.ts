@@ -89,6 +89,15 @@ function misfitOf(manifest: Manifest, { deployer, nodeKind }: Choice): Reason | 
   return whyNoSnapshots(nodeKind) ?? (manifest.nodeKind === nodeKind.name ? null : { message, hint });
 }
 
+/** Returns a kind of node that doesn't object to the stakes of this snapshot. They are part of its genesis. */
+export function withSavedStakes(nodeKind: NodeKind, { manifest }: StoredSnapshot): NodeKind {
+  const areSaved = ({ topology }: Plan) =>
+    topology.nodes.every(({ stake }, i) => stake === manifest.network.nodes[i]?.stake);
+  const objections = (plan: Plan) =>
+    (nodeKind.objections?.(plan) ?? []).filter(({ needsOtherStakes }) => !needsOtherStakes || !areSaved(plan));
+  return { ...nodeKind, objections };
+}
+
 /** Finds the parts of a plan that differ from its snapshot. */
 export function checkSnapshot({ manifest }: StoredSnapshot, plan: Plan, wrong: WrongParts): Objection[] {
   if (!wrong.sound("seed", "topology", "consensus", "wallets", "chain")) return [];

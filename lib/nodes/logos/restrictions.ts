@@ -130,7 +130,7 @@ function* fundsObjections(tokens: number, stake: number): Iterable<Objection> {
     return { ...plan, topology: { ...plan.topology, nodes } };
   };
   const fits = [{ path: "topology.stake", to: stake * factor, rewrite: { from: stake, apply } }];
-  yield weight <= stake * factor * MAX_FUNDS_SHARE ? { ...objection, fits } : objection;
+  yield { ...objection, needsOtherStakes: true, ...(weight <= stake * factor * MAX_FUNDS_SHARE && { fits }) };
 }
 
 /** Returns the changes to as many wallets as the genesis holds, each with the same funds as before. */

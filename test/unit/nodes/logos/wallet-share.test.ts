@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { builtIn } from "../../../../lib/cli/registry.ts";
+import { type Manifest, networkOfPlan } from "../../../../lib/model/snapshot.ts";
 import { resolve } from "../../../../lib/plan/resolve.ts";
 import { scenario } from "../../../../lib/scenario/scenario.ts";
 
@@ -21,4 +22,17 @@ test("the stakes of logos nodes rise, in the same ratio, until wallets rarely wi
 
 test("wallets that no stake can outweigh are refused", () => {
   assert.throws(() => planned(2e10), /weigh over 10 % of the stake/);
+});
+
+test("a snapshot of such wallets opens with the stakes that it has, raised or not", () => {
+  const { wallets } = planned(1e8);
+  for (const saved of [planned(1e6), planned(1e8)]) {
+    const manifest = { nodeKind: "logos", version: "0.3.6", network: networkOfPlan({ ...saved, wallets }) } as Manifest;
+    const registry = { ...builtIn().registry, readSnapshot: (path: string) => ({ path, manifest }) };
+    const written = scenario("later")
+      .topologyWith((t) => t.validators(2).stake(1, 3_000))
+      .build();
+    const { plan } = resolve(written, { nodeKind: "logos", drawnSeed: "1", snapshot: "/saved" }, registry);
+    assert.deepEqual(plan.topology.nodes, saved.topology.nodes);
+  }
 });
