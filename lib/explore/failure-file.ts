@@ -11,6 +11,7 @@ import { type LoadedScenario, tasksFileBeside } from "../loader/loader.ts";
 import { hasSteps } from "../model/steps.ts";
 import type { WrittenDocument } from "../plan/written.ts";
 import { faultsOf, isChaos } from "../search/document.ts";
+import { Experiments } from "../search/experiments.ts";
 import { bugOf, type Failure, identityOf, withFormerName } from "../search/failure.ts";
 import { findingPage, isUnedited } from "../search/finding-page.ts";
 import { type Lender, scenarioSource } from "../search/print.ts";
@@ -61,6 +62,8 @@ export class FailureFile {
   readonly shown: string;
   readonly command: string;
   readonly path: string;
+  /** Gets every run that shrinking makes. */
+  readonly experiments: Experiments;
   readonly #original: LoadedScenario | null;
   readonly #hide: Hide;
   #snapshot: string | undefined;
@@ -70,6 +73,7 @@ export class FailureFile {
     this.shown = session.shown(path);
     this.command = session.commandLine(["run", this.shown, ...flags]);
     this.path = path;
+    this.experiments = new Experiments(failure);
     this.#original = original;
     this.#hide = session.hide;
   }

@@ -54,6 +54,7 @@ export async function shrinkInto(
     session.status = () => `${what}, ${counted(session.workers.runs - before, "run")}: ${sizeText(sizeOf(best))}`;
   };
   const noted = (trial: Trial) => {
+    file.experiments.add(trial);
     if (!isDecided(trial) && trial.verdict !== "interrupted") undecided = trial.why;
     return trial;
   };
@@ -84,7 +85,7 @@ export async function shrinkInto(
   const last = isExact ? session.within(budgetMs * MEASURING_SHARE + MEASURING_MS) : measuring.signal;
   const canVary = result.rate.failed > 0 && !setting.planner.resolve(best).plan.snapshot;
   const rateOverSeeds = canVary
-    ? await measureSeeds(file, session, { ...measuring, signal: last })
+    ? await measureSeeds(file, session, { ...measuring, signal: last }, noted)
     : { failed: 0, runs: 0 };
   return { end, from: sizeOf(document), to: sizeOf(best), rateBefore, ...result, rateOverSeeds, undecided };
 }
@@ -121,8 +122,9 @@ function measureSeeds(
   { shown }: FailureFile,
   session: SearchSession,
   options: Parameters<typeof measureRate>[1],
+  noted: (trial: Trial) => Trial,
 ): Promise<Rate> {
   let round = 1;
   const run = () => session.workers.run({ type: "file", file: shown, round: ++round }, options.signal).catch(asError);
-  return measureRate(run, { ...options, isExact: false });
+  return measureRate(() => run().then(noted), { ...options, isExact: false });
 }
