@@ -7,9 +7,9 @@ import type { EventOf, RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Finding, Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
-import { actName } from "../traffic/operations/plainest.ts";
 import { inWindow } from "./findings.ts";
 import type { BuiltInExpectation } from "./kind.ts";
+import { untestedClaims, untestedIn } from "./untested-operations.ts";
 import { judgeViolations, kindsBy, merged } from "./violations.ts";
 
 /** Expects that valid transactions of every kind get into the chain, and that wrong ones never do. */
@@ -88,6 +88,7 @@ function judge(evidence: Evidence, window: Window): Judgement {
   const count = (type: RunEvent["type"]) => events.filter((event) => event.type === type).length;
   const offered = (has: (offer: EventOf<"operation.offered">) => unknown) =>
     lives.filter(({ offers }) => offers.some(has));
+  const twinned = new Set(lives.flatMap(({ made, isIncluded }) => (isIncluded && made.twinOf) || []));
   const figures = {
     operations: count("operation.started"),
     kinds: new Set(lives.map(({ operation }) => operation)).size,
@@ -95,8 +96,10 @@ function judge(evidence: Evidence, window: Window): Judgement {
     abandoned: count("operation.abandoned"),
     valid: groups.length,
     included: groups.length - missing.length,
-    wrong: withRole("wrong").filter(({ offers }) =>
-      offers.some(({ answer }) => answer !== "none" && (isFormKnown || answer !== "unread")),
+    wrong: withRole("wrong").filter(({ made, offers }) =>
+      made.hasTwin
+        ? twinned.has(made.tx) && offers.some(({ answer }) => answer !== "none" && answer !== "busy")
+        : offers.some(({ answer }) => answer !== "none" && (isFormKnown || answer !== "unread")),
     ).length,
     resent: offered(({ again }) => again).length,
     handedOver: offered(({ handedOver }) => handedOver).length,
@@ -110,7 +113,9 @@ function judge(evidence: Evidence, window: Window): Judgement {
   const cause = ({ kind, fields }: Finding) => `${kind} ${fields["flaw"]} ${fingerprint(String(fields["said"]))}`;
   const unprobed = isFormKnown ? [] : offered(({ answer }) => answer === "unread");
   const warnings = [
-    ...merged(evidence, untestedIn(probes), ({ fields }) => String(fields["act"])),
+    ...merged(evidence, [...untestedIn(probes), ...untestedClaims(evidence, window)], ({ fields }) =>
+      String(fields["act"]),
+    ),
     ...merged(evidence, unprobed.filter(({ made }) => made.role !== "wrong").map(unread), ({ fields }) =>
       String(fields["operation"]),
     ),
@@ -202,27 +207,6 @@ function unread(life: Life): Finding {
     "unknown-form",
     `this build writes ${named(life)} in another form, so it wasn't tested: ${said}`,
   );
-}
-
-const BOTH_CAUSES = "Either nomos-run writes it in another form than this build reads, or the build has a fault";
-
-function untestedIn(probes: readonly EventOf<"operation.probed">[]): Finding[] {
-  return probes.flatMap(({ act, node, outcome, said, t }) => {
-    if (outcome === "taken") return [];
-    const what = actName(act);
-    const why = {
-      refused: `${node} refused the plainest one with ${said}. ${BOTH_CAUSES}`,
-      "left-out": `${node} accepted the plainest one, but ${said}. ${BOTH_CAUSES}`,
-      undecided: `the plainest one came to no end at ${node}: ${said}`,
-    }[outcome];
-    return {
-      kind: "untested",
-      text: `${what} is untested: ${why}`,
-      node,
-      atMs: t,
-      fields: { act, what, outcome, said },
-    };
-  });
 }
 
 function unsupported({ names: left }: EventOf<"operation.unsupported">): Finding {

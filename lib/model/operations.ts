@@ -92,6 +92,11 @@ export type TxAnswer =
    */
   | ({ readonly type: "busy" | "refused" | "unread" | "failed" } & NodeResponse);
 
+/** `early`: the node says that it has no reward yet. `refused`: it gives another reason. `unread`: the form is unknown. */
+export type ClaimAnswer =
+  | { readonly type: "accepted"; readonly tx: TxHash }
+  | { readonly type: "early" | "refused" | "unread"; readonly said: string };
+
 /** Writes transactions through one node. Its methods throw as those of the node's client do. */
 export interface OperationsClient {
   /** Asks which of the chain's features this build lacks. Absent if builds don't differ in their operations. */
@@ -109,8 +114,8 @@ export interface OperationsClient {
     | { readonly tx: BuiltTx; readonly inputs: readonly OwnedNote[]; readonly change: OwnedNote }
     | { readonly refusal: string }
   >;
-  /** Lets the node claim the reward for one of its blocks. Returns null if it refuses. */
-  claim?(signal: AbortSignal): Promise<TxHash | null>;
+  /** Lets the node claim the reward for one of its blocks. */
+  claim?(signal: AbortSignal): Promise<ClaimAnswer>;
 }
 
 /** The operations of one chain, for the named wallets. */

@@ -169,6 +169,18 @@ export const TRAFFIC_EVENTS = {
     flaw: v.optional(v.string()),
     /** Set if it is wrong in every state of the ledger, so that a node must refuse it. */
     mustRefuse: v.optional(v.literal(true)),
+    /** Set if a wrong one counts as kept out only once the chain has its twin: the same transaction without the flaw. */
+    hasTwin: v.optional(v.literal(true)),
+    /** The wrong transactions whose twin this is. */
+    twinOf: v.optional(v.array(id)),
+  }),
+  /** A node answered a request to claim a reward. It made the transaction `tx`, or `said` why it didn't. */
+  "operation.claimed": v.object({
+    n: int,
+    node: id,
+    answer: v.picklist(["accepted", "early", "refused", "unread"]),
+    tx: v.optional(id),
+    said: v.optional(v.string()),
   }),
   /** A node was offered a transaction. `again` is set if that node had accepted it before. */
   "operation.offered": v.object({

@@ -75,6 +75,11 @@ export function coverageOf(
     reorganisation: foldReorganisations(events, blocks, events.length).length > 0,
     "overlapping faults": faults.some(({ healedAt }, i) => (healedAt ?? 0) > (faults[i + 1]?.startedAt ?? Infinity)),
   };
+  const included = new Set([...blocks.values()].flatMap(({ txs }) => txs));
+  const probedBy = (event: RunEvent) => {
+    if (event.type === "operation.claimed") return included.has(event.tx ?? "") ? "claim" : [];
+    return event.type === "operation.probed" ? event.act : [];
+  };
   const asked = judged.filter((one) => isAboutStates(one, customs));
   const open = judged.filter((one) => one.outcome === "inconclusive" && !leavesTrialDecided(one, customs));
   const kinds: readonly string[] = faults.map(({ fault, kind }) => written.get(fault) ?? kind);
@@ -84,7 +89,7 @@ export function coverageOf(
     known: [...new Set(judged.flatMap(({ known = [] }) => known.map(({ id }) => id)))],
     warnings: [...new Set(judged.flatMap(warningsOf))],
     untested: Object.fromEntries(judged.flatMap(untestedIn)),
-    probed: [...new Set(events.flatMap((event) => (event.type === "operation.probed" ? event.act : [])))],
+    probed: [...new Set([...events.flatMap(probedBy), ...judged.flatMap(untestedIn).map(([act]) => act)])],
     isCut: events.some(cutsShort),
     faults: kinds,
     states: Object.entries(states).flatMap(([state, isReached]) => (isReached ? [state] : [])),

@@ -24,6 +24,7 @@ const reserved = (price: number) => 2 * price + 3;
 const RESERVE_PERCENT = 400;
 /** A node needs some seconds to read a request of several megabytes. */
 const SUBMIT_MS = 25_000;
+const QUOTED = 200;
 
 /** Returns all operations of `logos-blockchain-node`. */
 export function logosOperations({ chain }: Pick<Plan, "chain">): ChainOperations {
@@ -168,8 +169,16 @@ export function operationsClient(node: string, client: NodeClient): OperationsCl
     },
 
     async claim(signal) {
-      const reply = await servicesOf(caller, signal).claimReward();
-      return "value" in reply ? reply.value : null;
+      // An unknown form only leaves claims untested, so the run goes on.
+      const claimer = new Caller(node, overlaid(client.transport, { onUnknownForm: () => undefined }));
+      try {
+        const reply = await servicesOf(claimer, signal).claimReward();
+        if ("value" in reply) return { type: "accepted", tx: reply.value };
+        return { type: reply.isEarly ? "early" : "refused", said: reply.refusal.slice(0, QUOTED) };
+      } catch (thrown) {
+        if (!(thrown instanceof CodedError) || thrown.code !== "NR-NODE-ANSWER") throw thrown;
+        return { type: "unread", said: thrown.message };
+      }
     },
   };
 }

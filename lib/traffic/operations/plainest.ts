@@ -33,7 +33,10 @@ export const ACT_NAMES: Readonly<Record<Act["type"] | "fund", string>> = {
 };
 
 /** Names a type of operation from a stored event. */
-export const actName = (act: string): string => (ACT_NAMES as Readonly<Record<string, string>>)[act] ?? act;
+export const actName = (act: string): string => ALL_NAMES[act] ?? act;
+
+/** A claim has no plainest form, because a node has a reward only after an epoch. */
+const ALL_NAMES: Readonly<Record<string, string>> = { ...ACT_NAMES, claim: "a claim of a reward" };
 
 const VALUE = 100;
 

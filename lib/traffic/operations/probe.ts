@@ -8,7 +8,7 @@ import type { EventData } from "../../model/events.ts";
 import type { OwnedNote } from "../../model/ledger.ts";
 import type { BuiltTx } from "../../model/operations.ts";
 import { blockIntervalMs } from "../../plan/forecast.ts";
-import { Abandoned, type Errand } from "./errand.ts";
+import { Abandoned, type ActionRun } from "./action-run.ts";
 import { ACT_NAMES, type PlainSender } from "./plainest.ts";
 
 /** By then, the transaction was sent three more times, once to another node. */
@@ -23,44 +23,44 @@ type Built = { readonly tx: BuiltTx; readonly change: OwnedNote } | { readonly r
 
 /** One wallet's probes. Each throws `Abandoned` unless a block takes its transaction. */
 export class Probe {
-  readonly #errand: Errand;
+  readonly #action: ActionRun;
   readonly #taken: Map<Probed, boolean>;
 
   /** @param taken tells for each type of operation whether blocks took all its probes */
-  constructor(errand: Errand, taken: Map<Probed, boolean>) {
-    this.#errand = errand;
+  constructor(action: ActionRun, taken: Map<Probed, boolean>) {
+    this.#action = action;
     this.#taken = taken;
   }
 
   get sender(): PlainSender {
-    const errand = this.#errand;
+    const action = this.#action;
     return {
-      pk: errand.purse.key,
-      at: errand.node.bound,
+      pk: action.wallet.key,
+      at: action.node.bound,
       // A run that starts from a snapshot has the same seed, but another note.
-      signer: signerOf(hexToBytes(errand.note.id)),
+      signer: signerOf(hexToBytes(action.note.id)),
       send: (act, outputs = []) =>
         this.#try(act?.type ?? "transfer", async () => {
           const acts = act ? [act] : [];
-          const tx = await errand.build(await errand.paid({ acts, outputs }));
+          const tx = await action.build(await action.paid({ acts, outputs }));
           return { tx, change: tx.noteOf(acts.length, outputs.length) };
         }),
     };
   }
 
   async fund(): Promise<void> {
-    const { client, ctx, purse } = this.#errand;
-    const output = { value: 1, pk: this.#errand.unknownId() };
+    const { client, ctx, wallet } = this.#action;
+    const output = { value: 1, pk: this.#action.unknownId() };
     await this.#try("fund", async () => {
       for (let attempt = 1; ; attempt++) {
-        const funded = (await client.fund?.(purse.key, output, ctx.signal)) ?? { refusal: "it has no wallet" };
+        const funded = (await client.fund?.(wallet.key, output, ctx.signal)) ?? { refusal: "it has no wallet" };
         if ("tx" in funded || attempt === FUNDING_ATTEMPTS) return funded;
       }
     });
   }
 
   async #try(act: Probed, build: () => Promise<Built>): Promise<BuiltTx> {
-    const { ctx, node } = this.#errand;
+    const { ctx, node } = this.#action;
     let built: Built | undefined;
     let result: Result;
     try {
@@ -79,22 +79,22 @@ export class Probe {
     });
     this.#taken.set(act, result.outcome === "taken" && this.#taken.get(act) !== false);
     if (result.outcome !== "taken" || !built || "refusal" in built) {
-      this.#errand.purse.isSpoilt = result.outcome !== "refused";
+      this.#action.wallet.isSpoilt = result.outcome !== "refused";
       throw new Abandoned(`no block took ${ACT_NAMES[act]}`);
     }
     return built.tx;
   }
 
   async #send(tx: BuiltTx, change: OwnedNote): Promise<Result> {
-    const { client, ctx, node, purse } = this.#errand;
+    const { client, ctx, node, wallet } = this.#action;
     const { clock, feed, plan, signal } = ctx;
     const { name } = node.planned;
     const answer = await client.submit(tx, signal);
     if (answer.type !== "accepted") {
       return { outcome: answer.type === "busy" ? "undecided" : "refused", said: `${answer.status}: ${answer.text}` };
     }
-    purse.outbox.add([{ tx, node: name, takers: new Set([name]) }]);
-    purse.note = change;
+    wallet.outbox.add([{ tx, node: name, takers: new Set([name]) }]);
+    wallet.note = change;
     const until = feed.head().height + PATIENCE_BLOCKS;
     return await waitFor<Result>({
       clock,
@@ -103,7 +103,7 @@ export class Probe {
       timeoutMs: 2 * PATIENCE_BLOCKS * blockIntervalMs(plan, ctx.nodeKind),
       intervalMs: plan.consensus.slotMs / 10,
       look: () => {
-        if (this.#errand.isAtNode(tx)) return { done: true, value: { outcome: "taken", said: "" } };
+        if (this.#action.isAtNode(tx)) return { done: true, value: { outcome: "taken", said: "" } };
         const { height } = feed.head();
         if (height < until || feed.txDepth(tx.id) !== undefined) return { done: false, seen: `height ${height}` };
         return { done: true, value: { outcome: "left-out", said: `${PATIENCE_BLOCKS} blocks left it out` } };

@@ -3,7 +3,7 @@ import type { RunningNode } from "../../model/cluster.ts";
 import type { NamedWallets } from "../../model/node-chain.ts";
 import type { ChainFeature, ChainOperations } from "../../model/operations.ts";
 import type { RunContext } from "../../model/run-context.ts";
-import { Abandoned, Errand, type Purse } from "./errand.ts";
+import { Abandoned, ActionRun, type OwnWallet } from "./action-run.ts";
 import { FLAW_NEEDS, OPERATION_NEEDS, OPERATION_WALLETS, type OperationsOptions, sendable } from "./options.ts";
 import { Outbox } from "./outbox.ts";
 import { PLAINEST } from "./plainest.ts";
@@ -16,7 +16,7 @@ export class OperationWallets {
   readonly #options: OperationsOptions;
   readonly #chain: ChainOperations;
   readonly #named: NamedWallets;
-  readonly #all: readonly Purse[];
+  readonly #all: readonly OwnWallet[];
   #features: readonly ChainFeature[];
   /** The types of operation that blocks took before the drive. Undefined if there was no probe. */
   #taken: ReadonlySet<Probed> | undefined;
@@ -32,7 +32,7 @@ export class OperationWallets {
     this.#features = this.#chain.features;
   }
 
-  get usable(): readonly Purse[] {
+  get usable(): readonly OwnWallet[] {
     return this.#all.filter(({ isSpoilt }) => !isSpoilt);
   }
 
@@ -51,7 +51,7 @@ export class OperationWallets {
         this.#features = this.#features.filter((feature) => !lacking?.includes(feature));
         // A snapshot can have the declarations of an earlier run.
         const declared = (await node.client.declarations?.({ signal }))?.map(({ zkId }) => zkId);
-        for (const purse of this.#all) if (declared?.includes(purse.key)) purse.hasDeclared = true;
+        for (const wallet of this.#all) if (declared?.includes(wallet.key)) wallet.hasDeclared = true;
       } catch (thrown) {
         // The expectations judge a node that doesn't answer.
         if (signal.aborted || !(thrown instanceof CodedError)) throw thrown;
@@ -75,15 +75,15 @@ export class OperationWallets {
     const nodes = ctx.cluster.running();
     const taken = new Map<Probed, boolean>();
     const provider = this.#all.findLast(({ hasDeclared }) => !hasDeclared);
-    const others = this.#all.filter((purse) => purse !== provider);
+    const others = this.#all.filter((wallet) => wallet !== provider);
     const send = async (act: Probed, work: (probe: Probe) => Promise<unknown>) => {
-      const purse = act === "retire" ? provider : others.pop();
+      const wallet = act === "retire" ? provider : others.pop();
       const node = nodes[others.length % nodes.length];
-      if (!purse || !node) return;
-      if (purse === provider) purse.hasDeclared = true;
-      const said = await this.attempt(ctx, -1, purse, node, (errand) => work(new Probe(errand, taken)));
+      if (!wallet || !node) return;
+      if (wallet === provider) wallet.hasDeclared = true;
+      const said = await this.attempt(ctx, -1, wallet, node, (action) => work(new Probe(action, taken)));
       // A probe records its own end, unless it can't begin.
-      if (said !== null && !purse.note)
+      if (said !== null && !wallet.note)
         ctx.events.emit("operation.probed", { act, node: node.planned.name, outcome: "undecided", said });
     };
     await Promise.all([
@@ -99,19 +99,19 @@ export class OperationWallets {
   async attempt(
     ctx: RunContext,
     n: number,
-    purse: Purse,
+    wallet: OwnWallet,
     node: RunningNode,
-    work: (errand: Errand) => Promise<unknown>,
+    work: (action: ActionRun) => Promise<unknown>,
   ): Promise<string | null> {
-    const others = this.#all.filter((other) => other !== purse).map(({ key }) => key);
+    const others = this.#all.filter((other) => other !== wallet).map(({ key }) => key);
     const canSend = (type: Probed) =>
       this.#taken?.has(type) ?? (type !== "move" || this.#features.includes("channel-notes"));
-    const errand = new Errand(n, { ctx, chain: this.#chain, options: this.#options, purse, others, node, canSend });
+    const action = new ActionRun(n, { ctx, chain: this.#chain, options: this.#options, wallet, others, node, canSend });
     try {
-      purse.note ??= (await this.#named.at(node.client).notes(purse.key, ctx.signal)).toSorted(
+      wallet.note ??= (await this.#named.at(node.client).notes(wallet.key, ctx.signal)).toSorted(
         (a, b) => b.value - a.value,
       )[0];
-      await work(errand);
+      await work(action);
       return null;
     } catch (thrown) {
       // Faults take nodes away in the middle of an operation, and other expectations judge a node that fails.

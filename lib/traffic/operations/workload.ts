@@ -5,14 +5,14 @@ import type { Workload } from "../../model/workload.ts";
 import { blockIntervalMs } from "../../plan/forecast.ts";
 import { deckOf } from "../draws.ts";
 import { allIncluded, fittedShare, untilOver, WorkloadStage } from "../stage.ts";
+import { ActionRun, type OwnWallet } from "./action-run.ts";
 import { byteBurst, configuration, deposit, largeMessage, message, withdrawal } from "./channels.ts";
-import { Errand, type Purse } from "./errand.ts";
 import { BURSTS, type OperationKind, type OperationsOptions } from "./options.ts";
 import { chain, claim, countBurst, declaration, funded, join, payment, repeat, rivals, split } from "./payments.ts";
 import { OperationWallets } from "./wallets.ts";
 import { wrong } from "./wrong.ts";
 
-const SCRIPTS: Readonly<Record<Exclude<OperationKind, "wrong">, (errand: Errand) => Promise<void>>> = {
+const SCRIPTS: Readonly<Record<Exclude<OperationKind, "wrong">, (action: ActionRun) => Promise<void>>> = {
   payment,
   split,
   join,
@@ -47,7 +47,7 @@ export class OperationsWorkload implements Workload {
     this.#options = options;
   }
 
-  get #purses(): readonly Purse[] {
+  get #usable(): readonly OwnWallet[] {
     return this.#wallets?.usable ?? [];
   }
 
@@ -73,11 +73,11 @@ export class OperationsWorkload implements Workload {
     const nextKind = deckOf(turns, ctx.random("kinds"));
     const nextFlaw = deckOf(flaws, ctx.random("flaws"));
     const intervalMs = blockIntervalMs(plan, nodeKind);
-    const busy = new Set<Purse>();
+    const busy = new Set<OwnWallet>();
 
-    const perform = async (n: number, kind: OperationKind, purse: Purse, node: RunningNode) => {
-      const script = kind === "wrong" ? (errand: Errand) => wrong(errand, nextFlaw()) : SCRIPTS[kind];
-      const why = await wallets.attempt(ctx, n, purse, node, script).finally(() => busy.delete(purse));
+    const perform = async (n: number, kind: OperationKind, wallet: OwnWallet, node: RunningNode) => {
+      const script = kind === "wrong" ? (action: ActionRun) => wrong(action, nextFlaw()) : SCRIPTS[kind];
+      const why = await wallets.attempt(ctx, n, wallet, node, script).finally(() => busy.delete(wallet));
       if (why !== null) events.emit("operation.abandoned", { n, why });
     };
 
@@ -87,7 +87,7 @@ export class OperationsWorkload implements Workload {
       for (let n = 0, at = from; at < ctx.driveEnds; at = from + (++n * intervalMs) / rate) {
         await clock.sleep(Math.max(0, at - clock.now()), signal);
         if (options.idle.some(({ atMs, forMs }) => at - from >= atMs && at - from < atMs + forMs)) continue;
-        const free = wallets.usable.filter((purse) => !busy.has(purse) && purse.outbox.missing(ctx).length === 0);
+        const free = wallets.usable.filter((wallet) => !busy.has(wallet) && wallet.outbox.missing(ctx).length === 0);
         const nodes = answering(ctx);
         // A kind keeps its turn until it can begin.
         if (free.length === 0 || nodes.length === 0) {
@@ -97,10 +97,10 @@ export class OperationsWorkload implements Workload {
         const kind = nextKind();
         if (BURSTS.includes(kind) && at < burstFrom) continue;
         if (BURSTS.includes(kind)) burstFrom = at + BURST_BLOCKS * intervalMs;
-        const purse = random.pick(free);
-        busy.add(purse);
+        const wallet = random.pick(free);
+        busy.add(wallet);
         events.emit("operation.started", { n, kind });
-        tasks.add(perform(n, kind, purse, random.pick(nodes)));
+        tasks.add(perform(n, kind, wallet, random.pick(nodes)));
       }
       await untilOver(ctx);
     });
@@ -112,7 +112,7 @@ export class OperationsWorkload implements Workload {
 
   settle(ctx: RunContext): Promise<void> {
     const pending = () => {
-      const missing = this.#purses.flatMap(({ outbox }) => outbox.missing(ctx)).flat();
+      const missing = this.#usable.flatMap(({ outbox }) => outbox.missing(ctx)).flat();
       return missing[0] ? `${missing.length} are missing, the first is ${missing[0].tx.id}` : null;
     };
     return this.#repairing(ctx, () => allIncluded(ctx, "transaction", pending));
@@ -124,13 +124,13 @@ export class OperationsWorkload implements Workload {
     // A copy would read `ctx.$`, which opens a shell.
     const inner: RunContext = Object.create(ctx, { signal: { value: AbortSignal.any([ctx.signal, done.signal]) } });
     const stage = new WorkloadStage(this.name, inner);
-    const repair = async ({ outbox }: Purse) => {
+    const repair = async ({ outbox }: OwnWallet) => {
       while (!inner.signal.aborted) {
         await outbox.repair(inner);
         await pause(ctx.clock, ctx.plan.consensus.slotMs, inner.signal);
       }
     };
-    for (const purse of this.#purses) stage.tasks.add(repair(purse));
+    for (const wallet of this.#usable) stage.tasks.add(repair(wallet));
     const work = main(stage).finally(() => done.abort());
     await stage.tasks.within(work);
     if (!ctx.signal.aborted) await work;

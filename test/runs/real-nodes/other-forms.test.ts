@@ -104,6 +104,15 @@ describe("operations on other builds", { concurrency: 3 }, () => {
     });
   }
 
+  it("claims are untested if the build answers them in another form, but not if no reward is due", async (t) => {
+    const source = sending('kinds(["payment", "claim"]).rate(2)');
+    const [changed, early] = await Promise.all([run(t, { STAND_IN_CHANGE: "claim-form" }, source), run(t, {}, source)]);
+    assert.equal(changed.report.verdict, "inconclusive", changed.output);
+    assert.match(changed.operations?.warnings?.[0]?.text ?? "", /^a claim of a reward is untested: .* invalid answer/);
+    assert.equal(early.operations?.outcome, "passed", early.output);
+    assert.ok(early.events.some((event) => event.type === "operation.claimed" && event.answer === "early"));
+  });
+
   it("another hash of transactions is an error, and no lost inscription", async (t) => {
     const source = scenarioWith(`.inscriptionsWith((texts) => texts.rate(1))${ADVANCE}`);
     const { report, output } = await run(t, { STAND_IN_CHANGE: "transaction-id" }, source);

@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { must } from "../../../lib/core/errors.ts";
 import { oddRequests } from "../../../lib/expectations/odd-requests.ts";
+import { operations } from "../../../lib/expectations/operations.ts";
 import { minority, scenario } from "../../../lib/index.ts";
 import type { RunEvent } from "../../../lib/model/events.ts";
-import type { Json } from "../../../lib/model/plan.ts";
+import type { Json, Plan } from "../../../lib/model/plan.ts";
 import { LOGOS_KNOWN_FAULTS } from "../../../lib/nodes/logos/known-faults.ts";
 import { type SimulatedRun, simulate } from "../../support/simulate.ts";
 
@@ -45,6 +46,53 @@ test("healthy nodes pass every kind and flaw through a partition, and nothing be
     ({ type, t }) => type === "operation.started" && t > opened + 50_100 && t < opened + 59_900,
   );
   assert.deepEqual(idle, []);
+});
+
+test("a wrong transaction counts as kept out only if the chain takes its twin", async () => {
+  const sending = (written: ReturnType<typeof scenario>) =>
+    written.operationsWith((ops) => ops.kinds(["wrong"]).flaws(["forged-message"])).withRunDuration("10s");
+  const healthy = scenario("twins").topologyWith((t) => t.validators(2));
+  const run = await simulate(sending(healthy).build(), { seed: "twins" });
+  const twins = run.events.filter((event) => event.type === "operation.made" && event.twinOf);
+  assert.ok(twins.length > 0);
+  assert.equal(judged(run, "operations").figures["wrong"], twins.length);
+  const dropped = await simulate(sending(broken({ kind: "drop-transactions" })).build(), { seed: "twins" });
+  assert.ok(dropped.events.some((event) => event.type === "operation.offered" && event.answer === "refused"));
+  assert.equal(judged(dropped, "operations").figures["wrong"], 0);
+});
+
+test("claims are untested if none succeeds although rewards are due", async () => {
+  const written = scenario("claims")
+    .topologyWith((t) => t.validators(1))
+    .operationsWith((ops) => ops.kinds(["payment"]));
+  const run = await simulate(written.withRunDuration("40s").build(), { seed: "claims" });
+  const blocks = run.events.filter((event) => event.type === "block.seen");
+  const epoch = { stakeStabilization: 1, nonceBuffer: 1, nonceStabilization: 1 };
+  const short = { ...run.plan, consensus: { ...run.plan.consensus, k: 1 }, chain: { epoch } };
+  /** Judges claims that follow the newest blocks, except for the last `before` of them. */
+  const outcome = (plan: Plan, before: number, answers: readonly object[]) => {
+    const claims = answers.map((answer, n) => {
+      const { node, t, seq } = must(blocks.at(n - before - answers.length), "a block");
+      return { v: 1, seq, t, type: "operation.claimed", n, node, ...answer } as RunEvent;
+    });
+    const events = [...run.events.filter(({ type }) => type !== "node.ended"), ...claims];
+    const { doubt, outcome } = operations.judge({ plan, events, occupancy: () => 1, judgementOf: () => undefined }, {});
+    return doubt ?? outcome;
+  };
+  const untested = "a claim of a reward is untested";
+  const thrice = (answer: object) => [answer, answer, answer];
+  const early = { answer: "early", said: "No claimable voucher found" };
+  const lost = { answer: "accepted", tx: "ab".repeat(32) };
+  const taken = { answer: "accepted", tx: blocks.flatMap(({ txs }) => txs)[0] };
+  const refused = { answer: "refused", said: "status 404" };
+  assert.equal(outcome(short, 0, thrice(early)), untested);
+  assert.equal(outcome(run.plan, 0, thrice(early)), "passed", "no epoch has ended");
+  assert.equal(outcome(short, 0, [early, early]), "passed");
+  assert.equal(outcome(short, 0, [...thrice(early), taken]), "passed");
+  assert.equal(outcome(run.plan, 15, thrice(lost)), untested);
+  assert.equal(outcome(run.plan, 0, thrice(lost)), "passed", "too few blocks have followed");
+  assert.equal(outcome(run.plan, 0, thrice(refused)), untested);
+  assert.equal(outcome(run.plan, 0, [...thrice(refused), early]), "passed");
 });
 
 test("a burst fills a block, and the rest follows", async () => {

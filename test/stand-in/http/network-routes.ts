@@ -1,3 +1,4 @@
+import { isChanged } from "../command/formats.ts";
 import { isSince, version } from "../command/version.ts";
 import { hex, multiaddr } from "../config/common.ts";
 import { any, string, struct, wrongType } from "../config/decode.ts";
@@ -46,6 +47,7 @@ export const networkRoutes: Routes = {
     throw failure(500, "Failed to receive a message from the SDP service: channel closed");
   },
   "POST /leader/claim": () => {
+    if (isChanged("claim-form")) return json({ claim: "00".repeat(32) });
     throw failure(500, "Chain leader service error: Wallet API error: No claimable voucher found");
   },
   "GET /leader/claim/vouchers": ({ chain }) => mislabelled({ tip: chain.tip.id, vouchers: [] }),

@@ -12,7 +12,7 @@ import { type Outbox, offer, type Posted } from "./outbox.ts";
 import { ACT_NAMES } from "./plainest.ts";
 
 /** One of the workload's wallets. It keeps its money in one note, which each of its transactions spends and renews. */
-export interface Purse {
+export interface OwnWallet {
   readonly key: NotePublicKey;
   readonly outbox: Outbox;
   /** Undefined until a node has listed it. */
@@ -26,7 +26,7 @@ export interface Purse {
 /** Ends an operation that can't go on. Whatever it has sent is still judged. */
 export class Abandoned extends Error {}
 
-/** What a transaction does besides paying its fee from the purse. */
+/** What a transaction does besides paying its fee from the wallet. */
 export interface Order {
   readonly acts?: readonly Act[];
   readonly inputs?: readonly OwnedNote[];
@@ -39,11 +39,11 @@ const AT_ONCE = 16;
 type Made = Omit<EventData<"operation.made">, "n" | "tx">;
 
 /** The means of one operation: a wallet, a node, and its own random values. */
-export class Errand {
+export class ActionRun {
   readonly ctx: RunContext;
   readonly chain: ChainOperations;
   readonly options: OperationsOptions;
-  readonly purse: Purse;
+  readonly wallet: OwnWallet;
   /** The keys of the workload's other wallets. */
   readonly others: readonly NotePublicKey[];
   readonly node: RunningNode;
@@ -51,15 +51,18 @@ export class Errand {
   readonly canSend: (type: Act["type"] | "fund") => boolean;
   readonly client: OperationsClient;
   readonly random: Random;
-  readonly #n: number;
+  readonly n: number;
   #prices: Promise<(acts: readonly Act[]) => number> | undefined;
 
-  constructor(n: number, given: Pick<Errand, "ctx" | "chain" | "options" | "purse" | "others" | "node" | "canSend">) {
-    this.#n = n;
+  constructor(
+    n: number,
+    given: Pick<ActionRun, "ctx" | "chain" | "options" | "wallet" | "others" | "node" | "canSend">,
+  ) {
+    this.n = n;
     this.ctx = given.ctx;
     this.chain = given.chain;
     this.options = given.options;
-    this.purse = given.purse;
+    this.wallet = given.wallet;
     this.others = given.others;
     this.node = given.node;
     this.canSend = given.canSend;
@@ -69,7 +72,7 @@ export class Errand {
 
   /** The note with the wallet's money. */
   get note(): OwnedNote {
-    if (this.purse.note) return this.purse.note;
+    if (this.wallet.note) return this.wallet.note;
     throw new Abandoned("the wallet has no note");
   }
 
@@ -120,30 +123,30 @@ export class Errand {
   }
 
   record(tx: string, made: Made): void {
-    this.ctx.events.emit("operation.made", { n: this.#n, tx, ...made });
+    this.ctx.events.emit("operation.made", { n: this.n, tx, ...made });
   }
 
-  /** Sends a valid transaction that the purse pays. @param what completes "the transaction with ..." */
-  async send(what: string, order: Order): Promise<Posted> {
+  /** Sends a valid transaction that the wallet pays. @param what completes "the transaction with ..." */
+  async send(what: string, order: Order, more: Pick<Made, "twinOf"> = {}): Promise<Posted> {
     const tx = await this.build(await this.paid(order));
-    return await this.post(what, tx, tx.noteOf(order.acts?.length ?? 0, order.outputs?.length ?? 0));
+    return await this.post(what, tx, tx.noteOf(order.acts?.length ?? 0, order.outputs?.length ?? 0), more);
   }
 
-  /** Offers a valid transaction, and keeps it until it is final. @param change becomes the purse's note */
-  async post(what: string, tx: BuiltTx, change?: OwnedNote): Promise<Posted> {
+  /** Offers a valid transaction, and keeps it until it is final. @param change becomes the wallet's note */
+  async post(what: string, tx: BuiltTx, change?: OwnedNote, more: Pick<Made, "twinOf"> = {}): Promise<Posted> {
     const posted = { tx, node: this.node.planned.name, takers: new Set<string>() };
     const entry = [posted];
-    const { purse } = this;
-    const { note } = purse;
-    this.record(tx.id, { role: "valid", what });
+    const { wallet } = this;
+    const { note } = wallet;
+    this.record(tx.id, { role: "valid", what, ...more });
     // The drive may end during the request, and the node may have got it all the same.
-    purse.outbox.add(entry);
-    if (change) purse.note = change;
+    wallet.outbox.add(entry);
+    if (change) wallet.note = change;
     const answer = await this.offer(posted, this.node);
     if (answer === "accepted") return posted;
     if (answer === "refused" || answer === "unread") {
-      purse.outbox.remove(entry);
-      purse.note = note;
+      wallet.outbox.remove(entry);
+      wallet.note = note;
     }
     throw new Abandoned(`${posted.node} didn't accept a transaction`);
   }
@@ -163,7 +166,7 @@ export class Errand {
   /** Waits until the chain has all that the wallet has sent. The end of the drive limits this wait. */
   async included(): Promise<void> {
     const { ctx } = this;
-    while (this.purse.outbox.missing(ctx).length > 0) await ctx.clock.sleep(ctx.plan.consensus.slotMs / 2, ctx.signal);
+    while (this.wallet.outbox.missing(ctx).length > 0) await ctx.clock.sleep(ctx.plan.consensus.slotMs / 2, ctx.signal);
   }
 
   /** Returns true if the chain of the operation's own node has a transaction. */

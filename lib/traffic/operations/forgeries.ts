@@ -1,0 +1,196 @@
+/** Writes transactions that no block may have. Each has one flaw, and is right in all else. */
+
+import { must } from "../../core/errors.ts";
+import type { OwnedNote } from "../../model/ledger.ts";
+import type { Act, ChannelSignature } from "../../model/operations.ts";
+import { type ActionRun, type Order, times } from "./action-run.ts";
+import { type Channel, depositInto, openChannel, shortBytes, signaturesOf, thread } from "./channels.ts";
+import type { Flaw } from "./options.ts";
+import { gift, ownNotes } from "./payments.ts";
+
+/** The operations of a wrong transaction. */
+export interface Forgery {
+  readonly acts: readonly Act[];
+  /** Prepares the same transaction without the flaw. Null if there can be none. */
+  readonly twin: (() => Promise<Order>) | null;
+}
+
+type Forge = (action: ActionRun) => Promise<Forgery | readonly Forgery[]>;
+
+/** The change goes to a stranger. Proofs are no part of an id, so it might otherwise equal that of the twin. */
+async function forgery(action: ActionRun, wrong: Order, twin: Order | Forgery["twin"], from = action.note) {
+  const acts = await action.paid(wrong, from, action.unknownId());
+  return { acts, twin: twin === null || typeof twin === "function" ? twin : async () => twin };
+}
+
+/** A transfer that pays no fee, or that doesn't balance. */
+function bareTransfer(action: ActionRun, inputs: readonly OwnedNote[], value: number): Forgery {
+  const pk = action.unknownId();
+  return {
+    acts: [{ type: "transfer", inputs, outputs: [{ value, pk }] }],
+    twin: async () => ({ outputs: [{ value: 1, pk }] }),
+  };
+}
+
+const configuring =
+  (keys: number, threshold: number): Forge =>
+  (action) => {
+    const { channel } = action.opening(0);
+    const right = { type: "configure", channel, keys: [action.newSigner().key], threshold: 1, signatures: [] } as const;
+    return forgery(action, { acts: [{ ...right, keys: right.keys.slice(0, keys), threshold }] }, { acts: [right] });
+  };
+
+/** The twin is short, because a valid message of megabytes keeps a slow node busy for longer than checks allow. */
+function tooLong(action: ActionRun, count: number, bytes: number): Promise<Forgery> {
+  const twin = { acts: thread(action, count, shortBytes(action, count)) };
+  return forgery(action, { acts: thread(action, count, bytes) }, twin);
+}
+
+/** The operations on a channel, in an order in which all their twins stay valid. */
+const IN_CHANNEL = ["deposit", "withdraw", "move", "configure"] as const;
+type InChannel = Extract<Act, { type: (typeof IN_CHANNEL)[number] }>;
+type WithNotes = Extract<InChannel, { inputs: unknown }>;
+
+/** Returns a valid operation on a channel, and sends the notes that it needs. */
+async function rightIn(action: ActionRun, opened: Channel, type: InChannel["type"]): Promise<InChannel> {
+  const { channel, configured: after } = opened;
+  if (type === "deposit") return { type, channel, inputs: await ownNotes(action, 1, 2) };
+  const signed = { channel, signatures: signaturesOf(action, opened) };
+  if (type === "configure") return { type, keys: [action.newSigner().key], threshold: 1, after, ...signed };
+  const inputs = await depositInto(action, opened, 1);
+  return type === "move" ? { type, inputs, outputs: inputs, ...signed } : { type, inputs, ...signed };
+}
+
+/** Makes a flaw once for each operation that can have it, because a node checks each in code of its own. */
+async function inEach(
+  action: ActionRun,
+  opened: Channel,
+  types: readonly InChannel["type"][],
+  spoil: (right: InChannel) => Promise<readonly InChannel[]>,
+): Promise<Forgery[]> {
+  const pairs = [];
+  for (const type of IN_CHANNEL.filter((one) => types.includes(one) && action.canSend(one))) {
+    if (type !== "configure" && !action.canSend("deposit")) continue;
+    const right = await rightIn(action, opened, type);
+    pairs.push({ right, wrongs: await spoil(right) });
+  }
+  // All spend the note that the wallet has after these preparations.
+  const forgeries = [];
+  for (const { right, wrongs } of pairs) {
+    const twin = async () => ({ acts: [right] });
+    for (const wrong of wrongs) forgeries.push(await forgery(action, { acts: [wrong] }, twin));
+  }
+  return forgeries;
+}
+
+const missigned =
+  (spoil: (right: readonly ChannelSignature[], action: ActionRun, channel: Channel) => ChannelSignature[]): Forge =>
+  async (action) => {
+    const opened = await openChannel(action);
+    return await inEach(action, opened, ["configure", "withdraw", "move"], async (right) =>
+      "signatures" in right ? [{ ...right, signatures: spoil(right.signatures, action, opened) }] : [],
+    );
+  };
+
+const withNotes =
+  (spoil: (right: WithNotes, action: ActionRun) => Promise<(readonly OwnedNote[])[]>): Forge =>
+  async (action) =>
+    inEach(action, await openChannel(action, false), ["deposit", "withdraw", "move"], async (right) =>
+      "inputs" in right
+        ? (await spoil(right, action)).map((inputs) => ({
+            ...right,
+            inputs,
+            ...("outputs" in right && { outputs: inputs }),
+          }))
+        : [],
+    );
+
+const lastOf = (signatures: readonly ChannelSignature[]) => must(signatures.at(-1), "a signature");
+const otherChannelsNotes = async (action: ActionRun) => depositInto(action, await openChannel(action, false), 1);
+const ownInput = (action: ActionRun) => async () => ({ inputs: await ownNotes(action, 1, 2) });
+
+export const FORGES: Readonly<Record<Flaw, Forge>> = {
+  "wrong-owner": (action) => forgery(action, {}, {}, { ...action.note, pk: action.random.pick(action.others) }),
+  async overspend(action) {
+    const { note } = action;
+    return bareTransfer(action, [note], action.random.pick([note.value + 1, 2 * note.value, Number.MAX_SAFE_INTEGER]));
+  },
+  "input-twice": (action) => forgery(action, { inputs: [action.note] }, ownInput(action)),
+  // With an input that only its spender makes, it is wrong on every branch.
+  async "spent-input"(action) {
+    const spent = action.note;
+    await action.send("a payment", { outputs: [gift(action)] });
+    await action.perhapsIncluded();
+    return await forgery(action, { inputs: [spent] }, ownInput(action));
+  },
+  "unknown-input": (action) => forgery(action, {}, {}, { ...action.note, id: action.unknownId() }),
+  "no-inputs": async (action) => bareTransfer(action, [], 1),
+  "zero-output"(action) {
+    const pk = action.wallet.key;
+    return forgery(action, { outputs: [{ value: 0, pk }] }, { outputs: [{ value: 1, pk }] });
+  },
+  "forged-message"(action) {
+    const [right, forger] = [action.opening(8), action.newSigner()];
+    const signer = { key: right.signer.key, sign: (bytes: Uint8Array) => forger.sign(bytes) };
+    return forgery(action, { acts: [{ ...right, signer }] }, { acts: [right] });
+  },
+  async "foreign-author"(action) {
+    const first = action.opening(8);
+    await action.send("the first message of a channel", { acts: [first] });
+    const right = { ...first, parent: action.chain.tipAfter(first) };
+    return await forgery(action, { acts: [{ ...right, signer: action.newSigner() }] }, { acts: [right] });
+  },
+  "unknown-parent"(action) {
+    const right = action.opening(8);
+    return forgery(action, { acts: [{ ...right, parent: action.unknownId() }] }, { acts: [right] });
+  },
+  "no-fee": async (action) => bareTransfer(action, [action.note], action.note.value),
+  // With the change, the twin has as many outputs as a transfer can have.
+  "too-many-outputs"(action) {
+    const output = { value: 1, pk: action.unknownId() };
+    const outputs = times(action.chain.limits.outputs, () => output);
+    return forgery(action, { outputs }, { outputs: outputs.slice(1) });
+  },
+  "too-many-messages"(action) {
+    const acts = thread(action, action.chain.limits.messages + 1, 1);
+    return forgery(action, { acts }, { acts: acts.slice(0, -1) });
+  },
+  "message-too-long": (action) => tooLong(action, 1, action.chain.limits.messageBytes + 1),
+  "larger-than-block": (action) => tooLong(action, 2, action.chain.limits.blockBytes / 2),
+  "zero-threshold": configuring(1, 0),
+  "no-keys": configuring(0, 1),
+  "too-few-signatures": missigned((right) => right.slice(1)),
+  "foreign-signature": missigned((right, action) => [
+    ...right.slice(0, -1),
+    { ...lastOf(right), signer: action.newSigner() },
+  ]),
+  "index-twice": missigned((right) => [...right.slice(right.length > 1 ? 1 : 0), lastOf(right)]),
+  "index-beyond-keys": missigned((right, { random }, { signers }) => [
+    ...right.slice(0, -1),
+    { ...lastOf(right), index: random.pick([signers.length, 65_535]) },
+  ]),
+  async "unknown-channel"(action) {
+    const wrong = { type: "deposit", channel: action.unknownId(), inputs: await ownNotes(action, 1, 2) } as const;
+    const twin = async () => ({ acts: [{ ...wrong, channel: (await openChannel(action, false)).channel }] });
+    return await forgery(action, { acts: [wrong] }, twin);
+  },
+  "spend-deposit": async (action) => forgery(action, { inputs: await otherChannelsNotes(action) }, ownInput(action)),
+  "no-notes": withNotes(async () => [[]]),
+  "note-twice": withNotes(async ({ inputs }) => [[...inputs, ...inputs]]),
+  "foreign-notes": withNotes(async ({ type }, action) => [
+    await otherChannelsNotes(action),
+    ...(type === "deposit" ? [] : [await ownNotes(action, 1, 2)]),
+  ]),
+  "channel-overspend": async (action) =>
+    inEach(action, await openChannel(action, false), ["move"], async (right) =>
+      "outputs" in right
+        ? [{ ...right, outputs: right.outputs.map(({ value, pk }) => ({ value: value + 1, pk })) }]
+        : [],
+    ),
+  // A key can declare only once, so a twin would use up the wallet's declaration.
+  async "unknown-declaration"(action) {
+    const note = must((await ownNotes(action, 1, 2))[0], "a note");
+    const declared = { note, provider: action.newSigner(), at: action.node.bound };
+    return await forgery(action, { acts: [{ type: "retire", ...declared, isUndeclared: true }] }, null);
+  },
+};
