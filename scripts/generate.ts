@@ -12,6 +12,7 @@ import { commandsPage } from "./generate/commands-page.ts";
 import { contributingPage } from "./generate/contributing-page.ts";
 import { environmentPage } from "./generate/environment-page.ts";
 import { errorsPage } from "./generate/errors-page.ts";
+import { eventsPage } from "./generate/events-page.ts";
 import { expectationsPage } from "./generate/expectations-page.ts";
 import { faultsPage } from "./generate/faults-page.ts";
 import { knownFaultsPage } from "./generate/known-faults-page.ts";
@@ -24,20 +25,23 @@ const ROOT = resolve(import.meta.dirname, "..");
 
 const { values } = parseArgs({ options: { check: { type: "boolean", default: false } } });
 const stale: string[] = [];
-for (const [path, content] of [
+const files = new Map<string, string>([
   ...schemaFiles(),
   contributingPage(),
   searchPage(),
-  ...apiPages(),
   ["docs/reference/commands.md", await commandsPage()] as const,
   ["docs/reference/environment.md", environmentPage()] as const,
   ["docs/reference/errors.md", errorsPage()] as const,
+  eventsPage(),
   expectationsPage(),
   faultsPage(),
   knownFaultsPage(),
   selftestPage(),
   tasksPage(),
-]) {
+]);
+// These come last, because a page can have both generated tables and lists of calls.
+for (const [path, content] of apiPages(files)) files.set(path, content);
+for (const [path, content] of files) {
   const file = resolve(ROOT, path);
   if (existsSync(file) && readFileSync(file, "utf8") === content) continue;
   stale.push(path);

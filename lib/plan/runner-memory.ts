@@ -10,7 +10,7 @@ const MIB = 2 ** 20;
 
 /**
  * The runner keeps every event until it has judged the run and written the report. These are the measured peaks of its
- * heap, in bytes; `docs/reference/run-folder.md` has the runs. A simulation also holds the nodes and their chains.
+ * heap, in bytes; `docs/reference/run-folder.md` says how they were measured. A simulation also holds the nodes and their chains.
  */
 const BYTES = {
   start: 50 * MIB,

@@ -1,137 +1,137 @@
-import { type Declaration, exportsOf, lookUp, type Member } from "./declarations.ts";
+/**
+ * Writes the reference of all that `nomos-run` exports, so that each declaration stands in one place. A page of the
+ * reference takes declarations with `<!-- api: StartOptions node.Lifecycle -->` and `<!-- /api -->`. With a prefix such
+ * as `node.`, the members are shown as those of that value. Two generated pages take the rest.
+ */
+import { globSync } from "node:fs";
+import { basename, resolve } from "node:path";
+import { EXPLAINED, INTERNAL_MEMBERS, INTERNAL_TYPES } from "./api-places.ts";
+import { blockOf, bodyOf, listOf } from "./api-text.ts";
+import { type Declaration, lookUp } from "./declarations.ts";
+import { readPage } from "./marked-tables.ts";
+import { publicDeclarations, typeNames } from "./public-api.ts";
 
-const ENTRY = "lib/index.ts";
+const FOLDER = "docs/reference";
+const MARKED = /(<!-- api: (.+?) -->\n)[^]*?(<!-- \/api -->)/g;
 
-/** A declaration goes to the first page whose pattern matches its file. */
+/** A declaration that no page takes goes to the first of these whose pattern matches its file. */
 const PAGES = [
   {
     file: "api-builder.md",
     title: "The builder",
-    about: "Every method and option of a scenario. [Describe a network](../network.md) shows how to use them.",
-    first: ["scenario", "ScenarioBuilder"],
+    about:
+      "The methods of a scenario. [Scenarios](scenarios.md) has their rules, and [Describe a network](../network.md) shows how to use them.",
+    first: ["scenario", "ScenarioBuilder", "SettingCalls", "ExpectationCalls"],
     from: /^lib\/(?:scenario|faults)\//,
   },
   {
-    file: "api-steps.md",
-    title: "The calls of steps",
-    about: "Everything that the function of `steps` gets. [Test step by step](../step-by-step.md) shows how to use it.",
-    first: ["Steps", "Expect", "StepNode", "StepWallet"],
-    from: /^lib\/steps\//,
-  },
-  {
     file: "api-library.md",
-    title: "The library",
-    about: "What programs and custom parts use. [Add your own checks and parts](../extending.md) shows how to use it.",
-    first: ["run", "deploy"],
+    title: "Shared types",
+    about:
+      "The types that [steps](steps.md), [custom parts](own-pieces.md) and [the library](library.md) have in common.",
+    first: [],
     from: /^/,
   },
 ] as const;
 
-/** Types in these files are public if a public signature names them. Others must be exported, or be extended. */
-const FOLLOWED = /^lib\/(?:scenario|faults|steps|run\/library)\//;
+/** Returns the reference's pages with their lists filled in. @param made pages that other generators have just made */
+export function apiPages(made: ReadonlyMap<string, string>): (readonly [path: string, text: string])[] {
+  const paths = globSync(`${FOLDER}/*.md`, { cwd: resolve(import.meta.dirname, "../..") }).toSorted();
+  const pages = new Map(paths.map((path) => [basename(path), made.get(path) ?? readPage(path)]));
+  const all = publicDeclarations()
+    .filter(({ name }) => !INTERNAL_TYPES.includes(name))
+    .map((one) => without(one, (member) => INTERNAL_MEMBERS[one.name]?.includes(member) ?? false));
+  const places = placesOf(pages, all);
+  const rest = all.flatMap((one) => unexplained(one, places.get(one.name), pages));
+  for (const one of rest) if (!places.has(one.name)) places.set(one.name, `${pageOf(one)}#${one.name.toLowerCase()}`);
+  return [
+    ...[...pages].flatMap(([file, text]) =>
+      text.includes("<!-- api:") ? [[file, fillLists(text, all)] as const] : [],
+    ),
+    ...PAGES.map((page) => [page.file, restPage(page, rest, places)] as const),
+  ].map(([file, text]) => [`${FOLDER}/${file}`, text]);
+}
 
-/** Returns what the module `nomos-run` exports, and the types that its signatures name. */
-export function publicDeclarations(): readonly Declaration[] {
-  const found = new Set(exportsOf(ENTRY).flatMap((name) => lookUp(ENTRY, name) ?? []));
-  for (const { file, signatures, members, bases } of found) {
-    const named = (texts: readonly string[]) => typeNames(texts.join(" ")).flatMap((name) => lookUp(file, name) ?? []);
-    const used = named([...signatures, ...members.flatMap((member) => member.signatures)]);
-    for (const other of [...named(bases), ...used.filter((one) => FOLLOWED.test(one.file))]) found.add(other);
+/**
+ * Returns the link to each declaration that a page takes or explains.
+ * @throws Error if a name isn't that of exactly one declaration, or if it has two places
+ */
+export function placesOf(pages: ReadonlyMap<string, string>, all: readonly Declaration[]): Map<string, string> {
+  const explained = Object.entries(EXPLAINED).flatMap(([link, names]) => names.map((name) => ({ name, link })));
+  const taken = [...pages].flatMap(([file, text]) =>
+    [...text.matchAll(MARKED)].flatMap(({ 2: names = "", index }) => {
+      const heading = [...text.slice(0, index).matchAll(/^#+ (.*)$/gm)].at(-1)?.[1] ?? "";
+      const anchor = heading
+        .toLowerCase()
+        .replaceAll(/[^\w -]/g, "")
+        .replaceAll(" ", "-");
+      return entriesOf(names).map(({ name }) => ({ name, link: `${file}#${anchor}` }));
+    }),
+  );
+  const places = new Map<string, string>();
+  for (const { name, link } of [...explained, ...taken]) {
+    const { length } = all.filter((one) => one.name === name);
+    if (length !== 1) throw new Error(`${link} describes ${name}, but ${length} public declarations have that name`);
+    if (places.has(name)) throw new Error(`${name} is described twice: in ${places.get(name)} and in ${link}`);
+    places.set(name, link);
   }
-  return [...found];
+  return places;
 }
 
-/** Names each public function, method and option that has no comment, with its file. */
-export function withoutComment(declarations: readonly Declaration[]): string[] {
-  return declarations.flatMap(({ file, name, comment, members }) => [
-    ...(comment === "" && /^[a-z]/.test(name) ? [`${file}: ${name}`] : []),
-    ...members.filter((member) => member.comment === "").map((member) => `${file}: ${name}.${member.name}`),
-  ]);
+function entriesOf(names: string): { name: string; receiver: string | undefined }[] {
+  return names.split(" ").map((entry) => {
+    const [, receiver, name = ""] = /^(?:(.+)\.)?(\w+)$/.exec(entry) ?? [];
+    return { name, receiver };
+  });
 }
 
-/** Returns the reference of builder, steps and library, by output path. */
-export function apiPages(): (readonly [path: string, text: string])[] {
-  const all = publicDeclarations();
-  return PAGES.map((page) => {
-    const text = [
-      "<!-- Made by scripts/generate.ts from the types and comments that lib/index.ts exports. -->",
-      `# ${page.title}`,
-      "",
-      page.about,
-      "Your editor shows the same comments.",
-      "",
-      ...declarationsOn(page, all).flatMap((declaration) => sectionOf(declaration, all)),
-    ];
-    return [`docs/reference/${page.file}`, text.join("\n")];
+function without(declaration: Declaration, isLeftOut: (member: string) => boolean): Declaration {
+  const bases = declaration.bases.filter((base) => !INTERNAL_TYPES.includes(base));
+  return { ...declaration, bases, members: declaration.members.filter(({ name }) => !isLeftOut(name)) };
+}
+
+/** Returns the part of a declaration that no page has, if there is one. */
+function unexplained(one: Declaration, place: string | undefined, pages: ReadonlyMap<string, string>): Declaration[] {
+  if (place === undefined) return [one];
+  if (!EXPLAINED[place]?.includes(one.name)) return [];
+  const text = pages.get(place.replace(/#.*/, "")) ?? "";
+  const left = without(one, (member) => new RegExp(`(?:[\`.]|[{,] )${member}\\b`).test(text));
+  return left.members.length > 0
+    ? [{ ...left, comment: `${one.comment} [Most of them](${place}) have their own page.` }]
+    : [];
+}
+
+function fillLists(text: string, all: readonly Declaration[]): string {
+  return text.replaceAll(MARKED, (_, open: string, names: string, close: string) => {
+    const blocks = entriesOf(names).flatMap(({ name, receiver }) =>
+      all.filter((one) => one.name === name).map((one) => (receiver ? listOf(one.members, receiver) : blockOf(one))),
+    );
+    // The members of several types with a prefix form one list.
+    const joined = blocks.map((block, i) => (i === 0 || block.startsWith("- ") ? block : `\n${block}`)).join("\n");
+    return `${open}${joined}\n${close}`;
   });
 }
 
 function pageOf({ file }: Declaration) {
-  return PAGES.find(({ from }) => from.test(file));
+  return PAGES.find(({ from }) => from.test(file))?.file;
 }
 
-function declarationsOn(page: (typeof PAGES)[number] | undefined, all: readonly Declaration[]): Declaration[] {
-  const first: readonly string[] = page?.first ?? [];
+function restPage(page: (typeof PAGES)[number], rest: readonly Declaration[], places: ReadonlyMap<string, string>) {
+  const first: readonly string[] = page.first;
   const rank = ({ name }: Declaration) => (first.includes(name) ? first.indexOf(name) : first.length);
-  return all
-    .filter((declaration) => pageOf(declaration) === page)
-    .toSorted((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name, "en"));
+  const sections = rest
+    .filter((one) => pageOf(one) === page.file)
+    .toSorted((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name, "en"))
+    .flatMap((one) => [`## ${one.name}`, ...bodyOf(one), ...linksOf(one, page.file, places)]);
+  const head = "<!-- Made by scripts/generate.ts from the types and comments that lib/index.ts exports. -->";
+  return `${[`${head}\n# ${page.title}`, page.about, ...sections].join("\n\n")}\n`;
 }
 
-/** GitHub ignores case in anchors, and numbers the later headings of one name. */
-function anchorOf(declaration: Declaration, all: readonly Declaration[]): string {
-  const anchor = declaration.name.toLowerCase();
-  const alike = all.filter(({ name }) => name.toLowerCase() === anchor);
-  const index = declarationsOn(pageOf(declaration), alike).indexOf(declaration);
-  return index > 0 ? `${anchor}-${index}` : anchor;
-}
-
-function typeNames(code: string): string[] {
-  return [...new Set(code.replaceAll(/"[^"]*"/g, "").match(/\b[A-Z]\w*/g))];
-}
-
-function sectionOf(declaration: Declaration, all: readonly Declaration[]): string[] {
-  const { file, name, comment, signatures, members, bases } = declaration;
-  const links = (texts: readonly string[]) =>
-    typeNames(texts.join(" "))
-      .flatMap((other) => lookUp(file, other) ?? [])
-      .filter((other) => other !== declaration && all.includes(other))
-      .map((other) => {
-        const page = pageOf(other) === pageOf(declaration) ? "" : pageOf(other)?.file;
-        return `[${other.name}](${page}#${anchorOf(other, all)})`;
-      });
-  const used = links([...bases, ...signatures, ...members.flatMap((member) => member.signatures)]);
-  const paragraphs = [
-    `## ${name}`,
-    signatures.map(code).join(", "),
-    prose(comment),
-    bases.length > 0 ? `It extends ${bases.map(code).join(", ")}.` : "",
-    members.map(itemOf).join("\n"),
-    used.length > 0 ? `See ${used.join(", ")}.` : "",
-  ];
-  return paragraphs.filter((text) => text !== "").flatMap((text) => [text, ""]);
-}
-
-function itemOf({ signatures, comment }: Member): string {
-  return `- ${signatures.map(code).join("<br>")}<br>\n  ${prose(comment)}`;
-}
-
-/** Puts a doc comment on one line, and its tags into words. */
-function prose(comment: string): string {
-  return comment
-    .replaceAll(/\{@link ([^}]+)\}/g, "`$1`")
-    .split(/\s*(?=@(?:example|param|throws|returns|deprecated)\b)/)
-    .map((part) => {
-      const [, tag, rest = ""] = /^(?:@(\w+) ?)?(.*)$/.exec(part.replaceAll(/\s+/g, " ")) ?? [];
-      if (tag === undefined) return rest;
-      if (tag === "example") return `Example: ${code(rest)}.`;
-      const text = rest.replace(/\.?$/, ".");
-      return tag === "param" ? text.replace(/^\w+/, "`$&`:") : `${tag[0]?.toUpperCase()}${tag.slice(1)} ${text}`;
-    })
-    .join(" ")
-    .trim();
-}
-
-function code(text: string): string {
-  return text.includes("`") ? `\`\` ${text} \`\`` : `\`${text}\``;
+/** Returns a paragraph with the types of a declaration that stand on other pages, if there are any. */
+function linksOf({ file, signatures, members }: Declaration, page: string, places: ReadonlyMap<string, string>) {
+  const links = typeNames([...signatures, ...members.flatMap((member) => member.signatures)].join(" "))
+    .flatMap((name) => lookUp(file, name)?.name ?? [])
+    .filter((name) => places.get(name)?.startsWith(page) === false)
+    .map((name) => `[${name}](${places.get(name)})`);
+  return links.length > 0 ? [`See ${links.join(", ")}.`] : [];
 }

@@ -12,37 +12,48 @@ const FORMER_VALUES = [
   ["`mapTopology`, `nodes`, `initializeWallet`", "`topologyWith`, `validators`, `withWalletConfig`"],
 ];
 
-/** Flags used by at least this many commands are listed once, in a shared table. */
+/** Flags used by at least this many commands are listed once, among the shared flags. */
 const SHARED_FROM = 3;
 
-/** Returns `docs/reference/commands.md`: every command with its flags and examples, as `--help` shows them. */
+/** Flags that the same commands take. */
+interface Group {
+  readonly commands: readonly string[];
+  readonly options: readonly OptionSpec[];
+}
+
+/** Returns `docs/reference/commands.md`: every command and every flag, as `--help` describes them. */
 export async function commandsPage(): Promise<string> {
   const commands = await Promise.all(COMMANDS.map(loadCommand));
-  const uses = Map.groupBy(
-    commands.flatMap(({ options }) => options),
-    ({ flags, summary }) => `${flags}\n${summary}`,
-  );
-  const shared = [...uses.values()].filter(({ length }) => length >= SHARED_FROM).flatMap((same) => same.slice(0, 1));
-  const isShared = ({ flags, summary }: OptionSpec) =>
-    shared.some((option) => option.flags === flags && option.summary === summary);
+  const groups = sharedGroups(commands);
+  const sections = new Map(commands.map((command) => [command, sectionOf(command, groups)]));
   return [
     "<!-- Made by scripts/generate.ts from lib/cli/commands.ts and lib/cli/commands/. -->",
     "# Commands",
     "",
-    "`nomos-run COMMAND --help` prints the same text. See also [exit codes](verdicts.md#verdicts), [reporters](reporters.md) and",
-    "[environment variables](environment.md), which flags override.",
+    "`nomos-run COMMAND --help` lists all flags of one command, with more examples. See also [exit codes](verdicts.md#verdicts),",
+    "[reporters](reporters.md) and [environment variables](environment.md), which flags override.",
     "",
-    "| Command | |",
-    "|---|---|",
-    ...commands.map((command) => `| [\`${usage(command)}\`](#${command.name}) | ${cell(command.summary)} |`),
+    table(
+      ["Command", "Meaning"],
+      [...sections].map(([command, { length }]) => {
+        const shown = `\`${usage(command)}\``;
+        return [length > 0 ? `[${shown}](#${command.name})` : shown, plain(command.summary).replaceAll("|", "\\|")];
+      }),
+    ),
     "",
     "## Shared flags",
     "",
-    "Every command takes the first two. The others belong to the commands that list them.",
+    "Every command takes:",
     "",
-    ...flagTable([...COMMON_OPTIONS, ...shared]),
+    ...flagList(COMMON_OPTIONS),
     "",
-    ...commands.flatMap((command) => sectionOf(command, isShared)),
+    ...groups.flatMap((group) => [
+      `${group.commands.map((name) => `\`${name}\``).join(", ")} take:`,
+      "",
+      ...flagList(group.options),
+      "",
+    ]),
+    ...[...sections.values()].flat(),
     "## Former names",
     "",
     "These still work. Stored plans and events keep their values, such as `deployer` and `reference`.",
@@ -50,6 +61,21 @@ export async function commandsPage(): Promise<string> {
     table(["Former name", "Name"], [...formerNames(commands), ...FORMER_VALUES]),
     "",
   ].join("\n");
+}
+
+function keyOf({ flags, summary }: OptionSpec): string {
+  return `${flags}\n${summary}`;
+}
+
+function sharedGroups(commands: readonly Command[]): Group[] {
+  const uses = commands.flatMap(({ name, options }) => options.map((option) => ({ name, option })));
+  const shared = [...Map.groupBy(uses, ({ option }) => keyOf(option)).values()]
+    .filter(({ length }) => length >= SHARED_FROM)
+    .flatMap((same) => same.slice(0, 1).map(({ option }) => ({ option, names: same.map(({ name }) => name) })));
+  return [...Map.groupBy(shared, ({ names }) => `${names}`).values()].map((alike) => ({
+    commands: alike[0]?.names ?? [],
+    options: alike.map(({ option }) => option),
+  }));
 }
 
 function formerNames(commands: readonly Command[]): (readonly string[])[] {
@@ -72,30 +98,25 @@ function usage({ name, parameters }: Command): string {
   return `${name} ${parameters}`.trimEnd();
 }
 
-function sectionOf({ name, options, examples }: Command, isShared: (o: OptionSpec) => boolean) {
-  const own = options.filter((option) => !isShared(option));
-  const others = options.filter(isShared).map(({ flags }) => `\`${flags.split(" ")[0]}\``);
-  const width = Math.max(0, ...examples.map(([line]) => line.length));
+/** A command that has no flags of its own gets no section. */
+function sectionOf({ name, options, examples: [example] }: Command, groups: readonly Group[]) {
+  const mine = groups.filter(({ commands }) => commands.includes(name)).flatMap((group) => group.options);
+  const own = options.filter((option) => !mine.some((other) => keyOf(other) === keyOf(option)));
+  if (own.length === 0) return [];
   return [
     `## ${name}`,
     "",
-    ...(own.length > 0 ? [...flagTable(own), ""] : []),
-    ...(others.length > 0 ? [`[Shared flags](#shared-flags): ${others.join(", ")}.`, ""] : []),
-    ...(examples.length > 0
-      ? ["```console", ...examples.map(([line, what]) => `nomos-run ${line.padEnd(width)}  # ${what}`), "```", ""]
-      : []),
+    ...(example ? ["```console", `nomos-run ${example[0]}  # ${example[1]}`, "```", ""] : []),
+    ...flagList(own),
+    "",
   ];
 }
 
-function flagTable(options: readonly OptionSpec[]): string[] {
-  return [
-    "| Flag | Meaning |",
-    "|---|---|",
-    ...options.map(({ flags, summary }) => `| \`${flags}\` | ${cell(summary)} |`),
-  ];
+function flagList(options: readonly OptionSpec[]): string[] {
+  return options.map(({ flags, summary }) => `- \`${flags}\`: ${plain(summary)}`);
 }
 
-/** Escapes characters that would end a table cell or be read as HTML. */
-function cell(text: string): string {
-  return text.replaceAll("|", "\\|").replaceAll("<", "&lt;");
+/** Escapes the character that would begin a tag of HTML. */
+function plain(text: string): string {
+  return text.replaceAll("<", "&lt;");
 }

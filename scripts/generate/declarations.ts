@@ -148,7 +148,7 @@ class Source {
     return [...Map.groupBy(named, ({ name }) => name)].map(([name, forms]) => ({
       name,
       signatures: forms.filter(({ hasBody }) => !hasBody || forms.length === 1).map(({ signature }) => signature),
-      comment: forms.flatMap(({ comment }) => comment || []).join("\n"),
+      comment: forms.flatMap(({ comment }) => comment || []).join("\n\n"),
     }));
   }
 }

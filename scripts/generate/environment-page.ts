@@ -1,25 +1,29 @@
 import { OTHER_VARIABLES } from "../../lib/cli/commands/env.ts";
 import { ENVIRONMENT } from "../../lib/plan/environment.ts";
 import { ORIGINAL_VARIABLES } from "../../lib/plan/original-variables.ts";
+import { table } from "./marked-tables.ts";
+
+/** Forms of a value that its variable's meaning, or the page's first paragraph, already tells. */
+const EVIDENT =
+  /^(?:text|anything;.*|a (?:path|version|revision|toolchain|file name)|the name of an? \w+|an http or https URL|a whole number of at least 0)$/;
 
 /** Returns `docs/reference/environment.md`. */
 export function environmentPage(): string {
-  const fates = Map.groupBy(
-    ORIGINAL_VARIABLES.filter(({ fate }) => fate !== "dropped"),
-    ({ fate, advice }) => `${fate}\n${advice}`,
-  );
   return [
     "<!-- Made by scripts/generate.ts from lib/plan/environment.ts, lib/plan/original-variables.ts and lib/cli/commands/env.ts. -->",
     "# Environment variables",
     "",
     "A flag overrides an environment variable, which overrides the scenario file. `nomos-run env` shows the current values and",
-    "their sources. Empty and `false` mean off, as does `0` unless it is a valid value. Invalid values are refused.",
+    "their sources. Empty and `false` mean off, as does `0` unless it is a valid value. Invalid values are refused. A URL must",
+    "begin with `http` or `https`.",
     "",
     "## What counts",
     "",
-    "| Variable | Meaning (default) | Must be |",
-    "|---|---|---|",
-    ...ENVIRONMENT.map(({ name, meaning, form }) => `| \`${name}\` | ${meaning} | ${form} |`),
+    "| Variable | Meaning (default) |",
+    "|---|---|",
+    ...ENVIRONMENT.map(
+      ({ name, meaning, form }) => `| \`${name}\` | ${meaning}${EVIDENT.test(form) ? "" : `. It must be ${form}`} |`,
+    ),
     "",
     "Some of them set options of [tasks](tasks.md).",
     "",
@@ -32,19 +36,26 @@ export function environmentPage(): string {
     "",
     "## The Rust framework's other variables",
     "",
-    "| Status | Meaning |",
-    "|---|---|",
-    "| replaced | There is another way to do it |",
-    "| refused | A run is refused while it is set, because ignoring it would test a different network |",
+    "These have been replaced:",
+    "",
+    adviceTable("replaced"),
+    "",
+    "A run is refused while one of these is set, because ignoring it would test a different network:",
+    "",
+    adviceTable("refused"),
     "",
     "All others have no effect, because there is nothing to set. `nomos-run env --all` lists them too.",
     "",
-    "| Variables | Status | |",
-    "|---|---|---|",
-    ...[...fates.values()].map((group) => {
-      const names = group.map(({ name }) => `\`${name}\``).join(", ");
-      return `| ${names} | ${group[0]?.fate} | ${group[0]?.advice} |`;
-    }),
-    "",
   ].join("\n");
+}
+
+function adviceTable(wanted: "replaced" | "refused"): string {
+  const groups = Map.groupBy(
+    ORIGINAL_VARIABLES.filter(({ fate }) => fate === wanted),
+    ({ advice }) => advice,
+  );
+  return table(
+    ["Variables", "Advice"],
+    [...groups].map(([advice, group]) => [group.map(({ name }) => `\`${name}\``).join(", "), advice]),
+  );
 }

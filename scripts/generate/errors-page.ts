@@ -15,22 +15,21 @@ export function errorsPage(): string {
     "",
     `These errors end a command with exit code ${EXIT.refused}, before anything starts. As warnings, they don't stop it.`,
     "",
-    ...tableOf("refused"),
+    ...listOf("refused"),
     "",
     "## Other errors",
     "",
     `These end it with exit code ${EXIT.error}.`,
     "",
-    ...tableOf("error"),
+    ...listOf("error"),
     "",
   ].join("\n");
 }
 
-function tableOf(kind: "refused" | "error"): readonly string[] {
-  const codes = (Object.keys(ERROR_CODES) as ErrorCode[]).filter((code) => ERROR_CODES[code].class === kind);
-  const rows = codes.map((code) => {
+function listOf(kind: "refused" | "error"): readonly string[] {
+  const codes = (Object.keys(ERROR_CODES) as ErrorCode[]).filter((code) => ERROR_CODES[code].class === kind).toSorted();
+  return codes.map((code) => {
     const page = ERROR_PAGES[code];
-    return `| \`${code}\` | ${ERROR_CODES[code].title}${page === undefined ? "" : `. ${page}`} |`;
+    return `- \`${code}\`: ${ERROR_CODES[code].title}.${page === undefined ? "" : ` ${page}`}`;
   });
-  return ["| Code | Meaning |", "|---|---|", ...rows];
 }

@@ -6,8 +6,12 @@ export type Tables = Readonly<Record<string, () => string>>;
 
 /** Returns a page of this repository with its tables filled in. @param page path from the root */
 export function pageWithTables(page: string, tables: Tables): readonly [page: string, text: string] {
-  const text = readFileSync(resolve(import.meta.dirname, "../..", page), "utf8");
-  return [page, fillTables(page, text, tables)];
+  return [page, fillTables(page, readPage(page), tables)];
+}
+
+/** Returns the text of a page of this repository. @param page path from the root */
+export function readPage(page: string): string {
+  return readFileSync(resolve(import.meta.dirname, "../..", page), "utf8");
 }
 
 /**

@@ -1,20 +1,30 @@
+import type { SelftestCase } from "../../lib/selftest/case.ts";
 import { SELFTEST_CASES } from "../../lib/selftest/cases.ts";
 import { pageWithTables, table } from "./marked-tables.ts";
 
-/** Returns `docs/reference/selftest.md` with its tables of misbehaviours and healthy networks. */
+/** Returns `docs/reference/selftest.md` with the cases that each expectation catches, and those that must pass. */
 export function selftestPage() {
+  const caught = Map.groupBy(SELFTEST_CASES, (one) => one.caught?.expectation);
   return pageWithTables("docs/reference/selftest.md", {
     caught: () =>
       table(
-        ["Case", "Misbehaviour", "Caught by"],
-        SELFTEST_CASES.flatMap(({ name, what, caught }) =>
-          caught ? [[`\`${name}\``, what, `[\`${caught.expectation}\`](expectations.md#${caught.expectation})`]] : [],
+        ["Expectation", "Cases that it catches"],
+        [...caught].flatMap(([name, cases]) =>
+          name ? [[`[\`${name}\`](expectations.md#${name})`, cases.map(caseText).join(", ")]] : [],
         ),
       ),
     silent: () =>
       table(
         ["Case", "Network"],
-        SELFTEST_CASES.flatMap(({ name, what, caught }) => (caught ? [] : [[`\`${name}\``, what]])),
+        [...Map.groupBy(caught.get(undefined) ?? [], ({ what }) => what)].map(([what, cases]) => [
+          cases.map(({ name }) => `\`${name}\``).join(", "),
+          what,
+        ]),
       ),
   });
+}
+
+/** The page describes each kind of misbehaviour further down, so a case with the name of its kind needs no words. */
+function caseText({ name, what, misbehaviour }: SelftestCase): string {
+  return name === misbehaviour?.kind ? `\`${name}\`` : `\`${name}\` (${what})`;
 }

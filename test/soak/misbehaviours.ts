@@ -7,8 +7,8 @@ import { caughtBy, fiveNodes, withCulprit, withFrozen } from "../support/misbeha
 import type { SimulatedRun } from "../support/simulate.ts";
 
 /**
- * Shows which misbehaviours of one node in five the README's expectations catch, and prints the table of
- * docs/reference/selftest.md. No setting makes the embedded node hang, so the simulation freezes it instead.
+ * Shows which misbehaviours of one node in five the README's expectations catch, and prints them as a table.
+ * No setting makes the embedded node hang, so the simulation freezes it instead.
  */
 const HANG = "hang";
 type Kind = Misbehaviour["kind"] | typeof HANG;

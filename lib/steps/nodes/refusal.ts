@@ -15,10 +15,10 @@ export interface StartWaits {
    * Starts each node, and waits until it exits with an error. The exit counts as expected, and the node doesn't keep the
    * options. The step fails as soon as a node goes online.
    */
-  toRefuseToStart(options?: RefusalOptions): Promise<void>;
+  toRefuseToStart(options?: RefusedStartOptions): Promise<void>;
 }
 
-export interface RefusalOptions extends StartOptions {
+export interface RefusedStartOptions extends StartOptions {
   /** A text or pattern that a line of the node's log must have since this start. */
   readonly saying?: string | RegExp;
 }
@@ -53,7 +53,7 @@ export function startWaits(tools: StepTools, nodes: readonly string[], check: Ch
 }
 
 /** Returns a look at one node's start. The first look makes that start. */
-function attempt(tools: StepTools, name: string, options: RefusalOptions): () => Promise<Sight> {
+function attempt(tools: StepTools, name: string, options: RefusedStartOptions): () => Promise<Sight> {
   const { cluster } = tools.ctx;
   const starts = startsOf(tools, "toRefuseToStart");
   if (cluster.node(name).state === "running") {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import * as v from "valibot";
-import { publicDeclarations, withoutComment } from "../../../scripts/generate/api-pages.ts";
 import { readModule } from "../../../scripts/generate/declarations.ts";
 import { optionTable } from "../../../scripts/generate/options.ts";
+import { publicDeclarations, withoutComment } from "../../../scripts/generate/public-api.ts";
 
 test("every public function, method and option has a comment", () => {
   const all = publicDeclarations();

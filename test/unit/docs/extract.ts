@@ -78,6 +78,11 @@ export function examplesOf(page: string): Example[] {
   return examples;
 }
 
+/** The outputs of commands that a page shows. */
+export function outputsOf(page: string): Code[] {
+  return blocksOf(page).filter(({ language }) => language === "console");
+}
+
 /** Builder calls that the docs show outside a scenario: `.wallets(10)`. */
 export function fragments(): Code[] {
   return pages()

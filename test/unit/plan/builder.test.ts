@@ -189,8 +189,9 @@ test("only the result of build() counts as a plan", () => {
   for (const value of [null, undefined, {}, [], "plan", scenario("open")]) assert.equal(isWrittenPlan(value), false);
 });
 
-test("docs/reference/scenarios.md mentions every builder method", async () => {
-  const page = await readFile(join(import.meta.dirname, "../../../docs/reference/scenarios.md"), "utf8");
+test("the reference mentions every builder method", async () => {
+  const read = (name: string) => readFile(join(import.meta.dirname, `../../../docs/reference/${name}.md`), "utf8");
+  const page = (await Promise.all(["api-builder", "scenarios", "workloads", "faults"].map(read))).join("\n");
   const classes = [
     ScenarioBuilder,
     TopologyBuilder,
@@ -200,11 +201,9 @@ test("docs/reference/scenarios.md mentions every builder method", async () => {
     ChaosRestartBuilder,
   ];
   const internal = ["constructor", "setAll"];
-  // The reference lists former names in one place, with those of flags.
-  const former = ["mapTopology", "initializeWallet"];
   const missing = classes
     .flatMap(({ prototype }) => Object.getOwnPropertyNames(prototype))
-    .filter((name) => ![...internal, ...former].includes(name) && !new RegExp(`\\b${name}\\b`).test(page));
+    .filter((name) => !internal.includes(name) && !new RegExp(`\\b${name}\\b`).test(page));
   assert.deepEqual(missing, []);
 });
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import test from "node:test";
 import { nomosRun, scratch } from "../../../support/program.ts";
-import { examplesOf, taskPages } from "../extract.ts";
+import { examplesOf, outputsOf, taskPages } from "../extract.ts";
 
 /** A page that runs the folder `tests` tells its reader to save the file under this name. */
 const IN_FOLDER = "tests/sync.scenario.ts";
@@ -20,12 +20,12 @@ function isShown(line: string, output: string): boolean {
   return isJoined || wordsOf(output).includes(wordsOf(line).trim());
 }
 
-test("every output that a page promises line by line is compared", () => {
-  for (const page of taskPages()) {
-    const text = readFileSync(join(import.meta.dirname, "../../../..", page), "utf8");
-    const promised = text.split("The output includes these lines:").length - 1;
-    assert.ok(examplesOf(page).length >= promised, `${page} has an output whose commands aren't found`);
-  }
+/** These pages show the output of a long search, or of a network in real time. */
+const NOT_COMPARED = ["docs/find-bugs.md", "docs/live-network.md"];
+
+test("every output that a page shows is compared with that of its commands", () => {
+  const incomplete = taskPages().filter((page) => examplesOf(page).length < outputsOf(page).length);
+  assert.deepEqual(incomplete, NOT_COMPARED);
 });
 
 for (const page of taskPages().filter((page) => examplesOf(page).length > 0)) {
