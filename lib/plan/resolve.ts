@@ -2,7 +2,7 @@ import { digestOf } from "../core/canonical-json.ts";
 import { must } from "../core/errors.ts";
 import type { NodeKind } from "../model/node-kind.ts";
 import type { Objection } from "../model/objection.ts";
-import { OBSERVABILITY_URLS, type Plan } from "../model/plan.ts";
+import { type Fitted, OBSERVABILITY_URLS, type Plan } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import { hasSteps } from "../model/steps.ts";
 import type { Forecast } from "../model/workload.ts";
@@ -51,6 +51,8 @@ export interface ResolvedPlan {
   readonly sources: Sources;
   /** Set if the run may fit nothing either. */
   readonly isStrict?: true;
+  /** The changes that a command made for this machine. They are no part of the plan, because a flag repeats them. */
+  readonly fittedToMachine?: readonly Fitted[];
   /** Set if this system can't measure the nodes' processes. */
   readonly isUnmeasured?: true;
 }

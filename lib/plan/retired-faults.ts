@@ -20,7 +20,8 @@ export function withRetiredFaults(
     .filter((name) => !all.includes(name))
     .map((name): Problem => {
       const message = `there is no known fault ${shown(name)} to retire`;
-      return { code: "NR-PLAN-KNOWN-FAULT", message, hint: available(name, all), at: `--retire-fault ${name}` };
+      const hint = `${available(name, all)} To retire a fault that only some scenarios list, delete its knownFault there.`;
+      return { code: "NR-PLAN-KNOWN-FAULT", message, hint, at: `--retire-fault ${name}` };
     });
   const retiredFaults = own.filter((id) => names.includes(id) || plan.retiredFaults?.includes(id));
   return { plan: retiredFaults.length > 0 ? { ...plan, retiredFaults } : plan, problems };

@@ -31,6 +31,7 @@ export async function boot(run: Run): Promise<Network> {
   }
   await ready(run, network);
   await baseline(run, network);
+  readBackOnceStarted(run, network);
   await startServices(run, network);
   return run.plan.snapshot ? await withUnspentNotes(run, network) : network;
 }

@@ -66,7 +66,7 @@ async function execute(options: RunOptions): Promise<RunReport> {
     profile: plan.profile,
     version: nodeProgram?.version,
   };
-  const fitted = [...(plan.fitted ?? []), ...fittedLoads(run.recorder.events)];
+  const fitted = [...(plan.fitted ?? []), ...(options.fittedToMachine ?? []), ...fittedLoads(run.recorder.events)];
   return await writeReport(run, {
     v: 1,
     runId: run.runId,

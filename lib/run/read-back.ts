@@ -3,7 +3,7 @@
 import { CodedError, errorText } from "../core/errors.ts";
 import { pause } from "../core/wait.ts";
 import type { RunningNode } from "../model/cluster.ts";
-import { programOf } from "../model/programs.ts";
+import { programOf, programsIn } from "../model/programs.ts";
 import type { Network, Run } from "./run.ts";
 
 const RETRY_MS = 250;
@@ -31,19 +31,29 @@ export async function withReadBack(
   }
 }
 
-/** Asks each node when steps first start it. They may pay at once, so its ledger isn't compared. */
+/**
+ * Asks each node when steps first start it, and the first node of each program that starts later. Their ledger may have
+ * changed by then, so it isn't compared. If a program that has read its files once goes wrong later, that is its fault.
+ */
 export function readBackOnceStarted(run: Run, network: Network): void {
-  if (!network.access.readBack) return;
+  const { access, cluster } = network;
+  const { programs = [], topology } = run.plan;
+  if (!access.readBack || (!topology.startedBySteps && programs.length < 2)) return;
+  const programAt = ({ planned }: RunningNode) => programsIn(cluster).get(planned.name);
+  const known = new Set(cluster.running().map(programAt));
+  const unstarted = new Set(topology.startedBySteps ? topology.nodes.map(({ name }) => name) : []);
   run.teardown.background("the reading back of settings", async (over) => {
-    const asked = new Map<string, Promise<void>>();
+    const asked: Promise<void>[] = [];
     const giveUp = (thrown: unknown) => void (over.aborted || run.broken.abort(thrown));
-    while (!over.aborted && asked.size < run.plan.topology.nodes.length) {
-      for (const node of network.cluster.running().filter(({ planned }) => !asked.has(planned.name))) {
-        asked.set(node.planned.name, readBack(run, network, node, false, over).catch(giveUp));
+    while (!over.aborted && (unstarted.size > 0 || known.size < programs.length)) {
+      for (const node of cluster.running()) {
+        if (!unstarted.delete(node.planned.name) && known.has(programAt(node))) continue;
+        known.add(programAt(node));
+        asked.push(readBack(run, network, node, false, over).catch(giveUp));
       }
       await pause(run.clock, RETRY_MS, over);
     }
-    await Promise.all(asked.values());
+    await Promise.all(asked);
   });
 }
 

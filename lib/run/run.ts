@@ -33,7 +33,10 @@ export type Keep = "never" | "on-failure" | "always" | "on-success";
 
 /** The inputs and dependencies of a run. */
 export interface RunOptions
-  extends Pick<ResolvedPlan, "plan" | "digest" | "forecast" | "warnings" | "sources" | "marks" | "isStrict"> {
+  extends Pick<
+    ResolvedPlan,
+    "plan" | "digest" | "forecast" | "warnings" | "sources" | "marks" | "isStrict" | "fittedToMachine"
+  > {
   readonly runId: string;
   readonly customs: CustomPieces;
   readonly registry: Registry;

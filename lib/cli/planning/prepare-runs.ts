@@ -22,7 +22,7 @@ import type { Batch } from "../running/batch.ts";
 import type { World } from "../world.ts";
 import { IS_CHILD } from "./idle-variables.ts";
 import { PLAN_OPTIONS, planSettings } from "./plan-flags.ts";
-import { ProofPace } from "./proof-pace.ts";
+import { ProofPace, withSlotsListed } from "./proof-pace.ts";
 import { noTestsError, type Selected, selectTests } from "./select-tests.ts";
 import { Skips } from "./skips.ts";
 
@@ -117,7 +117,8 @@ async function runsOf(
     const proofMs = jobs === "auto" ? await pace.proofMs(usual.plan) : undefined;
     const variedWords = [...varied, ...paced].flatMap(({ path, value }) => flagWords("set", `${path}=${value}`));
     const withSeed = (given: string | undefined) => {
-      const resolved = given === seed && paced.length === 0 ? usual : resolveWith(paced, given);
+      const resolved =
+        given === seed && paced.length === 0 ? usual : withSlotsListed(resolveWith(paced, given), usual.plan);
       const again = [
         "run",
         target,

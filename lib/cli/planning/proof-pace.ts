@@ -24,6 +24,13 @@ export function canLookAt(plan: Plan, { nodeKinds }: Registry): boolean {
   );
 }
 
+/** Lets the verdict list slots that are longer than those of the `usual` plan. */
+export function withSlotsListed(resolved: ResolvedPlan, usual: Plan): ResolvedPlan {
+  const [from, to] = [usual.consensus.slotMs, resolved.plan.consensus.slotMs];
+  const reason = "the proof of a block needs that long on this machine";
+  return from === to ? resolved : { ...resolved, fittedToMachine: [{ path: SLOT, from, to, reason }] };
+}
+
 export class ProofPace {
   readonly #nodeBinary: string | undefined;
   readonly #registry: Registry;

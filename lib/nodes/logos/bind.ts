@@ -1,7 +1,10 @@
 import { must } from "../../core/errors.ts";
+import { getOrMake } from "../../core/get-or-make.ts";
 import { type Binding, boundNode } from "../../model/binding.ts";
 import type { ChainBooks, Funding } from "../../model/books.ts";
+import type { RunningNode } from "../../model/cluster.ts";
 import type { Json } from "../../model/json.ts";
+import type { CallOptions } from "../../model/node-client.ts";
 import type { BindContext, BoundNodes } from "../../model/node-program.ts";
 import type { Plan } from "../../model/plan.ts";
 import { programOf } from "../../model/programs.ts";
@@ -18,8 +21,8 @@ import { START, USER_FILE } from "./files.ts";
 import { withFundings } from "./fundings.ts";
 import { nodeKeys } from "./keys.ts";
 import { addressOf, blendAddressOf, dialConfig, downloadConfig, isConfined, peeringConfig } from "./peering.ts";
-import { patchesGenesis } from "./protocol.ts";
-import { correctedIds, ledgerMismatch, providersMismatch, timeMismatch } from "./read-back.ts";
+import { patchesGas, patchesGenesis } from "./protocol.ts";
+import { correctedIds, feeMismatch, ledgerMismatch, providersMismatch, timeMismatch } from "./read-back.ts";
 import { givingUp } from "./request-forms.ts";
 import { returnConfig, timersConfig } from "./settings.ts";
 
@@ -72,7 +75,19 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
     }
     if (!isAtGenesis) return null;
     const written = { books: booksOf(), knowsIds: genesisId !== null };
-    return (await ledgerMismatch(node, plan, written, call)) ?? (await providersMismatch(node, plan, call));
+    return (
+      (await ledgerMismatch(node, plan, written, call)) ??
+      (await providersMismatch(node, plan, call)) ??
+      (await readFee(node, call))
+    );
+  };
+  /** The node that quotes a fee for each build. A quote costs a proof, so one is enough. */
+  const quoting = new Map<Build | undefined, string>();
+  const readFee = async (node: RunningNode, call: CallOptions) => {
+    const { name } = node.planned;
+    if (patchesGas(plan) || getOrMake(quoting, running.get(name), () => name) !== name) return null;
+    const key = nodeKeys(plan.seed, name, first.build.dialect.keyRule).fees.public;
+    return await feeMismatch(node, plan, { key, areFeesJudged: genesisId !== null }, call);
   };
 
   return {

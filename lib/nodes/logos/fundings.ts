@@ -16,7 +16,7 @@ const fundedSchema = json(v.object({ tip: hex32Schema, funded_tx: v.object({ ops
 export function withFundings(node: string, transport: Transport, tell: (funding: Funding) => void): Transport {
   const request: Transport["request"] = async (sent) => {
     const response = await transport.request(sent);
-    const funding = response.status < 300 && fundingIn(node, sent, response);
+    const funding = response.status < 300 && !sent.isProbe && fundingIn(node, sent, response);
     if (funding) tell(funding);
     return response;
   };

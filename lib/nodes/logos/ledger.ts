@@ -186,16 +186,22 @@ interface Unfunded {
   readonly ops: readonly LogosOp[];
   readonly outputs: readonly Output[];
   readonly reservePercent: number;
+  /** Notes that the node spends before any of its wallet. */
+  readonly supplied?: readonly OwnedNote[];
 }
 
 /** Returns the request that makes a node add a transfer, which pays for the outputs and the fee. */
-export function fundRequest({ from, alsoFrom = [], ops, outputs, reservePercent }: Unfunded): object {
+export function fundRequest({ from, alsoFrom = [], ops, outputs, reservePercent, supplied = [] }: Unfunded): object {
   return {
     tip: null,
     tx_builder: {
       mantle_tx: { ops },
-      ledger_inputs: [],
-      pending_transfer: { inputs: [], outputs },
+      ledger_inputs: supplied.map(({ value, pk }, index) => ({
+        op_id: [...new Uint8Array(32)],
+        output_index: index,
+        note: { value, pk },
+      })),
+      pending_transfer: { inputs: supplied.map(({ id }) => id), outputs },
       channel_multi_sig_proofs: {},
     },
     change_public_key: from,

@@ -23,7 +23,7 @@ function once<T extends object>(probe: Probe<T>): Probe<T> {
 }
 
 /** Goes past the caller, which would take the expected refusal for an unknown form. */
-async function post(
+export async function postProbe(
   caller: Caller,
   path: string,
   sent: object,
@@ -39,7 +39,7 @@ async function post(
 /** Tells whether a node's chain is free of fees, as that of 0.2.0 is. Such a node funds no transaction either. */
 export const probeFees = once(async (caller, signal) => {
   const lacks = async (path: string) => {
-    const { status, text } = await post(caller, path, {}, signal);
+    const { status, text } = await postProbe(caller, path, {}, signal);
     return status === 404 && text === "";
   };
   // All three routes are later than 0.2.0. A build with any of them has at most moved the others.
@@ -64,7 +64,7 @@ export const probeForms = once(async (caller, signal): Promise<ActForms> => {
   const answerTo = async (opcode: number, payload: object) => {
     const sent = { mantle_tx: { ...fork, ops: [{ opcode, payload }] }, ops_proofs: [] };
     // A refusal can name the column at which the request ends.
-    return (await post(caller, LOGOS_ROUTES.submit.path, sent, signal)).text.replace(/\d+/g, "");
+    return (await postProbe(caller, LOGOS_ROUTES.submit.path, sent, signal)).text.replace(/\d+/g, "");
   };
   const note = { id: ZERO_ID, value: 1, pk: ZERO_ID };
   const ofReadable = await answerTo(0, { inputs: [note.id], outputs: [] });

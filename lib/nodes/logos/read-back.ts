@@ -1,6 +1,7 @@
 /** Compares what a node reports with what the run wrote. A build can accept our files, and read something else in them. */
 
 import * as v from "valibot";
+import type { NotePublicKey } from "../../chain/types.ts";
 import { CodedError } from "../../core/errors.ts";
 import { counted } from "../../evidence/text.ts";
 import { wallNow } from "../../host/machine/system-clock.ts";
@@ -14,6 +15,7 @@ import type { Plan } from "../../model/plan.ts";
 import { Caller } from "../client/caller.ts";
 import { post } from "../real/client.ts";
 import { nodeKeys } from "./keys.ts";
+import { quoteOf } from "./quote.ts";
 
 /** The clock of another machine may be this far off. The checks of the run judge smaller errors. */
 const CLOCK_SLACK_MS = 300_000;
@@ -72,6 +74,23 @@ export async function ledgerMismatch(
   const message = knowsIds && books.genesis.find((operation) => operation.type === "message");
   const tip = message && (await reader.channelTip?.(message.channel, call));
   return message && tip ? unequal("the id of the genesis's message", tip, message.id) : null;
+}
+
+/**
+ * Compares the node's gas with ours, if a difference would be blamed on it: named wallets pay by our figures, and the
+ * ledger's model demands them of every transaction.
+ */
+export async function feeMismatch(
+  { planned, client }: RunningNode,
+  { wallets }: Plan,
+  { key, areFeesJudged }: { key: NotePublicKey; areFeesJudged: boolean },
+  call: CallOptions,
+): Promise<Mismatch | null> {
+  const paysItself = wallets.named !== undefined && wallets.named.length > 0;
+  if (!paysItself && !(areFeesJudged && wallets.count > 0)) return null;
+  const fees = await quoteOf(new Caller(planned.name, client.transport), key, call);
+  if (!fees || !(fees.theirs > fees.ours ? paysItself : areFeesJudged)) return null;
+  return unequal("the fee of a transfer with an inscription", String(fees.theirs), String(fees.ours));
 }
 
 export async function providersMismatch(

@@ -52,6 +52,34 @@ describe("a build that reads our files in another way", { concurrency: 3 }, () =
     assert.deepEqual([report.verdict, report.errors[0]?.code], ["error", "NR-RUN-READ-BACK"], output);
   });
 
+  it("is noticed if a node changes to it during the run", async (t) => {
+    const other = writeStandIn(join(scratch(t), "other"), { STAND_IN_CHANGE: "genesis-time" });
+    const steps = `.program("usual").program("other", { file: ${JSON.stringify(other)} }).steps(async ({ nodes: [a, b], expect }) => {
+      await b.restart({ program: "other" });
+      await expect(a).toAdvance(20);
+    })`;
+    const { report, output } = await run(t, {}, scenarioWith(steps, TWO));
+    assert.deepEqual([report.verdict, report.errors[0]?.code], ["error", "NR-RUN-READ-BACK"], output);
+    assert.match(report.errors[0]?.message ?? "", /^validator-1 reports the chain's start time/);
+  });
+
+  for (const [change, wallets, isRefused] of [
+    ["cheaper-inscription", ".wallets(1)", true],
+    ["dearer-transfer", '.wallet("alice", { notes: [5] })', true],
+    ["dearer-transfer", ".wallets(1)", false],
+  ] as const) {
+    it(`${isRefused ? "ends" : "doesn't end"} a run with ${wallets} for its gas: ${change}`, async (t) => {
+      const source = scenarioWith(`${wallets}.steps(async () => {})`);
+      const { report, output } = await run(t, { STAND_IN_CHANGE: change }, source);
+      const error = /reports the fee of a transfer with an inscription as \d+, but the run expects \d+/;
+      assert.deepEqual(
+        report.errors.map(({ code, message }) => [code, error.test(message)]),
+        isRefused ? [["NR-RUN-READ-BACK", true]] : [],
+        output,
+      );
+    });
+  }
+
   it("gets its own id of its declaration when it starts again", async (t) => {
     const steps = `.chainWith({ blend: {} }).expect("ledger").steps(async ({ nodes: [, b] }) => {
       console.log("listed", Object.keys(await b.get("/mantle/sdp/declarations")).join(" "));
@@ -121,9 +149,10 @@ describe("operations on other builds", { concurrency: 3 }, () => {
 
   it("the profile fast gives slow proofs longer slots", async (t) => {
     const source = scenarioWith(".steps(async () => {})");
-    const { events, output } = await run(t, { STAND_IN_PROOF_MS: "250" }, source, ["--profile", "fast"]);
+    const { events, output, report } = await run(t, { STAND_IN_PROOF_MS: "250" }, source, ["--profile", "fast"]);
     assert.match(output, /a proof takes \S+ here, so the profile fast has slots of/);
     assert.ok(Number(events.find((event) => event.type === "chain.scheduled")?.slotMs) >= 2_000);
+    assert.equal(report.fitted?.find(({ path }) => path === "consensus.slotMs")?.from, 1_000);
   });
 
   it("a search refuses a build that no run could understand, and writes no finding", async (t) => {

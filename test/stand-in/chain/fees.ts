@@ -6,7 +6,7 @@ import type { Operation, Transaction } from "./types.ts";
 
 /** Each operation's gas and proof size in bytes. These figures reproduce the fees in the recordings. */
 const COSTS: Record<Operation["opcode"], { gas: number; proof: number }> = {
-  0: { gas: isChanged("cheaper-transfer") ? 500 : 590, proof: 128 },
+  0: { gas: isChanged("cheaper-transfer") ? 500 : isChanged("dearer-transfer") ? 700 : 590, proof: 128 },
   16: { gas: 0, proof: 2 },
   17: { gas: isChanged("cheaper-inscription") ? 50 : 56, proof: 64 },
   18: { gas: 590, proof: 128 },

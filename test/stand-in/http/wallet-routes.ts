@@ -22,8 +22,8 @@ const TRANSFER = struct({ ...payer, recipient_public_key: fieldElement, amount: 
 const FUND = struct({
   tx_builder: struct({
     mantle_tx: struct({ ops: operations }),
-    ledger_inputs: list(any),
-    pending_transfer: struct({ inputs: list(any), outputs: list(output) }),
+    ledger_inputs: list(struct({ op_id: any, output_index: u64, note: output })),
+    pending_transfer: struct({ inputs: list(fieldElement), outputs: list(output) }),
     channel_multi_sig_proofs: or(any, null),
   }),
   ...payer,
@@ -71,12 +71,13 @@ async function transfer(node: Node, request: Request) {
 async function fund(node: Node, request: Request) {
   const body = readBody(request, FUND);
   const at = ledgerAt(node, body.tip);
-  const { mantle_tx, pending_transfer } = body.tx_builder;
+  const { mantle_tx, pending_transfer, ledger_inputs } = body.tx_builder;
   const { ops, proof } = pay(
     node,
     {
       ops: mantle_tx.ops,
       outputs: pending_transfer.outputs,
+      supplied: ledger_inputs.map(({ note }, i) => [pending_transfer.inputs[i] ?? "", note]),
       change: body.change_public_key,
       from: body.funding_public_keys,
       maxFee: body.max_tx_fee,

@@ -14,6 +14,8 @@ export class WalletError extends Error {}
 interface Payment {
   ops: Operation[];
   outputs: Output[];
+  /** Notes that the caller brings, by their ids. The real wallet doesn't look them up. */
+  supplied?: [string, Output][];
   change: string;
   from: string[];
   maxFee: number;
@@ -61,12 +63,13 @@ export class Wallet {
     const named = payment.ops.flatMap(({ opcode, payload }) =>
       opcode === 32 ? [payload[noteField()]] : "inputs" in payload ? payload.inputs : [],
     );
-    const free = [...at.ledger.notes]
+    const own = [...at.ledger.notes]
       .filter(([id, { pk, channel }]) => keys.has(pk) && !channel && !isLocked(id, providers, at.epoch))
       .filter(
         ([id]) => !named.includes(id) && (this.reserved.get(id) ?? 0) <= height && this.chain.tip.ledger.notes.has(id),
       )
       .sort(([, one], [, other]) => other.value - one.value);
+    const free = [...(payment.supplied ?? []), ...own];
     const wanted = payment.outputs.reduce((sum, { value }) => sum + value, 0);
     const inputs: string[] = [];
     let available = 0;
