@@ -90,7 +90,7 @@ function offenderOf({ node, atMs }: Finding, { end }: History): readonly Victim[
 
 /** Pairs the figures of a recorded judgement with their limits. */
 export function marginsIn(judged: Judged): readonly Margin[] {
-  return BUILT_IN_EXPECTATIONS.get(judged.kind)?.margins?.(judged) ?? [];
+  return BUILT_IN_EXPECTATIONS.get(judged.kind)?.results?.margins?.(judged) ?? [];
 }
 
 /**
@@ -101,7 +101,7 @@ export function talliesOf(judged: Judged, history: () => History): readonly Tall
   const hasFailed = judged.outcome === "failed";
   // A figure that kept its limit has no share in a failure.
   const margins = tight(marginsIn(judged)).filter((margin) => !hasFailed || usedBy(margin) >= 1);
-  const own = (hasFailed && BUILT_IN_EXPECTATIONS.get(judged.kind)?.topics) || [];
+  const own = (hasFailed && BUILT_IN_EXPECTATIONS.get(judged.kind)?.results?.topics) || [];
   const topics = new Set([...own, ...margins.flatMap(({ topic }) => topic ?? [])]);
   return [...topics]
     .map((topic) => tally(topic, margins.find((margin) => margin.topic === topic) ?? null, history()))

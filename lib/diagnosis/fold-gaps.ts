@@ -76,12 +76,12 @@ export function foldGaps({ plan, events, occupancy }: Recorded, known: Known, wi
   const missingIn = (slot: number): ReadonlyMap<string, string> => {
     const start = slotStart(window, slot);
     const around = { from: start - window.slotMs, to: start + window.slotMs };
-    const away = known.nodes.flatMap(({ name, absences, droughts }): [string, string][] => {
+    const away = known.nodes.flatMap(({ name, absences, leadingGaps }): [string, string][] => {
       const absence = absences.find((one) => overlap(one, instant(start)));
       if (absence) return [[name, absence.from === 0 ? "had not joined yet" : ABSENT[absence.cause]]];
       const stall = stalls.get(name);
       if (stall && overlap(stall, instant(start))) return [[name, "had stopped following the chain"]];
-      if (droughts?.some((one) => covers(one, start))) return [[name, "made no blocks"]];
+      if (leadingGaps?.some((one) => covers(one, start))) return [[name, "made no blocks"]];
       // Liveness also leaves out the slots around an absence, although the node could lead in them.
       return alive.counts(slot, name) || absences.some((one) => overlap(one, around)) ? [] : [[name, "was cut off"]];
     });
@@ -189,7 +189,7 @@ function covers({ from, to }: Span, t: number): boolean {
 
 /** Returns a node that should have led at this time, but had stopped. The lottery isn't to blame for its slots. */
 function idleAt(t: number, { nodes }: Known): string | undefined {
-  return nodes.find(({ droughts }) => droughts?.some((one) => covers(one, t)))?.name;
+  return nodes.find(({ leadingGaps }) => leadingGaps?.some((one) => covers(one, t)))?.name;
 }
 
 function byLength({ gap, known, starts, inSomeRun }: Case): Explained {

@@ -2,9 +2,9 @@ import { MAX_BLOCK_TXS } from "../chain/encoding.ts";
 import { blindTimes } from "../evidence/folds/away.ts";
 import { foldBlobs } from "../evidence/folds/blobs.ts";
 import { type ChainEvidence, foldChain } from "../evidence/folds/chain.ts";
-import { foldLeading, PROVEN, whyUnknown } from "../evidence/folds/droughts.ts";
 import { foldFinality } from "../evidence/folds/finality.ts";
 import { foldLeaders } from "../evidence/folds/leaders.ts";
+import { foldLeading, PROVEN, whyUnknown } from "../evidence/folds/leading.ts";
 import { foldProving } from "../evidence/folds/proving.ts";
 import { stakeOf } from "../evidence/folds/stake-alive.ts";
 import type { Start } from "../evidence/folds/start.ts";
@@ -36,7 +36,7 @@ export function foldHistory(recorded: Recorded): History {
       stakeOf(nodes),
     ),
     nodes: withProving(
-      withDroughts(foldNodes(events, nodes, chain, window), { ...recorded, events }, window),
+      withLeadingGaps(foldNodes(events, nodes, chain, window), { ...recorded, events }, window),
       recorded,
     ),
     blocks: blocksOf(events, chain, closedSeq),
@@ -92,16 +92,16 @@ function windowSoFar({ events, plan }: Recorded): Window {
   return { fromSlot: slot, toSlot, fromHeight: height, openedAt: t, closedAt, closedSeq, chainStart, slotMs };
 }
 
-function withDroughts(nodes: readonly NodeHistory[], recorded: Recorded, window: Window): readonly NodeHistory[] {
+function withLeadingGaps(nodes: readonly NodeHistory[], recorded: Recorded, window: Window): readonly NodeHistory[] {
   if (whyUnknown(recorded) !== null) return nodes;
-  const proven = foldLeading(recorded, window).droughts.filter(({ chance }) => chance <= PROVEN);
+  const proven = foldLeading(recorded, window).gaps.filter(({ chance }) => chance <= PROVEN);
   const byNode = Map.groupBy(proven, ({ node }) => node);
   return nodes.map((node) => {
-    const droughts = byNode.get(node.name)?.map(({ fromSlot, toSlot, isOpen }) => ({
+    const leadingGaps = byNode.get(node.name)?.map(({ fromSlot, toSlot, isOpen }) => ({
       from: slotStart(window, fromSlot),
       to: isOpen ? window.closedAt : slotStart(window, toSlot + 1),
     }));
-    return droughts ? { ...node, droughts } : node;
+    return leadingGaps ? { ...node, leadingGaps } : node;
   });
 }
 

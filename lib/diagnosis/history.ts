@@ -63,7 +63,7 @@ export interface NodeHistory {
   /** The longest period in which the node was below a height that the network had reached. */
   readonly lag: (Span & { readonly height: number }) | null;
   /** The times in which it followed the chain but made no block, for longer than chance explains. */
-  readonly droughts?: readonly Span[];
+  readonly leadingGaps?: readonly Span[];
   /** The times in which it made proofs for transactions. Absent if those take no time to speak of. */
   readonly proving?: readonly Span[];
   /** Set if the node ended on a branch of its own. `t` is when the first block of that branch was made. */

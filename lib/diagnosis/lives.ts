@@ -136,7 +136,7 @@ function nodeLife(node: NodeHistory, history: History): Life {
   const steps = [
     ...faults.flatMap((fault) => step(fault.inForce?.from, `was hit by ${faultName(fault)}`)),
     ...node.steps,
-    ...(node.droughts ?? []).flatMap(({ from }) => step(from, "stopped making blocks")),
+    ...(node.leadingGaps ?? []).flatMap(({ from }) => step(from, "stopped making blocks")),
     ...step(node.fork?.t, `left the chain at height ${node.fork?.height}`),
     ...deep.flatMap(([t, depth]) => step(t, `rolled back ${depth} blocks to switch to another branch`)),
   ];

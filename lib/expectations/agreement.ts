@@ -40,39 +40,43 @@ const MOST_NAMED = 3;
 /** Expects that no two nodes disagree at or below their LIB, and that no node reverts a final block. */
 export const agreement: BuiltInExpectation<typeof noOptions> = {
   kind: "agreement",
+  rule: "no two nodes disagree about a final block",
   options: noOptions,
   comes: "always",
   needsChain: true,
   dependsOnPace: true,
-  topics: ["lost-blocks"],
-  awaitsFinality: true,
+  traits: ["seesSymptoms"],
 
-  alarm() {
-    const finalAt = new Map<number, string>();
-    return (event) =>
-      event.type === "chain.view" &&
-      event.libHeight !== null &&
-      getOrMake(finalAt, event.libHeight, () => event.lib) !== event.lib;
+  planning: {
+    describe: (_options, plan, forecast) => [
+      `no two of ${plan.topology.nodes.length} nodes differ at or below the LIB (by chance: probability ${forecast.naturalConflict.toExponential(1)})`,
+    ],
+
+    warn(_options, plan, forecast, nodeKind) {
+      // Nobody knows how long steps take.
+      if (hasSteps(plan) || forecast.naturalConflict <= NATURAL_CONFLICT_LIMIT) return [];
+      const { k, tieBreak } = plan.consensus;
+      const enough = sufficientSecurityParam({ ...healthyNetwork(plan, nodeKind), slots: forecast.windowSlots });
+      const other = tieBreak === "first-seen" && !hasOwnPace(nodeKind) ? ', or tieBreak("smaller-id")' : "";
+      const message =
+        `healthy nodes of this network disagree about a final block in ${chance(forecast.naturalConflict)} of such runs ` +
+        `(k ${figure(k)}, ties by ${tieBreak}), which fails agreement`;
+      const fitted = enough <= MOST_FITTED_K ? { fits: [deeperFinality(enough)] } : {};
+      const advice = Number.isFinite(enough) ? `Use securityParam(${enough})` : "No security parameter is high enough";
+      return [{ code: "NR-PLAN-FORKS", path: "consensus.k", message, hint: `${advice}${other}.`, ...fitted }];
+    },
   },
 
-  figures: () => ["naturalConflict", "nodes", "highestFinal", "lowestFinal", "firstConflict"],
+  observing: {
+    awaitsFinality: true,
 
-  describe: (_options, plan, forecast) => [
-    `no two of ${plan.topology.nodes.length} nodes differ at or below the LIB (by chance: probability ${forecast.naturalConflict.toExponential(1)})`,
-  ],
-
-  warn(_options, plan, forecast, nodeKind) {
-    // Nobody knows how long steps take.
-    if (hasSteps(plan) || forecast.naturalConflict <= NATURAL_CONFLICT_LIMIT) return [];
-    const { k, tieBreak } = plan.consensus;
-    const enough = sufficientSecurityParam({ ...healthyNetwork(plan, nodeKind), slots: forecast.windowSlots });
-    const other = tieBreak === "first-seen" && !hasOwnPace(nodeKind) ? ', or tieBreak("smaller-id")' : "";
-    const message =
-      `healthy nodes of this network disagree about a final block in ${chance(forecast.naturalConflict)} of such runs ` +
-      `(k ${figure(k)}, ties by ${tieBreak}), which fails agreement`;
-    const fitted = enough <= MOST_FITTED_K ? { fits: [deeperFinality(enough)] } : {};
-    const advice = Number.isFinite(enough) ? `Use securityParam(${enough})` : "No security parameter is high enough";
-    return [{ code: "NR-PLAN-FORKS", path: "consensus.k", message, hint: `${advice}${other}.`, ...fitted }];
+    alarm() {
+      const finalAt = new Map<number, string>();
+      return (event) =>
+        event.type === "chain.view" &&
+        event.libHeight !== null &&
+        getOrMake(finalAt, event.libHeight, () => event.lib) !== event.lib;
+    },
   },
 
   judge: inWindow((evidence, window) => {
@@ -131,6 +135,11 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
     const summary = `${counted(nodes.size, "node")} agree on every final block, up to ${reach}`;
     return { outcome: "passed", summary, figures, limits: { conflicts: 0 }, findings: [] };
   }),
+
+  results: {
+    figures: () => ["naturalConflict", "nodes", "highestFinal", "lowestFinal", "firstConflict"],
+    topics: ["lost-blocks"],
+  },
 };
 
 /** Returns a node that finalised two of the conflicting blocks without a restart, which may have cost it its disk. */

@@ -44,49 +44,49 @@ const figuresOf = (options: Options) =>
 /** Measures how fast nodes answer while the workloads run, and after they have settled. */
 export const bench: BuiltInExpectation<typeof schema> = {
   kind: "bench",
+  rule: "endpoints of nodes answer in time",
   options: schema,
   comes: "on-request",
-  isReplaceable: true,
   needsChain: true,
   dependsOnPace: true,
-  isMachineTime: () => true,
-  figures: (options) => figuresOf(options).map(({ name }) => name),
-  margins(judgement) {
-    const limited = Object.keys(judgement.figures).filter((name) => name.endsWith("P95Ms"));
-    return marginsOf(limited.map((name) => [name, "at most", "p95Ms"]))(judgement);
+
+  planning: {
+    describe: (options, plan) => [
+      `${options.samples} requests to ${names(options.endpoints)} of ${names(nodesOf(options, plan))}, under load and idle${limitText(options)}`,
+    ],
+
+    object({ nodes }, { topology }) {
+      const known = topology.nodes.map(({ name }) => name);
+      return (nodes ?? [])
+        .filter((name) => !known.includes(name))
+        .map((name) => ({
+          code: "NR-PLAN-EXPECTATION",
+          path: "options.nodes",
+          message: `there is no node ${name}`,
+          hint: nearestOrAll(name, known),
+        }));
+    },
+
+    isMachineTime: () => true,
   },
 
-  describe: (options, plan) => [
-    `${options.samples} requests to ${names(options.endpoints)} of ${names(nodesOf(options, plan))}, under load and idle${limitText(options)}`,
-  ],
+  observing: {
+    async observe(ctx, options) {
+      const { clock, driveEnds, plan, signal } = ctx;
+      const random = ctx.random("rounds");
+      const start = clock.now();
+      // Leave the last interval of the drive free, so that the last round also finishes under load.
+      const intervalMs = (driveEnds - start) / (ROUNDS + 1);
+      for (let round = 0; round < ROUNDS && clock.now() < driveEnds; round++) {
+        await clock.sleep(Math.max(0, start + (round + random.float()) * intervalMs - clock.now()), signal);
+        await measureRound(ctx, "load", { ...options, nodes: nodesOf(options, plan) });
+      }
+    },
 
-  object({ nodes }, { topology }) {
-    const known = topology.nodes.map(({ name }) => name);
-    return (nodes ?? [])
-      .filter((name) => !known.includes(name))
-      .map((name) => ({
-        code: "NR-PLAN-EXPECTATION",
-        path: "options.nodes",
-        message: `there is no node ${name}`,
-        hint: nearestOrAll(name, known),
-      }));
-  },
-
-  async observe(ctx, options) {
-    const { clock, driveEnds, plan, signal } = ctx;
-    const random = ctx.random("rounds");
-    const start = clock.now();
-    // Leave the last interval of the drive free, so that the last round also finishes under load.
-    const intervalMs = (driveEnds - start) / (ROUNDS + 1);
-    for (let round = 0; round < ROUNDS && clock.now() < driveEnds; round++) {
-      await clock.sleep(Math.max(0, start + (round + random.float()) * intervalMs - clock.now()), signal);
-      await measureRound(ctx, "load", { ...options, nodes: nodesOf(options, plan) });
-    }
-  },
-
-  async collect(ctx, options) {
-    for (let round = 0; round < ROUNDS; round++)
-      await measureRound(ctx, "idle", { ...options, nodes: nodesOf(options, ctx.plan) });
+    async collect(ctx, options) {
+      for (let round = 0; round < ROUNDS; round++)
+        await measureRound(ctx, "idle", { ...options, nodes: nodesOf(options, ctx.plan) });
+    },
   },
 
   judge: inWindow(({ events, plan }, _window, options) => {
@@ -124,6 +124,15 @@ export const bench: BuiltInExpectation<typeof schema> = {
       findings: listed(findings),
     };
   }),
+
+  results: {
+    figures: (options) => figuresOf(options).map(({ name }) => name),
+
+    margins(judgement) {
+      const limited = Object.keys(judgement.figures).filter((name) => name.endsWith("P95Ms"));
+      return marginsOf(limited.map((name) => [name, "at most", "p95Ms"]))(judgement);
+    },
+  },
 };
 
 function limitText({ p95Ms }: Options): string {

@@ -1,6 +1,6 @@
 import type * as v from "valibot";
 import type { Duration } from "../core/duration.ts";
-import type { ExpectationKind } from "../model/expectation.ts";
+import type { ExpectationKind, Trait } from "../model/expectation.ts";
 import { agreement } from "./agreement.ts";
 import { bench } from "./bench.ts";
 import { chainRules } from "./chain-rules.ts";
@@ -25,7 +25,7 @@ import { noContradiction } from "./no-contradiction.ts";
 import { noUnexpectedExit } from "./no-unexpected-exit.ts";
 import { oddRequests } from "./odd-requests.ts";
 import { operations } from "./operations.ts";
-import { promptness } from "./promptness.ts";
+import { createPromptness } from "./promptness.ts";
 import { promql } from "./promql.ts";
 import { arrivalSamples, propagation } from "./propagation.ts";
 import { resources } from "./resources.ts";
@@ -36,7 +36,8 @@ import { transactionInclusion } from "./transaction-inclusion.ts";
 import { transactionLimit } from "./transaction-limit.ts";
 import { transactionThroughput } from "./transaction-throughput.ts";
 
-const WITH_FIGURES = {
+/** A plan gets its standing checks in this order. */
+const CHECKS = {
   agreement,
   coverage,
   "data-availability": dataAvailability,
@@ -68,11 +69,12 @@ const WITH_FIGURES = {
   "clean-stop": cleanStop,
   operations,
   "odd-requests": oddRequests,
-  promptness,
 } as const;
 
+// These two ask about the other checks.
+const promptness = createPromptness(new Map<string, ExpectationKind>(Object.entries(CHECKS)));
 const thresholds = createThresholds(
-  new Map<string, ExpectationKind>(Object.entries(WITH_FIGURES)),
+  new Map<string, ExpectationKind>(Object.entries({ ...CHECKS, promptness })),
   new Map([
     [transactionInclusion.kind, (evidence, window) => inclusionSamples(includedIn(evidence, window))],
     [dataAvailability.kind, blobLatencies],
@@ -81,8 +83,13 @@ const thresholds = createThresholds(
 );
 
 /** All built-in expectations, by kind. An expectation's name is its kind. */
-export const EXPECTATIONS = { ...WITH_FIGURES, thresholds } as const;
+export const EXPECTATIONS = { ...CHECKS, promptness, thresholds } as const;
 export const BUILT_IN_EXPECTATIONS: ReadonlyMap<string, ExpectationKind> = new Map(Object.entries(EXPECTATIONS));
+
+/** Returns a test for a check of a plan or a verdict. A custom one has no traits, even if it has a built-in name. */
+export function hasTrait(trait: Trait): (check: { readonly kind: string; readonly custom?: boolean }) => boolean {
+  return ({ kind, custom }) => !custom && BUILT_IN_EXPECTATIONS.get(kind)?.traits?.includes(trait) === true;
+}
 
 /** Name of a built-in expectation, as `expect` and `without` take it. */
 export type ExpectationName = keyof typeof EXPECTATIONS;

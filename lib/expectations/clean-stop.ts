@@ -7,7 +7,7 @@ import type { Finding } from "../model/verdict.ts";
 import { positive } from "../plan/bounds.ts";
 import { notJudged } from "./findings.ts";
 import type { BuiltInExpectation } from "./kind.ts";
-import { judgeViolations } from "./violations.ts";
+import { judgeViolations, kindsBy } from "./violations.ts";
 
 /** The limit on the time of a stop. */
 const schema = v.strictObject({
@@ -20,20 +20,24 @@ type Stop = EventOf<"node.stopped">;
 /** Expects that each node that is asked to stop ends by itself, in time, and as a healthy node of its kind does. */
 export const cleanStop: BuiltInExpectation<typeof schema> = {
   kind: "clean-stop",
+  rule: "each node stops cleanly and in time when it is asked to",
   options: schema,
   comes: "always",
-  hasKnownFaults: true,
-  isReplaceable: true,
   needsChain: true,
   // A wrong end is a proof. The other findings say since when the node was late.
   dependsOnPace: false,
-  judgesStops: true,
-  isMachineTime: () => true,
-  figures: () => ["stops", "slowestMs"],
-  kindsOfFinding: ({ violations = [] }) => [...new Set(violations.map(({ kind }) => kind))],
-  describe: ({ withinMs }) => [
-    `each node stops cleanly and ${withinMs === null ? "in time" : `within ${formatDuration(withinMs)}`} when it is asked to`,
-  ],
+  traits: ["findsLocalHarm"],
+
+  planning: {
+    describe: ({ withinMs }) => [
+      `each node stops cleanly and ${withinMs === null ? "in time" : `within ${formatDuration(withinMs)}`} when it is asked to`,
+    ],
+    isMachineTime: () => true,
+  },
+
+  observing: {
+    judgesStops: true,
+  },
 
   judge(evidence, { withinMs }) {
     const { events } = evidence;
@@ -54,6 +58,12 @@ export const cleanStop: BuiltInExpectation<typeof schema> = {
       figures: { stops: stops.length, slowestMs },
       violations: violations.toSorted((a, b) => Number("lateSinceMs" in a) - Number("lateSinceMs" in b)),
     });
+  },
+
+  results: {
+    hasKnownFaults: true,
+    figures: () => ["stops", "slowestMs"],
+    kindsOfFinding: kindsBy(),
   },
 };
 

@@ -44,31 +44,38 @@ type Options = v.InferOutput<typeof schema>;
 /** Expects that named programs go on from each other's state, and accept each other's blocks. */
 export const compatibility: BuiltInExpectation<typeof schema> = {
   kind: KIND,
+  rule: "a node keeps its final blocks when its program changes, and programs accept each other's blocks",
   options: schema,
   comes: "with-programs",
-  isReplaceable: true,
   needsChain: true,
   // The machine's trouble explains no exit, so `judge` weighs it itself.
   dependsOnPace: false,
-  isMachineTime: () => true,
+  traits: ["namesStates"],
 
-  defaults: (plan, { chain }) => ({
-    rejoinMs: REJOIN_MS + (chain?.unheardMs ?? 0),
-    // Steps decide how long programs run side by side.
-    ...(hasSteps(plan) && { minAccepted: 0 }),
-  }),
+  planning: {
+    object(_options, { programs = [] }) {
+      if (programs.length > 1) return [];
+      const message = `${KIND} needs at least two programs, but the scenario names ${programs.length}`;
+      return [{ code: "NR-PLAN-EXPECTATION", path: "", message, hint: 'Add .program("old").program("new").' }];
+    },
 
-  figures: () => ["changes", "accepted", "missed"],
-  describe: () => ["a node keeps its final blocks when its program changes, and programs accept each other's blocks"],
-
-  object(_options, { programs = [] }) {
-    if (programs.length > 1) return [];
-    const message = `${KIND} needs at least two programs, but the scenario names ${programs.length}`;
-    return [{ code: "NR-PLAN-EXPECTATION", path: "", message, hint: 'Add .program("old").program("new").' }];
+    defaults: (plan, { chain }) => ({
+      rejoinMs: REJOIN_MS + (chain?.unheardMs ?? 0),
+      // Steps decide how long programs run side by side.
+      ...(hasSteps(plan) && { minAccepted: 0 }),
+    }),
+    isMachineTime: () => true,
   },
 
-  collect: recordComplaints,
+  observing: {
+    collect: recordComplaints,
+  },
+
   judge: inWindow(judge),
+
+  results: {
+    figures: () => ["changes", "accepted", "missed"],
+  },
 };
 
 /** Something that a program did wrong, beginning at the time `t`. */

@@ -17,28 +17,37 @@ import { readBalances } from "./read-balances.ts";
  */
 export const conservation: BuiltInExpectation<typeof noOptions> = {
   kind: "conservation",
+  rule: "no value appeared or disappeared",
   options: noOptions,
   comes: "on-request",
   needsChain: true,
   dependsOnPace: false,
 
-  figures: () => ["wallets", "nodes", "wrongBalances", "violations", "pending"],
+  planning: {
+    describe: (_options, { wallets }) => [
+      `the ${counted(wallets.count + (wallets.named?.length ?? 0), "wallet")} keep ${namedValues(wallets).reduce((sum, value) => sum + value, wallets.totalFunds)} tokens in total; on every validator, each balance matches the transfers; mempools become empty`,
+    ],
 
-  describe: (_options, { wallets }) => [
-    `the ${counted(wallets.count + (wallets.named?.length ?? 0), "wallet")} keep ${namedValues(wallets).reduce((sum, value) => sum + value, wallets.totalFunds)} tokens in total; on every validator, each balance matches the transfers; mempools become empty`,
-  ],
+    object(_options, { wallets }) {
+      if (wallets.count + namedValues(wallets).length > 0) return [];
+      const message = "conservation has nothing to judge: the plan has no wallets";
+      return [
+        { code: "NR-PLAN-EXPECTATION", path: "options", message, hint: "Add wallets, or remove expectConservation." },
+      ];
+    },
 
-  object(_options, { wallets }) {
-    if (wallets.count + namedValues(wallets).length > 0) return [];
-    const message = "conservation has nothing to judge: the plan has no wallets";
-    return [
-      { code: "NR-PLAN-EXPECTATION", path: "options", message, hint: "Add wallets, or remove expectConservation." },
-    ];
+    whyNotAttached: () => "needs every block since genesis, but an attached run only sees new ones",
   },
 
-  whyNotAttached: () => "needs every block since genesis, but an attached run only sees new ones",
-  collect: (ctx) => readBalances(ctx),
+  observing: {
+    collect: (ctx) => readBalances(ctx),
+  },
+
   judge,
+
+  results: {
+    figures: () => ["wallets", "nodes", "wrongBalances", "violations", "pending"],
+  },
 };
 
 function judge({ events }: Evidence): Judgement {

@@ -35,44 +35,40 @@ const MIN_SLOTS = 2;
  */
 export const convergence: BuiltInExpectation<typeof schema> = {
   kind: "convergence",
+  rule: "all nodes soon share one chain after each fault",
   options: schema,
   comes: "on-request",
   needsChain: true,
   dependsOnPace: true,
-  topics: ["stalls"],
+  traits: ["seesSymptoms", "findsLocalHarm"],
 
-  defaults(plan, nodeKind) {
-    const { missesBlocks, backlogMs } = aftermathOf(plan);
-    const usualMs = Math.max(USUAL_MS, (missesBlocks ? USUAL_SLOTS : EXCHANGE_SLOTS) * plan.consensus.slotMs);
-    const withinMs = usualMs + backlogMs + slownessMs(plan, nodeKind);
-    return withinMs > USUAL_MS || keepsTies(plan) ? { withinMs } : {};
-  },
+  planning: {
+    describe({ withinMs, falseAlarm }, plan, forecast) {
+      const { slotMs } = plan.consensus;
+      const lag = slotsText(stalenessLimitMs(forecast.windowSlots, slotMs, falseAlarm), slotMs);
+      const ties = keepsTies(plan) ? ", not counting the time in which their chains are equally long" : "";
+      return [
+        ...(makesFaults(plan)
+          ? [`all nodes share one chain again at most ${formatDuration(withinMs)} after each fault ended${ties}`]
+          : []),
+        `unless a fault affects it, no node is more than ${lag} behind the others`,
+      ];
+    },
 
-  figures: () => ["faults", "overtaken", "converged", "late", "slowestMs", "stale", "longestLagMs"],
+    object({ withinMs }, plan) {
+      const { slotMs } = plan.consensus;
+      if (withinMs >= MIN_SLOTS * slotMs) return [];
+      const message = `convergence within ${formatDuration(withinMs)} is less than ${MIN_SLOTS} slots of ${formatDuration(slotMs)}, which nodes need to exchange their blocks`;
+      const hint = `Use at least ${formatDuration((MIN_SLOTS * slotMs) / plan.timeScale)}.`;
+      return [{ code: "NR-PLAN-VALUE", path: "options.withinMs", message, hint }];
+    },
 
-  margins: marginsOf([
-    ["slowestMs", "at most", "withinMs", "lag"],
-    ["longestLagMs", "at most", "lagMs"],
-  ]),
-
-  describe({ withinMs, falseAlarm }, plan, forecast) {
-    const { slotMs } = plan.consensus;
-    const lag = slotsText(stalenessLimitMs(forecast.windowSlots, slotMs, falseAlarm), slotMs);
-    const ties = keepsTies(plan) ? ", not counting the time in which their chains are equally long" : "";
-    return [
-      ...(makesFaults(plan)
-        ? [`all nodes share one chain again at most ${formatDuration(withinMs)} after each fault ended${ties}`]
-        : []),
-      `unless a fault affects it, no node is more than ${lag} behind the others`,
-    ];
-  },
-
-  object({ withinMs }, plan) {
-    const { slotMs } = plan.consensus;
-    if (withinMs >= MIN_SLOTS * slotMs) return [];
-    const message = `convergence within ${formatDuration(withinMs)} is less than ${MIN_SLOTS} slots of ${formatDuration(slotMs)}, which nodes need to exchange their blocks`;
-    const hint = `Use at least ${formatDuration((MIN_SLOTS * slotMs) / plan.timeScale)}.`;
-    return [{ code: "NR-PLAN-VALUE", path: "options.withinMs", message, hint }];
+    defaults(plan, nodeKind) {
+      const { missesBlocks, backlogMs } = aftermathOf(plan);
+      const usualMs = Math.max(USUAL_MS, (missesBlocks ? USUAL_SLOTS : EXCHANGE_SLOTS) * plan.consensus.slotMs);
+      const withinMs = usualMs + backlogMs + slownessMs(plan, nodeKind);
+      return withinMs > USUAL_MS || keepsTies(plan) ? { withinMs } : {};
+    },
   },
 
   judge: inWindow((evidence, window, { withinMs, falseAlarm }) => {
@@ -135,6 +131,15 @@ export const convergence: BuiltInExpectation<typeof schema> = {
     const summary = `all nodes shared a chain again after each of ${faults}, the slowest after ${duration(slowest)}; ${limit}`;
     return result("passed", summary);
   }),
+
+  results: {
+    figures: () => ["faults", "overtaken", "converged", "late", "slowestMs", "stale", "longestLagMs"],
+    margins: marginsOf([
+      ["slowestMs", "at most", "withinMs", "lag"],
+      ["longestLagMs", "at most", "lagMs"],
+    ]),
+    topics: ["stalls"],
+  },
 };
 
 /** With first-seen ties, healthy nodes stay on different branches until one of them is longer. */

@@ -36,24 +36,21 @@ const MAX_REASONS = 2;
  */
 export const coverage: BuiltInExpectation<typeof schema> = {
   kind: "coverage",
+  rule: "most planned faults happened, and the network was up",
   options: schema,
   comes: "with-control",
-  isReplaceable: true,
   needsChain: false,
   // This expectation never fails; at worst it is inconclusive.
   dependsOnPace: false,
-  isMachineTime: () => true,
+  traits: ["seesSymptoms"],
 
-  figures: () => ["planned", "skipped", "skippedPercent", "outages", "longestOutageMs"],
+  planning: {
+    describe({ maxSkippedPercent, maxOutageMs }) {
+      const up = maxOutageMs === null ? "" : ` and ${formatDuration(maxOutageMs)} without a node up`;
+      return [`at most ${maxSkippedPercent} % of the faults skipped${up}; otherwise inconclusive`];
+    },
 
-  margins: marginsOf([
-    ["skippedPercent", "at most", "maxSkippedPercent"],
-    ["longestOutageMs", "at most", "maxOutageMs"],
-  ]),
-
-  describe({ maxSkippedPercent, maxOutageMs }) {
-    const up = maxOutageMs === null ? "" : ` and ${formatDuration(maxOutageMs)} without a node up`;
-    return [`at most ${maxSkippedPercent} % of the faults skipped${up}; otherwise inconclusive`];
+    isMachineTime: () => true,
   },
 
   judge: inWindow(({ events, plan }, window, { maxSkippedPercent, maxOutageMs }) => {
@@ -98,6 +95,14 @@ export const coverage: BuiltInExpectation<typeof schema> = {
       ]),
     };
   }),
+
+  results: {
+    figures: () => ["planned", "skipped", "skippedPercent", "outages", "longestOutageMs"],
+    margins: marginsOf([
+      ["skippedPercent", "at most", "maxSkippedPercent"],
+      ["longestOutageMs", "at most", "maxOutageMs"],
+    ]),
+  },
 };
 
 /** The reason to report for a fault that was still pending when the workload ended. */

@@ -47,46 +47,54 @@ type Options = v.InferOutput<typeof schema>;
 /** Expects that inscriptions and blobs are in the chain, and that the blobs can be recovered unchanged. */
 export const dataAvailability: BuiltInExpectation<typeof schema> = {
   kind: "data-availability",
+  rule: "blobs are in the chain and can be read back",
   options: schema,
   comes: "with-workload",
   needsChain: true,
   dependsOnPace: true,
+  traits: ["seesSymptoms"],
 
-  figures: () => [
-    "channels",
-    "inscribed",
-    "planned",
-    "missed",
-    "sent",
-    "dispersed",
-    "included",
-    "includedPercent",
-    "readBack",
-    "readPercent",
-    "badShares",
-    ...LATENCY_FIGURES,
-    "sharesGood",
-    "sharesMissing",
-    "sharesCorrupt",
-    "sharesUnreachable",
-    "sampled",
-    "sampledWhole",
-    "sampledOutOfReach",
-    "survivorSets",
-  ],
+  planning: {
+    describe: (options) => [
+      `${options.minInscribedPercent} % of the inscriptions and ${options.minIncludedPercent} % of the blobs included, ${options.minReadPercent} % of those read back`,
+    ],
+  },
 
-  margins: marginsOf([
-    ["includedPercent", "at least", "minIncludedPercent", "lost-blobs"],
-    ["readPercent", "at least", "minReadPercent", "lost-blobs"],
-  ]),
+  observing: {
+    observe: sampleBlobs,
+    collect: readBack,
+  },
 
-  describe: (options) => [
-    `${options.minInscribedPercent} % of the inscriptions and ${options.minIncludedPercent} % of the blobs included, ${options.minReadPercent} % of those read back`,
-  ],
-
-  observe: sampleBlobs,
-  collect: readBack,
   judge: inWindow(judge),
+
+  results: {
+    figures: () => [
+      "channels",
+      "inscribed",
+      "planned",
+      "missed",
+      "sent",
+      "dispersed",
+      "included",
+      "includedPercent",
+      "readBack",
+      "readPercent",
+      "badShares",
+      ...LATENCY_FIGURES,
+      "sharesGood",
+      "sharesMissing",
+      "sharesCorrupt",
+      "sharesUnreachable",
+      "sampled",
+      "sampledWhole",
+      "sampledOutOfReach",
+      "survivorSets",
+    ],
+    margins: marginsOf([
+      ["includedPercent", "at least", "minIncludedPercent", "lost-blobs"],
+      ["readPercent", "at least", "minReadPercent", "lost-blobs"],
+    ]),
+  },
 };
 
 function judge(evidence: Evidence, window: Window, limits: Options): Judgement {

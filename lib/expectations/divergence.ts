@@ -11,13 +11,15 @@ import type { BuiltInExpectation } from "./kind.ts";
  */
 export const divergence: BuiltInExpectation<typeof noOptions> = {
   kind: "divergence",
+  rule: "two nodes disagree about a final block",
   options: noOptions,
   comes: "on-request",
   needsChain: true,
   dependsOnPace: true,
 
-  figures: () => ["highestFinal", "firstConflict"],
-  describe: () => ["two nodes differ at or below their LIB; otherwise the run is inconclusive"],
+  planning: {
+    describe: () => ["two nodes differ at or below their LIB; otherwise the run is inconclusive"],
+  },
 
   judge: inWindow((evidence, window) => {
     const { chains } = foldFinality(evidence.events, window.closedSeq);
@@ -34,4 +36,8 @@ export const divergence: BuiltInExpectation<typeof noOptions> = {
       ? result("passed", `nodes differ at or below their LIB, first at height ${found.height}`)
       : result("inconclusive", `no two nodes were seen to differ at or below their LIB, up to height ${highestFinal}`);
   }),
+
+  results: {
+    figures: () => ["highestFinal", "firstConflict"],
+  },
 };

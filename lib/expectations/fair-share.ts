@@ -34,33 +34,42 @@ interface Led extends ShareLimits {
 /** Expects that each node leads a share of the blocks that matches its stake. */
 export const fairShare: BuiltInExpectation<typeof schema> = {
   kind: "fair-share",
+  rule: "each node made its share of the blocks",
   options: schema,
   comes: "on-request",
   needsChain: true,
   dependsOnPace: true,
-  topics: ["stalls", "unheard-nodes"],
-  countsSlots: true,
+  traits: ["seesSymptoms", "findsLocalHarm"],
 
-  figures: () => ["blocks", "fewest", "most"],
+  planning: {
+    describe({ falseAlarm }, plan, forecast) {
+      const slots = fairShareSlots(plan, forecast, falseAlarm);
+      return [
+        `each of ${counted(plan.topology.nodes.length, "node")} leads a share of the blocks that matches its stake (overall false-alarm probability ${falseAlarm})`,
+        `a node that never leads is detected after about ${slots} slots; the run judges ${forecast.windowSlots}`,
+      ];
+    },
 
-  describe({ falseAlarm }, plan, forecast) {
-    const slots = fairShareSlots(plan, forecast, falseAlarm);
-    return [
-      `each of ${counted(plan.topology.nodes.length, "node")} leads a share of the blocks that matches its stake (overall false-alarm probability ${falseAlarm})`,
-      `a node that never leads is detected after about ${slots} slots; the run judges ${forecast.windowSlots}`,
-    ];
+    warn({ falseAlarm }, plan, forecast, _nodeKind, asWritten) {
+      const slots = fairShareSlots(plan, forecast, falseAlarm);
+      if (forecast.windowSlots >= slots) return [];
+      const least = asWritten(runMs(slots, plan, forecast));
+      const message = `fair shares will be inconclusive: detecting a node that never leads takes about ${slots} slots, but only ${forecast.windowSlots} are judged`;
+      const hint = `Use a run of ${formatDuration(least)} or more, fewer nodes, or remove expectFairShare.`;
+      return [{ code: "NR-PLAN-WINDOW", path: "durationMs", message, hint }];
+    },
   },
 
-  warn({ falseAlarm }, plan, forecast, _nodeKind, asWritten) {
-    const slots = fairShareSlots(plan, forecast, falseAlarm);
-    if (forecast.windowSlots >= slots) return [];
-    const least = asWritten(runMs(slots, plan, forecast));
-    const message = `fair shares will be inconclusive: detecting a node that never leads takes about ${slots} slots, but only ${forecast.windowSlots} are judged`;
-    const hint = `Use a run of ${formatDuration(least)} or more, fewer nodes, or remove expectFairShare.`;
-    return [{ code: "NR-PLAN-WINDOW", path: "durationMs", message, hint }];
+  observing: {
+    countsSlots: true,
   },
 
   judge: inWindow(judge),
+
+  results: {
+    figures: () => ["blocks", "fewest", "most"],
+    topics: ["stalls", "unheard-nodes"],
+  },
 };
 
 function judge(evidence: Evidence, window: Window, { falseAlarm }: Options): Judgement {

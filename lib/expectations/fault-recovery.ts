@@ -11,16 +11,12 @@ import { lateIn, violated, violation } from "./lateness.ts";
  */
 export const faultRecovery: BuiltInExpectation<typeof noOptions> = {
   kind: "fault-recovery",
+  rule: "every fault takes effect, and its target then follows the chain again",
   options: noOptions,
   comes: "with-workload",
   needsChain: false,
   dependsOnPace: true,
-  topics: ["stalls", "unhealed-faults"],
-
-  figures: () => ["planned", "skipped", "started", "healed", "unhealed", "ineffective"],
-  describe: () => ["every fault takes effect, and its target then follows the chain again"],
-
-  testedLess: ({ figures }) => Number(figures["healed"]) > 0,
+  traits: ["seesSymptoms", "findsLocalHarm"],
 
   judge: inWindow((evidence, window) => {
     const faults = foldFaults(evidence.events);
@@ -61,6 +57,12 @@ export const faultRecovery: BuiltInExpectation<typeof noOptions> = {
     const kinds = never.map(({ kind, why }) => `${kind} (${why || "the run ended before it was due"})`).join("; ");
     return result("inconclusive", `no fault of this kind was started: ${kinds}`, facts);
   }),
+
+  results: {
+    figures: () => ["planned", "skipped", "started", "healed", "unhealed", "ineffective"],
+    topics: ["stalls", "unhealed-faults"],
+    testedLess: ({ figures }) => Number(figures["healed"]) > 0,
+  },
 };
 
 function faultText({ fault, kind, target, state, seen }: FaultLife): string {

@@ -9,7 +9,7 @@ import { notNegative } from "../plan/bounds.ts";
 import { undecided } from "./findings.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { recordUsage } from "./poll-nodes.ts";
-import { judgeViolations } from "./violations.ts";
+import { judgeViolations, kindsBy } from "./violations.ts";
 
 const KIB = 1_024;
 const MIB = KIB * KIB;
@@ -58,42 +58,44 @@ interface Trend {
 /** Expects that the memory of nodes levels off, and that neither memory nor disk grows faster as the chain gets longer. */
 export const growth: BuiltInExpectation<typeof schema> = {
   kind: "growth",
+  rule: "memory and disk use per block level off",
   options: schema,
   comes: "on-request",
-  hasKnownFaults: true,
-  isReplaceable: true,
   needsChain: true,
   dependsOnPace: false,
-  figures: () => ["blocks", ...MEASURES.map(({ figure }) => figure)],
-  kindsOfFinding: ({ violations = [] }) => [...new Set(violations.map(({ kind }) => kind))],
-  describe: ({ minBlocks, maxMemoryKiBPerBlock }) => [
-    `over ${minBlocks} blocks or more, memory levels off at ${maxMemoryKiBPerBlock} KiB per block, and disk use per block doesn't rise`,
-  ],
 
-  object({ minBlocks }, plan, { blockIntervalMs }) {
-    if (runsIn(plan.deployer, "virtual time")) {
-      const message = "growth measures processes, but simulated nodes have none";
-      return [{ code: "NR-PLAN-CAPABILITY", path: "", message, hint: "Use another backend, or remove it." }];
-    }
-    const neededS = Math.ceil((minBlocks * blockIntervalMs) / 1_000);
-    if (plan.durationMs >= 1_000 * neededS) return [];
-    const message = `growth needs ${minBlocks} blocks, but the drive has about ${Math.floor(plan.durationMs / blockIntervalMs)}`;
-    return [
-      {
-        code: "NR-PLAN-IMPOSSIBLE",
-        path: "",
-        message,
-        hint: `Use --duration ${neededS}s or more, or lower minBlocks.`,
-      },
-    ];
+  planning: {
+    describe: ({ minBlocks, maxMemoryKiBPerBlock }) => [
+      `over ${minBlocks} blocks or more, memory levels off at ${maxMemoryKiBPerBlock} KiB per block, and disk use per block doesn't rise`,
+    ],
+
+    object({ minBlocks }, plan, { blockIntervalMs }) {
+      if (runsIn(plan.deployer, "virtual time")) {
+        const message = "growth measures processes, but simulated nodes have none";
+        return [{ code: "NR-PLAN-CAPABILITY", path: "", message, hint: "Use another backend, or remove it." }];
+      }
+      const neededS = Math.ceil((minBlocks * blockIntervalMs) / 1_000);
+      if (plan.durationMs >= 1_000 * neededS) return [];
+      const message = `growth needs ${minBlocks} blocks, but the drive has about ${Math.floor(plan.durationMs / blockIntervalMs)}`;
+      return [
+        {
+          code: "NR-PLAN-IMPOSSIBLE",
+          path: "",
+          message,
+          hint: `Use --duration ${neededS}s or more, or lower minBlocks.`,
+        },
+      ];
+    },
+
+    whyNotAttached: ({ hasProcesses }) =>
+      hasProcesses
+        ? null
+        : "measures the nodes' processes, which needs a network deployed by a local run on this machine",
   },
 
-  whyNotAttached: ({ hasProcesses }) =>
-    hasProcesses
-      ? null
-      : "measures the nodes' processes, which needs a network deployed by a local run on this machine",
-
-  observe: (ctx) => recordUsage(ctx, Math.min(SAMPLE_MS, 2 * ctx.plan.consensus.slotMs)),
+  observing: {
+    observe: (ctx) => recordUsage(ctx, Math.min(SAMPLE_MS, 2 * ctx.plan.consensus.slotMs)),
+  },
 
   judge(evidence, options) {
     const search = findWindow(evidence.events);
@@ -121,6 +123,12 @@ export const growth: BuiltInExpectation<typeof schema> = {
       figures: { blocks: longest, ...Object.fromEntries(latest.map(({ figure, gain }) => [figure, gain])) },
       violations: trends.flatMap((trend) => findingOf(trend, options) ?? []),
     });
+  },
+
+  results: {
+    hasKnownFaults: true,
+    figures: () => ["blocks", ...MEASURES.map(({ figure }) => figure)],
+    kindsOfFinding: kindsBy(),
   },
 };
 

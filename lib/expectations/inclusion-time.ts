@@ -6,7 +6,6 @@ import { names } from "../evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Objection } from "../model/objection.ts";
 import type { Plan } from "../model/plan.ts";
-import { isExpectationThat } from "../model/traits.ts";
 import type { Figure, Outcome } from "../model/verdict.ts";
 import type { Forecast } from "../model/workload.ts";
 import { hopelessLimit } from "./healthy-latency.ts";
@@ -62,9 +61,8 @@ export function slowness(included: readonly TxLife[], latencies: Readonly<Record
   });
 }
 
-/** Warns about the limits that a healthy network can't keep. */
-export function hopelessLimits(limits: Limits, plan: Plan, forecast: Forecast): readonly Objection[] {
-  const place = plan.expectations.findIndex(isExpectationThat("timesInclusion"));
+/** Warns about the limits that a healthy network can't keep. @param place the check's index in the plan */
+export function hopelessLimits(limits: Limits, place: number, plan: Plan, forecast: Forecast): readonly Objection[] {
   return limited(limits).flatMap(({ limit, figure, ms }) =>
     hopelessLimit(figure, ms, `expectations.${place}.options.${limit}`, plan, forecast),
   );

@@ -49,45 +49,52 @@ const OFF = switchedOffBy("keep-up");
  */
 export const keepUp: BuiltInExpectation<typeof schema> = {
   kind: "keep-up",
+  rule: "every node that should be running follows the chain",
   options: schema,
   comes: "always",
-  isReplaceable: true,
   needsChain: false,
   // The machine's trouble explains a lag only while it lasts, which `judge` sorts out.
   dependsOnPace: false,
-  topics: ["stalls"],
-  isMachineTime: () => true,
+  traits: ["limitsLag", "seesSymptoms"],
 
-  defaults(plan, nodeKind) {
-    const { slotMs } = plan.consensus;
-    const withinMs = BUSY_MS + (LAG_SLOTS + blendDelaySlots(plan)) * slotMs + (nodeKind.chain?.unheardMs ?? 0);
-    const afterFaultMs = BUSY_MS + RECOVERY_SLOTS * slotMs + slownessMs(plan, nodeKind);
-    // The plan's own checks report a chain that makes no sense.
-    return nodeKind.chain && slotMs > 0 && Number.isFinite(afterFaultMs) ? { withinMs, afterFaultMs } : {};
+  planning: {
+    describe: ({ blocks, withinMs }, plan) => [
+      plan.customNodeKind
+        ? "every node is ready at the end"
+        : `unless a fault affects it, no node is more than ${counted(blocks, "block")} behind for more than ${formatDuration(withinMs)}`,
+    ],
+
+    defaults(plan, nodeKind) {
+      const { slotMs } = plan.consensus;
+      const withinMs = BUSY_MS + (LAG_SLOTS + blendDelaySlots(plan)) * slotMs + (nodeKind.chain?.unheardMs ?? 0);
+      const afterFaultMs = BUSY_MS + RECOVERY_SLOTS * slotMs + slownessMs(plan, nodeKind);
+      // The plan's own checks report a chain that makes no sense.
+      return nodeKind.chain && slotMs > 0 && Number.isFinite(afterFaultMs) ? { withinMs, afterFaultMs } : {};
+    },
+
+    isMachineTime: () => true,
   },
 
-  figures: () => ["nodes", "behind", "longestLagMs"],
-
-  kindsOfFinding: ({ figures: { behind } }) => (behind === undefined ? [] : [behind ? "node behind" : "standstill"]),
-
-  describe: ({ blocks, withinMs }, plan) => [
-    plan.customNodeKind
-      ? "every node is ready at the end"
-      : `unless a fault affects it, no node is more than ${counted(blocks, "block")} behind for more than ${formatDuration(withinMs)}`,
-  ],
-
-  suspects: suspectsIn((evidence, window, options) => {
-    const found = foldLags(evidence, window, options);
-    if (found.lags.some((lag) => lagMs(lag) > options.withinMs) || hasStalled(evidence, window, found, options))
-      return null;
-    const isStill = chanceOfNoBlock(evidence, window, found.grewAt) <= SUSPECT_GAP;
-    const nodes = isStill ? [...found.running.keys()] : found.behind;
-    return nodes.length === 0 ? null : { nodes, forMs: options.afterFaultMs + 2 * options.withinMs };
-  }),
+  observing: {
+    suspects: suspectsIn((evidence, window, options) => {
+      const found = foldLags(evidence, window, options);
+      if (found.lags.some((lag) => lagMs(lag) > options.withinMs) || hasStalled(evidence, window, found, options))
+        return null;
+      const isStill = chanceOfNoBlock(evidence, window, found.grewAt) <= SUSPECT_GAP;
+      const nodes = isStill ? [...found.running.keys()] : found.behind;
+      return nodes.length === 0 ? null : { nodes, forMs: options.afterFaultMs + 2 * options.withinMs };
+    }),
+  },
 
   judge: inWindow((evidence, window, options) =>
     evidence.plan.customNodeKind ? judgeServices(evidence) : judgeChains(evidence, window, options),
   ),
+
+  results: {
+    figures: () => ["nodes", "behind", "longestLagMs"],
+    topics: ["stalls"],
+    kindsOfFinding: ({ figures: { behind } }) => (behind === undefined ? [] : [behind ? "node behind" : "standstill"]),
+  },
 };
 
 function judgeChains(evidence: Evidence, window: Window, options: Options): Judgement {

@@ -1,13 +1,13 @@
+import { foldWipes } from "../evidence/folds/faults.ts";
+import { foldLeaders, NO_LEADER } from "../evidence/folds/leaders.ts";
 import {
-  type Drought,
   foldLeading,
   type Leading,
+  type LeadingGap,
   PROVEN,
   type Shortfall,
   whyUnknown,
-} from "../evidence/folds/droughts.ts";
-import { foldWipes } from "../evidence/folds/faults.ts";
-import { foldLeaders, NO_LEADER } from "../evidence/folds/leaders.ts";
+} from "../evidence/folds/leading.ts";
 import { fullOccupancy } from "../evidence/folds/stake-alive.ts";
 import { findWindow, slotStart, type Window } from "../evidence/folds/window.ts";
 import { atTime, counted, names } from "../evidence/text.ts";
@@ -15,41 +15,34 @@ import { bootstrapMs } from "../model/chain-definition.ts";
 import type { RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Finding, Judgement } from "../model/verdict.ts";
-import { noOptions } from "../plan/bounds.ts";
 import { chance } from "../plan/shown.ts";
 import { notJudged, suspectsIn } from "./findings.ts";
-import type { BuiltInExpectation } from "./kind.ts";
+import { standingCheck } from "./kind.ts";
 import { judgeViolations } from "./violations.ts";
 
 /** Expects that every node with stake makes blocks while it is online, and none while it is bootstrapping. */
-export const leadership: BuiltInExpectation<typeof noOptions> = {
+export const leadership = standingCheck({
   kind: "leadership",
-  options: noOptions,
-  comes: "always",
-  hasKnownFaults: true,
-  isReplaceable: true,
-  needsChain: true,
+  rule: "every node with stake makes blocks",
   // A starved node can get a rival block before it enters the slot, and then skips its turn.
   dependsOnPace: true,
-  figures: () => ["leaders", "blocks"],
-  kindsOfFinding: ({ violations = [] }) => [
-    ...new Set(
-      violations.map(({ kind, fields: { after = "nothing" } }) =>
-        after === "nothing" ? kind : `${kind} after its ${after}`,
-      ),
-    ),
-  ],
-  describe: () => [`every node with stake makes blocks (false-alarm probability ${PROVEN})`],
+  traits: ["seesSymptoms", "findsLocalHarm"],
 
-  suspects: suspectsIn((evidence, window) => {
-    if (whyUnknown(evidence) !== null) return null;
-    const open = foldLeading(evidence, window).droughts.filter((one) => one.isOpen && one.chance > PROVEN);
-    if (open.length === 0) return null;
-    const slots = Math.max(...open.map(({ share }) => Math.log(PROVEN) / Math.log1p(-share)));
-    // The chain is slower without the suspect, and real nodes lose some of their blocks.
-    const forMs = (3 * slots * window.slotMs) / fullOccupancy(evidence);
-    return { nodes: open.map(({ node }) => node), forMs, alsoAfterSteps: true };
-  }),
+  planning: {
+    describe: () => [`every node with stake makes blocks (false-alarm probability ${PROVEN})`],
+  },
+
+  observing: {
+    suspects: suspectsIn((evidence, window) => {
+      if (whyUnknown(evidence) !== null) return null;
+      const open = foldLeading(evidence, window).gaps.filter((one) => one.isOpen && one.chance > PROVEN);
+      if (open.length === 0) return null;
+      const slots = Math.max(...open.map(({ share }) => Math.log(PROVEN) / Math.log1p(-share)));
+      // The chain is slower without the suspect, and real nodes lose some of their blocks.
+      const forMs = (3 * slots * window.slotMs) / fullOccupancy(evidence);
+      return { nodes: open.map(({ node }) => node), forMs, alsoAfterSteps: true };
+    }),
+  },
 
   judge(evidence) {
     const search = findWindow(evidence.events);
@@ -57,17 +50,26 @@ export const leadership: BuiltInExpectation<typeof noOptions> = {
     const unknown = whyUnknown(evidence);
     return unknown === null ? judge(evidence, search.window) : notJudged(unknown);
   },
-};
+
+  results: {
+    figures: () => ["leaders", "blocks"],
+    kindsOfFinding: ({ violations = [] }) => [
+      ...new Set(
+        violations.map(({ kind, fields: { after = "nothing" } }) =>
+          after === "nothing" ? kind : `${kind} after its ${after}`,
+        ),
+      ),
+    ],
+  },
+});
 
 function judge(evidence: Evidence, window: Window): Judgement {
   const leading = foldLeading(evidence, window);
-  const { led, droughts } = leading;
+  const { led, gaps } = leading;
   if (led.size === 0) return notJudged(`no block of the judged slots has a known leader (${NO_LEADER})`);
-  const findingOf = (drought: Drought) => droughtFinding(drought, evidence.events, window);
-  // A drought already explains why its node has too few blocks.
-  const rare = leading.shortfalls.filter(
-    ({ node }) => !droughts.some((one) => one.node === node && one.chance <= PROVEN),
-  );
+  const findingOf = (gap: LeadingGap) => gapFinding(gap, evidence.events, window);
+  // A gap already explains why its node has too few blocks.
+  const rare = leading.shortfalls.filter(({ node }) => !gaps.some((one) => one.node === node && one.chance <= PROVEN));
   const rareFinding = (shortfall: Shortfall) => shortfallFinding(shortfall, window);
   const staked = evidence.plan.topology.nodes.filter(({ stake }) => stake > 0);
   const without = staked.filter(({ name }) => !led.has(name)).length;
@@ -79,26 +81,26 @@ function judge(evidence: Evidence, window: Window): Judgement {
         : `${staked.length - without} of ${counted(staked.length, "node")} with stake made blocks; the others had too few chances to tell`,
     figures: { leaders: led.size, blocks },
     violations: [
-      ...droughts.filter((one) => one.chance <= PROVEN).map(findingOf),
+      ...gaps.filter((one) => one.chance <= PROVEN).map(findingOf),
       ...rare.filter((one) => one.chance <= PROVEN).map(rareFinding),
       ...earlyBlocks(evidence.events, window),
     ],
     warnings: [
-      ...droughts.filter((one) => one.isOpen && one.chance > PROVEN).map(findingOf),
+      ...gaps.filter((one) => one.isOpen && one.chance > PROVEN).map(findingOf),
       ...rare.filter((one) => one.chance > PROVEN && one.chance <= ODD).map(rareFinding),
       ...(bootstrapMs(evidence.plan) > 0 ? [] : unready(leading)),
     ],
   });
 }
 
-function droughtFinding(drought: Drought, events: readonly RunEvent[], window: Window): Finding {
-  const { node, fromSlot, toSlot, slots, isOpen } = drought;
+function gapFinding(gap: LeadingGap, events: readonly RunEvent[], window: Window): Finding {
+  const { node, fromSlot, toSlot, slots, isOpen } = gap;
   const made = foldLeaders(events);
   const own = events.filter((event) => event.type === "block.seen" && made.get(event.block)?.leaders.includes(node));
   const ledAt = own.findLast((event) => event.type === "block.seen" && event.slot < fromSlot)?.t;
   const starts = events.filter((event) => event.type === "node.started" && event.node === node);
   const restart = starts.slice(1).find(({ t }) => t > (ledAt ?? Number.POSITIVE_INFINITY));
-  // A restart in the second half of a drought isn't its cause.
+  // A restart in the second half of a gap isn't its cause.
   const isAfterRestart = restart !== undefined && restart.t < slotStart(window, (fromSlot + toSlot) / 2);
   const atMs = isAfterRestart ? restart.t : slotStart(window, fromSlot);
   const isWiped = foldWipes(events).some(
@@ -117,7 +119,7 @@ function droughtFinding(drought: Drought, events: readonly RunEvent[], window: W
     node,
     // A starved node skips turns, but it doesn't stop for good.
     ...(isOpen ? { atMs } : { lateSinceMs: atMs, atMs: slotStart(window, toSlot) }),
-    text: `${node} made no block ${since[after]}${until}, while it followed the chain and others won ${counted(slots, "slot")} (by chance: ${chance(drought.chance)})`,
+    text: `${node} made no block ${since[after]}${until}, while it followed the chain and others won ${counted(slots, "slot")} (by chance: ${chance(gap.chance)})`,
     fields: { after, slots, recovered: !isOpen },
   };
 }

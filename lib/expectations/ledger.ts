@@ -23,20 +23,26 @@ const FIGURES = [
 /** Expects that each node's chain keeps the rules of the ledger, and that the node's answers follow from that chain. */
 export const ledger: BuiltInExpectation<typeof noOptions> = {
   kind: "ledger",
+  rule: "each node's notes, balances and transactions follow from its chain",
   options: noOptions,
   comes: "with-wallets",
-  hasKnownFaults: true,
-  isReplaceable: true,
   needsChain: true,
   dependsOnPace: false,
-  figures: () => FIGURES,
-  describe: () => ["each node's notes, balances and transactions follow from its chain"],
-  kindsOfFinding: kindsBy("problem"),
-  // The wrappers keep the model lazy: a direct reference would load it on every `plan`.
-  observe: (ctx) => watchLedger(ctx),
-  lookBeforeStop: (ctx, node, stop) => compareBeforeStop(ctx, node, stop),
-  collect: (ctx) => closeLedger(ctx),
+
+  observing: {
+    // The wrappers keep the model lazy: a direct reference would load it on every `plan`.
+    observe: (ctx) => watchLedger(ctx),
+    lookBeforeStop: (ctx, node, stop) => compareBeforeStop(ctx, node, stop),
+    collect: (ctx) => closeLedger(ctx),
+  },
+
   judge,
+
+  results: {
+    hasKnownFaults: true,
+    figures: () => FIGURES,
+    kindsOfFinding: kindsBy("problem"),
+  },
 };
 
 function judge(evidence: Evidence): Judgement {

@@ -30,53 +30,49 @@ const schema = v.strictObject({
  */
 export const liveness: BuiltInExpectation<typeof schema> = {
   kind: "liveness",
+  rule: "the chain grew as fast as its stake allows",
   options: schema,
   comes: "on-request",
   needsChain: true,
   dependsOnPace: true,
-  pacePromise: (options) => options,
+  traits: ["seesSymptoms"],
 
-  figures: () => [
-    ...["slots", "blocks", "blocksUnseen", "expectedBlocks", "longestGap", "powerAtHalfSpeed"],
-    ...["proposals", "expectedProposals"],
-  ],
+  planning: {
+    describe({ falseAlarm, power }, _plan, forecast) {
+      return [
+        `at least ${forecast.minimumBlocks} of about ${Math.round(forecast.expectedBlocks)} expected blocks in ${forecast.windowSlots} slots, ` +
+          `and no gap that is too long for chance (false-alarm probability ${falseAlarm})`,
+        `a chain at half speed is detected in ${percentText(100 * forecast.powerAtHalfSpeed)} of runs; ${100 * power} % needs ${forecast.shortestWindowSlots} slots`,
+      ];
+    },
 
-  margins: marginsOf([
-    ["longestGap", "at most", "longestGap", "gaps"],
-    ["blocks", "at least", "minimumBlocks", "gaps"],
-  ]),
-
-  describe({ falseAlarm, power }, _plan, forecast) {
-    return [
-      `at least ${forecast.minimumBlocks} of about ${Math.round(forecast.expectedBlocks)} expected blocks in ${forecast.windowSlots} slots, ` +
-        `and no gap that is too long for chance (false-alarm probability ${falseAlarm})`,
-      `a chain at half speed is detected in ${percentText(100 * forecast.powerAtHalfSpeed)} of runs; ${100 * power} % needs ${forecast.shortestWindowSlots} slots`,
-    ];
+    /** A window that is too short for the required power is allowed, but makes the run inconclusive. */
+    warn({ power }, plan, forecast, _nodeKind, asWritten) {
+      if (forecast.windowSlots >= forecast.shortestWindowSlots) return [];
+      const message =
+        `the run may be inconclusive: its window of ${forecast.windowSlots} slots detects a chain at half speed with a probability of ${chance(forecast.powerAtHalfSpeed)}; ` +
+        `${chance(power)} needs at least ${forecast.shortestWindowSlots} slots`;
+      const hint = `Use a run of ${formatDuration(asWritten(shortestRunMs(plan, forecast)))} or more.`;
+      return [{ code: "NR-PLAN-WINDOW", path: "durationMs", message, hint }];
+    },
+    pacePromise: (options) => options,
   },
 
-  /** A window that is too short for the required power is allowed, but makes the run inconclusive. */
-  warn({ power }, plan, forecast, _nodeKind, asWritten) {
-    if (forecast.windowSlots >= forecast.shortestWindowSlots) return [];
-    const message =
-      `the run may be inconclusive: its window of ${forecast.windowSlots} slots detects a chain at half speed with a probability of ${chance(forecast.powerAtHalfSpeed)}; ` +
-      `${chance(power)} needs at least ${forecast.shortestWindowSlots} slots`;
-    const hint = `Use a run of ${formatDuration(asWritten(shortestRunMs(plan, forecast)))} or more.`;
-    return [{ code: "NR-PLAN-WINDOW", path: "durationMs", message, hint }];
+  observing: {
+    /** Faults take stake away, which can leave a window a little too short. A few more slots then decide it. */
+    suspects: suspectsIn((evidence, window, promise) => {
+      if (!evidence.events.some(({ type }) => type === "fault.started")) return null;
+      const { nodes } = evidence.plan.topology;
+      const alive = foldStakeAlive(evidence.events, nodes, window);
+      const slots = slotsOf(window);
+      const limits = livenessLimits(
+        slots.map((slot) => evidence.occupancy(alive.stakes(slot), stakeOf(nodes))),
+        promise,
+      );
+      if (limits.conclusive || slots.length < shortestWindow(fullOccupancy(evidence), promise)) return null;
+      return { nodes: [], forMs: (window.closedAt - window.openedAt) / 3 };
+    }),
   },
-
-  /** Faults take stake away, which can leave a window a little too short. A few more slots then decide it. */
-  suspects: suspectsIn((evidence, window, promise) => {
-    if (!evidence.events.some(({ type }) => type === "fault.started")) return null;
-    const { nodes } = evidence.plan.topology;
-    const alive = foldStakeAlive(evidence.events, nodes, window);
-    const slots = slotsOf(window);
-    const limits = livenessLimits(
-      slots.map((slot) => evidence.occupancy(alive.stakes(slot), stakeOf(nodes))),
-      promise,
-    );
-    if (limits.conclusive || slots.length < shortestWindow(fullOccupancy(evidence), promise)) return null;
-    return { nodes: [], forMs: (window.closedAt - window.openedAt) / 3 };
-  }),
 
   judge: inWindow((evidence, window, promise) => {
     const { nodes } = evidence.plan.topology;
@@ -110,6 +106,17 @@ export const liveness: BuiltInExpectation<typeof schema> = {
     const figures = { ...judgement.figures, ...shortfall?.figures };
     return { ...judgement, summary, figures, findings, ...violated(evidence, violations) };
   }),
+
+  results: {
+    figures: () => [
+      ...["slots", "blocks", "blocksUnseen", "expectedBlocks", "longestGap", "powerAtHalfSpeed"],
+      ...["proposals", "expectedProposals"],
+    ],
+    margins: marginsOf([
+      ["longestGap", "at most", "longestGap", "gaps"],
+      ["blocks", "at least", "minimumBlocks", "gaps"],
+    ]),
+  },
 };
 
 function violationsOf({ figures, limits }: Judgement, chain: readonly ChainBlock[], window: Window): Finding[] {

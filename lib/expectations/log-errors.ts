@@ -23,22 +23,22 @@ const CLOCK_SLACK_MS = 2_000;
 /** Expects that no node panics, and shows the errors in the nodes' logs in groups. */
 export const logErrors: BuiltInExpectation<typeof schema> = {
   kind: "log-errors",
+  rule: "no node panics",
   options: schema,
   comes: "always",
-  hasKnownFaults: true,
-  isReplaceable: true,
   needsChain: true,
   dependsOnPace: false,
-  figures: () => ["lines", "errors", "groups", "unusualGroups", "panics"],
-  kindsOfFinding: ({ violations = [] }) => [
-    ...new Set(
-      violations.map(({ kind, fields }) => `${kind} ${fields["location"] ?? fields["template"] ?? ""}`.trim()),
-    ),
-  ],
-  describe: ({ failOnUnusual }) => [
-    failOnUnusual ? "no node panics or logs an unusual error" : "no node panics, and errors in the logs are shown",
-  ],
-  readLogs: (ctx) => readErrors(ctx),
+  traits: ["readsPanics"],
+
+  planning: {
+    describe: ({ failOnUnusual }) => [
+      failOnUnusual ? "no node panics or logs an unusual error" : "no node panics, and errors in the logs are shown",
+    ],
+  },
+
+  observing: {
+    readLogs: (ctx) => readErrors(ctx),
+  },
 
   judge(evidence, { failOnUnusual }) {
     const { events } = evidence;
@@ -82,6 +82,16 @@ export const logErrors: BuiltInExpectation<typeof schema> = {
       findings: outcome === "passed" ? listed(groups.map((group) => groupText(group, active))) : findings,
       ...(warnings && { warnings: fewWarnings(warnings) }),
     };
+  },
+
+  results: {
+    hasKnownFaults: true,
+    figures: () => ["lines", "errors", "groups", "unusualGroups", "panics"],
+    kindsOfFinding: ({ violations = [] }) => [
+      ...new Set(
+        violations.map(({ kind, fields }) => `${kind} ${fields["location"] ?? fields["template"] ?? ""}`.trim()),
+      ),
+    ],
   },
 };
 

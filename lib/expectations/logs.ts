@@ -31,47 +31,55 @@ const LINE_LENGTH = 300;
 /** Expects that nodes' logs contain some patterns and don't contain others. */
 export const logs: BuiltInExpectation<typeof schema> = {
   kind: "logs",
+  rule: "logs contain what they must, and nothing forbidden",
   options: schema,
   comes: "on-request",
   needsChain: false,
   dependsOnPace: false,
+  traits: ["matchesLogs"],
 
-  figures: () => ["rules", "lines", "matches"],
+  planning: {
+    describe: ({ rules }) =>
+      rules.map((rule) => `the log of ${rule.nodes === null ? "every node" : names(rule.nodes)} ${wanted(rule)}`),
 
-  kindsOfFinding(_, { plan, events }) {
-    const { rules } = v.parse(schema, plan.expectations.find(({ kind }) => kind === "logs")?.options);
-    const searched = events.filter((event) => event.type === "log.searched");
-    return rules.filter((rule, i) => searched.some((one) => one.rule === i && breaks(rule, one))).map(patternText);
+    object({ rules }, { topology, services = [] }) {
+      const known = [...topology.nodes, ...services].map(({ name }) => name);
+      return rules.flatMap(({ nodes }, i) => {
+        const unknown = (nodes ?? []).filter((name) => !known.includes(name));
+        if (unknown.length === 0) return [];
+        const message = `logs of ${names(unknown)} can't be read: the plan has no such ${unknown.length === 1 ? "node" : "nodes"}`;
+        return [
+          { code: "NR-PLAN-VALUE", path: `options.rules.${i}.nodes`, message, hint: `Available: ${known.join(", ")}.` },
+        ];
+      });
+    },
+
+    whyNotAttached: ({ isOwnRun }) =>
+      isOwnRun ? null : "reads the nodes' logs, which needs a network deployed by a run on this machine",
+    whyFixed: ([, , option]) =>
+      option === "must"
+        ? null
+        : {
+            message: "the logs were searched during the run",
+            hint: "You can only change a rule's option `must`: true requires a matching line, false forbids it.",
+          },
   },
 
-  describe: ({ rules }) =>
-    rules.map((rule) => `the log of ${rule.nodes === null ? "every node" : names(rule.nodes)} ${wanted(rule)}`),
-
-  object({ rules }, { topology, services = [] }) {
-    const known = [...topology.nodes, ...services].map(({ name }) => name);
-    return rules.flatMap(({ nodes }, i) => {
-      const unknown = (nodes ?? []).filter((name) => !known.includes(name));
-      if (unknown.length === 0) return [];
-      const message = `logs of ${names(unknown)} can't be read: the plan has no such ${unknown.length === 1 ? "node" : "nodes"}`;
-      return [
-        { code: "NR-PLAN-VALUE", path: `options.rules.${i}.nodes`, message, hint: `Available: ${known.join(", ")}.` },
-      ];
-    });
+  observing: {
+    readLogs: search,
   },
 
-  whyNotAttached: ({ isOwnRun }) =>
-    isOwnRun ? null : "reads the nodes' logs, which needs a network deployed by a run on this machine",
-
-  whyFixed: ([, , option]) =>
-    option === "must"
-      ? null
-      : {
-          message: "the logs were searched during the run",
-          hint: "You can only change a rule's option `must`: true requires a matching line, false forbids it.",
-        },
-
-  readLogs: search,
   judge,
+
+  results: {
+    figures: () => ["rules", "lines", "matches"],
+
+    kindsOfFinding(_, { plan, events }) {
+      const { rules } = v.parse(schema, plan.expectations.find(({ kind }) => kind === "logs")?.options);
+      const searched = events.filter((event) => event.type === "log.searched");
+      return rules.filter((rule, i) => searched.some((one) => one.rule === i && breaks(rule, one))).map(patternText);
+    },
+  },
 };
 
 function search({ cluster, events, plan }: RunContext, { rules }: Options): void {

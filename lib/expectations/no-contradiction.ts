@@ -14,14 +14,15 @@ import type { BuiltInExpectation } from "./kind.ts";
  */
 export const noContradiction: BuiltInExpectation<typeof noOptions> = {
   kind: "no-contradiction",
+  rule: "no leader signs two blocks for one slot, and no node contradicts its own blocks",
   options: noOptions,
   comes: "always",
   needsChain: true,
   dependsOnPace: false,
-  topics: ["contradictions"],
-  alarm: () => (event) => event.type === "node.contradiction",
-  figures: () => ["equivocations", "contradictions", "blocks", "looks"],
-  describe: () => ["no leader signs two blocks for one slot, and no node contradicts its own blocks"],
+
+  observing: {
+    alarm: () => (event) => event.type === "node.contradiction",
+  },
 
   judge({ events }) {
     const signed = signedBlocks(events);
@@ -49,6 +50,11 @@ export const noContradiction: BuiltInExpectation<typeof noOptions> = {
         ? `no contradiction in ${counted(reports, "status report")}; no block was checked, because none has a known leader`
         : `${counted(signed.length, "signed block")} and ${counted(reports, "status report")} were checked, with no contradiction`;
     return { outcome: "passed", summary, figures, limits, findings: [] };
+  },
+
+  results: {
+    figures: () => ["equivocations", "contradictions", "blocks", "looks"],
+    topics: ["contradictions"],
   },
 };
 

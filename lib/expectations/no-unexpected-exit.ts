@@ -26,26 +26,25 @@ const NO_LIMIT = "--set expectations.no-unexpected-exit.options.maxSilenceMs=nul
  */
 export const noUnexpectedExit: BuiltInExpectation<typeof schema> = {
   kind: "no-unexpected-exit",
+  rule: "no node ended or hung by itself",
   options: schema,
   comes: "always",
   needsChain: false,
   // The machine's trouble can explain silence, but no exit, so `judge` weighs it itself.
   dependsOnPace: false,
-  topics: ["exits"],
-  isMachineTime: () => true,
-  alarm: () => (event) => (event.type === "node.ended" || event.type === "service.ended") && !event.expected,
+  traits: ["forbidsExits", "seesSymptoms"],
 
-  figures: () => ["starts", "ends", "unexpected"],
-  kindsOfFinding(_, { events }) {
-    const exits = events.filter((event) => event.type === "node.ended").filter(({ expected }) => !expected);
-    if (exits.length === 0) return ["silence"];
-    return exits.map(
-      ({ code, signal, why }) => signal ?? (typeof code === "number" ? `exit code ${code}` : fingerprint(why)),
-    );
+  planning: {
+    describe({ maxSilenceMs }) {
+      const silence = maxSilenceMs === null ? "" : `, or is silent for more than ${formatDuration(maxSilenceMs)},`;
+      return [`no node exits${silence} without a planned fault`];
+    },
+
+    isMachineTime: () => true,
   },
-  describe({ maxSilenceMs }) {
-    const silence = maxSilenceMs === null ? "" : `, or is silent for more than ${formatDuration(maxSilenceMs)},`;
-    return [`no node exits${silence} without a planned fault`];
+
+  observing: {
+    alarm: () => (event) => (event.type === "node.ended" || event.type === "service.ended") && !event.expected,
   },
 
   judge(evidence, { maxSilenceMs }) {
@@ -88,6 +87,19 @@ export const noUnexpectedExit: BuiltInExpectation<typeof schema> = {
       "passed",
       `${counted(starts, "start")}, ${counted(ends.length, "exit")}, all caused${allowed} by the run`,
     );
+  },
+
+  results: {
+    figures: () => ["starts", "ends", "unexpected"],
+    topics: ["exits"],
+
+    kindsOfFinding(_, { events }) {
+      const exits = events.filter((event) => event.type === "node.ended").filter(({ expected }) => !expected);
+      if (exits.length === 0) return ["silence"];
+      return exits.map(
+        ({ code, signal, why }) => signal ?? (typeof code === "number" ? `exit code ${code}` : fingerprint(why)),
+      );
+    },
   },
 };
 

@@ -18,15 +18,23 @@ type Asked = EventOf<"request.answered">;
 /** Expects that nodes answer odd requests in time, refuse mistakes with a status of 4xx, and stay up. */
 export const oddRequests: BuiltInExpectation<typeof noOptions> = {
   kind: "odd-requests",
+  rule: "nodes answer odd requests in time, never with 5xx, and stay up",
   options: noOptions,
   comes: "with-workload",
-  hasKnownFaults: true,
   needsChain: true,
   dependsOnPace: true,
-  figures: () => ["requests", "distinct", "routes", "refused", "excused"],
-  describe: () => [`nodes answer odd requests within ${formatDuration(ANSWER_MS)}, never with 5xx, and stay up`],
-  kindsOfFinding: kindsBy("route"),
+
+  planning: {
+    describe: () => [`nodes answer odd requests within ${formatDuration(ANSWER_MS)}, never with 5xx, and stay up`],
+  },
+
   judge,
+
+  results: {
+    hasKnownFaults: true,
+    figures: () => ["requests", "distinct", "routes", "refused", "excused"],
+    kindsOfFinding: kindsBy("route"),
+  },
 };
 
 function judge(evidence: Evidence): Judgement {

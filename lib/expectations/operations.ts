@@ -15,16 +15,20 @@ import { judgeViolations, kindsBy, merged } from "./violations.ts";
 /** Expects that valid transactions of every kind get into the chain, and that wrong ones never do. */
 export const operations: BuiltInExpectation<typeof noOptions> = {
   kind: "operations",
+  rule: "valid transactions are accepted and included, wrong ones never, and one of two rivals",
   options: noOptions,
   comes: "with-workload",
-  hasKnownFaults: true,
   needsChain: true,
   dependsOnPace: true,
-  figures: () => ["operations", "kinds", "missed", "abandoned", "valid", "included", "wrong", "resent", "handedOver"],
-  describe: () => ["valid transactions are accepted and included, wrong ones never, and one of two rivals"],
-  kindsOfFinding: kindsBy("flaw"),
-  testedLess: ({ figures }) => Number(figures["included"]) + Number(figures["wrong"]) > 0,
+
   judge: inWindow(judge),
+
+  results: {
+    hasKnownFaults: true,
+    figures: () => ["operations", "kinds", "missed", "abandoned", "valid", "included", "wrong", "resent", "handedOver"],
+    kindsOfFinding: kindsBy("flaw"),
+    testedLess: ({ figures }) => Number(figures["included"]) + Number(figures["wrong"]) > 0,
+  },
 };
 
 /** All that the events say about one transaction. */

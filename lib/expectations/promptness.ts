@@ -1,10 +1,11 @@
 import { foldCalms } from "../evidence/folds/calms.ts";
 import type { Window } from "../evidence/folds/window.ts";
 import { counted } from "../evidence/text.ts";
-import type { Evidence } from "../model/expectation.ts";
-import { isExpectationThat, runsIn } from "../model/traits.ts";
+import type { Evidence, ExpectationKind } from "../model/expectation.ts";
+import { runsIn } from "../model/traits.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
+import { builtInKind } from "../plan/pieces.ts";
 import { inWindow, notJudged } from "./findings.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import {
@@ -16,38 +17,48 @@ import {
   turnsTaken,
 } from "./promptness/duties.ts";
 import { recordBeatenRivals, recordEmptySlots, recordPeers, recordUneven } from "./promptness/record.ts";
-import { judgeViolations, merged } from "./violations.ts";
+import { judgeViolations, kindsBy, merged } from "./violations.ts";
 
 /**
  * Expects that simulated nodes take each turn, and pass on each block and transaction at once. Other expectations must
  * allow for a busy machine, so they miss a fault that the next block repairs. In virtual time, nothing is late by chance.
  */
-export const promptness: BuiltInExpectation<typeof noOptions> = {
+export const createPromptness = (
+  others: ReadonlyMap<string, ExpectationKind>,
+): BuiltInExpectation<typeof noOptions> => ({
   kind: "promptness",
+  rule: "each node takes all its turns, and passes on each block and transaction at once",
   options: noOptions,
   comes: "on-request",
-  isReplaceable: true,
   needsChain: true,
   dependsOnPace: false,
-  figures: () => ["blocks", "emptySlots"],
-  kindsOfFinding: ({ violations = [] }) => [...new Set(violations.map(({ kind }) => kind))],
-  describe: () => ["each node takes all its turns, and passes on each block and transaction at once"],
 
-  object(_options, { deployer }) {
-    if (runsIn(deployer, "virtual time")) return [];
-    const message = "promptness allows no delay, so it can only judge simulated nodes";
-    return [{ code: "NR-PLAN-CAPABILITY", path: "", message, hint: "Use --backend sim, or remove it." }];
+  planning: {
+    object(_options, { deployer }) {
+      if (runsIn(deployer, "virtual time")) return [];
+      const message = "promptness allows no delay, so it can only judge simulated nodes";
+      return [{ code: "NR-PLAN-CAPABILITY", path: "", message, hint: "Use --backend sim, or remove it." }];
+    },
   },
 
-  observe: async (ctx) => void (await Promise.all([recordPeers(ctx), recordUneven(ctx)])),
-  async collect(ctx) {
-    recordEmptySlots(ctx);
-    await recordBeatenRivals(ctx);
-  },
-  judge: inWindow(judge),
-};
+  observing: {
+    observe: async (ctx) => void (await Promise.all([recordPeers(ctx), recordUneven(ctx)])),
 
-function judge(evidence: Evidence, window: Window): Judgement {
+    async collect(ctx) {
+      recordEmptySlots(ctx);
+      await recordBeatenRivals(ctx);
+    },
+  },
+
+  judge: inWindow((evidence, window) => judge(evidence, window, others)),
+
+  results: {
+    figures: () => ["blocks", "emptySlots"],
+    kindsOfFinding: kindsBy(),
+  },
+});
+
+function judge(evidence: Evidence, window: Window, kinds: ReadonlyMap<string, ExpectationKind>): Judgement {
   const { events, plan } = evidence;
   if (events.some(({ type }) => type === "node.dialled" || type === "node.altered")) {
     return notJudged("nodes had other peers or settings than the plan gives them");
@@ -66,7 +77,7 @@ function judge(evidence: Evidence, window: Window): Judgement {
   }
   // A node that has left the others neglects every duty, and a search would count each as a bug of its own.
   const graver = plan.expectations
-    .filter(isExpectationThat("seesSymptoms"))
+    .filter((piece) => builtInKind(piece, kinds)?.traits?.includes("seesSymptoms"))
     .find(({ name }) => found.length > 0 && evidence.judgementOf(name)?.outcome === "failed");
   if (graver) return notJudged(`${graver.name} has already failed`, figures);
   return judgeViolations(evidence, {

@@ -41,40 +41,47 @@ const MAX_SERIES = 1_000;
 /** Expects that no series of a query violates its limit for too long, like a Prometheus alerting rule. */
 export const promql: BuiltInExpectation<typeof schema> = {
   kind: "promql",
+  rule: "results of your Prometheus are within your limits",
   options: schema,
   comes: "on-request",
-  isReplaceable: true,
   needsChain: false,
   dependsOnPace: true,
-  formerly: { maxBlindPercent: 100, olderSamples: true },
-  isMachineTime: () => true,
-  figures: ({ rules }) => rules.map(({ query }) => query),
-  margins: comparisonMargins,
-  describe: ({ rules }) => rules.map(ruleText),
+  traits: ["runsQueries"],
 
-  object({ rules }, { deployer, observability }) {
-    const refuse = (message: string, hint: string): Objection[] => [
-      { code: "NR-PLAN-EXPECTATION", path: "", message, hint },
-    ];
-    if (rules.length === 0)
-      return refuse("promql has no query", 'Call expectPromql("up", "==", 1), or remove the expectation.');
-    if (runsIn(deployer, "virtual time"))
+  planning: {
+    describe: ({ rules }) => rules.map(ruleText),
+
+    object({ rules }, { deployer, observability }) {
+      const refuse = (message: string, hint: string): Objection[] => [
+        { code: "NR-PLAN-EXPECTATION", path: "", message, hint },
+      ];
+      if (rules.length === 0)
+        return refuse("promql has no query", 'Call expectPromql("up", "==", 1), or remove the expectation.');
+      if (runsIn(deployer, "virtual time"))
+        return refuse(
+          "Prometheus can't follow the virtual time of a simulation",
+          "Use expectThreshold, or another backend.",
+        );
+      if (observability?.metricsQueryUrl) return [];
       return refuse(
-        "Prometheus can't follow the virtual time of a simulation",
-        "Use expectThreshold, or another backend.",
+        "promql needs the URL of a Prometheus",
+        "Set NOMOS_METRICS_QUERY_URL, or call withMetricsQueryUrl.",
       );
-    if (observability?.metricsQueryUrl) return [];
-    return refuse("promql needs the URL of a Prometheus", "Set NOMOS_METRICS_QUERY_URL, or call withMetricsQueryUrl.");
+    },
+
+    formerly: { maxBlindPercent: 100, olderSamples: true },
+    isMachineTime: () => true,
+    whyFixed: ([option]) =>
+      option === "olderSamples"
+        ? { message: "older samples were left out during the run", hint: "Set it for a new run." }
+        : null,
   },
 
-  whyFixed: ([option]) =>
-    option === "olderSamples"
-      ? { message: "older samples were left out during the run", hint: "Set it for a new run." }
-      : null,
-
-  async observe(ctx, { rules, olderSamples }) {
-    // Each query has its own loop, so that one that hangs doesn't hold up the others.
-    await Promise.all([...new Set(rules.map(({ query }) => query))].map((query) => follow(query, olderSamples, ctx)));
+  observing: {
+    async observe(ctx, { rules, olderSamples }) {
+      // Each query has its own loop, so that one that hangs doesn't hold up the others.
+      await Promise.all([...new Set(rules.map(({ query }) => query))].map((query) => follow(query, olderSamples, ctx)));
+    },
   },
 
   judge: inWindow(({ events }, window, options) => {
@@ -95,6 +102,11 @@ export const promql: BuiltInExpectation<typeof schema> = {
       findings: outcome === "passed" ? [] : listed(decisive.flatMap(({ texts }) => texts)),
     };
   }),
+
+  results: {
+    figures: ({ rules }) => rules.map(({ query }) => query),
+    margins: comparisonMargins,
+  },
 };
 
 /** Returns the queries of a plan, each with its path in the plan. */

@@ -44,36 +44,43 @@ type Options = v.InferOutput<typeof schema>;
  */
 export const propagation: BuiltInExpectation<typeof schema> = {
   kind: "propagation",
+  rule: "every node's blocks reach the chain",
   options: schema,
   comes: "always",
-  hasKnownFaults: true,
-  isReplaceable: true,
   needsChain: true,
   // The machine's trouble explains only the blocks that were lost while it lasted, which `judge` sorts out.
   dependsOnPace: false,
-  topics: ["unheard-nodes"],
-  isMachineTime: () => true,
+  traits: ["seesSymptoms"],
 
-  figures: () => [
-    ...["blocks", "blocksLost", "arrivalP50Ms", "arrivalP95Ms", "arrivalMaxMs"],
-    ...["reorgsDepth1", "reorgsDepth2", "reorgsDeeper", "deepestReorg"],
-  ],
+  planning: {
+    describe: ({ falseAlarm }) => [`every node's blocks reach the chain (false-alarm probability ${falseAlarm})`],
+    isMachineTime: () => true,
+  },
 
-  describe: ({ falseAlarm }) => [`every node's blocks reach the chain (false-alarm probability ${falseAlarm})`],
-
-  suspects: suspectsIn((evidence, window, options) => {
-    const { events, plan } = evidence;
-    const chain = foldChain(events, window.closedSeq);
-    const fates = foldBlockFates(events, chain, window);
-    let arrivals: readonly Arrival[] | undefined;
-    const ways = () => (arrivals ??= foldArrivals(events, plan.topology.nodes, chain, window));
-    const blocks = { canonical: chain.canonical, fates, arrivals: ways };
-    const { unheard, suspects: nodes } = judgeLostBlocks(evidence, window, blocks, options);
-    const forMs = options.afterFaultMs + (WATCHED_BLOCKS * window.slotMs) / fullOccupancy(evidence);
-    return unheard.length > 0 || nodes.length === 0 ? null : { nodes, forMs };
-  }),
+  observing: {
+    suspects: suspectsIn((evidence, window, options) => {
+      const { events, plan } = evidence;
+      const chain = foldChain(events, window.closedSeq);
+      const fates = foldBlockFates(events, chain, window);
+      let arrivals: readonly Arrival[] | undefined;
+      const ways = () => (arrivals ??= foldArrivals(events, plan.topology.nodes, chain, window));
+      const blocks = { canonical: chain.canonical, fates, arrivals: ways };
+      const { unheard, suspects: nodes } = judgeLostBlocks(evidence, window, blocks, options);
+      const forMs = options.afterFaultMs + (WATCHED_BLOCKS * window.slotMs) / fullOccupancy(evidence);
+      return unheard.length > 0 || nodes.length === 0 ? null : { nodes, forMs };
+    }),
+  },
 
   judge: inWindow(judge),
+
+  results: {
+    hasKnownFaults: true,
+    figures: () => [
+      ...["blocks", "blocksLost", "arrivalP50Ms", "arrivalP95Ms", "arrivalMaxMs"],
+      ...["reorgsDepth1", "reorgsDepth2", "reorgsDeeper", "deepestReorg"],
+    ],
+    topics: ["unheard-nodes"],
+  },
 };
 
 /** Returns how long each block took to each node, for thresholds. */

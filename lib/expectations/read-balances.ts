@@ -1,7 +1,7 @@
 import type { HeaderId } from "../chain/types.ts";
 import { CodedError, must } from "../core/errors.ts";
 import { waitFor } from "../core/wait.ts";
-import type { Account, ChainBooks, DecodedBlock } from "../model/books.ts";
+import type { Account, ChainLedger, DecodedBlock } from "../model/chain-ledger.ts";
 import type { RunningNode } from "../model/cluster.ts";
 import type { EventData } from "../model/events.ts";
 import type { RunContext } from "../model/run-context.ts";
@@ -21,26 +21,26 @@ const PATIENCE_BLOCKS = 8;
  * balances at its tip, and the transfers of all blocks up to those tips.
  */
 export async function readBalances(ctx: RunContext): Promise<void> {
-  const books = must(await ctx.nodeKind.books?.(), "the books of the chain");
-  const wallets = fundedWallets(books);
+  const ledger = must(await ctx.nodeKind.books?.(), "the ledger of the chain");
+  const wallets = fundedWallets(ledger);
   ctx.events.emit("wallets.funded", { wallets });
   const funded = new Set(wallets.map(({ pk }) => pk));
-  const owners = books.accounts.filter(({ key, keeper }) => funded.has(key) && keeper === undefined);
+  const owners = ledger.accounts.filter(({ key, keeper }) => funded.has(key) && keeper === undefined);
   const tips = await Promise.all(
     ctx.cluster.running().map(async (node) => {
-      const pending = await emptied(ctx, books, node);
+      const pending = await emptied(ctx, ledger, node);
       if (pending !== null) ctx.events.emit("node.mempool", { node: node.planned.name, pending });
       if (node.planned.role !== "validator") return null;
-      const read = await balancesOf(ctx, books, node, owners);
+      const read = await balancesOf(ctx, ledger, node, owners);
       ctx.events.emit("node.balances", read);
       return read.tip;
     }),
   );
-  await recordTransfers(ctx, books, new Set(tips.filter((tip) => tip !== null)));
+  await recordTransfers(ctx, ledger, new Set(tips.filter((tip) => tip !== null)));
 }
 
 /** Returns the notes of the genesis that can be spent. */
-function fundedWallets({ genesis, accounts }: ChainBooks): EventData<"wallets.funded">["wallets"] {
+function fundedWallets({ genesis, accounts }: ChainLedger): EventData<"wallets.funded">["wallets"] {
   const names = new Map(accounts.map(({ key, name }) => [key, name]));
   const locked = new Set(genesis.flatMap((operation) => (operation.type === "lock" ? [operation.note] : [])));
   return genesis
@@ -53,13 +53,13 @@ function fundedWallets({ genesis, accounts }: ChainBooks): EventData<"wallets.fu
  * Waits for an empty mempool. Returns the number of transactions that are left when time is up. A mempool that doesn't
  * look at the chain drops useless transactions only when its node leads, so the result is null if it hasn't.
  */
-async function emptied(ctx: RunContext, books: ChainBooks, node: RunningNode): Promise<number | null> {
+async function emptied(ctx: RunContext, ledger: ChainLedger, node: RunningNode): Promise<number | null> {
   const { clock, feed, nodeKind, plan, signal } = ctx;
   const { height } = feed.head();
   // Only a block empties it.
   const until =
     clock.now() + Math.max(PATIENCE_SLOTS * plan.consensus.slotMs, PATIENCE_BLOCKS * blockIntervalMs(plan, nodeKind));
-  if (!books.readerOf(node).pending) return null;
+  if (!ledger.readerOf(node).pending) return null;
   const hasLed = () => {
     // The newest block may not have reached the mempool yet.
     for (let block = feed.block(feed.head().parent); block && block.height > height; block = feed.block(block.parent)) {
@@ -70,7 +70,7 @@ async function emptied(ctx: RunContext, books: ChainBooks, node: RunningNode): P
   for (;;) {
     const { pendingItems } = await node.client.mempool({ timeoutMs: CALL_TIMEOUT_MS, signal });
     if (pendingItems === 0) return 0;
-    if (clock.now() >= until) return books.mempoolKnowsChain || hasLed() ? pendingItems : null;
+    if (clock.now() >= until) return ledger.mempoolKnowsChain || hasLed() ? pendingItems : null;
     await clock.sleep(plan.consensus.slotMs / 2, signal);
   }
 }
@@ -78,12 +78,12 @@ async function emptied(ctx: RunContext, books: ChainBooks, node: RunningNode): P
 /** Reads all balances at one tip. It leaves out the keys that the node doesn't follow. */
 async function balancesOf(
   { signal }: RunContext,
-  books: ChainBooks,
+  ledger: ChainLedger,
   node: RunningNode,
   owners: readonly Account[],
 ): Promise<EventData<"node.balances">> {
   const options = { timeoutMs: CALL_TIMEOUT_MS, signal };
-  const reader = books.readerOf(node);
+  const reader = ledger.readerOf(node);
   const { tip } = await node.client.info(options);
   const balances: Record<string, string | null> = {};
   const left = [...owners];
@@ -98,7 +98,7 @@ async function balancesOf(
 }
 
 /** Records the transfers of every block up to these tips that moves notes, once per block. */
-async function recordTransfers(ctx: RunContext, books: ChainBooks, tips: ReadonlySet<HeaderId>): Promise<void> {
+async function recordTransfers(ctx: RunContext, ledger: ChainLedger, tips: ReadonlySet<HeaderId>): Promise<void> {
   const { feed, clock, plan, signal } = ctx;
   const known = new Set<HeaderId>();
   for (const tip of tips) {
@@ -112,16 +112,16 @@ async function recordTransfers(ctx: RunContext, books: ChainBooks, tips: Readonl
     });
     for (let seen = feed.block(tip); seen?.height && !known.has(seen.id); seen = feed.block(seen.parent)) {
       known.add(seen.id);
-      if (seen.txs.length === 0 && !books.hasRewards) continue;
-      const transfers = transfersOf(await fetchBlock(ctx, books, seen.id));
+      if (seen.txs.length === 0 && !ledger.hasRewards) continue;
+      const transfers = transfersOf(await fetchBlock(ctx, ledger, seen.id));
       if (transfers) ctx.events.emit("block.transfers", transfers);
     }
   }
 }
 
-async function fetchBlock({ cluster, signal }: RunContext, books: ChainBooks, id: HeaderId): Promise<DecodedBlock> {
+async function fetchBlock({ cluster, signal }: RunContext, ledger: ChainLedger, id: HeaderId): Promise<DecodedBlock> {
   for (const node of cluster.running()) {
-    const block = await books.readerOf(node).block(id, false, { timeoutMs: CALL_TIMEOUT_MS, signal });
+    const block = await ledger.readerOf(node).block(id, false, { timeoutMs: CALL_TIMEOUT_MS, signal });
     if (block) return block;
   }
   throw new CodedError("NR-RUN-FEED", `no running node has the block ${id}`);

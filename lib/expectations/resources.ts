@@ -32,32 +32,34 @@ const MEASURES = [
 /** Expects that no node exceeds its resource limits. */
 export const resources: BuiltInExpectation<typeof schema> = {
   kind: "resources",
+  rule: "no node used too much memory or CPU time",
   options: schema,
   comes: "on-request",
   needsChain: false,
   dependsOnPace: false,
 
-  figures: (options) => limited(options).map(({ name }) => name),
+  planning: {
+    describe(options) {
+      const limits = limited(options).map(({ option, unit }) => `${options[option]} ${unit}`);
+      return [`no node uses more than ${limits.join(", ")}`];
+    },
 
-  margins: marginsOf(MEASURES.map(({ name, option }) => [name, "at most", option])),
+    object(options) {
+      if (limited(options).length > 0) return [];
+      const hint = `Set at least one of ${MEASURES.map(({ option }) => option).join(", ")}.`;
+      return [{ code: "NR-PLAN-VALUE", path: "options", message: "resources has no limits", hint }];
+    },
 
-  describe(options) {
-    const limits = limited(options).map(({ option, unit }) => `${options[option]} ${unit}`);
-    return [`no node uses more than ${limits.join(", ")}`];
+    whyNotAttached: ({ hasProcesses }) =>
+      hasProcesses
+        ? null
+        : "measures the nodes' processes, which needs a network deployed by a local run on this machine",
   },
 
-  object(options) {
-    if (limited(options).length > 0) return [];
-    const hint = `Set at least one of ${MEASURES.map(({ option }) => option).join(", ")}.`;
-    return [{ code: "NR-PLAN-VALUE", path: "options", message: "resources has no limits", hint }];
+  observing: {
+    observe: (ctx) => recordUsage(ctx),
   },
 
-  whyNotAttached: ({ hasProcesses }) =>
-    hasProcesses
-      ? null
-      : "measures the nodes' processes, which needs a network deployed by a local run on this machine",
-
-  observe: (ctx) => recordUsage(ctx),
   judge: inWindow(({ plan, events }, window, options) => {
     const usage = foldUsage(events, window);
     const nodes = plan.topology.nodes.map(({ name }) => name);
@@ -82,6 +84,11 @@ export const resources: BuiltInExpectation<typeof schema> = {
       findings: listed(findings),
     };
   }),
+
+  results: {
+    figures: (options) => limited(options).map(({ name }) => name),
+    margins: marginsOf(MEASURES.map(({ name, option }) => [name, "at most", option])),
+  },
 };
 
 function limited(options: Options) {

@@ -29,18 +29,22 @@ type Asked = Options["states"][number];
  */
 export const sometimes: BuiltInExpectation<typeof schema> = {
   kind: "sometimes",
+  rule: "the run reached certain states",
   options: schema,
   comes: "on-request",
   needsChain: false,
   dependsOnPace: true,
+  traits: ["namesStates", "hasSeveralStates"],
 
-  figures: ({ states }) => states.map(({ name }) => name),
+  planning: {
+    describe: ({ states }) =>
+      states.map((state) => `at least once ${stateText(state)}; otherwise the run is inconclusive`),
+  },
 
-  describe: ({ states }) =>
-    states.map((state) => `at least once ${stateText(state)}; otherwise the run is inconclusive`),
-
-  async observe(ctx, { states }) {
-    if (states.some(({ state }) => state === "mempool")) await recordMempools(ctx);
+  observing: {
+    async observe(ctx, { states }) {
+      if (states.some(({ state }) => state === "mempool")) await recordMempools(ctx);
+    },
   },
 
   judge: inWindow((evidence, window, { states }) => {
@@ -58,6 +62,10 @@ export const sometimes: BuiltInExpectation<typeof schema> = {
       findings: listed(never.length > 0 ? found.map(({ text }) => text) : []),
     };
   }),
+
+  results: {
+    figures: ({ states }) => states.map(({ name }) => name),
+  },
 };
 
 function stateText({ state, least }: Asked): string {

@@ -14,18 +14,11 @@ const MOST_WARNINGS = 20;
 /** Expects that every step passes, and that each fault that a step injected was seen to take effect. */
 export const steps: BuiltInExpectation<typeof noOptions> = {
   kind: STEPS,
+  rule: "every step passes",
   options: noOptions,
   comes: "with-workload",
-  isReplaceable: true,
   needsChain: false,
   dependsOnPace: true,
-
-  figures: () => ["steps", "passed", "longestMs"],
-  kindsOfFinding(_, { events }) {
-    const failed = failedCheck(events);
-    return failed ? [failed.name] : [];
-  },
-  describe: () => ["every step passes"],
 
   judge({ events }) {
     const all = foldSteps(events);
@@ -61,6 +54,15 @@ export const steps: BuiltInExpectation<typeof noOptions> = {
     const empty = all.filter(({ isTitle, step }) => isTitle && !parents.has(step));
     if (empty.length === 0) return judged;
     return { ...judged, warnings: empty.slice(0, MOST_WARNINGS).map(emptyGroup) };
+  },
+
+  results: {
+    figures: () => ["steps", "passed", "longestMs"],
+
+    kindsOfFinding(_, { events }) {
+      const failed = failedCheck(events);
+      return failed ? [failed.name] : [];
+    },
   },
 };
 

@@ -3,9 +3,10 @@ import { parseDuration } from "../core/duration.ts";
 import { aggregate, USAGE_MEASURES, type UsageMeasure } from "../evidence/folds/samples.ts";
 import type { ExpectationKind } from "../model/expectation.ts";
 import type { Plan } from "../model/plan.ts";
-import { isExpectationThat } from "../model/traits.ts";
 import { available } from "../plan/nearest.ts";
 import { parseSelector } from "../telemetry/parse-exposition.ts";
+import { growth } from "./growth.ts";
+import { resources } from "./resources.ts";
 
 /**
  * Functions that reduce samples to one value. `p90` is the smallest sample that 90 % of the samples don't exceed. Other
@@ -80,7 +81,7 @@ export function readSubject(written: string): ThresholdSubject | ThresholdRefusa
   }
   const [, piece = "", member = ""] = MEMBER.exec(argument) ?? [];
   if (piece === "" && !METRIC.test(argument)) return MALFORMED;
-  const isOfNodes = isExpectationThat("measuresNodes")({ kind: piece });
+  const isOfNodes = measuresNodes({ kind: piece });
   const functions = piece === "" || isOfNodes ? NODE_FUNCTIONS : SAMPLE_FUNCTIONS;
   if (!functions.includes(over) && percentOf(over) === null) {
     return notFound(`uses the unknown function ${over}`, over, functions);
@@ -153,7 +154,7 @@ export function latencyPercent(figure: string): number | null | undefined {
 const LATENCY = /^(inclusion|arrival)(?:Max|P(\d\d)(\d*))Ms$/;
 
 /** Expectations by kind, with their figures. */
-export type Known = ReadonlyMap<string, Pick<ExpectationKind, "options" | "figures" | "isMachineTime">>;
+export type Known = ReadonlyMap<string, Pick<ExpectationKind, "options" | "planning" | "results">>;
 
 /**
  * Returns why a threshold can't be checked in this plan; undefined if it can, or if that only shows at run time.
@@ -179,7 +180,7 @@ function whyNoFigure(
   plan: Plan,
   factories: Known,
 ): ThresholdRefusal | undefined {
-  const others = plan.expectations.filter(({ kind }) => !isExpectationThat("limitsFigures")({ kind }));
+  const others = plan.expectations.filter(({ kind, custom }) => custom || factories.has(kind));
   const piece = others.find(({ name }) => name === expectation);
   if (!piece) {
     const names = others.map(({ name }) => name);
@@ -191,7 +192,7 @@ function whyNoFigure(
   }
   // The figures of a custom expectation are only known at run time.
   const factory = piece.custom ? undefined : factories.get(piece.kind);
-  const figures = factory?.figures(v.parse(factory.options, piece.options));
+  const figures = factory && (factory.results?.figures?.(v.parse(factory.options, piece.options)) ?? []);
   if (!figures || figures.includes(figure)) return undefined;
   // An expectation with latencies can be limited at any percentile.
   if (latencyPercent(figure) && figures.includes(figure.replace(LATENCY, "$1MaxMs"))) return undefined;
@@ -220,4 +221,9 @@ function whyNoSample(
 
 function notFound(message: string, name: string, known: readonly string[]): ThresholdRefusal {
   return { message, hint: known.length === 0 ? "Remove the threshold." : available(name, known) };
+}
+
+/** Returns true for the checks that record how much memory and CPU time the nodes use. */
+export function measuresNodes({ kind, custom }: { readonly kind: string; readonly custom?: boolean }): boolean {
+  return !custom && (kind === resources.kind || kind === growth.kind);
 }

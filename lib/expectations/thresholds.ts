@@ -5,7 +5,6 @@ import type { Window } from "../evidence/folds/window.ts";
 import { atTime } from "../evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Json } from "../model/plan.ts";
-import { isExpectationThat } from "../model/traits.ts";
 import type { Detail, Figure, Outcome, Topic } from "../model/verdict.ts";
 import { notNegative } from "../plan/bounds.ts";
 import { demandsLoad } from "./demands-load.ts";
@@ -26,6 +25,7 @@ import {
   COMPARISONS,
   type Known,
   latencyPercent,
+  measuresNodes,
   nodeOf,
   percentOf,
   readSubject,
@@ -77,49 +77,51 @@ export function createThresholds(
 ): BuiltInExpectation<typeof schema> {
   return {
     kind: "thresholds",
+    rule: "figures and metrics are within your limits",
     options: schema,
     comes: "on-request",
     needsChain: false,
     dependsOnPace: true,
-    judgesThroughput: ({ limits }) => limits.some(demandsLoad),
-    formerly: { minSamples: 1 },
-    isMachineTime: ({ limits }, path) => !scalesWithSlots(limits, Number(path.split(".")[1]), factories),
-    figures: () => [],
+    traits: ["limitsFigures"],
 
-    margins: (judgement) => comparisonMargins(judgement, topicOf),
+    planning: {
+      describe: ({ limits }) => limits.map(limitText),
 
-    describe: ({ limits }) => limits.map(limitText),
+      object({ limits }, plan, _forecast, nodeKind) {
+        if (limits.length === 0) {
+          const hint = 'Call expectThreshold("max(mempool_transactions_pending) <= 100"), or remove the expectation.';
+          return [{ code: "NR-PLAN-VALUE", path: "options.limits", message: "thresholds has no limits", hint }];
+        }
+        return limits.flatMap((limit, i) => {
+          const why =
+            whyUnknown(readSubject(limit.subject), plan, factories, nodeKind?.program.metrics) ??
+            whyNotOnNode(limit.subject, plan);
+          if (!why) return [];
+          const message = `${limitText(limit)} ${why.message}`;
+          return [{ code: "NR-PLAN-EXPECTATION", path: `options.limits.${i}`, message, hint: why.hint }];
+        });
+      },
 
-    object({ limits }, plan, _forecast, nodeKind) {
-      if (limits.length === 0) {
-        const hint = 'Call expectThreshold("max(mempool_transactions_pending) <= 100"), or remove the expectation.';
-        return [{ code: "NR-PLAN-VALUE", path: "options.limits", message: "thresholds has no limits", hint }];
-      }
-      return limits.flatMap((limit, i) => {
-        const why =
-          whyUnknown(readSubject(limit.subject), plan, factories, nodeKind?.program.metrics) ??
-          whyNotOnNode(limit.subject, plan);
-        if (!why) return [];
-        const message = `${limitText(limit)} ${why.message}`;
-        return [{ code: "NR-PLAN-EXPECTATION", path: `options.limits.${i}`, message, hint: why.hint }];
-      });
+      warn({ limits }, plan, forecast) {
+        const path = `expectations.${plan.expectations.findIndex(({ kind }) => kind === "thresholds")}.options.limits`;
+        return limits.flatMap((limit, i) =>
+          limit.op.startsWith("<") ? hopelessLimit(limit.subject, limitOf(limit), `${path}.${i}`, plan, forecast) : [],
+        );
+      },
+
+      formerly: { minSamples: 1 },
+      isMachineTime: ({ limits }, path) => !scalesWithSlots(limits, Number(path.split(".")[1]), factories),
+      judgesThroughput: ({ limits }) => limits.some(demandsLoad),
     },
 
-    warn({ limits }, plan, forecast) {
-      const path = `expectations.${plan.expectations.findIndex(({ kind }) => kind === "thresholds")}.options.limits`;
-      return limits.flatMap((limit, i) =>
-        limit.op.startsWith("<") ? hopelessLimit(limit.subject, limitOf(limit), `${path}.${i}`, plan, forecast) : [],
-      );
-    },
-
-    async observe(ctx, { limits }) {
-      const subjects = limits.map(({ subject }) => readSubject(subject)).filter((subject) => "kind" in subject);
-      const metrics = subjects.flatMap((subject) => (subject.kind === "metric" ? subject.metric : []));
-      // The resources expectation already records the usage, if the plan has it.
-      const needsUsage =
-        subjects.some(({ kind }) => kind === "usage") &&
-        !ctx.plan.expectations.some(isExpectationThat("measuresNodes"));
-      await Promise.all([metrics.length > 0 && recordMetrics(ctx, metrics), needsUsage && recordUsage(ctx)]);
+    observing: {
+      async observe(ctx, { limits }) {
+        const subjects = limits.map(({ subject }) => readSubject(subject)).filter((subject) => "kind" in subject);
+        const metrics = subjects.flatMap((subject) => (subject.kind === "metric" ? subject.metric : []));
+        // The resources expectation already records the usage, if the plan has it.
+        const needsUsage = subjects.some(({ kind }) => kind === "usage") && !ctx.plan.expectations.some(measuresNodes);
+        await Promise.all([metrics.length > 0 && recordMetrics(ctx, metrics), needsUsage && recordUsage(ctx)]);
+      },
     },
 
     judge: inWindow((evidence, window, { limits, minSamples }) => {
@@ -143,6 +145,11 @@ export function createThresholds(
         details,
       };
     }),
+
+    results: {
+      figures: () => [],
+      margins: (judgement) => comparisonMargins(judgement, topicOf),
+    },
   };
 }
 
@@ -172,7 +179,7 @@ function scalesWithSlots(limits: Json | undefined, i: number, factories: Known):
   const subject = readSubject(typeof limit?.subject === "string" ? limit.subject : "");
   if (!("kind" in subject) || subject.kind !== "figure") return false;
   const of = factories.get(subject.expectation);
-  return of !== undefined && !of.isMachineTime?.({}, "");
+  return of !== undefined && !of.planning?.isMachineTime?.({}, "");
 }
 
 /** The inputs that all threshold checks of a judgement share. */

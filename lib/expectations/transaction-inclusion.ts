@@ -56,55 +56,63 @@ type Options = v.InferOutput<typeof schema>;
 /** Expects that accepted transactions are in the chain by the end of the settle stage, and that few are refused. */
 export const transactionInclusion: BuiltInExpectation<typeof schema> = {
   kind: "transaction-inclusion",
+  rule: "accepted transactions are in the chain",
   options: schema,
   comes: "with-workload",
-  hasKnownFaults: true,
   needsChain: true,
   dependsOnPace: true,
-  formerly: { minSamples: 1 },
+  traits: ["seesSymptoms"],
 
-  figures: () => [
-    "planned",
-    "started",
-    "missed",
-    "accepted",
-    "refused",
-    "refusedPercent",
-    "included",
-    "includedPercent",
-    "final",
-    "dropped",
-    "resent",
-    "lossesAllowed",
-    "lossesNotAllowed",
-    "inAbandonedBlocks",
-    ...LATENCY_FIGURES,
-    "invalid",
-    "invalidRefused",
-    "invalidTaken",
-    "invalidUnanswered",
-    "invalidIncluded",
-    "invalidNotRefused",
-  ],
+  planning: {
+    describe(limits) {
+      const { minIncludedPercent, maxRefusedPercent } = limits;
+      const slowest = limitTexts(limits);
+      return [
+        `${minIncludedPercent} % of the accepted transactions included, at most ${maxRefusedPercent} % refused`,
+        ...(slowest.length > 0 ? [`time until inclusion: ${slowest.join(", ")}`] : []),
+      ];
+    },
 
-  margins: marginsOf([
-    ["includedPercent", "at least", "minIncludedPercent", "lost-transactions"],
-    ["refusedPercent", "at most", "maxRefusedPercent", "refusals"],
-    ...LATENCY_BOUNDS,
-  ]),
-
-  describe(limits) {
-    const { minIncludedPercent, maxRefusedPercent } = limits;
-    const slowest = limitTexts(limits);
-    return [
-      `${minIncludedPercent} % of the accepted transactions included, at most ${maxRefusedPercent} % refused`,
-      ...(slowest.length > 0 ? [`time until inclusion: ${slowest.join(", ")}`] : []),
-    ];
+    warn(limits, plan, forecast) {
+      const place = plan.expectations.findIndex(({ kind }) => kind === "transaction-inclusion");
+      return hopelessLimits(limits, place, plan, forecast);
+    },
+    formerly: { minSamples: 1 },
   },
 
-  warn: hopelessLimits,
-
   judge: inWindow(judge),
+
+  results: {
+    hasKnownFaults: true,
+    figures: () => [
+      "planned",
+      "started",
+      "missed",
+      "accepted",
+      "refused",
+      "refusedPercent",
+      "included",
+      "includedPercent",
+      "final",
+      "dropped",
+      "resent",
+      "lossesAllowed",
+      "lossesNotAllowed",
+      "inAbandonedBlocks",
+      ...LATENCY_FIGURES,
+      "invalid",
+      "invalidRefused",
+      "invalidTaken",
+      "invalidUnanswered",
+      "invalidIncluded",
+      "invalidNotRefused",
+    ],
+    margins: marginsOf([
+      ["includedPercent", "at least", "minIncludedPercent", "lost-transactions"],
+      ["refusedPercent", "at most", "maxRefusedPercent", "refusals"],
+      ...LATENCY_BOUNDS,
+    ]),
+  },
 };
 
 function judge(evidence: Evidence, window: Window, limits: Options): Judgement {

@@ -38,39 +38,45 @@ type Search = LimitOptions & { readonly per: RateUnit; readonly atLeast: number 
 /** Judges the search of `findLimit` for the highest rate that the network sustains. */
 export const transactionLimit: BuiltInExpectation<typeof schema> = {
   kind: "transaction-limit",
+  rule: "the highest sustained rate was found",
   options: schema,
   comes: "with-workload",
   needsChain: true,
   dependsOnPace: true,
-  judgesThroughput: () => true,
 
-  figures: () => ["low", "high", "probes"],
+  planning: {
+    describe(options, plan) {
+      const search = searchIn(plan, options);
+      if (search === null) return ["no search to judge"];
+      const { withinMs, per, atLeast } = search;
+      const least = atLeast === null ? "" : `, at least ${figure(atLeast)} per ${per}`;
+      return [
+        `the highest rate at which ${figure(search.percentile)} % are included within ${formatDuration(withinMs)}, known to ${figure(100 * search.precision)} % with ${figure(100 * search.confidence)} % confidence${least}`,
+      ];
+    },
 
-  describe(options, plan) {
-    const search = searchIn(plan, options);
-    if (search === null) return ["no search to judge"];
-    const { withinMs, per, atLeast } = search;
-    const least = atLeast === null ? "" : `, at least ${figure(atLeast)} per ${per}`;
-    return [
-      `the highest rate at which ${figure(search.percentile)} % are included within ${formatDuration(withinMs)}, known to ${figure(100 * search.precision)} % with ${figure(100 * search.confidence)} % confidence${least}`,
-    ];
-  },
+    object(options, plan) {
+      const search = searchIn(plan, options);
+      if (search === null) {
+        const message = "transaction-limit has nothing to judge: the plan doesn't search for a limit";
+        const hint = "Call findLimit on the transactions, or remove the expectation.";
+        return [{ code: "NR-PLAN-EXPECTATION", path: "options", message, hint }];
+      }
+      const { per, atLeast } = search;
+      if (atLeast === null || atLeast <= search.to) return [];
+      const message = `the search tries ${figure(search.to)} transactions per ${per} at most, so it can't show that ${figure(atLeast)} are sustained`;
+      const hint = `Extend the search to ${figure(atLeast)} or more, or lower atLeast to ${figure(search.to)}.`;
+      return [{ code: "NR-PLAN-EXPECTATION", path: "options.atLeast", message, hint }];
+    },
 
-  object(options, plan) {
-    const search = searchIn(plan, options);
-    if (search === null) {
-      const message = "transaction-limit has nothing to judge: the plan doesn't search for a limit";
-      const hint = "Call findLimit on the transactions, or remove the expectation.";
-      return [{ code: "NR-PLAN-EXPECTATION", path: "options", message, hint }];
-    }
-    const { per, atLeast } = search;
-    if (atLeast === null || atLeast <= search.to) return [];
-    const message = `the search tries ${figure(search.to)} transactions per ${per} at most, so it can't show that ${figure(atLeast)} are sustained`;
-    const hint = `Extend the search to ${figure(atLeast)} or more, or lower atLeast to ${figure(search.to)}.`;
-    return [{ code: "NR-PLAN-EXPECTATION", path: "options.atLeast", message, hint }];
+    judgesThroughput: () => true,
   },
 
   judge: inWindow(judge),
+
+  results: {
+    figures: () => ["low", "high", "probes"],
+  },
 };
 
 function searchIn(plan: Plan, { percentile, withinMs, atLeast }: Options): Search | null {

@@ -26,42 +26,49 @@ type Options = v.InferOutput<typeof schema>;
 /** Expects the chain to include transactions at a minimum rate during the drive. */
 export const transactionThroughput: BuiltInExpectation<typeof schema> = {
   kind: "transaction-throughput",
+  rule: "the chain includes enough transactions per block or second",
   options: schema,
   comes: "on-request",
   needsChain: true,
   dependsOnPace: true,
-  judgesThroughput: () => true,
-  figures: () => ["included", "rate"],
+  traits: ["limitsRate", "seesSymptoms"],
 
-  margins: marginsOf([["rate", "at least", "atLeast", "slow-transactions"]]),
+  planning: {
+    describe({ atLeast, per }) {
+      return [`at least ${figure(atLeast)} transactions included per ${per}, on average over the drive`];
+    },
 
-  describe({ atLeast, per }) {
-    return [`at least ${figure(atLeast)} transactions included per ${per}, on average over the drive`];
-  },
+    object({ atLeast, per }, plan, { blockIntervalMs }) {
+      const code = "NR-PLAN-EXPECTATION";
+      const load = transactionsIn(plan);
+      if (!load) {
+        const message = "transaction-throughput has nothing to judge: the plan sends no transactions";
+        return [{ code, path: "options", message, hint: "Call transactionsWith, or remove the expectation." }];
+      }
+      const stages = loadStages(load);
+      const unitMs = per === "second" ? 1_000 : blockIntervalMs;
+      const sent = (intendedWithin(stages, plan.durationMs, blockIntervalMs) * unitMs) / plan.durationMs;
+      if (sent >= atLeast) return [];
+      const message = `the plan sends only ${figure(sent)} transactions per ${per} on average, so ${figure(atLeast)} can't be included`;
+      return [
+        {
+          code,
+          path: "options.atLeast",
+          message,
+          hint: `Raise the transaction rate, or set atLeast below ${figure(sent)}.`,
+        },
+      ];
+    },
 
-  object({ atLeast, per }, plan, { blockIntervalMs }) {
-    const code = "NR-PLAN-EXPECTATION";
-    const load = transactionsIn(plan);
-    if (!load) {
-      const message = "transaction-throughput has nothing to judge: the plan sends no transactions";
-      return [{ code, path: "options", message, hint: "Call transactionsWith, or remove the expectation." }];
-    }
-    const stages = loadStages(load);
-    const unitMs = per === "second" ? 1_000 : blockIntervalMs;
-    const sent = (intendedWithin(stages, plan.durationMs, blockIntervalMs) * unitMs) / plan.durationMs;
-    if (sent >= atLeast) return [];
-    const message = `the plan sends only ${figure(sent)} transactions per ${per} on average, so ${figure(atLeast)} can't be included`;
-    return [
-      {
-        code,
-        path: "options.atLeast",
-        message,
-        hint: `Raise the transaction rate, or set atLeast below ${figure(sent)}.`,
-      },
-    ];
+    judgesThroughput: () => true,
   },
 
   judge: inWindow(judge),
+
+  results: {
+    figures: () => ["included", "rate"],
+    margins: marginsOf([["rate", "at least", "atLeast", "slow-transactions"]]),
+  },
 };
 
 function judge(evidence: Evidence, window: Window, { atLeast, per }: Options): Judgement {

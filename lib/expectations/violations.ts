@@ -60,8 +60,8 @@ export function merged(
 }
 
 /** Returns the kinds of a judgement's violations, each with the field that tells its bugs apart if it has that. */
-export function kindsBy(field: string): (judgement: Judgement) => string[] {
+export function kindsBy(field?: string): (judgement: Judgement) => string[] {
   return ({ violations = [] }) => [
-    ...new Set(violations.map(({ kind, fields }) => `${kind} ${fields[field] ?? ""}`.trim())),
+    ...new Set(violations.map(({ kind, fields }) => `${kind} ${(field && fields[field]) ?? ""}`.trim())),
   ];
 }

@@ -61,9 +61,28 @@ export type OptionsSchema = v.GenericSchema & { readonly entries: v.ObjectEntrie
 /** Converts a run duration to the value that the author must write to get it, undoing the profile's scaling. */
 export type AsWritten = (durationMs: number) => number;
 
-/** Everything that planning and judging need to know about one kind of expectation. */
+/** What sets a check apart, for code that treats some checks in a way of their own. */
+export type Trait =
+  /** It sees that the network is late or stuck, which a graver failure of another check may explain. */
+  | "seesSymptoms"
+  /** What it finds harms only the node that has the bug, so a report of it can be public. */
+  | "findsLocalHarm"
+  /** It says whether the run reached a state, or with `hasSeveralStates` one for each of its figures. */
+  | "namesStates"
+  | "hasSeveralStates"
+  | "forbidsExits"
+  | "readsPanics"
+  | "limitsFigures"
+  | "limitsLag"
+  | "limitsRate"
+  | "runsQueries"
+  | "matchesLogs";
+
+/** A built-in check. Only `judge` is a must: the three optional parts serve the stages before and after it. */
 export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, Options = v.InferOutput<Schema>> {
   readonly kind: string;
+  /** Completes "It passes if". The manual lists it, and `plan` prints it unless the check can `describe` itself. */
+  readonly rule: string;
   /** Schema of its options, with their defaults. Unless their type says otherwise, functions get checked options. */
   readonly options: Schema;
   /**
@@ -71,39 +90,22 @@ export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, O
    * that adds it, or on request. A scenario can request any expectation except one of a workload that it lacks.
    */
   readonly comes: "always" | "with-control" | "with-wallets" | "with-programs" | "with-workload" | "on-request";
-  /** Set if a custom expectation of the same name replaces it, because older scenarios may already use the name. */
-  readonly isReplaceable?: true;
-  /** Set if it tells the findings of known faults from new ones, so that a scenario can list one for it. */
-  readonly hasKnownFaults?: true;
   /** True if it judges the blockchain. Nodes without one can't have it. */
   readonly needsChain: boolean;
   /** True if a stalled or overloaded machine can make it fail. If a judgement has `violations`, these decide instead. */
   readonly dependsOnPace: boolean;
-  /** Set if it judges final blocks, so that the run has to wait until the drive's last blocks are final. */
-  readonly awaitsFinality?: true;
-  /** Set if it judges how nodes stop, so that the run stops them before it is judged. */
-  readonly judgesStops?: true;
-  /** Returns true if it judges how much the network carries. The plan's load is then never fitted to the nodes. */
-  judgesThroughput?(options: Options): boolean;
-  /** Set if it needs every slot that the plan foresees, so that the settle stage must not end early. */
-  readonly countsSlots?: true;
-  /** Returns the error probabilities that it guarantees, if it judges how fast the chain grows. */
-  pacePromise?(options: Options): { readonly falseAlarm: number; readonly power: number };
-  /** Returns defaults that follow from the plan's chain, and replace those of the schema. The plan is not checked yet. */
-  defaults?(plan: Plan, nodeKind: NodeKind): Readonly<Record<string, Json>>;
-  /** Values for options that are missing from older plans, where today's defaults would change their verdicts. */
-  readonly formerly?: Readonly<Record<string, Json>>;
-  /** Returns true if the option at this dotted path is a wall-clock duration, which profiles don't scale. */
-  isMachineTime?(options: PlannedPiece["options"], path: string): boolean;
-  /** Returns the names of its numeric figures, which thresholds can limit. */
-  figures(options: Options): readonly string[];
-  /** Pairs the figures of a judgement with their limits. Absent if the expectation has no numeric limits. */
-  margins?(judgement: Judgement): readonly Margin[];
-  /** Names the ways in which it has failed, if its broken limits don't tell them apart. Shrinking keeps them. */
-  kindsOfFinding?(judgement: Judgement, recorded: Pick<Evidence, "plan" | "events">): readonly string[];
-  /** Further topics in which to look for the culprits of a failure, besides the topics of its margins. */
-  readonly topics?: readonly Topic[];
-  describe(options: Options, plan: Plan, forecast: Forecast): readonly string[];
+  readonly traits?: readonly Trait[];
+  readonly planning?: Planning<Options>;
+  readonly observing?: Observing<Options>;
+  /** Returns the judgement. It must use only the evidence, so that `recheck` can judge again. */
+  judge(evidence: Evidence, options: Options): Judgement;
+  readonly results?: Results<Options>;
+}
+
+/** What a check says about a plan, before anything runs. */
+interface Planning<Options> {
+  /** Returns the lines that `plan` prints for it. */
+  describe?(options: Options, plan: Plan, forecast: Forecast): readonly string[];
   /**
    * Finds problems with its options in this plan.
    * @param nodeKind the metrics that the plan's nodes are known to have
@@ -117,25 +119,58 @@ export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, O
     nodeKind: NodeKind,
     asWritten: AsWritten,
   ): readonly Objection[];
+  /** Returns defaults that follow from the plan's chain, and replace those of the schema. The plan is not checked yet. */
+  defaults?(plan: Plan, nodeKind: NodeKind): Readonly<Record<string, Json>>;
+  /** Values for options that are missing from older plans, where today's defaults would change their verdicts. */
+  readonly formerly?: Readonly<Record<string, Json>>;
+  /** Returns true if the option at this dotted path is a wall-clock duration, which profiles don't scale. */
+  isMachineTime?(options: PlannedPiece["options"], path: string): boolean;
   /** Returns why it can't judge an attached network, or null if it can. The text follows the expectation's name. */
   whyNotAttached?(means: AttachMeans): string | null;
   /** Returns why an option can't change after the run; null if it can. @param path the option's path */
   whyFixed?(path: readonly string[]): Pick<Objection, "message" | "hint"> | null;
-  /** Returns whom it suspects if the window closes now. The run then keeps the window open, and asks again. */
-  suspects?(evidence: Evidence, options: Options): Suspicion | null;
+  /** Returns the error probabilities that it guarantees, if it judges how fast the chain grows. */
+  pacePromise?(options: Options): { readonly falseAlarm: number; readonly power: number };
+  /** Returns true if it judges how much the network carries. The plan's load is then never fitted to the nodes. */
+  judgesThroughput?(options: Options): boolean;
+}
+
+/** What a check records while the nodes run, and how it makes a run longer or shorter. */
+interface Observing<Options> {
+  /** `observe` and `collect` work as in {@link Expectation}. */
+  observe?(ctx: RunContext, options: Options): Promise<void>;
+  collect?(ctx: RunContext, options: Options): Promise<void>;
+  /** Records evidence from a node that a step is about to stop, because `collect` won't see its present state. */
+  lookBeforeStop?(ctx: RunContext, node: RunningNode, stop: StopKind): Promise<void>;
+  /** Runs after the nodes' last stop, when their logs are complete. */
+  readLogs?(ctx: RunContext, options: Options): void;
   /**
    * Creates a test that sees each event once. If it returns true, the run soon judges this expectation, and ends early
    * if it has failed. Only for expectations whose failure no later event can undo.
    */
   alarm?(): (event: RunEvent) => boolean;
+  /** Returns whom it suspects if the window closes now. The run then keeps the window open, and asks again. */
+  suspects?(evidence: Evidence, options: Options): Suspicion | null;
+  /** Set if it judges final blocks, so that the run has to wait until the drive's last blocks are final. */
+  readonly awaitsFinality?: true;
+  /** Set if it judges how nodes stop, so that the run stops them before it is judged. */
+  readonly judgesStops?: true;
+  /** Set if it needs every slot that the plan foresees, so that the settle stage must not end early. */
+  readonly countsSlots?: true;
+}
+
+/** How reports, thresholds and searches read a check's judgement. */
+interface Results<Options> {
+  /** Returns the names of its numeric figures, which thresholds can limit. */
+  figures?(options: Options): readonly string[];
+  /** Pairs the figures of a judgement with their limits. Absent if the expectation has no numeric limits. */
+  margins?(judgement: Judgement): readonly Margin[];
+  /** Further topics in which to look for the culprits of a failure, besides the topics of its margins. */
+  readonly topics?: readonly Topic[];
+  /** Names the ways in which it has failed, if its broken limits don't tell them apart. Shrinking keeps them. */
+  kindsOfFinding?(judgement: Judgement, recorded: Pick<Evidence, "plan" | "events">): readonly string[];
+  /** Set if it tells the findings of known faults from new ones, so that a scenario can list one for it. */
+  readonly hasKnownFaults?: true;
   /** Returns true if an inconclusive judgement only means that less was tested than planned. A search counts such a trial. */
   testedLess?(judgement: Judgement): boolean;
-  /** `observe`, `collect` and `judge` work as in {@link Expectation}. */
-  observe?(ctx: RunContext, options: Options): Promise<void>;
-  collect?(ctx: RunContext, options: Options): Promise<void>;
-  judge(evidence: Evidence, options: Options): Judgement;
-  /** Records evidence from a node that a step is about to stop, because `collect` won't see its present state. */
-  lookBeforeStop?(ctx: RunContext, node: RunningNode, stop: StopKind): Promise<void>;
-  /** Runs after the nodes' last stop, when their logs are complete. */
-  readLogs?(ctx: RunContext, options: Options): void;
 }

@@ -6,8 +6,8 @@
 import type { Genesis, HeaderId } from "../chain/types.ts";
 import type { CodedError } from "../core/errors.ts";
 import type { Binding, BoundNode } from "./binding.ts";
-import type { ChainBooks } from "./books.ts";
 import type { Capability } from "./capability.ts";
+import type { ChainLedger } from "./chain-ledger.ts";
 import type { RunningNode } from "./cluster.ts";
 import type { NodeConditions } from "./conditions.ts";
 import type { ProgramBuild } from "./events.ts";
@@ -225,7 +225,7 @@ export interface NodeAccess {
   /** The erasure code for blobs. Absent if the nodes store none. */
   readonly blobCode?: BlobCode;
   /** Describes the chain to the model of the ledger. Absent if the run doesn't know the genesis. */
-  readonly books?: () => Promise<ChainBooks>;
+  readonly books?: () => Promise<ChainLedger>;
 }
 
 /** A value that a node reports differently from what the run wrote. */

@@ -3,30 +3,13 @@
  * code asks for a trait and never compares names, so a new part works everywhere once it has its line here.
  */
 
+/** The checks that the planning of faults must allow for. It can't import them. Other traits stand in a check's file. */
 const EXPECTATIONS = {
-  agreement: ["forbidsForks", "seesSymptoms"],
-  "no-unexpected-exit": ["forbidsExits", "seesSymptoms"],
-  "log-errors": ["readsPanics"],
-  liveness: ["seesSymptoms"],
-  propagation: ["seesSymptoms"],
-  convergence: ["seesSymptoms", "findsLocalHarm"],
-  "fault-recovery": ["seesSymptoms", "findsLocalHarm"],
-  leadership: ["seesSymptoms", "findsLocalHarm"],
-  "fair-share": ["seesSymptoms", "findsLocalHarm"],
-  "clean-stop": ["findsLocalHarm"],
+  agreement: ["forbidsForks"],
   divergence: ["expectsForks"],
-  coverage: ["countsSkippedFaults", "seesSymptoms"],
-  "data-availability": ["judgesBlobs", "seesSymptoms"],
-  compatibility: ["judgesVersions", "namesStates"],
-  sometimes: ["namesStates", "hasSeveralStates"],
-  growth: ["measuresNodes"],
-  resources: ["measuresNodes"],
-  thresholds: ["limitsFigures"],
-  promql: ["runsQueries"],
-  logs: ["matchesLogs"],
-  "keep-up": ["limitsLag", "seesSymptoms"],
-  "transaction-inclusion": ["timesInclusion", "seesSymptoms"],
-  "transaction-throughput": ["limitsRate", "seesSymptoms"],
+  coverage: ["countsSkippedFaults"],
+  "data-availability": ["judgesBlobs"],
+  compatibility: ["judgesVersions"],
 } as const;
 
 const WORKLOADS = {

@@ -17,7 +17,9 @@ export function withChainDefaults(
     const isSet = (option: string) =>
       document.expectations.some(({ name, options }) => name === piece.name && option in options) ||
       sources.overrideOf(`expectations.${piece.name}.options.${option}`) !== undefined;
-    const defaults = Object.entries(builtInKind(piece, registry.expectations)?.defaults?.(plan, nodeKind) ?? {});
+    const defaults = Object.entries(
+      builtInKind(piece, registry.expectations)?.planning?.defaults?.(plan, nodeKind) ?? {},
+    );
     const open = defaults.filter(([option]) => !isSet(option));
     return open.length === 0 ? piece : { ...piece, options: { ...piece.options, ...Object.fromEntries(open) } };
   });

@@ -42,7 +42,7 @@ function fittable(objections: readonly Objection[], context: CheckContext, input
     Object.keys(options).map((option) => `expectations.${name}.options.${option}`),
   );
   const judgesThroughput = () =>
-    knownExpectations(plan, registry).some(({ kind, options }) => kind.judgesThroughput?.(options));
+    knownExpectations(plan, registry).some(({ kind, options }) => kind.planning?.judgesThroughput?.(options));
   const isAllowed = ({ path, onlyDefault, onlyImplied, changesLoad }: Fit) => {
     // The chain of an attached network is a fact, and it can be so slow that a longer run would take hours.
     if (deployer.attaches && (path === "durationMs" || path.startsWith("consensus."))) return false;

@@ -27,7 +27,9 @@ export function forecast(plan: Plan, nodeKind: NodeKind, registry: Expectations)
   const settle = settleSlotsOf(plan, p, registry);
   const windowSlots = driveSlots + settle - SPLIT_SLOTS;
   const known = knownExpectations(plan, registry);
-  const [promise = LIVENESS_PROMISE] = known.flatMap(({ kind, options }) => kind.pacePromise?.(options) ?? []);
+  const [promise = LIVENESS_PROMISE] = known.flatMap(
+    ({ kind, options }) => kind.planning?.pacePromise?.(options) ?? [],
+  );
   const limits = livenessLimits(new Array<number>(windowSlots).fill(p), promise);
   return {
     p,
@@ -66,7 +68,7 @@ function withoutChain(driveSlots: number): Forecast {
 export function settleSlotsOf(plan: Plan, p: number, { expectations }: Expectations): number {
   // Steps wait for finality themselves if they need it.
   if (hasSteps(plan) && !hasLoad(plan)) return 0;
-  const awaitsFinality = plan.expectations.some(({ kind }) => expectations.get(kind)?.awaitsFinality);
+  const awaitsFinality = plan.expectations.some(({ kind }) => expectations.get(kind)?.observing?.awaitsFinality);
   return awaitsFinality || plan.workloads.length > 0 ? settleSlots(plan.consensus.k, p) : 0;
 }
 

@@ -18,7 +18,7 @@ export function withLaterOptions(plan: Plan, registry: Kinds): Plan {
     ),
     expectations: plan.expectations.map((piece) => {
       const kind = registry.expectations.get(piece.kind);
-      return completed(piece, kind?.options, kind?.formerly ?? {}, 1);
+      return completed(piece, kind?.options, kind?.planning?.formerly ?? {}, 1);
     }),
   };
 }
@@ -61,7 +61,7 @@ export function withOtherLimits(plan: Plan, sets: readonly SetField[], registry:
     }
     const path = option[0] === "options" ? option.slice(1) : option;
     const piece = plan.expectations.find((one, i) => one.name === name || String(i) === name);
-    const fixed = piece && builtInKind(piece, registry.expectations)?.whyFixed?.(path);
+    const fixed = piece && builtInKind(piece, registry.expectations)?.planning?.whyFixed?.(path);
     if (fixed) refuse(`: ${fixed.message}`, fixed.hint);
     else taken.push({ ...set, path: ["expectations", name, "options", ...path].join(".") });
   }

@@ -45,7 +45,7 @@ export class PieceResolver {
         refuse(`expectations.${name}`, message, "Add the workload, or remove the call to expect.");
         continue;
       }
-      const isMachineTime = kind && ((option: string) => kind.isMachineTime?.(options, option) ?? false);
+      const isMachineTime = kind && ((option: string) => kind.planning?.isMachineTime?.(options, option) ?? false);
       const piece = this.#scaled("expectations", written, isMachineTime);
       pieces.set(name, { ...piece, options: { ...present?.options, ...piece.options } });
     }

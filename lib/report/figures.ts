@@ -3,7 +3,7 @@ import { latencyOf } from "../evidence/folds/start.ts";
 import { foldTransactions } from "../evidence/folds/transactions.ts";
 import { findWindow } from "../evidence/folds/window.ts";
 import { latencyFigures } from "../evidence/latency.ts";
-import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
+import { BUILT_IN_EXPECTATIONS, hasTrait } from "../expectations/built-in.ts";
 import type { RunEvent } from "../model/events.ts";
 import { isSteps } from "../model/steps.ts";
 import { isExpectationThat } from "../model/traits.ts";
@@ -68,11 +68,10 @@ const SUFFIXES = [
 
 /** Returns the name and the unit of a figure or a limit. An unknown identifier is split into words. */
 export function labelOf(id: string, owner?: Owner): Pick<ShownFigure, "name" | "unit"> {
-  if (owner && isExpectationThat("limitsFigures")(owner)) return thresholdLabel(id);
+  if (owner && hasTrait("limitsFigures")(owner)) return thresholdLabel(id);
   // These identifiers are queries and patterns that the user wrote.
-  if (!/^[a-z][A-Za-z0-9]*$/.test(id) || (owner && isExpectationThat("runsQueries")(owner)))
-    return { name: id, unit: "" };
-  if (owner && isExpectationThat("limitsRate")(owner) && (id === "rate" || id === "atLeast")) {
+  if (!/^[a-z][A-Za-z0-9]*$/.test(id) || (owner && hasTrait("runsQueries")(owner))) return { name: id, unit: "" };
+  if (owner && hasTrait("limitsRate")(owner) && (id === "rate" || id === "atLeast")) {
     const unit = owner.figures["per"] === "block" ? "tx/block" : "tx/s";
     return { name: id === "rate" ? "throughput" : "minimum throughput", unit };
   }
@@ -224,7 +223,7 @@ export interface ShownLimit extends Margin, Pick<ShownFigure, "name" | "unit"> {
 
 /** Returns the numeric limits of a judgement. Custom expectations have none. */
 export function limitsOf(judged: JudgedExpectation): readonly ShownLimit[] {
-  return (BUILT_IN_EXPECTATIONS.get(judged.kind)?.margins?.(judged) ?? []).map((margin) => {
+  return (BUILT_IN_EXPECTATIONS.get(judged.kind)?.results?.margins?.(judged) ?? []).map((margin) => {
     const { value, limit, figure } = margin;
     const { name, unit } = labelOf(figure, judged);
     const digits = [3, 4, 5, 6, 9].find((n) => valueText(value, unit, n) !== valueText(limit, unit, n)) ?? 3;

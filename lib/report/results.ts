@@ -2,11 +2,11 @@ import { tight } from "../diagnosis/margin.ts";
 import { few } from "../diagnosis/words.ts";
 import { excuseText, foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
 import { failedStep } from "../evidence/folds/steps.ts";
+import { hasTrait } from "../expectations/built-in.ts";
 import { findingsOf } from "../model/details.ts";
 import type { RunEvent } from "../model/events.ts";
 import { type Standing, standingOf } from "../model/standing.ts";
 import { isSteps } from "../model/steps.ts";
-import { isExpectationThat } from "../model/traits.ts";
 import type { Detail } from "../model/verdict.ts";
 import type { Place } from "../plan/call-site.ts";
 import type { JudgedExpectation } from "../run/judged.ts";
@@ -84,7 +84,7 @@ function rowOf(judged: JudgedExpectation): Row {
   const [near] = tight(limits).flatMap((margin) => limits.filter((limit) => limit === margin));
   if (near) return { name, outcome, judged, text: `near its limit: ${limitSentence(near)}`, isNear: true };
   // The summary of thresholds repeats their identifiers.
-  const isRaw = isExpectationThat("limitsFigures")(judged) && limits.length === Object.keys(judged.limits).length;
+  const isRaw = hasTrait("limitsFigures")(judged) && limits.length === Object.keys(judged.limits).length;
   return {
     name,
     outcome,
@@ -131,7 +131,7 @@ function summaryOf(judged: JudgedExpectation): ReturnType<typeof splitMessage> {
   const { summary, source, unplaced = summary, details = [] } = judged;
   if (source) return splitMessage(unplaced);
   const results = details.flatMap((one) => (one.kind === "result" ? inWords(one, judged) : [])).join("; ");
-  if (results === "" || !isExpectationThat("limitsFigures")(judged)) return { first: summary, quoted: [] };
+  if (results === "" || !hasTrait("limitsFigures")(judged)) return { first: summary, quoted: [] };
   return { first: details.some(({ kind }) => kind === "machine") ? excuseText(results) : results, quoted: [] };
 }
 

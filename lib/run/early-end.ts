@@ -40,7 +40,7 @@ export function watchForCertainFailure(run: Run, network: Network): EarlyEnd {
 async function certainFailure(run: Run, network: Network, signal: AbortSignal): Promise<string> {
   const { clock, plan, recorder, registry } = run;
   const watched = knownExpectations(plan, registry).flatMap(({ kind, options }) =>
-    kind.alarm ? [{ kind, options, rings: kind.alarm() }] : [],
+    kind.observing?.alarm ? [{ kind, options, rings: kind.observing.alarm() }] : [],
   );
   for (let read = 0; ; ) {
     await clock.sleep(LOOK_MS, signal);

@@ -24,7 +24,7 @@ export interface PlannedExpectation {
   readonly dependsOnPace: boolean;
   readonly expectation: Expectation;
   /** Only built-in expectations have these. */
-  readonly lookBeforeStop?: ExpectationKind["lookBeforeStop"];
+  readonly lookBeforeStop?: NonNullable<ExpectationKind["observing"]>["lookBeforeStop"];
   readonly readLogs?: (ctx: RunContext) => void;
 }
 
@@ -50,8 +50,8 @@ export function makeExpectations(plan: Plan, registry: Registry, customs: Custom
     const options = v.parse(kind.options, piece.options);
     const expectation: Expectation = {
       name: piece.name,
-      observe: async (ctx) => kind.observe?.(ctx, options),
-      collect: async (ctx) => kind.collect?.(ctx, options),
+      observe: async (ctx) => kind.observing?.observe?.(ctx, options),
+      collect: async (ctx) => kind.observing?.collect?.(ctx, options),
       judge: (evidence) => kind.judge(evidence, options),
     };
     return {
@@ -59,8 +59,8 @@ export function makeExpectations(plan: Plan, registry: Registry, customs: Custom
       custom: false,
       dependsOnPace: kind.dependsOnPace,
       expectation,
-      lookBeforeStop: async (ctx, node, stop) => kind.lookBeforeStop?.(ctx, node, stop),
-      readLogs: (ctx) => kind.readLogs?.(ctx, options),
+      lookBeforeStop: async (ctx, node, stop) => kind.observing?.lookBeforeStop?.(ctx, node, stop),
+      readLogs: (ctx) => kind.observing?.readLogs?.(ctx, options),
     };
   });
 }

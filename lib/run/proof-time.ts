@@ -52,7 +52,7 @@ export async function fitToProofs(run: Run, network: Network): Promise<void> {
   // As in a plan, a rate stays if a flag set it, or if it is what the scenario judges.
   const isMeant =
     run.isStrict ||
-    knownExpectations(plan, registry).some(({ kind, options }) => kind.judgesThroughput?.(options)) ||
+    knownExpectations(plan, registry).some(({ kind, options }) => kind.planning?.judgesThroughput?.(options)) ||
     loads.some(({ piece }) => sources.overrideOf(ratePath(piece)) !== undefined);
   if (isMeant) {
     const text = `${reason}. Busy provers delay the nodes' own blocks; they carry ${figure(100 * share)} % of this load`;

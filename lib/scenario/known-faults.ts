@@ -49,7 +49,9 @@ function readLine(call: string, value: unknown): Read<string> {
 }
 
 function readExpectation(call: string, value: unknown): Read<string> {
-  const names = [...BUILT_IN_EXPECTATIONS.values()].flatMap(({ kind, hasKnownFaults }) => (hasKnownFaults ? kind : []));
+  const names = [...BUILT_IN_EXPECTATIONS.values()].flatMap(({ kind, results }) =>
+    results?.hasKnownFaults ? kind : [],
+  );
   if (typeof value === "string" && names.includes(value)) return { value };
   return isNot(call, value, "an expectation with known faults", available(asText(value), names), "NR-PLAN-EXPECTATION");
 }

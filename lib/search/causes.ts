@@ -6,11 +6,10 @@ import type { Logged } from "../diagnosis/warnings.ts";
 import { findWindow } from "../evidence/folds/window.ts";
 import { complaintIn } from "../evidence/log-groups.ts";
 import { fingerprint, wholeWords } from "../evidence/text.ts";
-import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
+import { BUILT_IN_EXPECTATIONS, hasTrait } from "../expectations/built-in.ts";
 import type { EventOf, RunEvent } from "../model/events.ts";
 import type { UsualError } from "../model/node-program.ts";
 import type { Plan } from "../model/plan.ts";
-import { isExpectationThat } from "../model/traits.ts";
 import type { Finding } from "../model/verdict.ts";
 import type { JudgedExpectation } from "../run/judged.ts";
 import { type Failure, identityOf, type Trace, violationsOf } from "./failure.ts";
@@ -67,9 +66,9 @@ function tracesOf(
   warningsOf: (node: string) => Warnings,
 ): readonly Trace[] {
   const bug = identityOf(failure);
-  const own = BUILT_IN_EXPECTATIONS.get(judged.kind)?.kindsOfFinding;
+  const own = BUILT_IN_EXPECTATIONS.get(judged.kind)?.results?.kindsOfFinding;
   const violations = violationsOf(judged, failure.finding, remains);
-  if (isExpectationThat("forbidsExits")(judged)) {
+  if (hasTrait("forbidsExits")(judged)) {
     const exits = remains.events.filter((event) => event.type === "node.ended").filter(({ expected }) => !expected);
     const ofKind = exits.filter((exit) =>
       own?.(judged, { plan: remains.plan, events: [exit] }).includes(failure.finding),
@@ -90,7 +89,7 @@ function tracesOf(
     }));
   }
   const [first] = violations;
-  const isSymptom = isExpectationThat("seesSymptoms")(judged) && (first?.lateSinceMs !== undefined || !first);
+  const isSymptom = hasTrait("seesSymptoms")(judged) && (first?.lateSinceMs !== undefined || !first);
   if (isSymptom) return [symptomTrace(bug, judged, first, remains, warningsOf)];
   // Some checks have no violations as values, but their causes are counted by node.
   const culprit = first ? undefined : culpritOf(judged, remains);
@@ -118,7 +117,7 @@ function exitTrace(bug: string, exit: EventOf<"node.ended">, { events, expectati
     at === undefined ? exit.why.includes(message) : [at, lastAt].some((t = at) => t >= from && t <= atMs);
   const panics = events.filter((event) => event.type === "log.panicked").filter((one) => one.node === node);
   const fatal = panics.filter(isFatal).sort((a, b) => (a.at ?? Infinity) - (b.at ?? Infinity));
-  const logs = expectations.find(isExpectationThat("readsPanics"));
+  const logs = expectations.find(hasTrait("readsPanics"));
   const isNew = ({ message }: Panic) =>
     !logs?.known || logs.violations?.some((one) => one.node === node && one.fields["message"] === message);
   const panic = fatal.find(isNew) ?? fatal[0];

@@ -2,11 +2,10 @@ import { foldChain } from "../evidence/folds/chain.ts";
 import { foldFaults } from "../evidence/folds/faults.ts";
 import { foldReorganisations } from "../evidence/folds/reorganisations.ts";
 import { fingerprint, wholeWords } from "../evidence/text.ts";
-import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
+import { BUILT_IN_EXPECTATIONS, hasTrait } from "../expectations/built-in.ts";
 import { chaosIn } from "../faults/foresee.ts";
 import type { RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
-import { isExpectationThat } from "../model/traits.ts";
 import type { Customs } from "../plan/written.ts";
 import type { JudgedExpectation } from "../run/judged.ts";
 import { chaosOf } from "./document.ts";
@@ -51,12 +50,13 @@ const isExcused = ({ details = [] }: JudgedExpectation) => details.some(({ kind 
 /** Returns true if an expectation only asks for states, so that it is judged over the whole search. */
 function isAboutStates({ kind, expectation }: JudgedExpectation, customs: Customs): boolean {
   // Only the trials that draw an upgrade can show that programs are compatible.
-  return isExpectationThat("namesStates")({ kind }) || customs.expectations.get(expectation)?.isState === true;
+  return hasTrait("namesStates")({ kind }) || customs.expectations.get(expectation)?.isState === true;
 }
 
 /** Returns true if a trial counts although this judgement is inconclusive. Its coverage lacks what wasn't tested. */
 export function leavesTrialDecided(judged: JudgedExpectation, customs: Customs): boolean {
-  const testedLess = judged.outcome === "inconclusive" && BUILT_IN_EXPECTATIONS.get(judged.kind)?.testedLess?.(judged);
+  const testedLess =
+    judged.outcome === "inconclusive" && BUILT_IN_EXPECTATIONS.get(judged.kind)?.results?.testedLess?.(judged);
   return testedLess === true || isAboutStates(judged, customs);
 }
 
@@ -127,7 +127,7 @@ export function reasonOf({
 }
 
 function statesIn({ kind, expectation, outcome, figures, limits }: JudgedExpectation): [string, boolean][] {
-  if (!isExpectationThat("hasSeveralStates")({ kind })) return [[expectation, outcome === "passed"]];
+  if (!hasTrait("hasSeveralStates")({ kind })) return [[expectation, outcome === "passed"]];
   return Object.entries(limits).map(([name, least]) => [name, Number(figures[name]) >= Number(least)]);
 }
 

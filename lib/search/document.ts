@@ -47,7 +47,7 @@ export function documentOf(plan: Plan, original: WrittenDocument | undefined, re
     const kind = registry.expectations.get(piece.kind);
     if (piece.custom || !kind) return [piece];
     const given = automatic.find(({ name }) => name === piece.name);
-    const ofChain = nodeKind && kind.defaults?.(plan, nodeKind);
+    const ofChain = nodeKind && kind.planning?.defaults?.(plan, nodeKind);
     const options = changed(piece.options, { ...defaultsOf(kind.options), ...given?.options, ...ofChain });
     return given && Object.keys(options).length === 0 ? [] : [{ ...piece, options }];
   });

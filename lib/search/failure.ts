@@ -127,7 +127,7 @@ export function failuresOf(
   return [...judged, ...thrown];
 }
 
-const namesKinds = ({ kind }: JudgedExpectation) => BUILT_IN_EXPECTATIONS.get(kind)?.hasKnownFaults === true;
+const namesKinds = ({ kind }: JudgedExpectation) => BUILT_IN_EXPECTATIONS.get(kind)?.results?.hasKnownFaults === true;
 
 /** One proof fails a judgement. Its other violations may still be the machine's doing, and so no bugs. */
 function unexplained({ violations = [] }: JudgedExpectation, { events }: Pick<Evidence, "events">): readonly Finding[] {
@@ -142,7 +142,7 @@ export function violationsOf(
   finding: string,
   recorded: Pick<Evidence, "plan" | "events">,
 ): readonly Finding[] {
-  const kindsOf = BUILT_IN_EXPECTATIONS.get(judged.kind)?.kindsOfFinding;
+  const kindsOf = BUILT_IN_EXPECTATIONS.get(judged.kind)?.results?.kindsOfFinding;
   return unexplained(judged, recorded).filter(
     (one) => kindsOf?.({ ...judged, violations: [one] }, recorded).includes(finding) ?? true,
   );
@@ -151,7 +151,7 @@ export function violationsOf(
 function findingsOf(judged: JudgedExpectation, recorded: Pick<Evidence, "plan" | "events">): readonly string[] {
   const { kind, figures, limits } = judged;
   const forbidden = Object.keys(limits).filter((name) => limits[name] === 0 && Number(figures[name]) > 0);
-  const own = BUILT_IN_EXPECTATIONS.get(kind)?.kindsOfFinding?.(judged, recorded);
+  const own = BUILT_IN_EXPECTATIONS.get(kind)?.results?.kindsOfFinding?.(judged, recorded);
   const found = own ?? [...brokenLimits(judged).map(({ name }) => name), ...forbidden];
   return found.length === 0 ? [""] : [...new Set(found)];
 }

@@ -1,7 +1,8 @@
 /** Writes a finding as Markdown that can be pasted into an issue tracker. */
+
 import { digestOf } from "../core/canonical-json.ts";
 import { counted } from "../evidence/text.ts";
-import { isExpectationThat } from "../model/traits.ts";
+import { hasTrait } from "../expectations/built-in.ts";
 import { bugOf, type Failure, identityOf } from "./failure.ts";
 import type { Rate } from "./shrink.ts";
 
@@ -26,7 +27,7 @@ const PRIVATE = `> **This belongs in a private report.** A stranger may be able 
 
 export function findingPage(facts: FindingFacts): string {
   const { failure, build, size, source, file, command, rates, folder, snapshot, logLines } = facts;
-  const isLocal = isExpectationThat("findsLocalHarm")({ kind: failure.expectation });
+  const isLocal = hasTrait("findsLocalHarm")({ kind: failure.expectation });
   const { node, began } = failure.trace ?? {};
   const parts = [
     `# ${code(bugOf(failure))}`,

@@ -1,7 +1,6 @@
 import * as v from "valibot";
-import { EXPECTATIONS } from "../expectations/built-in.ts";
+import { EXPECTATIONS, hasTrait } from "../expectations/built-in.ts";
 import { hasSteps } from "../model/steps.ts";
-import { isExpectationThat } from "../model/traits.ts";
 import { DEFAULT_FUNDS_PER_WALLET, DEFAULT_STEPS_MS } from "../plan/bounds.ts";
 import type { JsonObject, WrittenDocument, WrittenPiece } from "../plan/written.ts";
 import { changed, isEqual, walletsOfWorkloads } from "./document.ts";
@@ -119,13 +118,13 @@ function walletCalls({ wallets: { count, totalFunds, named = [], ofNodes }, work
 
 function expectationCalls({ kind, options }: WrittenPiece): string[] {
   const keys = Object.keys(options).join();
-  if (isExpectationThat("limitsFigures")({ kind }) && keys === "limits") {
+  if (hasTrait("limitsFigures")({ kind }) && keys === "limits") {
     return v.parse(EXPECTATIONS.thresholds.options, options).limits.map((one) => {
       const limit = "limitMs" in one ? durationText(one.limitMs) : one.limit.toLocaleString("en", PLAIN_DIGITS);
       return call("expectThreshold", `${one.subject} ${one.op} ${limit}`);
     });
   }
-  if (isExpectationThat("matchesLogs")({ kind }) && keys === "rules") {
+  if (hasTrait("matchesLogs")({ kind }) && keys === "rules") {
     return v.parse(EXPECTATIONS.logs.options, options).rules.map(({ pattern, flags, must, nodes }) => {
       const rule = `${must ? "must" : "mustNot"}: ${String(new RegExp(pattern, flags))}`;
       return `.expectLog({ ${rule}${nodes ? `, nodes: ${literal(nodes)}` : ""} })`;

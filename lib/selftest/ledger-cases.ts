@@ -26,7 +26,7 @@ function caughtByLedger(
   };
 }
 
-/** Nodes whose books are wrong, although they agree on a chain that takes every transaction. */
+/** Nodes whose ledgers are wrong, although they agree on a chain that takes every transaction. */
 export const LEDGER_CASES: readonly SelftestCase[] = [
   caughtByLedger(
     { kind: "miscount-balances" },

@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import test from "node:test";
 import { getOrMake } from "../../lib/core/get-or-make.ts";
 import { BUILT_IN_EXPECTATIONS } from "../../lib/expectations/built-in.ts";
@@ -334,8 +336,10 @@ const again = ({ plan, events }: Recorded): Conducted =>
 /** Rechecks with the recorded limits, which all expectations of a run share. */
 const unchanged = new WeakMap<Recorded, Conducted>();
 
-test("the table has exactly one row for each built-in expectation", () => {
-  assert.deepEqual(Object.keys(ROWS).toSorted(), [...BUILT_IN_EXPECTATIONS.keys()].toSorted());
+test("each built-in expectation has a row here, or a test file of its own", () => {
+  const hasFile = (kind: string) => existsSync(join(import.meta.dirname, `../unit/expectations/${kind}.test.ts`));
+  const untested = [...BUILT_IN_EXPECTATIONS.keys()].filter((kind) => !(kind in ROWS) && !hasFile(kind));
+  assert.deepEqual(untested, []);
   const silent = Object.entries(ROWS).filter(([, { fails }]) => typeof fails === "string");
   assert.deepEqual(
     silent.map(([kind]) => kind),
@@ -375,7 +379,7 @@ for (const [kind, { passes, fails, inconclusive, tighter }] of Object.entries(RO
     const piece = recorded.plan.expectations.find((one) => one.kind === kind);
     if (!piece || kind === "thresholds") return;
     const expectation = BUILT_IN_EXPECTATIONS.get(kind);
-    const declared = expectation ? expectation.figures(optionsOf(expectation, piece.options)) : [];
+    const declared = expectation?.results?.figures?.(optionsOf(expectation, piece.options)) ?? [];
     const numbers = Object.entries(judged.figures).filter(([, value]) => typeof value === "number");
     const missing = numbers.map(([name]) => name).filter((name) => !declared.includes(name));
     assert.deepEqual(missing, [], "thresholds can't limit these");

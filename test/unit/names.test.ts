@@ -55,7 +55,7 @@ function comparisonsIn(file: string, source: string): string[] {
 test("no code compares the name of a part outside the part's own file", () => {
   assert.ok(sources.size > 50, "found the sources");
   const found = [...sources].flatMap(([file, source]) => comparisonsIn(file, source));
-  assert.deepEqual(found, [], `Ask lib/model/traits.ts for a property instead:\n${found.join("\n")}`);
+  assert.deepEqual(found, [], `Ask lib/model/traits.ts or hasTrait for a property instead:\n${found.join("\n")}`);
 });
 
 test("the search for compared names finds each way to write one", () => {

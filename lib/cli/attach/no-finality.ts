@@ -12,8 +12,8 @@ const LONG_SETTLE_MS = 10 * 60_000;
 export function withoutFinality(expectations: Registry["expectations"]): Registry["expectations"] {
   return new Map(
     [...expectations].map(([name, kind]) => {
-      const { awaitsFinality: _, ...rest } = kind;
-      return [name, rest];
+      const { awaitsFinality: _, ...rest } = kind.observing ?? {};
+      return [name, { ...kind, observing: rest }];
     }),
   );
 }

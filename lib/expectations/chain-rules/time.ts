@@ -1,8 +1,8 @@
 /** Rules that compare the chain with the time. */
 
 import { awayTimes, NOTICE_MS } from "../../evidence/folds/away.ts";
-import { viewAt } from "../../evidence/folds/droughts.ts";
 import { foldLeaders } from "../../evidence/folds/leaders.ts";
+import { viewAt } from "../../evidence/folds/leading.ts";
 import { foldStakeless } from "../../evidence/folds/restores.ts";
 import { foldStakeAlive, stakeOf } from "../../evidence/folds/stake-alive.ts";
 import { findWindow, slotAt, slotStart, slotsOf } from "../../evidence/folds/window.ts";

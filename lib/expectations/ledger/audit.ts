@@ -12,7 +12,7 @@ import { CodedError, errorText } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import type { Random } from "../../core/random.ts";
 import { pause } from "../../core/wait.ts";
-import type { Account, ChainBooks } from "../../model/books.ts";
+import type { Account, ChainLedger } from "../../model/chain-ledger.ts";
 import type { RunningNode } from "../../model/cluster.ts";
 import type { StopKind } from "../../model/expectation.ts";
 import type { BlockFeed } from "../../model/feed.ts";
@@ -52,32 +52,32 @@ const NOTES_READ = 10_000_000;
 
 const audits = new WeakMap<BlockFeed, Audit>();
 
-function auditOf(ctx: RunContext, books: ChainBooks): Audit {
-  return getOrMake(audits, ctx.feed, () => new Audit(ctx, books));
+function auditOf(ctx: RunContext, ledger: ChainLedger): Audit {
+  return getOrMake(audits, ctx.feed, () => new Audit(ctx, ledger));
 }
 
 /** Looks at the nodes in turn and after each fault, until the last look begins. */
 export async function watchLedger(ctx: RunContext): Promise<void> {
-  const books = await ctx.nodeKind.books?.();
-  if (books) await auditOf(ctx, books).watch(ctx.signal);
+  const ledger = await ctx.nodeKind.books?.();
+  if (ledger) await auditOf(ctx, ledger).watch(ctx.signal);
 }
 
 /** Looks at a node that a step is about to stop. */
 export async function compareBeforeStop(ctx: RunContext, node: RunningNode, stop: StopKind): Promise<void> {
-  const books = await ctx.nodeKind.books?.();
-  if (books) await auditOf(ctx, books).beforeStop(node, stop, ctx.signal);
+  const ledger = await ctx.nodeKind.books?.();
+  if (ledger) await auditOf(ctx, ledger).beforeStop(node, stop, ctx.signal);
 }
 
 /** Takes the last look, at every running node. */
 export async function closeLedger(ctx: RunContext): Promise<void> {
-  const books = await ctx.nodeKind.books?.();
-  if (books) return await auditOf(ctx, books).close(ctx.signal);
+  const ledger = await ctx.nodeKind.books?.();
+  if (ledger) return await auditOf(ctx, ledger).close(ctx.signal);
   ctx.events.emit("ledger.skipped", { why: "the model needs the genesis, which only the run that made it knows" });
 }
 
 class Audit {
   readonly #ctx: RunContext;
-  readonly #books: ChainBooks;
+  readonly #ledger: ChainLedger;
   readonly #replay: Replay;
   readonly #record: AuditRecord;
   readonly #random: Random;
@@ -93,18 +93,18 @@ class Audit {
   #foreign: string | null | undefined;
   #watching: Promise<void> = Promise.resolve();
 
-  constructor(ctx: RunContext, books: ChainBooks) {
+  constructor(ctx: RunContext, ledger: ChainLedger) {
     const { feed, plan, clock, chainStart } = ctx;
     this.#ctx = ctx;
-    this.#books = books;
+    this.#ledger = ledger;
     this.#record = new AuditRecord(ctx.events, [...(plan.knownFaults ?? []), ...(ctx.nodeKind.knownFaults ?? [])]);
     this.#random = ctx.random("samples");
-    this.#accounts = new Map(books.accounts.map((account) => [account.key, account]));
+    this.#accounts = new Map(ledger.accounts.map((account) => [account.key, account]));
     let root = feed.head();
     for (let parent = feed.block(root.parent); parent && root.height > 0; parent = feed.block(root.parent))
       root = parent;
-    this.#replay = new Replay(genesisState(root.id, books.genesis), plan.consensus.k + SPARE_STATES);
-    books.onFunded?.((funding) => {
+    this.#replay = new Replay(genesisState(root.id, ledger.genesis), plan.consensus.k + SPARE_STATES);
+    ledger.onFunded?.((funding) => {
       const t = clock.now();
       const shownTip = feed.views().find(({ node }) => node === funding.node)?.tip;
       const slot = Math.ceil((t - chainStart) / plan.consensus.slotMs);
@@ -172,10 +172,10 @@ class Audit {
     await this.#look(nodes, sizes, signal);
     await Promise.all([
       this.#askAgain(signal),
-      lookForStuck(this.#ctx, this.#books, nodes, this.#circumstances, signal),
+      lookForStuck(this.#ctx, this.#ledger, nodes, this.#circumstances, signal),
     ]);
     if (this.#foreign) return events.emit("ledger.skipped", { why: this.#foreign });
-    const { limits } = this.#books;
+    const { limits } = this.#ledger;
     events.emit("ledger.compared", {
       nodes: this.#visited.size,
       ...this.#record.counts,
@@ -238,7 +238,7 @@ class Audit {
   async #examine(node: RunningNode, sizes: Sizes, signal: AbortSignal): Promise<void> {
     const { clock, plan } = this.#ctx;
     if (this.#foreign === undefined) {
-      this.#foreign = await this.#books.readerOf(node).whyForeign?.({ signal, timeoutMs: TIMEOUT_MS });
+      this.#foreign = await this.#ledger.readerOf(node).whyForeign?.({ signal, timeoutMs: TIMEOUT_MS });
     }
     if (this.#foreign) return;
     const first = await this.#doubtsOf(node, (visit) => this.#sample(visit, sizes), signal);
@@ -247,7 +247,7 @@ class Audit {
     const subjects = this.#subjectsOf(first);
     const second = await this.#doubtsOf(node, () => ({ subjects, accounts: this.#accountsAmong(subjects) }), signal);
     // A service that is merely behind gives another wrong answer after the next block.
-    const said = ({ fields }: Finding) => (this.#books.answersFromOneState ? "" : fields["said"]);
+    const said = ({ fields }: Finding) => (this.#ledger.answersFromOneState ? "" : fields["said"]);
     const identity = ({ subject, finding }: Doubt) => `${finding.kind} ${subject} ${said(finding)}`;
     const before = new Set(first.map(identity));
     for (const doubt of second) if (before.has(identity(doubt))) this.#record.violation(doubt.finding);
@@ -271,8 +271,8 @@ class Audit {
   async #visit(node: RunningNode, signal: AbortSignal): Promise<Visit> {
     const { feed, recorded = [] } = this.#ctx;
     const { name } = node.planned;
-    const books = this.#books;
-    const reader = books.readerOf(node);
+    const ledger = this.#ledger;
+    const reader = ledger.readerOf(node);
     const options = { signal, timeoutMs: TIMEOUT_MS };
     const info = await node.client.info(options);
     const finalHeight = feed.block(info.lib)?.height ?? info.height;
@@ -293,12 +293,12 @@ class Audit {
     const circumstances = this.#circumstances;
     circumstances.update(recorded);
     const line = this.#replay.lineOf(state);
-    return { name, node, info, state, line, finalHeight, books, reader, options, feed, circumstances };
+    return { name, node, info, state, line, finalHeight, ledger, reader, options, feed, circumstances };
   }
 
   /** Chooses what to ask. Most keys are those that changed since the node's last visit, and the rest are drawn. */
   #sample({ name, line }: Visit, { accounts: count, ...sizes }: Sizes): Scope {
-    const all = this.#books.accounts;
+    const all = this.#ledger.accounts;
     const knowsOwn = !this.#circumstances.withForeignWallet.has(name);
     const since = this.#visited.get(name) ?? 0;
     const changed = new Set(line.flatMap(({ block, last }) => (block.height > since ? last.owners : [])));

@@ -1,6 +1,6 @@
 import type { HeaderId } from "../../chain/types.ts";
 import { must } from "../../core/errors.ts";
-import type { DecodedBlock } from "../../model/books.ts";
+import type { DecodedBlock } from "../../model/chain-ledger.ts";
 import { ChainWalk } from "../../model/chain-walk.ts";
 import { type Replayed, replayBlock } from "./rules.ts";
 import type { ModelState } from "./state.ts";

@@ -4,7 +4,7 @@
  */
 
 import { type HeaderId, type NoteId, type NotePublicKey, type TxHash, ZERO_ID } from "../../chain/types.ts";
-import type { DecodedBlock, DecodedTx, LedgerPart, NewNote, Operation } from "../../model/books.ts";
+import type { DecodedBlock, DecodedTx, LedgerPart, NewNote, Operation } from "../../model/chain-ledger.ts";
 import {
   type BlockPlace,
   blockText,

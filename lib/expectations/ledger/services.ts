@@ -24,7 +24,7 @@ export async function compareChannel(visit: Visit, channel: ChannelId): Promise<
 }
 
 export async function compareDeclarations(visit: Visit): Promise<{ asked: number; doubts: Doubt[] }> {
-  const { state, reader, options, books } = visit;
+  const { state, reader, options, ledger } = visit;
   const listed = state.unknown.has("declarations") ? null : await reader.declarations?.(options);
   if (!listed) return { asked: 0, doubts: [] };
   const ids = new Set([...listed.keys(), ...state.declarations.keys()]);
@@ -32,7 +32,7 @@ export async function compareDeclarations(visit: Visit): Promise<{ asked: number
     const own = state.declarations.get(id);
     const its = listed.get(id);
     // Nodes remove a withdrawn declaration some epochs later.
-    if (!its && (own?.isWithdrawn || books.declarationsLapse)) return [];
+    if (!its && (own?.isWithdrawn || ledger.declarationsLapse)) return [];
     const said = standingOf(its && { ...its, nonce: own?.nonce === null ? null : its.nonce });
     const model = standingOf(own);
     if (said === model) return [];

@@ -2,7 +2,7 @@
 
 import type { TxHash } from "../../chain/types.ts";
 import { CodedError } from "../../core/errors.ts";
-import type { ChainBooks } from "../../model/books.ts";
+import type { ChainLedger } from "../../model/chain-ledger.ts";
 import { isLinked, type RunningNode } from "../../model/cluster.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import type { Circumstances } from "./circumstances.ts";
@@ -20,7 +20,7 @@ interface Stuck {
 /** Records the nodes that keep a transaction which a neighbour doesn't get, although nothing is in its way. */
 export async function lookForStuck(
   ctx: RunContext,
-  books: ChainBooks,
+  ledger: ChainLedger,
   nodes: readonly RunningNode[],
   circumstances: Circumstances,
   signal: AbortSignal,
@@ -30,7 +30,7 @@ export async function lookForStuck(
   if (!rules || recorded.some(({ type }) => type === "mempool.rules")) return;
   // A restart is the likeliest cause.
   const asked = nodes.toSorted((a, b) => b.start - a.start).slice(0, MOST.nodes);
-  const look = async () => (await Promise.all(asked.map((node) => stuckOn(ctx, books, node, nodes, signal)))).flat();
+  const look = async () => (await Promise.all(asked.map((node) => stuckOn(ctx, ledger, node, nodes, signal)))).flat();
   const since = clock.now();
   const isCalm = () => {
     circumstances.update(recorded);
@@ -49,7 +49,7 @@ export async function lookForStuck(
 
 async function stuckOn(
   { cluster, recorded = [] }: RunContext,
-  books: ChainBooks,
+  ledger: ChainLedger,
   node: RunningNode,
   nodes: readonly RunningNode[],
   signal: AbortSignal,
@@ -60,7 +60,7 @@ async function stuckOn(
     ({ planned }) => neighbours.includes(planned.name) && isLinked(cluster, name, planned.name),
   );
   try {
-    const listed = (peers.length > 0 && (await books.readerOf(node).pending?.(options))) || [];
+    const listed = (peers.length > 0 && (await ledger.readerOf(node).pending?.(options))) || [];
     if (listed.length === 0) return [];
     // A block takes its transactions out of the mempools, and then nobody passes them on.
     const inBlocks = new Set(recorded.flatMap((event) => (event.type === "block.seen" ? event.txs : [])));

@@ -42,7 +42,7 @@ function stillPending(visit: Visit, inclusion: Inclusion | undefined): Doubt[] {
   if (!inclusion) return [];
   const { tx, block } = inclusion;
   const hasRival = hadRival(visit, inclusion);
-  if (!visit.books.mempoolKnowsChain && mayHaveComeLate(visit, inclusion, hasRival)) return [];
+  if (!visit.ledger.mempoolKnowsChain && mayHaveComeLate(visit, inclusion, hasRival)) return [];
   const fork = hasRival ? ", after a fork at that block" : "";
   const text = `still has transaction ${tx} in its mempool, although its chain includes it in ${blockText(block)}${fork}`;
   const fields = { tx, said: "pending", after: hasRival ? "fork" : "plain-block" };
@@ -66,10 +66,10 @@ function mayHaveComeLate({ name, circumstances }: Visit, { tx, block }: Inclusio
 
 function wrongStatus(visit: Visit, tx: TxHash, status: TxStatus | undefined): Doubt[] {
   if (!status || status.type === "pending") return [];
-  const { state, books } = visit;
+  const { state, ledger } = visit;
   const block = state.included.get(tx)?.block;
   const said = status.type === "in-block" ? status.block : null;
-  if (said === (block?.id ?? null) || (said === null && !books.mempoolKnowsChain)) return [];
+  if (said === (block?.id ?? null) || (said === null && !ledger.mempoolKnowsChain)) return [];
   if (!block && said !== null && state.included.hasForgotten && isInChain(visit, tx, said)) return [];
   const claim = said === null ? `doesn't know transaction ${tx}` : `says that transaction ${tx} is in block ${said}`;
   const truth = block ? `includes it in ${blockText(block)}` : `lacks it at ${blockText(state.block)}`;

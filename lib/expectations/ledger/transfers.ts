@@ -3,7 +3,7 @@
 import type { HeaderId } from "../../chain/types.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import { branchOf, type SeenEvent } from "../../evidence/folds/chain.ts";
-import type { DecodedBlock, NewNote, Operation } from "../../model/books.ts";
+import type { DecodedBlock, NewNote, Operation } from "../../model/chain-ledger.ts";
 import type { EventData, EventOf, RunEvent } from "../../model/events.ts";
 import { genesisState, replayBlock } from "./rules.ts";
 import { balanceOf, type ModelState } from "./state.ts";

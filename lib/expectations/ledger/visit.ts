@@ -1,5 +1,5 @@
 import type { ChainInfo } from "../../chain/types.ts";
-import type { BookReader, ChainBooks } from "../../model/books.ts";
+import type { ChainLedger, LedgerReader } from "../../model/chain-ledger.ts";
 import type { RunningNode } from "../../model/cluster.ts";
 import type { BlockFeed } from "../../model/feed.ts";
 import type { CallOptions } from "../../model/node-client.ts";
@@ -17,8 +17,8 @@ export interface Visit {
   readonly line: readonly ModelState[];
   /** The height of the node's last final block. It has no ledger below that. */
   readonly finalHeight: number;
-  readonly books: ChainBooks;
-  readonly reader: BookReader;
+  readonly ledger: ChainLedger;
+  readonly reader: LedgerReader;
   readonly options: CallOptions;
   readonly feed: BlockFeed;
   readonly circumstances: Circumstances;

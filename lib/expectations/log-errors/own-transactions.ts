@@ -1,5 +1,5 @@
 import { branchOf, foldChain } from "../../evidence/folds/chain.ts";
-import { viewAt } from "../../evidence/folds/droughts.ts";
+import { viewAt } from "../../evidence/folds/leading.ts";
 import type { RunEvent } from "../../model/events.ts";
 
 /** A rival block has the slot of one of this many newest blocks. */

@@ -1,8 +1,8 @@
 /** The duties of a node whose surroundings are calm. */
 
 import type { Calm } from "../../evidence/folds/calms.ts";
-import { viewAt } from "../../evidence/folds/droughts.ts";
 import { foldLeaders } from "../../evidence/folds/leaders.ts";
+import { viewAt } from "../../evidence/folds/leading.ts";
 import { slotStart, type Window } from "../../evidence/folds/window.ts";
 import { atTime, counted, seconds } from "../../evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";

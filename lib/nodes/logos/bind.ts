@@ -1,7 +1,7 @@
 import { must } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import { type Binding, boundNode } from "../../model/binding.ts";
-import type { ChainBooks, Funding } from "../../model/books.ts";
+import type { ChainLedger, Funding } from "../../model/chain-ledger.ts";
 import type { RunningNode } from "../../model/cluster.ts";
 import type { Json } from "../../model/json.ts";
 import type { CallOptions } from "../../model/node-client.ts";
@@ -49,7 +49,7 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
     const { host, peerPort } = boundNode(binding, name);
     return `${quic(host, peerPort)}/p2p/${idOf(name)}`;
   };
-  let books: ChainBooks | undefined;
+  let books: ChainLedger | undefined;
   const listeners: ((funding: Funding) => void)[] = [];
   const onFunded = (listener: (funding: Funding) => void) => void listeners.push(listener);
   const tell = (funding: Funding) => {

@@ -2,7 +2,7 @@ import * as v from "valibot";
 import { hex32Schema, u64Schema } from "../../chain/json.ts";
 import { type HeaderId, ZERO_ID } from "../../chain/types.ts";
 import { BoundedMap } from "../../core/bounded-map.ts";
-import type { Account, BookReader, ChainBooks, Funding, NewNote } from "../../model/books.ts";
+import type { Account, ChainLedger, Funding, LedgerReader, NewNote } from "../../model/chain-ledger.ts";
 import type { RunningNode } from "../../model/cluster.ts";
 import type { Json } from "../../model/json.ts";
 import type { CallOptions } from "../../model/node-client.ts";
@@ -41,7 +41,7 @@ interface Network {
 }
 
 /** Describes a chain of `logos-blockchain-node` to the model of the ledger. */
-export function logosBooks({ plan, dialect, chain, onFunded }: Network): ChainBooks {
+export function logosBooks({ plan, dialect, chain, onFunded }: Network): ChainLedger {
   const genesis = decodeGenesis(genesisOps(parseYaml(chain.deployment, "the deployment file")));
   const minted = genesis.flatMap((operation) => (operation.type === "mint" ? operation.outputs : []));
   const accounts = accountsOf(plan, dialect.keyRule);
@@ -90,7 +90,7 @@ function accountsOf(plan: Plan, rule: KeyRule): Account[] {
 
 /** An unknown build may derive the ids of notes differently. Then it lists none of the genesis that we compute. */
 async function whyForeign(
-  reader: BookReader,
+  reader: LedgerReader,
   own: readonly Account[],
   minted: readonly NewNote[],
   options: CallOptions,
@@ -104,7 +104,7 @@ async function whyForeign(
 
 type Prices = Map<HeaderId, Promise<{ execution_base_gas_price: number; storage_gas_price: number } | null>>;
 
-function readerOf({ planned, client }: RunningNode, known: Prices | null): BookReader {
+function readerOf({ planned, client }: RunningNode, known: Prices | null): LedgerReader {
   const caller = new Caller(planned.name, client.transport);
   const pricesAfter = (tip: HeaderId, options: CallOptions) => {
     const ask = async () => {

@@ -1,4 +1,4 @@
-import type { BookReader, Operation } from "../../model/books.ts";
+import type { LedgerReader, Operation } from "../../model/chain-ledger.ts";
 import type { CallOptions } from "../../model/node-client.ts";
 import type { Caller } from "../client/caller.ts";
 import { idOfDeclaration } from "./declarations.ts";
@@ -8,7 +8,7 @@ import { DECLARATIONS } from "./services.ts";
  * Translates a build's ids of declarations into those that the model derives from their fields.
  * @param aliases the model's id for each of the build's. All nodes share them, and they outlast their declarations.
  */
-export function withOwnIds(reader: BookReader, caller: Caller, aliases: Map<string, string>): BookReader {
+export function withOwnIds(reader: LedgerReader, caller: Caller, aliases: Map<string, string>): LedgerReader {
   async function learn(ids: readonly string[], options: CallOptions): Promise<void> {
     if (ids.every((id) => aliases.has(id))) return;
     for (const [id, fields] of Object.entries((await caller.find(DECLARATIONS, {}, options)) ?? {})) {

@@ -5,7 +5,13 @@ import { Writer } from "../../chain/encoding.ts";
 import { bytesSchema, hex32Schema, u64Schema } from "../../chain/json.ts";
 import { type TxHash, ZERO_ID } from "../../chain/types.ts";
 import { bytesToHex } from "../../core/bytes.ts";
-import { type DecodedBlock, type DecodedTx, LEDGER_PARTS, type NewNote, type Operation } from "../../model/books.ts";
+import {
+  type DecodedBlock,
+  type DecodedTx,
+  LEDGER_PARTS,
+  type NewNote,
+  type Operation,
+} from "../../model/chain-ledger.ts";
 import type { LedgerEvent } from "../../model/node-services.ts";
 import { get } from "../real/client.ts";
 import { encodeLedgerTx } from "../real/transaction.ts";

@@ -1,6 +1,6 @@
 import * as v from "valibot";
 import { hex32Schema } from "../../chain/json.ts";
-import type { Funding } from "../../model/books.ts";
+import type { Funding } from "../../model/chain-ledger.ts";
 import type { NodeRequest, NodeResponse, Transport } from "../../model/node-client.ts";
 import { overlaid } from "./overlaid.ts";
 import { LOGOS_ROUTES } from "./routes.ts";

@@ -1,6 +1,6 @@
 import type { Hex32, NoteId } from "../../chain/types.ts";
 import { must } from "../../core/errors.ts";
-import type { NewNote } from "../../model/books.ts";
+import type { NewNote } from "../../model/chain-ledger.ts";
 import { elementFromHex, elementHex, elementOf } from "../real/keys.ts";
 import { FIELD, poseidon2 } from "../real/poseidon2.ts";
 import { encodeLedgerTx, type JsonLedgerTx, type JsonNote } from "../real/transaction.ts";

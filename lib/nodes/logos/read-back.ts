@@ -6,8 +6,8 @@ import { CodedError } from "../../core/errors.ts";
 import { counted } from "../../evidence/text.ts";
 import { wallNow } from "../../host/machine/system-clock.ts";
 import type { Binding } from "../../model/binding.ts";
-import type { ChainBooks } from "../../model/books.ts";
 import { providersOf } from "../../model/chain-definition.ts";
+import type { ChainLedger } from "../../model/chain-ledger.ts";
 import type { RunningNode } from "../../model/cluster.ts";
 import type { CallOptions } from "../../model/node-client.ts";
 import type { Mismatch } from "../../model/node-program.ts";
@@ -49,7 +49,7 @@ export async function timeMismatch(
 export async function ledgerMismatch(
   node: RunningNode,
   { topology }: Plan,
-  { books, knowsIds }: { books: ChainBooks; knowsIds: boolean },
+  { books, knowsIds }: { books: ChainLedger; knowsIds: boolean },
   call: CallOptions,
 ): Promise<Mismatch | null> {
   const { name } = node.planned;

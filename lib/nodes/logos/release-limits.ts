@@ -1,8 +1,8 @@
 import * as v from "valibot";
+import { hasTrait } from "../../expectations/built-in.ts";
 import { readSubject } from "../../expectations/threshold.ts";
 import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
-import { isExpectationThat } from "../../model/traits.ts";
 import { unsupported } from "../real/restrictions.ts";
 import type { Tracing } from "../real/tracing.ts";
 import { miningObjections, miningWarnings } from "./mining.ts";
@@ -44,7 +44,7 @@ const thresholdsSchema = v.object({ limits: v.array(v.object({ subject: v.string
 
 function thresholdObjections({ expectations }: Plan, lack: string): Objection[] {
   return expectations.flatMap(({ kind, name, options, custom }) => {
-    if (!isExpectationThat("limitsFigures")({ kind, custom }) || !v.is(thresholdsSchema, options)) return [];
+    if (!hasTrait("limitsFigures")({ kind, custom }) || !v.is(thresholdsSchema, options)) return [];
     return options.limits.flatMap(({ subject }, i) => {
       const read = readSubject(subject);
       if (!("kind" in read) || read.kind !== "metric") return [];

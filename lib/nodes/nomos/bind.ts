@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { must } from "../../core/errors.ts";
 import { type Binding, boundNode } from "../../model/binding.ts";
-import type { ChainBooks } from "../../model/books.ts";
+import type { ChainLedger } from "../../model/chain-ledger.ts";
 import type { BindContext, BoundNodes, Executable } from "../../model/node-program.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
 import { runsIn } from "../../model/traits.ts";
@@ -54,7 +54,7 @@ export async function bindNomos(prepared: Prepared, binding: Binding, context: B
   const sampling = samplingDelayMs === undefined ? undefined : samplingDelayConfig(samplingDelayMs);
   const idOf = (name: string) => peerId(must(nodes.get(name), `the keys of ${name}`).keys.identity.public);
   const addressOf = (name: string) => quic(boundNode(binding, name).host, boundNode(binding, name).peerPort);
-  let books: ChainBooks | undefined;
+  let books: ChainLedger | undefined;
   return {
     binding,
     genesisId: genesis.id,

@@ -1,6 +1,6 @@
 import { ROUTES } from "../../chain/http/routes.ts";
 import { must } from "../../core/errors.ts";
-import type { Account, BookReader, ChainBooks, DecodedTx, NewNote } from "../../model/books.ts";
+import type { Account, ChainLedger, DecodedTx, LedgerReader, NewNote } from "../../model/chain-ledger.ts";
 import type { RunningNode } from "../../model/cluster.ts";
 import { Caller } from "../client/caller.ts";
 import type { JsonLedgerTx } from "../real/transaction.ts";
@@ -9,7 +9,7 @@ import { NOMOS_ROUTES } from "./routes.ts";
 import { noteIds } from "./transaction.ts";
 
 /** Describes a chain of `nomos-node` to the model of the ledger. These nodes tell little about theirs. */
-export function nomosBooks({ notes, wallets }: Common): ChainBooks {
+export function nomosBooks({ notes, wallets }: Common): ChainLedger {
   const outputs = [...notes.created].map(([id, { pk, value }]) => ({ id, owner: pk, value: BigInt(value) }));
   return {
     genesis: [{ type: "mint", outputs }],
@@ -20,7 +20,7 @@ export function nomosBooks({ notes, wallets }: Common): ChainBooks {
   };
 }
 
-function readerOf({ planned, client }: RunningNode): BookReader {
+function readerOf({ planned, client }: RunningNode): LedgerReader {
   const caller = new Caller(planned.name, client.transport);
   let watchesWallets = true;
   return {

@@ -6,7 +6,14 @@ import type { Block, Genesis, HeaderId, MantleTx, NotePublicKey, Op, SignedTx } 
 import { BoundedMap } from "../../core/bounded-map.ts";
 import { bytesToHex } from "../../core/bytes.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
-import type { Account, BookReader, ChainBooks, DecodedBlock, DecodedTx, Operation } from "../../model/books.ts";
+import type {
+  Account,
+  ChainLedger,
+  DecodedBlock,
+  DecodedTx,
+  LedgerReader,
+  Operation,
+} from "../../model/chain-ledger.ts";
 import type { CallOptions, NodeClient } from "../../model/node-client.ts";
 import type { NodeAccess } from "../../model/node-program.ts";
 import type { Plan } from "../../model/plan.ts";
@@ -22,8 +29,8 @@ const WAITING_BLOCKS = 32;
 export function bookedAccess(plan: Plan, genesis: Genesis): Required<Pick<NodeAccess, "connect" | "books">> {
   const waiting = new BoundedMap<HeaderId, DecodedBlock>(WAITING_BLOCKS);
   const decode = decoder();
-  let books: ChainBooks | undefined;
-  const open = (): ChainBooks => ({
+  let books: ChainLedger | undefined;
+  const open = (): ChainLedger => ({
     genesis: genesisEffects(genesis),
     accounts: accountsOf(plan, genesis),
     mempoolKnowsChain: true,
@@ -56,7 +63,7 @@ export function bookedAccess(plan: Plan, genesis: Genesis): Required<Pick<NodeAc
 }
 
 /** Asks an embedded node about its ledger. Nodes of earlier releases lack the testing routes, and then can't tell. */
-export function embeddedReader(node: string, client: NodeClient): Omit<BookReader, "block"> {
+export function embeddedReader(node: string, client: NodeClient): Omit<LedgerReader, "block"> {
   const caller = new Caller(node, client.transport);
   const notes = async (pk: NotePublicKey, tip: HeaderId | null, options: CallOptions) => {
     const answer = await caller.tryCall(ROUTES.notes, tip ? { pk, tip } : { pk }, options);

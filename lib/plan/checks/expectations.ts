@@ -9,12 +9,27 @@ import { shown } from "../shown.ts";
 import type { WrittenDocument, WrittenPiece } from "../written.ts";
 import type { CheckContext } from "./context.ts";
 
+/** A custom check replaces any other built-in one of its name. This list never grows, since scenarios may use any name. */
+const RESERVED = [
+  ...["agreement", "conservation", "convergence", "data-availability", "divergence", "fair-share", "fault-recovery"],
+  ...[
+    "liveness",
+    "logs",
+    "no-contradiction",
+    "no-unexpected-exit",
+    "odd-requests",
+    "operations",
+    "resources",
+    "sometimes",
+  ],
+  ...["thresholds", "transaction-inclusion", "transaction-limit", "transaction-throughput"],
+];
+
 /** Checks that custom workloads and expectations have unique names, different from built-in ones. */
 export function checkNames(document: WrittenDocument, registry: Kinds): Objection[] {
-  const reserved = [...registry.expectations.values()].filter((kind) => !kind.isReplaceable).map(({ kind }) => kind);
   return [
     ...clashes("workload", document.workloads, [...registry.workloads.keys()]),
-    ...clashes("expectation", document.expectations, reserved),
+    ...clashes("expectation", document.expectations, RESERVED),
   ];
 }
 
@@ -55,7 +70,7 @@ export function checkExpectations({ plan, nodeKind, registry, wrong }: CheckCont
   if (!wrong.sound("wallets", "workloads")) return [];
   return knownExpectations(plan, registry)
     .filter(({ path }) => wrong.sound(path))
-    .flatMap(({ path, kind, options }) => within(path, kind.object?.(options, plan, forecast, nodeKind)));
+    .flatMap(({ path, kind, options }) => within(path, kind.planning?.object?.(options, plan, forecast, nodeKind)));
 }
 
 /** Returns warnings about settings that are valid but may give misleading results. */
@@ -65,7 +80,7 @@ export function planWarnings(context: CheckContext, forecast: Forecast, writtenM
   return [
     ...nothingJudged(plan),
     ...knownExpectations(plan, registry).flatMap(
-      ({ kind, options }) => kind.warn?.(options, plan, forecast, nodeKind, asWritten) ?? [],
+      ({ kind, options }) => kind.planning?.warn?.(options, plan, forecast, nodeKind, asWritten) ?? [],
     ),
     ...knownWorkloads(plan, registry).flatMap(({ path, kind, options }) =>
       within(path, kind.warn?.(options, plan, nodeKind)),
@@ -101,7 +116,7 @@ export function attachObjections(plan: Plan, forecast: Forecast, means: AttachMe
   });
   const expectations = plan.expectations.flatMap((piece): Objection[] => {
     const { name } = piece;
-    const why = builtInKind(piece, registry.expectations)?.whyNotAttached?.(means);
+    const why = builtInKind(piece, registry.expectations)?.planning?.whyNotAttached?.(means);
     if (!why) return [];
     const message = `the expectation ${name} ${why}`;
     const hint = `Remove it, or switch it off: .without("${name}").`;

@@ -13,7 +13,7 @@ const FAULT_MARGIN = 1.25;
 
 /** Returns the number of slots in which the pace of a plan's chain can be judged; 0 if nothing judges it. */
 export function slotsToJudge(plan: Plan, forecast: Forecast, registry: Registry): number {
-  if (!knownExpectations(plan, registry).some(({ kind }) => kind.pacePromise)) return 0;
+  if (!knownExpectations(plan, registry).some(({ kind }) => kind.planning?.pacePromise)) return 0;
   const hasFaults = plan.workloads.some(({ kind, custom }) => custom || registry.workloads.get(kind)?.controlsNodes);
   return Math.ceil(forecast.shortestWindowSlots * (hasFaults ? FAULT_MARGIN : 1));
 }

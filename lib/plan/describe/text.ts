@@ -241,10 +241,12 @@ function workloadEntries({ plan, forecast, customs }: ResolvedPlan, registry: Re
 
 function expectationEntries({ plan, forecast }: ResolvedPlan, registry: Registry): Entry[] {
   const known = knownExpectations(plan, registry);
-  const described = new Map(known.map(({ piece, kind, options }) => [piece, kind.describe(options, plan, forecast)]));
+  const described = new Map(
+    known.map(({ piece, kind, options }) => [piece, kind.planning?.describe?.(options, plan, forecast) ?? [kind.rule]]),
+  );
   // Standing checks that are the same in every plan share a line, so that the plan fits on one screen.
   const usual = known
-    .filter(({ kind }) => (kind.comes === "always" || kind.comes === "with-wallets") && !kind.defaults)
+    .filter(({ kind }) => (kind.comes === "always" || kind.comes === "with-wallets") && !kind.planning?.defaults)
     .filter(({ kind, options }) => JSON.stringify(options) === JSON.stringify(v.parse(kind.options, {})))
     .map(({ piece }) => piece);
   const own = plan.expectations

@@ -1,6 +1,6 @@
 import { STARVED_PERCENT } from "../../evidence/folds/machine-trouble.ts";
+import { hasTrait } from "../../expectations/built-in.ts";
 import type { RunEvent } from "../../model/events.ts";
-import { isExpectationThat } from "../../model/traits.ts";
 import type { JudgedExpectation } from "../../run/judged.ts";
 import { brokenLimits, limitsOf, type ShownLimit, valueText } from "../figures.ts";
 import type { Limit, Series } from "./data.ts";
@@ -26,8 +26,7 @@ export function linesOf(judged: JudgedExpectation, series: Series, events: reado
       : [];
   });
   const { withinMs } = judged.limits;
-  if (!isExpectationThat("limitsLag")(judged) || judged.outcome === "passed" || typeof withinMs !== "number")
-    return lines;
+  if (!hasTrait("limitsLag")(judged) || judged.outcome === "passed" || typeof withinMs !== "number") return lines;
   return [{ chart: "lag", value: withinMs, label: `keep-up: limit ${valueText(withinMs, "ms")}`, isBroken: true }];
 }
 

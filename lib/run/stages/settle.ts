@@ -44,7 +44,7 @@ export async function settle(
  */
 async function untilFinal(run: Run, { feed }: Network, plannedMs: number, signal: AbortSignal): Promise<void> {
   const { clock, forecast, nodeKind, plan, registry } = run;
-  const countsSlots = knownExpectations(plan, registry).some(({ kind }) => kind.countsSlots);
+  const countsSlots = knownExpectations(plan, registry).some(({ kind }) => kind.observing?.countsSlots);
   if (!hasOwnPace(nodeKind) || countsSlots) return await clock.sleep(plannedMs, signal);
   const { slotMs } = plan.consensus;
   const until = clock.now() + plannedMs;

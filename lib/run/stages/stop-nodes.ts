@@ -15,7 +15,7 @@ const END_WORK_WITHIN_MS = 30_000;
 export function stopsNodes({ keep, plan, registry }: Run, cluster: Cluster): boolean {
   // The verdict decides whether nodes are kept, and a pod that is being deleted would get in the teardown's way.
   if (keep !== "never" || !cluster.starts || plan.kubernetes?.outages === "pod") return false;
-  return knownExpectations(plan, registry).some(({ kind }) => kind.judgesStops);
+  return knownExpectations(plan, registry).some(({ kind }) => kind.observing?.judgesStops);
 }
 
 /** Stops the running nodes, so that the events say how each of them stopped. */

@@ -45,7 +45,7 @@ function suspicions(run: Run, network: Network): readonly Suspicion[] {
   if (run.nodeKind.service) return [];
   const evidence = evidenceSoFar(run, network);
   return knownExpectations(run.plan, run.registry).flatMap(
-    ({ kind, options }) => kind.suspects?.(evidence, options) ?? [],
+    ({ kind, options }) => kind.observing?.suspects?.(evidence, options) ?? [],
   );
 }
 

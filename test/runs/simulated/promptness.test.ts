@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { promptness } from "../../../lib/expectations/promptness.ts";
+import { EXPECTATIONS } from "../../../lib/expectations/built-in.ts";
 import type { RunEvent } from "../../../lib/model/events.ts";
 import type { Json } from "../../../lib/model/plan.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
@@ -22,7 +22,7 @@ const run = (written: ReturnType<typeof network>) => simulate(written.build(), {
 
 /** Judges a run as if no other expectation had failed. */
 const judged = ({ plan, events }: Pick<SimulatedRun, "plan" | "events">) =>
-  promptness.judge({ plan, events, occupancy: () => 1, judgementOf: () => undefined }, {});
+  EXPECTATIONS.promptness.judge({ plan, events, occupancy: () => 1, judgementOf: () => undefined }, {});
 
 const found = (ran: Parameters<typeof judged>[0]) => judged(ran).violations?.map(({ kind, node }) => `${kind} ${node}`);
 
@@ -60,7 +60,7 @@ test("a node that skips turns is named, unless a graver expectation has failed",
   const ran = await run(network({ kind: "lead-rarely" }));
   assert.deepEqual(found(ran), ["turn-missed validator-2"]);
   const failed = { outcome: "failed", summary: "", figures: {}, limits: {}, findings: [] } as const;
-  const { notJudged } = promptness.judge({ ...ran, occupancy: () => 1, judgementOf: () => failed }, {});
+  const { notJudged } = EXPECTATIONS.promptness.judge({ ...ran, occupancy: () => 1, judgementOf: () => failed }, {});
   assert.equal(notJudged, true);
 });
 

@@ -43,9 +43,17 @@ function call(receiver: unknown, example: string): unknown {
   });
 }
 
+/** A check without options needs only its row, which is generated. */
+const WITH_SECTIONS = new Map(
+  [...BUILT_IN_EXPECTATIONS].filter(
+    ([kind, { options }]) =>
+      Object.keys(options.entries).length > 0 || sections("reference/expectations.md", "##").has(kind),
+  ),
+);
+
 for (const [page, kinds] of [
   ["reference/workloads.md", BUILT_IN_WORKLOADS],
-  ["reference/expectations.md", BUILT_IN_EXPECTATIONS],
+  ["reference/expectations.md", WITH_SECTIONS],
 ] as const) {
   test(`docs/${page} has a section with an example for everything that is built in`, () => {
     const found = sections(page, "##");

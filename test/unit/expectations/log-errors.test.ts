@@ -46,7 +46,7 @@ function judge(logs: readonly Iterable<string>[], setting: Setting = {}) {
     cluster: { log: (name: string) => logs[Number(name.at(-1))] ?? [], ...(!isAttached && { starts: {} }) },
   } as unknown as RunContext;
   const options = optionsOf(logErrors, { failOnUnusual });
-  logErrors.readLogs?.(context, options);
+  logErrors.observing?.readLogs?.(context, options);
   return logErrors.judge({ ...recording.evidence(), knownFaults }, options);
 }
 

@@ -51,7 +51,7 @@ test("the logs check is inconclusive when a log was not read", () => {
 test("the logs check refuses rules for nodes that don't exist", () => {
   const other = pieceOf("logs", { rules: [{ pattern: "x", flags: "", must: true, nodes: ["validator-7"] }] });
   assert.match(
-    logs.object?.(optionsOf(logs, other.options), plan, {} as never)[0]?.message ?? "",
+    logs.planning?.object?.(optionsOf(logs, other.options), plan, {} as never)[0]?.message ?? "",
     /logs of validator-7 can't be read/,
   );
 });
@@ -77,7 +77,7 @@ test("the logs check is inconclusive when the guardian has removed a log's oldes
   const events = { emit: recording.at.bind(recording, 9_000) };
   const context = { plan, events, cluster: { log: () => logLines(path) } } as unknown as RunContext;
   const options = optionsOf(logs, piece.options);
-  logs.readLogs?.(context, options);
+  logs.observing?.readLogs?.(context, options);
   const { outcome, summary } = logs.judge(recording.evidence(), options);
   assert.equal(outcome, "inconclusive");
   assert.match(summary, /^the oldest lines of the log of .* are gone/);
@@ -94,7 +94,7 @@ test("the logs check matches and quotes lines without their colour codes and CR"
       { pattern: "INFO Online$", flags: "", must: true, nodes: null },
     ],
   });
-  logs.readLogs?.(context, options);
+  logs.observing?.readLogs?.(context, options);
   assert.deepEqual(logs.judge(recording.evidence(), options).findings, ["validator-1, line 1: ERROR node: no disk"]);
 });
 
@@ -103,6 +103,6 @@ test("the logs check finds a line that overwrites a progress bar", async () => {
   const events = { emit: recording.at.bind(recording, 9_000) };
   const log = () => ["syncing 40 %\r\u001b[2KERROR\u001b(B store\r"];
   const options = optionsOf(logs, { rules: [{ pattern: "^ERROR store$", flags: "", must: false, nodes: null }] });
-  logs.readLogs?.({ plan, events, cluster: { log } } as unknown as RunContext, options);
+  logs.observing?.readLogs?.({ plan, events, cluster: { log } } as unknown as RunContext, options);
   assert.equal(logs.judge(recording.evidence(), options).findings[0], "validator-0, line 1: ERROR store");
 });

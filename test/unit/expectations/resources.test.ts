@@ -53,7 +53,7 @@ test("the resources check is inconclusive when a node was not measured", () => {
 });
 
 test("the resources check refuses options that set no limit", () => {
-  assert.equal(resources.object?.(optionsOf(resources, NONE), plan, {} as never)[0]?.code, "NR-PLAN-VALUE");
+  assert.equal(resources.planning?.object?.(optionsOf(resources, NONE), plan, {} as never)[0]?.code, "NR-PLAN-VALUE");
 });
 
 test("the measured resource use matches what the process itself reports", () => {

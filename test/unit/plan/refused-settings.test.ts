@@ -5,17 +5,13 @@ import { METRIC_NAMES } from "../../../lib/nodes/reference/kind.ts";
 import { readEnvironment } from "../../../lib/plan/environment.ts";
 import type { SetField, Settings } from "../../../lib/plan/inputs.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
-import { registry } from "./registry.ts";
+import { registry, STANDING_CHECKS } from "./registry.ts";
 import { problemsOf, scenarioFolder } from "./scenario-files.ts";
 
 /** A hint names the plan's own expectations first. */
-const WITH_FIGURES = [
-  ...new Set([
-    ...["agreement", "no-contradiction", "no-unexpected-exit", "propagation", "keep-up", "chain-rules"],
-    ...["leadership", "log-errors", "clean-stop"],
-    ...BUILT_IN_EXPECTATIONS.keys(),
-  ]),
-].filter((name) => name !== "thresholds");
+const WITH_FIGURES = [...new Set([...STANDING_CHECKS, ...BUILT_IN_EXPECTATIONS.keys()])].filter(
+  (name) => name !== "thresholds",
+);
 
 /** A scenario that is valid by itself, but not with these flags, environment, backend or node kind. */
 interface Case {
@@ -298,7 +294,7 @@ const cases: readonly Case[] = [
       ":9 NR-PLAN-EXPECTATION max(reads.writeMs) < 3s refers to the metric writeMs, which reads doesn't declare | Available: readMs, failures.",
       ":10 NR-PLAN-EXPECTATION count(reeds.failures) == 0 refers to reeds, but the plan has no custom workload or expectation of that name | Did you mean reads? Available: reads, mute.",
       ':11 NR-PLAN-EXPECTATION count(mute.failures) == 0 refers to a metric of mute, which declares no metrics | Add metrics: ["failures"] to mute.',
-      ":12 NR-PLAN-EXPECTATION transaction-inclusion.inclusionP99Ms < 10s can't be checked: the plan has no expectation transaction-inclusion | Add the expectation transaction-inclusion to the scenario. It currently has agreement, no-contradiction, no-unexpected-exit, propagation, keep-up, chain-rules, leadership, log-errors, clean-stop, coverage.",
+      `:12 NR-PLAN-EXPECTATION transaction-inclusion.inclusionP99Ms < 10s can't be checked: the plan has no expectation transaction-inclusion | Add the expectation transaction-inclusion to the scenario. It currently has ${STANDING_CHECKS.join(", ")}, coverage.`,
     ],
   },
   {

@@ -28,3 +28,8 @@ export const registry: Registry = {
   expectations: BUILT_IN_EXPECTATIONS,
   tasks: BUILT_IN_TASKS,
 };
+
+/** The names of the checks that every plan gets, in their order. */
+export const STANDING_CHECKS = [...BUILT_IN_EXPECTATIONS.values()].flatMap(({ kind, comes }) =>
+  comes === "always" ? kind : [],
+);

@@ -5,14 +5,14 @@ import test from "node:test";
 import { promisify } from "node:util";
 import * as v from "valibot";
 import { must } from "../../../lib/core/errors.ts";
-import { BUILT_IN_EXPECTATIONS } from "../../../lib/expectations/built-in.ts";
+import { BUILT_IN_EXPECTATIONS, type ExpectationName } from "../../../lib/expectations/built-in.ts";
 import { scenario } from "../../../lib/index.ts";
 import { readEnvironment } from "../../../lib/plan/environment.ts";
 import type { Settings } from "../../../lib/plan/inputs.ts";
 import { type ResolvedPlan, resolve } from "../../../lib/plan/resolve.ts";
 import type { WrittenPlan } from "../../../lib/plan/written.ts";
 import { shippedPlan } from "../../support/scenario-file.ts";
-import { registry } from "./registry.ts";
+import { registry, STANDING_CHECKS } from "./registry.ts";
 
 const chaos = await shippedPlan("chaos");
 const dataAvailability = await shippedPlan("data-availability");
@@ -75,7 +75,7 @@ const noOtherLimit = {
   minSamples: null,
 };
 
-const STANDING_RULES = ["chain-rules", "leadership", "log-errors", "clean-stop"];
+const STANDING_RULES = STANDING_CHECKS.slice(STANDING_CHECKS.indexOf("chain-rules"));
 /** Returns the entries of these expectations with their default options, which their own tests check. */
 const withDefaults = (...names: string[]) =>
   names.map((name) => [name, v.parse(must(BUILT_IN_EXPECTATIONS.get(name), name).options, {})]);
@@ -379,18 +379,10 @@ test("planning warns about likely forks and about runs that are too short to jud
 });
 
 test("warns if a plan has no expectations", () => {
-  const unjudged = scenario("unjudged")
-    .topologyWith((t) => t.validators(2))
-    .without("agreement")
-    .without("no-contradiction")
-    .without("no-unexpected-exit")
-    .without("propagation")
-    .without("keep-up")
-    .without("chain-rules")
-    .without("leadership")
-    .without("log-errors")
-    .without("clean-stop")
-    .build();
+  const unjudged = STANDING_CHECKS.reduce(
+    (rest, name) => rest.without(name as ExpectationName),
+    scenario("unjudged").topologyWith((t) => t.validators(2)),
+  ).build();
   assert.deepEqual(
     resolved(unjudged).warnings.map(({ code, message, hint }) => `${code} ${message} | ${hint}`),
     [

@@ -1,7 +1,7 @@
 /** Finds transactions in the bench's chain, and reads them as the model of the ledger does. */
 
 import { must } from "../../../core/errors.ts";
-import type { DecodedTx, Operation } from "../../../model/books.ts";
+import type { DecodedTx, Operation } from "../../../model/chain-ledger.ts";
 import { ChainWalk } from "../../../model/chain-walk.ts";
 import type { OwnedNote } from "../../../model/ledger.ts";
 import { decodeBlock, WHOLE_BLOCK } from "../decode.ts";

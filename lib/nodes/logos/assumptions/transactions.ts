@@ -3,7 +3,7 @@
 import * as v from "valibot";
 import { ZERO_ID } from "../../../chain/types.ts";
 import { must } from "../../../core/errors.ts";
-import type { Operation } from "../../../model/books.ts";
+import type { Operation } from "../../../model/chain-ledger.ts";
 import type { TxDraft } from "../../../model/ledger.ts";
 import { genesisOps, PENDING } from "../books.ts";
 import { decodeGenesis } from "../decode.ts";

@@ -6,7 +6,7 @@ import { ZERO_ID } from "../../../../lib/chain/types.ts";
 import { Replay } from "../../../../lib/expectations/ledger/replay.ts";
 import { genesisState, replayBlock } from "../../../../lib/expectations/ledger/rules.ts";
 import { balanceOf, type ModelState } from "../../../../lib/expectations/ledger/state.ts";
-import type { DecodedBlock, DecodedTx, Operation } from "../../../../lib/model/books.ts";
+import type { DecodedBlock, DecodedTx, Operation } from "../../../../lib/model/chain-ledger.ts";
 
 const note = (id: string, owner: string, value: number) => ({ id, owner, value: BigInt(value) });
 const GENESIS = genesisState("g", [

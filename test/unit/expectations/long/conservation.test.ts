@@ -96,7 +96,7 @@ test("the conservation check is inconclusive without balances or transfers", () 
 
 test("the conservation check refuses a plan without wallets", () => {
   const without = { ...plan, wallets: { count: 0, totalFunds: 0 } };
-  assert.equal(conservation.object?.(optionsOf(conservation), without, {} as never)?.length, 1);
+  assert.equal(conservation.planning?.object?.(optionsOf(conservation), without, {} as never)?.length, 1);
 });
 
 test("the conservation check passes in a run with transfers and restarts", async () => {

@@ -92,7 +92,7 @@ test("the convergence check is inconclusive when no fault has ended, or when the
 test("the convergence check refuses a time limit that is too short for healthy nodes", () => {
   const piece = pieceOf("convergence", { withinMs: 3_000 });
   assert.match(
-    convergence.object?.(optionsOf(convergence, piece.options), plan, {} as never)[0]?.message ?? "",
+    convergence.planning?.object?.(optionsOf(convergence, piece.options), plan, {} as never)[0]?.message ?? "",
     /within 3s is less than 2 slots of 2s/,
   );
 });

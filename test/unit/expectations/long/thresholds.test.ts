@@ -84,7 +84,7 @@ test("a threshold can limit another expectation's figure, and a misspelt name li
 test("the thresholds check refuses a figure of an expectation that the plan doesn't have", () => {
   const piece = pieceFor({ subject: "transaction-inclusion.inclusionP99Ms", op: "<", limitMs: 1 });
   assert.match(
-    thresholds.object?.(optionsOf(thresholds, piece.options), plan, {} as never)[0]?.message ?? "",
+    thresholds.planning?.object?.(optionsOf(thresholds, piece.options), plan, {} as never)[0]?.message ?? "",
     /< 1ms can't be checked: the plan has no expectation/,
   );
 });

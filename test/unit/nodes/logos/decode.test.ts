@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import type { Funding } from "../../../../lib/model/books.ts";
+import type { Funding } from "../../../../lib/model/chain-ledger.ts";
 import type { LedgerEvent } from "../../../../lib/model/node-services.ts";
 import { decodeBlock } from "../../../../lib/nodes/logos/decode.ts";
 import { withFundings } from "../../../../lib/nodes/logos/fundings.ts";

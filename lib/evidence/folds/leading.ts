@@ -10,12 +10,12 @@ import { foldStakeAlive, stakeOf } from "./stake-alive.ts";
 import { slotAt, slotStart, type Window } from "./window.ts";
 
 /*
- * A drought is a time in which a node follows the chain but makes no block. Its length is counted in slots that others
+ * A gap is a time in which a node follows the chain but makes no block. Its length is counted in slots that others
  * won, not in time. In each such slot, a healthy node is among the winners with a chance that depends on its share of
- * the stake and hardly on the chain's pace. So a slow chain doesn't make a drought unlikely.
+ * the stake and hardly on the chain's pace. So a slow chain doesn't make a gap unlikely.
  */
 
-export interface Drought {
+export interface LeadingGap {
   readonly node: string;
   /** The first and last slot that others won while the node should have led. */
   readonly fromSlot: number;
@@ -24,7 +24,7 @@ export interface Drought {
   readonly slots: number;
   /** The chance that a healthy node is among the winners of a slot that has one. */
   readonly share: number;
-  /** The chance that a healthy network has a drought this long anywhere in the run. */
+  /** The chance that a healthy network has a gap this long anywhere in the run. */
   readonly chance: number;
   /** True if the node hasn't made a block since. */
   readonly isOpen: boolean;
@@ -47,15 +47,15 @@ export interface Leading {
   readonly shortfalls: readonly Shortfall[];
   /** The number of slots that each node won. Nodes that won none are absent. */
   readonly led: ReadonlyMap<string, number>;
-  /** The droughts that are less likely than {@link UNUSUAL}, the least likely first. */
-  readonly droughts: readonly Drought[];
+  /** The gaps that are less likely than {@link UNUSUAL}, the least likely first. */
+  readonly gaps: readonly LeadingGap[];
   /** The nodes that followed the chain, but said that they were bootstrapping, with the number of slots that others won. */
   readonly bootstrapping: ReadonlyMap<string, number>;
 }
 
-/** A drought of this chance is worth a longer look. */
+/** A gap of this chance is worth a longer look. */
 const UNUSUAL = 0.01;
-/** By this chance, a drought is a fault of the node. */
+/** By this chance, a gap is a fault of the node. */
 export const PROVEN = 1e-6;
 /** A node that is further below a new block is catching up or stalled. Other checks judge that. */
 const FOLLOWS_WITHIN = 4;
@@ -80,7 +80,7 @@ export function foldLeading(evidence: Omit<Evidence, "judgementOf">, window: Win
   for (const node of [...winners.values()].flatMap((nodes) => [...nodes])) {
     if (node !== null) led.set(node, (led.get(node) ?? 0) + 1);
   }
-  // A drought can begin with the run, and after each of a node's blocks.
+  // A gap can begin with the run, and after each of a node's blocks.
   const tries = plan.topology.nodes.length + [...led.values()].reduce((sum, count) => sum + count, 0);
   const chanceOf = (share: number, slots: number) => Math.min(1, tries * (1 - share) ** slots);
   // Logs are read a little after the blocks are seen, so the newest blocks have no known leader yet.
@@ -88,10 +88,10 @@ export function foldLeading(evidence: Omit<Evidence, "judgementOf">, window: Win
   const slots = all.slice(0, all.findLastIndex(([, nodes]) => !nodes.has(null)) + 1);
   const shares = sharesOf(evidence);
   const candidates = [...shares].filter(([, share]) => chanceOf(share, slots.length) < UNUSUAL);
-  const droughts: Drought[] = [];
+  const gaps: LeadingGap[] = [];
   const bootstrapping = new Map<string, number>();
   const shortfalls: Shortfall[] = [];
-  if (candidates.length === 0) return { led, droughts, shortfalls, bootstrapping };
+  if (candidates.length === 0) return { led, gaps, shortfalls, bootstrapping };
   const hasEpochs = events.some((event) => event.type === "chain.protocol" && (event.epochs || !event.isPlanned));
   const taken = hasEpochs ? TURNS_TAKEN.withEpochs : TURNS_TAKEN.steady;
 
@@ -103,7 +103,7 @@ export function foldLeading(evidence: Omit<Evidence, "judgementOf">, window: Win
     const end = (isOpen: boolean) => {
       const chance = chanceOf(share, missed.length);
       const [fromSlot = 0, toSlot = 0] = [missed[0], missed.at(-1)];
-      if (chance < UNUSUAL) droughts.push({ node, fromSlot, toSlot, slots: missed.length, share, chance, isOpen });
+      if (chance < UNUSUAL) gaps.push({ node, fromSlot, toSlot, slots: missed.length, share, chance, isOpen });
       missed = [];
     };
     for (const [slot, nodes] of slots) {
@@ -132,7 +132,7 @@ export function foldLeading(evidence: Omit<Evidence, "judgementOf">, window: Win
         chance,
       });
   }
-  return { led, droughts: droughts.sort((a, b) => a.chance - b.chance), shortfalls, bootstrapping };
+  return { led, gaps: gaps.sort((a, b) => a.chance - b.chance), shortfalls, bootstrapping };
 }
 
 /** Returns the nodes that made a block in each slot that has one. Null stands for an unknown leader. */

@@ -107,7 +107,7 @@ export type Funding = { readonly node: string } & (
 );
 
 /** Asks one node. Methods throw as those of its client do. An absent method or a null means that it can't tell. */
-export interface BookReader {
+export interface LedgerReader {
   /**
    * Returns null if the node lacks the block.
    * @param isLive true if the node still has the ledger of the block's parent
@@ -131,7 +131,7 @@ export interface BookReader {
 }
 
 /** The chain of one network. */
-export interface ChainBooks {
+export interface ChainLedger {
   /** The effects of the genesis block. */
   readonly genesis: readonly Operation[];
   readonly accounts: readonly Account[];
@@ -148,7 +148,7 @@ export interface ChainBooks {
   readonly declarationsLapse?: boolean;
   /** Says what these nodes can't be asked, for the verdict. */
   readonly limits?: string;
-  readerOf(node: RunningNode): BookReader;
+  readerOf(node: RunningNode): LedgerReader;
   /** Calls `listener` whenever a node's wallet has funded a transaction. Absent if nodes fund none. */
   onFunded?(listener: (funding: Funding) => void): void;
 }
