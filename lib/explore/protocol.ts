@@ -1,6 +1,7 @@
 /** The messages between a search and its workers. Each is one line of JSON. */
 import type { Problem } from "../plan/problem.ts";
 import type { WrittenDocument } from "../plan/written.ts";
+import type { SoughtFailure } from "../run/run.ts";
 import type { TrialSeeds } from "../search/families.ts";
 import type { Space } from "../search/space.ts";
 import type { Trial } from "../search/trial.ts";
@@ -16,7 +17,7 @@ export interface Setting {
 }
 
 export type Job =
-  | { readonly type: "document"; readonly document: WrittenDocument }
+  | { readonly type: "document"; readonly document: WrittenDocument; readonly endsAt?: SoughtFailure | undefined }
   | {
       readonly type: "draw";
       readonly space: Space;

@@ -3,7 +3,7 @@ import type { WrittenDocument } from "../plan/written.ts";
 import { RefusedPlan } from "../plan/written.ts";
 import { type Failure, isSame } from "../search/failure.ts";
 import { measureRate, type Rate, Shrinker } from "../search/shrink.ts";
-import { isDecided, shows, type Trial } from "../search/trial.ts";
+import { isDecided, leastRate, shows, type Trial } from "../search/trial.ts";
 import type { SearchSession, SearchSetting } from "./context.ts";
 import { type FailureFile, type Size, sizeOf, sizeText } from "./failure-file.ts";
 
@@ -32,6 +32,9 @@ export interface Means {
 
 /** In real time, this share of the budget is left for measuring the result. */
 const MEASURING_SHARE = 0.2;
+/** A rare failure leaves this share instead, because a longer form of the result is measured too. */
+const RARE_SHARE = 0.5;
+const isRare = ({ failed, runs }: Rate) => failed > 0 && failed <= runs / 2;
 /** A simulation tries other seeds for that share of its budget, and this much longer. */
 const MEASURING_MS = 10_000;
 
@@ -45,7 +48,12 @@ export async function shrinkInto(
   const { session, setting, jobs, budgetMs } = means;
   const { failure } = file;
   const isExact = setting.isSimulated(setting.planner.resolve(document).plan);
-  const signal = session.within(isExact ? budgetMs : budgetMs * (1 - MEASURING_SHARE));
+  const sooner = new AbortController();
+  const signal = AbortSignal.any([
+    session.within(isExact ? budgetMs : budgetMs * (1 - MEASURING_SHARE)),
+    sooner.signal,
+  ]);
+  const ifRare = session.within(budgetMs * (1 - RARE_SHARE));
   const measuring = { failure, isExact, jobs, signal: session.within(isExact ? Infinity : budgetMs) };
   const before = session.workers.runs;
   let best = document;
@@ -58,29 +66,42 @@ export async function shrinkInto(
     if (!isDecided(trial) && trial.verdict !== "interrupted") undecided = trial.why;
     return trial;
   };
+  // A symptom, such as a late node, may still pass. The written file runs to its end in any case.
+  const { expectation, finding, trace } = failure;
+  const endsAt = !isExact && trace?.role === "proof" ? { expectation, finding } : undefined;
+  const write = (next: WrittenDocument) => {
+    best = next;
+    file.write(best);
+    onWritten?.();
+  };
   const shrinker = new Shrinker(document, {
     ...measuring,
     signal,
     planner: setting.planner,
     run: (candidate, cancel) =>
-      session.workers.run({ type: "document", document: candidate }, cancel).catch(asError).then(noted),
-    onSmaller(smaller) {
-      best = smaller;
-      file.write(best);
-      onWritten?.();
-    },
+      session.workers.run({ type: "document", document: candidate, endsAt }, cancel).catch(asError).then(noted),
+    onSmaller: write,
   });
-  file.write(best);
-  onWritten?.();
+  write(best);
   doing("repeating the failure");
   const rateBefore = await shrinker.reproduce();
+  if (!isExact && isRare(rateBefore)) ifRare.addEventListener("abort", () => sooner.abort());
   doing(`shrinking ${failure.expectation}`);
   if (rateBefore.failed > 0) await shrinker.shrink(rateBefore);
   const early = session.interrupted.aborted ? "interrupted" : "budget";
   const end = signal.aborted ? early : rateBefore.failed > 0 ? "smallest" : "lost";
   doing("running the written file");
-  const result =
-    end === "lost" ? { rate: rateBefore, shownBy: null } : await measureFile(file, session, measuring, noted);
+  const measure = () => measureFile(file, session, measuring, noted);
+  let result = end === "lost" ? { rate: rateBefore, shownBy: null } : await measure();
+  const likelier = !isExact && isRare(result.rate) && !measuring.signal.aborted && shrinker.likelier(result.rate);
+  if (likelier) {
+    doing("making the failure likelier");
+    const smallest = best;
+    write(likelier);
+    const longer = await measure();
+    if (leastRate(longer.rate) > result.rate.failed / result.rate.runs) result = longer;
+    else write(smallest);
+  }
   doing("trying other seeds");
   const last = isExact ? session.within(budgetMs * MEASURING_SHARE + MEASURING_MS) : measuring.signal;
   const canVary = result.rate.failed > 0 && !setting.planner.resolve(best).plan.snapshot;

@@ -1,7 +1,7 @@
 import { Excuses } from "../evidence/judgement/excuses.ts";
 import { knownFaultsFor } from "../expectations/known-faults.ts";
 import { knownExpectations } from "../plan/pieces.ts";
-import type { Network, Run } from "./run.ts";
+import type { Network, Run, SoughtFailure } from "./run.ts";
 import { evidenceSoFar } from "./stages/watch-suspects.ts";
 
 const LOOK_MS = 1_000;
@@ -22,15 +22,20 @@ export function watchForCertainFailure(run: Run, network: Network): EarlyEnd {
   const certain = new AbortController();
   const stopped = new AbortController();
   run.teardown.background("the watch for a certain failure", async (over) => {
-    const signal = AbortSignal.any([over, run.signal, stopped.signal]);
+    const ended = AbortSignal.any([over, run.signal, stopped.signal]);
+    const found = new AbortController();
+    const signal = AbortSignal.any([ended, found.signal]);
     try {
-      const expectation = await certainFailure(run, network, signal);
-      signal.throwIfAborted();
+      const sought = run.endsAt ? [soughtFailure(run, network, run.endsAt, signal)] : [];
+      const expectation = await Promise.race([certainFailure(run, network, signal), ...sought]).finally(() =>
+        found.abort(),
+      );
+      ended.throwIfAborted();
       run.recorder.emit("window.cut", { expectation });
       run.recorder.emit("warning", { text: `the run ended early, because ${expectation} had failed`, gaveUp: true });
       certain.abort();
     } catch (thrown) {
-      if (!signal.aborted) throw thrown;
+      if (!ended.aborted) throw thrown;
     }
   });
   return { signal: certain.signal, stop: () => stopped.abort() };
@@ -58,6 +63,25 @@ async function certainFailure(run: Run, network: Network, signal: AbortSignal): 
     });
     if (failed) return failed.kind.kind;
   }
+}
+
+/** Resolves with the expectation's name once two looks in a row have seen the failure. One look may come too early. */
+async function soughtFailure(run: Run, network: Network, sought: SoughtFailure, signal: AbortSignal): Promise<string> {
+  const { clock, plan, registry } = run;
+  const watched = knownExpectations(plan, registry).find(({ piece }) => piece.name === sought.expectation);
+  const isShown = ({ kind, options }: NonNullable<typeof watched>) => {
+    const evidence = evidenceSoFar(run, network);
+    const judgement = kind.judge({ ...evidence, knownFaults: knownFaultsFor(evidence, kind.kind) }, options);
+    const { outcome } = new Excuses(evidence.events).weigh(judgement, kind.dependsOnPace);
+    return (
+      outcome === "failed" && kind.results?.kindsOfFinding?.(judgement, evidence).includes(sought.finding) === true
+    );
+  };
+  for (let looks = 0; looks < 2; ) {
+    await clock.sleep(GRACE_SLOTS * plan.consensus.slotMs, signal);
+    looks = watched?.kind.results?.hasKnownFaults && !watched.kind.dependsOnPace && isShown(watched) ? looks + 1 : 0;
+  }
+  return sought.expectation;
 }
 
 /** Runs work with a signal that also aborts at an early end, which is no error. */

@@ -91,6 +91,8 @@ export interface RunOptions
   readonly onPause?: ((paused: PausedNetwork) => Promise<void>) | undefined;
   /** The folder for a snapshot of all nodes, if the run finds no failure and has stopped them. */
   readonly snapshotTo?: string | undefined;
+  /** The run ends as soon as it has shown this failure. */
+  readonly endsAt?: SoughtFailure | undefined;
   /** Replaces the stages before the teardown. By default they all run, up to the judgement. */
   readonly act?: ((run: Run) => Promise<Conducted>) | undefined;
 }
@@ -195,3 +197,9 @@ export function currentSlot({ clock, plan }: Run, { chainStart }: Network): numb
 }
 
 export type LastLook = (node: RunningNode, stop: StopKind, signal: AbortSignal) => Promise<void>;
+
+/** An expectation by its name, and a kind of its findings. */
+export interface SoughtFailure {
+  readonly expectation: string;
+  readonly finding: string;
+}

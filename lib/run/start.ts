@@ -73,7 +73,7 @@ export interface RunPlace {
 }
 
 export interface StartOptions
-  extends Pick<RunOptions, "act" | "interrupt" | "keep" | "onPause" | "secrets" | "snapshotTo"> {
+  extends Pick<RunOptions, "act" | "endsAt" | "interrupt" | "keep" | "onPause" | "secrets" | "snapshotTo"> {
   readonly parts: Parts;
   /** If omitted, a new id is generated. */
   readonly runId?: string | undefined;
@@ -173,6 +173,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     keep,
     act,
     onPause: options.onPause,
+    endsAt: options.endsAt,
     snapshotTo: options.snapshotTo,
     secrets,
     hide,

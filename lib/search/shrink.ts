@@ -6,6 +6,7 @@ import { BOLD_CUTS, CUTS } from "./cuts.ts";
 import type { Failure } from "./failure.ts";
 import { type Accept, guesses } from "./guesses.ts";
 import { checked, type Planner } from "./planner.ts";
+import { repeated } from "./repeated.ts";
 import { inParallel, isDecided, leastRate, runsToRuleOut, shows, type Trial } from "./trial.ts";
 
 /** Of `runs` decided runs, `failed` showed the failure. */
@@ -33,6 +34,8 @@ const MOST_MEASURED = 20;
 const SEEDS_CONFIDENCE = 0.98;
 /** A lower rate would take too many seeds. */
 const LEAST_RATE = 0.1;
+/** A longer scenario would be hard to read, and slow to measure. */
+const MOST_REPEATS = 4;
 
 /** Most cuts have fewer candidates than there are workers. Together they keep all busy. */
 const ALL_CUTS: Cut = (...now) =>
@@ -70,6 +73,8 @@ export class Shrinker {
   /** The digests of the plans that were accepted or ruled out. */
   readonly #tried = new Set<string>();
   #best: WrittenDocument;
+  /** The changes that have kept the failure in some run beside the last accepted one. */
+  #promising = new Set<string>();
 
   /** @throws RefusedPlan */
   constructor(document: WrittenDocument, options: ShrinkOptions) {
@@ -105,6 +110,13 @@ export class Shrinker {
     }
   }
 
+  /** Returns the smallest scenario with its faults and its drive repeated, so that it fails more often. Null if it can't run. */
+  likelier(rate: Rate): WrittenDocument | null {
+    const times = Math.min(MOST_REPEATS, runsToRuleOut(rate.failed / rate.runs));
+    const document = repeated(this.#best, this.#options.planner.resolve(this.#best).plan, times);
+    return document && this.#accept(document) && document;
+  }
+
   /** One pass doesn't rule a candidate out, so those of this work get their full number of runs later. */
   async #tryOnce<T>(work: () => Promise<T>): Promise<T> {
     const result = await work();
@@ -134,9 +146,23 @@ export class Shrinker {
   async #exhaust(cut: Cut, repeats: number): Promise<void> {
     const { planner, failure } = this.#options;
     const rejected = new Set<string>();
+    this.#promising.clear();
     for (let isSmaller = true; isSmaller; ) {
-      isSmaller = await this.#takeFirst(cut(this.#best, planner.resolve(this.#best), failure), rejected, repeats);
+      const single = cut(this.#best, planner.resolve(this.#best), failure);
+      isSmaller = await this.#takeFirst(chained(this.#together(cut), single), rejected, repeats);
     }
+  }
+
+  /** Makes all promising changes at once. Otherwise each would cost two more runs, one after the other. */
+  #together(cut: Cut): Candidate[] {
+    const { planner, failure } = this.#options;
+    const changes = [...this.#promising];
+    this.#promising = new Set();
+    const document = changes.reduce((now, wanted) => {
+      const [, next] = [...cut(now, planner.resolve(now), failure)].find(([change]) => change === wanted) ?? [];
+      return next && this.#accept(next) ? next : now;
+    }, this.#best);
+    return changes.length > 1 ? [[JSON.stringify(changes), document]] : [];
   }
 
   /**
@@ -150,7 +176,7 @@ export class Shrinker {
     const waiting = this.#worthTrying(candidates, rejected);
     const start = () => {
       const next = signal.aborted ? undefined : waiting.next().value;
-      return next ? [{ ...next, fails: this.#fails(next.document, repeats, signal) }] : [];
+      return next ? [{ ...next, fails: this.#fails([next.change, next.document], repeats, signal) }] : [];
     };
     const running = Array.from({ length: jobs }, start).flat();
     for (const { change, document, digest, fails } of running) {
@@ -158,11 +184,13 @@ export class Shrinker {
       if (await fails) {
         over.abort();
         await Promise.all(running.map((one) => one.fails));
+        this.#promising.delete(change);
         this.#best = document;
         onSmaller(document);
         return true;
       }
       rejected.add(change);
+      this.#promising.delete(change);
       running.push(...start());
     }
     return false;
@@ -189,7 +217,7 @@ export class Shrinker {
   }
 
   /** In real time a candidate must fail twice. One lucky run could lead to a scenario that hardly ever fails. */
-  async #fails(document: WrittenDocument, repeats: number, signal: AbortSignal): Promise<boolean> {
+  async #fails([change, document]: Candidate, repeats: number, signal: AbortSignal): Promise<boolean> {
     const { failure, isExact, run } = this.#options;
     if (isExact) return shows(await run(document, signal), failure);
     const failsOnce = async () => {
@@ -200,6 +228,13 @@ export class Shrinker {
       }
       return false;
     };
-    return (await failsOnce()) && (await failsOnce());
+    if (!(await failsOnce())) return false;
+    this.#promising.add(change);
+    return await failsOnce();
   }
+}
+
+function* chained<T>(first: Iterable<T>, second: Iterable<T>): Generator<T> {
+  yield* first;
+  yield* second;
 }

@@ -14,6 +14,7 @@ import { referenceKind } from "../../lib/nodes/reference/kind.ts";
 import { resolve } from "../../lib/plan/resolve.ts";
 import type { WrittenPlan } from "../../lib/plan/written.ts";
 import { executeRun } from "../../lib/run/execute.ts";
+import type { SoughtFailure } from "../../lib/run/run.ts";
 import type { RunReport } from "../../lib/run/run-report.ts";
 import { BUILT_IN_WORKLOADS } from "../../lib/scenario/workloads.ts";
 
@@ -35,6 +36,7 @@ interface Options extends SimulationOptions {
   readonly folder?: string;
   /** The embedded kind, changed. */
   readonly nodeKind?: NodeKind;
+  readonly endsAt?: SoughtFailure;
   readonly interrupt?: AbortSignal;
   readonly listener?: (event: RunEvent) => void;
 }
@@ -88,6 +90,7 @@ export async function simulate(written: WrittenPlan, options: Options): Promise<
         throw new Error("a simulated run opened a shell");
       },
       keep: "never",
+      endsAt: options.endsAt,
     });
     return { plan: resolved.plan, report, events, stream: lines.join("") };
   } finally {

@@ -128,6 +128,7 @@ async function runJob(
     keep: "never",
     isUnwatched: true,
     snapshotTo: job.type === "draw" ? job.snapshotTo : undefined,
+    endsAt: job.type === "document" ? job.endsAt : undefined,
     page: job.type === "file",
     scenarioDigest: loaded?.digest ?? null,
     ...(loaded && { scenario: loaded.scenario, sources: sourcesOf(loaded, world.env) }),

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import { randomStream } from "../../../lib/core/random.ts";
 import { scenario } from "../../../lib/index.ts";
+import type { WrittenDocument } from "../../../lib/plan/written.ts";
 import { faultsOf } from "../../../lib/search/document.ts";
 import { measureRate, Shrinker } from "../../../lib/search/shrink.ts";
 import { runsToRuleOut, type Trial } from "../../../lib/search/trial.ts";
@@ -114,5 +116,51 @@ test("in real time, the last fault of the named node is tried before the origina
   assert.deepEqual(ran, [
     ["wipe", 3, true],
     ["wipe", 3, true],
+  ]);
+});
+
+/** Makes a shrinker in real time for a wipe among much that isn't needed. Each run takes one turn of the event loop. */
+function ofWipe(jobs: number, onSmaller: (document: WrittenDocument) => void) {
+  const written = scenario("much")
+    .topologyWith((t) => t.networkFull().validators(8).stake(0, 3_000))
+    .wallets(20)
+    .transactionsWith((txs) => txs.rate(1))
+    .inscriptionsWith((texts) => texts.rate(1))
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.join({ at: "20s", targets: "validator-1" }).wipe({ at: "50s", targets: "validator-0" }))
+    .withRunDuration("8m")
+    .build();
+  return new Shrinker(written.document, {
+    failure,
+    isExact: false,
+    jobs,
+    planner: plannerOf(written),
+    signal: new AbortController().signal,
+    async run(document) {
+      await setImmediate();
+      return faultsOf(document).some(({ kind }) => kind === "wipe") ? FAILED : PASSED;
+    },
+    onSmaller,
+  });
+}
+
+test("in real time, the changes that kept the failure side by side are made in one step", async () => {
+  const steps: WrittenDocument[] = [];
+  await ofWipe(12, (smaller) => steps.push(smaller)).shrink({ failed: 4, runs: 4 });
+  const second = steps[1];
+  assert.deepEqual(
+    [second?.workloads.map(({ name }) => name), second && faultsOf(second).map(({ kind }) => kind)],
+    [["chaos"], ["wipe"]],
+  );
+});
+
+test("a rare failure gets its faults several times in one run, but a node joins only once", () => {
+  const likelier = ofWipe(1, () => undefined).likelier({ failed: 4, runs: 12 });
+  assert.deepEqual(likelier && faultsOf(likelier).map(({ kind, atMs }) => `${kind} ${atMs / 1_000}`), [
+    "join 20",
+    "wipe 50",
+    "wipe 530",
+    "wipe 1010",
+    "wipe 1490",
   ]);
 });

@@ -1,0 +1,23 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { scenario } from "../../../lib/index.ts";
+import { failuresOf } from "../../../lib/search/failure.ts";
+import { simulate } from "../../support/simulate.ts";
+
+const miscounting = scenario("miscounting")
+  .topologyWith((t) => t.validators(3).nodeConfigPatch(2, { misbehave: { kind: "miscount-balances" } }))
+  .wallets(10)
+  .transactionsWith((txs) => txs.rate(1))
+  .withRunDuration("4m")
+  .build();
+
+test("a candidate of shrinking ends once it has shown the failure, and not for another", async () => {
+  const whole = await simulate(miscounting, { seed: "1", endsAt: { expectation: "ledger", finding: "another" } });
+  assert.ok(!whole.events.some(({ type }) => type === "window.cut"));
+  const [sought] = failuresOf(whole.report, whole).filter(({ expectation }) => expectation === "ledger");
+  assert.ok(sought);
+
+  const short = await simulate(miscounting, { seed: "1", endsAt: sought });
+  assert.ok(failuresOf(short.report, short).some(({ finding }) => finding === sought.finding));
+  assert.ok(Number(short.events.at(-1)?.t) < 120_000, `it took ${short.events.at(-1)?.t} ms`);
+});
