@@ -22,6 +22,7 @@ export const conservation: BuiltInExpectation<typeof noOptions> = {
   comes: "on-request",
   needsChain: true,
   dependsOnPace: false,
+  traits: ["judgesFees"],
 
   planning: {
     describe: (_options, { wallets }) => [

@@ -28,6 +28,7 @@ export const ledger: BuiltInExpectation<typeof noOptions> = {
   comes: "with-wallets",
   needsChain: true,
   dependsOnPace: false,
+  traits: ["judgesFees"],
 
   observing: {
     // The wrappers keep the model lazy: a direct reference would load it on every `plan`.

@@ -123,7 +123,9 @@ function verdictOf(search: Exploration): { verdict: Verdict; why: string } {
   const inconclusive = (why: string) => ({ verdict: "inconclusive", why }) as const;
   const fresh = [...groups.values()].filter(({ isNew }) => isNew).length;
   const news = saved.size > 0 ? `, ${fresh || "none"} new` : "";
-  if (groups.size > 0) return { verdict: "failed", why: counted(groups.size, "finding") + news };
+  const differing = Object.keys(options.differences ?? {});
+  const doubt = differing.length > 0 ? `; the cause may be that the build differs in this: ${names(differing)}` : "";
+  if (groups.size > 0) return { verdict: "failed", why: counted(groups.size, "finding") + news + doubt };
   if (options.session.interrupted.aborted) return { verdict: "interrupted", why: none };
   if (firstError !== null) return { verdict: "error", why: "not every run could be completed" };
   if (search.isSpare) return { verdict: "passed", why: "the other shards make all trials" };
@@ -133,7 +135,6 @@ function verdictOf(search: Exploration): { verdict: Verdict; why: string } {
   if (unsure) return inconclusive(`${unsure} couldn't be judged`);
   const untested = [...coverage.untested.keys()].map(actName);
   if (untested.length > 0) return inconclusive(`${none}, but this stays untested: ${names(untested)}`);
-  const differing = Object.keys(options.differences ?? {});
   if (differing.length > 0) return inconclusive(`${none}, but the build differs in this: ${names(differing)}`);
   const early = search.isOutOfChance ? "; it ended early, because more would make a false alarm too likely" : "";
   const open = never.length > 0 ? `; nomos-run summary judges whether another shard reached ${names(never)}` : "";

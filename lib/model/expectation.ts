@@ -76,7 +76,9 @@ export type Trait =
   | "limitsLag"
   | "limitsRate"
   | "runsQueries"
-  | "matchesLogs";
+  | "matchesLogs"
+  /** It demands the least fee of each transaction, by our own figures for gas. */
+  | "judgesFees";
 
 /** A built-in check. Only `judge` is a must: the three optional parts serve the stages before and after it. */
 export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, Options = v.InferOutput<Schema>> {

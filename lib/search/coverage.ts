@@ -78,7 +78,7 @@ export function coverageOf(
   const included = new Set([...blocks.values()].flatMap(({ txs }) => txs));
   const probedBy = (event: RunEvent) => {
     if (event.type === "operation.claimed") return included.has(event.tx ?? "") ? "claim" : [];
-    return event.type === "operation.probed" ? event.act : [];
+    return event.type === "operation.probed" && event.outcome === "taken" ? event.act : [];
   };
   const asked = judged.filter((one) => isAboutStates(one, customs));
   const open = judged.filter((one) => one.outcome === "inconclusive" && !leavesTrialDecided(one, customs));
@@ -105,7 +105,9 @@ function cutsShort(event: RunEvent): boolean {
 }
 
 function untestedIn({ warnings = [] }: JudgedExpectation): [string, string][] {
-  return warnings.filter(({ kind }) => kind === "untested").map(({ fields, text }) => [String(fields["act"]), text]);
+  return warnings
+    .filter(({ kind }) => kind === "untested" || kind === "unknown-form")
+    .map(({ fields, text }) => [String(fields["act"] ?? fields["operation"]), text]);
 }
 
 function warningsOf({ expectation, warnings = [] }: JudgedExpectation): string[] {

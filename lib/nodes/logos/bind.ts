@@ -1,5 +1,6 @@
 import { must } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
+import { hasTrait } from "../../expectations/built-in.ts";
 import { type Binding, boundNode } from "../../model/binding.ts";
 import type { ChainLedger, Funding } from "../../model/chain-ledger.ts";
 import type { RunningNode } from "../../model/cluster.ts";
@@ -63,7 +64,7 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
 
   const readBack: BoundNodes["readBack"] = async (node, isAtGenesis, call) => {
     // One route that fails must not hide what the others show.
-    const time = timeMismatch(node, plan, timed, call);
+    const time = timeMismatch(node, plan, { ...timed, isAtGenesis }, call);
     return (await time.catch(() => null)) ?? (await readLedger(node, isAtGenesis, call)) ?? (await time);
   };
   const readLedger: NonNullable<BoundNodes["readBack"]> = async (node, isAtGenesis, call) => {
@@ -87,7 +88,8 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
     const { name } = node.planned;
     if (patchesGas(plan) || getOrMake(quoting, running.get(name), () => name) !== name) return null;
     const key = nodeKeys(plan.seed, name, first.build.dialect.keyRule).fees.public;
-    return await feeMismatch(node, plan, { key, areFeesJudged: genesisId !== null }, call);
+    const areFeesJudged = genesisId !== null && plan.expectations.some(hasTrait("judgesFees"));
+    return await feeMismatch(node, plan, { key, areFeesJudged }, call);
   };
 
   return {

@@ -28,13 +28,14 @@ const dateOf = (ms: number): string => new Date(ms).toJSON() ?? `${ms} ms after 
 export async function timeMismatch(
   { client }: RunningNode,
   { consensus: { slotMs } }: Plan,
-  { chainStartMs }: Binding,
+  { chainStartMs, isAtGenesis }: Binding & { readonly isAtGenesis: boolean },
   call: CallOptions,
 ): Promise<Mismatch | null> {
   const [said, slot] = [await client.slots?.(call), await client.currentSlot?.(call)];
   if (!said || slot === undefined) return null;
   const due = Math.max(0, Math.floor((wallNow() - chainStartMs) / slotMs));
-  const isNear = Math.abs(slot - due) * slotMs <= CLOCK_SLACK_MS;
+  // Later on, a fault may have moved the node's clock.
+  const isNear = !isAtGenesis || Math.abs(slot - due) * slotMs <= CLOCK_SLACK_MS;
   return (
     unequal("the chain's start time", dateOf(said.chainStartMs), dateOf(chainStartMs)) ??
     unequal("the length of a slot", `${said.slotMs ?? slotMs} ms`, `${slotMs} ms`) ??

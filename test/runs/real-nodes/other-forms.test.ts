@@ -67,6 +67,7 @@ describe("a build that reads our files in another way", { concurrency: 3 }, () =
     ["cheaper-inscription", ".wallets(1)", true],
     ["dearer-transfer", '.wallet("alice", { notes: [5] })', true],
     ["dearer-transfer", ".wallets(1)", false],
+    ["cheaper-inscription", '.wallets(1).without("ledger")', false],
   ] as const) {
     it(`${isRefused ? "ends" : "doesn't end"} a run with ${wallets} for its gas: ${change}`, async (t) => {
       const source = scenarioWith(`${wallets}.steps(async () => {})`);

@@ -1,0 +1,44 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { scenario } from "../../../lib/index.ts";
+import type { RunEvent } from "../../../lib/model/events.ts";
+import type { Finding } from "../../../lib/model/verdict.ts";
+import { CoverageTotals, coverageOf } from "../../../lib/search/coverage.ts";
+import { plannerOf } from "./support.ts";
+
+const written = scenario("calm")
+  .topologyWith((t) => t.validators(3))
+  .build();
+const { plan, customs } = plannerOf(written).resolve(written.document);
+
+/** Returns the untested types after trials that each had this probe of a configuration, and these warnings. */
+function untestedAfter(...trials: (readonly [outcome: string | null, warnings: readonly Finding[]])[]) {
+  const totals = new CoverageTotals();
+  for (const [outcome, warnings] of trials) {
+    const events = outcome ? [{ v: 1, seq: 1, t: 1, type: "operation.probed", act: "configure", outcome }] : [];
+    const judgement = {
+      outcome: "inconclusive",
+      summary: "",
+      figures: {},
+      limits: {},
+      findings: [],
+      warnings,
+    } as const;
+    const judged = [{ expectation: "operations", kind: "operations", ...judgement }];
+    totals.add({ ...coverageOf(judged, { plan, events: events as RunEvent[] }, customs), refused: [], falseAlarm: 0 });
+  }
+  return [...totals.untested.keys()];
+}
+
+const refused = ["refused", [{ kind: "untested", text: "", fields: { act: "configure" } }]] as const;
+
+test("a refused type of operation counts as tested only once a trial has seen it taken", () => {
+  // A trial that ends early loses its warnings.
+  assert.deepEqual(untestedAfter(refused, ["refused", []]), ["configure"]);
+  assert.deepEqual(untestedAfter(refused, ["taken", []]), []);
+});
+
+test("an operation that a node can't read stays untested in a search without probes", () => {
+  const unread = { kind: "unknown-form", text: "", fields: { operation: "configuration" } };
+  assert.deepEqual(untestedAfter([null, [unread]]), ["configuration"]);
+});
