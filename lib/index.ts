@@ -51,7 +51,12 @@ export type { KnownFaultOptions } from "./scenario/known-faults.ts";
 export type { KubernetesOptions } from "./scenario/kubernetes.ts";
 export type { Limits, MemorySize } from "./scenario/limits.ts";
 export type { FailOptions } from "./scenario/marks.ts";
-export type { OddRequestsBuilder, OperationsBuilder } from "./scenario/operations.ts";
+export type {
+  OddRequestOptions,
+  OddRequestsBuilder,
+  OperationOptions,
+  OperationsBuilder,
+} from "./scenario/operations.ts";
 export type { ProgramOptions } from "./scenario/programs.ts";
 export { type ScenarioBuilder, scenario } from "./scenario/scenario.ts";
 export type { Capabilities, WalletConfig } from "./scenario/shapes.ts";
@@ -74,4 +79,5 @@ export type { Steps } from "./steps/steps.ts";
 export type { StepTransactions } from "./steps/wallets/batch.ts";
 export type { KnownTransaction, StepTransaction } from "./steps/wallets/transaction.ts";
 export type { StepWallet } from "./steps/wallets/wallet.ts";
-export type { Flaw, OperationKind } from "./traffic/operations/options.ts";
+export type { Flaw } from "./traffic/operations/flaws.ts";
+export type { OperationKind } from "./traffic/operations/kinds.ts";

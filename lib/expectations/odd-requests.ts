@@ -8,6 +8,7 @@ import { noOptions } from "../plan/bounds.ts";
 import { ANSWER_MS } from "../traffic/odd-requests/options.ts";
 import { undecided } from "./findings.ts";
 import type { BuiltInExpectation } from "./kind.ts";
+import { withUnsent } from "./unsent-actions.ts";
 import { judgeViolations, kindsBy, merged } from "./violations.ts";
 
 /** The run notices the exit of a node within this time, in ms. */
@@ -28,7 +29,7 @@ export const oddRequests: BuiltInExpectation<typeof noOptions> = {
     describe: () => [`nodes answer odd requests within ${formatDuration(ANSWER_MS)}, never with 5xx, and stay up`],
   },
 
-  judge,
+  judge: (evidence) => withUnsent(judge(evidence), evidence, "odd-requests"),
 
   results: {
     hasKnownFaults: true,
@@ -82,17 +83,18 @@ const EXIT = "exit-on-request";
 function findingOf(asked: Asked, end: EventOf<"node.ended"> | undefined, isAllowed: boolean): Finding | null {
   const { node, route, field, oddity, status, said, sentAt, t, request } = asked;
   const what = `${route} (${field === "" ? oddity : `${field}: ${oddity}`})`;
+  const fields = { route, field, oddity, status, said, ...(asked.n !== undefined && { action: asked.n }) };
   const finding = (kind: string, does: string, more: Partial<Finding> = {}): Finding => ({
     kind,
     text: `${node} ${does}; the request ${atTime(sentAt)} was ${request}`,
     node,
     atMs: t,
-    fields: { route, field, oddity, status, said },
+    fields,
     ...more,
   });
   // A node that gave a proper answer may have ended for any reason, which `no-unexpected-exit` reports.
   if (end && (isAllowed || status === null || (status >= 500 && !asked.isUpAfter))) {
-    return finding(EXIT, `ended on ${what}: ${end.why}`, { fields: { route, field, oddity, status, said: end.why } });
+    return finding(EXIT, `ended on ${what}: ${end.why}`, { fields: { ...fields, said: end.why } });
   }
   // The process lives on, so no check of exits reports this.
   if (!asked.isUpAfter && (status === null || status === 408)) {

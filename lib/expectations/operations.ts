@@ -9,6 +9,7 @@ import type { Finding, Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
 import { inWindow } from "./findings.ts";
 import type { BuiltInExpectation } from "./kind.ts";
+import { withUnsent } from "./unsent-actions.ts";
 import { untestedClaims, untestedIn } from "./untested-operations.ts";
 import { judgeViolations, kindsBy, merged } from "./violations.ts";
 
@@ -21,7 +22,7 @@ export const operations: BuiltInExpectation<typeof noOptions> = {
   needsChain: true,
   dependsOnPace: true,
 
-  judge: inWindow(judge),
+  judge: inWindow((evidence, window) => withUnsent(judge(evidence, window), evidence, "operations")),
 
   results: {
     hasKnownFaults: true,
@@ -97,7 +98,7 @@ function judge(evidence: Evidence, window: Window): Judgement {
     operations: count("operation.started"),
     kinds: new Set(lives.map(({ operation }) => operation)).size,
     missed: count("operation.missed"),
-    abandoned: count("operation.abandoned"),
+    abandoned: count("operation.abandoned") + events.filter(endsEarly).length,
     valid: groups.length,
     included: groups.length - missing.length,
     wrong: withRole("wrong").filter(({ made, offers }) =>
@@ -144,13 +145,25 @@ function judge(evidence: Evidence, window: Window): Judgement {
   return { ...judgement, outcome: "inconclusive", doubt, summary: `${doubt}; ${facts}` };
 }
 
+function endsEarly(event: RunEvent): boolean {
+  return event.type === "action.ended" && event.workload === "operations" && event.outcome !== "done" && !event.isCut;
+}
+
 function named({ made, operation }: Life): string {
   return `transaction ${made.tx} (${operation}: ${made.what})`;
 }
 
 function findingOn(life: Life, kind: string, text: string, more: Partial<Finding> = {}): Finding {
   const { operation, made } = life;
-  const fields = { operation, tx: made.tx, what: made.what, flaw: made.flaw ?? null, ...more.fields };
+  const fields = {
+    action: made.n,
+    operation,
+    tx: made.tx,
+    what: made.what,
+    flaw: made.flaw ?? null,
+    ...(made.in && { in: made.in }),
+    ...more.fields,
+  };
   return { kind, text, atMs: made.t, ...more, fields };
 }
 
@@ -167,11 +180,11 @@ function bothIncluded(group: readonly Life[]): Finding[] {
   return [findingOn(first, "both-rivals-included", `the chain has ${named(first)} and its rival ${second.made.tx}`)];
 }
 
-function fundedTwice({ node, notes, t }: EventOf<"operation.funded">): Finding[] {
+function fundedTwice({ n, node, notes, t }: EventOf<"operation.funded">): Finding[] {
   const note = notes.flat().find((id, i, all) => all.indexOf(id) < i);
   if (note === undefined) return [];
   const text = `${node} funded two payments with the same note ${note} ${atTime(t)}, so only one of them can get in`;
-  return [{ kind: "funded-twice", text, node, atMs: t, fields: { note } }];
+  return [{ kind: "funded-twice", text, node, atMs: t, fields: { note, ...(n !== undefined && { action: n }) } }];
 }
 
 function leftOut(life: Life): Finding[] {

@@ -7,7 +7,7 @@ export type Value = string | number | bigint | boolean | null | readonly Value[]
 
 /** What a sample request can refer to. All of it belongs to the run. */
 export interface RequestMaterial {
-  readonly node: Pick<RunningNode, "bound">;
+  readonly node: { readonly bound: Pick<RunningNode["bound"], "host" | "testingPort"> };
   readonly tip: HeaderId;
   readonly slot: number;
   /** A transaction of the chain, or an unknown id while the chain has none. */

@@ -1,4 +1,5 @@
 import * as v from "valibot";
+import { actionSchema, OUTCOMES } from "./actions.ts";
 
 const id = v.string();
 const ms = v.number();
@@ -138,6 +139,18 @@ export const TRAFFIC_EVENTS = {
   "blob.read": v.object(blobRead),
   /** Like `blob.read`, but during the drive, when faults may make holders unreachable. */
   "blob.sampled": v.object(blobRead),
+  /**
+   * The one outcome of action number `n` of a workload. `action` is that action as a scenario's list has it. `isCut` is
+   * set if its stage ended first.
+   */
+  "action.ended": v.object({
+    workload: v.string(),
+    n: int,
+    action: actionSchema,
+    outcome: v.picklist(OUTCOMES),
+    why: v.optional(v.string()),
+    isCut: v.optional(v.literal(true)),
+  }),
   /** The workload `operations` began its operation number `n`. */
   "operation.started": v.object({ n: int, kind: v.string() }),
   /**
@@ -155,7 +168,7 @@ export const TRAFFIC_EVENTS = {
   "operation.unsupported": v.object({ names: v.array(v.string()) }),
   /** No operation could begin at the time of number `n`. */
   "operation.missed": v.object({ n: int, why: v.string() }),
-  /** An operation ended before it had sent all its transactions. */
+  /** An operation ended before it had sent all its transactions. Only runs without `action.ended` have this. */
   "operation.abandoned": v.object({ n: int, why: v.string() }),
   /**
    * An operation made a transaction. A `valid` one must get into the chain, and a `wrong` one never may. Of the `rival`
@@ -167,6 +180,8 @@ export const TRAFFIC_EVENTS = {
     role: v.picklist(["valid", "rival", "wrong", "optional"]),
     what: v.string(),
     flaw: v.optional(v.string()),
+    /** The operation on a channel that has the flaw. */
+    in: v.optional(v.string()),
     /** Set if it is wrong in every state of the ledger, so that a node must refuse it. */
     mustRefuse: v.optional(v.literal(true)),
     /** Set if a wrong one counts as kept out only once the chain has its twin: the same transaction without the flaw. */
@@ -196,7 +211,7 @@ export const TRAFFIC_EVENTS = {
   /** Nodes kept accepting a transaction whose inputs the chain has, but this many blocks left it out. */
   "operation.stuck": v.object({ tx: id, blocks: int, nodes: v.array(id), since: ms }),
   /** A node's wallet chose these notes for payments that were asked for at the same time. */
-  "operation.funded": v.object({ node: id, notes: v.array(v.array(id)) }),
+  "operation.funded": v.object({ n: v.optional(int), node: id, notes: v.array(v.array(id)) }),
   /** The workload `odd-requests` has this many different requests, for this many routes. */
   "requests.planned": v.object({ routes: int, requests: int }),
   /** An odd request has ended. `status` is null if no answer came; `said` is the start of the answer, or the error. */
@@ -207,6 +222,11 @@ export const TRAFFIC_EVENTS = {
     oddity: v.string(),
     /** The start of the request, to repeat it by hand. */
     request: v.string(),
+    /** The number of its action, and the whole request. Older runs have neither. */
+    n: v.optional(int),
+    method: v.optional(v.string()),
+    path: v.optional(v.string()),
+    body: v.optional(v.string()),
     sentAt: ms,
     status: v.nullable(int),
     said: v.string(),

@@ -5,6 +5,7 @@ import type { NotePublicKey } from "../chain/types.ts";
 import { CodedError, errorText } from "../core/errors.ts";
 import { BLOCK_PROOFS, COSTLY_PROOF_MS, MOST_PROVING } from "../evidence/folds/proving.ts";
 import { counted, duration } from "../evidence/text.ts";
+import { listedActions } from "../model/actions.ts";
 import { providersOf } from "../model/chain-definition.ts";
 import type { RunEvent } from "../model/events.ts";
 import type { NodeClient } from "../model/node-client.ts";
@@ -59,6 +60,7 @@ export async function fitToProofs(run: Run, network: Network): Promise<void> {
     return recorder.emit("warning", { text });
   }
   for (const { piece } of loads) {
+    if (listedActions(piece.options)) continue;
     const rate = Number(piece.options["rate"]);
     const [from, to] = hasStages(piece) ? ["100 %", `${figure(100 * share)} %`] : [rate, Number(figure(rate * share))];
     recorder.emit("load.fitted", { workload: piece.name, share, path: ratePath(piece), from, to, reason });

@@ -2,17 +2,16 @@ import type { Duration } from "../core/duration.ts";
 import type { Json } from "../model/plan.ts";
 import { callSite } from "../plan/call-site.ts";
 import { available } from "../plan/nearest.ts";
-import { type Read, readDuration, refusal } from "../plan/read.ts";
-import { shown } from "../plan/shown.ts";
+import { isNot, type Read, readDuration, refusal } from "../plan/read.ts";
+import { asText, shown } from "../plan/shown.ts";
 import { OddRequestsOptionsSchema } from "../traffic/odd-requests/options.ts";
-import {
-  FLAWS,
-  type Flaw,
-  OPERATION_KINDS,
-  type OperationKind,
-  OperationsOptionsSchema,
-} from "../traffic/operations/options.ts";
-import { WorkloadBuilder } from "./workload-builder.ts";
+import { OperationSchema } from "../traffic/operations/action.ts";
+import { CHANNEL_ACTS, FLAWS, type Flaw } from "../traffic/operations/flaws.ts";
+import { OPERATION_KINDS, type OperationKind } from "../traffic/operations/kinds.ts";
+import { OperationsOptionsSchema } from "../traffic/operations/options.ts";
+import type { DraftPiece } from "./draft.ts";
+import type { Part } from "./part.ts";
+import { readOption, WorkloadBuilder } from "./workload-builder.ts";
 
 const { rate, maxBytes } = OperationsOptionsSchema.entries;
 
@@ -29,8 +28,109 @@ function readNames(method: string, given: unknown, known?: readonly string[]): R
   return refusal(`${call}: there is no ${shown(unknown)}`, available(unknown, known), "NR-PLAN-UNKNOWN");
 }
 
+/** When an action begins, and at which node. */
+interface ActionOptions {
+  /** Its time, counted from the start of the drive. Without it, the action begins when all earlier ones are over. */
+  readonly at?: Duration;
+  /** The name of the node that gets it; by default the first node. */
+  readonly node?: string;
+}
+
+/** The options of one operation. Each size is by default the least that the kind takes. */
+export interface OperationOptions extends ActionOptions {
+  /** What is wrong with an operation of the kind `wrong`. */
+  readonly flaw?: Flaw;
+  /** The operation on a channel that gets the flaw; by default each that can have it. */
+  readonly in?: "deposit" | "withdraw" | "move" | "configure";
+  /** The number of its outputs, inputs, payments, messages, keys or notes. */
+  readonly count?: number;
+  /** The size of each of its messages. */
+  readonly bytes?: number;
+  /** The tokens of a `payment`. */
+  readonly amount?: number;
+  /** One of the workload's wallets, from 0 to 7; 0 by default. A wallet carries one operation at a time. */
+  readonly wallet?: number;
+  /** Draws what the other options leave open, such as the keys of a channel. Without it, each choice is the plainest. */
+  readonly seed?: number;
+}
+
+/** The options of one odd request. */
+export interface OddRequestOptions extends ActionOptions {
+  /** The field to change, such as `deposit.inputs`; by default the whole request. */
+  readonly field?: string;
+  /** What it becomes, such as `empty` or `all ones`. Without it, the route's sample is sent as it is. */
+  readonly oddity?: string;
+}
+
+type Reader = (call: string, value: unknown) => Read<Json>;
+
+const readText: Reader = (call, value) =>
+  typeof value === "string" ? { value } : isNot(call, value, "text", "Write it in quotes.");
+
+const oneOf =
+  (known: readonly string[]): Reader =>
+  (call, value) =>
+    typeof value === "string" && known.includes(value)
+      ? { value }
+      : refusal(`${call}: there is no ${shown(value)}`, available(asText(value), known), "NR-PLAN-UNKNOWN");
+
+const number =
+  (key: keyof typeof OperationSchema.entries): Reader =>
+  (call, value) =>
+    readOption(call, key, OperationSchema.entries[key], value);
+
+const OF_PLACES = { at: readDuration, node: readText };
+const OF_OPERATIONS: Readonly<Record<keyof OperationOptions, Reader>> = {
+  flaw: oneOf(FLAWS),
+  in: oneOf(CHANNEL_ACTS),
+  count: number("count"),
+  bytes: number("bytes"),
+  amount: number("amount"),
+  ...OF_PLACES,
+  wallet: number("wallet"),
+  seed: number("seed"),
+};
+const OF_REQUESTS: Readonly<Record<keyof OddRequestOptions, Reader>> = {
+  field: readText,
+  oddity: readText,
+  ...OF_PLACES,
+};
+
+/** Adds an action to a workload's list. @param first the call's first argument, with its key in the plan */
+function addAction(
+  { options }: DraftPiece,
+  ofOptions: Part,
+  first: { readonly key: string; readonly value: unknown; readonly read: Reader },
+  written: object,
+  readers: Readonly<Record<string, Reader>>,
+): void {
+  const earlier: readonly Json[] = Array.isArray(options["actions"]) ? options["actions"] : [];
+  const part = ofOptions.child("actions").child(earlier.length);
+  const call = `send(${shown(first.value)})`;
+  const given = part.options(call, written as Record<string, unknown>, Object.keys(readers));
+  const action: Record<string, Json> = {};
+  part.wrote();
+  part.set(action, first.key, first.read(call, first.value));
+  for (const [name, read] of Object.entries(readers)) {
+    if (given[name] !== undefined)
+      part.set(action, name === "at" ? "atMs" : name, read(`${call} ${name}`, given[name]));
+  }
+  if (first.key in action) options["actions"] = [...earlier, action];
+}
+
 /** Configures transactions of every kind and size, and wrong ones. */
 export class OperationsBuilder extends WorkloadBuilder {
+  /**
+   * Adds one operation to a list. The workload then sends only that list, in its order, and draws nothing. Each
+   * operation first sends what it needs, such as a channel.
+   * @example .send("split", { count: 200 }).send("wrong", { flaw: "no-fee", node: "validator-1" })
+   */
+  send(kind: OperationKind, options: OperationOptions = {}): this {
+    const first = { key: "kind", value: kind, read: oneOf(OPERATION_KINDS) };
+    addAction(this.piece, this.optionsPart(callSite(this.send)), first, options, OF_OPERATIONS);
+    return this;
+  }
+
   /**
    * Sets the number of operations per block. One operation can have several transactions.
    * @param perBlock above 0, can be a fraction; 1 by default
@@ -83,6 +183,16 @@ export class OperationsBuilder extends WorkloadBuilder {
 
 /** Configures odd requests to the nodes' routes. */
 export class OddRequestsBuilder extends WorkloadBuilder {
+  /**
+   * Adds one request to a list. The workload then sends only that list, in its order, and draws nothing.
+   * @example .send("POST /mantle/status", { oddity: "256 times" })
+   */
+  send(route: string, options: OddRequestOptions = {}): this {
+    const first = { key: "route", value: route, read: readText };
+    addAction(this.piece, this.optionsPart(callSite(this.send)), first, options, OF_REQUESTS);
+    return this;
+  }
+
   /**
    * Sets the number of requests per second over all nodes.
    * @param perSecond above 0 and at most 1,000; 5 by default

@@ -7,7 +7,17 @@ import { hasSteps } from "../model/steps.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import { roster } from "../plan/topology.ts";
 import type { WrittenDocument } from "../plan/written.ts";
-import type { Candidate, Cut } from "./candidate.ts";
+import {
+  drivesFor,
+  FEW_ACTIONS,
+  fewerActions,
+  simplerActions,
+  tellingActions,
+  without,
+  withoutPeriod,
+} from "./action-cuts.ts";
+import { actionsOf, withActions } from "./actions.ts";
+import { type Candidate, type Cut, partsOf, unitOf } from "./candidate.ts";
 import {
   automaticExpectations,
   type FixedFault,
@@ -28,27 +38,24 @@ import { ownOptions, searched } from "./workloads.ts";
 /** Other expectations go first, because some of them need a long run. Less traffic makes all later runs cheaper. */
 export const CUTS: readonly Cut[] = [
   fewerExpectations,
+  tellingActions,
   earlierEnd,
   lessTraffic,
   fewerFaults,
+  fewerActions,
+  simplerActions,
   lessWaiting,
   simplerFaults,
   simplerTraffic,
   ...THEMES.flatMap(({ cut }) => cut ?? []),
   fewerNodes,
   plainerNetwork,
+  fewerPatches,
   rounderTimes,
 ];
 
 /** The cuts that gain enough to be tried with many seeds. */
 export const BOLD_CUTS: readonly Cut[] = [fewerFaults, lessTraffic, lessWaiting];
-
-/** Yields a list, then its halves, its quarters and so on. Later parts come first. */
-function* partsOf<T>(items: readonly T[]): Generator<readonly T[]> {
-  for (let size = items.length; size > 0; size = size === 1 ? 0 : Math.ceil(size / 2)) {
-    for (let end = items.length; end > 0; end -= size) yield items.slice(Math.max(0, end - size), end);
-  }
-}
 
 export function* fewerExpectations(document: WrittenDocument, _: ResolvedPlan, failure: Failure): Generator<Candidate> {
   const automatic = automaticExpectations(document).map(({ name }) => name);
@@ -65,16 +72,21 @@ export function* fewerExpectations(document: WrittenDocument, _: ResolvedPlan, f
   yield ["usual false alarms", { ...document, expectations: usual }];
 }
 
-/** Ends the drive earlier, without the faults that no longer fit. */
-function* earlierEnd(document: WrittenDocument, { plan }: ResolvedPlan): Generator<Candidate> {
+/** Ends the drive earlier, without the faults and actions that no longer fit. */
+function* earlierEnd(document: WrittenDocument, resolved: ResolvedPlan): Generator<Candidate> {
+  const { plan } = resolved;
   if (hasSteps(plan)) return;
   const faults = faultsOf(document);
+  const actions = actionsOf(document);
+  const drives = drivesFor(actions, resolved);
   const step = 5 * unitOf(plan);
-  const ends = [plan.durationMs / 2, driveFor(faults, plan), (3 * plan.durationMs) / 4];
+  const leastMs = drives.reduce((most, ms) => Math.max(most, ms), driveFor(faults, plan));
+  const ends = [plan.durationMs / 2, leastMs, (3 * plan.durationMs) / 4];
   for (const durationMs of ends.map((ms) => step * Math.ceil(ms / step)).filter((ms) => ms < plan.durationMs)) {
     const kept = faults.filter((fault) => driveFor([fault], plan) <= durationMs);
     const change = kept.length < faults.length ? `keep ${kept.length} faults` : `end at ${durationMs}`;
-    yield [change, withFaults({ ...document, durationMs }, kept)];
+    const fitting = actions.filter((_, i) => (drives[i] ?? 0) <= durationMs);
+    yield [change, withActions(withFaults({ ...document, durationMs }, kept), fitting)];
   }
 }
 
@@ -106,21 +118,30 @@ function* fewerFaults(document: WrittenDocument): Generator<Candidate> {
   }
 }
 
-/** Shortens the calm before each fault, and after the last. Faults that were apart stay apart. */
+/** Shortens the calm before each fault and action, and after the last. Those that were apart stay apart. */
 export function* lessWaiting(document: WrittenDocument, resolved: ResolvedPlan): Generator<Candidate> {
   const { plan, forecast } = resolved;
   const faults = faultsOf(document);
   const step = 5 * unitOf(plan);
-  const calmMs = RETURN_MS + CALM_BLOCKS * Math.max(forecast.blockIntervalMs, plan.consensus.slotMs);
-  for (const candidate of earlierEnd(document, resolved))
-    if (faultsOf(candidate[1]).length === faults.length) yield candidate;
-  for (const [i, { atMs }] of faults.entries()) {
-    const earliest = Math.max(step, ...faults.slice(0, i).map((fault) => endOf(fault, plan) + calmMs));
+  const blocksMs = CALM_BLOCKS * Math.max(forecast.blockIntervalMs, plan.consensus.slotMs);
+  // Like a rate, a long list fills all the time, and loses the actions in the time that goes.
+  const actions = actionsOf(document).length > FEW_ACTIONS ? [] : actionsOf(document);
+  for (const [change, shorter] of earlierEnd(document, resolved)) {
+    if (faultsOf(shorter).length === faults.length && actionsOf(shorter).length >= actions.length)
+      yield [change, shorter];
+  }
+  const periods = [
+    ...faults.map((fault) => ({ atMs: fault.atMs, calmFromMs: endOf(fault, plan) + RETURN_MS + blocksMs })),
+    ...actions.flatMap(({ action: { atMs } }) => (atMs === undefined ? [] : { atMs, calmFromMs: atMs + blocksMs })),
+  ].toSorted((a, b) => a.atMs - b.atMs);
+  for (const [i, { atMs }] of periods.entries()) {
+    const earliest = Math.max(step, ...periods.slice(0, i).map(({ calmFromMs }) => calmFromMs));
     const steps = Math.floor((atMs - earliest) / step);
     for (const saved of [steps, steps >> 1].filter((count) => count > 0)) {
-      const moved = faults.map((fault, j) => (j < i ? fault : { ...fault, atMs: fault.atMs - saved * step }));
+      const moved = faults.map((fault) => (fault.atMs < atMs ? fault : { ...fault, atMs: fault.atMs - saved * step }));
       const durationMs = plan.durationMs - (hasSteps(plan) ? 0 : saved * step);
-      yield [`wait ${steps - saved} before ${i}`, withFaults({ ...document, durationMs }, moved)];
+      const shorter = withoutPeriod({ ...document, durationMs }, atMs - saved * step, atMs);
+      yield [`wait ${steps - saved} before ${i}`, withFaults(shorter, moved)];
     }
   }
 }
@@ -148,7 +169,10 @@ function* simplerForms(fault: FixedFault, plan: Plan): Generator<readonly [strin
   if (forMs < fault.forMs && forMs >= plan.consensus.slotMs) yield [`for ${forMs}`, { ...fault, forMs }];
 }
 
-/** Removes nodes that no fault names. The others move up, and faults follow them to their new names. */
+/**
+ * Removes nodes that no fault names. The others move up, and faults and actions follow them to their new names.
+ * The first node gets the actions of those that are gone.
+ */
 export function* fewerNodes(document: WrittenDocument): Generator<Candidate> {
   // Steps take their nodes by position, so with fewer nodes the same line can fail for another reason.
   if (hasSteps(document)) return;
@@ -161,7 +185,12 @@ export function* fewerNodes(document: WrittenDocument): Generator<Candidate> {
     const names = new Map<unknown, string>(roster(topology).map(({ name }, i) => [kept[i]?.name, name]));
     if (kept.length === 0 || (reliesOnNodes(document) && [...names].some(([old, name]) => old !== name))) continue;
     const renamed: FixedFault[] = JSON.parse(faults, (_, value: unknown) => names.get(value) ?? value);
-    yield [`${part.map(({ name }) => name).join()} of ${nodes.length}`, withFaults({ ...document, topology }, renamed)];
+    const moved = actionsOf(document).map(({ workload, action }) => {
+      const node = names.get(action.node);
+      return { workload, action: node ? { ...action, node } : without(action, "node") };
+    });
+    const smaller = withActions(withFaults({ ...document, topology }, renamed), moved);
+    yield [`${part.map(({ name }) => name).join()} of ${nodes.length}`, smaller];
   }
 }
 
@@ -171,6 +200,17 @@ export function* plainerNetwork(document: WrittenDocument): Generator<Candidate>
   yield ["one down", withFaults(document, faultsOf(document), 1)];
   if (workloads.every(isChaos) && !expectations.some(({ custom }) => custom)) {
     yield ["no wallets", { ...document, wallets: { count: 0, totalFunds: 0 } }];
+  }
+}
+
+/** Gives one node at a time the usual configuration. */
+function* fewerPatches(document: WrittenDocument): Generator<Candidate> {
+  const { topology } = document;
+  for (const index of Object.keys(topology.configPatches)) {
+    const configPatches = Object.fromEntries(
+      Object.entries(topology.configPatches).filter(([other]) => other !== index),
+    );
+    yield [`no patch ${index}`, { ...document, topology: { ...topology, configPatches } }];
   }
 }
 
@@ -186,9 +226,4 @@ function* rounderTimes(document: WrittenDocument, { plan }: ResolvedPlan): Gener
       }
     }
   }
-}
-
-/** Returns the smallest time that a person would write for this chain, in ms. */
-function unitOf({ consensus }: Plan): number {
-  return consensus.slotMs < 1_000 ? 200 : 1_000;
 }

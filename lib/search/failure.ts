@@ -8,6 +8,7 @@ import type { Finding } from "../model/verdict.ts";
 import { brokenLimits } from "../report/figures.ts";
 import type { JudgedExpectation } from "../run/judged.ts";
 import type { RunReport } from "../run/run-report.ts";
+import { type ActionClues, cluesOf } from "./actions.ts";
 
 /** One way in which a run failed. The expectation and the kind of finding are its identity. */
 export interface Failure {
@@ -18,6 +19,8 @@ export interface Failure {
   /** What earlier versions called the finding. Their runs and saved scenarios have that name. */
   readonly formerly?: string | undefined;
   readonly summary: string;
+  /** Tells `shrink` which actions to try first. Absent if the run says nothing about them. */
+  readonly actions?: ActionClues | undefined;
   /** Absent if nobody has looked for its cause. */
   readonly trace?: Trace | undefined;
 }
@@ -111,7 +114,9 @@ export function failuresOf(
           // The summary of a judgement describes only its first violation.
           const [first] = violationsOf(one, finding, recorded);
           const summary = first && first !== one.violations?.[0] && namesKinds(one) ? first.text : one.summary;
+          const actions = cluesOf(one.expectation, first, recorded);
           return {
+            ...(actions && { actions }),
             expectation: one.expectation,
             finding,
             summary,

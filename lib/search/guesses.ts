@@ -3,6 +3,8 @@
 import { hasSteps } from "../model/steps.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import type { WrittenDocument } from "../plan/written.ts";
+import { FEW_ACTIONS, namedAction, plainest, without, withoutPeriod } from "./action-cuts.ts";
+import { actionsOf, type Listed, withActions } from "./actions.ts";
 import type { Candidate, Cut } from "./candidate.ts";
 import { fewerExpectations, fewerNodes, lessTraffic, lessWaiting, plainerNetwork } from "./cuts.ts";
 import { type FixedFault, faultsOf, withFaults } from "./document.ts";
@@ -18,6 +20,11 @@ const LEAST_NODES = 3;
 const fewNodes: Cut = (document) =>
   [...fewerNodes(document)].filter(([, { topology }]) => topology.validators + topology.executors >= LEAST_NODES);
 
+const otherTraffic: Cut = (document) =>
+  [...lessTraffic(document)].filter(([name]) => !actionsOf(document).some(({ workload }) => workload === name));
+
+const atOnce = ({ workload, action }: Listed): Listed => ({ workload, action: without(action, "atMs") });
+
 /** Returns the guesses, the boldest first. There are none unless the failure has a time. */
 export function guesses(document: WrittenDocument, failure: Failure, accept: Accept): Candidate[] {
   const { node, atMs, role } = failure.trace ?? {};
@@ -26,20 +33,37 @@ export function guesses(document: WrittenDocument, failure: Failure, accept: Acc
   const earlier = faultsOf(document).filter((fault) => fault.atMs <= atMs);
   const own = earlier.filter(({ targets }) => [targets].flat().some((target) => target === node));
 
-  const guess = (faults: readonly FixedFault[], cuts: readonly Cut[]) => {
-    const plain = cutAll(withFaults(document, faults), [fewerExpectations], failure, accept);
+  const guess = (base: WrittenDocument, faults: readonly FixedFault[], cuts: readonly Cut[]) => {
+    const plain = cutAll(withFaults(base, faults), [fewerExpectations], failure, accept);
     // A symptom begins at its time, but a check may need the rest of the run to be sure of it.
     const endMs =
       role === "symptom" ? Infinity : Math.max(1_000 * Math.ceil(atMs / 1_000), driveFor(faults, original.plan));
-    const short = { ...plain, durationMs: Math.min(endMs, original.plan.durationMs) };
+    const durationMs = Math.min(endMs, original.plan.durationMs);
+    const short = withoutPeriod({ ...plain, durationMs }, durationMs - 1, Infinity);
     return cutAll(accept(short) ? short : plain, cuts, failure, accept);
   };
+  const calm = [otherTraffic, plainerNetwork, fewNodes];
   const small = [lessTraffic, plainerNetwork, fewNodes];
+  const named = namedAction(document, failure);
+  // A crash names no action, but most follow soon after theirs.
+  const latest = actionsOf(document).filter(({ action }) => (action.atMs ?? 0) <= atMs);
+  const suspects = Object.values(Object.groupBy(latest, ({ workload }) => workload)).flatMap((all = []) =>
+    all.slice(-FEW_ACTIONS),
+  );
+  const ofActions = named
+    ? [
+        guess(withActions(document, [atOnce(plainest(named))]), [], [...calm, lessWaiting]),
+        guess(withActions(document, [atOnce(named)]), [], calm),
+      ]
+    : suspects.length > 0 && role !== "symptom"
+      ? [guess(withActions(document, suspects), [], [...calm, lessWaiting])]
+      : [];
+  const base = named ? withActions(document, [named]) : document;
+  const ofFault = [guess(base, own.slice(-1), [...small, lessWaiting]), guess(base, own.slice(-1), small)];
   return [
-    guess(own.slice(-1), [...small, lessWaiting]),
-    guess(own.slice(-1), small),
-    guess(own, [fewNodes]),
-    guess(earlier, []),
+    ...(named || own.length === 0 ? [...ofActions, ...ofFault] : [...ofFault, ...ofActions]),
+    guess(document, own, [fewNodes]),
+    guess(document, earlier, []),
   ].map((one, i) => [`guess ${i}`, one]);
 }
 

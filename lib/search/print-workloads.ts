@@ -3,6 +3,7 @@ import { TIMES } from "../faults/fields.ts";
 import type { Field } from "../faults/kind.ts";
 import { faultMethod, kindOf } from "../faults/kinds.ts";
 import { ChaosOptionsSchema, type FaultOptions } from "../faults/options.ts";
+import { listedActions } from "../model/actions.ts";
 import type { Json } from "../model/plan.ts";
 import type { JsonObject } from "../plan/written.ts";
 import { OperationsOptionsSchema } from "../traffic/operations/options.ts";
@@ -42,11 +43,26 @@ export function transactionCalls(written: JsonObject): string[] {
   ];
 }
 
-export function operationCalls({ idle, ...others }: JsonObject): string[] {
+export function operationCalls({ idle, actions, ...others }: JsonObject): string[] {
   const times = v
     .parse(OperationsOptionsSchema.entries.idle, idle)
     .map(({ atMs, forMs }) => call("idle", { ...(atMs > 0 && { at: durationText(atMs) }), for: durationText(forMs) }));
-  return [...setters(others), ...times];
+  return [...setters(others), ...times, ...sendCalls({ actions }, "kind")];
+}
+
+export function requestCalls({ rate, actions, ...others }: JsonObject): string[] {
+  return [
+    ...setters({ ...(rate !== undefined && { ratePerSecond: rate }), ...others }),
+    ...sendCalls({ actions }, "route"),
+  ];
+}
+
+/** @param first the field that is the call's first argument */
+function sendCalls(options: object, first: string): string[] {
+  return (listedActions(options) ?? []).map(({ [first]: name = "", ...others }) => {
+    const written = withDurations(others as JsonObject);
+    return Object.keys(written).length === 0 ? call("send", name) : call("send", name, written);
+  });
 }
 
 function loadCall({ rate, per, stages, limit }: TransactionsOptions): string {

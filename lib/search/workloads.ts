@@ -1,14 +1,36 @@
+import * as v from "valibot";
 import { must } from "../core/errors.ts";
+import { type Action, listedActions } from "../model/actions.ts";
 import type { Json } from "../model/plan.ts";
 import type { JsonObject, WrittenPiece } from "../plan/written.ts";
 import { BUILT_IN_WORKLOADS, type WorkloadName } from "../scenario/workloads.ts";
-import { BURSTS, FLAWS, OPERATION_KINDS } from "../traffic/operations/options.ts";
+import { RequestSchema, requestInWords } from "../traffic/odd-requests/options.ts";
+import { OperationSchema, operationInWords } from "../traffic/operations/action.ts";
+import { FLAW_KINDS, FLAWS } from "../traffic/operations/flaws.ts";
+import { SIZES } from "../traffic/operations/kind.ts";
+import { KINDS, OPERATION_KINDS } from "../traffic/operations/kinds.ts";
 import { changed, defaultsOf } from "./document.ts";
-import { chaosCalls, operationCalls, rateName, setters, transactionCalls } from "./print-workloads.ts";
+import { chaosCalls, operationCalls, rateName, requestCalls, setters, transactionCalls } from "./print-workloads.ts";
 import { closureCall } from "./source-text.ts";
+
+/** What a search must be able to do with the actions of a workload. */
+interface SearchedList {
+  /** Says what an action does, as an order in lower case. */
+  inWords(action: Action): string;
+  /** The fields without which an action is still the same, only plainer. */
+  readonly details: readonly string[];
+  /** Returns simpler values of single fields, boldest first. */
+  simpler?(action: Action): readonly Action[];
+  /** Returns the time that most actions take, and the further time that the last one gets. */
+  lasts(blockMs: number): { readonly usualMs: number; readonly spareMs: number };
+}
 
 /** What a search must be able to do with a built-in workload. */
 export interface SearchedWorkload {
+  /** Says what it does during the whole drive, as an order in lower case. */
+  readonly about: string;
+  /** Absent if it takes no list of actions. */
+  readonly list?: SearchedList;
   /** Returns the options of a trial whose load is `factor` times the scenario's. */
   draw(options: JsonObject, factor: number): JsonObject;
   /** Returns the builder call that adds it. @param options those that differ from their defaults */
@@ -19,35 +41,55 @@ export interface SearchedWorkload {
 
 const SEARCHED: Readonly<Record<WorkloadName, SearchedWorkload>> = {
   chaos: {
+    about: "inject faults",
     // Faults have their own draws and cuts.
     draw: (options) => options,
     print: (options) => closureCall("chaosWith", "chaos", chaosCalls(options)),
     cut: () => [],
   },
   transactions: {
+    about: "keep sending transfers",
     draw: scaling("rate", "to"),
     print: (options) => closureCall("transactionsWith", "txs", transactionCalls(options)),
     cut: resetting("invalid", "groups", "othersPercent"),
   },
   "data-availability": {
+    about: "keep sending blobs",
     draw: scaling("blobRate"),
     print: ({ channels = 1, ...others }) => closureCall("daWith", "da", setters({ channelRate: channels, ...others })),
     cut: () => [],
   },
   inscriptions: {
+    about: "keep sending messages to channels",
     draw: scaling("rate"),
     print: ({ rate = 1, per, ...others }) =>
       closureCall("inscriptionsWith", "messages", setters({ [rateName(per)]: rate, ...others })),
     cut: resetting("size"),
   },
   operations: {
+    about: "keep sending operations of several kinds",
+    list: {
+      inWords: (action) => operationInWords(v.parse(OperationSchema, action)),
+      details: ["seed", "wallet", ...SIZES],
+      simpler(action) {
+        const { flaw, in: type, ...sizes } = v.parse(OperationSchema, action);
+        const types = (flaw && !type && FLAW_KINDS[flaw].in) || [];
+        return [
+          ...(types.length > 1 ? types.map((one) => ({ in: one })) : []),
+          ...SIZES.flatMap((name) => smallerThan(sizes[name] ?? 0).map((size) => ({ [name]: size }))),
+        ];
+      },
+      lasts: (blockMs) => ({ usualMs: 4 * blockMs, spareMs: 8 * blockMs }),
+    },
     draw: scaling("rate"),
     print: (options) => closureCall("operationsWith", "ops", operationCalls(options)),
     *cut(options) {
+      // Actions have their own cuts.
+      if (listedActions(options)) return yield* resetting("maxBytes")(options);
       yield* narrowing(
         options,
         "kinds",
-        OPERATION_KINDS.filter((kind) => !BURSTS.includes(kind)),
+        OPERATION_KINDS.filter((kind) => !KINDS[kind].isBurst),
       );
       const { kinds } = options;
       if (!Array.isArray(kinds) || kinds.includes("wrong")) yield* narrowing(options, "flaws", FLAWS);
@@ -55,13 +97,15 @@ const SEARCHED: Readonly<Record<WorkloadName, SearchedWorkload>> = {
     },
   },
   "odd-requests": {
+    about: "keep sending odd requests",
+    list: {
+      inWords: (action) => requestInWords(v.parse(RequestSchema, action)),
+      details: [],
+      // The exit of a node takes some seconds to be noticed.
+      lasts: () => ({ usualMs: 200, spareMs: 5_000 }),
+    },
     draw: scaling("rate"),
-    print: ({ rate, ...others }) =>
-      closureCall(
-        "oddRequestsWith",
-        "requests",
-        setters({ ...(rate !== undefined && { ratePerSecond: rate }), ...others }),
-      ),
+    print: (options) => closureCall("oddRequestsWith", "requests", requestCalls(options)),
     cut: (options) => narrowing(options, "routes", []),
   },
 };
@@ -75,12 +119,22 @@ export function ownOptions({ kind, options }: WrittenPiece): JsonObject {
   return changed(options, defaultsOf(must(BUILT_IN_WORKLOADS.get(kind), `the workload ${kind}`).options));
 }
 
-/** Returns a draw that multiplies the numbers with these keys, at any depth. */
+/** Returns a draw that multiplies the numbers with these keys, at any depth. A list of actions has no rate. */
 function scaling(...keys: readonly string[]): SearchedWorkload["draw"] {
   return (options, factor) =>
-    JSON.parse(JSON.stringify(options), (key, value: Json) =>
-      keys.includes(key) && typeof value === "number" ? Number((value * factor).toPrecision(2)) : value,
-    );
+    listedActions(options)
+      ? options
+      : JSON.parse(JSON.stringify(options), (key, value: Json) =>
+          keys.includes(key) && typeof value === "number" ? Number((value * factor).toPrecision(2)) : value,
+        );
+}
+
+/** Returns round numbers below a size, the smallest first. Shrinking ends within about a tenth of a bug's threshold. */
+function smallerThan(size: number): number[] {
+  const round = (value: number) => Number(Math.floor(value).toPrecision(2));
+  return [...new Set([Math.sqrt(size), size / 2, 0.75 * size, 0.9 * size].map(round))].filter(
+    (one) => one > 0 && one < size,
+  );
 }
 
 /** Returns a cut that gives these options their defaults, one at a time. */

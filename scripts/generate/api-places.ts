@@ -22,6 +22,7 @@ export const EXPLAINED: Readonly<Record<string, readonly string[]>> = {
   "workloads.md#inscriptions": ["InscriptionsBuilder"],
   "workloads.md#data-availability": ["DataAvailabilityBuilder"],
   "workloads.md#operations": ["OperationsBuilder", "OperationKind", "Flaw"],
+  "workloads.md#lists-of-actions": ["ActionOptions", "OperationOptions", "OddRequestOptions"],
   "expectations.md": [
     ...["ExpectationCalls", "ExpectationName", "ExpectationOptions", "BenchBuilder", "ConvergenceLimit"],
     ...["LogPatterns", "SometimesState"],

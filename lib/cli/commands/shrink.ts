@@ -12,6 +12,7 @@ import { withCustomNodeKind } from "../../plan/custom-node-kind.ts";
 import { withLaterOptions } from "../../plan/later-options.ts";
 import { type RecordedRun, readRecordedRun } from "../../recorded/recorded-run.ts";
 import { printable, printableJson } from "../../report/printable.ts";
+import { withRecordedActions } from "../../search/actions.ts";
 import { documentOf, fixedSchedule, withFaults } from "../../search/document.ts";
 import { type Failure, failuresOf, identityOf } from "../../search/failure.ts";
 import type { Arguments } from "../arguments.ts";
@@ -75,7 +76,7 @@ export const shrinkCommand: CommandDetail = {
     const withTraces = nodeKind ? tracedFailures({ folder, plan, events, report: recorded.report }, nodeKind) : [];
     const failure = withTraces.find((one) => identityOf(one) === identityOf(chosen)) ?? chosen;
     const document = withFaults(
-      documentOf(plan, setting.original?.plan.document, registry),
+      withRecordedActions(documentOf(plan, setting.original?.plan.document, registry), events),
       fixedSchedule(plan, events),
     );
     const pace = readPace(args, plan, await new ProofPace(nodeBinary, registry, world).proofMs(plan));

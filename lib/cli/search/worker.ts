@@ -17,6 +17,7 @@ import { renderError } from "../../report/error-text.ts";
 import type { RunReport } from "../../run/run-report.ts";
 import { verdictOf } from "../../run/stages/judge.ts";
 import { startRun } from "../../run/start.ts";
+import { withRecordedActions } from "../../search/actions.ts";
 import { coverageOf, leavesTrialDecided } from "../../search/coverage.ts";
 import { documentOf, fixedSchedule, withFaults } from "../../search/document.ts";
 import { drawScenario } from "../../search/draw.ts";
@@ -154,7 +155,7 @@ async function runJob(
   if (verdict === "failed") dropIdleState(started.folder, plan, leadsOf(failures));
   const faults = fixedSchedule(plan, events);
   const run = {
-    document: withFaults(documentOf(plan, loaded?.plan.document, parts.registry), faults),
+    document: withRecordedActions(withFaults(documentOf(plan, loaded?.plan.document, parts.registry), faults), events),
     coverage: {
       ...coverageOf(report.expectations, { plan, events }, customs, themes),
       refused,

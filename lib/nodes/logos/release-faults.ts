@@ -10,7 +10,7 @@ export const RELEASE_FAULTS: readonly BuildFault[] = [
     title: "the node accepts and spreads a transaction that is wrong in every state, and only a leader drops it",
     expectation: "operations",
     kind: "wrong-accepted",
-    where: { flaw: { pattern: "^(?:no-inputs|zero-output|zero-threshold)$" } },
+    where: { flaw: { pattern: "^(?:no-inputs|no-notes|zero-output|zero-threshold)$" } },
     confirmedIn: ["0.2.0", "0.2.1", "0.2.2"],
     ...UNTIL_0_3,
   },

@@ -7,13 +7,8 @@ import type { ChainFeature } from "../../model/operations.ts";
 import { isWorkloadThat } from "../../model/traits.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
 import { REQUEST_WALLET, routeName } from "../../traffic/odd-requests/options.ts";
-import {
-  carried,
-  OPERATION_NEEDS,
-  OPERATION_WALLETS,
-  type OperationKind,
-  OperationsOptionsSchema,
-} from "../../traffic/operations/options.ts";
+import { KINDS, type OperationKind } from "../../traffic/operations/kinds.ts";
+import { carried, OPERATION_WALLETS, OperationsOptionsSchema } from "../../traffic/operations/options.ts";
 import { withOwnWallets } from "../../traffic/own-wallets.ts";
 import { possible, Story } from "./story.ts";
 import { type Subject, type Theme, type ThemeDraw, withDrive, withExpectation, withWorkload } from "./theme.ts";
@@ -43,7 +38,7 @@ function withKinds(
 ) {
   const earlier = document.workloads.find(isWorkloadThat("sendsOperations"))?.options;
   const before = v.parse(OperationsOptionsSchema, earlier ?? {});
-  const carriedKinds = carried(OPERATION_NEEDS, featuresOf(draw) ?? []);
+  const carriedKinds = carried(KINDS, featuresOf(draw) ?? []);
   const all = [...(before.kinds ?? []), ...added];
   const kinds = carriedKinds.filter((kind) => all.includes(kind));
   const funded = { ...document, wallets: withOwnWallets(document.wallets, OPERATION_WALLETS) };

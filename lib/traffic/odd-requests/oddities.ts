@@ -3,6 +3,8 @@
 import type { NodeRequest } from "../../model/node-client.ts";
 import type { RequestMaterial, RequestParts, RouteSample, Value } from "../../model/odd-requests.ts";
 
+import { type RequestAction, routeName, UNCHANGED } from "./options.ts";
+
 /** One way to make a route's request odd. */
 export interface OddRequest extends Pick<NodeRequest, "method" | "path"> {
   /** The path of the changed field, such as `deposit.inputs`. Empty if the change concerns the whole request. */
@@ -91,8 +93,11 @@ function targetOf(path: string, url: Value | undefined): string {
   return fields.size === 0 ? filled : `${filled}?${[...fields].map((field) => field.join("=")).join("&")}`;
 }
 
-/** Returns a function for each odd request to a route. Their fields and oddities don't depend on the material. */
-export function oddRequestsTo(route: RouteSample, material: RequestMaterial): (() => OddRequest)[] {
+/** An odd request that is written only on demand, because some are long. */
+type Unwritten = (() => OddRequest) & Pick<OddRequest, "field" | "oddity">;
+
+/** Returns the odd requests to a route. Their fields and oddities don't depend on the ids of the material. */
+export function oddRequestsTo(route: RouteSample, material: RequestMaterial): Unwritten[] {
   const sample = route.sample?.(material) ?? {};
   const { url, body } = sample;
   const written = (parts: RequestParts) => ({
@@ -100,13 +105,14 @@ export function oddRequestsTo(route: RouteSample, material: RequestMaterial): ((
     path: targetOf(route.path, parts.url),
     body: parts.body === undefined ? undefined : jsonOf(parts.body),
   });
-  const all: (() => OddRequest)[] = [];
+  const all: Unwritten[] = [];
   const add = (field: string, oddity: string, isMalformed: boolean, parts: RequestParts, more = {}) => {
     if (route.onlyMalformed && !isMalformed) return;
     const isFatal = () => !isMalformed && (route.isFatal?.(parts) ?? false);
-    all.push(() => ({ ...written(parts), ...more, field, oddity, isMalformed, isFatal: isFatal() }));
+    const write = () => ({ ...written(parts), ...more, field, oddity, isMalformed, isFatal: isFatal() });
+    all.push(Object.assign(write, { field, oddity }));
   };
-  add("", "as it is", false, sample);
+  add("", UNCHANGED, false, sample);
   add("", "wrong method", true, sample, { method: route.method === "PUT" ? "POST" : "PUT" });
   if (body !== undefined) {
     add("", "cut off", true, sample, { body: jsonOf(body).slice(0, -1) });
@@ -118,4 +124,13 @@ export function oddRequestsTo(route: RouteSample, material: RequestMaterial): ((
     }
   }
   return all;
+}
+
+export function actionOf(route: RouteSample, { field, oddity }: Pick<OddRequest, "field" | "oddity">): RequestAction {
+  return { route: routeName(route), ...(field !== "" && { field }), ...(oddity !== UNCHANGED && { oddity }) };
+}
+
+/** Returns the request of an action, or undefined if its route has none with this field and oddity. */
+export function findRequest(all: readonly Unwritten[], { field = "", oddity = UNCHANGED }: RequestAction) {
+  return all.find((one) => one.field === field && one.oddity === oddity);
 }

@@ -7,9 +7,17 @@ import type { RequestMaterial, RouteSample } from "../../model/odd-requests.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { LongAnswerError } from "../../model/status-error.ts";
 import type { Workload } from "../../model/workload.ts";
+import { inOrder, nodeOf, Outcomes, timeOf } from "../actions.ts";
 import { unknownId } from "../draws.ts";
-import { type OddRequest, oddRequestsTo } from "./oddities.ts";
-import { ANSWER_MS, type OddRequestsOptions, REQUEST_WALLET, routeName, routesOf } from "./options.ts";
+import { actionOf, findRequest, type OddRequest, oddRequestsTo } from "./oddities.ts";
+import {
+  ANSWER_MS,
+  type OddRequestsOptions,
+  REQUEST_WALLET,
+  type RequestAction,
+  routeName,
+  routesOf,
+} from "./options.ts";
 
 const QUOTED = 400;
 /** A node that a request has ended is gone within this time, in ms. */
@@ -18,33 +26,84 @@ const EXIT_MS = 5_000;
 const DOWN_MS = 12_000;
 const RETURN_MS = 60_000;
 
-/** A route, and the number of one of its odd requests. */
-interface Case {
-  readonly route: RouteSample;
-  readonly index: number;
+/** An action and its number. */
+interface Numbered {
+  readonly n: number;
+  readonly action: RequestAction;
 }
 
 /**
- * Sends each odd request once before it repeats any. A node gets one at a time, between two plain requests, so that an
- * exit or a silence can be tied to it.
+ * Sends a list of odd requests, or each odd request once before it repeats any. A node gets one at a time, between two
+ * plain requests, so that an exit or a silence can be tied to it.
  */
 export class OddRequestsWorkload implements Workload {
   readonly name: string;
   readonly #options: OddRequestsOptions;
+  readonly #outcomes: Outcomes;
+  /** The requests of the list that are known to end a node. They wait for `settle`. */
+  readonly #held: Numbered[] = [];
+  #forkDigest: string | undefined;
+  #drawn = 0;
 
   constructor(name: string, options: OddRequestsOptions) {
     this.name = name;
     this.#options = options;
+    this.#outcomes = new Outcomes(name);
+  }
+
+  #routes({ nodeKind }: RunContext): readonly RouteSample[] {
+    return routesOf(this.#options, must(nodeKind.chain?.routes?.(), "the routes of the nodes"));
+  }
+
+  #routeOf({ nodeKind }: RunContext, { route }: RequestAction): RouteSample {
+    return must(
+      nodeKind.chain?.routes?.().find((one) => routeName(one) === route),
+      route,
+    );
   }
 
   async start(ctx: RunContext): Promise<void> {
+    const { actions } = this.#options;
+    for (const [n, action] of actions?.entries() ?? []) this.#outcomes.expect(n, action);
+    try {
+      this.#forkDigest = await forkDigestOf(ctx);
+      await (actions ? this.#sendList(ctx, actions) : this.#sendAtRate(ctx));
+    } finally {
+      this.#outcomes.cut(
+        ctx,
+        this.#held.map(({ n }) => n),
+      );
+    }
+  }
+
+  #sendList(ctx: RunContext, actions: readonly RequestAction[]): Promise<void> {
+    const { clock, plan, signal } = ctx;
+    const requests = new Set(actions.map(({ route, field, oddity }) => `${route} ${field} ${oddity}`)).size;
+    ctx.events.emit("requests.planned", { routes: this.#routes(ctx).length, requests });
+    const material = materialFor(ctx, must(ctx.cluster.nodes()[0], "a node"));
+    // These don't wait for their turn, which may not come before the drive ends.
+    for (const [n, action] of actions.entries()) {
+      const route = this.#routeOf(ctx, action);
+      if (route.isFatal && findRequest(oddRequestsTo(route, material), action)?.().isFatal)
+        this.#held.push({ n, action });
+    }
+    const queueOf = (action: RequestAction) => nodeOf(action, plan);
+    return inOrder(ctx, actions, queueOf, async (action, n) => {
+      if (this.#held.some((one) => one.n === n)) return;
+      let ready = await this.#prepare(ctx, action);
+      // The end of the drive limits this wait.
+      for (; !ready; ready = await this.#prepare(ctx, action)) await clock.sleep(plan.consensus.slotMs / 2, signal);
+      if (ready.request?.isFatal) this.#held.push({ n, action });
+      else await this.#send(ctx, { n, action }, ready);
+    });
+  }
+
+  async #sendAtRate(ctx: RunContext): Promise<void> {
     const { clock, cluster, signal } = ctx;
     const random = ctx.random("order");
-    const routes = routesOf(this.#options, must(ctx.nodeKind.chain?.routes?.(), "the routes of the nodes"));
-    const forkDigest = await forkDigestOf(ctx);
-    const material = { ...materialFor(ctx, must(cluster.nodes()[0], "a node")), forkDigest };
-    const cases = routes.map((route) => oddRequestsTo(route, material).map((_, index) => ({ route, index })));
-    ctx.events.emit("requests.planned", { routes: routes.length, requests: cases.flat().length });
+    const material = { ...materialFor(ctx, must(cluster.nodes()[0], "a node")), forkDigest: this.#forkDigest };
+    const cases = this.#routes(ctx).map((route) => oddRequestsTo(route, material).map((one) => actionOf(route, one)));
+    ctx.events.emit("requests.planned", { routes: cases.length, requests: cases.flat().length });
     /** The routes take turns, so that a short run reaches all. */
     const round = () =>
       cases
@@ -52,15 +111,17 @@ export class OddRequestsWorkload implements Workload {
         .map((placed) => ({ ...placed, turn: placed.turn + random.float() }))
         .sort((a, b) => b.turn - a.turn)
         .map(({ one }) => one);
-    const left: Case[] = [];
+    const left: RequestAction[] = [];
     const busy = new Set<string>();
     const tasks = new TaskSet(signal);
-    const ask = async (node: RunningNode, one: Case) => {
-      const request = await requestFor(ctx, node, one, forkDigest);
-      if (!request) left.push(one);
+    const from = clock.now();
+    const ask = async (node: string, drawn: RequestAction) => {
+      const numbered = { n: this.#drawn++, action: { ...drawn, ...timeOf(clock.now() - from), node } };
+      const ready = await this.#prepare(ctx, numbered.action);
+      if (!ready) left.push(drawn);
       // `settle` sends the requests that are known to end a node.
-      else if (!request.isFatal) await send(ctx, node, one.route, request);
-      busy.delete(node.planned.name);
+      else if (!ready.request?.isFatal) await this.#send(ctx, numbered, ready);
+      busy.delete(node);
     };
     const loop = async () => {
       while (clock.now() < ctx.driveEnds) {
@@ -68,9 +129,9 @@ export class OddRequestsWorkload implements Workload {
         if (left.length === 0) left.push(...round());
         const one = free.length > 0 ? left.pop() : undefined;
         if (one) {
-          const node = random.pick(free);
-          busy.add(node.planned.name);
-          tasks.add(ask(node, one));
+          const { name } = random.pick(free).planned;
+          busy.add(name);
+          tasks.add(ask(name, one));
         }
         await clock.sleep(1_000 / this.#options.rate, signal);
       }
@@ -78,33 +139,91 @@ export class OddRequestsWorkload implements Workload {
     await tasks.within(loop());
   }
 
-  /** Sends each route one request that is known to end a node, after all others. Then it starts the node again. */
+  /** Sends the requests that are known to end a node, after all others. Each time, it starts the node again. */
   async settle(ctx: RunContext): Promise<void> {
-    const random = ctx.random("fatal");
-    const routes = routesOf(this.#options, ctx.nodeKind.chain?.routes?.() ?? []).filter(({ isFatal }) => isFatal);
-    let isRevived = false;
-    for (const route of routes) {
-      // The answers of a node that has just started aren't judged.
-      if (isRevived) await ctx.clock.sleep(AFTERMATH_MS, ctx.signal);
-      const node = ctx.cluster.running().at(-1);
-      const tip = node && (await tipOf(node, ctx.signal));
-      if (!node || !tip) continue;
-      const requests = oddRequestsTo(route, { ...materialFor(ctx, node), ...tip }).map((write) => write());
-      const fatal = requests.filter(({ isFatal }) => isFatal);
-      isRevived = fatal.length > 0 && (await endsNode(ctx, node, route, random.pick(fatal)));
+    try {
+      let isRevived = false;
+      for (const one of this.#options.actions ? this.#held : await this.#drawFatal(ctx)) {
+        // The answers of a node that has just started aren't judged.
+        if (isRevived) await ctx.clock.sleep(AFTERMATH_MS, ctx.signal);
+        const ready = await this.#prepare(ctx, one.action);
+        if (!ready) this.#outcomes.end(ctx, one.n, "not-started", "its node isn't at work");
+        isRevived = ready !== null && (await endsNode(ctx, ready.node, () => this.#send(ctx, one, ready)));
+      }
+    } finally {
+      this.#outcomes.cut(ctx);
     }
+  }
+
+  /** Draws one such request of each route, for the last node. */
+  async #drawFatal(ctx: RunContext): Promise<Numbered[]> {
+    const random = ctx.random("fatal");
+    const routes = this.#routes(ctx).filter(({ isFatal }) => isFatal);
+    const node = ctx.cluster.running().at(-1);
+    const tip = node && routes.length > 0 && (await tipOf(node, ctx.signal));
+    if (!node || !tip) return [];
+    return routes.flatMap((route) => {
+      const fatal = oddRequestsTo(route, { ...materialFor(ctx, node), ...tip }).filter((write) => write().isFatal);
+      if (fatal.length === 0) return [];
+      const one = { n: this.#drawn++, action: { ...actionOf(route, random.pick(fatal)), node: node.planned.name } };
+      this.#outcomes.expect(one.n, one.action);
+      return one;
+    });
+  }
+
+  /** Writes a request that refers to its node's own tip. Returns null if the node isn't at work. */
+  async #prepare(ctx: RunContext, action: RequestAction): Promise<Prepared | null> {
+    const node = ctx.cluster.running().find(({ planned }) => planned.name === nodeOf(action, ctx.plan));
+    const tip = node && (await tipOf(node, ctx.signal));
+    if (!node || !tip) return null;
+    const route = this.#routeOf(ctx, action);
+    const all = oddRequestsTo(route, { ...materialFor(ctx, node), ...tip, forkDigest: this.#forkDigest });
+    return { node, route, request: findRequest(all, action)?.() };
+  }
+
+  async #send(ctx: RunContext, { n, action }: Numbered, { node, route, request }: Prepared): Promise<void> {
+    if (!request) return this.#outcomes.end(ctx, n, "not-started", "this build has no such field");
+    const { clock, events, signal } = ctx;
+    const { method, path, body, field, oddity, isMalformed } = request;
+    const sentAt = clock.now();
+    this.#outcomes.begin(n, action);
+    const answer = await answerTo(node, { method, path, body }, signal);
+    events.emit("request.answered", {
+      node: node.planned.name,
+      route: action.route,
+      field,
+      oddity,
+      request: `${method} ${path} ${body ?? ""}`.trim().slice(0, QUOTED),
+      n,
+      method,
+      path,
+      ...(body !== undefined && { body }),
+      sentAt,
+      ...answer,
+      ...(isMalformed && { isMalformed }),
+      ...(answer.status === route.refusesWith && { isRefusal: true }),
+      isUpAfter: (await tipOf(node, signal)) !== null,
+    });
+    this.#outcomes.end(ctx, n, answer.status === null ? "unknown" : answer.status < 400 ? "done" : "refused");
   }
 }
 
+interface Prepared {
+  readonly node: RunningNode;
+  readonly route: RouteSample;
+  /** Undefined if this build's form of the route lacks the action's field. */
+  readonly request: OddRequest | undefined;
+}
+
 /** Sends a request, and returns true if it has ended the node. That node then runs again. */
-async function endsNode(ctx: RunContext, node: RunningNode, route: RouteSample, request: OddRequest): Promise<boolean> {
+async function endsNode(ctx: RunContext, node: RunningNode, send: () => Promise<void>): Promise<boolean> {
   const { clock, cluster, signal } = ctx;
   if (!cluster.starts) return false;
   const { name } = node.planned;
   const forbid = cluster.starts.allowExit(name);
   const isRunning = () => cluster.node(name).state === "running";
   try {
-    await send(ctx, node, route, request);
+    await send();
     for (const until = clock.now() + EXIT_MS; isRunning() && clock.now() < until; ) await clock.sleep(250, signal);
   } finally {
     forbid();
@@ -154,38 +273,6 @@ async function tipOf({ client }: RunningNode, signal: AbortSignal): Promise<{ ti
     if (thrown instanceof CodedError) return null;
     throw thrown;
   }
-}
-
-/** Writes a request that refers to the node's own tip. Returns null if the node isn't at work. */
-async function requestFor(
-  ctx: RunContext,
-  node: RunningNode,
-  { route, index }: Case,
-  forkDigest: string | undefined,
-): Promise<OddRequest | null> {
-  const tip = await tipOf(node, ctx.signal);
-  return (
-    tip && must(oddRequestsTo(route, { ...materialFor(ctx, node), ...tip, forkDigest })[index], "an odd request")()
-  );
-}
-
-async function send(ctx: RunContext, node: RunningNode, route: RouteSample, request: OddRequest): Promise<void> {
-  const { clock, events, signal } = ctx;
-  const { method, path, body, field, oddity, isMalformed } = request;
-  const sentAt = clock.now();
-  const answer = await answerTo(node, { method, path, body }, signal);
-  events.emit("request.answered", {
-    node: node.planned.name,
-    route: routeName(route),
-    field,
-    oddity,
-    request: `${method} ${path} ${body ?? ""}`.trim().slice(0, QUOTED),
-    sentAt,
-    ...answer,
-    ...(isMalformed && { isMalformed }),
-    ...(answer.status === route.refusesWith && { isRefusal: true }),
-    isUpAfter: (await tipOf(node, signal)) !== null,
-  });
 }
 
 async function answerTo(

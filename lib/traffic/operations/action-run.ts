@@ -1,13 +1,13 @@
 import { type Signer, signerOf } from "../../chain/keys.ts";
 import { type NotePublicKey, ZERO_ID } from "../../chain/types.ts";
 import type { Random } from "../../core/random.ts";
+import type { Outcome } from "../../model/actions.ts";
 import type { RunningNode } from "../../model/cluster.ts";
 import type { EventData } from "../../model/events.ts";
 import type { Output, OwnedNote } from "../../model/ledger.ts";
-import type { Act, BuiltTx, ChainOperations, OperationsClient } from "../../model/operations.ts";
+import type { Act, BuiltTx, ChainLimits, ChainOperations, OperationsClient } from "../../model/operations.ts";
 import type { RunContext } from "../../model/run-context.ts";
-import { unknownId } from "../draws.ts";
-import type { OperationsOptions } from "./options.ts";
+import { drawSize, unknownId } from "../draws.ts";
 import { type Outbox, offer, type Posted } from "./outbox.ts";
 import { ACT_NAMES } from "./plainest.ts";
 
@@ -24,7 +24,14 @@ export interface OwnWallet {
 }
 
 /** Ends an operation that can't go on. Whatever it has sent is still judged. */
-export class Abandoned extends Error {}
+export class Abandoned extends Error {
+  readonly outcome: Outcome;
+
+  constructor(why: string, outcome: Outcome = "unknown") {
+    super(why);
+    this.outcome = outcome;
+  }
+}
 
 /** What a transaction does besides paying its fee from the wallet. */
 export interface Order {
@@ -42,7 +49,8 @@ type Made = Omit<EventData<"operation.made">, "n" | "tx">;
 export class ActionRun {
   readonly ctx: RunContext;
   readonly chain: ChainOperations;
-  readonly options: OperationsOptions;
+  /** The limits of the chain, with the workload's own limit on valid messages. */
+  readonly limits: ChainLimits;
   readonly wallet: OwnWallet;
   /** The keys of the workload's other wallets. */
   readonly others: readonly NotePublicKey[];
@@ -52,22 +60,27 @@ export class ActionRun {
   readonly client: OperationsClient;
   readonly random: Random;
   readonly n: number;
+  readonly #isPlain: boolean;
+  #hasSent = false;
   #prices: Promise<(acts: readonly Act[]) => number> | undefined;
 
+  /** @param seed without one, each choice is the plainest */
   constructor(
     n: number,
-    given: Pick<ActionRun, "ctx" | "chain" | "options" | "wallet" | "others" | "node" | "canSend">,
+    seed: number | undefined,
+    given: Pick<ActionRun, "ctx" | "chain" | "limits" | "wallet" | "others" | "node" | "canSend">,
   ) {
     this.n = n;
     this.ctx = given.ctx;
     this.chain = given.chain;
-    this.options = given.options;
+    this.limits = given.limits;
     this.wallet = given.wallet;
     this.others = given.others;
     this.node = given.node;
     this.canSend = given.canSend;
     this.client = given.chain.at(given.node);
-    this.random = given.ctx.random(`operation ${n}`);
+    this.random = given.ctx.random(`operation ${seed ?? "plain"}`);
+    this.#isPlain = seed === undefined;
   }
 
   /** The note with the wallet's money. */
@@ -76,12 +89,14 @@ export class ActionRun {
     throw new Abandoned("the wallet has no note");
   }
 
-  /** Draws a size. Each order of magnitude is equally likely, and a third of the draws are at a bound. */
+  /** Draws a size that the action doesn't name. */
   size(least: number, most: number): number {
-    const { random } = this;
-    if (least >= most) return most;
-    if (random.int(0, 2) === 0) return random.pick([least, most - 1, most]);
-    return Math.min(most, least - 1 + Math.floor((most - least + 2) ** random.float()));
+    return this.#isPlain ? least : drawSize(this.random, least, most);
+  }
+
+  /** Returns true half of the time, and never for an action without a seed. */
+  perhaps(): boolean {
+    return !this.#isPlain && this.random.int(0, 1) === 0;
   }
 
   unknownId(): string {
@@ -118,11 +133,17 @@ export class ActionRun {
 
   build(acts: readonly Act[]): Promise<BuiltTx> {
     const untested = acts.find(({ type }) => !this.canSend(type));
-    if (untested) throw new Abandoned(`this build doesn't take ${ACT_NAMES[untested.type]}`);
+    if (untested) {
+      throw new Abandoned(
+        `this build doesn't take ${ACT_NAMES[untested.type]}`,
+        this.#hasSent ? "unknown" : "not-started",
+      );
+    }
     return this.client.build(acts, this.ctx.signal);
   }
 
   record(tx: string, made: Made): void {
+    this.#hasSent = true;
     this.ctx.events.emit("operation.made", { n: this.n, tx, ...made });
   }
 
@@ -148,7 +169,7 @@ export class ActionRun {
       wallet.outbox.remove(entry);
       wallet.note = note;
     }
-    throw new Abandoned(`${posted.node} didn't accept a transaction`);
+    throw new Abandoned(`${posted.node} didn't accept a transaction`, answer === "none" ? "unknown" : "refused");
   }
 
   /** Offers independent transactions, several at a time. A failure ends the operation once its group is answered. */
@@ -178,9 +199,9 @@ export class ActionRun {
     return block !== undefined;
   }
 
-  /** Lets the next transaction follow in the same block or in a later one, with equal chances. */
+  /** Lets the next transaction follow in the same block or in a later one. */
   async perhapsIncluded(): Promise<void> {
-    if (this.random.int(0, 1) === 0) await this.included();
+    if (this.perhaps()) await this.included();
   }
 }
 

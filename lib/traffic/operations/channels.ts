@@ -5,8 +5,9 @@ import type { ChannelId } from "../../chain/types.ts";
 import { must } from "../../core/errors.ts";
 import { counted } from "../../evidence/text.ts";
 import type { OwnedNote } from "../../model/ledger.ts";
-import type { Act, ChannelSignature } from "../../model/operations.ts";
+import type { Act, ChainLimits, ChannelSignature } from "../../model/operations.ts";
 import { type ActionRun, sumOf, times } from "./action-run.ts";
+import type { KindOfOperation } from "./kind.ts";
 import { ownNotes } from "./payments.ts";
 
 /** A message up to this size is no `large-message`. */
@@ -14,6 +15,7 @@ const SMALL_BYTES = 4_096;
 const MOST_KEYS = 64;
 /** A burst has at most this many transactions, so a small `maxBytes` makes it smaller than a block. */
 const LONGEST_BURST = 64;
+const LEAST_BURST_BYTES = 2 ** 17;
 
 /** A channel, and the keys of its latest configuration. */
 export interface Channel {
@@ -23,13 +25,9 @@ export interface Channel {
   readonly configured?: Act;
 }
 
-function longest({ options, chain }: ActionRun): number {
-  return Math.min(options.maxBytes ?? Number.POSITIVE_INFINITY, chain.limits.messageBytes);
-}
-
 /** Returns the size of each of this many messages that are short together. */
-export function shortBytes(action: ActionRun, count: number): number {
-  return Math.min(longest(action), Math.ceil(SMALL_BYTES / count));
+export function shortBytes({ messageBytes }: ChainLimits, count: number): number {
+  return Math.min(messageBytes, Math.ceil(SMALL_BYTES / count));
 }
 
 /** Returns messages that follow each other in a new channel. */
@@ -42,36 +40,50 @@ export function thread(action: ActionRun, count: number, bytes: number): Act[] {
 }
 
 /** Sends many short messages in one transaction, and one more in the next. */
-export async function message(action: ActionRun): Promise<void> {
-  const count = action.size(1, action.chain.limits.messages);
-  const bytes = action.size(0, shortBytes(action, count));
-  const acts = thread(action, count + 1, bytes);
-  await action.send(`${counted(count, "message")} of ${counted(bytes, "byte")}`, { acts: acts.slice(0, count) });
-  await action.perhapsIncluded();
-  await action.send(`a further message of ${counted(bytes, "byte")}`, { acts: acts.slice(count) });
-}
+export const message: KindOfOperation = {
+  needs: null,
+  sizes: { count: { least: 1, most: ({ messages }) => messages }, bytes: { least: 0, most: shortBytes } },
+  words: ({ count, bytes }) =>
+    `open a channel with ${counted(count, "message")} of ${counted(bytes, "byte")} in one transaction, and add one more`,
+  async run(action, { count, bytes }) {
+    const acts = thread(action, count + 1, bytes);
+    await action.send(`${counted(count, "message")} of ${counted(bytes, "byte")}`, { acts: acts.slice(0, count) });
+    await action.perhapsIncluded();
+    await action.send(`a further message of ${counted(bytes, "byte")}`, { acts: acts.slice(count) });
+  },
+};
 
-export async function largeMessage(action: ActionRun): Promise<void> {
-  const bytes = action.size(SMALL_BYTES, longest(action));
-  await action.send(`a message of ${counted(bytes, "byte")}`, { acts: [action.opening(bytes)] });
-}
+export const largeMessage: KindOfOperation = {
+  needs: null,
+  sizes: { bytes: { least: SMALL_BYTES, most: ({ messageBytes }) => messageBytes } },
+  words: ({ bytes }) => `send a message of ${counted(bytes, "byte")}`,
+  async run(action, { bytes }) {
+    await action.send(`a message of ${counted(bytes, "byte")}`, { acts: [action.opening(bytes)] });
+  },
+};
 
 /** Sends more bytes at once than a block holds. All are signed first, so that no block takes a part meanwhile. */
-export async function byteBurst(action: ActionRun): Promise<void> {
-  const { blockBytes } = action.chain.limits;
-  const bytes = action.size(Math.min(longest(action), blockBytes >> 4), longest(action));
-  const count = Math.min(LONGEST_BURST, Math.ceil((1.5 * blockBytes) / bytes));
-  const messages = times(count, () => action.opening(bytes));
-  const { note } = action;
-  const fare = 1 + (await action.fee([...messages.slice(0, 1), { type: "transfer", inputs: [note], outputs: [note] }]));
-  const notes = await ownNotes(action, count, fare);
-  const txs = [];
-  for (const [index, act] of messages.entries()) {
-    txs.push(await action.build(await action.paid({ acts: [act] }, notes[index], action.unknownId())));
-  }
-  await action.included();
-  await action.postAll(`one of ${count} messages of ${counted(bytes, "byte")} in a burst`, txs);
-}
+export const byteBurst: KindOfOperation = {
+  needs: null,
+  sizes: { bytes: { least: LEAST_BURST_BYTES, most: ({ messageBytes }) => messageBytes } },
+  isBurst: true,
+  words: ({ bytes }) => `send a burst of messages of ${counted(bytes, "byte")} each`,
+  async run(action, { bytes }) {
+    const { blockBytes } = action.chain.limits;
+    const count = Math.min(LONGEST_BURST, Math.ceil((1.5 * blockBytes) / bytes));
+    const messages = times(count, () => action.opening(bytes));
+    const { note } = action;
+    const fare =
+      1 + (await action.fee([...messages.slice(0, 1), { type: "transfer", inputs: [note], outputs: [note] }]));
+    const notes = await ownNotes(action, count, fare);
+    const txs = [];
+    for (const [index, act] of messages.entries()) {
+      txs.push(await action.build(await action.paid({ acts: [act] }, notes[index], action.unknownId())));
+    }
+    await action.included();
+    await action.postAll(`one of ${count} messages of ${counted(bytes, "byte")} in a burst`, txs);
+  },
+};
 
 /** Returns as many signatures as the channel needs, by keys that are drawn. */
 export function signaturesOf({ random }: ActionRun, { signers, threshold }: Channel): ChannelSignature[] {
@@ -80,16 +92,16 @@ export function signaturesOf({ random }: ActionRun, { signers, threshold }: Chan
 }
 
 /** Opens a channel with a message. Half of the channels then get other keys. */
-export async function openChannel(action: ActionRun, isConfigured = action.random.int(0, 1) === 0): Promise<Channel> {
+export async function openChannel(action: ActionRun, isConfigured = action.perhaps()): Promise<Channel> {
   const first = action.opening(8);
   await action.send("the first message of a channel", { acts: [first] });
   const opened = { channel: first.channel, signers: [first.signer], threshold: 1 };
   return isConfigured && action.canSend("configure") ? await configure(action, opened) : opened;
 }
 
-async function configure(action: ActionRun, old: Channel): Promise<Channel> {
+async function configure(action: ActionRun, old: Channel, count = action.size(1, MOST_KEYS)): Promise<Channel> {
   const { channel } = old;
-  const signers = times(action.size(1, MOST_KEYS), () => action.newSigner());
+  const signers = times(count, () => action.newSigner());
   const threshold = action.size(1, signers.length);
   const keys = signers.map(({ key }) => key);
   const act = {
@@ -104,11 +116,16 @@ async function configure(action: ActionRun, old: Channel): Promise<Channel> {
   return { channel, signers, threshold, configured: act };
 }
 
-export async function configuration(action: ActionRun): Promise<void> {
-  const channel = await openChannel(action, true);
-  await action.perhapsIncluded();
-  await configure(action, channel);
-}
+export const configuration: KindOfOperation = {
+  needs: "channels",
+  sizes: { count: { least: 1, most: () => MOST_KEYS } },
+  words: ({ count }) => `open a channel and change its keys twice, the second time to ${counted(count, "key")}`,
+  async run(action, { count }) {
+    const channel = await openChannel(action, true);
+    await action.perhapsIncluded();
+    await configure(action, channel, count);
+  },
+};
 
 /** Moves new notes into a channel. Returns them with the ids that they have there. */
 export async function depositInto(action: ActionRun, { channel }: Channel, count: number): Promise<OwnedNote[]> {
@@ -118,23 +135,33 @@ export async function depositInto(action: ActionRun, { channel }: Channel, count
   return times(count, (index) => tx.noteOf(0, index));
 }
 
-export async function deposit(action: ActionRun): Promise<void> {
-  await depositInto(action, await openChannel(action), action.size(1, action.chain.limits.inputs));
-}
+export const deposit: KindOfOperation = {
+  needs: "channels",
+  sizes: { count: { least: 1, most: ({ inputs }) => inputs } },
+  words: ({ count }) => `open a channel, and deposit ${counted(count, "note")}`,
+  async run(action, { count }) {
+    await depositInto(action, await openChannel(action), count);
+  },
+};
 
 /** Deposits notes, perhaps joins them inside the channel, withdraws them and spends them. */
-export async function withdrawal(action: ActionRun): Promise<void> {
-  const opened = await openChannel(action);
-  const signed = () => ({ channel: opened.channel, signatures: signaturesOf(action, opened) });
-  let inputs = await depositInto(action, opened, action.size(1, action.chain.limits.inputs - 1));
-  await action.perhapsIncluded();
-  if (action.random.int(0, 1) === 0 && action.canSend("move")) {
-    const outputs = [{ value: sumOf(inputs), pk: must(inputs[0], "a deposited note").pk }];
-    const acts = [{ type: "move", inputs, outputs, ...signed() } as const];
-    inputs = [(await action.send("a transfer inside a channel", { acts })).tx.noteOf(0, 0)];
-  }
-  const acts = [{ type: "withdraw", inputs, ...signed() } as const];
-  const { tx } = await action.send(`a withdrawal of ${counted(inputs.length, "note")}`, { acts });
-  await action.perhapsIncluded();
-  await action.send("inputs that left a channel", { inputs: times(inputs.length, (index) => tx.noteOf(0, index)) });
-}
+export const withdrawal: KindOfOperation = {
+  needs: "channels",
+  sizes: { count: { least: 1, most: ({ inputs }) => inputs - 1 } },
+  words: ({ count }) => `open a channel, and deposit, withdraw and spend ${counted(count, "note")}`,
+  async run(action, { count }) {
+    const opened = await openChannel(action);
+    const signed = () => ({ channel: opened.channel, signatures: signaturesOf(action, opened) });
+    let inputs = await depositInto(action, opened, count);
+    await action.perhapsIncluded();
+    if (action.perhaps() && action.canSend("move")) {
+      const outputs = [{ value: sumOf(inputs), pk: must(inputs[0], "a deposited note").pk }];
+      const acts = [{ type: "move", inputs, outputs, ...signed() } as const];
+      inputs = [(await action.send("a transfer inside a channel", { acts })).tx.noteOf(0, 0)];
+    }
+    const acts = [{ type: "withdraw", inputs, ...signed() } as const];
+    const { tx } = await action.send(`a withdrawal of ${counted(inputs.length, "note")}`, { acts });
+    await action.perhapsIncluded();
+    await action.send("inputs that left a channel", { inputs: times(inputs.length, (index) => tx.noteOf(0, index)) });
+  },
+};

@@ -5,7 +5,7 @@ import type { OwnedNote } from "../../model/ledger.ts";
 import type { Act, ChannelSignature } from "../../model/operations.ts";
 import { type ActionRun, type Order, times } from "./action-run.ts";
 import { type Channel, depositInto, openChannel, shortBytes, signaturesOf, thread } from "./channels.ts";
-import type { Flaw } from "./options.ts";
+import type { ChannelAct, Flaw } from "./flaws.ts";
 import { gift, ownNotes } from "./payments.ts";
 
 /** The operations of a wrong transaction. */
@@ -13,9 +13,12 @@ export interface Forgery {
   readonly acts: readonly Act[];
   /** Prepares the same transaction without the flaw. Null if there can be none. */
   readonly twin: (() => Promise<Order>) | null;
+  /** The operation on a channel that has the flaw. */
+  readonly in?: ChannelAct;
 }
 
-type Forge = (action: ActionRun) => Promise<Forgery | readonly Forgery[]>;
+/** @param types the operations on a channel that get the flaw */
+type Forge = (action: ActionRun, types: readonly ChannelAct[]) => Promise<Forgery | readonly Forgery[]>;
 
 /** The change goes to a stranger. Proofs are no part of an id, so it might otherwise equal that of the twin. */
 async function forgery(action: ActionRun, wrong: Order, twin: Order | Forgery["twin"], from = action.note) {
@@ -42,17 +45,15 @@ const configuring =
 
 /** The twin is short, because a valid message of megabytes keeps a slow node busy for longer than checks allow. */
 function tooLong(action: ActionRun, count: number, bytes: number): Promise<Forgery> {
-  const twin = { acts: thread(action, count, shortBytes(action, count)) };
+  const twin = { acts: thread(action, count, shortBytes(action.limits, count)) };
   return forgery(action, { acts: thread(action, count, bytes) }, twin);
 }
 
-/** The operations on a channel, in an order in which all their twins stay valid. */
-const IN_CHANNEL = ["deposit", "withdraw", "move", "configure"] as const;
-type InChannel = Extract<Act, { type: (typeof IN_CHANNEL)[number] }>;
+type InChannel = Extract<Act, { type: ChannelAct }>;
 type WithNotes = Extract<InChannel, { inputs: unknown }>;
 
 /** Returns a valid operation on a channel, and sends the notes that it needs. */
-async function rightIn(action: ActionRun, opened: Channel, type: InChannel["type"]): Promise<InChannel> {
+async function rightIn(action: ActionRun, opened: Channel, type: ChannelAct): Promise<InChannel> {
   const { channel, configured: after } = opened;
   if (type === "deposit") return { type, channel, inputs: await ownNotes(action, 1, 2) };
   const signed = { channel, signatures: signaturesOf(action, opened) };
@@ -61,15 +62,14 @@ async function rightIn(action: ActionRun, opened: Channel, type: InChannel["type
   return type === "move" ? { type, inputs, outputs: inputs, ...signed } : { type, inputs, ...signed };
 }
 
-/** Makes a flaw once for each operation that can have it, because a node checks each in code of its own. */
 async function inEach(
   action: ActionRun,
   opened: Channel,
-  types: readonly InChannel["type"][],
+  types: readonly ChannelAct[],
   spoil: (right: InChannel) => Promise<readonly InChannel[]>,
 ): Promise<Forgery[]> {
   const pairs = [];
-  for (const type of IN_CHANNEL.filter((one) => types.includes(one) && action.canSend(one))) {
+  for (const type of types.filter(action.canSend)) {
     if (type !== "configure" && !action.canSend("deposit")) continue;
     const right = await rightIn(action, opened, type);
     pairs.push({ right, wrongs: await spoil(right) });
@@ -78,24 +78,24 @@ async function inEach(
   const forgeries = [];
   for (const { right, wrongs } of pairs) {
     const twin = async () => ({ acts: [right] });
-    for (const wrong of wrongs) forgeries.push(await forgery(action, { acts: [wrong] }, twin));
+    for (const wrong of wrongs) forgeries.push({ ...(await forgery(action, { acts: [wrong] }, twin)), in: wrong.type });
   }
   return forgeries;
 }
 
 const missigned =
   (spoil: (right: readonly ChannelSignature[], action: ActionRun, channel: Channel) => ChannelSignature[]): Forge =>
-  async (action) => {
+  async (action, types) => {
     const opened = await openChannel(action);
-    return await inEach(action, opened, ["configure", "withdraw", "move"], async (right) =>
+    return await inEach(action, opened, types, async (right) =>
       "signatures" in right ? [{ ...right, signatures: spoil(right.signatures, action, opened) }] : [],
     );
   };
 
 const withNotes =
   (spoil: (right: WithNotes, action: ActionRun) => Promise<(readonly OwnedNote[])[]>): Forge =>
-  async (action) =>
-    inEach(action, await openChannel(action, false), ["deposit", "withdraw", "move"], async (right) =>
+  async (action, types) =>
+    inEach(action, await openChannel(action, false), types, async (right) =>
       "inputs" in right
         ? (await spoil(right, action)).map((inputs) => ({
             ...right,
@@ -181,8 +181,8 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
     await otherChannelsNotes(action),
     ...(type === "deposit" ? [] : [await ownNotes(action, 1, 2)]),
   ]),
-  "channel-overspend": async (action) =>
-    inEach(action, await openChannel(action, false), ["move"], async (right) =>
+  "channel-overspend": async (action, types) =>
+    inEach(action, await openChannel(action, false), types, async (right) =>
       "outputs" in right
         ? [{ ...right, outputs: right.outputs.map(({ value, pk }) => ({ value: value + 1, pk })) }]
         : [],

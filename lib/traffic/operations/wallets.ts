@@ -1,10 +1,12 @@
 import { CodedError, must } from "../../core/errors.ts";
-import type { RunningNode } from "../../model/cluster.ts";
+import type { Outcome } from "../../model/actions.ts";
 import type { NamedWallets } from "../../model/node-chain.ts";
-import type { ChainFeature, ChainOperations } from "../../model/operations.ts";
+import type { ChainFeature, ChainLimits, ChainOperations } from "../../model/operations.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { Abandoned, ActionRun, type OwnWallet } from "./action-run.ts";
-import { FLAW_NEEDS, OPERATION_NEEDS, OPERATION_WALLETS, type OperationsOptions, sendable } from "./options.ts";
+import { FLAW_KINDS } from "./flaws.ts";
+import { KINDS } from "./kinds.ts";
+import { limitsOf, OPERATION_WALLETS, type OperationsOptions, sendable } from "./options.ts";
 import { Outbox } from "./outbox.ts";
 import { PLAINEST } from "./plainest.ts";
 import { Probe, type Probed } from "./probe.ts";
@@ -16,7 +18,7 @@ export class OperationWallets {
   readonly #options: OperationsOptions;
   readonly #chain: ChainOperations;
   readonly #named: NamedWallets;
-  readonly #all: readonly OwnWallet[];
+  readonly all: readonly OwnWallet[];
   #features: readonly ChainFeature[];
   /** The types of operation that blocks took before the drive. Undefined if there was no probe. */
   #taken: ReadonlySet<Probed> | undefined;
@@ -25,7 +27,7 @@ export class OperationWallets {
     this.#options = options;
     this.#chain = must(nodeKind.chain?.operations?.(plan), "the operations of the chain");
     this.#named = must(nodeKind.chain?.namedWallets?.(plan), "the named wallets");
-    this.#all = OPERATION_WALLETS.map(({ name }) => ({
+    this.all = OPERATION_WALLETS.map(({ name }) => ({
       key: this.#named.keyOf(name),
       outbox: new Outbox(this.#chain),
     }));
@@ -33,7 +35,11 @@ export class OperationWallets {
   }
 
   get usable(): readonly OwnWallet[] {
-    return this.#all.filter(({ isSpoilt }) => !isSpoilt);
+    return this.all.filter(({ isSpoilt }) => !isSpoilt);
+  }
+
+  get limits(): ChainLimits {
+    return limitsOf(this.#options, this.#chain.limits);
   }
 
   get sendable(): ReturnType<typeof sendable> {
@@ -51,7 +57,7 @@ export class OperationWallets {
         this.#features = this.#features.filter((feature) => !lacking?.includes(feature));
         // A snapshot can have the declarations of an earlier run.
         const declared = (await node.client.declarations?.({ signal }))?.map(({ zkId }) => zkId);
-        for (const wallet of this.#all) if (declared?.includes(wallet.key)) wallet.hasDeclared = true;
+        for (const wallet of this.all) if (declared?.includes(wallet.key)) wallet.hasDeclared = true;
       } catch (thrown) {
         // The expectations judge a node that doesn't answer.
         if (signal.aborted || !(thrown instanceof CodedError)) throw thrown;
@@ -67,23 +73,25 @@ export class OperationWallets {
     const { kinds, flaws } = this.sendable;
     const needed: (ChainFeature | null)[] = [
       null,
-      ...kinds.map((kind) => OPERATION_NEEDS[kind]),
-      ...flaws.map((flaw) => FLAW_NEEDS[flaw]),
+      ...kinds.map((kind) => KINDS[kind].needs),
+      ...flaws.map((flaw) => FLAW_KINDS[flaw].needs),
     ];
     // The operations on channels use each other.
     if (needed.some(isOfChannels)) needed.push(...this.#features.filter(isOfChannels));
     const nodes = ctx.cluster.running();
     const taken = new Map<Probed, boolean>();
-    const provider = this.#all.findLast(({ hasDeclared }) => !hasDeclared);
-    const others = this.#all.filter((wallet) => wallet !== provider);
+    const provider = this.all.findLast(({ hasDeclared }) => !hasDeclared);
+    const others = this.all.filter((wallet) => wallet !== provider);
     const send = async (act: Probed, work: (probe: Probe) => Promise<unknown>) => {
       const wallet = act === "retire" ? provider : others.pop();
       const node = nodes[others.length % nodes.length];
       if (!wallet || !node) return;
       if (wallet === provider) wallet.hasDeclared = true;
-      const said = await this.attempt(ctx, -1, wallet, node, (action) => work(new Probe(action, taken)));
+      const { why: said } = await this.attempt(ctx, { n: -1, seed: -1, wallet, node }, (action) =>
+        work(new Probe(action, taken)),
+      );
       // A probe records its own end, unless it can't begin.
-      if (said !== null && !wallet.note)
+      if (said !== undefined && !wallet.note)
         ctx.events.emit("operation.probed", { act, node: node.planned.name, outcome: "undecided", said });
     };
     await Promise.all([
@@ -95,28 +103,34 @@ export class OperationWallets {
     this.#taken = new Set([...taken.keys()].filter((act) => taken.get(act)));
   }
 
-  /** Runs operation number `n` with a wallet at a node. Returns why it ended early, or null. */
+  /** Runs operation number `n` with a wallet at a node. Returns its outcome, and why it ended early. */
   async attempt(
     ctx: RunContext,
-    n: number,
-    wallet: OwnWallet,
-    node: RunningNode,
+    { n, seed, wallet, node }: Pick<ActionRun, "n" | "wallet" | "node"> & { readonly seed: number | undefined },
     work: (action: ActionRun) => Promise<unknown>,
-  ): Promise<string | null> {
-    const others = this.#all.filter((other) => other !== wallet).map(({ key }) => key);
+  ): Promise<{ readonly outcome: Outcome; readonly why?: string }> {
+    const others = this.all.filter((other) => other !== wallet).map(({ key }) => key);
     const canSend = (type: Probed) =>
       this.#taken?.has(type) ?? (type !== "move" || this.#features.includes("channel-notes"));
-    const action = new ActionRun(n, { ctx, chain: this.#chain, options: this.#options, wallet, others, node, canSend });
+    const action = new ActionRun(n, seed, {
+      ctx,
+      chain: this.#chain,
+      limits: this.limits,
+      wallet,
+      others,
+      node,
+      canSend,
+    });
     try {
       wallet.note ??= (await this.#named.at(node.client).notes(wallet.key, ctx.signal)).toSorted(
         (a, b) => b.value - a.value,
       )[0];
       await work(action);
-      return null;
+      return { outcome: "done" };
     } catch (thrown) {
       // Faults take nodes away in the middle of an operation, and other expectations judge a node that fails.
       if (ctx.signal.aborted || !(thrown instanceof Abandoned || thrown instanceof CodedError)) throw thrown;
-      return thrown.message;
+      return { outcome: thrown instanceof Abandoned ? thrown.outcome : "unknown", why: thrown.message };
     }
   }
 }

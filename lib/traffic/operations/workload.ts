@@ -1,50 +1,32 @@
+import { must } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
 import type { RunningNode } from "../../model/cluster.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import type { Workload } from "../../model/workload.ts";
 import { blockIntervalMs } from "../../plan/forecast.ts";
-import { deckOf } from "../draws.ts";
+import { inOrder, nodeOf, Outcomes, timeOf } from "../actions.ts";
 import { allIncluded, fittedShare, untilOver, WorkloadStage } from "../stage.ts";
-import { ActionRun, type OwnWallet } from "./action-run.ts";
-import { byteBurst, configuration, deposit, largeMessage, message, withdrawal } from "./channels.ts";
-import { BURSTS, type OperationKind, type OperationsOptions } from "./options.ts";
-import { chain, claim, countBurst, declaration, funded, join, payment, repeat, rivals, split } from "./payments.ts";
+import { detailsOf, type Operation } from "./action.ts";
+import type { OwnWallet } from "./action-run.ts";
+import { drawOperations } from "./draw.ts";
+import { KINDS } from "./kinds.ts";
+import type { OperationsOptions } from "./options.ts";
 import { OperationWallets } from "./wallets.ts";
-import { wrong } from "./wrong.ts";
 
-const SCRIPTS: Readonly<Record<Exclude<OperationKind, "wrong">, (action: ActionRun) => Promise<void>>> = {
-  payment,
-  split,
-  join,
-  chain,
-  rivals,
-  repeat,
-  message,
-  "large-message": largeMessage,
-  configuration,
-  deposit,
-  withdrawal,
-  declaration,
-  funded,
-  claim,
-  "byte-burst": byteBurst,
-  "count-burst": countBurst,
-};
-
-/** There are many flaws, so `wrong` has this many turns for each turn of another kind. */
-const WRONG_TURNS = 4;
 /** A burst begins at most once in this many blocks, so that the chain can catch up. */
 const BURST_BLOCKS = 50;
 
-/** Begins operations at a steady rate, each with a free wallet at a node that is drawn. */
+/** Sends a list of operations, or begins drawn ones at a steady rate. */
 export class OperationsWorkload implements Workload {
   readonly name: string;
   readonly #options: OperationsOptions;
+  readonly #outcomes: Outcomes;
   #wallets: OperationWallets | undefined;
 
   constructor(name: string, options: OperationsOptions) {
     this.name = name;
     this.#options = options;
+    this.#outcomes = new Outcomes(name);
   }
 
   get #usable(): readonly OwnWallet[] {
@@ -58,52 +40,89 @@ export class OperationsWorkload implements Workload {
   }
 
   async start(ctx: RunContext): Promise<void> {
-    const { clock, events, nodeKind, plan, signal } = ctx;
-    const options = this.#options;
-    if (!this.#wallets) {
-      this.#wallets = new OperationWallets(ctx, options);
-      await this.#wallets.ask(ctx);
-    }
-    const wallets = this.#wallets;
-    const { kinds, flaws } = wallets.sendable;
-    if (kinds.length === 0) return;
-    const rate = options.rate * fittedShare(ctx, this.name);
-    const random = ctx.random("turns");
-    const turns = kinds.flatMap((kind) => Array<OperationKind>(kind === "wrong" ? WRONG_TURNS : 1).fill(kind));
-    const nextKind = deckOf(turns, ctx.random("kinds"));
-    const nextFlaw = deckOf(flaws, ctx.random("flaws"));
-    const intervalMs = blockIntervalMs(plan, nodeKind);
-    const busy = new Set<OwnWallet>();
-
-    const perform = async (n: number, kind: OperationKind, wallet: OwnWallet, node: RunningNode) => {
-      const script = kind === "wrong" ? (action: ActionRun) => wrong(action, nextFlaw()) : SCRIPTS[kind];
-      const why = await wallets.attempt(ctx, n, wallet, node, script).finally(() => busy.delete(wallet));
-      if (why !== null) events.emit("operation.abandoned", { n, why });
-    };
-
-    await this.#repairing(ctx, async ({ tasks }) => {
-      const from = clock.now();
-      let burstFrom = from;
-      for (let n = 0, at = from; at < ctx.driveEnds; at = from + (++n * intervalMs) / rate) {
-        await clock.sleep(Math.max(0, at - clock.now()), signal);
-        if (options.idle.some(({ atMs, forMs }) => at - from >= atMs && at - from < atMs + forMs)) continue;
-        const free = wallets.usable.filter((wallet) => !busy.has(wallet) && wallet.outbox.missing(ctx).length === 0);
-        const nodes = answering(ctx);
-        // A kind keeps its turn until it can begin.
-        if (free.length === 0 || nodes.length === 0) {
-          events.emit("operation.missed", { n, why: free.length === 0 ? "no wallet is free" : "no node answers" });
-          continue;
-        }
-        const kind = nextKind();
-        if (BURSTS.includes(kind) && at < burstFrom) continue;
-        if (BURSTS.includes(kind)) burstFrom = at + BURST_BLOCKS * intervalMs;
-        const wallet = random.pick(free);
-        busy.add(wallet);
-        events.emit("operation.started", { n, kind });
-        tasks.add(perform(n, kind, wallet, random.pick(nodes)));
+    const { actions } = this.#options;
+    for (const [n, action] of actions?.entries() ?? []) this.#outcomes.expect(n, action);
+    try {
+      if (!this.#wallets) {
+        this.#wallets = new OperationWallets(ctx, this.#options);
+        await this.#wallets.ask(ctx);
       }
-      await untilOver(ctx);
+      const wallets = this.#wallets;
+      if (!actions && wallets.sendable.kinds.length === 0) return;
+      await this.#repairing(ctx, async (stage) => {
+        await (actions ? this.#sendList(ctx, wallets, actions) : this.#sendAtRate(ctx, wallets, stage));
+        await untilOver(ctx);
+      });
+    } finally {
+      this.#outcomes.cut(ctx);
+    }
+  }
+
+  /** Each operation waits until its node answers, and is over when the chain has its transactions. */
+  #sendList(ctx: RunContext, wallets: OperationWallets, actions: readonly Operation[]): Promise<void> {
+    const { kinds, flaws } = wallets.sendable;
+    const walletOf = (action: Operation) => must(wallets.all[action.wallet ?? 0], "a wallet");
+    // The end of the drive limits these waits.
+    const later = () => ctx.clock.sleep(ctx.plan.consensus.slotMs / 2, ctx.signal);
+    return inOrder(ctx, actions, walletOf, async (action, n) => {
+      const wallet = walletOf(action);
+      const isCarried = kinds.includes(action.kind) && (!action.flaw || flaws.includes(action.flaw));
+      if (!isCarried || wallet.isSpoilt) {
+        const why = isCarried
+          ? "a wrong transaction or a probe may have spent the wallet's note"
+          : "this build can't carry it";
+        return this.#outcomes.end(ctx, n, "not-started", why);
+      }
+      const find = () => answering(ctx).find(({ planned }) => planned.name === nodeOf(action, ctx.plan));
+      let node = find();
+      for (; !node; node = find()) await later();
+      await this.#perform(ctx, wallets, action, { n, wallet, node });
+      while (wallet.outbox.missing(ctx).length > 0) await later();
     });
+  }
+
+  async #sendAtRate(ctx: RunContext, wallets: OperationWallets, { tasks }: WorkloadStage): Promise<void> {
+    const { clock, events, nodeKind, plan, signal } = ctx;
+    const { idle, rate } = this.#options;
+    const next = drawOperations(ctx, wallets.sendable, wallets.limits);
+    const random = ctx.random("turns");
+    const intervalMs = blockIntervalMs(plan, nodeKind);
+    const distanceMs = intervalMs / (rate * fittedShare(ctx, this.name));
+    const busy = new Set<OwnWallet>();
+    const from = clock.now();
+    let burstFromMs = 0;
+    for (let n = 0, ms = 0; from + ms < ctx.driveEnds; ms = Math.ceil(++n * distanceMs)) {
+      await clock.sleep(Math.max(0, from + ms - clock.now()), signal);
+      if (idle.some(({ atMs, forMs }) => ms >= atMs && ms < atMs + forMs)) continue;
+      const free = wallets.usable.filter((wallet) => !busy.has(wallet) && wallet.outbox.missing(ctx).length === 0);
+      const nodes = answering(ctx);
+      // An operation keeps its turn until it can begin.
+      if (free.length === 0 || nodes.length === 0) {
+        events.emit("operation.missed", { n, why: free.length === 0 ? "no wallet is free" : "no node answers" });
+        continue;
+      }
+      const drawn = next();
+      if (KINDS[drawn.kind].isBurst && ms < burstFromMs) continue;
+      if (KINDS[drawn.kind].isBurst) burstFromMs = ms + BURST_BLOCKS * intervalMs;
+      const [wallet, node] = [random.pick(free), random.pick(nodes)];
+      const action = { ...drawn, ...timeOf(ms), node: node.planned.name, wallet: wallets.all.indexOf(wallet) };
+      busy.add(wallet);
+      tasks.add(this.#perform(ctx, wallets, action, { n, wallet, node }).finally(() => busy.delete(wallet)));
+    }
+  }
+
+  async #perform(
+    ctx: RunContext,
+    wallets: OperationWallets,
+    action: Operation,
+    means: { readonly n: number; readonly wallet: OwnWallet; readonly node: RunningNode },
+  ): Promise<void> {
+    const { kind, seed } = action;
+    ctx.signal.throwIfAborted();
+    this.#outcomes.begin(means.n, action);
+    ctx.events.emit("operation.started", { n: means.n, kind });
+    const end = await wallets.attempt(ctx, { ...means, seed }, (run) => KINDS[kind].run(run, detailsOf(action)));
+    this.#outcomes.end(ctx, means.n, end.outcome, end.why);
   }
 
   resend(ctx: RunContext): Promise<void> {

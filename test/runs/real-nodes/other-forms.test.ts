@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
+import { FLAWS } from "../../../lib/traffic/operations/flaws.ts";
 import { writeStandIn } from "../../support/planted-builds.ts";
 import { latestRun, nomosRun, readEvents, readReport, scratch } from "../../support/program.ts";
 
@@ -132,6 +133,16 @@ describe("operations on other builds", { concurrency: 3 }, () => {
       assert.match(text, said);
     });
   }
+
+  it("each flaw is kept out, and the chain takes its twin", async (t) => {
+    const calls = FLAWS.map((flaw, i) => `send("wrong", { flaw: "${flaw}", wallet: ${i % 8}, at: "1s" })`);
+    const done = `.steps(({ nodes, expect }) => expect(nodes).toAdvance(28))`;
+    const source = scenarioWith(`.operationsWith((o) => o.${calls.join(".")})${done}`);
+    const { operations, events, output } = await run(t, {}, source);
+    const wrong = events.filter((event) => event.type === "operation.made").filter(({ role }) => role === "wrong");
+    assert.deepEqual([operations?.outcome, operations?.figures["wrong"]], ["passed", wrong.length], output);
+    assert.equal(new Set(wrong.map(({ flaw }) => flaw)).size, FLAWS.length);
+  });
 
   it("claims are untested if the build answers them in another form, but not if no reward is due", async (t) => {
     const source = sending('kinds(["payment", "claim"]).rate(2)');

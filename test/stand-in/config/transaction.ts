@@ -18,9 +18,12 @@ import {
   u64,
 } from "./decode.ts";
 
+const MESSAGE_BYTES = (2 ** 21 * 7) / 8;
+
 const bytes = parsed((text) => {
   if (text.length % 2) throw new Error("odd number of digits");
   if (/[^0-9a-fA-F]/.test(text)) throw new Error("invalid hex string");
+  if (text.length > 2 * MESSAGE_BYTES) throw new Error(`more than ${MESSAGE_BYTES} bytes`);
   return text.toLowerCase();
 });
 

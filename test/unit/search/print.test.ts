@@ -90,6 +90,23 @@ test("rare options and the values of --set survive printing", () => {
   assertSurvives(written, { deployer: "compose", sets: [{ path: "consensus.k", value: "12", at: "--set" }] });
 });
 
+test("lists of actions survive printing", () => {
+  const written = scenario("lists")
+    .topologyWith((t) => t.validators(2))
+    .operationsWith((ops) =>
+      ops
+        .maxBytes(900)
+        .send("payment")
+        .send("message", { count: 3, bytes: 0, at: "1234ms", node: "validator-1", wallet: 7, seed: 0 })
+        .send("wrong", { flaw: "no-notes", in: "deposit" }),
+    )
+    .oddRequestsWith((requests) =>
+      requests.send("GET /cryptarchia/headers", { field: "from", oddity: "short", at: "3s" }),
+    )
+    .build();
+  assertSurvives(written, { nodeKind: "logos" });
+});
+
 test("a user's text stays text in a printed scenario, and a secret comes from its variable", () => {
   const env = { API_TOKEN: "k3v9-x7q2-m8w4-z1p6" };
   const text = '"`\\\n\u2028throw 1';

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import type { RequestMaterial } from "../../../lib/model/odd-requests.ts";
 import { LOGOS_SAMPLES } from "../../../lib/nodes/logos/samples.ts";
+import { EMBEDDED_SAMPLES } from "../../../lib/nodes/reference/samples.ts";
 import { oddRequestsTo } from "../../../lib/traffic/odd-requests/oddities.ts";
 
 const [tip, tx, key, unknown] = ["11", "22", "33", "44"].map((byte) => byte.repeat(32));
@@ -17,6 +18,13 @@ test("no odd request has another address than the node's own", () => {
 test("a route that changes a node's role gets only requests that it can't read", () => {
   const requests = all.filter(({ path }) => path === "/sdp/set-declaration-id").map(({ oddity }) => oddity);
   assert.deepEqual(requests, ["wrong method", "cut off", "wrong type", "not hex", "not ASCII"]);
+});
+
+test("a route, a field and an oddity name exactly one request, so that a list can repeat it", () => {
+  for (const route of [...LOGOS_SAMPLES, ...EMBEDDED_SAMPLES]) {
+    const names = oddRequestsTo(route, material).map(({ field, oddity }) => `${field} ${oddity}`);
+    assert.deepEqual(names, [...new Set(names)], route.path);
+  }
 });
 
 test("numbers beyond 2^53 are written exactly", () => {

@@ -1,0 +1,126 @@
+/** Tells what a scenario does, as the steps that a person would follow. */
+
+import { formatDuration } from "../core/duration.ts";
+import { counted, names } from "../evidence/text.ts";
+import { type FaultName, kindOf } from "../faults/kinds.ts";
+import type { FaultOptions } from "../faults/options.ts";
+import { listedActions } from "../model/actions.ts";
+import { isSteps } from "../model/steps.ts";
+import { roster } from "../plan/topology.ts";
+import type { WrittenDocument, WrittenPiece } from "../plan/written.ts";
+import { chaosOf, isChaos } from "./document.ts";
+import { searched } from "./workloads.ts";
+
+const FAULT_WORDS: Readonly<Record<FaultName, (whom: string) => string>> = {
+  restart: (whom) => `restart ${whom}`,
+  "rolling-restart": (whom) => `restart ${whom}, one after the other`,
+  stop: (whom) => `stop ${whom}`,
+  kill: (whom) => `kill ${whom}`,
+  pause: (whom) => `freeze ${whom}`,
+  wipe: (whom) => `stop ${whom} and delete the state`,
+  join: (whom) => `start ${whom} for the first time`,
+  partition: (whom) => `cut ${whom} off from the other nodes`,
+  delay: (whom) => `delay the links of ${whom}`,
+  loss: (whom) => `drop packets on the links of ${whom}`,
+  flap: (whom) => `cut the links of ${whom} again and again`,
+  bandwidth: (whom) => `slow down the links of ${whom}`,
+  "clock-offset": (whom) => `shift the clock of ${whom}`,
+  upgrade: (whom) => `upgrade ${whom}`,
+  "disk-full": (whom) => `fill the disk of ${whom}`,
+  "power-cut": (whom) => `cut the power of ${whom}`,
+  declare: (whom) => `declare ${whom} as a Blend provider`,
+  withdraw: (whom) => `withdraw ${whom} as a Blend provider`,
+};
+
+const PICKS = {
+  one: "one node",
+  minority: "a minority of the nodes",
+  majority: "a majority of the nodes",
+  all: "all nodes",
+  leaders: "the newest leader",
+  share: "a share of the nodes",
+};
+
+const MOMENTS: Readonly<Record<NonNullable<FaultOptions["when"]>, string>> = {
+  downloading: "while it downloads the chain",
+  proposed: "just after it has made a block",
+  "epoch-change": "at a change of epoch",
+  stopping: "while it shuts down",
+  writing: "while it writes to its disk",
+};
+
+interface Step {
+  readonly atMs: number;
+  readonly text: string;
+}
+
+/** Returns one sentence, without a full stop, for the network and for each workload, action and fault, in their order. */
+export function stepsInWords(document: WrittenDocument): string[] {
+  const steps = [
+    ...document.workloads.filter((one) => !isChaos(one)).flatMap(stepsOfWorkload),
+    ...chaosOf(document).faults.map(stepOfFault),
+    ...(chaosOf(document).restart ? [{ atMs: 0, text: "restart nodes at random times" }] : []),
+  ];
+  return [networkText(document), ...steps.toSorted((a, b) => a.atMs - b.atMs).map(({ text }) => text)].map(
+    (text) => text.charAt(0).toUpperCase() + text.slice(1),
+  );
+}
+
+function networkText(document: WrittenDocument): string {
+  const { topology, snapshot, chain } = document;
+  const late = chaosOf(document).faults.flatMap((fault) => (kindOf(fault).joins ? [fault.targets].flat() : []));
+  const first = roster(topology).filter(({ name }) => !late.includes(name));
+  const roles = [...Map.groupBy(first, ({ role }) => role)].map(([role, nodes]) => counted(nodes.length, role));
+  const settings = [
+    ...(chain?.blend ? ["Blend"] : []),
+    ...(chain?.epoch ? ["changed epochs"] : []),
+    ...Object.entries(chain?.settings ?? {}).map(([name, value]) => `${name} set to ${value}`),
+    ...(Object.keys(topology.stakes).length > 0 ? ["changed stakes"] : []),
+    ...first.filter(({ configPatch }) => configPatch).map(({ name }) => `a changed configuration of ${name}`),
+  ];
+  const origin = snapshot === undefined ? "" : " from a snapshot";
+  return `start ${names(roles)}${origin}${settings.length > 0 ? `, with ${names(settings)}` : ""}`;
+}
+
+function stepsOfWorkload(workload: WrittenPiece): Step[] {
+  if (isSteps(workload)) return [{ atMs: 0, text: "run the scenario's own steps" }];
+  if (workload.custom) return [{ atMs: 0, text: `run the workload ${workload.name}` }];
+  const { about, list } = searched(workload);
+  const actions = listedActions(workload.options);
+  if (!actions || !list) return [{ atMs: 0, text: about }];
+  let latestMs = 0;
+  return actions.map((action) => {
+    latestMs = action.atMs ?? latestMs;
+    return { atMs: latestMs, text: timed(action.atMs, list.inWords(action)) };
+  });
+}
+
+function stepOfFault(fault: FaultOptions): Step {
+  const { atMs, everyMs, maxDelayMs, when } = fault;
+  const size = kindOf(fault).size?.(fault);
+  const lasts = "forMs" in fault ? ` for ${formatDuration(fault.forMs)}` : "";
+  const details = [
+    ...(size ? [size] : []),
+    ...("to" in fault ? [`to ${fault.to}`] : []),
+    ...("oneWay" in fault && fault.oneWay ? ["in one direction"] : []),
+  ];
+  const text = [
+    whatHappens(fault) + (details.length > 0 ? ` (${details.join(", ")})` : "") + lasts,
+    ...(when ? [MOMENTS[when]] : []),
+    ...(everyMs ? [`every ${formatDuration(everyMs)}`] : maxDelayMs ? ["at random times"] : []),
+  ].join(", ");
+  return { atMs: atMs ?? 0, text: timed(atMs, text) };
+}
+
+function whatHappens(fault: FaultOptions): string {
+  const { kind, targets } = fault;
+  if ("groups" in fault && fault.groups) {
+    return `split the network into ${fault.groups.map((side) => side.join(" and ")).join(" | ")}`;
+  }
+  if ("links" in fault && fault.links) return FAULT_WORDS[kind](names(fault.links.map((ends) => ends.join(" with "))));
+  return FAULT_WORDS[kind](Array.isArray(targets) ? names(targets) : PICKS[targets.pick]);
+}
+
+function timed(atMs: number | null | undefined, text: string): string {
+  return atMs ? `at ${formatDuration(atMs)}, ${text}` : text;
+}

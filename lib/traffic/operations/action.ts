@@ -1,0 +1,99 @@
+/** One operation as a value: how it is drawn, checked and put into words. */
+
+import * as v from "valibot";
+import type { Random } from "../../core/random.ts";
+import { names } from "../../evidence/text.ts";
+import type { ChainLimits } from "../../model/operations.ts";
+import { wholeFromOne } from "../../model/plan.ts";
+import { PLACE } from "../actions.ts";
+import { drawSize } from "../draws.ts";
+import { CHANNEL_ACTS, FLAW_KINDS, FLAWS } from "./flaws.ts";
+import { type Details, SIZES, type SizeName } from "./kind.ts";
+import { KINDS, OPERATION_KINDS, type OperationKind } from "./kinds.ts";
+
+export const WALLET_COUNT = 8;
+
+const whole = v.pipe(v.number(), v.integer(), v.minValue(0));
+
+export const OperationSchema = v.strictObject({
+  kind: v.picklist(OPERATION_KINDS),
+  flaw: v.optional(v.picklist(FLAWS)),
+  in: v.optional(v.picklist(CHANNEL_ACTS)),
+  count: v.optional(wholeFromOne),
+  bytes: v.optional(whole),
+  amount: v.optional(wholeFromOne),
+  ...PLACE,
+  /** The number of one of the workload's wallets; 0 by default. */
+  wallet: v.optional(v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(WALLET_COUNT - 1))),
+  /** Draws what the other fields leave open. Without it, each such choice is the plainest. */
+  seed: v.optional(whole),
+});
+export type Operation = Readonly<v.InferOutput<typeof OperationSchema>>;
+
+export function detailsOf(action: Operation): Details {
+  const size = (name: SizeName) => action[name] ?? KINDS[action.kind].sizes[name]?.least ?? 0;
+  return { count: size("count"), bytes: size("bytes"), amount: size("amount"), flaw: action.flaw, in: action.in };
+}
+
+/** Returns the sizes of a new operation, except those that are the least. */
+export function drawSizes(kind: OperationKind, limits: ChainLimits, random: Random): Pick<Operation, SizeName> {
+  const drawn: Partial<Record<SizeName, number>> = {};
+  for (const name of SIZES) {
+    const size = KINDS[kind].sizes[name];
+    if (!size) continue;
+    const value = drawSize(random, size.least, size.most(limits, detailsOf({ kind, ...drawn }).count));
+    if (value !== size.least) drawn[name] = value;
+  }
+  return drawn;
+}
+
+export function operationInWords(action: Operation): string {
+  const { kind, node, wallet } = action;
+  const means = [...(wallet ? [`with wallet ${wallet}`] : []), ...(node ? [`at ${node}`] : [])];
+  return KINDS[kind].words(detailsOf(action)) + (means.length > 0 ? ` (${means.join(" ")})` : "");
+}
+
+interface Mistake {
+  /** Completes "action 2 ...". */
+  readonly message: string;
+  readonly hint: string;
+}
+
+/** Finds the fields that don't fit the action's kind or flaw. */
+export function misfits(action: Operation): Mistake[] {
+  const { kind, flaw } = action;
+  const own = [
+    ...SIZES.filter((name) => KINDS[kind].sizes[name]),
+    ...(kind === "wrong" ? ["flaw", ...(!flaw || FLAW_KINDS[flaw].in ? ["in"] : [])] : []),
+  ];
+  const hint = `Options: ${[...own, "at", "node", "wallet", "seed"].join(", ")}.`;
+  const places = (flaw && FLAW_KINDS[flaw].in) ?? CHANNEL_ACTS;
+  return [
+    ...([...SIZES, "flaw", "in"] as const)
+      .filter((name) => action[name] !== undefined && !own.includes(name))
+      .map((name) => ({
+        message: `has the option ${name}, which ${(name === "in" && flaw) || kind} doesn't take`,
+        hint,
+      })),
+    ...(kind === "wrong" && !flaw
+      ? [{ message: "is wrong, but names no flaw", hint: `Choose from: ${FLAWS.join(", ")}.` }]
+      : []),
+    ...(action.in && !places.includes(action.in)
+      ? [{ message: `puts ${flaw} into ${action.in}, which can't have it`, hint: `It fits into ${names(places)}.` }]
+      : []),
+  ];
+}
+
+/** Finds the sizes that a chain can't carry. */
+export function beyondLimits(action: Operation, limits: ChainLimits): Mistake[] {
+  const details = detailsOf(action);
+  return SIZES.flatMap((name) => {
+    const size = KINDS[action.kind].sizes[name];
+    if (!size) return [];
+    const most = size.most(limits, details.count);
+    const least = Math.min(size.least, most);
+    if (least <= details[name] && details[name] <= most) return [];
+    const message = `has ${name}: ${details[name]}, but ${action.kind} takes from ${least} to ${most} here`;
+    return { message, hint: `Write a whole number from ${least} to ${most}.` };
+  });
+}

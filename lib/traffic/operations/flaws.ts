@@ -1,0 +1,55 @@
+import type { ChainFeature } from "../../model/operations.ts";
+
+/** The operations on a channel, in an order in which the twins of one flaw all stay valid. */
+export const CHANNEL_ACTS = ["deposit", "withdraw", "move", "configure"] as const;
+export type ChannelAct = (typeof CHANNEL_ACTS)[number];
+
+interface KindOfFlaw {
+  readonly needs: ChainFeature | null;
+  /** Completes "a transaction that ...". */
+  readonly words: string;
+  /** Set if a node needs no ledger to see it. A node may accept the others, which only a block's maker must notice. */
+  readonly mustRefuse?: true;
+  /** The operations that can have it. Each gets a transaction, because a node checks each in code of its own. */
+  readonly in?: readonly ChannelAct[];
+}
+
+const mustRefuse = true;
+const OF_SIGNATURES = { needs: "channels", in: ["withdraw", "move", "configure"] } as const;
+const OF_NOTES = { needs: "channel-notes", in: ["deposit", "withdraw", "move"] } as const;
+
+const TABLE = {
+  "wrong-owner": { needs: null, words: "is signed by another key than that of its input" },
+  overspend: { needs: null, words: "pays more than it spends" },
+  "input-twice": { needs: null, words: "has the same input twice" },
+  "spent-input": { needs: null, words: "spends a note which is already spent" },
+  "unknown-input": { needs: null, words: "spends a note which doesn't exist" },
+  "no-inputs": { needs: null, mustRefuse, words: "has no inputs" },
+  "zero-output": { needs: null, mustRefuse, words: "has an output of 0 tokens" },
+  "forged-message": { needs: null, mustRefuse, words: "has a message with a forged signature" },
+  "foreign-author": { needs: null, words: "writes into the channel of another key" },
+  "unknown-parent": { needs: null, words: "has a message whose parent doesn't exist" },
+  "no-fee": { needs: "fees", words: "pays no fee" },
+  "too-many-outputs": { needs: "excess", mustRefuse, words: "has one output too many" },
+  "too-many-messages": { needs: "excess", mustRefuse, words: "has one operation too many" },
+  "message-too-long": { needs: "excess", mustRefuse, words: "has a message which is one byte too long" },
+  "larger-than-block": { needs: "excess", mustRefuse, words: "is larger than a block" },
+  "zero-threshold": { needs: "channels", mustRefuse, words: "gives a channel the threshold 0" },
+  "no-keys": { needs: "channels", mustRefuse, words: "gives a channel no keys" },
+  "too-few-signatures": { ...OF_SIGNATURES, words: "has one signature too few" },
+  "foreign-signature": { ...OF_SIGNATURES, words: "is signed by a key which the channel doesn't have" },
+  "index-twice": { ...OF_SIGNATURES, mustRefuse, words: "has the same signature twice" },
+  "index-beyond-keys": { ...OF_SIGNATURES, words: "has a signature whose index is beyond the channel's keys" },
+  "unknown-channel": { needs: "channels", words: "deposits into a channel which doesn't exist" },
+  "spend-deposit": { needs: "channels", words: "spends a note which is in a channel" },
+  "no-notes": { ...OF_NOTES, mustRefuse, words: "names no note" },
+  "note-twice": { ...OF_NOTES, words: "names the same note twice" },
+  "foreign-notes": { ...OF_NOTES, words: "names a note from another place" },
+  "channel-overspend": { needs: "channel-notes", in: ["move"], words: "pays more than it spends" },
+  "unknown-declaration": { needs: "declarations", words: "withdraws a declaration which doesn't exist" },
+} as const satisfies Record<string, KindOfFlaw>;
+
+export type Flaw = keyof typeof TABLE;
+/** The ways in which a transaction can be wrong. */
+export const FLAW_KINDS: Readonly<Record<Flaw, KindOfFlaw>> = TABLE;
+export const FLAWS = Object.keys(TABLE) as Flaw[];

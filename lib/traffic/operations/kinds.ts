@@ -1,0 +1,28 @@
+import { byteBurst, configuration, deposit, largeMessage, message, withdrawal } from "./channels.ts";
+import type { KindOfOperation } from "./kind.ts";
+import { chain, claim, countBurst, declaration, funded, join, payment, repeat, rivals, split } from "./payments.ts";
+import { wrong } from "./wrong.ts";
+
+/** The kinds of operation, by the names that scenarios use. */
+export const KINDS = {
+  payment,
+  split,
+  join,
+  chain,
+  rivals,
+  repeat,
+  message,
+  "large-message": largeMessage,
+  configuration,
+  deposit,
+  withdrawal,
+  declaration,
+  funded,
+  claim,
+  wrong,
+  "byte-burst": byteBurst,
+  "count-burst": countBurst,
+} as const satisfies Record<string, KindOfOperation>;
+
+export type OperationKind = keyof typeof KINDS;
+export const OPERATION_KINDS = Object.keys(KINDS) as OperationKind[];
