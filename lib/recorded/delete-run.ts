@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, realpathSync, rmdirSync, rmSync } from "node:fs";
+import { existsSync, lstatSync, readdirSync, realpathSync, rmdirSync, rmSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import * as v from "valibot";
 import { getOrMake } from "../core/get-or-make.ts";
@@ -61,6 +61,9 @@ const BLOB = /^[\da-f]{64}$/;
 /** The temporary files and folders that a killed run leaves. */
 const TEMPORARY = /^\.[\w.-]+\.\d+\.[\da-f]{8}$|^\.try-[\da-f-]{36}$|(^|\/)\.(restoring|saving|archive)-\w{6}\//;
 
+/** A copy of a run's folder writes its files in any order, so a node's file may be this much newer than the logs. */
+export const LAST_WRITES_MS = 2_000;
+
 /** Returns the files in a run's folder that nomos-run or the nodes wrote, and the others, relative to that folder. */
 export function filesOfRun(folder: string): { readonly own: readonly string[]; readonly foreign: readonly string[] } {
   const lock = documentIn(join(folder, LOCK), AnyLock);
@@ -72,6 +75,7 @@ export function filesOfRun(folder: string): { readonly own: readonly string[]; r
   const older = lock && !digests ? olderSources(folder, lock.environment) : [];
   const recorded = recordedFiles(folder);
   const listed = new Set(recorded);
+  const isFromRun = recorded ? () => true : writtenInTime(folder, [...names]);
   const snapshots = new Map<string, readonly string[]>();
   const isOwn = (path: string): boolean => {
     const [top = "", below, inNode = ""] = path.split("/");
@@ -88,7 +92,8 @@ export function filesOfRun(folder: string): { readonly own: readonly string[]; r
     if (top === "nodes")
       return (
         names.has(below) &&
-        (OF_A_NODE.includes(inNode) || BLOB.test(inNode) || (recorded !== null && custom.has(below)))
+        (OF_A_NODE.includes(inNode) || BLOB.test(inNode) || (recorded !== null && custom.has(below))) &&
+        isFromRun(path)
       );
     if (top !== "sources") return false;
     if (digests) return isOwnFile(join(folder, path), (text) => digests.includes(writtenDigest(path, text)));
@@ -96,6 +101,22 @@ export function filesOfRun(folder: string): { readonly own: readonly string[]; r
   };
   const { own = [], foreign = [] } = Object.groupBy(filesIn(folder), (path) => (isOwn(path) ? "own" : "foreign"));
   return { own, foreign };
+}
+
+/**
+ * Returns a test of whether a file is no newer than the run's last record. That is the only proof for the state of a
+ * node if the run has no list of its files. A file that was moved there keeps its `mtime`, but gets a new `ctime`.
+ */
+function writtenInTime(folder: string, nodes: readonly string[]): (path: string) => boolean {
+  const statOf = (path: string) => lstatSync(join(folder, path), { throwIfNoEntry: false });
+  const paths = ["events.ndjson", "run.json", "guardian.log", ...nodes.map((name) => `logs/${name}.log`)];
+  const records = paths.flatMap((path) => statOf(path) ?? []);
+  return (path) => {
+    const file = statOf(path);
+    const isInTime = (time: "mtimeMs" | "ctimeMs") =>
+      records.some((record) => (file?.[time] ?? 0) <= record[time] + LAST_WRITES_MS);
+    return isInTime("mtimeMs") && isInTime("ctimeMs");
+  };
 }
 
 /** Earlier versions recorded one digest of the scenario and its imports. Returns these files if they still have it. */

@@ -14,9 +14,11 @@ import {
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import test, { type TestContext } from "node:test";
+import { setTimeout } from "node:timers/promises";
 import { EXIT } from "../../../lib/cli/exit-codes.ts";
 import { type Random, randomStream } from "../../../lib/core/random.ts";
 import { filesIn } from "../../../lib/host/run-folder/written-files.ts";
+import { LAST_WRITES_MS } from "../../../lib/recorded/delete-run.ts";
 import { ask } from "../../support/ask.ts";
 import { eventually } from "../../support/eventually.ts";
 import { latestRun, nomosRun, scratch, start } from "../../support/program.ts";
@@ -132,12 +134,33 @@ test("prune keeps added and edited files in a run that was killed, and in one of
       mkdirSync(dirname(join(folder, path)), { recursive: true });
       writeFileSync(join(folder, path), "text");
     }
+    // A real node writes its state before the guardian's last line.
+    writeFileSync(join(folder, "guardian.log"), "");
   }
   writeFileSync(join(killed, "sources/a.scenario.ts"), "// my attempt\n", { flag: "a" });
   writeFileSync(join(killed, "sources/mine.ts"), "");
   await ask(["prune", "--keep", "0"], { cwd });
   assert.deepEqual(filesIn(old).toSorted(), added);
   assert.deepEqual(filesIn(killed).toSorted(), [...added, "sources/a.scenario.ts", "sources/mine.ts"].toSorted());
+});
+
+test("prune keeps files that were put into a node's state after a run that has no list of its files", async (t) => {
+  const { cwd, older } = await recorded(t);
+  const folder = join(cwd, ".nomos-run/runs", older);
+  const state = join(folder, "nodes/validator-0/state");
+  rmSync(join(folder, ".files.json"));
+  mkdirSync(state, { recursive: true });
+  for (const path of [join(state, "db"), join(folder, "guardian.log")]) writeFileSync(path, "text");
+  // No call can set the time of a file's last change, so real time has to pass.
+  await setTimeout(LAST_WRITES_MS + 100);
+  for (const name of ["moved.txt", "new.txt"]) writeFileSync(join(state, name), "mine");
+  utimesSync(join(state, "moved.txt"), 0, 0);
+  const { stdout } = await ask(["prune", "--keep", "0"], { cwd });
+  assert.deepEqual(filesIn(join(folder, "nodes")).toSorted(), [
+    "validator-0/state/moved.txt",
+    "validator-0/state/new.txt",
+  ]);
+  assert.match(stdout, /except for what the run didn't write: .*state\/moved\.txt/);
 });
 
 test("diff isn't green if a run of the second side broke off", async (t) => {
