@@ -13,7 +13,7 @@ const OF_TOOLS = ["node_modules", ".git", ".nomos", ".nomos-run"];
 interface FolderContent {
   /** The order is the same on every machine, because shards rely on it. */
   readonly files: readonly string[];
-  /** What looks like a scenario, or may lead to some, but isn't among the files. */
+  /** Skipped paths that may contain scenarios. */
   readonly leftOut: readonly LeftOut[];
 }
 

@@ -107,7 +107,7 @@ export interface Service {
   lacks(signal?: AbortSignal): Promise<string | null>;
 }
 
-/** A service's ports take the places of a node's, in this order. */
+/** The fields of a node's addresses that hold a service's first, second and third port. */
 export const SERVICE_PORTS = ["apiPort", "testingPort", "peerPort"] as const;
 
 export function endpointAt(host: string, port: number): Endpoint {

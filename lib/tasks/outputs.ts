@@ -79,7 +79,7 @@ export async function commit(
     const digest = await contentDigest(made, signal);
     if (digest === null) {
       throw new CodedError("NR-TASK-OUTPUT", `task ${task} finished without creating its output ${name}`, {
-        hint: `The task must create it at the path out.${name}.`,
+        hint: `The task's run function must write this output to the path in ctx.out.${name}.`,
       });
     }
     digests[name] = digest;

@@ -15,7 +15,10 @@ import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
 /** Checks what each backend needs on this machine, and how to fix what is missing. */
 export const doctorCommand: CommandDetail = {
   options: [
-    { flags: "--node-bin <file>", summary: "Instead, try what nomos-run assumes about this logos-blockchain-node" },
+    {
+      flags: "--node-bin <file>",
+      summary: "Instead, check that this logos-blockchain-node is compatible with nomos-run",
+    },
     OUT_OPTION,
     JSON_OPTION,
   ],

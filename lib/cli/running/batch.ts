@@ -14,7 +14,7 @@ export const TOLERANCE_OPTION: OptionSpec = {
 export const BATCH_OPTIONS: readonly OptionSpec[] = [
   { flags: "--repeat <n>", summary: "Run n times, each with its own seed: <seed>-1, <seed>-2 ..." },
   { flags: "--until-failure", summary: "Repeat until a run doesn't pass, at most --repeat times if given" },
-  { flags: "--max-failures <n>", summary: "Begin no more runs after n have not passed" },
+  { flags: "--max-failures <n>", summary: "Stop after n unsuccessful runs" },
   { flags: "--retries <n>", summary: "Repeat an inconclusive run up to n times; a failure is never repeated" },
   {
     flags: "--matrix <path=values>",

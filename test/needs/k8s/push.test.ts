@@ -34,7 +34,7 @@ async function push(host: string, env: Record<string, string>, image: LocalImage
   return registry;
 }
 
-test("pushes both CPUs under one tag, and uploads only what the registry lacks", async (t) => {
+test("pushes a multi-architecture image, and skips the layers that the registry has", async (t) => {
   const { host, log } = await startRegistry(t, "127.0.0.1", null);
   const [folder, other] = [scratch(t), process.arch === "x64" ? "arm64" : "x64"];
   const archive = join(folder, `nomos-run-image-linux-${other}.tar`);

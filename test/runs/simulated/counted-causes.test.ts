@@ -126,7 +126,7 @@ test("a heavy loss is blamed, and a slight delay on the same links is not", asyn
 
 for (const target of ["validator-4", "validator-0"]) {
   const layout = target === "validator-0" ? "networkStar" : "networkFull";
-  test(`a stalled node is named, and the later restart of ${target} in a ${layout}() is not`, async (t) => {
+  test(`the blame goes to a stalled node, not to the later restart of ${target} in a ${layout}()`, async (t) => {
     const builder = fiveWith(1, { misbehave: { kind: "stall", fromSlot: 15 } })
       .topologyWith((net) => net[layout]())
       .chaosWith((c) => c.restart({ at: "60s", targets: target }))

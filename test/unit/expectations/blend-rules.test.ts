@@ -61,7 +61,7 @@ test("providers that prove their activity and work as core nodes keep the rules"
   assert.deepEqual(kinds(ledger, isProvider), []);
 });
 
-test("a member that doesn't serve, and an edge node that does, are named", () => {
+test("a node is reported if its role in Blend differs from its role in the ledger", () => {
   const idle = kinds(ledger, (node, epoch) => isProvider(node) && !(node === "validator-1" && epoch === 3));
   assert.deepEqual(idle, ["blend-role-off-ledger validator-1"]);
   assert.deepEqual(

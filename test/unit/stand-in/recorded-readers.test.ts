@@ -60,7 +60,7 @@ for (const { build, facts } of RECORDINGS) {
     }
   });
 
-  test(`the runner knows the usual errors of ${build}, and takes none of its errors for grave`, () => {
+  test(`the runner knows the usual errors of ${build}, and treats none as proof of a bug`, () => {
     const messageOf = (line: string) => complaintIn(plainLine(line))?.message ?? assert.fail(`no error in ${line}`);
     for (const [words, name] of Object.entries(USUAL)) {
       for (const message of linesWith(words).map(messageOf)) {

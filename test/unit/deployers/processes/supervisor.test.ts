@@ -147,7 +147,7 @@ describe("a supervisor and its runner", () => {
     await eventually("a port-forward", () => assert.match(upgrades.join(), /pod-0\/portforward/), 20_000);
   });
 
-  it("a watched answer is never older than a direct one before it", async (t) => {
+  it("a cached answer is never older than the answer to an earlier direct request", async (t) => {
     const { node, transport } = await supervised(t);
     const seldom = { ...INFO, watchMs: 2_000 };
     await transport.request(seldom);

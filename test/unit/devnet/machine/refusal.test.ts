@@ -168,7 +168,7 @@ test("a node accepts a block after a copy with the same id but invalid signature
   assert.deepEqual(verdicts(good, [tampered]).accepted, [true, true, true, true]);
 });
 
-test("a node checks a block although it shares its memo with the block's faulty maker", () => {
+test("a node verifies a faulty leader's block even if both share a cache of results", () => {
   const memo = createSharedMemo();
   const twice = { ...LEDGER_RULES, arrange: (txs: readonly SignedTx[]) => [...txs, ...txs] };
   const maker = createMachine({ ...world.config(winner), neighbours: [] }, null, 0, memo, twice);
