@@ -29,6 +29,7 @@ export const EXPLAINED: Readonly<Record<string, readonly string[]>> = {
   ],
   "search.md#bounds": ["ExploreOptions", "Range"],
   "scenarios.md": ["Duration"],
+  "events.md": ["RunEvent", "EventOf"],
   "scenarios.md#the-network": ["MemorySize"],
   "steps.md": ["StepsFunction", "Until", "ByHand"],
   "steps.md#your-own-conditions": ["ValueChecks"],
@@ -64,7 +65,7 @@ export const INTERNAL_TYPES: readonly string[] = [
     "Negatable",
   ],
   ...["NodeRef", "NodeWaits", "ValueAssertions", "ValueWaits", "WithNodes", "WorkloadBuilder"],
-  ...["Capability", "EventType", "Task", "TargetChoice", "WrittenPlan"],
+  ...["Capability", "EventType", "Json", "Plan", "Query", "Task", "TargetChoice", "WrittenPlan"],
 ];
 
 /** Members by which the runner's own parts talk to backends and kinds of node. */

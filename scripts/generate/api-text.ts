@@ -37,7 +37,7 @@ export function listOf(members: readonly Member[], receiver?: string): string {
     .join("\n");
 }
 
-/** Leaves out the parts of a signature that only the compiler needs. */
+/** Leaves out the parts of a signature that only the compiler needs, and the plain types of arguments. */
 function brief(signature: string): string {
   return signature
     .replace(/^get (\w+)\(\)/, "$1")
@@ -48,6 +48,7 @@ function brief(signature: string): string {
     .replace(/^(\w+\?: .*) \| undefined$/, "$1")
     .replaceAll(/Readonly<(Record<[^<>]*>)>/g, "$1")
     .replace(/\): (?:this|void|ScenarioBuilder<.*>)$/, ")")
+    .replace(/^\w+\??\([^{]*/, (start) => start.replaceAll(/: (?:string|number|AbortSignal)(?=[,)])/g, ""))
     .replace(" = | ", " = ")
     .replace(/\[(?:\.\.\.Four, )+\.\.\.(StepNode\[\])\]/, "$1")
     .replaceAll(/\bNodeRef\b/g, "StepNode")

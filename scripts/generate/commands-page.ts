@@ -30,7 +30,7 @@ export async function commandsPage(): Promise<string> {
     "<!-- Made by scripts/generate.ts from lib/cli/commands.ts and lib/cli/commands/. -->",
     "# Commands",
     "",
-    "`nomos-run COMMAND --help` lists all flags of one command, with more examples. See also [exit codes](verdicts.md#verdicts),",
+    "`nomos-run COMMAND --help` lists all flags of one command, with examples. See also [exit codes](verdicts.md#verdicts),",
     "[reporters](reporters.md) and [environment variables](environment.md), which flags override.",
     "",
     table(
@@ -99,17 +99,11 @@ function usage({ name, parameters }: Command): string {
 }
 
 /** A command that has no flags of its own gets no section. */
-function sectionOf({ name, options, examples: [example] }: Command, groups: readonly Group[]) {
+function sectionOf({ name, options }: Command, groups: readonly Group[]) {
   const mine = groups.filter(({ commands }) => commands.includes(name)).flatMap((group) => group.options);
   const own = options.filter((option) => !mine.some((other) => keyOf(other) === keyOf(option)));
   if (own.length === 0) return [];
-  return [
-    `## ${name}`,
-    "",
-    ...(example ? ["```console", `nomos-run ${example[0]}  # ${example[1]}`, "```", ""] : []),
-    ...flagList(own),
-    "",
-  ];
+  return [`## ${name}`, "", ...flagList(own), ""];
 }
 
 function flagList(options: readonly OptionSpec[]): string[] {
