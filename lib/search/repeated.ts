@@ -2,9 +2,10 @@ import { kindOf } from "../faults/kinds.ts";
 import type { Plan } from "../model/plan.ts";
 import { hasSteps } from "../model/steps.ts";
 import type { WrittenDocument } from "../plan/written.ts";
+import { actionsOf, withActions } from "./actions.ts";
 import { faultsOf, withFaults } from "./document.ts";
 
-/** Gives a failure several chances in one run: the drive with its faults comes that many times. Null if it has steps. */
+/** Gives a failure several chances in one run: the drive with its faults and actions comes that many times. Null if it has steps. */
 export function repeated(document: WrittenDocument, plan: Plan, times: number): WrittenDocument | null {
   if (hasSteps(plan)) return null;
   const faults = faultsOf(document);
@@ -13,5 +14,14 @@ export function repeated(document: WrittenDocument, plan: Plan, times: number): 
   const later = Array.from({ length: times - 1 }, (_, i) =>
     repeatable.map((fault) => ({ ...fault, atMs: fault.atMs + (i + 1) * plan.durationMs })),
   );
-  return withFaults({ ...document, durationMs: times * plan.durationMs }, [...faults, ...later.flat()]);
+  const actions = actionsOf(document);
+  const again = Array.from({ length: times - 1 }, (_, i) =>
+    actions.map(({ workload, action }, n) => {
+      // The first action of a list has the time 0, even if it names none.
+      const atMs = action.atMs ?? (actions[n - 1]?.workload === workload ? undefined : 0);
+      return { workload, action: atMs === undefined ? action : { ...action, atMs: atMs + (i + 1) * plan.durationMs } };
+    }),
+  );
+  const longer = withActions({ ...document, durationMs: times * plan.durationMs }, [...actions, ...again.flat()]);
+  return withFaults(longer, [...faults, ...later.flat()]);
 }

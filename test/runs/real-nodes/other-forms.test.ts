@@ -136,8 +136,12 @@ describe("operations on other builds", { concurrency: 3 }, () => {
 
   it("each flaw is kept out, and the chain takes its twin", async (t) => {
     const calls = FLAWS.map((flaw, i) => `send("wrong", { flaw: "${flaw}", wallet: ${i % 8}, at: "1s" })`);
-    const done = `.steps(({ nodes, expect }) => expect(nodes).toAdvance(28))`;
-    const source = scenarioWith(`.operationsWith((o) => o.${calls.join(".")})${done}`);
+    // The declaration waits for all flaws, so it shows when the list is over.
+    const done = `.steps(async ({ nodes: [node], expect }) => {
+      const declared = async () => Object.keys(await node.get("/mantle/sdp/declarations")).length;
+      await expect(declared).toBeGreaterThan(await declared(), { within: "4m" });
+    })`;
+    const source = scenarioWith(`.operationsWith((o) => o.${calls.join(".")}.send("declaration"))${done}`);
     const { operations, events, output } = await run(t, {}, source);
     const wrong = events.filter((event) => event.type === "operation.made").filter(({ role }) => role === "wrong");
     assert.deepEqual([operations?.outcome, operations?.figures["wrong"]], ["passed", wrong.length], output);

@@ -7,6 +7,7 @@ import type { WrittenDocument } from "../../../lib/plan/written.ts";
 import { actionsOf } from "../../../lib/search/actions.ts";
 import type { Failure } from "../../../lib/search/failure.ts";
 import { guesses } from "../../../lib/search/guesses.ts";
+import { repeated } from "../../../lib/search/repeated.ts";
 import { Shrinker } from "../../../lib/search/shrink.ts";
 import { stepsInWords } from "../../../lib/search/steps-in-words.ts";
 import { plannerOf, registry } from "./support.ts";
@@ -109,6 +110,17 @@ test("in real time, the first guess for a crash has the actions just before it",
     [actions.length, actions.at(-1)?.["kind"], actions[0]?.atMs && actions[0].atMs < 10_000],
     [12, "split", true],
   );
+});
+
+test("a scenario that is repeated to fail more often has its actions in each round", () => {
+  const written = scenario("twice")
+    .topologyWith((t) => t.validators(2))
+    .operationsWith((ops) => ops.send("split").send("join").send("payment", { at: "9s" }))
+    .withRunDuration("20s")
+    .build();
+  const twice = repeated(written.document, plannerOf(written).resolve(written.document).plan, 2);
+  const times = twice && listIn(twice).map(({ atMs }) => atMs);
+  assert.deepEqual(times, [undefined, undefined, 9_000, 20_000, undefined, 29_000]);
 });
 
 test("the steps of a scenario are told in their order, with faults between the actions", () => {

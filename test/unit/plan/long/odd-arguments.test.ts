@@ -107,10 +107,13 @@ const CALLS: Record<string, readonly (readonly [method: string, ...args: unknown
     ["flaws", ["overspend"]],
     ["maxBytes", 100],
     ["idle", { at: "5s", for: "5s" }],
+    ["send", "message", { count: 2, bytes: 5, at: "5s", node: "validator-0", wallet: 1, seed: 1 }],
+    ["send", "wrong", { flaw: "overspend" }],
   ],
   oddRequests: [
     ["ratePerSecond", 1],
     ["routes", ["GET /cryptarchia/info"]],
+    ["send", "GET /cryptarchia/headers", { field: "from", oddity: "short", at: "5s", node: "validator-0" }],
   ],
   bench: [
     ["endpoints", "info"],
