@@ -79,6 +79,8 @@ export interface BuiltTx {
   readonly id: TxHash;
   /** The transaction in the form of its node kind. */
   readonly body: unknown;
+  /** The number of proofs that the node made for it. */
+  readonly proofs?: number;
   /** Returns a note that one of the acts makes or frees. That costs a hash. */
   noteOf(act: number, output: number): OwnedNote;
 }

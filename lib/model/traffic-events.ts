@@ -189,6 +189,8 @@ export const TRAFFIC_EVENTS = {
     /** The wrong transactions whose twin this is. */
     twinOf: v.optional(v.array(id)),
   }),
+  /** A node has just made this many proofs for one transaction of an operation. */
+  "operation.proved": v.object({ node: id, proofs: int }),
   /** A node answered a request to claim a reward. It made the transaction `tx`, or `said` why it didn't. */
   "operation.claimed": v.object({
     n: int,

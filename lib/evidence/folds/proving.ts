@@ -32,13 +32,19 @@ export function foldProving(events: readonly RunEvent[]): ReadonlyMap<string, re
   const proofMs = costlyProof(events)?.ms;
   if (proofMs === undefined) return spans;
   const refusedAt = new Map(events.filter((event) => event.type === "tx.refused").map(({ tx, t }) => [tx, t]));
-  for (const { node, t, tx } of events.filter((event) => event.type === "tx.submitted")) {
+  const asked = events.flatMap((event) => {
+    if (event.type === "operation.proved")
+      return { node: event.node, t: event.t - event.proofs * proofMs, ms: event.proofs * proofMs };
+    if (event.type !== "tx.submitted") return [];
     // A node that refuses at once has made no proof.
-    if ((refusedAt.get(tx) ?? Number.POSITIVE_INFINITY) - t < proofMs / 2) continue;
+    const isRefused = (refusedAt.get(event.tx) ?? Number.POSITIVE_INFINITY) - event.t < proofMs / 2;
+    return isRefused ? [] : { node: event.node, t: event.t, ms: proofMs };
+  });
+  for (const { node, t, ms } of asked.sort((a, b) => a.t - b.t)) {
     const own = getOrMake(spans, node, () => []);
     const last = own.at(-1);
-    if (last && last.to >= t) last.to += proofMs;
-    else own.push({ from: t, to: t + proofMs });
+    if (last && last.to >= t) last.to += ms;
+    else own.push({ from: t, to: t + ms });
   }
   return spans;
 }

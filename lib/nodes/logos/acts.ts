@@ -130,6 +130,7 @@ export function operationsClient(node: string, client: NodeClient): OperationsCl
       return {
         id,
         body: { mantle_tx: { ...fork, ops }, ops_proofs },
+        proofs: encoded.filter(({ owners = [] }) => owners.length > 0).length,
         noteOf(act, index) {
           const { bytes, outputs, released } = must(encoded[act], `operation ${act}`);
           if (released) return must(released[index], `note ${index}`);

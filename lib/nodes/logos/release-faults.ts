@@ -19,7 +19,7 @@ export const RELEASE_FAULTS: readonly BuildFault[] = [
     title: "a block takes a withdrawal from a channel that names no note",
     expectation: "operations",
     kind: "wrong-included",
-    where: { flaw: "no-notes" },
+    where: { flaw: "no-notes", in: "withdraw" },
     upstream: "logos-blockchain/logos-blockchain#3298",
     confirmedIn: ["0.2.2"],
     ...UNTIL_0_3,

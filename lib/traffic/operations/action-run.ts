@@ -131,7 +131,7 @@ export class ActionRun {
     return withChange(change);
   }
 
-  build(acts: readonly Act[]): Promise<BuiltTx> {
+  async build(acts: readonly Act[]): Promise<BuiltTx> {
     const untested = acts.find(({ type }) => !this.canSend(type));
     if (untested) {
       throw new Abandoned(
@@ -139,7 +139,9 @@ export class ActionRun {
         this.#hasSent ? "unknown" : "not-started",
       );
     }
-    return this.client.build(acts, this.ctx.signal);
+    const tx = await this.client.build(acts, this.ctx.signal);
+    if (tx.proofs) this.ctx.events.emit("operation.proved", { node: this.node.planned.name, proofs: tx.proofs });
+    return tx;
   }
 
   record(tx: string, made: Made): void {

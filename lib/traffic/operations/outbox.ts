@@ -1,3 +1,4 @@
+import type { TxHash } from "../../chain/types.ts";
 import { CodedError, errorText } from "../../core/errors.ts";
 import type { RunningNode } from "../../model/cluster.ts";
 import type { EventData } from "../../model/events.ts";
@@ -72,6 +73,7 @@ export class Outbox {
   readonly #chain: ChainOperations;
   /** An entry has several transactions if they are rivals. One of them is enough. */
   #entries: (readonly Posted[])[] = [];
+  readonly #wrong: TxHash[] = [];
   /** The oldest missing entry, and what has happened since it became that. */
   #wait:
     | { entry: readonly Posted[]; from: number; since: number; at: number; rounds: number; taken: number }
@@ -89,7 +91,18 @@ export class Outbox {
     this.#entries = this.#entries.filter((one) => one !== entry);
   }
 
-  missing({ feed }: RunContext): (readonly Posted[])[] {
+  addWrong(tx: TxHash): void {
+    this.#wrong.push(tx);
+  }
+
+  /** A wrong transaction in the chain has spent the wallet's note. The later ones are lost, and would look like a second bug. */
+  isSpoilt({ feed }: RunContext): boolean {
+    return this.#wrong.some((tx) => feed.txDepth(tx) !== undefined);
+  }
+
+  missing(ctx: RunContext): (readonly Posted[])[] {
+    const { feed } = ctx;
+    if (this.isSpoilt(ctx)) return [];
     return this.#entries.filter((entry) => entry.every(({ tx }) => feed.txDepth(tx.id) === undefined));
   }
 

@@ -143,9 +143,10 @@ export class OperationsWorkload implements Workload {
     // A copy would read `ctx.$`, which opens a shell.
     const inner: RunContext = Object.create(ctx, { signal: { value: AbortSignal.any([ctx.signal, done.signal]) } });
     const stage = new WorkloadStage(this.name, inner);
-    const repair = async ({ outbox }: OwnWallet) => {
+    const repair = async (wallet: OwnWallet) => {
       while (!inner.signal.aborted) {
-        await outbox.repair(inner);
+        wallet.isSpoilt ||= wallet.outbox.isSpoilt(inner);
+        await wallet.outbox.repair(inner);
         await pause(ctx.clock, ctx.plan.consensus.slotMs, inner.signal);
       }
     };

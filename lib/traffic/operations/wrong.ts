@@ -41,14 +41,14 @@ export const wrong: KindOfOperation = {
         ...(mustRefuse && { mustRefuse }),
         ...(twin && { hasTwin: true }),
       });
+      action.wallet.outbox.addWrong(tx.id);
       const answer = await action.offer({ tx, node: node.planned.name, takers: new Set() }, node);
       answers.add(answer);
     }
     const until = ctx.feed.head().height + (answers.has("accepted") ? CHANCE_BLOCKS : 0);
     // The end of the drive limits this wait.
     while (ctx.feed.head().height < until) await ctx.clock.sleep(ctx.plan.consensus.slotMs / 2, ctx.signal);
-    // A block that took one has spent the wallet's note. Its next transactions would be lost, and look like a second bug.
-    if (built.some(({ tx }) => ctx.feed.txDepth(tx.id) !== undefined)) {
+    if (action.wallet.outbox.isSpoilt(ctx)) {
       action.wallet.isSpoilt = true;
       return;
     }

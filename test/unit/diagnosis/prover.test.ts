@@ -3,6 +3,7 @@ import test from "node:test";
 import { txDelays } from "../../../lib/diagnosis/delays.ts";
 import { foldHistory } from "../../../lib/diagnosis/fold-history.ts";
 import { foldMachineTrouble } from "../../../lib/evidence/folds/machine-trouble.ts";
+import { foldProving } from "../../../lib/evidence/folds/proving.ts";
 import { Excuses } from "../../../lib/evidence/judgement/excuses.ts";
 import { leadership } from "../../../lib/expectations/leadership.ts";
 import { shareCarried } from "../../../lib/run/proof-time.ts";
@@ -101,4 +102,12 @@ test("a node isn't accused of the turns that began while it made a proof", () =>
     return leadership.judge(run.closed(80, 80).evidence(), {}).outcome;
   };
   assert.deepEqual([outcomeWith(1_900), outcomeWith(20)], ["passed", "failed"]);
+});
+
+test("the proofs of operations keep their node busy for as long as they take, however late the answer came", () => {
+  const run = new Recording(planOf({ validators: 2, executors: 0 })).boot();
+  run.at(200, "proof.timed", { ms: 500, cores: 8 }).opened(1, 0);
+  run.at(9_000, "operation.proved", { node: "validator-1", proofs: 2 });
+  run.at(9_500, "operation.proved", { node: "validator-1", proofs: 1 });
+  assert.deepEqual([...foldProving(run.closed(30, 0).events)], [["validator-1", [{ from: 8_000, to: 9_500 }]]]);
 });

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { nodeOfRound } from "../../../lib/traffic/operations/outbox.ts";
+import type { ChainOperations } from "../../../lib/model/operations.ts";
+import type { RunContext } from "../../../lib/model/run-context.ts";
+import { nodeOfRound, Outbox } from "../../../lib/traffic/operations/outbox.ts";
 
 test("the main leader gets a missing transaction before it counts as left out", () => {
   for (let leader = 0; leader < 7; leader++) {
@@ -10,4 +12,16 @@ test("the main leader gets a missing transaction before it counts as left out", 
       `leader ${leader}`,
     );
   }
+});
+
+test("a wallet misses nothing once a wrong transaction has got in, however late", () => {
+  const chain = new Map<string, number>();
+  const ctx = { feed: { txDepth: (tx: string) => chain.get(tx) } } as RunContext;
+  const outbox = new Outbox({} as ChainOperations);
+  const twin = { id: "twin", body: null, noteOf: () => assert.fail() };
+  outbox.addWrong("wrong");
+  outbox.add([{ tx: twin, node: "validator-0", takers: new Set() }]);
+  assert.deepEqual([outbox.missing(ctx).length, outbox.isSpoilt(ctx)], [1, false]);
+  chain.set("wrong", 0);
+  assert.deepEqual([outbox.missing(ctx).length, outbox.isSpoilt(ctx)], [0, true]);
 });
