@@ -1,3 +1,4 @@
+import * as v from "valibot";
 import { observeBlend } from "./chain-rules/blend.ts";
 import { auditBeforeStop, collectAnswers, observeAnswers } from "./chain-rules/observe.ts";
 import { judgeRules } from "./chain-rules/rules.ts";
@@ -5,12 +6,24 @@ import { keepUp } from "./keep-up.ts";
 import { standingCheck } from "./kind.ts";
 import { liveness } from "./liveness.ts";
 
+const schema = v.strictObject({
+  /** Highest probability that a healthy network breaks each statistical rule; 1e-6 if it is left out. */
+  falseAlarm: v.optional(v.pipe(v.number(), v.gtValue(0), v.ltValue(1))),
+});
+const FALSE_ALARM = 1e-6;
+
 /** Expects that each node keeps the rules of consensus, and that its routes and streams agree with its chain. */
-export const chainRules = standingCheck({
+export const chainRules = standingCheck<typeof schema>({
   kind: "chain-rules",
   rule: "each node keeps the rules of consensus, and its routes agree with its chain",
+  options: schema,
   // Most findings are proofs. The others say since when something was late.
   dependsOnPace: false,
+
+  planning: {
+    // One rule finds a standstill, and two find missing proofs of Blend's providers.
+    falseAlarm: ({ falseAlarm = FALSE_ALARM }, { chain }) => (chain?.blend ? 3 : 1) * falseAlarm,
+  },
 
   observing: {
     observe: async (ctx) => void (await Promise.all([observeAnswers(ctx), observeBlend(ctx)])),
@@ -18,12 +31,12 @@ export const chainRules = standingCheck({
     collect: (ctx) => collectAnswers(ctx),
   },
 
-  judge(evidence) {
+  judge(evidence, { falseAlarm = FALSE_ALARM }) {
     const objects = ({ kind }: { readonly kind: string }) => evidence.judgementOf(kind)?.outcome === "failed";
-    return judgeRules(evidence, () => [keepUp, liveness].some(objects));
+    return judgeRules(evidence, falseAlarm, () => [keepUp, liveness].some(objects));
   },
 
   results: {
-    figures: () => ["reports", "answers", "streamed", "prices", "estimates"],
+    figures: () => ["reports", "answers", "streamed", "prices", "estimates", "dials"],
   },
 });

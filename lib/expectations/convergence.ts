@@ -1,7 +1,7 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import { type Apart, type Convergence, foldConvergence } from "../evidence/folds/convergence.ts";
-import { foldStaleness, type Stale, stalenessLimitMs } from "../evidence/folds/staleness.ts";
+import { FALSE_ALARM, foldStaleness, type Stale, stalenessLimitMs } from "../evidence/folds/staleness.ts";
 import { atTime, counted, duration, names } from "../evidence/text.ts";
 import { aftermathOf } from "../faults/aftermath.ts";
 import { slownessMs } from "../faults/slowness.ts";
@@ -43,6 +43,7 @@ export const convergence: BuiltInExpectation<typeof schema> = {
   traits: ["seesSymptoms", "findsLocalHarm"],
 
   planning: {
+    falseAlarm: ({ falseAlarm = FALSE_ALARM }, { topology }) => topology.nodes.length * falseAlarm,
     describe({ withinMs, falseAlarm }, plan, forecast) {
       const { slotMs } = plan.consensus;
       const lag = slotsText(stalenessLimitMs(forecast.windowSlots, slotMs, falseAlarm), slotMs);

@@ -42,6 +42,7 @@ export const fairShare: BuiltInExpectation<typeof schema> = {
   traits: ["seesSymptoms", "findsLocalHarm"],
 
   planning: {
+    falseAlarm: ({ falseAlarm }) => falseAlarm,
     describe({ falseAlarm }, plan, forecast) {
       const slots = fairShareSlots(plan, forecast, falseAlarm);
       return [

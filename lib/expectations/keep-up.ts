@@ -58,6 +58,7 @@ export const keepUp: BuiltInExpectation<typeof schema> = {
   traits: ["limitsLag", "seesSymptoms"],
 
   planning: {
+    falseAlarm: () => STANDSTILL,
     describe: ({ blocks, withinMs }, plan) => [
       plan.customNodeKind
         ? "every node is ready at the end"

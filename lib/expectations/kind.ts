@@ -5,10 +5,14 @@ import { kindsBy } from "./violations.ts";
 /** A built-in expectation. A test checks that `EXPECTATIONS` lists it under its kind. */
 export type BuiltInExpectation<Schema extends OptionsSchema> = ExpectationKind<Schema>;
 
-type WithoutOptions = BuiltInExpectation<typeof noOptions>;
+type Own<Schema extends OptionsSchema> = Omit<ExpectationKind<Schema>, "options" | "comes" | "needsChain">;
 
-/** Returns a check that every plan with a chain gets. It has no options, and judges with `judgeViolations`. */
-export function standingCheck(own: Omit<WithoutOptions, "options" | "comes" | "needsChain">): WithoutOptions {
+/** Returns a check that every plan with a chain gets. It judges with `judgeViolations`. */
+export function standingCheck(own: Own<typeof noOptions>): ExpectationKind<typeof noOptions>;
+export function standingCheck<Schema extends OptionsSchema>(
+  own: Own<Schema> & { options: Schema },
+): ExpectationKind<Schema>;
+export function standingCheck(own: Own<OptionsSchema>): ExpectationKind {
   const results = { hasKnownFaults: true, kindsOfFinding: kindsBy(), ...own.results } as const;
   return { options: noOptions, comes: "always", needsChain: true, ...own, results };
 }

@@ -1,3 +1,4 @@
+import * as v from "valibot";
 import { foldWipes } from "../evidence/folds/faults.ts";
 import { foldLeaders, NO_LEADER } from "../evidence/folds/leaders.ts";
 import {
@@ -20,35 +21,45 @@ import { notJudged, suspectsIn } from "./findings.ts";
 import { standingCheck } from "./kind.ts";
 import { judgeViolations } from "./violations.ts";
 
+const schema = v.strictObject({
+  /** Highest probability that a healthy network fails each of the two tests; 1e-6 if it is left out. */
+  falseAlarm: v.optional(v.pipe(v.number(), v.gtValue(0), v.ltValue(1))),
+});
+
 /** Expects that every node with stake makes blocks while it is online, and none while it is bootstrapping. */
-export const leadership = standingCheck({
+export const leadership = standingCheck<typeof schema>({
   kind: "leadership",
   rule: "every node with stake makes blocks",
+  options: schema,
   // A starved node can get a rival block before it enters the slot, and then skips its turn.
   dependsOnPace: true,
   traits: ["seesSymptoms", "findsLocalHarm"],
 
   planning: {
-    describe: () => [`every node with stake makes blocks (false-alarm probability ${PROVEN})`],
+    // It tests the gaps between a node's blocks, and their number.
+    falseAlarm: ({ falseAlarm = PROVEN }) => 2 * falseAlarm,
+    describe: ({ falseAlarm = PROVEN }) => [
+      `every node with stake makes blocks (false-alarm probability ${falseAlarm})`,
+    ],
   },
 
   observing: {
-    suspects: suspectsIn((evidence, window) => {
+    suspects: suspectsIn((evidence, window, { falseAlarm = PROVEN }) => {
       if (whyUnknown(evidence) !== null) return null;
-      const open = foldLeading(evidence, window).gaps.filter((one) => one.isOpen && one.chance > PROVEN);
+      const open = foldLeading(evidence, window).gaps.filter((one) => one.isOpen && one.chance > falseAlarm);
       if (open.length === 0) return null;
-      const slots = Math.max(...open.map(({ share }) => Math.log(PROVEN) / Math.log1p(-share)));
+      const slots = Math.max(...open.map(({ share }) => Math.log(falseAlarm) / Math.log1p(-share)));
       // The chain is slower without the suspect, and real nodes lose some of their blocks.
       const forMs = (3 * slots * window.slotMs) / fullOccupancy(evidence);
       return { nodes: open.map(({ node }) => node), forMs, alsoAfterSteps: true };
     }),
   },
 
-  judge(evidence) {
+  judge(evidence, { falseAlarm = PROVEN }) {
     const search = findWindow(evidence.events);
     if ("missing" in search) return notJudged(search.missing);
     const unknown = whyUnknown(evidence);
-    return unknown === null ? judge(evidence, search.window) : notJudged(unknown);
+    return unknown === null ? judge(evidence, search.window, falseAlarm) : notJudged(unknown);
   },
 
   results: {
@@ -63,13 +74,15 @@ export const leadership = standingCheck({
   },
 });
 
-function judge(evidence: Evidence, window: Window): Judgement {
+function judge(evidence: Evidence, window: Window, falseAlarm: number): Judgement {
   const leading = foldLeading(evidence, window);
   const { led, gaps } = leading;
   if (led.size === 0) return notJudged(`no block of the judged slots has a known leader (${NO_LEADER})`);
   const findingOf = (gap: LeadingGap) => gapFinding(gap, evidence.events, window);
   // A gap already explains why its node has too few blocks.
-  const rare = leading.shortfalls.filter(({ node }) => !gaps.some((one) => one.node === node && one.chance <= PROVEN));
+  const rare = leading.shortfalls.filter(
+    ({ node }) => !gaps.some((one) => one.node === node && one.chance <= falseAlarm),
+  );
   const rareFinding = (shortfall: Shortfall) => shortfallFinding(shortfall, window);
   const staked = evidence.plan.topology.nodes.filter(({ stake }) => stake > 0);
   const without = staked.filter(({ name }) => !led.has(name)).length;
@@ -81,13 +94,13 @@ function judge(evidence: Evidence, window: Window): Judgement {
         : `${staked.length - without} of ${counted(staked.length, "node")} with stake made blocks; the others had too few chances to tell`,
     figures: { leaders: led.size, blocks },
     violations: [
-      ...gaps.filter((one) => one.chance <= PROVEN).map(findingOf),
-      ...rare.filter((one) => one.chance <= PROVEN).map(rareFinding),
+      ...gaps.filter((one) => one.chance <= falseAlarm).map(findingOf),
+      ...rare.filter((one) => one.chance <= falseAlarm).map(rareFinding),
       ...earlyBlocks(evidence.events, window),
     ],
     warnings: [
-      ...gaps.filter((one) => one.isOpen && one.chance > PROVEN).map(findingOf),
-      ...rare.filter((one) => one.chance > PROVEN && one.chance <= ODD).map(rareFinding),
+      ...gaps.filter((one) => one.isOpen && one.chance > falseAlarm).map(findingOf),
+      ...rare.filter((one) => one.chance > falseAlarm && one.chance <= ODD).map(rareFinding),
       ...(bootstrapMs(evidence.plan) > 0 ? [] : unready(leading)),
     ],
   });

@@ -38,6 +38,8 @@ export const liveness: BuiltInExpectation<typeof schema> = {
   traits: ["seesSymptoms"],
 
   planning: {
+    // It tests the number of blocks, and the longest gap.
+    falseAlarm: ({ falseAlarm }) => 2 * falseAlarm,
     describe({ falseAlarm, power }, _plan, forecast) {
       return [
         `at least ${forecast.minimumBlocks} of about ${Math.round(forecast.expectedBlocks)} expected blocks in ${forecast.windowSlots} slots, ` +

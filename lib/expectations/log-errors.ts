@@ -7,7 +7,8 @@ import type { Finding } from "../model/verdict.ts";
 import { cleanStop } from "./clean-stop.ts";
 import { listed, MAX_FINDINGS, notJudged } from "./findings.ts";
 import type { BuiltInExpectation } from "./kind.ts";
-import { countOf, errorFinding, type Group, groupText, panicFinding } from "./log-errors/findings.ts";
+import { countOf, errorFinding, frequentFinding, type Group, groupText, panicFinding } from "./log-errors/findings.ts";
+import { CLOCK_SLACK_MS } from "./log-errors/moments.ts";
 import { readErrors } from "./log-errors/read.ts";
 import { judgeViolations } from "./violations.ts";
 
@@ -17,13 +18,10 @@ const schema = v.strictObject({
   failOnUnusual: v.optional(v.boolean(), false),
 });
 
-/** A node on another machine dates its lines by another clock. */
-const CLOCK_SLACK_MS = 2_000;
-
 /** Expects that no node panics, and shows the errors in the nodes' logs in groups. */
 export const logErrors: BuiltInExpectation<typeof schema> = {
   kind: "log-errors",
-  rule: "no node panics",
+  rule: "no node panics, and none runs on without one of its services",
   options: schema,
   comes: "always",
   needsChain: true,
@@ -73,7 +71,7 @@ export const logErrors: BuiltInExpectation<typeof schema> = {
         panics: panics.reduce((sum, { count = 1 }) => sum + count, 0),
       },
       violations: [...panics, ...findingsOf(true)],
-      warnings: [...unread, ...findingsOf(false)],
+      warnings: [...unread, ...findingsOf(false), ...usual.flatMap((group) => frequentFinding(group, read.logs))],
     });
     const { outcome, findings, warnings } = judgement;
     return {

@@ -4,6 +4,7 @@ import { foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
 import { foldSilences, isBacklog, type Silence, unexplainedMs } from "../evidence/folds/silence.ts";
 import { findWindow } from "../evidence/folds/window.ts";
 import { atTime, counted, fingerprint, names, seconds } from "../evidence/text.ts";
+import type { EventOf } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { positive } from "../plan/bounds.ts";
 import { listed, resultWith, undecided } from "./findings.ts";
@@ -66,6 +67,7 @@ export const noUnexpectedExit: BuiltInExpectation<typeof schema> = {
       findings: listed([
         ...trouble,
         ...unexpected.map(({ node, start, t, why }) => `${node}, start ${start}, ended ${atTime(t)}: ${why}`),
+        ...events.filter((event) => event.type === "node.outgrew").map(outgrownText),
         ...hangs.map(hangText),
       ]),
     });
@@ -111,4 +113,9 @@ function hangsIn({ events, plan }: Evidence, hungMs: number): readonly Silence[]
 
 function hangText({ node, from, to, why, isOpen }: Silence): string {
   return `${node} stopped answering ${atTime(from)}, ${isOpen ? "for good" : `for ${seconds(to - from)}`}: ${why}`;
+}
+
+function outgrownText({ node, bytes, peerBytes }: EventOf<"node.outgrew">): string {
+  const mib = (count: number) => `${Math.round(count / 1024 ** 2)} MiB`;
+  return `${node} exhausted the machine's memory: it used ${mib(bytes)}, and no other node more than ${mib(peerBytes)}`;
 }

@@ -1,5 +1,5 @@
 import { formatDuration } from "../core/duration.ts";
-import { foldNodeTroubles } from "../evidence/folds/node-troubles.ts";
+import { Timeline } from "../evidence/folds/timeline.ts";
 import { atTime, counted, fingerprint } from "../evidence/text.ts";
 import type { EventOf } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
@@ -43,9 +43,12 @@ function judge(evidence: Evidence): Judgement {
   const planned = events.find((event) => event.type === "requests.planned");
   const all = events.filter((event) => event.type === "request.answered");
   if (!planned || all.length === 0) return undecided("no odd request was sent");
-  const isTroubled = foldNodeTroubles(events);
+  const timeline = new Timeline(evidence);
   const ends = events.filter((event) => event.type === "node.ended");
-  const judged = all.filter(({ node, sentAt, t }) => !isTroubled(node, sentAt, t));
+  // No fault explains why a node accepts what nobody can read.
+  const judged = all.filter(
+    (one) => isWronglyAccepted(one) || !timeline.explains("failed-request", { from: one.sentAt, to: one.t }, one.node),
+  );
   if (judged.length === 0) return undecided(`all ${counted(all.length, "odd request")} met a node under a fault`);
   // Only a request that is known to end a node gets an exit that names its panics. It is the last of that start.
   const allowed = new Map(
@@ -107,5 +110,9 @@ function findingOf(asked: Asked, end: EventOf<"node.ended"> | undefined, isAllow
   }
   if (status === null) return finding("connection-dropped", `dropped the connection on ${what}`);
   if (status >= 500 && !asked.isRefusal) return finding("status-5xx", `answered ${what} with ${status}: ${said}`);
-  return status < 400 && asked.isMalformed ? finding("malformed-accepted", `answered ${what} with ${status}`) : null;
+  return isWronglyAccepted(asked) ? finding("malformed-accepted", `answered ${what} with ${status}`) : null;
+}
+
+function isWronglyAccepted({ status, isMalformed }: Asked): boolean {
+  return isMalformed === true && status !== null && status < 400;
 }

@@ -1,6 +1,6 @@
 import { getOrMake } from "../core/get-or-make.ts";
 import { foldChain } from "../evidence/folds/chain.ts";
-import { foldNodeTroubles } from "../evidence/folds/node-troubles.ts";
+import { Timeline } from "../evidence/folds/timeline.ts";
 import type { Window } from "../evidence/folds/window.ts";
 import { atTime, counted, fingerprint, names } from "../evidence/text.ts";
 import type { EventOf, RunEvent } from "../model/events.ts";
@@ -69,7 +69,7 @@ function foldLives(events: readonly RunEvent[], untilSeq: number): Life[] {
 function judge(evidence: Evidence, window: Window): Judgement {
   const { events } = evidence;
   const lives = foldLives(events, window.closedSeq);
-  const isTroubled = foldNodeTroubles(events);
+  const timeline = new Timeline(evidence);
   const withRole = (wanted: string) => lives.filter(({ made }) => made.role === wanted);
   const isAccepted = ({ offers }: Life) => offers.some(({ answer }) => answer === "accepted");
   // Each group needs exactly one of its transactions in the chain.
@@ -86,9 +86,7 @@ function judge(evidence: Evidence, window: Window): Judgement {
     ...groups.flatMap(bothIncluded),
     ...events.filter((event) => event.type === "operation.funded").flatMap(fundedTwice),
     ...missing.flat().flatMap(leftOut),
-    ...lives.flatMap((life) =>
-      life.offers.flatMap((one) => (isTroubled(one.node, one.t, one.t) ? [] : misanswered(life, one, isFormKnown))),
-    ),
+    ...lives.flatMap((life) => life.offers.flatMap((one) => misanswered(life, one, isFormKnown, timeline))),
   ];
   const count = (type: RunEvent["type"]) => events.filter((event) => event.type === type).length;
   const offered = (has: (offer: EventOf<"operation.offered">) => unknown) =>
@@ -198,6 +196,7 @@ function misanswered(
   life: Life,
   { node, answer, status, said = "", again, t }: EventOf<"operation.offered">,
   isFormKnown: boolean,
+  timeline: Timeline,
 ): Finding[] {
   const { role, mustRefuse } = life.made;
   const on = (kind: string, does: string) => [
@@ -207,6 +206,7 @@ function misanswered(
   if (role === "wrong" && answer === "accepted" && mustRefuse) {
     return on("wrong-accepted", `accepted ${named(life)}, which is wrong in every state of the ledger`);
   }
+  if (timeline.explains(answer === "failed" ? "failed-request" : "stale-state", { from: t, to: t }, node)) return [];
   // A node may refuse what its chain already has, or has ruled out.
   const isOpen = role === "valid" && !life.blocks.some((block) => block.t <= t);
   if (isOpen && again && (answer === "refused" || answer === "failed")) {

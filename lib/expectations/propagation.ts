@@ -53,6 +53,7 @@ export const propagation: BuiltInExpectation<typeof schema> = {
   traits: ["seesSymptoms"],
 
   planning: {
+    falseAlarm: ({ falseAlarm }) => falseAlarm,
     describe: ({ falseAlarm }) => [`every node's blocks reach the chain (false-alarm probability ${falseAlarm})`],
     isMachineTime: () => true,
   },

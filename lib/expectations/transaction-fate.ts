@@ -47,7 +47,7 @@ export function explainRefusal(life: TxLife): string {
 }
 
 /** Maximum probability of blaming a node whose true drop rate is within the limit. */
-const FALSE_ALARM = 1e-6;
+export const FALSE_ALARM = 1e-6;
 
 /** A node that dropped more accepted transactions than is allowed. */
 interface Dropper {

@@ -17,9 +17,10 @@ import type { BuiltInExpectation } from "./kind.ts";
 import { lateIn, tooMany, violated, violation } from "./lateness.ts";
 import { marginsOf } from "./margins.ts";
 import { minSamples } from "./percentiles.ts";
-import { droppersOf, explainLoss, explainRefusal } from "./transaction-fate.ts";
+import { droppersOf, explainLoss, explainRefusal, FALSE_ALARM } from "./transaction-fate.ts";
 import { judgeInvalid } from "./transaction-invalid.ts";
 import { examineLosses } from "./transaction-losses.ts";
+import { SPREAD_FALSE_ALARM } from "./transaction-spread.ts";
 import { judgeViolations } from "./violations.ts";
 
 /** Drops that are only inferred from blocks need this margin for error. */
@@ -64,6 +65,9 @@ export const transactionInclusion: BuiltInExpectation<typeof schema> = {
   traits: ["seesSymptoms"],
 
   planning: {
+    // Each node is tested for drops and for slow gossip.
+    falseAlarm: ({ falseAlarm = FALSE_ALARM }, { topology }) =>
+      topology.nodes.length * (falseAlarm + SPREAD_FALSE_ALARM),
     describe(limits) {
       const { minIncludedPercent, maxRefusedPercent } = limits;
       const slowest = limitTexts(limits);

@@ -18,7 +18,7 @@ const USUAL_SHARE = 0.05;
 /** The share where leaders remove transactions that don't apply to their blocks, which looks like a delay. */
 const USUAL_SHARE_WITH_EVICTION = 0.1;
 const LEAST_SLOTS = 5;
-const FALSE_ALARM = 1e-9;
+export const SPREAD_FALSE_ALARM = 1e-9;
 
 /** A transaction that didn't cross a working link. */
 interface Stuck {
@@ -57,7 +57,7 @@ export function unspread(tracing: Tracing): Loss[] {
     const slots = new Set(cases.map(({ acceptedAt }) => slotAt(window, acceptedAt))).size;
     const allSlots = Math.max(slots, new Set(own.map(({ t }) => slotAt(window, t))).size);
     const share = rules.evictsWhenLeading ? USUAL_SHARE_WITH_EVICTION : USUAL_SHARE;
-    const isFrequent = slots >= LEAST_SLOTS && binomialAtLeast(allSlots, share, slots) <= FALSE_ALARM;
+    const isFrequent = slots >= LEAST_SLOTS && binomialAtLeast(allSlots, share, slots) <= SPREAD_FALSE_ALARM;
     if (long.length === 0 && !isFrequent) return [];
     const txs = [...new Set(cases.map((one) => one.tx))];
     const mute = restart ? "mute-after-restart" : "transactions-not-passed-on";

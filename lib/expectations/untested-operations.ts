@@ -2,7 +2,7 @@
 
 import { foldChain } from "../evidence/folds/chain.ts";
 import { foldLeaders } from "../evidence/folds/leaders.ts";
-import { foldNodeTroubles } from "../evidence/folds/node-troubles.ts";
+import { Timeline } from "../evidence/folds/timeline.ts";
 import type { Window } from "../evidence/folds/window.ts";
 import { counted } from "../evidence/text.ts";
 import { epochSlots } from "../model/chain-definition.ts";
@@ -50,7 +50,8 @@ export function untestedClaims({ events, plan }: Evidence, window: Window): Find
   const { canonical } = foldChain(events, window.closedSeq);
   const included = new Set(canonical.flatMap(({ txs }) => txs));
   if (claims.some(({ tx }) => tx !== undefined && included.has(tx))) return [];
-  const isTroubled = foldNodeTroubles(events);
+  const timeline = new Timeline({ events, plan });
+  const isTroubled = (node: string, from: number, to: number) => timeline.explains("stale-state", { from, to }, node);
   const leaders = foldLeaders(events);
   const epochOf = (slot = 0) => Math.floor(slot / epochSlots(plan));
   const hadChance = ({ node, answer, t }: (typeof claims)[number]) => {

@@ -24,7 +24,7 @@ const load = v.object({ height: int, refusedFor: v.optional(v.string()) });
 export type Load = v.InferOutput<typeof load>;
 
 const usage = {
-  /** The execution gas and the bytes of the block's transactions; null if one has an operation of unknown cost. */
+  /** The execution gas and the bytes of the block's transactions; each is null if it is unknown for an operation. */
   gas: v.nullable(int),
   bytes: v.nullable(int),
   uncleSlots: v.array(int),
@@ -43,6 +43,10 @@ export const CHAIN_RULE_EVENTS = {
   "node.altered": v.object(ofStart),
   /** The node answered a valid request with a status of 500 or more. Recorded once for each start and route. */
   "node.erred": v.object({ ...ofStart, route: v.string(), status: int, text: v.string() }),
+  /** Two neighbours had no connection, so the runner told `node` to dial `peer`. */
+  "peer.redialled": v.object({ node: id, peer: id }),
+  /** The node couldn't tell a balance, because its wallet didn't know its tip yet. The runner may ask again. */
+  "wallet.behind": v.object({ node: id }),
   /**
    * What is known of the nodes' protocol. `isPlanned` is false if their consensus settings may differ from the plan's.
    * A block that a node shows is on its disk after `storesWithinMs`.

@@ -112,6 +112,8 @@ export const EVENT_SCHEMAS = {
   }),
   /** A node that was asked to stop has ended after `ms`, or was killed then. Absent if the backend can't tell how. */
   "node.stopped": nodeStop,
+  /** The machine ran out of memory and killed the node. It had used `bytes`, and no other node more than `peerBytes`. */
+  "node.outgrew": v.object({ node: id, bytes: v.number(), peerBytes: v.number() }),
   /** The node stopped answering, or answers again. */
   "node.reachable": v.object({ node: id, reachable: v.boolean(), why: v.string() }),
   /** A control call paused or resumed the node. */

@@ -131,6 +131,8 @@ interface Planning<Options> {
   whyNotAttached?(means: AttachMeans): string | null;
   /** Returns why an option can't change after the run; null if it can. @param path the option's path */
   whyFixed?(path: readonly string[]): Pick<Objection, "message" | "hint"> | null;
+  /** Returns the highest probability that healthy nodes fail it by chance. Every statistical check must have this. */
+  falseAlarm?(options: Options, plan: Plan): number;
   /** Returns the error probabilities that it guarantees, if it judges how fast the chain grows. */
   pacePromise?(options: Options): { readonly falseAlarm: number; readonly power: number };
   /** Returns true if it judges how much the network carries. The plan's load is then never fitted to the nodes. */

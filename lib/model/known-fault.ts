@@ -30,6 +30,8 @@ export const KnownFaultSchema = v.object({
 export interface KnownFault extends v.InferOutput<typeof KnownFaultSchema> {
   /** A node kind's table names the releases and commits in which the fault was confirmed. A user's entry names none. */
   readonly confirmedIn?: readonly string[];
+  /** Further sets of conditions, of which one must hold too. Only the table of a node kind can have them. */
+  readonly anyOf?: readonly KnownFault["where"][];
   /** The first release without it. There and later, the same finding is a new fault. */
   readonly fixedIn?: string;
   /** Set if the sources have long had the fix, so that it is a new fault in any build from source. */
@@ -40,12 +42,14 @@ export interface KnownFault extends v.InferOutput<typeof KnownFaultSchema> {
 export type BuildFault = KnownFault & Required<Pick<KnownFault, "confirmedIn">>;
 
 /** Returns true if a finding meets every condition of a known fault. */
-export function recognises({ kind, where }: KnownFault, finding: Finding): boolean {
+export function recognises({ kind, where, anyOf = [{}] }: KnownFault, finding: Finding): boolean {
   if (kind !== finding.kind) return false;
   const fields: Readonly<Record<string, Figure | undefined>> = { node: finding.node, ...finding.fields };
-  return Object.entries(where).every(
-    ([name, condition]) => Object.hasOwn(fields, name) && meets(fields[name], condition),
-  );
+  const holds = (conditions: KnownFault["where"]) =>
+    Object.entries(conditions).every(
+      ([name, condition]) => Object.hasOwn(fields, name) && meets(fields[name], condition),
+    );
+  return holds(where) && anyOf.some(holds);
 }
 
 function meets(value: Figure | undefined, condition: FieldCondition): boolean {

@@ -33,6 +33,10 @@ export const LOG_EVENTS = {
         at: ms,
         counts: v.record(id, int),
         usual: v.optional(v.string()),
+        /** For a usual error, the lines that each node logged in the window while no fault explained them. */
+        calmCounts: v.optional(v.record(id, int)),
+        /** Set if each line says that a service ended, and its node ran on. */
+        endsService: v.optional(v.literal(true)),
         /** Set if the nodes' kind lists this error as the proof of a bug. */
         isGrave: v.optional(v.literal(true)),
         /** Set if each line says that its node lacks a transaction, which that node's own chain had by then. */

@@ -10,7 +10,7 @@ import type { Capability } from "./capability.ts";
 import type { ChainLedger } from "./chain-ledger.ts";
 import type { RunningNode } from "./cluster.ts";
 import type { NodeConditions } from "./conditions.ts";
-import type { ProgramBuild } from "./events.ts";
+import type { EventSink, ProgramBuild } from "./events.ts";
 import type { Json } from "./json.ts";
 import type { BlobCode } from "./node-chain.ts";
 import type { CallOptions, NodeClient, Transport } from "./node-client.ts";
@@ -61,6 +61,8 @@ export interface BindContext {
   receiveMetrics(): Promise<MetricsUrlOf | null>;
   /** Ends the run with an error, because it can't understand the nodes. Absent if there is no run. */
   giveUp?(error: CodedError): void;
+  /** Records what the clients see. Absent if there is no run. */
+  readonly events?: EventSink;
 }
 
 /** Files and command of a node's process. */
@@ -155,6 +157,8 @@ export interface NodeProgram {
   readonly usualErrors?: readonly UsualError[];
   /** Match the errors that prove a bug, because no fault or load can cause them. `log-errors` fails on these. */
   readonly graveErrors?: readonly RegExp[];
+  /** Matches the error with which a service of a node ends. `log-errors` fails on it if the node runs on. */
+  readonly serviceEnded?: RegExp;
   /** Set if `doctor --node-bin` can try its builds. */
   readonly hasDoctor?: true;
   /** Set if its nodes can push metrics by OTLP. */

@@ -34,7 +34,13 @@ const FAULTS = {
   pause: ["hitsProcesses", "freezes"],
   wipe: ["hitsProcesses", "erasesState"],
   "power-cut": ["erasesState"],
-  flap: ["endsByItself"],
+  // These leave a node's process and disk alone, so it still answers requests.
+  flap: ["endsByItself", "sparesRequests"],
+  partition: ["sparesRequests"],
+  delay: ["sparesRequests"],
+  loss: ["sparesRequests"],
+  bandwidth: ["sparesRequests"],
+  "clock-offset": ["sparesRequests"],
 } as const;
 
 /** How each backend runs its nodes. */

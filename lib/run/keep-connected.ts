@@ -2,6 +2,7 @@ import type { Clock } from "../core/clock.ts";
 import { CodedError } from "../core/errors.ts";
 import { pause } from "../core/wait.ts";
 import { type Cluster, isLinked, type RunningNode } from "../model/cluster.ts";
+import type { EventSink } from "../model/events.ts";
 import type { BoundNodes } from "../model/node-program.ts";
 
 const LOOK_MS = 500;
@@ -12,12 +13,12 @@ const DIAL_TIMEOUT_MS = 6_000;
 /**
  * Connects neighbours again after a cut, a pause or a restart, for nodes that don't do that themselves. It waits until
  * both have dropped the old connection: a node greets only a peer's first connection, so a second one would leave the
- * peer without a way to send its blocks.
+ * peer without a way to send its blocks. Each dial is recorded as a repair.
  */
 export async function keepConnected(
   cluster: Cluster,
   { contactOf }: Pick<BoundNodes, "contactOf">,
-  clock: Clock,
+  { clock, events }: { readonly clock: Clock; readonly events: EventSink },
   signal: AbortSignal,
 ): Promise<void> {
   if (!contactOf) return;
@@ -38,6 +39,7 @@ export async function keepConnected(
       const isLost = peers.get(from)?.has(there.id) === false && peers.get(to)?.has(back.id) === false;
       const isCut = cuts.has(key) || cuts.has(`${to}>${from}`);
       if (!isLost || !isLinked(cluster, from, to) || isCut || dialling.has(key) || node.state === "stopped") continue;
+      events.emit("peer.redialled", { node: from, peer: to });
       const dialled = orNothing(node.client.dial?.(there.address, { timeoutMs: DIAL_TIMEOUT_MS, signal }), signal);
       dialling.set(
         key,

@@ -1,3 +1,4 @@
+import * as v from "valibot";
 import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
 import type { Plan } from "../model/plan.ts";
 import { isExpectationThat } from "../model/traits.ts";
@@ -11,8 +12,8 @@ export const TRIAL_FALSE_ALARM = 1e-9;
 /** The probability that such a test has in an ordinary run. */
 const USUAL = 1e-6;
 
-function isStatistical({ kind }: Pick<WrittenPiece, "kind">): boolean {
-  return BUILT_IN_EXPECTATIONS.get(kind)?.options.entries["falseAlarm"] !== undefined;
+function isStatistical({ kind, custom }: Pick<WrittenPiece, "kind" | "custom">): boolean {
+  return !custom && BUILT_IN_EXPECTATIONS.get(kind)?.options.entries["falseAlarm"] !== undefined;
 }
 
 /** Makes the statistical tests of a scenario demand the evidence that one trial among many needs. */
@@ -27,9 +28,10 @@ export function withRareFalseAlarms(document: WrittenDocument, plan: Plan): Writ
 
 /** Returns an upper bound on the probability that healthy nodes fail a plan's statistical tests, or disagree by chance. */
 export function falseAlarmOf({ plan, forecast }: ResolvedPlan, faults: number): number {
-  // An expectation makes at most two tests, or one for each node.
-  const tests = Math.max(2, plan.topology.nodes.length);
-  const each = plan.expectations.filter(isStatistical).map(({ options }) => Number(options["falseAlarm"] ?? USUAL));
+  const each = plan.expectations.map(({ kind, custom, options }) => {
+    const check = custom ? undefined : BUILT_IN_EXPECTATIONS.get(kind);
+    return check?.planning?.falseAlarm?.(v.parse(check.options, options), plan) ?? 0;
+  });
   const conflict = plan.expectations.some(isExpectationThat("forbidsForks")) ? forecast.naturalConflict : 0;
-  return each.reduce((sum, one) => sum + tests * one, conflict + faults * TRIAL_FALSE_ALARM);
+  return each.reduce((sum, one) => sum + one, conflict + faults * TRIAL_FALSE_ALARM);
 }

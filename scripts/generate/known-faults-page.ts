@@ -18,9 +18,13 @@ export function knownFaultsPage() {
   });
 }
 
-function recognition({ expectation, kind, where }: BuildFault): string {
-  const conditions = Object.entries(where).map(([field, condition]) => `\`${field}\` ${conditionText(condition)}`);
-  return `\`${kind}\` of [\`${expectation}\`](expectations.md#${expectation}): ${conditions.join(", ")}`;
+function recognition({ expectation, kind, where, anyOf }: BuildFault): string {
+  const listed = (conditions: BuildFault["where"]) =>
+    Object.entries(conditions)
+      .map(([field, condition]) => `\`${field}\` ${conditionText(condition)}`)
+      .join(", ");
+  const cases = anyOf ? `, and one of these: ${anyOf.map(listed).join("; ")}` : "";
+  return `\`${kind}\` of [\`${expectation}\`](expectations.md#${expectation}): ${listed(where)}${cases}`;
 }
 
 function conditionText(condition: FieldCondition): string {

@@ -348,7 +348,12 @@ test("each built-in expectation has a row here, or a test file of its own", () =
   );
   for (const [kind, { tighter }] of Object.entries(ROWS)) {
     const limits = Object.keys(BUILT_IN_EXPECTATIONS.get(kind)?.options.entries ?? {});
-    assert.equal(tighter === "it has no limit", limits.length === 0, `${kind} has ${limits.join(", ") || "no option"}`);
+    // No probability of false alarms makes a healthy run fail a check that only looks at rare events.
+    const hasLimit = limits.some((option) => option !== "falseAlarm");
+    assert.ok(
+      tighter === "it has no limit" ? !hasLimit : limits.length > 0,
+      `${kind} has ${limits.join(", ") || "no option"}`,
+    );
   }
 });
 

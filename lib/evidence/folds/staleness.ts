@@ -8,7 +8,7 @@ import { foldUndisturbed } from "./undisturbed.ts";
 import type { Window } from "./window.ts";
 
 /** Maximum fraction of runs in which a healthy node falls behind by more than the limit. */
-const FALSE_ALARM = 1e-6;
+export const FALSE_ALARM = 1e-6;
 
 /**
  * Returns how far a node may be behind the others, in ms, before chance no longer explains it. A healthy node falls

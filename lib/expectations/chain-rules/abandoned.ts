@@ -40,7 +40,8 @@ export function* abandonedTransactionsReturn(facts: Facts): Iterable<Finding> {
   }
 }
 
-function hadRoom(facts: Facts, { block, txs }: SeenEvent): boolean {
+/** Returns true if a block is known to have had room for more transactions. */
+export function hadRoom(facts: Facts, { block, txs }: SeenEvent): boolean {
   const bytes = facts.all("block.used").find((used) => used.block === block)?.bytes ?? Infinity;
   return txs.length === 0 || (txs.length < ROOMY.txs && bytes < ROOMY.bytes);
 }

@@ -1,15 +1,17 @@
-/** Rules for Blend: its members are those of the ledger, and providers prove their activity. */
+/** Rules for Blend: its members are those of the ledger, they find each other, and their requests take effect. */
 
 import { CodedError } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
-import { awayTimes, NOTICE_MS, overlap, type Span } from "../../evidence/folds/away.ts";
-import { linkFaults } from "../../evidence/folds/stake-alive.ts";
+import { NOTICE_MS, type Span } from "../../evidence/folds/away.ts";
 import { counted, names } from "../../evidence/text.ts";
 import { type BlendSettings, epochSlots, providersOf } from "../../model/chain-definition.ts";
 import type { RunningNode } from "../../model/cluster.ts";
-import type { EventOf, RunEvent } from "../../model/events.ts";
+import type { EventOf } from "../../model/events.ts";
 import type { RunContext } from "../../model/run-context.ts";
+import { serverErrorOf } from "../../model/status-error.ts";
 import type { Finding } from "../../model/verdict.ts";
+import { KINDS } from "../../traffic/operations/kinds.ts";
+import { hadRoom } from "./abandoned.ts";
 import { breach, type Facts } from "./facts.ts";
 
 type Sample = EventOf<"blend.seen">;
@@ -22,8 +24,6 @@ const CALL_TIMEOUT_MS = 2_000;
 const DELAY_EPOCHS = 2;
 /** A node that has just gone online, or entered an epoch, gets this long to take up its role. In ms. */
 const CHANGE_MS = 10_000;
-/** A healthy provider's proof can get lost in a fork, so a few epochs without any mean nothing. */
-const PROVIDER_EPOCHS = 6;
 /** A node may still lack its peers this long after a fault. In ms. */
 const RECOVERY_MS = 30_000;
 
@@ -32,13 +32,17 @@ export async function observeBlend(ctx: RunContext): Promise<void> {
   const { clock, cluster, plan, signal } = ctx;
   if (!plan.chain?.blend) return;
   const pauseMs = Math.min(LONGEST_PAUSE_MS, (epochSlots(plan) * plan.consensus.slotMs) / LOOKS_PER_EPOCH);
+  const erred = new Set<string>();
   while (!signal.aborted) {
-    await Promise.all(cluster.running().map((node) => look(ctx, node)));
+    await Promise.all(cluster.running().map((node) => look(ctx, node, erred)));
     await pause(clock, pauseMs, signal);
   }
 }
 
-async function look({ events, nodeKind, plan, signal }: RunContext, { client, planned, start }: RunningNode) {
+/** @param erred the starts and routes whose server error is already recorded */
+async function look(ctx: RunContext, { client, planned, start }: RunningNode, erred: Set<string>) {
+  const { clock, events, nodeKind, plan, recorded = [], signal } = ctx;
+  const askedAt = clock.now();
   if (!client.blendRole || !client.declarations || !nodeKind.identityOf) return;
   const owners = new Map(plan.topology.nodes.map(({ name }) => [nodeKind.identityOf?.(name).keys.blendSigning, name]));
   const call = { timeoutMs: CALL_TIMEOUT_MS, signal };
@@ -56,10 +60,19 @@ async function look({ events, nodeKind, plan, signal }: RunContext, { client, pl
   } catch (thrown) {
     // Faults make nodes unreachable, and Blend answers only once a node is online.
     if (!(thrown instanceof CodedError) && !signal.aborted) throw thrown;
+    const answer = serverErrorOf(thrown);
+    const key = `${planned.name} ${start} ${answer?.route}`;
+    if (!answer || erred.has(key)) return;
+    const online = recorded.find(
+      (one) => one.type === "node.online" && one.node === planned.name && one.start === start,
+    );
+    if (!online || askedAt - online.t < CHANGE_MS) return;
+    erred.add(key);
+    events.emit("node.erred", { node: planned.name, start, ...answer });
   }
 }
 
-function epochsOf({ plan, slots }: Facts) {
+export function epochsOf({ plan, slots }: Facts) {
   const length = epochSlots(plan);
   const lengthMs = length * slots.slotMs;
   const at = (t: number) => Math.floor((t - slots.chainStart) / lengthMs);
@@ -123,42 +136,19 @@ function membersIn(epoch: number, earlier: readonly Standing[], now: readonly St
   return { perhaps, surely: active(earlier).filter((provider) => perhaps.includes(provider)) };
 }
 
-/** Providers that serve in calm epochs get proofs of their activity into the chain. Otherwise they all lapse. */
-export function* providersStayActive(facts: Facts): Iterable<Finding> {
-  const samples = facts.all("blend.seen");
-  const last = samples.at(-1);
-  if (!last || !facts.protocol.isPlanned) return;
-  const epochs = epochsOf(facts);
-  const isUndisturbed = calmUntil(facts, last);
-  // The proof for an epoch is sent in the next one.
-  const isCalm = (epoch: number) => {
-    const span = { from: epochs.start(epoch), to: epochs.start(epoch + 2) };
-    return span.to <= last.t && isUndisturbed(span);
-  };
-  const served = new Map(
-    samples.flatMap(({ node, t, isCore }) => (isCore ? [[`${node} ${epochs.at(t)}`, epochs.at(t)] as const] : [])),
-  );
-  const chances = [...served.values()].filter(isCalm).length;
-  // A withdrawal raises the nonce by one too. Since 0.4, the upper half of a nonce is the epoch of its declaration.
-  const hasProved = ({ nonce, withdrawn }: Standing) => nonce % 2 ** 32 > (withdrawn === null ? 0 : 1);
-  if (chances < PROVIDER_EPOCHS || samples.some(({ providers }) => providers.some(hasProved))) return;
-  const text = `no provider of Blend got a proof of its activity into the chain, although they served ${counted(chances, "calm epoch")} in all`;
-  yield { kind: "providers-never-active", text, atMs: last.t, fields: { chances } };
-}
-
 /** Core nodes find each other in every epoch. One without peers can neither pass a block on nor hide its leader. */
 export function* coresHavePeers(facts: Facts): Iterable<Finding> {
   const last = facts.all("blend.seen").at(-1);
   if (!last || !facts.protocol.isPlanned) return;
   const epochs = epochsOf(facts);
-  const isUndisturbed = calmUntil(facts, last);
   const settled = facts
     .all("blend.seen")
     .filter(({ t, isCore }) => isCore && t - epochs.start(epochs.at(t)) >= CHANGE_MS);
   for (const [epoch, samples] of Map.groupBy(settled, ({ t }) => epochs.at(t))) {
     const cores = Map.groupBy(samples, ({ node }) => node);
     // A node that failed to dial in the epoch before may still be waiting to try again.
-    if (cores.size < 2 || !isUndisturbed({ from: epochs.start(epoch - 1), to: epochs.start(epoch + 1) })) continue;
+    const span = { from: epochs.start(epoch - 1), to: Math.min(last.t, epochs.start(epoch + 1)) };
+    if (cores.size < 2 || facts.timeline.explains("lost-message", span)) continue;
     for (const own of cores.values()) {
       const latest = own.at(-1);
       if (!latest || own.length < LOOKS_PER_EPOCH / 2 || own.some(({ peers }) => peers !== 0)) continue;
@@ -170,20 +160,33 @@ export function* coresHavePeers(facts: Facts): Iterable<Finding> {
 
 /** A node carries out a provider's request that it has taken, unless a fault gets in the way. */
 export function* requestsTakeEffect(facts: Facts): Iterable<Finding> {
-  const burst = facts.all("operation.started").find(({ kind }) => kind === "byte-burst" || kind === "count-burst");
   for (const dropped of facts.all("blend.dropped")) {
     const { request, since, blocks, isNonceTaken, t } = dropped;
-    if (!calmUntil(facts, dropped)({ from: since - RECOVERY_MS, to: t })) continue;
+    if (facts.timeline.explains("lost-message", { from: since - RECOVERY_MS, to: t })) continue;
     // The request may only be waiting behind full blocks.
-    if (burst && burst.t < t) continue;
+    if (metBacklog(facts, { from: since, to: t })) continue;
     const why = isNonceTaken ? "; meanwhile, a proof of its activity took the next nonce" : "";
     const did = `took a request to ${request}, but ${counted(blocks, "block")} later its ledger doesn't show that${why}`;
     yield { ...breach("provider-request-lost", dropped, did, { request, isNonceTaken }), lateSinceMs: since };
   }
 }
 
-/** Returns a test of whether all nodes were up, and all links whole, throughout a period before an event. */
-function calmUntil({ events, plan }: Facts, { seq }: RunEvent): (span: Span) => boolean {
-  const troubles = [...linkFaults(events, seq), ...[...awayTimes(events, plan.topology.nodes, seq).values()].flat()];
-  return (span) => !troubles.some((one) => overlap(one, span));
+/** A leader fills its block while transactions wait. So the mempools have drained after this many with room in a row. */
+const DRAINED_BLOCKS = 3;
+
+/** Returns true if the transactions of a burst may have been waiting at some time of a period. */
+export function metBacklog(facts: Facts, { from, to }: Span): boolean {
+  const bursts = facts.all("operation.started").filter(({ kind, t }) => t <= to && isBurst(kind));
+  return bursts.some(({ n, t }) => {
+    const txs = new Set(facts.all("operation.made").flatMap((made) => (made.n === n ? made.tx : [])));
+    const sentAt = facts.all("operation.offered").findLast(({ tx }) => txs.has(tx))?.t ?? t;
+    const since = [...facts.blocks.values()].filter((block) => sentAt < block.t && block.t <= from);
+    const isDrained = (_: unknown, i: number) =>
+      i >= DRAINED_BLOCKS - 1 && since.slice(i + 1 - DRAINED_BLOCKS, i + 1).every((block) => hadRoom(facts, block));
+    return !since.some(isDrained);
+  });
+}
+
+function isBurst(kind: string): boolean {
+  return Object.entries(KINDS).some(([name, one]) => name === kind && one.isBurst);
 }

@@ -2,6 +2,7 @@ import type { HeaderId } from "../../chain/types.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import type { Span } from "../../evidence/folds/away.ts";
 import { foldChain, type SeenEvent } from "../../evidence/folds/chain.ts";
+import { Timeline } from "../../evidence/folds/timeline.ts";
 import type { SlotClock } from "../../evidence/folds/window.ts";
 import type { EventData, EventOf, EventType, RunEvent } from "../../model/events.ts";
 import type { Evidence } from "../../model/expectation.ts";
@@ -32,6 +33,9 @@ export interface Facts extends Evidence {
   readonly isAttached: boolean;
   readonly lives: readonly Life[];
   readonly blocks: ReadonlyMap<HeaderId, SeenEvent>;
+  readonly timeline: Timeline;
+  /** The highest probability with which a healthy network may break a statistical rule. */
+  readonly falseAlarm: number;
   /** Returns the events of one type. */
   all<T extends EventType>(type: T): readonly EventOf<T>[];
   /** Returns true if another expectation already reports that the chain is too slow. */
@@ -42,7 +46,7 @@ export interface Facts extends Evidence {
 export type Rule = (facts: Facts) => Iterable<Finding>;
 
 /** Returns null if the run didn't gather evidence for the rules. */
-export function factsOf(evidence: Evidence, isPaceReported: () => boolean): Facts | null {
+export function factsOf(evidence: Evidence, falseAlarm: number, isPaceReported: () => boolean): Facts | null {
   const byType = Map.groupBy(evidence.events, ({ type }) => type);
   const all = <T extends EventType>(type: T) => (byType.get(type) ?? []) as EventOf<T>[];
   const [protocol] = all("chain.protocol");
@@ -56,6 +60,8 @@ export function factsOf(evidence: Evidence, isPaceReported: () => boolean): Fact
     isAttached,
     lives: foldLives(evidence.events),
     blocks: foldChain(evidence.events).blocks,
+    timeline: new Timeline(evidence),
+    falseAlarm,
     all,
     isPaceReported,
   };

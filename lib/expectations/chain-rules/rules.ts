@@ -6,7 +6,8 @@ import { notJudged } from "../findings.ts";
 import { KnownFaults } from "../known-faults.ts";
 import { judgeViolations } from "../violations.ts";
 import { abandonedTransactionsReturn } from "./abandoned.ts";
-import { coresHavePeers, membersMatchLedger, providersStayActive, requestsTakeEffect } from "./blend.ts";
+import { coresHavePeers, membersMatchLedger, requestsTakeEffect } from "./blend.ts";
+import { providersSeemActive, providersStayActive } from "./blend-activity.ts";
 import {
   chainsImprove,
   finalBlocksAreDeep,
@@ -17,6 +18,7 @@ import {
 } from "./consensus.ts";
 import { type Facts, factsOf, type Rule } from "./facts.ts";
 import { pricesFollowUse } from "./prices.ts";
+import { peersStayConnected, walletsAnswerAtOnce } from "./repairs.ts";
 import { noServerErrors, routesAgree, streamsAreWhole, streamsStayOpen } from "./routes.ts";
 import { estimatesCarryOver, estimatesFollowBlocks } from "./stake.ts";
 import { bootstrapsLast } from "./start-up.ts";
@@ -47,19 +49,27 @@ const RULES: readonly Rule[] = [
 ];
 
 /** The rules whose breach is a warning. */
-const WARNINGS: readonly Rule[] = [noServerErrors, streamsStayOpen];
+const WARNINGS: readonly Rule[] = [
+  noServerErrors,
+  streamsStayOpen,
+  providersSeemActive,
+  peersStayConnected,
+  walletsAnswerAtOnce,
+];
 
 /** @param isPaceReported returns true if another expectation already reports that the chain is too slow */
-export function judgeRules(evidence: Evidence, isPaceReported: () => boolean): Judgement {
-  const facts = factsOf(evidence, isPaceReported);
+export function judgeRules(evidence: Evidence, falseAlarm: number, isPaceReported: () => boolean): Judgement {
+  const facts = factsOf(evidence, falseAlarm, isPaceReported);
   if (!facts) return notJudged("the run recorded no evidence for it");
   const { all } = facts;
+  const dials = all("peer.redialled").length;
   const figures = {
     reports: all("chain.view").length,
     answers: all("chain.audited").reduce((sum, { answers }) => sum + answers, 0),
     streamed: all("finals.streamed").length,
     prices: all("block.priced").length,
     estimates: all("chain.logged").reduce((sum, { estimates }) => sum + estimates.length, 0),
+    ...(dials > 0 && { dials }),
   };
   if (figures.reports === 0) return notJudged("no node reported its chain", figures);
   const examined = [
@@ -71,8 +81,9 @@ export function judgeRules(evidence: Evidence, isPaceReported: () => boolean): J
   ] as const;
   const parts = examined.flatMap(([count, noun]) => (count === 0 ? [] : counted(count, noun)));
   const unknown = facts.protocol.isPlanned ? "" : "; those that need the nodes' settings are left out";
+  const repaired = dials === 0 ? "" : `; the runner dialled a lost peer ${counted(dials, "time")}`;
   return judgeViolations(evidence, {
-    facts: `${names(parts)} keep the rules${unknown}`,
+    facts: `${names(parts)} keep the rules${unknown}${repaired}`,
     figures,
     violations: breaches(RULES, facts, evidence),
     warnings: breaches(WARNINGS, facts, evidence),
@@ -101,6 +112,6 @@ function breaches(rules: readonly Rule[], facts: Facts, evidence: Evidence): rea
   const found = rules.flatMap((rule) => [...rule(facts)]);
   return [...Map.groupBy(found, likeness).values()].flatMap(([first, ...more]) => {
     if (!first || more.length === 0) return first ?? [];
-    return { ...first, text: `${first.text}; it happened ${more.length + 1} times` };
+    return { ...first, text: `${first.text}; it happened ${more.length + 1} times`, count: more.length + 1 };
   });
 }

@@ -6,7 +6,6 @@ import { viewAt } from "../../evidence/folds/leading.ts";
 import { foldStakeless } from "../../evidence/folds/restores.ts";
 import { foldStakeAlive, stakeOf } from "../../evidence/folds/stake-alive.ts";
 import { findWindow, slotAt, slotStart, slotsOf } from "../../evidence/folds/window.ts";
-import { LIVENESS_PROMISE } from "../../evidence/judgement/liveness-limits.ts";
 import { LATE_SLOTS } from "../../evidence/judgement/natural-conflict.ts";
 import { atTime, seconds } from "../../evidence/text.ts";
 import { blendDelaySlots } from "../../model/chain-definition.ts";
@@ -130,7 +129,7 @@ export function* chainMoves(facts: Facts): Iterable<Finding> {
   // Without steps, `keep-up` prolongs a run that ends in a standstill, and judges it.
   const times = [openedAt, ...growths, ...(hasSteps(plan) ? [closedAt] : [])];
   // A standstill can begin in any slot, so the slots share the chance of a false alarm.
-  const limit = LIVENESS_PROMISE.falseAlarm / Math.max(1, (closedAt - openedAt) / slots.slotMs);
+  const limit = facts.falseAlarm / Math.max(1, (closedAt - openedAt) / slots.slotMs);
   let chanceOfNone: ((slot: number) => number) | undefined;
   for (const [i, to] of times.entries()) {
     const from = times[i - 1] ?? to;

@@ -1,4 +1,4 @@
-import type { TxHash } from "../../chain/types.ts";
+import type { HeaderId, TxHash } from "../../chain/types.ts";
 import { BoundedMap } from "../../core/bounded-map.ts";
 import type { EventOf, RunEvent } from "../../model/events.ts";
 import type { BlockPlace } from "./state.ts";
@@ -19,6 +19,8 @@ export class Circumstances {
   /** Nodes whose state came from a node with other keys. */
   readonly withForeignWallet = new Set<string>();
   readonly #blocks = new BoundedMap<number, EventOf<"block.seen">[]>(REMEMBERED_HEIGHTS);
+  /** The nodes that showed each block as their tip. */
+  readonly #tips = new BoundedMap<HeaderId, Set<string>>(REMEMBERED_HEIGHTS);
   /** The faults that are in force, with the nodes that they name. */
   readonly #faults = new Map<string, readonly string[]>();
   #recovered: Set<string> | null = null;
@@ -40,6 +42,9 @@ export class Circumstances {
       }
       case "block.seen":
         this.#blocks.set(event.height, [...(this.#blocks.get(event.height) ?? []), event]);
+        return;
+      case "chain.view":
+        this.#tips.set(event.tip, (this.#tips.get(event.tip) ?? new Set<string>()).add(event.node));
         return;
       case "node.restored":
         if (event.walletOf !== undefined) this.withForeignWallet.add(event.node);
@@ -95,6 +100,12 @@ export class Circumstances {
   /** Returns the other blocks that were seen at the height of this one. */
   rivalsOf({ id, height }: BlockPlace): readonly EventOf<"block.seen">[] {
     return (this.#blocks.get(height) ?? []).filter(({ block }) => block !== id);
+  }
+
+  /** Returns true if a node took a block as its tip, and no rival grew a longer branch that it could have changed to. */
+  stayedOn(node: string, { id, height }: BlockPlace): boolean {
+    const above = this.#blocks.get(height + 1) ?? [];
+    return this.#tips.get(id)?.has(node) === true && above.every(({ parent }) => parent === id);
   }
 
   seenAt({ id, height }: BlockPlace): number | undefined {

@@ -50,8 +50,8 @@ function stillPending(visit: Visit, inclusion: Inclusion | undefined): Doubt[] {
 }
 
 /** True if the node may have got the block as part of a side branch, or the transaction back from one. */
-function hadRival({ line, circumstances }: Visit, { tx, block }: Inclusion): boolean {
-  if (circumstances.rivalsOf(block).length > 0) return true;
+function hadRival({ name, line, circumstances }: Visit, { tx, block }: Inclusion): boolean {
+  if (circumstances.rivalsOf(block).length > 0 && !circumstances.stayedOn(name, block)) return true;
   return line.some((state) => circumstances.rivalsOf(state.block).some(({ txs }) => txs.includes(tx)));
 }
 

@@ -21,12 +21,12 @@ export function groupText(group: Group, active: FaultsAt): string {
 }
 
 export function errorFinding(group: Group, active: FaultsAt): Finding {
-  const { at, counts, module, template, message, lacksOwnTx } = group;
+  const { at, counts, module, template, message, lacksOwnTx, endsService } = group;
   const [node, ...others] = Object.keys(counts);
   const count = countOf(group);
   return {
     kind: "log-error",
-    text: groupText(group, active),
+    text: `${endsService ? "a service ended while its node ran on: " : ""}${groupText(group, active)}`,
     ...(others.length === 0 && { node }),
     atMs: at,
     count,
@@ -38,8 +38,22 @@ export function errorFinding(group: Group, active: FaultsAt): Finding {
       nodes: others.length + 1,
       fault: active(at).at(-1)?.kind ?? null,
       ...(lacksOwnTx && { lacksOwnTx }),
+      ...(endsService && { endsService }),
     },
   };
+}
+
+/** A usual error stands out on a node that logs it at least this often, and this many times as often as any other. */
+const STANDS_OUT = { count: 20, factor: 10 };
+
+/** Returns a finding if one node logs a usual error far more often than the others, while no fault explains it. */
+export function frequentFinding({ usual, calmCounts = {}, message }: Group, nodes: number): Finding[] {
+  const [[node, count] = ["", 0], [, next] = ["", 0]] = Object.entries(calmCounts).sort(([, a], [, b]) => b - a);
+  // Of two nodes, one may simply make most of the blocks.
+  if (nodes < 3 || count < STANDS_OUT.count || count < STANDS_OUT.factor * next) return [];
+  const others = next === 0 ? "no other node did" : `no other node more than ${counted(next, "time")}`;
+  const text = `${node} logged the usual error "${usual}" ${count} times without a fault, and ${others}: ${message}`;
+  return [{ kind: "frequent-error", text, node, fields: { usualError: usual ?? null, count } }];
 }
 
 export function panicFinding(

@@ -11,6 +11,7 @@ import type { RunContext } from "../../model/run-context.ts";
 import type { Finding } from "../../model/verdict.ts";
 import { KnownFaults, knownFaultsFor } from "../known-faults.ts";
 import { countOf, errorFinding, type FaultsAt, type Group, panicFinding } from "./findings.ts";
+import { foldCalmTimes, ranOn } from "./moments.ts";
 import { ownTransactions } from "./own-transactions.ts";
 
 /**
@@ -64,6 +65,11 @@ class Errors {
   readonly #cut: string[] = [];
   /** The lines in which a node lacks a transaction of its own chain. */
   readonly #ofOwnTx = new WeakSet<Complaint>();
+  /** The lines in which a service ended while its node ran on. */
+  readonly #ofEndedService = new WeakSet<Complaint>();
+  /** The usual errors that no fault explains. */
+  readonly #calmGroups = new Map<string, LineGroup>();
+  #isCalm: ((t: number) => boolean) | undefined;
   /** The times at which each node logged a failed write. */
   readonly #failedWrites = new Map<string, number[]>();
   #hasTx: ReturnType<typeof ownTransactions> | undefined;
@@ -129,7 +135,11 @@ class Errors {
     const byFault = Map.groupBy(others, (group) => this.#known.take(errorFinding(group, this.#active)));
     const groups = [
       ...[...byFault.values()].flatMap((alike) => alike.slice(0, MOST_GROUPS)),
-      ...[...this.#usualGroups].map(([usual, group]) => ({ ...this.#recorded(group), usual })),
+      ...[...this.#usualGroups].map(([usual, group]) => ({
+        ...this.#recorded(group),
+        usual,
+        ...this.#calmCounts(usual),
+      })),
     ];
     return { logs: this.#logs, lines: this.#lines, errors: this.#errors, groups, cut: this.#cut };
   }
@@ -138,14 +148,26 @@ class Errors {
     const first = complaintIn(line);
     if (!first?.isError) return;
     this.#errors++;
-    const usual = this.#ctx.nodeKind.usualErrors?.find(({ pattern }) => pattern.test(first.message));
-    if (usual) return addToGroup(this.#usualGroups, first, { node, t }, usual.name);
+    const { nodeKind, plan, recorded: events = [] } = this.#ctx;
+    const usual = nodeKind.usualErrors?.find(({ pattern }) => pattern.test(first.message));
+    if (usual) {
+      this.#isCalm ??= foldCalmTimes({ events, plan });
+      if (this.#isCalm(t)) addToGroup(this.#calmGroups, first, { node, t }, usual.name);
+      return addToGroup(this.#usualGroups, first, { node, t }, usual.name);
+    }
+    const endsService = nodeKind.serviceEnded?.test(first.message) === true && ranOn(events, node, t);
+    if (endsService) this.#ofEndedService.add(first);
     const lacksOwnTx = this.#lacksOwnTx(line, node, t);
     if (lacksOwnTx) this.#ofOwnTx.add(first);
     const alone = () => this.#recorded({ first, firstAt: t, pieces: [], counts: new Map([[node, 1]]) });
     const fits = this.#fits(() => errorFinding(alone(), this.#active));
     const groups = getOrMake(this.#otherGroups, fits, () => new Map<string, LineGroup>());
-    addToGroup(groups, first, { node, t }, `${lacksOwnTx} ${first.module} ${first.template}`);
+    addToGroup(groups, first, { node, t }, `${endsService} ${lacksOwnTx} ${first.module} ${first.template}`);
+  }
+
+  #calmCounts(usual: string): Pick<Group, "calmCounts"> {
+    const calm = this.#calmGroups.get(usual);
+    return calm ? { calmCounts: Object.fromEntries(calm.counts) } : {};
   }
 
   #lacksOwnTx(line: string, node: string, t: number): boolean {
@@ -165,6 +187,7 @@ class Errors {
       at: firstAt,
       counts: Object.fromEntries(counts),
       ...(this.#ctx.nodeKind.graveErrors?.some((pattern) => pattern.test(message)) && { isGrave: true }),
+      ...(this.#ofEndedService.has(first) && { isGrave: true, endsService: true }),
       ...(this.#ofOwnTx.has(first) && { lacksOwnTx: true }),
     };
   }

@@ -7,6 +7,7 @@ import { pause } from "../../core/wait.ts";
 import type { EventData, EventSink, NodeProcess, RunEvent } from "../../model/events.ts";
 import { writeError } from "../files/disk-errors.ts";
 import { measureProcessors, ProcessorWaits, processesOfContainers, waitedMs } from "./machine-load.ts";
+import { NodeMemory } from "./node-memory.ts";
 import { systemClock, wallNow } from "./system-clock.ts";
 import { readSystemFile } from "./system-file.ts";
 
@@ -20,7 +21,7 @@ export const MIN_STEP_MS = 100;
 const MAX_READS = 5;
 /** Interval at which nodes and the disk are checked. */
 const CHECK_MS = 1_000;
-/** Maximum number of nodes whose CPU wait time is measured; a sample is enough. */
+/** Maximum number of nodes whose CPU wait time and memory are measured; a sample is enough. */
 const MAX_NODES = 32;
 /** CPU wait time is recorded only when it reaches this percentage. */
 const MIN_WAITING_PERCENT = 25;
@@ -43,23 +44,26 @@ export interface MachineWatch {
  * @param events receives the problems that are detected
  * @param folder the run's folder, on the disk that its nodes write to
  * @param onBroken called once if the run can't continue
+ * @param oomKills returns how many processes the system has killed for lack of memory
  */
 export function watchMachine(options: {
   events: EventSink;
   folder: string;
   onBroken: (error: CodedError) => void;
+  oomKills?: () => number;
 }): MachineWatch {
-  const { events, folder } = options;
+  const { events, folder, oomKills = oomKillsSinceBoot } = options;
+  const memory = new NodeMemory();
   const over = new AbortController();
   const nodes = new Map<string, NodeProcess>();
-  const killsBefore = oomKills();
+  let killsBefore = oomKills();
   const waited = { ms: 0, of: 0 };
   const failWith = (error: CodedError | null) => {
     if (!error || over.signal.aborted) return;
     over.abort();
     options.onBroken(error);
   };
-  void follow(over.signal, { events, nodes, waited, checkDisk: () => failWith(fullDisk(folder)) });
+  void follow(over.signal, { events, nodes, memory, waited, checkDisk: () => failWith(fullDisk(folder)) });
 
   return {
     measureLoad() {
@@ -85,7 +89,12 @@ export function watchMachine(options: {
       nodes.delete(event.node);
       // If a node exceeded its own memory limit, the network is at fault, not the machine.
       const killed = !event.expected && event.signal === "SIGKILL" && event.cause === undefined;
-      if (killed && oomKills() > killsBefore) failWith(outOfMemory(event.node));
+      if (!killed || oomKills() <= killsBefore) return;
+      const outgrown = memory.outgrown(event.node);
+      if (!outgrown) return failWith(outOfMemory(event.node));
+      killsBefore++;
+      // Other listeners must get the node's end first.
+      queueMicrotask(() => events.emit("node.outgrew", outgrown));
     },
     causeOf(thrown) {
       const full = fullDisk(folder);
@@ -103,12 +112,13 @@ async function follow(
   run: {
     events: EventSink;
     nodes: ReadonlyMap<string, NodeProcess>;
+    memory: NodeMemory;
     /** Collects the average time that nodes waited for a processor, and the time it was measured over. */
     waited: { ms: number; of: number };
     checkDisk: () => void;
   },
 ): Promise<void> {
-  const { events, nodes, waited, checkDisk } = run;
+  const { events, nodes, memory, waited, checkDisk } = run;
   const waits = new ProcessorWaits();
   let last = readClocks();
   let clockSetAt = last;
@@ -131,7 +141,10 @@ async function follow(
     if (ms < CHECK_MS) continue;
     checkedAt = next.now;
     checkDisk();
-    const meanMs = waits.meanMs(processesOf([...nodes.values()].slice(0, MAX_NODES)));
+    const sample = [...nodes].slice(0, MAX_NODES);
+    const processes = processesOf(sample.map(([, process]) => process));
+    for (const [i, [node]] of sample.entries()) memory.measure(node, processes[i] ?? []);
+    const meanMs = waits.meanMs(processes);
     if (meanMs === null) continue;
     // The kernel counts a CPU wait when it ends, so part of it may belong to the previous second.
     const percent = Math.round(100 * Math.min(1, meanMs / ms));
@@ -190,7 +203,7 @@ function fullDisk(folder: string): CodedError | null {
 }
 
 /** Returns how many processes the OOM killer has killed since boot; 0 if unknown. */
-function oomKills(): number {
+function oomKillsSinceBoot(): number {
   if (process.platform !== "linux") return 0;
   return Number(/^oom_kill (\d+)$/m.exec(readSystemFile("/proc/vmstat") ?? "")?.[1] ?? 0);
 }

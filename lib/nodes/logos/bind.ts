@@ -21,6 +21,7 @@ import { clockConfig, machineConfig } from "./config.ts";
 import { START, USER_FILE } from "./files.ts";
 import { withFundings } from "./fundings.ts";
 import { nodeKeys } from "./keys.ts";
+import { watchingWallet } from "./late-wallet.ts";
 import { addressOf, blendAddressOf, dialConfig, downloadConfig, isConfined, peeringConfig } from "./peering.ts";
 import { patchesGas, patchesGenesis } from "./protocol.ts";
 import { correctedIds, feeMismatch, ledgerMismatch, providersMismatch, timeMismatch } from "./read-back.ts";
@@ -157,7 +158,8 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
         const { dialect } = build;
         return { label: labelOf(build), explains404: !("layout" in dialect) || dialect.layout.hasUncles === true };
       };
-      const watched = givingUp(withFundings(name, transport, tell), name, speaker, (error) => context.giveUp?.(error));
+      const counted = watchingWallet(transport, () => context.events?.emit("wallet.behind", { node: name }));
+      const watched = givingUp(withFundings(name, counted, tell), name, speaker, (error) => context.giveUp?.(error));
       return createLogosClient(name, watched, idOf(name));
     },
 

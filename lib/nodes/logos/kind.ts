@@ -12,7 +12,7 @@ import { givingUp } from "./request-forms.ts";
 import { logosObjections, logosSuggestions } from "./restrictions.ts";
 import { LOGOS_SETTINGS, logosRanges, settingsObjections } from "./settings.ts";
 import { logosSource } from "./source.ts";
-import { LOGOS_GRAVE_ERRORS, LOGOS_USUAL_ERRORS } from "./usual-errors.ts";
+import { LOGOS_GRAVE_ERRORS, LOGOS_SERVICE_ENDED, LOGOS_USUAL_ERRORS } from "./usual-errors.ts";
 
 const ATTACHED = { label: "an attached logos-blockchain-node, whose version is unknown,", explains404: false };
 
@@ -46,6 +46,7 @@ export function createLogosKind(env: Variables, path?: string): ChainKind {
       stopping: { signal: "SIGINT", graceMs: 30_000, code: 1 },
       usualErrors: LOGOS_USUAL_ERRORS,
       graveErrors: LOGOS_GRAVE_ERRORS,
+      serviceEnded: LOGOS_SERVICE_ENDED,
       storesBlobs: false,
       // Their clocks stay as they are: with a faster one, a restarted node refuses its own blocks and splits off.
       fast: { consensus: { k: 20, f: 0.5 }, driveMs: 120_000, leastScale: 0.25 },

@@ -7,19 +7,40 @@ const AUGUST_2026 = ["3ae4ba9f4"];
 const AFTER_OCTOBER_2026 = "0.4.0-rc.2";
 const ISSUES = "logos-blockchain/logos-blockchain";
 
+/** The routes whose handlers ask the node's wallet. */
+const OF_WALLET = { pattern: " /(?:wallet|leader|pow|sdp)/| /channel/deposit$| /blend/join$" };
+const CHANGED = { pattern: "^(?!as it is$)" };
+const said = (...reasons: readonly string[]) => ({ pattern: reasons.join("|") });
+
 /** The reasons with which the node refuses a client's mistake. Its handlers turn every error into status 500. */
-const MISTAKES = [
-  "does not have enough funds",
-  "No claimable voucher found",
-  "Ledger state corresponding to block \\w+ not found",
-  "wallet state for unknown block",
-  "Parent header ID not found",
-  "exceeds max_tx_fee",
-  "Transaction builder error: Invalid ledger input bounds",
-  "is missing in ledger",
-  "KMS API error: Failed to get (?:signature\\.|multiple signature: (?:NotRegisteredKeyId|KeyError\\((?:UnsupportedKey|ZkSignError\\(TooManyKeys)))",
-  "Declaration .* not found in ledger",
-  "to_slot must be greater or equal",
+const MISTAKES: readonly BuildFault["where"][] = [
+  // These depend on the node's state, or the sample request names something that no node has.
+  {
+    route: OF_WALLET,
+    said: said(
+      "does not have enough funds",
+      "No claimable voucher found",
+      "Ledger state corresponding to block \\w+ not found",
+      "wallet state for unknown block",
+      "is missing in ledger",
+      "Declaration .* not found in ledger",
+      "KMS API error: Failed to get signature\\.",
+    ),
+  },
+  {
+    route: OF_WALLET,
+    oddity: CHANGED,
+    said: said(
+      "exceeds max_tx_fee",
+      "Transaction builder error: Invalid ledger input bounds",
+      "KMS API error: Failed to get multiple signature: (?:NotRegisteredKeyId|KeyError\\((?:UnsupportedKey|ZkSignError\\(TooManyKeys))",
+    ),
+  },
+  {
+    route: { pattern: " /cryptarchia/(?:headers|blocks|blocks_range)$" },
+    oddity: CHANGED,
+    said: said("Parent header ID not found", "to_slot must be greater or equal"),
+  },
 ];
 
 /**
@@ -87,6 +108,14 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     confirmedIn: AUGUST_2026,
   },
   {
+    id: "wallet-behind",
+    title: "if a block arrives while the node reads a balance, it answers with status 500",
+    expectation: "chain-rules",
+    kind: "wallet-behind",
+    where: { asTipMoved: true },
+    confirmedIn: AUGUST_2026,
+  },
+  {
     id: "included-but-pending",
     title: "after a change of branch, a transaction is both in the chain and in the mempool",
     expectation: "ledger",
@@ -123,7 +152,8 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     title: "too little money, an unknown block, key, note or declaration, and a claim without a reward get status 500",
     expectation: "odd-requests",
     kind: "status-5xx",
-    where: { status: 500, said: { pattern: MISTAKES.join("|") } },
+    where: { status: 500 },
+    anyOf: MISTAKES,
     upstream: `${ISSUES}#3336`,
     confirmedIn: AUGUST_2026,
   },

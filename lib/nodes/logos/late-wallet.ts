@@ -1,8 +1,23 @@
-import type { Transport } from "../../model/node-client.ts";
+import type { NodeRequest, NodeResponse, Transport } from "../../model/node-client.ts";
 import { Caller } from "../client/caller.ts";
 import { overlaid } from "./overlaid.ts";
 
 const ATTEMPTS = 3;
+
+function isBehind({ method }: NodeRequest, { status, text }: NodeResponse): boolean {
+  return method === "GET" && status === 500 && text.includes("wallet state for unknown block");
+}
+
+/** Returns a transport that tells each time that the wallet doesn't know a block which the node itself has chosen. */
+export function watchingWallet(transport: Transport, tell: () => void): Transport {
+  return overlaid(transport, {
+    async request(sent) {
+      const response = await transport.request(sent);
+      if (isBehind(sent, response) && !/[?&]tip=/.test(sent.path)) tell();
+      return response;
+    },
+  });
+}
 
 /**
  * Returns a transport that asks for a balance again if a block arrived meanwhile. The wallet catches up with the tip, and
@@ -13,8 +28,7 @@ export function askingAgain(transport: Transport): Transport {
     async request(sent) {
       for (let attempt = 1; ; attempt++) {
         const response = await transport.request(sent);
-        const isLate = sent.method === "GET" && response.text.includes("wallet state for unknown block");
-        if (response.status !== 500 || !isLate || attempt === ATTEMPTS) return response;
+        if (!isBehind(sent, response) || attempt === ATTEMPTS) return response;
       }
     },
   });

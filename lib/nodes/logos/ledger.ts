@@ -6,6 +6,7 @@ import { CodedError, must } from "../../core/errors.ts";
 import type { LedgerClient, Output, OwnedNote, TxDraft } from "../../model/ledger.ts";
 import type { CallOptions, NodeResponse } from "../../model/node-client.ts";
 import type { Caller } from "../client/caller.ts";
+import { ECONOMY } from "./economy.ts";
 import { atLatestBlock } from "./late-wallet.ts";
 import { noteId } from "./note-id.ts";
 import { BLOCK_OPERATIONS, inscriptionsOf } from "./operations.ts";
@@ -27,10 +28,12 @@ export const WALLET_TIMEOUT_MS = 15_000;
 /** The maximum fee, in units. The price rises every epoch; this covers the longest inscription after 80 epochs. */
 const MAX_FEE = 100_000_000;
 
+const GAS = ECONOMY.gas_profile;
+
 /** The execution gas of each operation, and its size with the opcode and the proof, but without its lists. */
-export const TRANSFER = { gas: 590, bytes: 131 };
-export const INSCRIPTION = { gas: 56, bytes: 165 };
-export const DEPOSIT = { gas: 590, bytes: 198 };
+export const TRANSFER = { gas: GAS.transfer, bytes: 131 };
+export const INSCRIPTION = { gas: GAS.channel_inscribe, bytes: 165 };
+export const DEPOSIT = { gas: GAS.channel_deposit, bytes: 198 };
 export const INPUT_BYTES = 32;
 export const OUTPUT_BYTES = 40;
 /** An epoch raises the price of storage by at most this factor, rounded up. */

@@ -46,3 +46,6 @@ export const LOGOS_GRAVE_ERRORS: readonly RegExp[] = [
   /^Failed to prune ledger state for block\b/,
   /^Fork tip\b/,
 ];
+
+/** The node's framework logs this when a service returns an error. Nothing starts that service again. */
+export const LOGOS_SERVICE_ENDED = /^Error while waiting for Service's task to be completed\b/;

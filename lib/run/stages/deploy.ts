@@ -33,7 +33,9 @@ export async function deploy(run: Run, reserved: Reserved): Promise<Network> {
   const followed = follow(run, cluster, reserved, found);
   const health = withServices(followed.health, run, cluster);
   teardown.background("the block feed", (over) => health.follow(over));
-  teardown.background("the dialling of lost peers", (over) => keepConnected(cluster, nodes, run.clock, over));
+  teardown.background("the dialling of lost peers", (over) =>
+    keepConnected(cluster, nodes, { clock: run.clock, events: run.recorder }, over),
+  );
   const ownWallets = () => (run.nodeKind.chain?.keptWallets ? [] : walletsOf(plan, genesis));
   const wallets = found?.wallets ?? ownWallets();
   const leftDown = new Set(plan.topology.startedBySteps ? plan.topology.nodes.map(({ name }) => name) : []);
@@ -125,7 +127,15 @@ export async function reserve(run: Run, preparedHere: PreparedNodes | null): Pro
     const gateway = deployment.gateway?.() ?? "127.0.0.1";
     const receiveMetrics = () => receiverOf(run, gateway);
     const giveUp = (error: CodedError) => run.broken.abort(error);
-    return await prepared.bind(reserved, { genesis, gateway, needs, receiveMetrics, giveUp, ...deployment.services });
+    return await prepared.bind(reserved, {
+      genesis,
+      gateway,
+      needs,
+      receiveMetrics,
+      giveUp,
+      events: recorder,
+      ...deployment.services,
+    });
   });
   origin?.confirm(nodes.genesisId ?? genesis.id);
   const { binding } = nodes;

@@ -1,7 +1,7 @@
 import { CodedError, errorText, must } from "../../core/errors.ts";
 import { TaskSet } from "../../core/task-set.ts";
 import { waitFor } from "../../core/wait.ts";
-import { AFTERMATH_MS } from "../../evidence/folds/node-troubles.ts";
+import { AFTERMATH_MS } from "../../evidence/folds/timeline.ts";
 import type { RunningNode } from "../../model/cluster.ts";
 import type { RequestMaterial, RouteSample } from "../../model/odd-requests.ts";
 import type { RunContext } from "../../model/run-context.ts";

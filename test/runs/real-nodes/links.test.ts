@@ -59,6 +59,7 @@ describe("real nodes behind relays", { concurrency: 2 }, () => {
         events.flatMap((event) => (event.type === "observation" && event.by === name ? [event.data["peers"]] : []));
       assert.deepEqual(peersOf("validator-2").slice(0, 3), [1, 0, 1]);
       assert.equal(Math.max(...(peersOf("validator-1").concat(peersOf("validator-2")) as number[])), 1);
+      assert.ok(events.some((event) => event.type === "peer.redialled" && event.peer === "validator-2"));
       const { inventory } = readReport(latestRun(cwd));
       assert.deepEqual(inventory.removed, inventory.created);
     }));

@@ -5,6 +5,7 @@ import { Excuses } from "../../../lib/evidence/judgement/excuses.ts";
 import { chainRules } from "../../../lib/expectations/chain-rules.ts";
 import type { Estimate } from "../../../lib/model/chain-rules.ts";
 import type { EventData } from "../../../lib/model/events.ts";
+import { LOGOS_KNOWN_FAULTS } from "../../../lib/nodes/logos/known-faults.ts";
 import { logosProtocol } from "../../../lib/nodes/logos/protocol.ts";
 import { planOf, Recording } from "../../support/recording.ts";
 
@@ -275,4 +276,22 @@ test("a node that bootstraps may take a short branch once a block that the run d
     );
   };
   assert.deepEqual([movesToWorse(5), movesToWorse(6)], [true, false]);
+});
+
+test("the runner's dials are counted, and one that no fault explains is a warning", () => {
+  const dialled = (t: number) => {
+    const run = grown(begun().opened(1, 1), [1]).at(t, "peer.redialled", { node, peer: "validator-1" });
+    return judge(run.closed(60, 1));
+  };
+  assert.match(dialled(5_000).summary, /; the runner dialled a lost peer 1 time$/);
+  assert.deepEqual([dialled(5_000).warnings, dialled(90_000).warnings?.[0]?.kind], [undefined, "connection-lost"]);
+});
+
+test("a wallet that doesn't know its tip is a known fault while the tip moves, and else a warning", () => {
+  const behind = (t: number) => {
+    const run = grown(begun(), [1, 2]).at(t, "wallet.behind", { node }).at(t, "wallet.behind", { node });
+    const { known = [], warnings = [] } = chainRules.judge({ ...run.evidence(), knownFaults: LOGOS_KNOWN_FAULTS }, {});
+    return [...known.map(({ id, count }) => `known ${id} ${count}`), ...warnings.map(({ kind }) => kind)];
+  };
+  assert.deepEqual([behind(5_000), behind(20_000)], [["known wallet-behind 2"], ["wallet-behind"]]);
 });

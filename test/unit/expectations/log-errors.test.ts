@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import test from "node:test";
+import { builtIn } from "../../../lib/cli/registry.ts";
 import { logErrors } from "../../../lib/expectations/log-errors.ts";
 import type { KnownFault } from "../../../lib/model/known-fault.ts";
 import { cutNote } from "../../../lib/model/log-limit.ts";
 import type { RunContext } from "../../../lib/model/run-context.ts";
 import { LOGOS_KNOWN_FAULTS } from "../../../lib/nodes/logos/known-faults.ts";
 import { logosProtocol } from "../../../lib/nodes/logos/protocol.ts";
-import { LOGOS_GRAVE_ERRORS, LOGOS_USUAL_ERRORS } from "../../../lib/nodes/logos/usual-errors.ts";
 import { optionsOf, planOf, Recording } from "../../support/recording.ts";
 
 const plan = planOf({ validators: 3, executors: 0 });
@@ -36,8 +36,7 @@ function judge(logs: readonly Iterable<string>[], setting: Setting = {}) {
     plan,
     wallAtStart: START,
     nodeKind: {
-      usualErrors: LOGOS_USUAL_ERRORS,
-      graveErrors: LOGOS_GRAVE_ERRORS,
+      ...builtIn().registry.nodeKinds.get("logos")?.program,
       protocol: logosProtocol,
       knownFaults,
     },
@@ -276,4 +275,52 @@ test("a log that can't be read is named, and doesn't hide the panic in another",
     [outcome, warnings?.map(({ kind, node }) => [kind, node])],
     ["failed", [["log-unread", "validator-0"]]],
   );
+});
+
+const ended = (second: number) =>
+  line(second, "Error while waiting for Service's task to be completed: channel closed");
+
+test("a service that ends while its node runs on fails the run", () => {
+  const { outcome, summary } = judge([[ended(30)]]);
+  assert.equal(outcome, "failed");
+  assert.match(summary, /^a service ended while its node ran on: 1 error of validator-0, at 30s: .* channel closed$/);
+});
+
+test("a service may end while its node stops or has a full disk, but not in the start after that", () => {
+  const node = "validator-0";
+  const restarted = (recording: Recording) =>
+    recording
+      .at(40_000, "node.ended", { node, start: 1, expected: true, why: "stopped" })
+      .at(40_000, "node.stopped", {
+        node,
+        start: 1,
+        asked: "SIGINT",
+        ms: 12_000,
+        outcome: "clean",
+        code: 0,
+        signal: null,
+      })
+      .at(40_100, "node.started", { node, start: 2, handle: "pid 7", by: "fault" });
+  const outcomes = [10, 30, 41].map((second) => judge([[ended(second)]], { before: restarted }).outcome);
+  assert.deepEqual(outcomes, ["failed", "passed", "failed"]);
+  const full = (recording: Recording) => recording.at(20_000, "node.disk", { node, condition: "full" });
+  assert.equal(judge([[ended(30)]], { before: full }).outcome, "passed");
+});
+
+test("a usual error is a warning if one node logs it far more often than the others while no fault explains it", () => {
+  const warned = (counts: readonly number[], isCut = false) => {
+    const logs = counts.map((count) => [
+      line(1, "started", "INFO"),
+      ...Array.from({ length: count }, () => line(70, "response failed classification=Status code: 500")),
+    ]);
+    const conditions = [{ from: "validator-0", to: "validator-1", delayMs: 0, jitterMs: 0, loss: 1 }];
+    const before = (recording: Recording) => {
+      recording.opened(2, 1);
+      if (isCut) recording.at(30_000, "links.set", { conditions }).at(40_000, "links.set", { conditions: [] });
+      recording.closed(40, 30);
+    };
+    return judge(logs, { before }).warnings?.map(({ kind, node }) => `${kind} ${node}`) ?? [];
+  };
+  assert.deepEqual(warned([2, 50, 0]), ["frequent-error validator-1"]);
+  assert.deepEqual([warned([20, 50, 0]), warned([0, 5, 0]), warned([2, 50, 0], true)], [[], [], []]);
 });

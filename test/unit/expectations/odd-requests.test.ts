@@ -17,11 +17,14 @@ const PLAIN = {
   isUpAfter: true,
 };
 
-function judge(answer: Partial<EventData<"request.answered">>) {
+/** @param fault the kind of a fault that hits the node during the request */
+function judge(answer: Partial<EventData<"request.answered">>, fault?: string) {
   const recording = new Recording(planOf({ validators: 1, executors: 0 }))
     .boot()
-    .at(1_000, "requests.planned", { routes: 1, requests: 1 })
-    .at(40_000, "request.answered", { ...PLAIN, ...answer });
+    .at(1_000, "requests.planned", { routes: 1, requests: 1 });
+  if (fault)
+    recording.at(15_000, "fault.started", { fault: "fault-1", kind: fault, target: PLAIN.node, targets: [PLAIN.node] });
+  recording.at(40_000, "request.answered", { ...PLAIN, ...answer });
   const judged = oddRequests.judge({ ...recording.evidence(), knownFaults: LOGOS_KNOWN_FAULTS }, {});
   const { violations = [], known = [], summary } = judged;
   return { summary, found: [...violations.map(({ kind }) => kind), ...known.map(({ id }) => id)] };
@@ -52,4 +55,24 @@ test("the known fault of dialling doesn't cover a request that names no address"
   const dial = { route: "POST /network/dial_peer", status: 408 };
   assert.deepEqual(judge(dial).found, ["dial-nobody"]);
   assert.deepEqual(judge({ ...dial, field: "addr", oddity: "long" }).found, ["no-answer"]);
+});
+
+test("no fault excuses a node that accepts a malformed request", () => {
+  for (const fault of ["delay", "restart"])
+    assert.deepEqual(judge({ isMalformed: true }, fault).found, ["malformed-accepted"]);
+});
+
+test("a fault of a node's process or disk excuses a failed request, but one of its links or clock doesn't", () => {
+  const found = (fault: string) => judge({ status: 500, said: "oops" }, fault).found;
+  for (const fault of ["restart", "pause", "disk-full"]) assert.deepEqual(found(fault), [], fault);
+  for (const fault of ["partition", "delay", "clock-offset"]) assert.deepEqual(found(fault), ["status-5xx"], fault);
+});
+
+test("a refusal with status 500 is the known fault only on a route and for a request that can cause it", () => {
+  const found = (route: string, oddity: string, said: string) => judge({ route, oddity, said, status: 500 }).found[0];
+  const [noParent, noFunds] = ["Parent header ID not found for child=00", "Wallet does not have enough funds"];
+  assert.equal(found("GET /cryptarchia/headers", "unknown", noParent), "refusals-are-500");
+  assert.equal(found("GET /cryptarchia/headers", "as it is", noParent), "status-5xx");
+  assert.equal(found("POST /wallet/fund", "as it is", noFunds), "refusals-are-500");
+  assert.equal(found("GET /cryptarchia/info", "unknown", noFunds), "status-5xx");
 });

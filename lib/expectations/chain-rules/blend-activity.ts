@@ -1,0 +1,150 @@
+/**
+ * Rules for the proofs with which Blend's providers stay declared. A provider sends its proof for an epoch early in the
+ * next one. A healthy one misses some, so only the epochs in which nothing but a lottery can stop it are judged.
+ */
+
+import { binomialAtMost } from "../../core/statistics/binomial.ts";
+import type { Span } from "../../evidence/folds/away.ts";
+import { foldChain } from "../../evidence/folds/chain.ts";
+import { counted, names } from "../../evidence/text.ts";
+import { epochSlots } from "../../model/chain-definition.ts";
+import type { EventOf } from "../../model/events.ts";
+import type { Finding } from "../../model/verdict.ts";
+import { epochsOf, metBacklog } from "./blend.ts";
+import type { Facts } from "./facts.ts";
+
+/** The numbers of judged epochs without a proof that fail a run: of one provider since its last proof, and of all. */
+const FAILS = { one: 3, all: 6 };
+/** One provider gets a warning from this many epochs on, if the lottery explains them with at most this chance. */
+const WARNS = { epochs: 2, chance: 0.01 };
+/** A proof needs a leader that has it, so an epoch with fewer blocks isn't judged. */
+const LEAST_BLOCKS = 4;
+/** A calm network delivers at least this share of an epoch's messages. */
+const DELIVERED = 0.8;
+
+/** The judged epochs that a provider has served since its last proof. */
+interface Misses {
+  readonly node: string;
+  readonly epochs: readonly number[];
+  /** The probability that a healthy provider wins the lottery in none of them. */
+  readonly chance: number;
+  readonly atMs: number;
+}
+
+/** Each provider gets proofs of its activity into the chain. Otherwise it lapses. */
+export function* providersStayActive(facts: Facts): Iterable<Finding> {
+  const all = missesOf(facts);
+  const never = neverActive(facts, all);
+  yield* never ? [never] : all.filter((one) => isProven(facts, one)).map(inactive);
+}
+
+/** Finds the providers whose missing proofs are suspicious, but too few to fail the run. */
+export function* providersSeemActive(facts: Facts): Iterable<Finding> {
+  const all = missesOf(facts);
+  if (neverActive(facts, all)) return;
+  const isOdd = ({ epochs, chance }: Misses) => epochs.length >= WARNS.epochs && chance <= WARNS.chance;
+  yield* all.filter((one) => isOdd(one) && !isProven(facts, one)).map(inactive);
+}
+
+function isProven(facts: Facts, { node, epochs, chance }: Misses): boolean {
+  // After a restart, a node may have lost its declaration's id with its disk, or its peers may not hear it.
+  const hasRestarted = facts.lives.some((life) => life.node === node && life.start > 1);
+  return epochs.length >= FAILS.one && chance <= facts.falseAlarm / facts.plan.topology.nodes.length && !hasRestarted;
+}
+
+function inactive({ node, epochs, atMs }: Misses): Finding {
+  const text = `${node} served Blend in the calm epochs ${names(epochs.map(String))}, but got no proof of its activity into the chain`;
+  return { kind: "provider-inactive", text, node, atMs, fields: { chances: epochs.length } };
+}
+
+function neverActive(facts: Facts, all: readonly Misses[]): Finding | null {
+  const samples = facts.all("blend.seen");
+  const chances = all.reduce((sum, { epochs }) => sum + epochs.length, 0);
+  const chance = all.reduce((product, one) => product * one.chance, 1);
+  if (chances < FAILS.all || chance > facts.falseAlarm) return null;
+  if (samples.some(({ providers }) => providers.some(hasProved))) return null;
+  const text = `no provider of Blend got a proof of its activity into the chain, although they served ${counted(chances, "calm epoch")} in all`;
+  return { kind: "providers-never-active", text, atMs: samples.at(-1)?.t ?? 0, fields: { chances } };
+}
+
+/** A withdrawal raises the nonce by one too. Since 0.4, the upper half of a nonce is the epoch of its declaration. */
+function hasProved({ nonce, withdrawn }: EventOf<"blend.seen">["providers"][number]): boolean {
+  return nonce % 2 ** 32 > (withdrawn === null ? 0 : 1);
+}
+
+function missesOf(facts: Facts): readonly Misses[] {
+  const samples = facts.all("blend.seen");
+  const last = samples.at(-1);
+  // A patch of Blend's settings may change the lottery.
+  const isPatched = JSON.stringify(facts.plan.chain?.deploymentPatch ?? {}).includes('"blend"');
+  if (!last || !facts.protocol.isPlanned || isPatched) return [];
+  const epochs = epochsOf(facts);
+  const cores = Map.groupBy(
+    samples.filter(({ isCore }) => isCore),
+    ({ t }) => epochs.at(t),
+  );
+  const inChain = new Set(foldChain(facts.events).canonical.map(({ block }) => block));
+  const calm = [...cores].flatMap(([epoch, seen]) => {
+    const span = { from: epochs.start(epoch), to: epochs.start(epoch + 2) };
+    const members = new Set(seen.map(({ node }) => node));
+    return span.to <= last.t && isCalm(facts, span, epoch + 1, inChain) ? { epoch, members } : [];
+  });
+  return facts.plan.topology.nodes.flatMap(({ name: node }) => {
+    const own = samples.flatMap(({ providers }) => providers.filter(({ provider }) => provider === node));
+    // A provider's active epoch is the one whose block has its last proof.
+    const since = own.filter(hasProved).reduce((latest, { active }) => Math.max(latest, active), 0);
+    const until = own.reduce((first, { withdrawn }) => Math.min(first, withdrawn ?? Infinity), Infinity);
+    const missed = calm.filter(
+      ({ epoch, members }) =>
+        members.has(node) && since <= epoch && epoch + 1 < until && knewPrice(facts, node, epoch + 1),
+    );
+    if (missed.length === 0) return [];
+    const chance = missed.reduce((product, { members }) => product * chanceOfNoProof(facts, members.size), 1);
+    const numbers = missed.map(({ epoch }) => epoch);
+    return { node, epochs: numbers, chance, atMs: epochs.start(Math.max(...numbers) + 2) };
+  });
+}
+
+/** Returns true if nothing stood between a provider's work and a block of the epoch in which its proof is due. */
+function isCalm(facts: Facts, span: Span, due: number, inChain: ReadonlySet<string>): boolean {
+  const { ofTip } = epochsOf(facts);
+  const { kept = [], lost = [] } = Object.groupBy(
+    [...facts.blocks.values()].filter(({ slot }) => ofTip(slot) === due),
+    ({ block }) => (inChain.has(block) ? "kept" : "lost"),
+  );
+  // A proof can get lost with its branch.
+  if (kept.length < LEAST_BLOCKS || lost.some(({ txs }) => txs.length > 0)) return false;
+  return !facts.timeline.explains("lost-message", span) && !metBacklog(facts, span);
+}
+
+/**
+ * A provider sends its proof 1/f slots into the epoch, and pays the least fee at its tip. If that tip is still of the
+ * epoch before, and the price of storage rises, leaders drop the proof.
+ */
+function knewPrice(facts: Facts, node: string, due: number): boolean {
+  const { ofTip, start } = epochsOf(facts);
+  const { f, slotMs } = facts.plan.consensus;
+  const sentAt = start(due) + Math.floor(1 / f) * slotMs;
+  const hadEntered = (view: EventOf<"chain.view">) => view.node === node && ofTip(view.slot) === due && view.t < sentAt;
+  if (facts.all("chain.view").some(hadEntered)) return true;
+  const pricesIn = (epoch: number) =>
+    facts
+      .all("block.priced")
+      .flatMap(({ block, storage }) => (ofTip(facts.blocks.get(block)?.slot ?? 0) === epoch ? storage : []));
+  const [before, after] = [pricesIn(due - 1), pricesIn(due)];
+  if (before.length > 0 && after.length > 0) return Math.max(...after) <= Math.min(...before);
+  // Only transactions raise the price.
+  return ![...facts.blocks.values()].some(({ slot, txs }) => ofTip(slot) === due - 1 && txs.length > 0);
+}
+
+/**
+ * Each message that a provider unwraps gives it a token. The token wins if its hash differs from that of the next epoch's
+ * nonce in few enough bits. Short epochs have few tokens, and a strict limit.
+ */
+function chanceOfNoProof({ plan }: Facts, members: number): number {
+  const tokens = members * Math.ceil((epochSlots(plan) * (plan.chain?.blend?.layers ?? 1)) / members);
+  const bitsOf = (count: number) => Math.ceil(Math.log2(count + 1));
+  const limit = Math.max(0, bitsOf(tokens) - bitsOf(members) - 1);
+  const wins = binomialAtMost(8 * Math.ceil(bitsOf(tokens) / 8), 0.5, limit);
+  return (1 - wins / members) ** (DELIVERED * tokens);
+}

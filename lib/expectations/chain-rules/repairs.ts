@@ -1,0 +1,36 @@
+/** The runner helps real nodes in two ways. Each repair is counted, so that it hides no fault. */
+
+import { findWindow } from "../../evidence/folds/window.ts";
+import { atTime } from "../../evidence/text.ts";
+import type { Finding } from "../../model/verdict.ts";
+import { breach, type Facts, moves } from "./facts.ts";
+
+/** Both nodes have dropped a dead connection this long after a fault, in ms. */
+const DROPPED_MS = 60_000;
+/** The run sees a node's new tip within this time, in ms. */
+const SEEN_MS = 3_000;
+
+/** Two neighbours stay connected while no fault comes between them. */
+export function* peersStayConnected(facts: Facts): Iterable<Finding> {
+  const search = findWindow(facts.events);
+  if (!("window" in search)) return;
+  for (const dial of facts.all("peer.redialled")) {
+    const { peer, t } = dial;
+    if (t < search.window.openedAt || facts.timeline.explains("lost-message", { from: t - DROPPED_MS, to: t }))
+      continue;
+    const did = `and ${peer} lost their connection without a fault, and the runner dialled again ${atTime(t)}`;
+    yield breach("connection-lost", dial, did, { peer });
+  }
+}
+
+/** A wallet tells a balance when it is first asked. */
+export function* walletsAnswerAtOnce(facts: Facts): Iterable<Finding> {
+  for (const late of facts.all("wallet.behind")) {
+    const own = facts.lives.filter(({ node }) => node === late.node).flatMap((life) => [...moves(life)]);
+    const asTipMoved = own.some(
+      ([before, after]) => before.tip !== after.tip && before.t - SEEN_MS <= late.t && late.t <= after.t + SEEN_MS,
+    );
+    const did = `couldn't tell a balance ${atTime(late.t)}, because its wallet didn't know its tip`;
+    yield breach("wallet-behind", late, did, { asTipMoved });
+  }
+}

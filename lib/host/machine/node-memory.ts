@@ -1,0 +1,26 @@
+import type { EventData } from "../../model/events.ts";
+import { readSystemFile } from "./system-file.ts";
+
+/** A node has exhausted the memory by itself if it used this many times as much as any other, and this much more. */
+const OUTGROWN = { factor: 4, bytes: 256 * 1024 ** 2 };
+
+/** Remembers the most memory that each node has used, because a killed process no longer tells. */
+export class NodeMemory {
+  readonly #peaks = new Map<string, number>();
+
+  measure(node: string, pids: readonly number[]): void {
+    const kiB = pids.map((pid) =>
+      Number(/^VmHWM:\s+(\d+)/m.exec(readSystemFile(`/proc/${pid}/status`) ?? "")?.[1] ?? 0),
+    );
+    const bytes = 1024 * kiB.reduce((sum, one) => sum + one, 0);
+    if (bytes > (this.#peaks.get(node) ?? 0)) this.#peaks.set(node, bytes);
+  }
+
+  /** Returns the figures of a node that used far more than each of its peers. Null if it didn't, or has none. */
+  outgrown(node: string): EventData<"node.outgrew"> | null {
+    const bytes = this.#peaks.get(node) ?? 0;
+    const peerBytes = Math.max(0, ...[...this.#peaks].flatMap(([other, peak]) => (other === node ? [] : peak)));
+    const isOutgrown = peerBytes > 0 && bytes >= OUTGROWN.factor * peerBytes && bytes - peerBytes >= OUTGROWN.bytes;
+    return isOutgrown ? { node, bytes, peerBytes } : null;
+  }
+}

@@ -1,0 +1,30 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { Circumstances } from "../../../../lib/expectations/ledger/circumstances.ts";
+import { compareTxs } from "../../../../lib/expectations/ledger/transactions.ts";
+import type { Visit } from "../../../../lib/expectations/ledger/visit.ts";
+import { planOf, Recording } from "../../../support/recording.ts";
+
+const [NODE, OTHER] = ["validator-0", "validator-1"];
+
+/** Says how a node came to keep a transaction of block b1 in its mempool, after these blocks. */
+async function pendingAfter(blocks: (run: Recording) => unknown) {
+  const run = new Recording(planOf({ validators: 2, executors: 0 })).boot();
+  blocks(run.at(1_000, "tx.accepted", { tx: "tx", node: NODE } as never));
+  const circumstances = new Circumstances();
+  circumstances.update(run.events);
+  const block = { id: "b1", height: 1 };
+  const state = { block, included: new Map([["tx", { tx: "tx", block }]]) };
+  const visit = { name: NODE, ledger: { mempoolKnowsChain: false }, circumstances, state, line: [state] };
+  const { doubts } = await compareTxs(visit as unknown as Visit, [], ["tx"]);
+  return doubts.map(({ finding }) => finding.fields["after"]);
+}
+
+test("a fork explains a pending transaction of the chain only if the node may have changed its branch", async () => {
+  const rivals = (own: string, rival: string) => (run: Recording) =>
+    run.block(1, { txs: ["tx"], on: [own] }).block(1, { branch: "r", on: [rival] });
+  assert.deepEqual(await pendingAfter(rivals(OTHER, NODE)), ["fork"]);
+  assert.deepEqual(await pendingAfter(rivals(NODE, OTHER)), ["plain-block"]);
+  const outgrown = (run: Recording) => rivals(NODE, OTHER)(run).block(2, { branch: "r", on: [OTHER] });
+  assert.deepEqual(await pendingAfter(outgrown), ["fork"]);
+});
