@@ -7,9 +7,11 @@ const MOST_CHARACTERS = 1_000;
 /** Logs in which every line differs must not fill the memory. */
 const MOST_GROUPS = 10_000;
 
-/** A warning or an error in a log. */
-export interface Complaint {
-  readonly isError: boolean;
+/** A line of a log that has a level. */
+interface Entry {
+  readonly level: "error" | "warning" | "other";
+  /** The position of the level in the line. */
+  readonly from: number;
   /** The part of the node that logged it; empty if the line names none. */
   readonly module: string;
   readonly message: string;
@@ -19,16 +21,31 @@ export interface Complaint {
   readonly template: string;
 }
 
-/** Reads a line without escape sequences. Returns null unless it is a warning or an error. */
-export function complaintIn(line: string): Complaint | null {
+/** A warning or an error in a log. */
+export interface Complaint extends Omit<Entry, "level" | "from"> {
+  readonly isError: boolean;
+}
+
+/** Reads a line without escape sequences. Returns null if it has no level. */
+export function entryIn(line: string): Entry | null {
   const found = LEVEL.exec(line);
-  const [start = "", level = "", module = ""] = found ?? [];
-  if (!found || found.index > LEVEL_WITHIN || !/^[WEF]/.test(level)) return null;
-  const from = found.index + start.length;
-  const message = line.slice(from, from + MOST_CHARACTERS).trim();
+  const [start = "", word = "", module = ""] = found ?? [];
+  if (!found || found.index > LEVEL_WITHIN) return null;
+  const begin = found.index + start.length;
+  const message = line.slice(begin, begin + MOST_CHARACTERS).trim();
   const pieces = message.split(VARIABLE);
   const template = pieces.filter((_, i) => i % 2 === 0).join("#");
-  return { isError: !level.startsWith("W"), module, message, pieces, template };
+  const level = word.startsWith("W") ? "warning" : /^[EF]/.test(word) ? "error" : "other";
+  return { level, from: found.index, module, message, pieces, template };
+}
+
+/** Like {@link entryIn}, but returns null unless the line is a warning or an error. */
+export function complaintIn(line: string): Complaint | null {
+  // Most lines are neither, and this test is much cheaper than reading them.
+  const entry = /WARN|ERROR|FATAL/.test(line) ? entryIn(line) : null;
+  if (!entry || entry.level === "other") return null;
+  const { level, module, message, pieces, template } = entry;
+  return { isError: level === "error", module, message, pieces, template };
 }
 
 /** Lines that differ only in numbers and ids. */

@@ -26,7 +26,6 @@ export const cleanStop: BuiltInExpectation<typeof schema> = {
   needsChain: true,
   // A wrong end is a proof. The other findings say since when the node was late.
   dependsOnPace: false,
-  traits: ["findsLocalHarm"],
 
   planning: {
     describe: ({ withinMs }) => [

@@ -40,7 +40,7 @@ export const convergence: BuiltInExpectation<typeof schema> = {
   comes: "on-request",
   needsChain: true,
   dependsOnPace: true,
-  traits: ["seesSymptoms", "findsLocalHarm"],
+  traits: ["seesSymptoms"],
 
   planning: {
     falseAlarm: ({ falseAlarm = FALSE_ALARM }, { topology }) => topology.nodes.length * falseAlarm,

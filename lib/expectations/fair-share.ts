@@ -39,7 +39,7 @@ export const fairShare: BuiltInExpectation<typeof schema> = {
   comes: "on-request",
   needsChain: true,
   dependsOnPace: true,
-  traits: ["seesSymptoms", "findsLocalHarm"],
+  traits: ["seesSymptoms"],
 
   planning: {
     falseAlarm: ({ falseAlarm }) => falseAlarm,

@@ -16,7 +16,7 @@ export const faultRecovery: BuiltInExpectation<typeof noOptions> = {
   comes: "with-workload",
   needsChain: false,
   dependsOnPace: true,
-  traits: ["seesSymptoms", "findsLocalHarm"],
+  traits: ["seesSymptoms"],
 
   judge: inWindow((evidence, window) => {
     const faults = foldFaults(evidence.events);

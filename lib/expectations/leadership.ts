@@ -33,7 +33,7 @@ export const leadership = standingCheck<typeof schema>({
   options: schema,
   // A starved node can get a rival block before it enters the slot, and then skips its turn.
   dependsOnPace: true,
-  traits: ["seesSymptoms", "findsLocalHarm"],
+  traits: ["seesSymptoms"],
 
   planning: {
     // It tests the gaps between a node's blocks, and their number.

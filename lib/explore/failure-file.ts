@@ -1,31 +1,39 @@
-import { mkdirSync, readFileSync, realpathSync } from "node:fs";
+import { mkdirSync, readFileSync, realpathSync, rmSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
-import type { Hide } from "../core/secrets.ts";
+import { must } from "../core/errors.ts";
 import { counted, duration } from "../evidence/text.ts";
+import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
 import { writeFileAtomicallySync } from "../host/files/atomic-files.ts";
 import { attempt } from "../host/files/attempt.ts";
 import { writeError } from "../host/files/disk-errors.ts";
 import { isOwnFile, isTaken } from "../host/files/own-files.ts";
+import { quoteWord } from "../host/programs/command-words.ts";
 import { isScript } from "../loader/formats.ts";
 import { type LoadedScenario, tasksFileBeside } from "../loader/loader.ts";
 import { hasSteps } from "../model/steps.ts";
+import { knownExpectations } from "../plan/pieces.ts";
+import type { ResolvedPlan } from "../plan/resolve.ts";
 import type { WrittenDocument } from "../plan/written.ts";
+import { actionsOf } from "../search/actions.ts";
 import { faultsOf, isChaos } from "../search/document.ts";
 import { Experiments } from "../search/experiments.ts";
-import { bugOf, type Failure, identityOf, withFormerName } from "../search/failure.ts";
-import { findingPage, isUnedited } from "../search/finding-page.ts";
+import { type Failure, identityOf, withFormerName } from "../search/failure.ts";
+import { type FindingFacts, findingPage } from "../search/finding-page.ts";
+import { titleOf } from "../search/finding-title.ts";
+import { harmOf } from "../search/harm.ts";
+import { isUnedited } from "../search/markdown.ts";
+import { resolvedIfValid } from "../search/planner.ts";
 import { type Lender, scenarioSource } from "../search/print.ts";
 import type { Rate } from "../search/shrink.ts";
 import { comment } from "../search/source-text.ts";
+import { stepsInWords } from "../search/steps-in-words.ts";
+import type { Request } from "../search/story.ts";
 import type { SearchSession, SearchSetting } from "./context.ts";
 
-interface PageFacts {
-  readonly build: string;
-  readonly folder: string | null;
-  readonly document: WrittenDocument;
+export interface PageFacts extends Pick<FindingFacts, "build" | "folder" | "symptoms" | "otherRuns"> {
   readonly shrunk?:
     | {
-        readonly to: Size;
+        readonly end: "smallest" | "budget" | "interrupted" | "lost";
         readonly rate: Rate;
         readonly rateOverSeeds: Rate;
         readonly shownBy: {
@@ -37,7 +45,7 @@ interface PageFacts {
     | undefined;
 }
 
-function pageOf(scenario: string): string {
+export function pageOf(scenario: string): string {
   return scenario.replace(/(\.scenario)?\.\w+$/, ".md");
 }
 
@@ -64,33 +72,51 @@ export class FailureFile {
   readonly path: string;
   /** Gets every run that shrinking makes. */
   readonly experiments: Experiments;
-  readonly #original: LoadedScenario | null;
-  readonly #hide: Hide;
-  #snapshot: string | undefined;
+  readonly #setting: SearchSetting;
+  readonly #session: SearchSession;
+  #written: { readonly document: WrittenDocument; readonly source: string } | undefined;
 
-  constructor(path: string, failure: Failure, { flags, original }: SearchSetting, session: SearchSession) {
+  constructor(path: string, failure: Failure, setting: SearchSetting, session: SearchSession) {
     this.failure = failure;
     this.shown = session.shown(path);
-    this.command = session.commandLine(["run", this.shown, ...flags]);
+    this.command = session.commandLine(["run", this.shown, ...setting.flags]);
     this.path = path;
     this.experiments = new Experiments(failure);
-    this.#original = original;
-    this.#hide = session.hide;
+    this.#setting = setting;
+    this.#session = session;
   }
 
   /** @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */
   write(document: WrittenDocument): void {
-    this.#snapshot = document.snapshot;
     const folder = dirname(this.path);
     try {
       mkdirSync(folder, { recursive: true });
     } catch (thrown) {
       throw writeError(folder, thrown, "file");
     }
-    const hide = this.#hide;
+    const [{ hide }, { original }] = [this.#session, this.#setting];
     const heading = [headingOf(this.failure), this.command];
-    const lender = this.#original && lenderOf(this.#original, realpathSync(folder));
-    writeFileAtomicallySync(this.path, scenarioSource(hide(document), hide(heading), hide(lender)));
+    const lender = original && lenderOf(original, realpathSync(folder));
+    const source = scenarioSource(hide(document), hide(heading), hide(lender));
+    writeFileAtomicallySync(this.path, source);
+    this.#written = { document, source };
+  }
+
+  /** What it wrote last; undefined if it has written nothing. */
+  get written() {
+    return this.#written;
+  }
+
+  /** Removes the scenario and its page, and returns true. It leaves both if the user has changed one. */
+  remove(): boolean {
+    if (!isOwnFile(this.path, (text) => text === this.#written?.source) || !this.mayWritePage) return false;
+    for (const path of [this.path, pageOf(this.path)]) rmSync(path, { force: true });
+    return true;
+  }
+
+  /** False if the user has edited the page, or has a file of that name. */
+  get mayWritePage(): boolean {
+    return !isTaken(pageOf(this.path)) || isOwnFile(pageOf(this.path), isUnedited);
   }
 
   /** The path of the finding's page as the user would type it; null if there is none. */
@@ -98,26 +124,89 @@ export class FailureFile {
     return isTaken(pageOf(this.path)) ? pageOf(this.shown) : null;
   }
 
-  /** Writes the page beside the scenario. A page that the user has edited stays. @throws as `write` */
-  writePage({ build, folder, document, shrunk }: PageFacts): void {
-    const path = pageOf(this.path);
-    if (isTaken(path) && !isOwnFile(path, isUnedited)) return;
+  /** Returns the title and the harm of the finding, as far as the experiments have come. */
+  describe(document: WrittenDocument, { symptoms, shrunk }: Pick<PageFacts, "symptoms" | "shrunk">) {
     const { summary, trace } = { ...this.failure, ...shrunk?.shownBy };
+    const failure = { ...this.failure, summary, trace };
+    const needs = this.experiments.needs(document);
+    const isShrunk = shrunk?.end === "smallest" || needs.length > 0;
+    const all = [failure, ...symptoms.map((one) => one.failure)];
+    return {
+      failure,
+      needs,
+      title: this.#session.hide(titleOf(failure, this.experiments.triggers(), document, isShrunk)),
+      harm: harmOf(all, needs, faultsOf(document).length > 0),
+    };
+  }
+
+  /** Writes the page beside the written scenario. A page that the user has edited stays. @throws as `write` */
+  writePage(given: PageFacts): void {
+    const { build, folder, symptoms, otherRuns, shrunk } = given;
+    if (!this.mayWritePage) return;
+    const { document, source } = must(this.#written, "the written scenario");
+    const { needs, ...described } = this.describe(document, given);
+    const resolved = resolvedIfValid(document, this.#setting.planner);
+    const own = shrunk?.shownBy?.folder ?? folder;
+    const first = folder === null || folder === own ? [] : [{ folder, summary: this.failure.summary }];
     const facts = {
-      // The finding keeps its name, even if the smaller run suggests another.
-      failure: { ...this.failure, summary, ...(trace && { trace: { ...trace, bug: bugOf(this.failure) } }) },
+      ...described,
+      symptoms,
+      steps: stepsInWords(document),
+      expected: resolved ? demandsOf(described.failure, resolved) : [],
+      shrunk: shrunk
+        ? { isSmallest: shrunk.end === "smallest", own: shrunk.rate, overSeeds: shrunk.rateOverSeeds, needs }
+        : null,
       build,
-      size: sizeText(shrunk?.to ?? sizeOf(document)),
-      source: readFileSync(this.path, "utf8"),
+      source,
       file: this.shown,
       command: this.command,
-      rates: shrunk ? { own: shrunk.rate, overSeeds: shrunk.rateOverSeeds } : null,
-      folder: shrunk?.shownBy?.folder ?? folder,
-      snapshot: this.#snapshot,
-      logLines: trace?.logLines ?? [],
+      requests: resolved && hasOnlyRequests(document) ? this.#requestLines(described.failure, resolved) : [],
+      folder: own,
+      otherRuns: [...first, ...otherRuns],
+      snapshot: document.snapshot,
     };
-    writeFileAtomicallySync(path, findingPage(this.#hide(facts)));
+    writeFileAtomicallySync(pageOf(this.path), findingPage(this.#session.hide(facts)));
   }
+
+  /** Returns the commands that start the network and send the requests of a failure. */
+  #requestLines({ trace }: Failure, { plan }: ResolvedPlan): string[] {
+    const { requests = [], isAfterRestart } = trace?.story ?? {};
+    if (requests.length === 0 || isAfterRestart || requests.some(({ path }) => path === undefined)) return [];
+    const { flags } = this.#setting;
+    // Simulated nodes can't stay up.
+    const backend = this.#setting.isSimulated(plan) ? flags.indexOf("--backend") : -1;
+    const up = this.#session.commandLine([
+      "up",
+      this.shown,
+      ...(backend < 0 ? flags : flags.with(backend + 1, "local")),
+    ]);
+    const indexOf = (node: string) => plan.topology.nodes.findIndex(({ name }) => name === node);
+    const curl = ({ node, method = "GET", path = "", body }: Request) => {
+      const data = body === undefined ? [] : ["-H", "content-type: application/json", "--data-raw", body];
+      return [
+        `curl -gi --path-as-is -X ${method} "$(api ${indexOf(node)})"${quoteWord(path)}`,
+        ...data.map(quoteWord),
+      ].join(" ");
+    };
+    return [
+      `UP=$(${up} --json)`,
+      `api() { echo "$UP" | jq -r ".nodes[$1].api"; }`,
+      ...requests.map(curl),
+      "nomos-run down latest",
+    ];
+  }
+}
+
+function hasOnlyRequests(document: WrittenDocument): boolean {
+  const actions = actionsOf(document);
+  return document.workloads.length === 1 && actions.length > 0 && actions.every(({ action }) => "route" in action);
+}
+
+/** Returns what the failed check demands, as `plan` says it. */
+function demandsOf({ expectation }: Failure, { plan, forecast }: ResolvedPlan): readonly string[] {
+  return knownExpectations(plan, { expectations: BUILT_IN_EXPECTATIONS })
+    .filter(({ piece }) => piece.name === expectation)
+    .flatMap(({ kind, options }) => kind.planning?.describe?.(options, plan, forecast) ?? kind.rule);
 }
 
 function lenderOf({ plan: { document, customs }, path, name }: LoadedScenario, folder: string): Lender {

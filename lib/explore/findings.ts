@@ -1,57 +1,77 @@
 import { rmSync } from "node:fs";
-import { basename, relative, resolve } from "node:path";
-import type { WrittenDocument } from "../plan/written.ts";
-import { bugOf, type Failure, identityOf, leadsOf, withFormerName } from "../search/failure.ts";
-import { inParallel, type Trial } from "../search/trial.ts";
-import { FailureFile, freePath } from "./failure-file.ts";
+import { basename, join, relative, resolve } from "node:path";
+import { writeFileAtomicallySync } from "../host/files/atomic-files.ts";
+import { isOwnFile, isTaken } from "../host/files/own-files.ts";
+import { bugOf, type Failure, identityOf, withFormerName } from "../search/failure.ts";
+import { findingIndex, type IndexEntry } from "../search/finding-index.ts";
+import type { Harm } from "../search/harm.ts";
+import { isUnedited } from "../search/markdown.ts";
+import { withPlannedRestart } from "../search/planned-restart.ts";
+import { type Bundle, beginsWith, bundlesOf, distanceOf } from "../search/symptoms.ts";
+import { inParallel, isDecided, type Trial } from "../search/trial.ts";
+import { FailureFile, freePath, pageOf } from "./failure-file.ts";
+import { type Group, lacksRestart, pageFacts, type Sighting, worthKeeping } from "./group.ts";
 import type { FindingsOptions, SavedRun } from "./saved-scenarios.ts";
-import { type Shrunk, shrinkInto } from "./shrinking.ts";
-
-/** The runs that show one bug. The other fields describe the first of them. */
-export interface Group {
-  readonly file: FailureFile;
-  readonly document: WrittenDocument;
-  readonly naturalConflict: number;
-  readonly build: string;
-  readonly folder: string | null;
-  /** The number of the trial; null for a scenario that an earlier search saved. */
-  readonly trial: number | null;
-  readonly seconds: number;
-  /** True if the search wrote the file, so that it may replace it with a smaller one. */
-  readonly mayShrink: boolean;
-  /** False if a saved scenario already stood for the bug. */
-  readonly isNew: boolean;
-  runs: number;
-  shrunk?: Shrunk;
-}
+import { shrinkInto } from "./shrinking.ts";
 
 /** A trial, or a saved scenario. `isOwn` is true if that file stands for the bug. */
 type Origin = { readonly number: number } | { readonly path: string; readonly isOwn: boolean };
+type Run = Sighting["run"];
+
+const INDEX = "index.md";
+/** Ends the name of a bug that fails a check as another one does, but needs no restart. */
+const APART = ", without a restart";
 
 /** The bugs that a search has found, each with its scenario file and its page. */
 export class Findings {
   readonly groups = new Map<string, Group>();
   /** The bugs whose saved scenarios are marked to fail, each with the name of its file. They are no findings. */
   readonly known = new Map<string, string>();
-  readonly #foundBefore = new Set<string>();
+  /** The path of the list of all findings as the user would type it; null if this search has written none. */
+  index: string | null = null;
+  /** The bugs of earlier searches, each with the symptoms that its page lists. */
+  readonly #foundBefore = new Map<string, readonly string[]>();
+  readonly #needRestart = new Set<string>();
+  #savedRuns: readonly SavedRun[] = [];
   readonly #options: FindingsOptions;
 
   constructor(options: FindingsOptions) {
     this.#options = options;
   }
 
+  /** The most direct come first, because their experiments can make those of the others needless. */
   get unshrunk(): readonly Group[] {
-    return [...this.groups.values()].filter(({ mayShrink, shrunk }) => mayShrink && !shrunk);
+    return [...this.groups.values()]
+      .filter(({ mayShrink, shrunk }) => mayShrink && !shrunk)
+      .sort((a, b) => distanceOf(a.file.failure) - distanceOf(b.file.failure));
   }
 
   /** Returns one failure for each bug of a trial that isn't known. */
-  leadsOf({ failures }: Trial): readonly Failure[] {
-    return leadsOf(failures).filter((failure) => this.markOf(failure) === undefined);
+  leadsOf(trial: Trial): readonly Failure[] {
+    return this.#bundlesOf(trial).map(({ lead }) => lead);
+  }
+
+  #bundlesOf({ failures }: Trial): readonly Bundle[] {
+    const isOld = (failure: Failure) => withFormerName(failure).some((one) => this.#foundBefore.has(bugOf(one)));
+    // A mark hides only what the page of its finding lists, and a saved finding stays one.
+    const belongs = (failure: Failure, lead: Failure) =>
+      this.#foundBefore.get(bugOf(lead))?.includes(bugOf(failure)) === true ||
+      (!isOld(failure) && this.markOf(lead) === undefined && beginsWith(failure, lead));
+    const named = failures.map((failure) => this.#toldApart(failure));
+    return bundlesOf(named, belongs, isOld).filter(({ lead }) => this.markOf(lead) === undefined);
+  }
+
+  /** Gives a failure another name if it came without the restart that the bug of its name needs. */
+  #toldApart(failure: Failure): Failure {
+    const { trace } = failure;
+    const bug = bugOf(failure) + APART;
+    const isOther = this.#needRestart.has(bugOf(failure)) || this.#foundBefore.has(bug);
+    return trace && isOther && lacksRestart(failure) ? { ...failure, trace: { ...trace, bug } } : failure;
   }
 
   /** Returns the name of the marked file that makes a failure known. */
   markOf(failure: Failure): string | undefined {
-    return withFormerName(failure).flatMap((one) => this.known.get(bugOf(one)) ?? [])[0];
+    return withFormerName(this.#toldApart(failure)).flatMap((one) => this.known.get(bugOf(one)) ?? [])[0];
   }
 
   /** Returns true if a trial shows a bug that has no group yet. */
@@ -59,73 +79,149 @@ export class Findings {
     return this.leadsOf(trial).some((failure) => !this.groups.has(bugOf(failure)));
   }
 
-  /** Returns true if a trial is the first one of a bug. Trials that run side by side can end in any order. */
+  /** Returns true if a trial is one of the first of a bug. Trials that run side by side can end in any order. */
   wants(trial: Trial, number: number): boolean {
-    const isEarlier = (failure: Failure) => (this.groups.get(bugOf(failure))?.trial ?? 0) > number;
-    return this.leadsOf(trial).some(isEarlier) || this.isNew(trial);
+    return this.leadsOf(trial).some((failure) => {
+      const own = { trial: number, failure };
+      return worthKeeping([...(this.groups.get(bugOf(failure))?.kept ?? []), own]).includes(own);
+    });
   }
 
   add(trial: Trial, number: number): void {
-    for (const failure of this.leadsOf(trial)) this.#add(failure, trial, { number });
+    const bundles = this.#bundlesOf(trial);
+    for (const bundle of bundles) this.#add(bundle, trial, { number });
+    if (bundles.length > 0) this.#writeIndex();
   }
 
   /** A file can show more bugs than its own. Such a bug gets a new file, unless its own file shows it too. */
   addSaved(runs: readonly SavedRun[]): void {
+    const { memory, saved } = this.#options;
+    this.#savedRuns = runs;
     for (const { path, bugs, known } of runs) {
-      for (const bug of bugs) this.#foundBefore.add(bug);
+      const stored = memory?.findingIn(relative(saved, path));
+      for (const bug of bugs) this.#foundBefore.set(bug, stored?.symptoms ?? []);
       for (const bug of known) this.known.set(bug, basename(path).replace(/(\.scenario)?\.\w+$/, ""));
+      if (stored?.needsRestart) this.#needRestart.add(stored.bug);
     }
     for (const isOwn of [true, false]) {
       for (const { path, trial, bugs } of runs) {
-        const failures = this.leadsOf(trial).filter((failure) => bugs.includes(bugOf(failure)) === isOwn);
-        for (const failure of failures) this.#add(failure, trial, { path, isOwn });
+        const bundles = this.#bundlesOf(trial).filter(({ lead }) => bugs.includes(bugOf(lead)) === isOwn);
+        for (const bundle of bundles) this.#add(bundle, trial, { path, isOwn });
       }
     }
+    this.#writeIndex();
   }
 
-  #add(failure: Failure, { run }: Trial, origin: Origin): void {
-    if (!run) return;
-    const group = this.groups.get(bugOf(failure));
-    if (group) group.runs++;
-    else this.#open(failure, run, origin);
-    if (group && "number" in origin && origin.number < (group.trial ?? 0))
-      this.#replace(group, failure, run, origin.number);
+  #add({ lead: failure, symptoms }: Bundle, { run: ran, failures }: Trial, origin: Origin): void {
+    if (!ran) return;
+    const run = { ...ran, folder: ran.folder && this.#options.session.shown(ran.folder) };
+    const old = this.groups.get(bugOf(failure));
+    const isFirst = old && "number" in origin && origin.number < (old.trial ?? 0);
+    const group = isFirst ? this.#replace(old, failure, run, origin.number) : (old ?? this.#open(failure, run, origin));
+    const before = { kept: group.kept, symptoms: group.symptoms.size };
+    group.alongside = failures.map(bugOf).filter((bug) => !old || old.alongside.includes(bug));
+    group.runs++;
+    for (const symptom of symptoms.filter((one) => bugOf(one) !== bugOf(failure))) {
+      if (isFirst || !group.symptoms.has(bugOf(symptom))) group.symptoms.set(bugOf(symptom), { failure: symptom });
+    }
+    if ("number" in origin) group.kept = worthKeeping([...group.kept, { trial: origin.number, failure, run }]);
+    for (const dropped of before.kept.filter((one) => !group.kept.includes(one))) this.#dropFolder(dropped.run.folder);
+    const isKept = group.kept.some((one) => one.run === run);
+    if (group.file.written && (!old || isKept || group.symptoms.size > before.symptoms)) this.#writePage(group);
+  }
+
+  /** Removes the folder of a trial, unless another finding has it too. */
+  #dropFolder(folder: string | null): void {
+    const has = (group: Group) => group.folder === folder || group.kept.some(({ run }) => run.folder === folder);
+    if (folder !== null && ![...this.groups.values()].some(has))
+      rmSync(resolve(this.#options.session.folder, folder), { recursive: true, force: true });
   }
 
   /** Lets an earlier trial stand for its bug, so that a seed gives the same findings with any number of workers. */
-  #replace(old: Group, failure: Failure, run: NonNullable<Trial["run"]>, trial: number): void {
-    const { session, setting, saved, memory } = this.#options;
-    const bug = bugOf(failure);
+  #replace(old: Group, failure: Failure, run: Run, trial: number): Group {
+    const { session, setting } = this.#options;
     const file = new FailureFile(old.file.path, failure, setting, session);
-    const group = { ...old, ...run, folder: run.folder && session.shown(run.folder), file, trial };
-    this.groups.set(bug, group);
-    file.write(run.document);
-    file.writePage(group);
-    memory?.addFinding(relative(saved, file.path), bug, false);
-    if (old.folder !== null && ![...this.groups.values()].some(({ folder }) => folder === old.folder))
-      rmSync(resolve(session.folder, old.folder), { recursive: true, force: true });
+    const group = { ...old, ...run, document: withPlannedRestart(run.document, failure, setting.planner), file, trial };
+    this.groups.set(bugOf(failure), group);
+    file.write(group.document);
+    this.#remember(file, false);
+    return group;
   }
 
-  #open(failure: Failure, run: NonNullable<Trial["run"]>, origin: Origin): void {
+  #open(failure: Failure, run: Run, origin: Origin): Group {
     const { session, setting, saved, memory } = this.#options;
     const bug = bugOf(failure);
     const trial = "number" in origin ? origin.number : null;
     const earlier = "path" in origin && origin.isOwn ? origin.path : undefined;
     const path = earlier ?? freePath(saved, identityOf(failure));
     const file = new FailureFile(path, failure, setting, session);
-    const folder = run.folder && session.shown(run.folder);
-    const name = relative(saved, path);
     const isNew = !withFormerName(failure).some((one) => this.#foundBefore.has(bugOf(one)));
-    const mayShrink = earlier === undefined || memory?.awaitsShrinking(name) === true;
-    const group = { ...run, folder, file, trial, seconds: session.seconds, runs: 1, mayShrink, isNew };
+    const mayShrink = earlier === undefined || memory?.awaitsShrinking(relative(saved, path)) === true;
+    const document = earlier === undefined ? withPlannedRestart(run.document, failure, setting.planner) : run.document;
+    const empty = { runs: 0, symptoms: new Map(), kept: [], alongside: [] };
+    const group = { ...run, ...empty, document, file, trial, seconds: session.seconds, mayShrink, isNew };
     this.groups.set(bug, group);
     if (earlier === undefined) {
-      file.write(run.document);
-      file.writePage(group);
-      memory?.addFinding(name, bug, false);
+      file.write(document);
+      this.#remember(file, false);
     }
     const who = "path" in origin ? `${session.shown(origin.path)} ${origin.isOwn ? "still" : "now"}` : `trial ${trial}`;
     session.note(`${who} fails ${identityOf(failure)}${bug === identityOf(failure) ? "" : `: ${bug}`}`);
+    return group;
+  }
+
+  /** @param alias the name that the file's own run gives the bug */
+  #remember({ path, failure }: FailureFile, isShrunk: boolean, alias = bugOf(failure).replace(APART, "")): void {
+    const { memory, saved } = this.#options;
+    memory?.addFinding(relative(saved, path), bugOf(failure), isShrunk, alias);
+  }
+
+  /** Returns the title and the harm of a finding. One that an earlier search has shrunk keeps those of its page. */
+  summaryOf(group: Group): { readonly title: string; readonly harm: Harm } {
+    const { memory, saved } = this.#options;
+    const { file, document } = group;
+    const { title, harm } = (file.written ? undefined : memory?.findingIn(relative(saved, file.path))) ?? {};
+    if (title !== undefined && harm !== undefined) return { title, harm };
+    const described = file.describe(file.written?.document ?? document, pageFacts(group));
+    return { title: described.title, harm: described.harm };
+  }
+
+  #writePage(group: Group): void {
+    const { memory, saved } = this.#options;
+    const { file, symptoms } = group;
+    file.writePage(pageFacts(group));
+    memory?.describeFinding(relative(saved, file.path), {
+      ...this.summaryOf(group),
+      ...(file.mayWritePage && { symptoms: [...symptoms.keys()].sort() }),
+      needsRestart: this.#needRestart.has(bugOf(file.failure)) || undefined,
+    });
+  }
+
+  #writeIndex(): void {
+    const { memory, saved, session } = this.#options;
+    const linked = (path: string) => relative(saved, isTaken(pageOf(path)) ? pageOf(path) : path);
+    const groups = [...this.groups.values()];
+    const shown = groups.map(
+      (one): IndexEntry => ({
+        ...this.summaryOf(one),
+        state: one.isNew ? "new" : "known",
+        path: linked(one.file.path),
+      }),
+    );
+    const unseen = this.#savedRuns.filter(
+      ({ path }) => isTaken(path) && !groups.some(({ file }) => file.path === path),
+    );
+    const earlier = unseen.flatMap(({ path, trial, bugs: [bug], known }): IndexEntry[] => {
+      if (bug === undefined) return [];
+      const { title = bug, harm } = memory?.findingIn(relative(saved, path)) ?? {};
+      const isShown = this.groups.has(bug) || trial.failures.some((one) => bugOf(one) === bug);
+      const state = isShown ? (known.length > 0 ? "marked" : "known") : isDecided(trial) ? "gone" : "undecided";
+      return [{ state, title, harm, path: linked(path) }];
+    });
+    const path = join(saved, INDEX);
+    if (isTaken(path) ? !isOwnFile(path, isUnedited) : shown.length + earlier.length === 0) return;
+    writeFileAtomicallySync(path, findingIndex([...shown, ...earlier]));
+    this.index = session.shown(path);
   }
 
   /**
@@ -133,24 +229,75 @@ export class Findings {
    * @param budget the time for each, or the time for all together
    */
   async shrink(budget: { readonly eachMs: number } | { readonly allMs: number }, isSimulated: boolean): Promise<void> {
-    const { session, jobs, memory } = this.#options;
-    const waiting = [...this.unshrunk];
-    const lanes = isSimulated ? 1 : Math.max(1, Math.min(jobs, waiting.length));
-    const begun = session.seconds;
+    const { session, jobs } = this.#options;
+    const begun = new Set<Group>();
+    const waiting = () => this.unshrunk.filter((group) => !begun.has(group));
+    const lanes = isSimulated ? 1 : Math.max(1, Math.min(jobs, waiting().length));
+    const begunAt = session.seconds;
     await inParallel(lanes, async () => {
-      for (let group = waiting.shift(); group && !session.interrupted.aborted; group = waiting.shift()) {
-        const rounds = Math.ceil((waiting.length + 1) / lanes);
+      for (let [group] = waiting(); group && !session.interrupted.aborted; [group] = waiting()) {
+        const rounds = Math.ceil(waiting().length / lanes);
+        begun.add(group);
         const budgetMs =
-          "eachMs" in budget ? budget.eachMs : (budget.allMs - 1_000 * (session.seconds - begun)) / rounds;
+          "eachMs" in budget ? budget.eachMs : (budget.allMs - 1_000 * (session.seconds - begunAt)) / rounds;
         if (budgetMs <= 0) continue;
         const { file } = group;
-        const remember = (isShrunk: boolean, alias?: string) =>
-          memory?.addFinding(basename(file.shown), bugOf(file.failure), isShrunk, alias);
         const means = { ...this.#options, budgetMs, jobs: Math.max(1, Math.floor(jobs / lanes)) };
-        group.shrunk = await shrinkInto(file, group.document, means, () => remember(false));
-        file.writePage(group);
-        remember(group.shrunk.end === "smallest" || group.shrunk.end === "lost", group.shrunk.shownBy?.trace?.bug);
+        const shrunk = await shrinkInto(file, group.document, means, () => this.#remember(file, false));
+        group.shrunk = shrunk;
+        this.#remember(file, shrunk.end === "smallest" || shrunk.end === "lost", shrunk.shownBy?.trace?.bug);
+        this.#split(group);
+        this.#writePage(group);
+        this.#join((one) => begun.has(one) && !one.shrunk);
+        this.#writeIndex();
       }
     });
+  }
+
+  /** Opens a second finding if a bug needs a restart, but one of its trials had none. A panic is one bug anyway. */
+  #split(group: Group): void {
+    const { failure, experiments, written } = group.file;
+    if (!written || failure.trace?.role === "crash" || !experiments.needsRestart(written.document)) return;
+    this.#needRestart.add(bugOf(failure));
+    const others = group.kept.filter((one) => lacksRestart(one.failure));
+    group.kept = group.kept.filter((one) => !others.includes(one));
+    group.runs -= others.length;
+    for (const { trial, failure: one, run } of others) {
+      const lead = this.#toldApart(one);
+      const shown = { ...run, folder: run.folder && resolve(this.#options.session.folder, run.folder) };
+      this.#add(
+        { lead, symptoms: [] },
+        { verdict: "failed", why: "", failures: [lead], run: shown },
+        { number: trial },
+      );
+    }
+  }
+
+  /** Puts findings on one page if experiments show that they come and go together. */
+  #join(isBusy: (group: Group) => boolean): void {
+    const brings = ({ file: { experiments, written } }: Group, other: Group) =>
+      written !== undefined && experiments.comesWith(other.file.failure, written.document);
+    const own = [...this.groups.values()]
+      .filter((group) => group.file.written && !isBusy(group))
+      .sort((a, b) => distanceOf(a.file.failure) - distanceOf(b.file.failure));
+    for (const [i, group] of own.entries()) {
+      const bug = bugOf(group.file.failure);
+      // A failure that has also shown alone may have a second cause, which only its own experiments can rule out.
+      const lead = own.slice(0, i).find((one) => {
+        const { failure, mayWritePage } = one.file;
+        const isAlways = group.alongside.includes(bugOf(failure));
+        return (
+          this.groups.has(bugOf(failure)) && mayWritePage && (brings(group, one) || (isAlways && brings(one, group)))
+        );
+      });
+      if (!lead || !group.file.remove()) continue;
+      this.groups.delete(bug);
+      this.#options.memory?.removeFinding(relative(this.#options.saved, group.file.path));
+      const source = group.shrunk ? group.file.written?.source : undefined;
+      lead.symptoms.set(bug, { failure: group.file.failure, source });
+      for (const [name, symptom] of group.symptoms) lead.symptoms.set(name, symptom);
+      this.#writePage(lead);
+      this.#options.session.note(`${bug} comes and goes with ${bugOf(lead.file.failure)}, so they are one finding`);
+    }
   }
 }

@@ -9,6 +9,7 @@ import { attempt, jsonOrNull } from "../host/files/attempt.ts";
 import { writeError } from "../host/files/disk-errors.ts";
 import { foreignError, isTaken } from "../host/files/own-files.ts";
 import { pairsOf } from "../search/coverage.ts";
+import { WORST_FIRST } from "../search/harm.ts";
 import type { Covered } from "../search/mixes.ts";
 
 const counts = v.record(v.string(), v.pipe(v.number(), v.minValue(0)));
@@ -25,7 +26,14 @@ const FindingSchema = v.object({
   alias: v.optional(v.string()),
   /** The digest of the file's text, for as long as it waits to be shrunk. */
   unshrunk: v.optional(v.string()),
+  title: v.optional(v.string()),
+  harm: v.fallback(v.optional(v.picklist(WORST_FIRST)), undefined),
+  /** The other bugs that its page lists as its symptoms. They are no findings in a run that shows this one. */
+  symptoms: v.optional(v.array(v.string())),
+  /** Set if experiments have shown that it needs a restart. The same failure without one is another bug. */
+  needsRestart: v.optional(v.literal(true)),
 });
+export type StoredFinding = v.InferOutput<typeof FindingSchema>;
 const schema = v.object({
   "nomos-run": v.literal("coverage 1"),
   /** By node kind and backend. */
@@ -80,12 +88,25 @@ export class Memory {
   addFinding(name: string, bug: string, isShrunk: boolean, alias = bug): void {
     const unshrunk = isShrunk ? undefined : this.#digestOf(name);
     this.#change(({ findings }) => {
-      findings[name] = { bug, ...(alias !== bug && { alias }), ...(unshrunk && { unshrunk }) };
+      const { alias: _alias, unshrunk: _unshrunk, ...described } = findings[name] ?? {};
+      findings[name] = { ...described, bug, ...(alias !== bug && { alias }), ...(unshrunk && { unshrunk }) };
     });
   }
 
+  /** Stores what the page of a finding says. */
+  describeFinding(name: string, facts: Pick<StoredFinding, "title" | "harm" | "symptoms" | "needsRestart">): void {
+    this.#change(({ findings }) => {
+      const stored = findings[name];
+      if (stored) findings[name] = { ...stored, ...facts };
+    });
+  }
+
+  removeFinding(name: string): void {
+    this.#change(({ findings }) => void Reflect.deleteProperty(findings, name));
+  }
+
   /** Returns the bug for which a search saved this file. */
-  findingIn(name: string): Stored["findings"][string] | undefined {
+  findingIn(name: string): StoredFinding | undefined {
     return this.#read().findings[name];
   }
 

@@ -3,19 +3,18 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { nodeFolder } from "../deployers/managed/node-files.ts";
 import { foldHistory } from "../diagnosis/fold-history.ts";
-import type { Logged } from "../diagnosis/warnings.ts";
-import { complaintIn } from "../evidence/log-groups.ts";
 import { attempt } from "../host/files/attempt.ts";
 import { logLines } from "../host/run-folder/log-lines.ts";
+import { logNames } from "../host/run-folder/node-logs.ts";
 import type { RunEvent } from "../model/events.ts";
-import { plainLine, shortened } from "../model/log-text.ts";
 import { lotteryOf, type NodeKind } from "../model/node-kind.ts";
 import type { Plan } from "../model/plan.ts";
-import { isExpectationThat } from "../model/traits.ts";
+import { isExpectationThat, kindName, nodeKindHas } from "../model/traits.ts";
 import { complaintsIn } from "../recorded/culprit-warnings.ts";
 import type { RunReport } from "../run/run-report.ts";
 import { traced } from "../search/causes.ts";
 import { type Failure, failuresOf, type Trace } from "../search/failure.ts";
+import { type Logs, lastWords, logClues } from "../search/log-clues.ts";
 
 interface FailedRun {
   readonly folder: string;
@@ -37,49 +36,52 @@ export function tracedFailures(
   const history = foldHistory({ plan, events, occupancy: lotteryOf(nodeKind, plan) });
   const { usualErrors = [] } = nodeKind.program;
   const remains = { plan, events, expectations: report.expectations, history, complaints, usualErrors };
-  const isUsual = ({ text }: Logged) =>
-    usualErrors.some(({ pattern }) => pattern.test(complaintIn(text)?.message ?? ""));
-  const unusual = complaints.filter((line) => !isUsual(line));
-  return (unstarted ? failures : traced(failures, remains)).map(({ trace, ...failure }) => {
-    if (!trace) return failure;
-    const logLines = trace.role === "crash" ? lastWords(folder, trace) : [];
-    return { ...failure, trace: { ...trace, logLines: logLines.length > 0 ? logLines : nearest(unusual, trace) } };
-  });
+  const all = unstarted ? failures : traced(failures, remains);
+  const logs = logsOf(folder, events, usualErrors);
+  return all.map(({ trace, ...failure }) => (trace ? { ...failure, trace: withLogs(trace, all, logs) } : failure));
 }
 
-const MOST_LINES = 12;
-/** A line that lies further from the trouble would only mislead, unless it names the cause. */
-const NEAR_MS = 60_000;
-
-/** Returns the first line of each kind of warning, of those kinds that begin nearest to the trouble. */
-function nearest(complaints: readonly Logged[], trace: Trace): string[] {
-  const { node, atMs = Infinity, warning } = trace;
-  const own = complaints.filter((line) => (node ?? line.node) === line.node);
-  const distance = ({ t }: { t: number }) => (atMs === Infinity ? -t : Math.abs(t - atMs));
-  const kinds = [...Map.groupBy(own, ({ text }) => complaintIn(text)?.template)].flatMap(([template, lines]) => {
-    const line = lines.reduce((best, one) => (distance(one) < distance(best) ? one : best));
-    return template === undefined ? [] : [{ ...line, isCause: warning !== undefined && template.startsWith(warning) }];
-  });
-  return kinds
-    .filter((line) => line.isCause || distance(line) <= NEAR_MS)
-    .sort((a, b) => Number(b.isCause) - Number(a.isCause) || distance(a) - distance(b))
-    .slice(0, MOST_LINES)
-    .sort((a, b) => a.t - b.t)
-    .map((line) => `${node === undefined ? `${line.node}: ` : ""}${shortened(line.text)}`);
+function logsOf(folder: string, events: readonly RunEvent[], usualErrors: Logs["usualErrors"]): Logs {
+  const wallTime = events.find((event) => event.type === "run.started")?.wallTime;
+  const timeOf = (wanted: RunEvent["type"]) => events.find(({ type }) => type === wanted)?.t;
+  return {
+    nodes: logNames(folder).filter((name) => events.some((one) => one.type === "node.started" && one.node === name)),
+    linesOf: (node) => logLines(join(folder, "logs", `${node}.log`)),
+    // A simulated run begins at the Unix epoch.
+    startedAt: wallTime ? Date.parse(wallTime) : 0,
+    openedAt: timeOf("window.opened") ?? 0,
+    closedAt: timeOf("window.closed") ?? Infinity,
+    usualErrors,
+  };
 }
 
-/** Returns the lines around the last panic of a node. */
-function lastWords(folder: string, { node }: Trace): string[] {
-  const recent: string[] = [];
-  let words: string[] = [];
-  let after = 0;
-  for (const line of node === undefined ? [] : (attempt(() => logLines(join(folder, "logs", `${node}.log`))) ?? [])) {
-    recent.push(line);
-    if (recent.length > MOST_LINES) recent.shift();
-    if (/panic/.test(line)) after = 2;
-    if (after-- > 0) words = [...recent];
-  }
-  return words.map((line) => plainLine(line).slice(0, 1_000));
+/** A node on another machine dates its lines by another clock. */
+const CLOCK_SLACK_MS = 2_000;
+
+function withLogs(trace: Trace, all: readonly Failure[], logs: Logs): Trace {
+  const { node, role, atMs = logs.closedAt, story } = trace;
+  const others = logs.nodes.filter((name) => name !== node);
+  const unblamed = others.filter((name) => !all.some((one) => one.trace?.node === name));
+  // Lateness lasts, and so may the lines that explain it.
+  const until = role === "symptom" ? Math.max(atMs, logs.closedAt) : atMs + CLOCK_SLACK_MS;
+  const healthy = unblamed.length > 0 ? unblamed : others;
+  const clues = logClues(logs, { node, healthy, until, restartedAt: story?.restartedAt });
+  const isCrash = role === "crash";
+  return {
+    ...trace,
+    // A node that has died lacks all later lines.
+    clues: isCrash ? { ...clues, missing: [] } : clues,
+    ...(node !== undefined && role !== "symptom" && lastWords(logs, node, isCrash ? until : atMs, isCrash)),
+  };
+}
+
+/** Names the nodes that a run has tested. */
+export function testedBuild({ nodeKind, nodeProgram, build }: RunReport, events: readonly RunEvent[]): string {
+  if (!nodeProgram || nodeKindHas(nodeKind, "isEmbedded"))
+    return `${kindName(nodeKind)} nodes, run by nomos-run ${build}`;
+  // Only a running node tells the commit of a build from source.
+  const { version } = events.find((event) => event.type === "build.found") ?? nodeProgram;
+  return `${nodeKind} node ${version}, ${nodeProgram.program}`;
 }
 
 /**

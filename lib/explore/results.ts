@@ -8,12 +8,14 @@ import { paintFor, type Screen } from "../report/screen.ts";
 import { clamp, shortIds } from "../report/shorten.ts";
 import { neverReached, pairsOf } from "../search/coverage.ts";
 import { bugOf, identityOf } from "../search/failure.ts";
+import { HARMS, isPrivate, WORST_FIRST } from "../search/harm.ts";
 import type { Rate } from "../search/shrink.ts";
 import { leastRate } from "../search/trial.ts";
 import { actName } from "../traffic/operations/plainest.ts";
 import type { Exploration } from "./exploring.ts";
 import { sizeOf, sizeText } from "./failure-file.ts";
-import type { Group } from "./findings.ts";
+import type { Findings } from "./findings.ts";
+import type { Group } from "./group.ts";
 import type { Shrunk } from "./shrinking.ts";
 
 /** A row with empty text is left out. A row that the user may copy stays in one line. */
@@ -89,17 +91,24 @@ export function exploreResult(search: Exploration) {
     refused: Object.fromEntries(coverage.refused),
     falseAlarm: coverage.falseAlarm,
     firstError: search.firstError,
-    failures: [...search.findings.groups.values()].map(groupResult),
+    index: search.findings.index,
+    failures: [...search.findings.groups.values()].map((group) => groupResult(group, search.findings)),
   };
 }
 
-function groupResult({ file, document, trial, seconds, runs, naturalConflict, folder, shrunk, isNew }: Group) {
+function groupResult(group: Group, findings: Findings) {
+  const { file, document, trial, seconds, runs, naturalConflict, folder, shrunk, isNew } = group;
+  const { title, harm } = findings.summaryOf(group);
+  const symptoms = [...group.symptoms.values()].map(({ failure }) => identityOf(failure));
   const found = { trial, isNew, seconds, runs, naturalConflict, size: sizeOf(document), shrunk: shrunk ?? null };
   return {
     ...file.failure,
     folder,
     ...shrunk?.shownBy,
     bug: bugOf(file.failure),
+    title,
+    harm,
+    symptoms,
     file: file.shown,
     page: file.page,
     command: file.command,
@@ -157,6 +166,7 @@ function exploreText(result: ExploreResult, screen: Screen): string {
     ["saved", [...savedBy].map(([outcome, { length }]) => `${length} ${outcome}`).join(", ")],
     ...Object.entries(saved).map(([file, state]): Row => ["", ADVICE[state] && `${file} ${ADVICE[state]}`]),
     ["", savedBy.has("failed") ? 'to let a bug that you track pass, add .fail("its issue") to its scenario' : null],
+    ["index", result.index, "whole"],
     ["earlier", earlier.trials > 0 ? `${counted(earlier.trials, "trial")} of other searches guided this one` : null],
     ...coverageRows(result, earlier.themes),
     ...[...Map.groupBy(Object.keys(leftOut), (theme) => leftOut[theme])].map(
@@ -169,7 +179,9 @@ function exploreText(result: ExploreResult, screen: Screen): string {
   ];
   const blocks = [
     `Explored ${name} for ${duration(1_000 * seconds)} with the seed ${printable(seed)}\n${rowsText(rows, screen)}`,
-    ...failures.map((failure) => failureText(failure, screen)),
+    ...failures
+      .toSorted((a, b) => WORST_FIRST.indexOf(a.harm) - WORST_FIRST.indexOf(b.harm))
+      .map((failure) => failureText(failure, screen)),
     verdictLine(verdict, why, screen),
   ];
   return `\n${blocks.join("\n")}`;
@@ -247,10 +259,13 @@ export function verdictLine(verdict: Verdict, why: string, screen: Screen): stri
 }
 
 function failureText(failure: ExploreResult["failures"][number], screen: Screen): string {
-  const { trial, runs, summary, shrunk, size, naturalConflict, folder, command, bug, page } = failure;
+  const { trial, runs, summary, shrunk, size, naturalConflict, folder, command, bug, page, harm } = failure;
   const first = trial === null ? "a saved scenario" : `trial ${trial}`;
   const rows: Row[] = [
-    ["finding", summary],
+    ["finding", failure.title],
+    ["seen", summary],
+    ["also fails", [...new Set(failure.symptoms)].join(", ")],
+    ["private", isPrivate(harm) ? `${HARMS[harm]}, so don't publish it` : null],
     ["cause", bug === identityOf(failure) ? null : bug],
     ...(shrunk ? shrunkRows(shrunk) : [["size", sizeText(size)] as const]),
     [

@@ -65,8 +65,6 @@ export type AsWritten = (durationMs: number) => number;
 export type Trait =
   /** It sees that the network is late or stuck, which a graver failure of another check may explain. */
   | "seesSymptoms"
-  /** What it finds harms only the node that has the bug, so a report of it can be public. */
-  | "findsLocalHarm"
   /** It says whether the run reached a state, or with `hasSeveralStates` one for each of its figures. */
   | "namesStates"
   | "hasSeveralStates"

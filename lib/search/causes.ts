@@ -13,6 +13,7 @@ import type { Plan } from "../model/plan.ts";
 import type { Finding } from "../model/verdict.ts";
 import type { JudgedExpectation } from "../run/judged.ts";
 import { type Failure, identityOf, type Trace, violationsOf } from "./failure.ts";
+import { storyOf } from "./story.ts";
 
 /** What a failed run has left. */
 export interface Remains {
@@ -45,16 +46,25 @@ type Panic = EventOf<"log.panicked">;
 export function traced(failures: readonly Failure[], remains: Remains): readonly Failure[] {
   let unusual: ReturnType<typeof unusualWarnings> | undefined;
   const warningsOf = (node: string) => (unusual ??= unusualWarnings(remains))(node);
+  const known = remains.expectations.flatMap((one) => one.known ?? []);
+  const knownFaults = [...new Set(known.map(({ id, title }) => `${id}: ${title}`))];
   const all = failures.flatMap((failure): Failure[] => {
     const judged = remains.expectations.find(({ expectation }) => expectation === failure.expectation);
     const traces = judged ? tracesOf(failure, judged, remains, warningsOf) : [];
     if (traces.length === 0) return [{ ...failure, trace: { bug: identityOf(failure), role: "proof" } }];
-    const texts = judged?.violations
-      ? violationsOf(judged, failure.finding, remains).map(({ text }) => text)
-      : judged?.findings;
+    const violations = judged ? violationsOf(judged, failure.finding, remains) : [];
+    const texts = judged?.violations ? violations.map(({ text }) => text) : judged?.findings;
     const details = texts?.filter((text) => !failure.summary.includes(text)).slice(0, MOST_DETAILS) ?? [];
     const began = remains.events.find((event) => event.type === "run.started")?.wallTime ?? undefined;
-    return traces.map((trace) => ({ ...failure, trace: { ...trace, details, began } }));
+    // The summary of a check without violations only counts what it found.
+    const found = judged?.findings.find((line) => !judged.details?.some(({ text }) => text === line));
+    return traces.map((trace) => {
+      const violation = violations.find(({ node }) => node === trace.node) ?? violations[0];
+      const isNamed = trace.role === "proof" && trace.node !== undefined && found?.startsWith(trace.node);
+      const symptom = trace.symptom ?? violation?.text ?? (isNamed ? found : undefined);
+      const story = storyOf(trace, violation, remains.events, remains.history);
+      return { ...failure, trace: { ...trace, rule: violation?.kind, symptom, story, details, began, knownFaults } };
+    });
   });
   return [...new Map(all.map((one) => [`${identityOf(one)} ${one.trace?.bug} ${one.trace?.known}`, one])).values()];
 }
@@ -86,6 +96,7 @@ function tracesOf(
       role: "crash",
       node,
       atMs,
+      symptom: panicText(node, location ? String(location) : undefined, String(message)),
     }));
   }
   const [first] = violations;
@@ -108,6 +119,10 @@ function panicName(location: string | undefined, message: string): string {
   return `panic${location === undefined ? "" : ` in ${location}`}: ${wholeWords(fingerprint(message), 42)}`;
 }
 
+function panicText(node: string | undefined, location: string | undefined, message: string): string {
+  return `${node ?? "a node"} panicked${location === undefined ? "" : ` in ${location}`}: ${message}`;
+}
+
 /** An exit has the name of the panic that ended this life of the node, and is known if that panic is. */
 function exitTrace(bug: string, exit: EventOf<"node.ended">, { events, expectations }: Remains): Trace {
   const { node, t: atMs } = exit;
@@ -127,6 +142,7 @@ function exitTrace(bug: string, exit: EventOf<"node.ended">, { events, expectati
     role: "crash",
     node,
     atMs,
+    symptom: panicText(node, panic.location, panic.message),
     ...(!isNew(panic) && { known: true }),
   };
 }

@@ -9,6 +9,8 @@ import { brokenLimits } from "../report/figures.ts";
 import type { JudgedExpectation } from "../run/judged.ts";
 import type { RunReport } from "../run/run-report.ts";
 import { type ActionClues, cluesOf } from "./actions.ts";
+import type { LogClues } from "./log-clues.ts";
+import { NOTICE_MS, type Story } from "./story.ts";
 
 /** One way in which a run failed. The expectation and the kind of finding are its identity. */
 export interface Failure {
@@ -39,7 +41,17 @@ export interface Trace {
   /** The unusual warning that the node logged then, and all that it logged in the run, without numbers and ids. */
   readonly warning?: string | undefined;
   readonly signs?: readonly string[];
+  /** The kind of its first violation, and the most exact sentence about it. */
+  readonly rule?: string | undefined;
+  readonly symptom?: string | undefined;
+  readonly story?: Story;
+  /** The known faults that the run has met, in words. They explain some lines of its logs. */
+  readonly knownFaults?: readonly string[];
+  readonly clues?: LogClues;
+  /** The node's last lines before the trouble. */
   readonly logLines?: readonly string[];
+  /** The node's own frames. Absent unless it panicked. */
+  readonly backtrace?: readonly string[];
   /** The further findings of this kind. */
   readonly details?: readonly string[];
   /** The time of day from which the run's times count, as the logs write it. */
@@ -88,9 +100,6 @@ export function leadsOf(failures: readonly Failure[]): readonly Failure[] {
   const leads = failures.filter((one) => (symptom.includes(one) ? kept.includes(one) : !one.trace?.known));
   return leads.filter((one, i) => leads.findIndex((other) => bugOf(other) === bugOf(one)) === i);
 }
-
-/** Trouble is dated from the last good sign, which can lie this long before its cause. */
-const NOTICE_MS = 30_000;
 
 /** Returns the identity of a failure, in words. */
 export function identityOf({ expectation, finding }: Failure): string {

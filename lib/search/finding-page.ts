@@ -1,90 +1,198 @@
 /** Writes a finding as Markdown that can be pasted into an issue tracker. */
-
-import { digestOf } from "../core/canonical-json.ts";
-import { counted } from "../evidence/text.ts";
-import { hasTrait } from "../expectations/built-in.ts";
-import { bugOf, type Failure, identityOf } from "./failure.ts";
+import { shortIds } from "../diagnosis/words.ts";
+import { counted, few, seconds } from "../evidence/text.ts";
+import type { Need } from "./experiments.ts";
+import { bugOf, type Failure, identityOf, type Trace } from "./failure.ts";
+import { HARMS, type Harm, isPrivate } from "./harm.ts";
+import type { Quote } from "./log-clues.ts";
+import { block, code, prose, sealed } from "./markdown.ts";
 import type { Rate } from "./shrink.ts";
 
-export interface FindingFacts {
+/** A further failure with the same cause. */
+export interface Symptom {
   readonly failure: Failure;
+  /** Set if it was a finding of its own until experiments joined the two. */
+  readonly source?: string | undefined;
+}
+
+/** A further run that showed the failure. */
+export interface OtherRun {
+  readonly summary: string;
+  readonly folder: string;
+}
+
+export interface FindingFacts {
+  readonly title: string;
+  readonly harm: Harm;
+  readonly failure: Failure;
+  readonly symptoms: readonly Symptom[];
+  readonly steps: readonly string[];
+  /** What the failed check demands. */
+  readonly expected: readonly string[];
+  /** Null until the scenario is shrunk. */
+  readonly shrunk: {
+    /** False if the scenario may still have needless parts. */
+    readonly isSmallest: boolean;
+    readonly own: Rate;
+    readonly overSeeds: Rate;
+    readonly needs: readonly Need[];
+  } | null;
   /** The nodes' kind, program and version. */
   readonly build: string;
-  readonly size: string;
   readonly source: string;
   readonly file: string;
   readonly command: string;
-  /** Null until the scenario is shrunk. */
-  readonly rates: { readonly own: Rate; readonly overSeeds: Rate } | null;
+  /** The shell commands that show the bug without a scenario's run, if requests alone do. */
+  readonly requests: readonly string[];
   readonly folder: string | null;
+  readonly otherRuns: readonly OtherRun[];
   /** The folder of the snapshot from which the scenario starts. */
   readonly snapshot?: string | undefined;
-  readonly logLines: readonly string[];
 }
 
-const PRIVATE = `> **This belongs in a private report.** A stranger may be able to use this fault to stop nodes or to make money. Send it
-> to the node's team privately, and not to a public tracker, unless you are sure that nobody can.`;
-
 export function findingPage(facts: FindingFacts): string {
-  const { failure, build, size, source, file, command, rates, folder, snapshot, logLines } = facts;
-  const isLocal = hasTrait("findsLocalHarm")({ kind: failure.expectation });
-  const { node, began } = failure.trace ?? {};
-  const parts = [
-    `# ${code(bugOf(failure))}`,
-    ...(isLocal ? [] : [PRIVATE]),
+  const { title, failure, steps, expected, shrunk, build } = facts;
+  const { trace } = failure;
+  return sealed([
+    `# ${prose(title)}`,
+    ...warning(facts),
+    steps.map((step, i) => `${i + 1}. ${prose(step)}`).join("\n"),
+    ...(expected.length > 0 ? [`**Expected:** ${prose(expected.join("; "))}.`] : []),
+    "**Actual:**",
+    block(shortIds(actual(failure).join("\n"))),
     [
-      `- Build: ${code(build)}`,
+      `- Rate: ${rateText(shrunk)}`,
+      ...needLines(shrunk),
       `- Check that failed: ${code(identityOf(failure))}`,
-      `- Rate: ${rateText(rates)}`,
-      ...(folder === null ? [] : [`- Run folder: ${code(folder)}`]),
+      `- Build: ${code(build)}`,
     ].join("\n"),
-    "## Symptom",
-    block([failure.summary, ...(failure.trace?.details ?? [])].join("\n"), "text"),
-    ...(began === undefined ? [] : [`Times count from the start of the run, at ${code(began)}.`]),
+    ...(trace ? [...backtrace(trace), ...timeline(trace), ...logs(trace)] : []),
+    ...symptoms(facts),
+    ...repeating(facts),
+    ...runs(facts),
+  ]);
+}
+
+const MOST_DETAILS = 3;
+
+function actual({ summary, trace }: Failure): string[] {
+  const { symptom = summary, details = [], backtrace: frames } = trace ?? {};
+  // Each report of a panic repeats its message.
+  const more = frames ? [] : [summary, ...details].filter((text) => !text.startsWith(symptom));
+  return [symptom, ...more.slice(0, MOST_DETAILS)];
+}
+
+function warning({ harm, shrunk }: FindingFacts): string[] {
+  if (isPrivate(harm)) {
+    const send = "Send this page to the node's team, and not to a public tracker.";
+    return [`> **This belongs in a private report:** the evidence shows that ${HARMS[harm]}. ${send}`];
+  }
+  const isOpen = (harm === "crash" || harm === "standstill") && !shrunk?.isSmallest;
+  return isOpen ? ["> It isn't known yet whether traffic alone causes this. Shrink it before you publish it."] : [];
+}
+
+function rateText(shrunk: FindingFacts["shrunk"]): string {
+  if (!shrunk || shrunk.own.runs === 0) return "not measured yet";
+  const { own, overSeeds } = shrunk;
+  const text = ({ failed, runs }: Rate) => `${failed} of ${counted(runs, "run")}`;
+  return `fails in ${text(own)} with its seed${overSeeds.runs === 0 ? "" : `, and in ${text(overSeeds)} with other seeds`}`;
+}
+
+function needLines(shrunk: FindingFacts["shrunk"]): string[] {
+  const needs = (shrunk?.needs ?? []).map(({ text, runs }) => `0 of ${counted(runs, "run")} ${prose(text)}`);
+  return [
+    ...(needs.length > 0 ? [`- Necessary: it fails in ${needs.join(", in ")}`] : []),
+    ...(shrunk?.isSmallest
+      ? []
+      : [`- Some steps may be needless, because shrinking ${shrunk ? "didn't finish" : "hasn't begun"}`]),
+  ];
+}
+
+function backtrace({ backtrace: frames }: Trace): string[] {
+  if (!frames) return [];
+  const none = "The log names no frame of the node. A build with symbols would.";
+  return ["## Backtrace", frames.length > 0 ? block(frames.join("\n")) : none];
+}
+
+function timed(t: number, text: string): string {
+  return `${`${(Math.max(0, t) / 1_000).toFixed(1)}s`.padStart(7)}  ${text}`;
+}
+
+function timeline({ story, atMs, node, role, began }: Trace): string[] {
+  if (!story || story.timeline.length === 0) return [];
+  const text = `>> the trouble ${role === "symptom" ? "begins" : "shows"}${node ? ` at ${node}` : ""}`;
+  const moments = [...story.timeline, ...(atMs === undefined ? [] : [{ t: atMs, text }])].sort((a, b) => a.t - b.t);
+  const { revived } = story;
+  return [
+    "## What happened",
+    ...(began ? [`Times count from the start of the run, at ${code(began)}.`] : []),
+    block(shortIds(moments.map(({ t, text }) => timed(t, text)).join("\n"))),
+    ...(revived
+      ? [`A known panic caused that restart of ${code(revived.node)}. The scenario has a fault for it.`]
+      : []),
+  ];
+}
+
+function logs({ node, knownFaults = [], clues, logLines = [], atMs, role }: Trace): string[] {
+  const name = code(node ?? "");
+  const quoted = (quotes: readonly Quote[] = [], isNamed = false) =>
+    quotes.map(({ t, text, nodes, count }) => {
+      const notes = [...(count > 1 ? [`${count} times`] : []), ...(isNamed ? [few(nodes)] : [])];
+      return timed(t, notes.length > 0 ? `${text}  [${notes.join(", ")}]` : text);
+    });
+  const when = role === "crash" || atMs === undefined ? "" : ` before ${seconds(Math.max(0, atMs))}`;
+  const lists = [
+    [`Where ${name} differs from its healthy peers, with the first line of each kind:`, quoted(clues?.own)],
+    [`Its healthy peers log these lines, but it hasn't since its last start:`, quoted(clues?.missing, true)],
+    ["The lines of its restart that have other numbers than a first start:", quoted(clues?.changed)],
+    [`${clues?.own.length ? "Other unusual" : "Unusual"} warnings and errors:`, quoted(clues?.others, true)],
+    [`The last lines of ${name}${when}:`, logLines],
+  ] as const;
+  const parts = lists.flatMap(([words, lines]) => (lines.length > 0 ? [words, block(lines.join("\n"))] : []));
+  const isPlain = clues && clues.own.length + clues.missing.length + clues.others.length === 0 && role !== "crash";
+  const known = [
+    "The run also met these known faults, which may explain some of those lines:",
+    block(knownFaults.join("\n")),
+  ];
+  if (knownFaults.length > 0 && parts.length > 0) parts.push(...known);
+  return ["## Logs", ...(isPlain || parts.length === 0 ? ["No log has an unusual line."] : []), ...parts];
+}
+
+function symptoms(facts: FindingFacts): string[] {
+  const all = facts.symptoms.filter(({ failure }) => bugOf(failure) !== bugOf(facts.failure));
+  if (all.length === 0) return [];
+  const lines = all.map(({ failure }) => `${identityOf(failure)}: ${failure.trace?.symptom ?? failure.summary}`);
+  const scenarios = all.flatMap(({ failure, source }) =>
+    source === undefined ? [] : [`This scenario shows ${code(identityOf(failure))}:`, block(source, "ts")],
+  );
+  return [
+    "## Other symptoms",
+    "These came with it, in this run or in others. One that shows alone becomes a finding of its own.",
+    block(shortIds(lines.join("\n"))),
+    ...scenarios,
+  ];
+}
+
+function repeating({ requests, file, snapshot, source, command }: FindingFacts): string[] {
+  return [
     "## To repeat it",
-    `Save this scenario as ${code(file)}. It has ${code(size)}.`,
+    `Save this scenario as ${code(file)}.`,
     ...(snapshot === undefined ? [] : [`It starts from the snapshot in ${code(snapshot)}, so attach that folder.`]),
     block(source, "ts"),
     block(command, "sh"),
-    `## Log lines${node === undefined ? "" : ` of ${code(node)}`}`,
-    logLines.length === 0
-      ? "No unusual warning or error was logged near that time."
-      : block(logLines.join("\n"), "text"),
+    ...(requests.length === 0
+      ? []
+      : [
+          "Or start its network, and send the requests yourself. Where one names a block, put in one of the new chain.",
+          block(requests.join("\n"), "sh"),
+        ]),
   ];
-  const text = `${parts.join("\n\n")}\n\n`;
-  return text + sealOf(text);
 }
 
-function rateText(rates: FindingFacts["rates"]): string {
-  if (!rates || rates.own.runs === 0) return "not measured yet";
-  const text = ({ failed, runs }: Rate) => `${failed} of ${counted(runs, "run")}`;
-  const others = rates.overSeeds.runs === 0 ? "" : `, and in ${text(rates.overSeeds)} with other seeds`;
-  return `fails in ${text(rates.own)} with its seed${others}`;
-}
-
-function sealOf(text: string): string {
-  const digest = digestOf(text).slice(-16);
-  return `<!-- nomos-run updates this page until you edit it: ${digest} -->\n`;
-}
-
-/** Returns true if a page is exactly as a search wrote it. */
-export function isUnedited(page: string): boolean {
-  const text = page.slice(0, -sealOf("").length);
-  return page === text + sealOf(text);
-}
-
-/** A node's words must stay text, whatever backticks they have. */
-function fenceFor(text: string, least: number): string {
-  return "`".repeat((text.match(/`+/g) ?? []).reduce((most, { length }) => Math.max(most, length + 1), least));
-}
-
-function code(text: string): string {
-  const fence = fenceFor(text, 1);
-  const pad = fence.length > 1 ? " " : "";
-  return fence + pad + text.replace(/[\p{Cc}\u2028\u2029]+/gu, " ") + pad + fence;
-}
-
-function block(text: string, language: string): string {
-  const fence = fenceFor(text, 3);
-  return `${fence}${language}\n${text.replace(/[^\P{Cc}\n\t]/gu, " ").trimEnd()}\n${fence}`;
+function runs({ folder, otherRuns }: FindingFacts): string[] {
+  const lines = [
+    ...(folder === null ? [] : [`- ${code(folder)} is the run of this page`]),
+    ...otherRuns.map((run) => `- ${code(run.folder)}: ${code(shortIds(run.summary))}`),
+  ];
+  return lines.length > 0 ? ["## Runs", lines.join("\n")] : [];
 }

@@ -25,3 +25,13 @@ export function checked(resolve: () => ResolvedPlan, before: ResolvedPlan): Reso
     throw thrown;
   }
 }
+
+/** The checks can refuse the schedule that a run had, once its targets are fixed. That must not lose its finding. */
+export function resolvedIfValid(document: WrittenDocument, planner: Planner): ResolvedPlan | null {
+  try {
+    return planner.resolve(document);
+  } catch (thrown) {
+    if (thrown instanceof RefusedPlan) return null;
+    throw thrown;
+  }
+}

@@ -56,7 +56,7 @@ test("a finding gets a page beside the user's notes, and a saved finding doesn't
   );
   assert.match(
     readFileSync(join(folder, "agreement-2.md"), "utf8"),
-    /export default .*nomos-run run .* WARN .*bans all its/s,
+    /^# After a pause, nodes differ.*differs from its healthy peers.* WARN .*bans all its.*export default .*nomos-run run /s,
   );
   assert.equal(readFileSync(join(folder, "agreement.md"), "utf8"), "my notes");
 });
@@ -106,4 +106,20 @@ test("a folder for findings below a file is refused before any trial", async (t)
   writeFileSync(join(cwd, "file"), "");
   const { code, stderr } = await nomosRun(t, ["explore", "--to", "file/found", "--trials", "1"], { cwd });
   assert.deepEqual([code, /file is not a folder/.test(stderr)], [64, true]);
+});
+
+test("a bug that a request shows gets its step in words, and curl lines for a network that stays up", async (t) => {
+  const cwd = scratch(t);
+  const send = '.oddRequestsWith((r) => r.send("POST /mantle/status")).withRunDuration("20s").seed("1")';
+  await nomosRun(t, [writeBuggy(cwd, { kind: "fail-statuses" }, 1, send), "--backend", "sim"], { cwd });
+  const flags = ["--expectation", "odd-requests", "--budget", "0s", "--to", "small.scenario.ts"];
+  const { stdout, stderr } = await nomosRun(t, ["shrink", "latest", ...flags], { cwd });
+  assert.match(stdout, /page +small\.md/, stderr);
+  const page = readFileSync(join(cwd, "small.md"), "utf8");
+  assert.match(page, /^# After a request to POST \/mantle\/status, .*\n2\. Send POST \/mantle\/status\n/s);
+  assert.match(
+    page,
+    /nomos-run up small\.scenario\.ts --backend local --json.*\n.*\ncurl .* -X POST "\$\(api 0\)"\/mantle\/status .*--data-raw '/,
+  );
+  assert.doesNotMatch(page, /private report/);
 });

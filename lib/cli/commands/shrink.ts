@@ -4,7 +4,7 @@ import { CodedError } from "../../core/errors.ts";
 import { invalidFlag } from "../../core/refusals.ts";
 import { counted, duration } from "../../evidence/text.ts";
 import { FailureFile, freePath } from "../../explore/failure-file.ts";
-import { tracedFailures } from "../../explore/remains.ts";
+import { testedBuild, tracedFailures } from "../../explore/remains.ts";
 import { type Row, rowsText, shrunkRows } from "../../explore/results.ts";
 import { type Shrunk, shrinkInto } from "../../explore/shrinking.ts";
 import { nodeKindHas } from "../../model/traits.ts";
@@ -15,6 +15,8 @@ import { printable, printableJson } from "../../report/printable.ts";
 import { withRecordedActions } from "../../search/actions.ts";
 import { documentOf, fixedSchedule, withFaults } from "../../search/document.ts";
 import { type Failure, failuresOf, identityOf } from "../../search/failure.ts";
+import { withPlannedRestart } from "../../search/planned-restart.ts";
+import { bundlesOf } from "../../search/symptoms.ts";
 import type { Arguments } from "../arguments.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { EXIT, verdictExit } from "../exit-codes.ts";
@@ -75,10 +77,8 @@ export const shrinkCommand: CommandDetail = {
     );
     const withTraces = nodeKind ? tracedFailures({ folder, plan, events, report: recorded.report }, nodeKind) : [];
     const failure = withTraces.find((one) => identityOf(one) === identityOf(chosen)) ?? chosen;
-    const document = withFaults(
-      withRecordedActions(documentOf(plan, setting.original?.plan.document, registry), events),
-      fixedSchedule(plan, events),
-    );
+    const listed = withRecordedActions(documentOf(plan, setting.original?.plan.document, registry), events);
+    const document = withPlannedRestart(withFaults(listed, fixedSchedule(plan, events)), failure, setting.planner);
     const pace = readPace(args, plan, await new ProofPace(nodeBinary, registry, world).proofMs(plan));
     const means = {
       setting,
@@ -90,10 +90,19 @@ export const shrinkCommand: CommandDetail = {
     const file = new FailureFile(path, failure, setting, session);
     session.note(`shrinking ${identityOf(failure)} into ${file.shown}, for up to ${duration(means.budgetMs)}`);
     const shrunk = await shrinkInto(file, document, { ...means, session });
+    const symptoms = bundlesOf(withTraces).find(({ lead }) => lead === failure)?.symptoms ?? [];
+    file.writePage({
+      build: testedBuild(recorded.report, events),
+      folder: session.shown(folder),
+      symptoms: symptoms.map((one) => ({ failure: one })),
+      otherRuns: [],
+      shrunk,
+    });
     const result = {
       v: 1,
       ...failure,
       file: file.shown,
+      page: file.page,
       command: file.command,
       runs: session.workers.runs,
       seconds: session.seconds,
@@ -148,10 +157,15 @@ const UNSHRUNK: Readonly<Record<Shrunk["end"], string>> = {
   interrupted: "Stopped before shrinking",
 };
 
-function resultText({ failure, command }: FailureFile, shrunk: Shrunk, { workers, seconds, world }: Session): string {
+function resultText(
+  { failure, command, page }: FailureFile,
+  shrunk: Shrunk,
+  { workers, seconds, world }: Session,
+): string {
   const rows: Row[] = [
     ["finding", shrunk.shownBy?.summary ?? failure.summary],
     ...shrunkRows(shrunk),
+    ["page", page, "whole"],
     ["evidence", shrunk.shownBy?.folder, "whole"],
     ["repeat", command, "whole"],
   ];

@@ -5,16 +5,14 @@ import { createInterface } from "node:readline";
 import type { ErrorCode } from "../../core/error-codes.ts";
 import { CodedError, errorText, must } from "../../core/errors.ts";
 import { asLine, CANCEL, END, type Job, REPLY_MARK, type Reply, type Request } from "../../explore/protocol.ts";
-import { dropIdleState, tracedFailures } from "../../explore/remains.ts";
+import { dropIdleState, testedBuild, tracedFailures } from "../../explore/remains.ts";
 import { dieAfterParent } from "../../host/runtime/parent-watch.ts";
 import { sourcesOf } from "../../loader/kept-sources.ts";
 import type { RunEvent } from "../../model/events.ts";
-import { kindName, nodeKindHas } from "../../model/traits.ts";
 import { withCustomNodeKind } from "../../plan/custom-node-kind.ts";
 import { type ResolvedPlan, resolve } from "../../plan/resolve.ts";
 import { RefusedPlan } from "../../plan/written.ts";
 import { renderError } from "../../report/error-text.ts";
-import type { RunReport } from "../../run/run-report.ts";
 import { verdictOf } from "../../run/stages/judge.ts";
 import { startRun } from "../../run/start.ts";
 import { withRecordedActions } from "../../search/actions.ts";
@@ -162,7 +160,7 @@ async function runJob(
       falseAlarm: falseAlarmOf(resolved, faults.length),
     },
     naturalConflict: forecast.naturalConflict,
-    build: buildText(report, events),
+    build: testedBuild(report, events),
     folder: verdict === "failed" ? started.folder : null,
   };
   // A scenario file is evaluated once in a process, so its variables would carry over to the next run.
@@ -175,12 +173,4 @@ async function runJob(
     isSpent: hasCode || report.verdict === "error",
     isLost: verdict === "error" && report.errors.some(({ code }) => TAKEN_AWAY.includes(code)),
   };
-}
-
-function buildText({ nodeKind, nodeProgram, build }: RunReport, events: readonly RunEvent[]): string {
-  if (!nodeProgram || nodeKindHas(nodeKind, "isEmbedded"))
-    return `${kindName(nodeKind)} nodes, run by nomos-run ${build}`;
-  // Only a running node tells the commit of a build from source.
-  const { version } = events.find((event) => event.type === "build.found") ?? nodeProgram;
-  return `${nodeKind} node ${version}, ${nodeProgram.program}`;
 }

@@ -72,7 +72,10 @@ test("environment variables override the defaults and the plan", () => {
     NOMOS_OTLP_METRICS_ENDPOINT: TRACES,
     OTEL_METRIC_EXPORT_INTERVAL: "2000",
   });
-  assert.deepEqual([level, metricsUrl, env], ["WARN", TRACES, { OTEL_METRIC_EXPORT_INTERVAL: "2000", NO_COLOR: "1" }]);
+  assert.deepEqual(
+    [level, metricsUrl, env],
+    ["WARN", TRACES, { OTEL_METRIC_EXPORT_INTERVAL: "2000", NO_COLOR: "1", RUST_BACKTRACE: "1" }],
+  );
 });
 
 for (const [name, value] of Object.entries({

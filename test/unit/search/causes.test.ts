@@ -7,7 +7,6 @@ import type { JudgedExpectation } from "../../../lib/run/judged.ts";
 import { traced } from "../../../lib/search/causes.ts";
 import { CoverageTotals, coverageOf } from "../../../lib/search/coverage.ts";
 import { bugOf, type Failure, failuresOf, isSame, leadsOf, type Trace } from "../../../lib/search/failure.ts";
-import { findingPage, isUnedited } from "../../../lib/search/finding-page.ts";
 import { Recording } from "../../support/recording.ts";
 import { plannerOf } from "./support.ts";
 
@@ -66,32 +65,6 @@ test("shrinking doesn't slide to the same symptom with another cause", () => {
   assert.deepEqual(
     [after("noise", "rare"), after("common")].map((one) => isSame(one, after("rare"))),
     [true, false],
-  );
-});
-
-function pageOf(expectation: string, logLines: string[] = []) {
-  const rates = { own: { failed: 1, runs: 1 }, overSeeds: { failed: 4, runs: 9 } };
-  const facts = { build: "b", size: "1 fault", source: "// s", file: "f", command: "c", rates, folder: null, logLines };
-  return findingPage({ ...facts, failure: failure(expectation, { bug: "`x` <b>", role: "proof" }) });
-}
-
-test("a page keeps a node's words as text, and shows whether the user has edited it", () => {
-  const page = pageOf("ledger", ["```", "# no heading"]);
-  assert.match(page, /^# `` `x` <b> ``\n/);
-  assert.ok(page.includes("````text\n```\n# no heading\n````"));
-  assert.match(page, /4 of 9 runs with other seeds/);
-  assert.deepEqual([page, `${page}my notes\n`, page.replace("Symptom", "Seen"), ""].map(isUnedited), [
-    true,
-    false,
-    false,
-    false,
-  ]);
-});
-
-test("a page asks for a private report if a stranger might stop nodes or make money", () => {
-  assert.deepEqual(
-    ["no-unexpected-exit", "ledger", "clean-stop"].map((kind) => pageOf(kind).includes("private report")),
-    [true, true, false],
   );
 });
 

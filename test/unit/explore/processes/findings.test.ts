@@ -9,25 +9,32 @@ import { dropIdleState } from "../../../../lib/explore/remains.ts";
 import { savedRun } from "../../../../lib/explore/saved-scenarios.ts";
 import { scenario } from "../../../../lib/index.ts";
 import { coverageOf } from "../../../../lib/search/coverage.ts";
-import type { Failure } from "../../../../lib/search/failure.ts";
+import { fixedFault, withFaults } from "../../../../lib/search/document.ts";
+import type { Failure, Trace } from "../../../../lib/search/failure.ts";
 import type { Trial } from "../../../../lib/search/trial.ts";
 import { scratch } from "../../../support/program.ts";
 import { openSearch } from "../../../support/search-session.ts";
 import { plannerOf } from "../../search/support.ts";
 
-const written = scenario("two")
-  .topologyWith((t) => t.validators(2))
+const written = scenario("three")
+  .topologyWith((t) => t.validators(3))
   .build();
 const { plan, customs } = plannerOf(written).resolve(written.document);
 
-function failure(expectation: string): Failure {
-  return { expectation, finding: "", summary: "", trace: { bug: expectation, role: "proof", node: "validator-1" } };
+function failure(expectation: string, more: Partial<Trace> = {}): Failure {
+  const trace = { bug: expectation, role: "proof", node: "validator-1", ...more } as const;
+  return { expectation, finding: "", summary: `${expectation} is broken`, trace };
 }
 
-function failing(seed: string, bugs = ["ledger"]): Trial {
+function failing(seed: string, bugs: readonly (string | Failure)[] = ["ledger"], document = written.document): Trial {
   const coverage = { ...coverageOf([], { plan, events: [] }, customs), refused: [], falseAlarm: 0 };
-  const run = { document: { ...written.document, seed }, coverage, naturalConflict: 0, build: "", folder: null };
-  return { verdict: "failed", why: "", failures: bugs.map(failure), run };
+  const run = { document: { ...document, seed }, coverage, naturalConflict: 0, build: "", folder: null };
+  return {
+    verdict: "failed",
+    why: "",
+    failures: bugs.map((one) => (typeof one === "string" ? failure(one) : one)),
+    run,
+  };
 }
 
 /** Returns the findings of a new search, after an earlier one has saved `ledger.scenario.ts`. */
@@ -51,16 +58,20 @@ test("a trial is saved although a file that no longer fails was saved for a bug 
   assert.match(readFileSync(join(saved, "ledger.scenario.ts"), "utf8"), /seed\("old"\)/);
 });
 
-test("the first trial of a bug stands for it, whichever ends first", async (t) => {
+test("the first trial of a bug stands for it, whichever ends first, and the first three are kept", async (t) => {
   const { saved, findings } = await secondSearch(t);
-  const wanted = [5, 3, 4].map((number) => {
+  const wanted = [6, 3, 5, 4, 7].map((number) => {
     const trial = failing(`trial-${number}`);
     const isWanted = findings.wants(trial, number);
     findings.add(trial, number);
     return isWanted;
   });
-  assert.deepEqual(wanted, [true, true, false]);
-  assert.deepEqual([findings.groups.get("ledger")?.trial, findings.groups.get("ledger")?.runs], [3, 3]);
+  assert.deepEqual(wanted, [true, true, true, true, false]);
+  assert.deepEqual([findings.groups.get("ledger")?.trial, findings.groups.get("ledger")?.runs], [3, 5]);
+  assert.deepEqual(
+    findings.groups.get("ledger")?.kept.map(({ trial }) => trial),
+    [3, 4, 5],
+  );
   for (const name of ["ledger-2.scenario.ts", "ledger-2.md"])
     assert.match(readFileSync(join(saved, name), "utf8"), /seed\("trial-3"\)/);
 });
@@ -87,8 +98,8 @@ test("a run keeps the state of the node at fault, and of all nodes if they disag
     dropIdleState(folder, plan, [failure(expectation)]);
     return homes.map((home) => readdirSync(home).includes("state"));
   };
-  assert.deepEqual(keptAfter("ledger"), [false, true]);
-  assert.deepEqual(keptAfter("agreement"), [true, true]);
+  assert.deepEqual(keptAfter("ledger"), [false, true, false]);
+  assert.deepEqual(keptAfter("agreement"), [true, true, true]);
 });
 
 test("a bug that a saved file shows beside its own stays with its own file, unless that one has passed", async (t) => {
@@ -124,4 +135,114 @@ test("a mark covers only the file's own bug, and is reported if the file shows o
   const trial = { ...failing("old", ["logs"]), expectedFailure: { reason: "tracked" } };
   const { known, state } = savedRun(join(search.saved, "ledger.scenario.ts"), trial, search);
   assert.deepEqual([known, state], [["ledger"], "passed unexpectedly"]);
+});
+
+const RESTARTING = withFaults(written.document, [fixedFault({ kind: "restart", targets: ["validator-1"] }, 5_000)]);
+
+function afterRestart(expectation: string, atMs: number): Failure {
+  const story = { triggers: [{ name: "a restart", of: "node" }], timeline: [], isAfterRestart: true } as const;
+  return failure(expectation, { atMs, story });
+}
+
+const PLAIN = failure("ledger", { atMs: 9_000, story: { triggers: [], timeline: [], isAfterRestart: false } });
+
+/** Opens searches in one folder. Each begins with these results of the saved files, by their names. */
+async function searches(t: TestContext) {
+  const opened = await openSearch(t, written);
+  const options = { ...opened, memory: new Memory(opened.saved, "nodes", "build") };
+  const begin = (trials: Record<string, Trial> = {}) => {
+    const findings = new Findings(options);
+    const runs = Object.entries(trials).map(([name, trial]) =>
+      savedRun(join(opened.saved, `${name}.scenario.ts`), trial, options),
+    );
+    findings.addSaved(runs);
+    return findings;
+  };
+  return { ...opened, begin, read: (name: string) => readFileSync(join(opened.saved, name), "utf8") };
+}
+
+/** Adds experiments in which the scenario shows these failures twice, and those others without its restart. */
+function experiment(findings: Findings, bug: string, shown: readonly Failure[], without: readonly Failure[] = []) {
+  const trials = [failing("a", shown, RESTARTING), failing("b", shown, RESTARTING), failing("c", without)];
+  for (const trial of trials) findings.groups.get(bug)?.file.experiments.add(trial);
+}
+
+test("failures that begin together after a restart share a page, and a mark hides only those that it lists", async (t) => {
+  const { begin, read } = await searches(t);
+  const [lead, follower, later] = [
+    afterRestart("ledger", 6_000),
+    afterRestart("logs", 9_000),
+    afterRestart("growth", 50_000),
+  ];
+  const first = begin();
+  first.add(failing("1", [lead, follower, later]), 1);
+  assert.deepEqual([...first.groups.keys()], ["ledger", "growth"]);
+  assert.match(read("ledger.md"), /^# After a restart, ledger is broken\n.*## Other symptoms.*logs: logs is broken/s);
+
+  const second = begin({ ledger: { ...failing("1", [lead, follower]), expectedFailure: { reason: "tracked" } } });
+  const bugsOf = (...failures: Failure[]) =>
+    second.leadsOf(failing("2", failures)).map(({ expectation }) => expectation);
+  assert.deepEqual(
+    [bugsOf(lead, follower), bugsOf(follower), bugsOf(lead, afterRestart("resources", 7_000))],
+    [[], ["logs"], ["resources"]],
+  );
+});
+
+test("findings that come and go together in experiments become one, unless the user has edited a page", async (t) => {
+  const { begin, read, saved } = await searches(t);
+  const all = ["ledger", "logs", "growth", "resources"].map((name, i) => afterRestart(name, 6_000 + 20_000 * i));
+  const findings = begin();
+  findings.add(failing("1", all, RESTARTING), 1);
+  writeFileSync(join(saved, "resources.md"), "my notes");
+  // The bug of `growth` needs no restart.
+  experiment(findings, "ledger", all, all.slice(2, 3));
+  await findings.shrink({ eachMs: 1 }, true);
+  assert.deepEqual([...findings.groups.keys()], ["ledger", "growth", "resources"]);
+  assert.deepEqual(
+    readdirSync(saved).filter((name) => name.startsWith("logs")),
+    [],
+  );
+  assert.match(read("ledger.md"), /0 of 1 run without the restart.*logs: logs is broken/s);
+  assert.equal(read("resources.md"), "my notes");
+});
+
+test("a failure without the restart that its bug needs is a second finding, which no mark of the first hides", async (t) => {
+  const { begin } = await searches(t);
+  const restarted = afterRestart("ledger", 6_000);
+  const first = begin();
+  for (const number of [1, 2, 3]) first.add(failing("1", [restarted], RESTARTING), number);
+  assert.ok(first.wants(failing("9", [PLAIN]), 9));
+  first.add(failing("9", [PLAIN]), 9);
+  experiment(first, "ledger", [restarted]);
+  await first.shrink({ eachMs: 1 }, true);
+  assert.deepEqual([...first.groups.keys()], ["ledger", "ledger, without a restart"]);
+
+  const marked = { ...failing("1", [restarted]), expectedFailure: { reason: "tracked" } };
+  const second = begin({ ledger: marked, "ledger-2": failing("9", [PLAIN]) });
+  second.add(failing("2", [PLAIN]), 1);
+  assert.deepEqual(
+    [...second.groups.values()].map(({ file, isNew, runs }) => [file.shown, isNew, runs]),
+    [["found/ledger-2.scenario.ts", false, 2]],
+  );
+});
+
+test("the index lists the worst findings first, as new, known or gone, until the user edits it", async (t) => {
+  const { begin, read, saved } = await searches(t);
+  const crash = failure("no-unexpected-exit", { role: "crash" });
+  begin().add(failing("1", ["logs", "growth", crash]), 1);
+  const second = begin({
+    logs: failing("1", ["logs"]),
+    growth: { ...failing("1", []), verdict: "inconclusive" },
+    "no-unexpected-exit": { ...failing("1", []), verdict: "passed" },
+  });
+  second.add(failing("2", [failure("ledger", { rule: "value-created" })]), 1);
+  assert.deepEqual(read("index.md").split("\n").slice(6, 10), [
+    "| **new** | a stranger could make money (**private**) | [In a calm network, ledger is broken](ledger.md) |",
+    "| known | a node breaks a rule | [In a calm network, logs is broken](logs.md) |",
+    "| undecided | a node breaks a rule | [In a calm network, growth is broken](growth.md) |",
+    "| gone | a node crashes | [In a calm network, no-unexpected-exit is broken](no-unexpected-exit.md) |",
+  ]);
+  writeFileSync(join(saved, "index.md"), "mine");
+  second.add(failing("3", ["resources"]), 2);
+  assert.equal(read("index.md"), "mine");
 });

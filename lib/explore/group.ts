@@ -1,0 +1,68 @@
+/** The runs of a search that show one bug. */
+
+import type { WrittenDocument } from "../plan/written.ts";
+import type { Failure } from "../search/failure.ts";
+import type { Symptom } from "../search/finding-page.ts";
+import { distanceOf } from "../search/symptoms.ts";
+import type { Trial } from "../search/trial.ts";
+import type { FailureFile, PageFacts } from "./failure-file.ts";
+import type { Shrunk } from "./shrinking.ts";
+
+/** A trial that shows a bug. */
+export interface Sighting {
+  readonly trial: number;
+  readonly failure: Failure;
+  /** Its folder is as the user would type it. */
+  readonly run: NonNullable<Trial["run"]>;
+}
+
+/** The fields of a single run describe the first one. */
+export interface Group {
+  readonly file: FailureFile;
+  readonly document: WrittenDocument;
+  readonly naturalConflict: number;
+  readonly build: string;
+  readonly folder: string | null;
+  /** The number of the trial; null for a scenario that an earlier search saved. */
+  readonly trial: number | null;
+  readonly seconds: number;
+  /** True if the search wrote the file, so that it may replace it with a smaller one. */
+  readonly mayShrink: boolean;
+  /** False if a saved scenario already stood for the bug. */
+  readonly isNew: boolean;
+  /** The other failures that share its cause, by their bugs. */
+  readonly symptoms: Map<string, Symptom>;
+  /** The trials whose folders are kept. */
+  kept: readonly Sighting[];
+  /** The bugs that each of its runs has shown. */
+  alongside: readonly string[];
+  runs: number;
+  shrunk?: Shrunk;
+}
+
+const MOST_KEPT = 3;
+
+export function lacksRestart({ trace }: Failure): boolean {
+  return trace?.story?.isAfterRestart === false;
+}
+
+/** Returns the first few trials, and the first one without a restart, which may show another bug. */
+export function worthKeeping<T extends Pick<Sighting, "trial" | "failure">>(all: readonly T[]): T[] {
+  const sorted = all.toSorted((a, b) => a.trial - b.trial);
+  const plain = sorted.find(({ failure }) => lacksRestart(failure));
+  return sorted.filter((one, i) => i < MOST_KEPT || one === plain);
+}
+
+export function pageFacts({ build, folder, symptoms, kept, shrunk }: Group): PageFacts {
+  return {
+    build,
+    folder,
+    symptoms: [...symptoms]
+      .sort(([a, one], [b, other]) => distanceOf(one.failure) - distanceOf(other.failure) || (a < b ? -1 : 1))
+      .map(([, symptom]) => symptom),
+    otherRuns: kept.flatMap(({ run, failure: { summary } }) =>
+      run.folder === null || run.folder === folder ? [] : { folder: run.folder, summary },
+    ),
+    shrunk,
+  };
+}

@@ -1,0 +1,36 @@
+/** Writes the list of all findings of a folder. */
+import { HARMS, type Harm, isPrivate, WORST_FIRST } from "./harm.ts";
+import { code, prose, sealed } from "./markdown.ts";
+
+const STATES = ["new", "known", "marked", "undecided", "gone"] as const;
+
+export interface IndexEntry {
+  readonly state: (typeof STATES)[number];
+  readonly title: string;
+  /** Absent if an earlier version saved the finding, and no run has shown it since. */
+  readonly harm: Harm | undefined;
+  /** Its page, or else its scenario, relative to the index. */
+  readonly path: string;
+}
+
+const STATE_WORDS = { new: "**new**", known: "known", marked: "known, marked", undecided: "undecided", gone: "gone" };
+
+export function findingIndex(entries: readonly IndexEntry[]): string {
+  const isGone = ({ state }: IndexEntry) => Number(state === "gone");
+  const badness = ({ harm = "rule" }: IndexEntry) => WORST_FIRST.indexOf(harm);
+  const age = ({ state }: IndexEntry) => STATES.indexOf(state);
+  const rows = entries
+    .toSorted(
+      (a, b) => isGone(a) - isGone(b) || badness(a) - badness(b) || age(a) - age(b) || (a.path < b.path ? -1 : 1),
+    )
+    .map(({ state, title, harm, path }) => {
+      const link = encodeURIComponent(path).replaceAll("%2F", "/").replace(/[()]/g, "\\$&");
+      const words = harm ? `${HARMS[harm]}${isPrivate(harm) ? " (**private**)" : ""}` : "";
+      return `| ${STATE_WORDS[state]} | ${words} | [${prose(title)}](${link}) |`;
+    });
+  return sealed([
+    "# Findings",
+    `The worst come first. A finding is *new* if the last search was the first to see it, *known* if it has shown again, and *gone* if its scenario has passed and no trial has shown it. A *marked* one has ${code(".fail")} in its scenario.`,
+    ["| State | Harm | Finding |", "|---|---|---|", ...rows].join("\n"),
+  ]);
+}

@@ -1,0 +1,53 @@
+/** Judges how bad a finding is. It claims only what the evidence shows. */
+
+import { isExpectationThat } from "../model/traits.ts";
+import type { Need } from "./experiments.ts";
+import type { Failure } from "./failure.ts";
+
+/** The kinds of harm in words, the worst first. */
+export const HARMS = {
+  money: "a stranger could make money",
+  attack: "a stranger could stop nodes",
+  fork: "nodes disagree about final blocks",
+  crash: "a node crashes",
+  standstill: "the chain stops",
+  rule: "a node breaks a rule",
+  lateness: "a node or a transaction is held up",
+} as const;
+export type Harm = keyof typeof HARMS;
+export const WORST_FIRST = Object.keys(HARMS) as Harm[];
+
+/** With these violations, the chain has taken a transaction that spends what isn't the sender's. */
+const MONEY = [
+  "value-created",
+  "fee-too-low",
+  "spent-twice",
+  "spent-unknown-note",
+  "spent-foreign-note",
+  "spent-locked-note",
+  "note-created-twice",
+  "included-twice",
+  "both-rivals-included",
+  "wrong-included",
+];
+const FATAL_REQUEST = ["exit-on-request", "silent-after-request"];
+const STANDSTILL = ["chain-stalled", "chain-stood-still", "gap-too-long"];
+
+/** @param needs what shrinking has shown to be necessary @param hasFaults true if the scenario still has faults */
+export function harmOf(symptoms: readonly Failure[], needs: readonly Need[], hasFaults: boolean): Harm {
+  const isSent = !hasFaults && needs.some(({ type }) => type === "traffic");
+  const harms = symptoms.map(({ expectation: kind, trace }): Harm => {
+    const { role = "proof", rule = "", story } = trace ?? {};
+    const stops = role === "crash" || STANDSTILL.includes(rule);
+    if (MONEY.includes(rule)) return "money";
+    if (FATAL_REQUEST.includes(rule) || (stops && (isSent || story?.requests))) return "attack";
+    if (stops) return role === "crash" ? "crash" : "standstill";
+    if (isExpectationThat("forbidsForks")({ kind })) return "fork";
+    return role === "proof" ? "rule" : "lateness";
+  });
+  return WORST_FIRST.find((harm) => harms.includes(harm)) ?? "rule";
+}
+
+export function isPrivate(harm: Harm): boolean {
+  return harm === "money" || harm === "attack";
+}

@@ -1,0 +1,165 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { foldHistory } from "../../../lib/diagnosis/fold-history.ts";
+import { scenario } from "../../../lib/index.ts";
+import type { Finding } from "../../../lib/model/verdict.ts";
+import { faultsOf } from "../../../lib/search/document.ts";
+import type { Need } from "../../../lib/search/experiments.ts";
+import type { Failure, Trace } from "../../../lib/search/failure.ts";
+import { type FindingFacts, findingPage } from "../../../lib/search/finding-page.ts";
+import { titleOf } from "../../../lib/search/finding-title.ts";
+import { harmOf } from "../../../lib/search/harm.ts";
+import { type Logs, lastWords, logClues } from "../../../lib/search/log-clues.ts";
+import { isUnedited } from "../../../lib/search/markdown.ts";
+import { withPlannedRestart } from "../../../lib/search/planned-restart.ts";
+import { storyOf } from "../../../lib/search/story.ts";
+import { Recording } from "../../support/recording.ts";
+import { plannerOf } from "./support.ts";
+
+const written = scenario("three")
+  .topologyWith((t) => t.validators(3))
+  .build();
+const planner = plannerOf(written);
+const { plan } = planner.resolve(written.document);
+const node = "validator-1";
+
+function failure(expectation: string, trace: Partial<Trace> = {}, summary = ""): Failure {
+  return { expectation, finding: "", summary, trace: { bug: expectation, role: "proof", node, ...trace } };
+}
+
+function pageOf(more: Partial<FindingFacts>): string {
+  const shrunk = { isSmallest: true, own: { failed: 1, runs: 1 }, overSeeds: { failed: 4, runs: 9 }, needs: [] };
+  const lists = { symptoms: [], steps: [], expected: [], requests: [], otherRuns: [] };
+  const texts = { title: "t", build: "b", source: "// s", file: "f", command: "c", folder: null };
+  return findingPage({ ...lists, ...texts, shrunk, harm: "rule", failure: failure("ledger"), ...more });
+}
+
+test("a page keeps a node's words as text, and shows whether the user has edited it", () => {
+  const page = pageOf({
+    title: "`x` <b> [a](b) @all\n# more",
+    failure: failure("ledger", { logLines: ["```", "# no heading"] }),
+  });
+  assert.equal(page.split("\n")[0], "# \\`x\\` \\<b\\> \\[a\\](b) `@all` \\# more");
+  assert.ok(page.includes("````text\n```\n# no heading\n````"));
+  assert.match(page, /4 of 9 runs with other seeds/);
+  assert.deepEqual([page, `${page}my notes\n`, page.replace("Actual", "Seen"), ""].map(isUnedited), [
+    true,
+    false,
+    false,
+    false,
+  ]);
+});
+
+test("a page asks for a private report only if the evidence shows that a stranger could stop nodes or make money", () => {
+  const sent: Need[] = [{ type: "traffic", text: "", runs: 3 }];
+  const crash = failure("no-unexpected-exit", { role: "crash" });
+  const harms = [
+    harmOf([failure("ledger", { rule: "spent-twice" })], [], true),
+    harmOf([crash], sent, false),
+    harmOf([failure("log-errors"), failure("keep-up", { role: "symptom", rule: "chain-stalled" })], sent, false),
+    harmOf([crash], sent, true),
+    harmOf([crash], [], false),
+    harmOf([failure("ledger", { rule: "wrong-status" })], sent, false),
+  ];
+  assert.deepEqual(harms, ["money", "attack", "attack", "crash", "crash", "rule"]);
+  assert.deepEqual(
+    harms.map((harm) => pageOf({ harm }).includes("private report")),
+    [true, true, true, false, false, false],
+  );
+  assert.match(pageOf({ harm: "crash", shrunk: null }), /Shrink it before you publish it/);
+});
+
+test("a title has the trigger and the symptom, without the names, ids and times of one run", () => {
+  const said = `validator-1 reported the height of its tip ${"ab".repeat(32)} as 6 at 1m20.5s, but its blocks show 24; and more`;
+  const triggers = ["a pause", "a restart"].map((name) => ({ name, of: "node" }) as const);
+  const title = (isShrunk: boolean) => titleOf(failure("x", {}, said), triggers, written.document, isShrunk);
+  const symptom = "a node reported the height of its tip as 6, but its blocks show 24";
+  assert.deepEqual(
+    [title(false), title(true)],
+    [`After a restart, ${symptom}`, `After a pause and a restart, ${symptom}`],
+  );
+});
+
+function storyAt(atMs: number, { events }: Recording, violation?: Finding) {
+  return storyOf({ role: "proof", node, atMs }, violation, events, foldHistory({ plan, events, occupancy: () => 0.9 }));
+}
+
+test("a restart that a known panic caused is a trigger, and the saved scenario gets a fault for it", () => {
+  const asked = { route: "POST /a", field: "", oddity: "zero", request: "POST /a", status: null, said: "" };
+  const end = { start: 1, expected: true, allowed: true, why: "exit code 1", panics: [{ message: "zero" }] };
+  const story = storyAt(
+    115_000,
+    new Recording(plan)
+      .boot()
+      .opened(1, 0)
+      .at(100_100, "request.answered", { node, ...asked, sentAt: 100_000, isUpAfter: false })
+      .at(100_200, "node.ended", { node, ...end, allowed: true })
+      .at(112_200, "node.started", { node, start: 2, handle: "", by: "fault" }),
+  );
+  assert.deepEqual(story.triggers, [{ name: "a restart", of: "node" }]);
+  const planned = withPlannedRestart(written.document, failure("ledger", { story }), planner);
+  assert.deepEqual(
+    faultsOf(planned).map((fault) => [fault.kind, fault.targets, "forMs" in fault && fault.forMs]),
+    [["kill", [node], 12_000]],
+  );
+});
+
+/** @param lines for each node, the second and the rest of each line */
+function logsOf(...lines: (readonly (readonly [number, string])[])[]): Logs {
+  const nodes = lines.map((_, i) => `validator-${i}`);
+  return {
+    nodes,
+    linesOf: (name) =>
+      (lines[nodes.indexOf(name)] ?? []).map(([s, text]) => `${new Date(1_000 * s).toISOString()} ${text}`),
+    startedAt: 0,
+    openedAt: 10_000,
+    closedAt: 900_000,
+    usualErrors: [{ name: "dial", pattern: /^dial failed/ }],
+  };
+}
+
+test("the clues are the lines in which a node differs from its healthy peers, however early, and not the routine ones", () => {
+  const routine = [
+    [1, "INFO chain: recovered height=0"],
+    [2, "INFO leader: starting proposals"],
+    [3, "WARN time: no NTP server"],
+    [590, "WARN time: no NTP server"],
+  ] as const;
+  const own = [
+    ...routine.slice(0, 3),
+    [4, "ERROR leader: service 7 timed out"],
+    [50, "INFO chain: recovered height=3"],
+    [595, "ERROR net: dial failed"],
+  ] as const;
+  const logs = logsOf(routine, own, [...routine, [591, "ERROR sync: message too large"]]);
+  const clues = logClues(logs, { node, healthy: ["validator-0", "validator-2"], until: 600_000, restartedAt: 49_000 });
+  assert.deepEqual(
+    Object.entries(clues).map(([name, quotes]) => [name, quotes.map(({ text }: { text: string }) => text)]),
+    [
+      ["own", ["ERROR leader: service 7 timed out"]],
+      ["missing", ["INFO leader: starting proposals"]],
+      ["changed", ["INFO chain: recovered height=3"]],
+      ["others", ["ERROR sync: message too large"]],
+    ],
+  );
+});
+
+test("a backtrace has the node's own frames, from a field of the panic's line or from Rust's report", () => {
+  const frames = [
+    "   0: node::panic::log_and_exit_hook",
+    "   1: core::panicking::panic_bounds_check",
+    "             at /rustc/library/core/src/panicking.rs:280:5",
+    "   2: <ledger::Config as ledger::Operation>::verify",
+    "             at ./ledger/src/config.rs:88:20",
+    "   3: <unknown>",
+    "   4: leader::propose_block::{{closure}}",
+  ];
+  const field = `ERROR node: A panic occurred panic_payload="x" panic_backtrace=${JSON.stringify(frames.join("\n"))}`;
+  const report = ["thread 'main' panicked at a.rs:1:2:", "x", "stack backtrace:", ...frames];
+  for (const logs of [logsOf([[1, field]]), { ...logsOf([]), linesOf: () => report }]) {
+    assert.deepEqual(lastWords(logs, "validator-0", 2_000, true).backtrace, [
+      "<ledger::Config as ledger::Operation>::verify at ./ledger/src/config.rs:88:20",
+      "leader::propose_block::{{closure}}",
+    ]);
+  }
+});
