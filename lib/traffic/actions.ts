@@ -24,8 +24,8 @@ export const listOf = <Schema extends v.GenericSchema>(action: Schema) =>
 
 export const nodeOf = ({ node }: Placed, { topology }: Plan) => node ?? must(topology.nodes[0], "a node").name;
 
-/** Returns the time of an action that is drawn for this many ms after the start of the drive. */
-export const timeOf = (ms: number): Placed => (ms > 0 ? { atMs: Math.ceil(ms) } : {});
+/** Returns the time of an action that begins this many ms into the drive. Rounding up could put it beyond the drive. */
+export const timeOf = (ms: number): Placed => (ms >= 1 ? { atMs: Math.floor(ms) } : {});
 
 /** @param drawing tells for each option that only serves to draw actions whether it is set */
 export function checkList(
