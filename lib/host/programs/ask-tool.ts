@@ -28,10 +28,13 @@ export async function askTool(
     readonly timeoutMs: number;
     /** The working directory; by default that of this process. */
     readonly folder?: string;
+    /** True if the folder was made for this call. It is then removed if this process ends meanwhile. */
+    readonly isScratch?: boolean;
   },
 ): Promise<ToolAnswer> {
   const { env, clock, timeoutMs, folder } = options;
   const child = spawn(path, args, { env, cwd: folder, detached: true, stdio: ["ignore", "pipe", "pipe"] });
+  using _watch = endWithUs(child.pid, options.isScratch ? folder : undefined);
   const [stdout, stderr] = [collected(child.stdout), collected(child.stderr)];
   const closed = new Promise<true>((resolve) => child.once("close", () => resolve(true)));
   const ended = new Promise<Partial<ToolAnswer>>((resolve) => {
@@ -51,6 +54,18 @@ export async function askTool(
     child.unref();
   }
   return end && { code: null, stdout: stdout(), stderr: stderr(), ...end };
+}
+
+const AT_END_OF_INPUT = 'read -r _ || { kill -s KILL -- "-$0"; [ -z "$1" ] || rm -rf -- "$1"; }';
+
+/** No guardian runs yet, and no signal reaches the program's own group. So a shell ends it if its pipe from us closes. */
+function endWithUs(group: number | undefined, folder = ""): Disposable | undefined {
+  if (group === undefined) return undefined;
+  const args = ["-c", AT_END_OF_INPUT, String(group), folder];
+  const shell = spawn("/bin/sh", args, { detached: true, stdio: ["pipe", "ignore", "ignore"] });
+  // An image may have no shell.
+  for (const part of [shell, shell.stdin]) part?.on("error", () => undefined);
+  return { [Symbol.dispose]: () => void shell.stdin?.end("\n") };
 }
 
 function collected(stream: Readable): () => string {

@@ -156,7 +156,9 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
       const speaker = () => {
         const build = running.get(name) ?? first.build;
         const { dialect } = build;
-        return { label: labelOf(build), explains404: !("layout" in dialect) || dialect.layout.hasUncles === true };
+        const { hasUncles = false, hasRetention } = "layout" in dialect ? dialect.layout : { hasUncles: true };
+        // That came with 0.2.1, so an untried build of that form may not do it yet.
+        return { label: labelOf(build), explains404: hasUncles || (!hasRetention && build.treatedAs === undefined) };
       };
       const counted = watchingWallet(transport, () => context.events?.emit("wallet.behind", { node: name }));
       const watched = givingUp(withFundings(name, counted, tell), name, speaker, (error) => context.giveUp?.(error));

@@ -9,11 +9,16 @@ export function lacksRoute({ status, text }: NodeResponse): boolean {
   return status === 405 || (status === 404 && text === "");
 }
 
+/** The words of the node's parser for a request of another shape. A number past its bound reads as a floating point. */
+const OTHER_FORM =
+  /(?:(?:missing|unknown) field|unknown variant) `[^`]{1,80}`|invalid type: (?!floating).{1,120}|Invalid character '.'/;
+
 /** Describes a refusal that is about a route or the form of its request, and not about what was asked; else null. */
 export function refusedForm(response: NodeResponse): string | null {
   if (lacksRoute(response)) return `the node has no such route (status ${response.status})`;
-  const field = [400, 422].includes(response.status) && /(?:missing|unknown) field `[^`]{1,80}`/.exec(response.text);
-  return field ? `it can't read our request: ${field[0]}` : null;
+  if (response.status === 415) return "it takes no JSON (status 415)";
+  const words = [400, 422].includes(response.status) && OTHER_FORM.exec(response.text);
+  return words ? `it can't read our request: ${words[0]}` : null;
 }
 
 /** Without these routes, a run would count transactions as refused. */

@@ -64,7 +64,7 @@ async function runLocally(path: string, args: readonly string[], files: readonly
   const folder = await mkdtemp(join(tmpdir(), "nomos-run-ask-"));
   try {
     for (const file of files) await writeFile(join(folder, file.path), file.content);
-    return await askTool(path, args, { env: {}, clock, timeoutMs: ANSWER_MS, folder });
+    return await askTool(path, args, { env: {}, clock, timeoutMs: ANSWER_MS, folder, isScratch: true });
   } finally {
     await rm(folder, { recursive: true, force: true });
   }

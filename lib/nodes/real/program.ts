@@ -64,7 +64,9 @@ export async function refusalOf(
   if (answer?.code === 0) return null;
   if (answer === null) {
     const message = `the node's program didn't check a configuration within ${ANSWER_MS / 1_000} s`;
-    throw new CodedError("NR-NODE-PROGRAM", message, { hint: "Try again when the machine is less busy." });
+    throw new CodedError("NR-NODE-PROGRAM", message, {
+      hint: "If the machine is busy, try again later. Otherwise see whether the program ends with --check-config.",
+    });
   }
   const complaint = complaintOf(answer);
   if (answer.signal) return `it was ended by ${answer.signal}${complaint && ` after: ${complaint}`}`;

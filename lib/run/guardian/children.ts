@@ -3,6 +3,8 @@ import { once } from "node:events";
 import { appendFileSync, closeSync, existsSync, openSync } from "node:fs";
 import { systemCode } from "../../core/errors.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
+import { readSystemFile } from "../../host/machine/system-file.ts";
+import { descendantsOf } from "../../host/processes/process-table.ts";
 import { identify } from "../../host/processes/processes.ts";
 import { markVariables, type ProcessIdentity, type RunMarks } from "../../host/processes/run-marks.ts";
 import type { ProcessSignal, SpawnSpec } from "../../model/spawner.ts";
@@ -73,6 +75,8 @@ export class Children {
 
   /** Returns whether the process still existed. */
   signal(pid: number, signal: ProcessSignal): boolean {
+    if (this.#living.has(pid) && FOR_ALL.includes(signal))
+      for (const group of otherGroups(pid)) signalGroup(group, signal);
     // Freeze the workers too, as in a container: those of a database would go on answering.
     if ((signal === "SIGSTOP" || signal === "SIGCONT") && this.#living.has(pid)) signalGroup(pid, signal);
     if (signal !== "SIGINT") return this.#living.get(pid)?.process.kill(signal) ?? false;
@@ -100,6 +104,16 @@ export class Children {
   async reaped(): Promise<void> {
     await Promise.all(this.living().map((child) => once(child.process, endOf(child.process))));
   }
+}
+
+/** These signals are meant for the node behind a wrapper too. */
+const FOR_ALL: readonly ProcessSignal[] = ["SIGINT", "SIGKILL", "SIGSTOP", "SIGCONT"];
+
+/** Returns the other process groups below a child. A wrapper such as `timeout` puts the node into one. */
+function otherGroups(pid: number): ReadonlySet<number> {
+  // Most nodes have no children, and this is far cheaper than a look at all processes.
+  if (!readSystemFile(`/proc/${pid}/task/${pid}/children`)) return new Set();
+  return new Set(descendantsOf(pid).flatMap(({ group }) => (group > 1 && group !== pid ? group : [])));
 }
 
 /** The time in which the pipes of a child that has ended are read to their end, in ms. */

@@ -163,6 +163,12 @@ describe("operations on other builds", { concurrency: 3 }, () => {
     assert.deepEqual([report.verdict, report.errors[0]?.code], ["error", "NR-NODE-FORM"], output);
   });
 
+  it("a release 0.2 without the route for blocks ends the run with an error", async (t) => {
+    const env = { STAND_IN_VERSION: "0.2.2", STAND_IN_CHANGE: "route /cryptarchia/blocks/:id" };
+    const { report, output } = await run(t, env, scenarioWith(ADVANCE));
+    assert.deepEqual([report.verdict, report.errors[0]?.code], ["error", "NR-NODE-FORM"], output);
+  });
+
   it("the profile fast gives slow proofs longer slots", async (t) => {
     const source = scenarioWith(".steps(async () => {})");
     const { events, output, report } = await run(t, { STAND_IN_PROOF_MS: "250" }, source, ["--profile", "fast"]);

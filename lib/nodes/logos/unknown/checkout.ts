@@ -70,7 +70,13 @@ export async function keyRuleOf({ program }: Checkout): Promise<KeyRule> {
 async function freshFiles(program: string): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), "nomos-run-ask-"));
   try {
-    await askTool(program, ["init-config"], { env: {}, clock: systemClock, timeoutMs: ANSWER_MS, folder });
+    await askTool(program, ["init-config"], {
+      env: {},
+      clock: systemClock,
+      timeoutMs: ANSWER_MS,
+      folder,
+      isScratch: true,
+    });
     const names = (await readdir(folder)).filter((name) => name.endsWith(".yaml"));
     return (await Promise.all(names.map((name) => readFile(join(folder, name), "utf8")))).join("\n");
   } finally {

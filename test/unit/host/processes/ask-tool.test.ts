@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { createReadStream, writeFileSync } from "node:fs";
+import { createReadStream, existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import { askTool } from "../../../../lib/host/programs/ask-tool.ts";
 import { kindOfFile } from "../../../../lib/host/programs/kind-of-file.ts";
+import { eventually } from "../../../support/eventually.ts";
 import { scratch } from "../../../support/program.ts";
 
 const OPTIONS = { env: {}, clock: systemClock, timeoutMs: 30_000 };
@@ -25,6 +26,22 @@ describe("a program that is asked a question", () => {
     const answer = await askTool(wrapper(t, `exec 3>"${pipe}"; sleep 600 & echo node 1.0.0`), [], OPTIONS);
     assert.deepEqual([answer?.code, answer?.stdout], [0, "node 1.0.0\n"]);
     await childEnded;
+  });
+
+  it("ends with the process that asked, and so does its folder", async (t) => {
+    const pipe = join(scratch(t), "pipe");
+    execFileSync("mkfifo", [pipe]);
+    const output = createReadStream(pipe, "utf8");
+    const module = new URL("../../../../lib/nodes/real/ask-program.ts", import.meta.url);
+    const path = wrapper(t, `exec >"${pipe}"; pwd; sleep 20`);
+    const code = `await (await import("${module}")).askProgram("${path}", undefined, {})([])`;
+    const asking = spawn(process.execPath, ["--input-type=module", "-e", code], { stdio: "ignore" });
+    const [folder] = await once(output, "data");
+    asking.kill("SIGKILL");
+    await Promise.all([
+      once(output, "end"),
+      eventually("the folder to go", () => assert.ok(!existsSync(folder.trim())), 15_000),
+    ]);
   });
 
   it("can't fill the memory with its output", async (t) => {

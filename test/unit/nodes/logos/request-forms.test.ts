@@ -39,6 +39,10 @@ test("a route that is gone, or that can't read our request, is an error and no r
     await givenUp(422, "missing field `fee`", pay),
     `${PAY}: it can't read our request: missing field \`fee\``,
   );
+  for (const words of ["invalid type: integer `0`, expected a string", "Invalid character 'x'", "unknown variant `a`"])
+    assert.match((await givenUp(422, `ops[0]: ${words} at line 1 column 9`, pay)) ?? "", /it can't read our request/);
+  assert.equal(await givenUp(415, "", pay), `${PAY}: it takes no JSON (status 415)`);
+  assert.equal(await givenUp(422, "value: invalid type: floating point `2e19`, expected u64", pay), undefined);
   assert.equal(await givenUp(500, "Wallet does not have enough funds", pay), undefined);
 });
 
