@@ -33,8 +33,9 @@ export async function askTool(
   },
 ): Promise<ToolAnswer> {
   const { env, clock, timeoutMs, folder } = options;
+  using watch = startWatch(options.isScratch ? folder : undefined);
   const child = spawn(path, args, { env, cwd: folder, detached: true, stdio: ["ignore", "pipe", "pipe"] });
-  using _watch = endWithUs(child.pid, options.isScratch ? folder : undefined);
+  watch.cover(child.pid);
   const [stdout, stderr] = [collected(child.stdout), collected(child.stderr)];
   const closed = new Promise<true>((resolve) => child.once("close", () => resolve(true)));
   const ended = new Promise<Partial<ToolAnswer>>((resolve) => {
@@ -56,16 +57,21 @@ export async function askTool(
   return end && { code: null, stdout: stdout(), stderr: stderr(), ...end };
 }
 
-const AT_END_OF_INPUT = 'read -r _ || { kill -s KILL -- "-$0"; [ -z "$1" ] || rm -rf -- "$1"; }';
+const WATCH =
+  'read -r group; read -r _ || { [ -z "$group" ] || kill -s KILL -- "-$group"; [ -z "$1" ] || rm -rf -- "$1"; }';
 
 /** No guardian runs yet, and no signal reaches the program's own group. So a shell ends it if its pipe from us closes. */
-function endWithUs(group: number | undefined, folder = ""): Disposable | undefined {
-  if (group === undefined) return undefined;
-  const args = ["-c", AT_END_OF_INPUT, String(group), folder];
-  const shell = spawn("/bin/sh", args, { detached: true, stdio: ["pipe", "ignore", "ignore"] });
+function startWatch(folder = ""): Disposable & { cover(group: number | undefined): void } {
+  const shell = spawn("/bin/sh", ["-c", WATCH, "watch", folder], {
+    detached: true,
+    stdio: ["pipe", "ignore", "ignore"],
+  });
   // An image may have no shell.
   for (const part of [shell, shell.stdin]) part?.on("error", () => undefined);
-  return { [Symbol.dispose]: () => void shell.stdin?.end("\n") };
+  return {
+    cover: (group) => void shell.stdin?.write(`${group ?? ""}\n`),
+    [Symbol.dispose]: () => void shell.stdin?.end("\n\n"),
+  };
 }
 
 function collected(stream: Readable): () => string {

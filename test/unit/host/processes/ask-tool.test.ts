@@ -33,7 +33,7 @@ describe("a program that is asked a question", () => {
     execFileSync("mkfifo", [pipe]);
     const output = createReadStream(pipe, "utf8");
     const module = new URL("../../../../lib/nodes/real/ask-program.ts", import.meta.url);
-    const path = wrapper(t, `exec >"${pipe}"; pwd; sleep 20`);
+    const path = wrapper(t, `exec >"${pipe}"; sleep 1; pwd; sleep 20`);
     const code = `await (await import("${module}")).askProgram("${path}", undefined, {})([])`;
     const asking = spawn(process.execPath, ["--input-type=module", "-e", code], { stdio: "ignore" });
     const [folder] = await once(output, "data");
