@@ -56,6 +56,7 @@ export function traced(failures: readonly Failure[], remains: Remains): readonly
     const texts = judged?.violations ? violations.map(({ text }) => text) : judged?.findings;
     const details = texts?.filter((text) => !failure.summary.includes(text)).slice(0, MOST_DETAILS) ?? [];
     const began = remains.events.find((event) => event.type === "run.started")?.wallTime ?? undefined;
+    const driveAtMs = remains.events.find((event) => event.type === "window.opened")?.t;
     // The summary of a check without violations only counts what it found.
     const found = judged?.findings.find((line) => !judged.details?.some(({ text }) => text === line));
     return traces.map((trace) => {
@@ -63,7 +64,10 @@ export function traced(failures: readonly Failure[], remains: Remains): readonly
       const isNamed = trace.role === "proof" && trace.node !== undefined && found?.startsWith(trace.node);
       const symptom = trace.symptom ?? violation?.text ?? (isNamed ? found : undefined);
       const story = storyOf(trace, violation, remains.events, remains.history);
-      return { ...failure, trace: { ...trace, rule: violation?.kind, symptom, story, details, began, knownFaults } };
+      return {
+        ...failure,
+        trace: { ...trace, rule: violation?.kind, symptom, story, details, began, driveAtMs, knownFaults },
+      };
     });
   });
   return [...new Map(all.map((one) => [`${identityOf(one)} ${one.trace?.bug} ${one.trace?.known}`, one])).values()];

@@ -56,6 +56,8 @@ export interface Trace {
   readonly details?: readonly string[];
   /** The time of day from which the run's times count, as the logs write it. */
   readonly began?: string | undefined;
+  /** The time of the run at which its drive began. The times of a scenario count from there. */
+  readonly driveAtMs?: number | undefined;
 }
 
 export function bugOf(failure: Failure): string {

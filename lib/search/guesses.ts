@@ -17,6 +17,9 @@ export type Accept = (document: WrittenDocument) => ResolvedPlan | null;
 /** Most checks compare a node with others, so a guess keeps this many. */
 const LEAST_NODES = 3;
 
+/** Blocks come at random, so a guess waits this many times as long as the first final block takes on average. */
+const FINALITIES = 1.75;
+
 const fewNodes: Cut = (document) =>
   [...fewerNodes(document)].filter(([, { topology }]) => topology.validators + topology.executors >= LEAST_NODES);
 
@@ -27,9 +30,10 @@ const atOnce = ({ workload, action }: Listed): Listed => ({ workload, action: wi
 
 /** Returns the guesses, the boldest first. There are none unless the failure has a time. */
 export function guesses(document: WrittenDocument, failure: Failure, accept: Accept): Candidate[] {
-  const { node, atMs, role } = failure.trace ?? {};
+  const { node, atMs: seenMs, driveAtMs = 0, role } = failure.trace ?? {};
   const original = accept(document);
-  if (atMs === undefined || !original || hasSteps(document)) return [];
+  if (seenMs === undefined || !original || hasSteps(document)) return [];
+  const atMs = Math.max(0, seenMs - driveAtMs);
   const earlier = faultsOf(document).filter((fault) => fault.atMs <= atMs);
   const own = earlier.filter(({ targets }) => [targets].flat().some((target) => target === node));
 
@@ -59,12 +63,22 @@ export function guesses(document: WrittenDocument, failure: Failure, accept: Acc
       ? [guess(withActions(document, suspects), [], [...calm, lessWaiting])]
       : [];
   const base = named ? withActions(document, [named]) : document;
-  const ofFault = [guess(base, own.slice(-1), [...small, lessWaiting]), guess(base, own.slice(-1), small)];
+  const onTime = guess(base, own.slice(-1), small);
+  const ofFault = [guess(base, own.slice(-1), [...small, lessWaiting]), afterFinality(onTime, original), onTime];
   return [
     ...(named || own.length === 0 ? [...ofActions, ...ofFault] : [...ofFault, ...ofActions]),
     guess(document, own, [fewNodes]),
     guess(document, earlier, []),
   ].map((one, i) => [`guess ${i}`, one]);
+}
+
+/** Many faults of a node need a final block, but nothing older. So this moves a lone fault to where the chain has some. */
+function afterFinality(document: WrittenDocument, { plan, forecast }: ResolvedPlan): WrittenDocument {
+  const [fault] = faultsOf(document);
+  const atMs = 5_000 * Math.ceil((FINALITIES * plan.consensus.k * forecast.blockIntervalMs) / 5_000);
+  if (!fault || fault.atMs <= atMs) return document;
+  const durationMs = (document.durationMs ?? plan.durationMs) - 1_000 * Math.floor((fault.atMs - atMs) / 1_000);
+  return withFaults({ ...document, durationMs }, [{ ...fault, atMs }]);
 }
 
 /** Makes every change of these cuts that the checks accept, without a run. */

@@ -5,6 +5,7 @@ import { randomStream } from "../../../lib/core/random.ts";
 import { scenario } from "../../../lib/index.ts";
 import type { WrittenDocument } from "../../../lib/plan/written.ts";
 import { faultsOf } from "../../../lib/search/document.ts";
+import { guesses } from "../../../lib/search/guesses.ts";
 import { measureRate, Shrinker } from "../../../lib/search/shrink.ts";
 import { runsToRuleOut, type Trial } from "../../../lib/search/trial.ts";
 import { plannerOf } from "./support.ts";
@@ -117,6 +118,22 @@ test("in real time, the last fault of the named node is tried before the origina
     ["wipe", 3, true],
     ["wipe", 3, true],
   ]);
+});
+
+test("a guess takes the last fault before the failure by the drive's time, and tries it after the first final blocks", async () => {
+  const written = scenario("late")
+    .topologyWith((t) => t.networkFull().validators(3).securityParam(10))
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.kill({ at: "3m", targets: "validator-1" }).wipe({ at: "5m", targets: "validator-1" }))
+    .withRunDuration("8m")
+    .build();
+  const planner = plannerOf(written);
+  const trace = { bug: "behind", role: "proof", node: "validator-1", atMs: 330_000, driveAtMs: 140_000 } as const;
+  const guessed = guesses(written.document, { ...failure, trace }, (document) => planner.resolve(document));
+  assert.deepEqual(
+    guessed.slice(0, 3).map(([, document]) => faultsOf(document).map(({ kind, atMs }) => `${kind} ${atMs}`)),
+    [["kill 5000"], ["kill 40000"], ["kill 180000"]],
+  );
 });
 
 /** Makes a shrinker in real time for a wipe among much that isn't needed. Each run takes one turn of the event loop. */
