@@ -133,7 +133,7 @@ function verdictOf(search: Exploration): { verdict: Verdict; why: string } {
   const fresh = [...groups.values()].filter(({ isNew }) => isNew).length;
   const news = saved.size > 0 ? `, ${fresh || "none"} new` : "";
   const differing = Object.keys(options.differences ?? {});
-  const doubt = differing.length > 0 ? `; the cause may be that the build differs in this: ${names(differing)}` : "";
+  const doubt = differing.length > 0 ? `; the build also differs in this: ${names(differing)}` : "";
   if (groups.size > 0) return { verdict: "failed", why: counted(groups.size, "finding") + news + doubt };
   if (options.session.interrupted.aborted) return { verdict: "interrupted", why: none };
   if (firstError !== null) return { verdict: "error", why: "not every run could be completed" };

@@ -19,6 +19,10 @@ export default scenario("fragment")
   .withRunDuration("30m").build();
 `;
 
+/** The recipe of a check imports its neighbours. */
+const amongChecks = (code: string) =>
+  code.replace(/"\.\/(kind|violations)\.ts"/g, `"${join(import.meta.dirname, "../../../../lib/expectations")}/$1.ts"`);
+
 test("all TypeScript in README and docs compiles", async (t) => {
   const folder = scratch(t);
   const places = new Map<string, string>();
@@ -26,7 +30,8 @@ test("all TypeScript in README and docs compiles", async (t) => {
     writeFileSync(join(folder, name), text);
     places.set(name, at);
   };
-  for (const [i, { at, text }] of [...wholeScenarios(), ...modules()].entries()) write(`code-${i}.ts`, at, text);
+  for (const [i, { at, text }] of [...wholeScenarios(), ...modules()].entries())
+    write(`code-${i}.ts`, at, amongChecks(text));
   for (const [i, { at, text }] of fragments().entries()) write(`fragment-${i}.ts`, at, around(text));
   assert.ok(places.size > 10, `only ${places.size} pieces of code were found`);
   const { stdout, status } = await typeCheck(folder);
