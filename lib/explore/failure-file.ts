@@ -75,6 +75,8 @@ export class FailureFile {
   readonly #setting: SearchSetting;
   readonly #session: SearchSession;
   #written: { readonly document: WrittenDocument; readonly source: string } | undefined;
+  /** The text that the file had at first, if there was one. */
+  readonly #found: string | undefined;
 
   constructor(path: string, failure: Failure, setting: SearchSetting, session: SearchSession) {
     this.failure = failure;
@@ -84,6 +86,17 @@ export class FailureFile {
     this.experiments = new Experiments(failure);
     this.#setting = setting;
     this.#session = session;
+    this.#found = this.#text();
+  }
+
+  #text(): string | undefined {
+    return attempt(() => readFileSync(this.path, "utf8")) ?? undefined;
+  }
+
+  /** True if somebody else has changed the file meanwhile. It must not be written then. */
+  get isEdited(): boolean {
+    const text = this.#text();
+    return text !== undefined && text !== (this.#written?.source ?? this.#found);
   }
 
   /** @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */

@@ -32,6 +32,8 @@ export class Findings {
   /** The bugs of earlier searches, each with the symptoms that its page lists. */
   readonly #foundBefore = new Map<string, readonly string[]>();
   readonly #needRestart = new Set<string>();
+  /** The bugs that trials have shown, marked ones too. */
+  readonly #seen = new Set<string>();
   #savedRuns: readonly SavedRun[] = [];
   readonly #options: FindingsOptions;
 
@@ -42,7 +44,7 @@ export class Findings {
   /** The most direct come first, because their experiments can make those of the others needless. */
   get unshrunk(): readonly Group[] {
     return [...this.groups.values()]
-      .filter(({ mayShrink, shrunk }) => mayShrink && !shrunk)
+      .filter(({ mayShrink, shrunk, file }) => mayShrink && !shrunk && !file.isEdited)
       .sort((a, b) => distanceOf(a.file.failure) - distanceOf(b.file.failure));
   }
 
@@ -53,10 +55,12 @@ export class Findings {
 
   #bundlesOf({ failures }: Trial): readonly Bundle[] {
     const isOld = (failure: Failure) => withFormerName(failure).some((one) => this.#foundBefore.has(bugOf(one)));
-    // A mark hides only what the page of its finding lists, and a saved finding stays one.
+    // An earlier finding takes only what its page lists, and a saved finding stays one.
     const belongs = (failure: Failure, lead: Failure) =>
-      this.#foundBefore.get(bugOf(lead))?.includes(bugOf(failure)) === true ||
-      (!isOld(failure) && this.markOf(lead) === undefined && beginsWith(failure, lead));
+      !isOld(failure) &&
+      (isOld(lead) || this.markOf(lead) !== undefined
+        ? this.#foundBefore.get(bugOf(lead))?.includes(bugOf(failure)) === true
+        : beginsWith(failure, lead));
     const named = failures.map((failure) => this.#toldApart(failure));
     return bundlesOf(named, belongs, isOld).filter(({ lead }) => this.markOf(lead) === undefined);
   }
@@ -90,7 +94,9 @@ export class Findings {
   add(trial: Trial, number: number): void {
     const bundles = this.#bundlesOf(trial);
     for (const bundle of bundles) this.#add(bundle, trial, { number });
-    if (bundles.length > 0) this.#writeIndex();
+    const before = this.#seen.size;
+    for (const failure of trial.failures) this.#seen.add(bugOf(this.#toldApart(failure)));
+    if (bundles.length > 0 || this.#seen.size > before) this.#writeIndex();
   }
 
   /** A file can show more bugs than its own. Such a bug gets a new file, unless its own file shows it too. */
@@ -116,7 +122,7 @@ export class Findings {
     if (!ran) return;
     const run = { ...ran, folder: ran.folder && this.#options.session.shown(ran.folder) };
     const old = this.groups.get(bugOf(failure));
-    const isFirst = old && "number" in origin && origin.number < (old.trial ?? 0);
+    const isFirst = old && "number" in origin && origin.number < (old.trial ?? 0) && !old.file.isEdited;
     const group = isFirst ? this.#replace(old, failure, run, origin.number) : (old ?? this.#open(failure, run, origin));
     const before = { kept: group.kept, symptoms: group.symptoms.size };
     group.alongside = failures.map(bugOf).filter((bug) => !old || old.alongside.includes(bug));
@@ -214,8 +220,10 @@ export class Findings {
     const earlier = unseen.flatMap(({ path, trial, bugs: [bug], known }): IndexEntry[] => {
       if (bug === undefined) return [];
       const { title = bug, harm } = memory?.findingIn(relative(saved, path)) ?? {};
-      const isShown = this.groups.has(bug) || trial.failures.some((one) => bugOf(one) === bug);
-      const state = isShown ? (known.length > 0 ? "marked" : "known") : isDecided(trial) ? "gone" : "undecided";
+      const isShown = this.groups.has(bug) || this.#seen.has(bug) || trial.failures.some((one) => bugOf(one) === bug);
+      // Another failure may have ended the run before its own could show.
+      const isWhole = isDecided(trial) && !trial.run?.coverage.isCut;
+      const state = isShown ? (known.length > 0 ? "marked" : "known") : isWhole ? "gone" : "undecided";
       return [{ state, title, harm, path: linked(path) }];
     });
     const path = join(saved, INDEX);
@@ -245,7 +253,8 @@ export class Findings {
         const means = { ...this.#options, budgetMs, jobs: Math.max(1, Math.floor(jobs / lanes)) };
         const shrunk = await shrinkInto(file, group.document, means, () => this.#remember(file, false));
         group.shrunk = shrunk;
-        this.#remember(file, shrunk.end === "smallest" || shrunk.end === "lost", shrunk.shownBy?.trace?.bug);
+        const isDone = shrunk.end === "smallest" || shrunk.end === "lost" || file.isEdited;
+        this.#remember(file, isDone, shrunk.shownBy?.trace?.bug);
         this.#split(group);
         this.#writePage(group);
         this.#join((one) => begun.has(one) && !one.shrunk);
@@ -293,8 +302,7 @@ export class Findings {
       if (!lead || !group.file.remove()) continue;
       this.groups.delete(bug);
       this.#options.memory?.removeFinding(relative(this.#options.saved, group.file.path));
-      const source = group.shrunk ? group.file.written?.source : undefined;
-      lead.symptoms.set(bug, { failure: group.file.failure, source });
+      lead.symptoms.set(bug, { failure: group.file.failure, source: group.file.written?.source });
       for (const [name, symptom] of group.symptoms) lead.symptoms.set(name, symptom);
       this.#writePage(lead);
       this.#options.session.note(`${bug} comes and goes with ${bugOf(lead.file.failure)}, so they are one finding`);

@@ -70,6 +70,10 @@ export async function shrinkInto(
   const { expectation, finding, trace } = failure;
   const endsAt = !isExact && trace?.role === "proof" ? { expectation, finding } : undefined;
   const write = (next: WrittenDocument) => {
+    if (file.isEdited) {
+      session.note(`${file.shown} was edited, so it isn't shrunk any further`);
+      return sooner.abort();
+    }
     best = next;
     file.write(best);
     onWritten?.();
@@ -93,7 +97,8 @@ export async function shrinkInto(
   doing("running the written file");
   const measure = () => measureFile(file, session, measuring, noted);
   let result = end === "lost" ? { rate: rateBefore, shownBy: null } : await measure();
-  const likelier = !isExact && isRare(result.rate) && !measuring.signal.aborted && shrinker.likelier(result.rate);
+  const likelier =
+    !isExact && isRare(result.rate) && !measuring.signal.aborted && !file.isEdited && shrinker.likelier(result.rate);
   if (likelier) {
     doing("making the failure likelier");
     const smallest = best;

@@ -246,3 +246,38 @@ test("the index lists the worst findings first, as new, known or gone, until the
   second.add(failing("3", ["resources"]), 2);
   assert.equal(read("index.md"), "mine");
 });
+
+test("a scenario that the user edits during a search is neither replaced nor shrunk", async (t) => {
+  const { begin, read, saved } = await searches(t);
+  const findings = begin();
+  findings.add(failing("late"), 2);
+  writeFileSync(join(saved, "ledger.scenario.ts"), "// mine");
+  findings.add(failing("early"), 1);
+  await findings.shrink({ eachMs: 1 }, true);
+  assert.equal(read("ledger.scenario.ts"), "// mine");
+});
+
+test("an earlier finding takes no new failure for its symptom, and its mark hides no bug with a file of its own", async (t) => {
+  const { begin } = await searches(t);
+  const [lead, follower] = [afterRestart("ledger", 6_000), afterRestart("logs", 9_000)];
+  const first = begin();
+  first.add(failing("1", [lead, follower]), 1);
+  const bugsOf = (findings: Findings, other: Failure) =>
+    findings.leadsOf(failing("3", [lead, other])).map(({ expectation }) => expectation);
+  assert.deepEqual(bugsOf(begin({ ledger: failing("1", [lead]) }), afterRestart("growth", 7_000)), [
+    "ledger",
+    "growth",
+  ]);
+
+  first.add(failing("2", [follower]), 2);
+  const marked = { ...failing("1", [lead, follower]), expectedFailure: { reason: "tracked" } };
+  assert.deepEqual(bugsOf(begin({ ledger: marked, logs: failing("2", [lead, follower]) }), follower), ["logs"]);
+});
+
+test("a marked bug isn't gone if a trial shows it after its scenario has passed", async (t) => {
+  const { begin, read } = await searches(t);
+  begin().add(failing("1"), 1);
+  const second = begin({ ledger: { ...failing("1", []), verdict: "passed", expectedFailure: { reason: "tracked" } } });
+  second.add(failing("2"), 1);
+  assert.match(read("index.md"), /^\| known, marked \|/m);
+});
