@@ -124,7 +124,8 @@ describe("operations on other builds", { concurrency: 3 }, () => {
     ["drops-opcode 16", /accepted the plainest one, but 16 blocks left it out/],
   ] as const) {
     it(`a type that the build doesn't take is untested, and so are its flaws: ${change}`, async (t) => {
-      const kinds = 'kinds(["payment", "wrong"]).flaws(["zero-threshold"])';
+      // One turn in five is a payment, so the drive must have time for more than five.
+      const kinds = 'kinds(["payment", "wrong"]).flaws(["zero-threshold"]).rate(3)';
       const { operations, output, report } = await run(t, { STAND_IN_CHANGE: change }, sending(kinds));
       assert.deepEqual([report.verdict, operations?.figures["wrong"]], ["inconclusive", 0], output);
       assert.ok(Number(operations?.figures["included"]) > 0, output);
