@@ -3,12 +3,14 @@
 import { CodedError, errorText } from "../core/errors.ts";
 import { pause } from "../core/wait.ts";
 import type { RunningNode } from "../model/cluster.ts";
-import { programOf, programsIn } from "../model/programs.ts";
+import { programOf } from "../model/programs.ts";
 import type { Network, Run } from "./run.ts";
 
 const RETRY_MS = 250;
 /** A node that has a block is asked this often. The checks of the run judge one that still doesn't answer. */
 const LAST_ATTEMPTS = 3;
+/** A node that changes its program has blocks before it answers again, so it gets a minute. */
+const ATTEMPTS_AFTER_CHANGE = 240;
 
 /** Asks the nodes while the network forms, because it may never do so if they have another time or no stake. */
 export async function withReadBack(
@@ -39,17 +41,25 @@ export function readBackOnceStarted(run: Run, network: Network): void {
   const { access, cluster } = network;
   const { programs = [], topology } = run.plan;
   if (!access.readBack || (!topology.startedBySteps && programs.length < 2)) return;
-  const programAt = ({ planned }: RunningNode) => programsIn(cluster).get(planned.name);
-  const known = new Set(cluster.running().map(programAt));
+  const programAt = ({ planned, start }: RunningNode) => {
+    const started = run.recorder.events.find(
+      (event) => event.type === "node.started" && event.node === planned.name && event.start === start,
+    );
+    return started?.type === "node.started" ? started.program?.name : undefined;
+  };
+  const known = new Set(cluster.running().flatMap((node) => programAt(node) ?? []));
   const unstarted = new Set(topology.startedBySteps ? topology.nodes.map(({ name }) => name) : []);
   run.teardown.background("the reading back of settings", async (over) => {
     const asked: Promise<void>[] = [];
     const giveUp = (thrown: unknown) => void (over.aborted || run.broken.abort(thrown));
     while (!over.aborted && (unstarted.size > 0 || known.size < programs.length)) {
       for (const node of cluster.running()) {
-        if (!unstarted.delete(node.planned.name) && known.has(programAt(node))) continue;
-        known.add(programAt(node));
-        asked.push(readBack(run, network, node, false, over).catch(giveUp));
+        const program = programAt(node);
+        const isFirstStart = unstarted.delete(node.planned.name);
+        if (!isFirstStart && (program === undefined || known.has(program))) continue;
+        if (program !== undefined) known.add(program);
+        const attempts = isFirstStart ? LAST_ATTEMPTS : ATTEMPTS_AFTER_CHANGE;
+        asked.push(readBack(run, network, node, false, over, attempts).catch(giveUp));
       }
       await pause(run.clock, RETRY_MS, over);
     }
@@ -64,14 +74,12 @@ async function readBack(
   node: RunningNode,
   isAtGenesis: boolean,
   signal: AbortSignal,
+  attempts = LAST_ATTEMPTS,
 ): Promise<void> {
   const { access, cluster, feed } = network;
   const { name } = node.planned;
   if (isAltered(run, network, node)) return;
-  for (
-    let left = LAST_ATTEMPTS;
-    cluster.running().some((one) => one.planned.name === name && one.start === node.start);
-  ) {
+  for (let left = attempts; cluster.running().some((one) => one.planned.name === name && one.start === node.start); ) {
     if (feed.views().some((view) => view.node === name && view.height > 0)) left--;
     const found = await access.readBack?.(node, isAtGenesis, { signal }).catch((thrown: unknown) => {
       if (signal.aborted || !(thrown instanceof CodedError)) throw thrown;

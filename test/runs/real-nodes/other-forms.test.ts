@@ -55,6 +55,14 @@ describe("a build that reads our files in another way", { concurrency: 3 }, () =
 
   it("is noticed if a node changes to it during the run", async (t) => {
     const other = writeStandIn(join(scratch(t), "other"), { STAND_IN_CHANGE: "genesis-time" });
+    // It starts slowly, so that the first questions find no server.
+    writeFileSync(
+      other,
+      readFileSync(other, "utf8").replace(
+        "exec ",
+        'case "$*" in *--version* | *--check-config*) ;; *) sleep 2 ;; esac\nexec ',
+      ),
+    );
     const steps = `.program("usual").program("other", { file: ${JSON.stringify(other)} }).steps(async ({ nodes: [a, b], expect }) => {
       await b.restart({ program: "other" });
       await expect(a).toAdvance(20);
