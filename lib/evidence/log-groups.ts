@@ -4,6 +4,7 @@ const LEVEL_WITHIN = 60;
 /** A list of bytes, or a word with a digit. The group makes `split` keep them. */
 const VARIABLE = /(\[[\d, ]+\]|(?<![\w.-])[\w.-]*\d[\w.-]*)/;
 const MOST_CHARACTERS = 1_000;
+const STEM_CHARACTERS = 120;
 /** Logs in which every line differs must not fill the memory. */
 const MOST_GROUPS = 10_000;
 
@@ -46,6 +47,14 @@ export function complaintIn(line: string): Complaint | null {
   if (!entry || entry.level === "other") return null;
   const { level, module, message, pieces, template } = entry;
   return { isError: level === "error", module, message, pieces, template };
+}
+
+/** Returns the start of a template, without the structures and lists whose shape differs from line to line. */
+export function stemOf(template: string): string {
+  return template
+    .slice(0, STEM_CHARACTERS)
+    .replace(/(?<=.{12})[{[].*/, "")
+    .trimEnd();
 }
 
 /** Lines that differ only in numbers and ids. */

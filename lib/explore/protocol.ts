@@ -17,7 +17,13 @@ export interface Setting {
 }
 
 export type Job =
-  | { readonly type: "document"; readonly document: WrittenDocument; readonly endsAt?: SoughtFailure | undefined }
+  | {
+      readonly type: "document";
+      readonly document: WrittenDocument;
+      readonly endsAt?: SoughtFailure | undefined;
+      /** Set if the run is judged as a drawn trial is. It then has signals, and keeps its folder for a lead. */
+      readonly asTrial?: { readonly themes: readonly string[] };
+    }
   | {
       readonly type: "draw";
       readonly space: Space;

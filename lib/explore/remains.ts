@@ -1,4 +1,4 @@
-/** Reads what a failed run has left in its folder. */
+/** Reads what a run has left in its folder. */
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { nodeFolder } from "../deployers/managed/node-files.ts";
@@ -15,6 +15,7 @@ import type { RunReport } from "../run/run-report.ts";
 import { traced } from "../search/causes.ts";
 import { type Failure, failuresOf, type Trace } from "../search/failure.ts";
 import { type Logs, lastWords, logClues } from "../search/log-clues.ts";
+import { logSignals } from "../search/signals.ts";
 
 interface FailedRun {
   readonly folder: string;
@@ -73,6 +74,10 @@ function withLogs(trace: Trace, all: readonly Failure[], logs: Logs): Trace {
     clues: isCrash ? { ...clues, missing: [] } : clues,
     ...(node !== undefined && role !== "symptom" && lastWords(logs, node, isCrash ? until : atMs, isCrash)),
   };
+}
+
+export function loggedSignals(folder: string): readonly string[] {
+  return logSignals(logNames(folder).map((name) => logLines(join(folder, "logs", `${name}.log`))));
 }
 
 /** Names the nodes that a run has tested. */

@@ -67,7 +67,7 @@ export class Workers implements AsyncDisposable {
   }
 
   /**
-   * Makes one run. Its folder is removed, unless it has failed and `keeps` wants it.
+   * Makes one run. Its folder is removed, unless it has a failure or a lead, and `keeps` wants it.
    * @throws RefusedPlan
    */
   async run(job: Job, signal: AbortSignal, keeps?: (trial: Trial) => boolean): Promise<Trial> {
@@ -117,19 +117,20 @@ export class Workers implements AsyncDisposable {
     const problem = keeps?.(trial) ? await disk?.fetch(temporary) : undefined;
     disk?.remove(temporary);
     // Another worker may have shown the same bug while the folder was on its way.
-    const folder = problem === undefined && keeps?.(trial) ? await this.#keep(temporary) : null;
+    const folder = problem === undefined && keeps?.(trial) ? await this.#keep(temporary, trial) : null;
     if (folder === null) rmSync(temporary, { recursive: true, force: true });
     const placed = { ...trial, run: { ...trial.run, folder } };
     if (problem !== undefined) return { trial: errorTrial(problem), isSpent: true, isLost: true, unfetched: placed };
     return { ...reply, trial: placed };
   }
 
-  async #keep(temporary: string): Promise<string> {
+  async #keep(temporary: string, { verdict }: Trial): Promise<string> {
     const first = join("runs", basename(temporary));
     let place = first;
     for (let n = 2; isTaken(join(this.#out, place)); n++) place = `${first}-${n}`;
     renameSync(temporary, join(this.#out, place));
-    await pointLatest(this.#out, basename(place));
+    // `shrink latest` needs a failure.
+    if (verdict === "failed") await pointLatest(this.#out, basename(place));
     return join(this.#out, place);
   }
 

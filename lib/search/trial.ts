@@ -3,12 +3,17 @@ import type { WrittenDocument } from "../plan/written.ts";
 import type { ExpectedFailure, MarkedEnd } from "../suite/outcome.ts";
 import type { Coverage } from "./coverage.ts";
 import { type Failure, isSame } from "./failure.ts";
+import type { Lead } from "./lead.ts";
 
 /** The result of one run of a search. */
 export interface Trial {
   readonly verdict: Verdict;
   readonly why: string;
   readonly failures: readonly Failure[];
+  /** What looks odd, but fails no check. Absent if no run began. */
+  readonly leads?: readonly Lead[];
+  /** What the run has reached. Only a trial of a search has them. */
+  readonly signals?: readonly string[];
   /** Set for a test that is expected to fail. */
   readonly expectedFailure?: ExpectedFailure | undefined;
   readonly marked?: MarkedEnd | undefined;
@@ -23,13 +28,17 @@ export interface Trial {
     readonly naturalConflict: number;
     /** The nodes that it tested, in words. */
     readonly build: string;
-    /** Null unless the run has failed and its folder was kept. */
+    /** Null unless the run has a failure or a lead, and its folder was kept. */
     readonly folder: string | null;
   };
 }
 
 export function shows({ failures }: Trial, wanted: Failure): boolean {
   return failures.some((failure) => isSame(failure, wanted));
+}
+
+export function showsLead({ leads = [] }: Trial, { id }: Pick<Lead, "id">): boolean {
+  return leads.some((lead) => lead.id === id);
 }
 
 /** Returns true if a run says something about the nodes. */

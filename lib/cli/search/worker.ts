@@ -5,7 +5,7 @@ import { createInterface } from "node:readline";
 import type { ErrorCode } from "../../core/error-codes.ts";
 import { CodedError, errorText, must } from "../../core/errors.ts";
 import { asLine, CANCEL, END, type Job, REPLY_MARK, type Reply, type Request } from "../../explore/protocol.ts";
-import { dropIdleState, testedBuild, tracedFailures } from "../../explore/remains.ts";
+import { dropIdleState, loggedSignals, testedBuild, tracedFailures } from "../../explore/remains.ts";
 import { dieAfterParent } from "../../host/runtime/parent-watch.ts";
 import { sourcesOf } from "../../loader/kept-sources.ts";
 import type { RunEvent } from "../../model/events.ts";
@@ -21,6 +21,8 @@ import { documentOf, fixedSchedule, withFaults } from "../../search/document.ts"
 import { drawScenario } from "../../search/draw.ts";
 import { leadsOf } from "../../search/failure.ts";
 import { falseAlarmOf } from "../../search/false-alarms.ts";
+import { leadsIn } from "../../search/lead.ts";
+import { stateSignals } from "../../search/signals.ts";
 import { startFailure } from "../../search/start-failure.ts";
 import { markedEnd } from "../../suite/outcome.ts";
 import { listenForSignals } from "../interrupts.ts";
@@ -81,7 +83,7 @@ interface Prepared {
 
 async function prepare(job: Job, setting: OpenSetting, world: World): Promise<Prepared> {
   const { flags, original, parts, planner, settings } = setting;
-  if (job.type === "document") return { resolved: planner.resolve(job.document), loaded: original };
+  if (job.type === "document") return { resolved: planner.resolve(job.document), loaded: original, ...job.asTrial };
   if (job.type === "draw") {
     const { document, refused, themes } = drawScenario(job.space, job.seeds, planner, job.mix);
     return { resolved: planner.resolve(document), loaded: original, refused, themes };
@@ -135,7 +137,8 @@ async function runJob(
   });
   const report = await started.report;
   const judged = report.expectations.filter((one) => !leavesTrialDecided(one, customs));
-  const isJudged = job.type === "draw" && report.verdict === "inconclusive" && judged.length > 0;
+  const isTrial = job.type === "draw" || (job.type === "document" && job.asTrial !== undefined);
+  const isJudged = isTrial && report.verdict === "inconclusive" && judged.length > 0;
   const unstarted = judgesStart ? startFailure(report, events) : null;
   const whole = isJudged ? verdictOf(judged, events) : { ...report, verdict: unstarted ? "failed" : report.verdict };
   // A pass says nothing about a failure that the run didn't look for.
@@ -144,13 +147,13 @@ async function runJob(
     unjudged && whole.verdict === "passed"
       ? ({ verdict: "inconclusive", why: `${unjudged.expectation} was not judged: ${unjudged.summary}` } as const)
       : whole;
-  // The next run needn't wait for the disk. The search removes whatever is left when it ends.
-  if (verdict !== "failed") void rm(started.folder, { recursive: true }).catch(() => undefined);
   const failures = tracedFailures(
     { folder: started.folder, plan, events, report, unstarted },
     must(withCustomNodeKind(parts.registry, customs).nodeKinds.get(plan.nodeKind), "the node kind"),
   );
-  if (verdict === "failed") dropIdleState(started.folder, plan, leadsOf(failures));
+  const undecided = verdict === "inconclusive" ? judged.filter(({ outcome }) => outcome === "inconclusive") : [];
+  const leads = leadsIn(report.expectations, undecided, { plan, events });
+  const isEvidence = verdict === "failed" || (isTrial && leads.length > 0);
   const faults = fixedSchedule(plan, events);
   const run = {
     document: withRecordedActions(withFaults(documentOf(plan, loaded?.plan.document, parts.registry), faults), events),
@@ -161,15 +164,28 @@ async function runJob(
     },
     naturalConflict: forecast.naturalConflict,
     build: testedBuild(report, events),
-    folder: verdict === "failed" ? started.folder : null,
+    folder: isEvidence ? started.folder : null,
   };
+  const signals = isTrial ? [...stateSignals(run.coverage, events), ...loggedSignals(started.folder)] : [];
+  if (isEvidence) dropIdleState(started.folder, plan, leadsOf(failures));
+  // The next run needn't wait for the disk. The search removes whatever is left when it ends.
+  else void rm(started.folder, { recursive: true }).catch(() => undefined);
   // A scenario file is evaluated once in a process, so its variables would carry over to the next run.
   const hasCode =
     plan.services !== undefined ||
     plan.workloads.some(({ custom }) => custom) ||
     [...customs.expectations.values()].some(({ isState }) => !isState);
   return {
-    trial: { verdict, why, failures, run, marked: markedEnd(report), expectedFailure: report.expectedFailure },
+    trial: {
+      verdict,
+      why,
+      failures,
+      leads,
+      signals,
+      run,
+      marked: markedEnd(report),
+      expectedFailure: report.expectedFailure,
+    },
     isSpent: hasCode || report.verdict === "error",
     isLost: verdict === "error" && report.errors.some(({ code }) => TAKEN_AWAY.includes(code)),
   };

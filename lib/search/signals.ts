@@ -1,0 +1,45 @@
+/**
+ * A signal names something that a trial has reached, such as a message in a log. A search only compares signals: it
+ * keeps a trial that has one which no earlier trial had. Each begins with its source, so that sources can't collide.
+ */
+import { entryIn, stemOf } from "../evidence/log-groups.ts";
+import type { RunEvent } from "../model/events.ts";
+import { asTextLine } from "../model/log-json.ts";
+import { plainLine } from "../model/log-text.ts";
+import type { Coverage } from "./coverage.ts";
+
+/** A log in which every line differs must not make every trial new. */
+const MOST_OF_MODULE = 50;
+const STEM_CHARACTERS = 60;
+
+/** Returns a signal for each kind of message in the nodes' logs, at any level. */
+export function logSignals(logs: Iterable<Iterable<string>>): readonly string[] {
+  const byModule = new Map<string, Set<string>>();
+  for (const log of logs) {
+    for (const line of log) {
+      const entry = entryIn(asTextLine(plainLine(line)));
+      if (!entry) continue;
+      const stems = byModule.get(entry.module) ?? new Set();
+      if (stems.size < MOST_OF_MODULE) stems.add(stemOf(entry.template).slice(0, STEM_CHARACTERS));
+      byModule.set(entry.module, stems);
+    }
+  }
+  return [...byModule].flatMap(([module, stems]) => [...stems].map((stem) => `log ${module} ${stem}`));
+}
+
+/** Returns a signal for each state that a run has reached, and for each way in which a node has answered. */
+export function stateSignals({ states, faults, sometimes }: Coverage, events: readonly RunEvent[]): readonly string[] {
+  const reached = Object.keys(sometimes).filter((name) => sometimes[name]);
+  const signals = [
+    ...[...states, ...reached].map((state) => `state ${state}`),
+    ...faults.map((kind) => `fault ${kind}`),
+    ...events.flatMap(signalOf),
+  ];
+  return [...new Set(signals)];
+}
+
+function signalOf(event: RunEvent): string | [] {
+  if (event.type === "request.answered") return `answer ${event.route} ${event.status}`;
+  if (event.type !== "action.ended" || event.action["kind"] === undefined) return [];
+  return ["action", event.action["kind"], event.action["flaw"] ?? [], event.outcome].flat().join(" ");
+}
