@@ -1,9 +1,9 @@
+import type { Round } from "../batch/watch-protocol.ts";
 import { CodedError, systemCode } from "../core/errors.ts";
 import { renderError } from "../report/error-text.ts";
 import { uncaughtError } from "../run/own-error-text.ts";
 import { EXIT, errorExit } from "./exit-codes.ts";
 import { type Output, outputOf } from "./output.ts";
-import type { Round } from "./running/watch/protocol.ts";
 
 /** The process that the command line runs in: its outputs, environment and working directory. */
 export interface World {

@@ -1,8 +1,8 @@
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { COMPILER_OPTIONS } from "../../lib/cli/commands/init.ts";
 import { writeDeclarations } from "../../lib/loader/declarations.ts";
+import { COMPILER_OPTIONS } from "../../lib/loader/project/starter.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 

@@ -3,12 +3,12 @@ import { dirname, relative } from "node:path";
 import { CodedError } from "../../core/errors.ts";
 import { firstNotPlainUtf8 } from "../../host/files/text-file.ts";
 import { readTarget } from "../../loader/loader.ts";
+import { COMPILER_OPTIONS } from "../../loader/project/starter.ts";
 import { checkTypes, findCompiler, noCompiler } from "../../loader/type-check.ts";
 import { allRefused } from "../../plan/written.ts";
 import type { CommandDetail } from "../command.ts";
 import { loadPlan } from "../planning/load-plans.ts";
 import type { World } from "../world.ts";
-import { COMPILER_OPTIONS } from "./init.ts";
 
 /** TypeScript's errors for UTF-16 without a byte-order mark, which the scenario loader can read. */
 const UNREADABLE = /\bTS(1127|1490)\b/;

@@ -1,18 +1,13 @@
 import { resolve } from "node:path";
-import { type Side, samplesOf } from "../../batch/baseline.ts";
+import { samplesOf } from "../../batch/baseline.ts";
 import { joinFolders } from "../../batch/joined-folders.ts";
 import { counted, few } from "../../evidence/text.ts";
 import { codedErrorOf } from "../../host/files/attempt.ts";
-import { standingOf } from "../../model/standing.ts";
-import { readRunDocuments } from "../../recorded/recorded-run.ts";
+import { detailsOf, detailsText } from "../../recorded/run-differences.ts";
 import { countRuns } from "../../report/command-result.ts";
 import { compareRuns, outcomeOf } from "../../report/comparison.ts";
-import { changeRows, comparisonTables, comparisonVerdict, percentText } from "../../report/comparison-text.ts";
-import { cellOf, type Difference, documentDifferences } from "../../report/differences.ts";
-import { showFigure } from "../../report/figures.ts";
+import { changeRows, comparisonTables, comparisonVerdict } from "../../report/comparison-text.ts";
 import { printable, printableJson } from "../../report/printable.ts";
-import { tableText } from "../../report/screen.ts";
-import type { RunReport } from "../../run/run-report.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { notes, notesTo } from "../notes.ts";
@@ -34,7 +29,8 @@ export const diffCommand: CommandDetail = {
     const tolerances = readTolerances(args);
     const [first = "", second = ""] = args.positionals;
     const [before, after] = [findSide(first, args, world), findSide(second, args, world)];
-    const details = before.isRun && after.isRun ? detailsOf(before, after) : undefined;
+    const details =
+      before.isRun && after.isRun ? detailsOf(before.folders[0] ?? "", after.folders[0] ?? "") : undefined;
     const [old, judged] = [samplesOf(before, notes.warn), samplesOf(after, notes.warn)];
     const comparisons = compareRuns(old, judged, tolerances ?? {});
     const ofJudged = tolerances && outcomeOf(comparisons);
@@ -72,74 +68,4 @@ function lackingIn(written: string, baseline: string, world: World): readonly st
   // Unlike `summary`, a comparison takes the runs of several commands.
   if (refused) notesTo(world.errors).warn(printable(`${written} may lack runs: ${refused.message}`));
   return lacking;
-}
-
-/** Everything in which two single runs differ. */
-interface Details {
-  readonly runs: readonly string[];
-  readonly plan: readonly Difference[];
-  readonly figures: readonly Difference[];
-  readonly reports: readonly [RunReport, RunReport];
-}
-
-function detailsOf(before: Side, after: Side): Details {
-  const [a, b] = [readRunDocuments(before.folders[0] ?? ""), readRunDocuments(after.folders[0] ?? "")];
-  return {
-    runs: [a.report.runId, b.report.runId],
-    plan: documentDifferences(a.lock.plan, b.lock.plan),
-    figures: documentDifferences(figuresOf(a.report), figuresOf(b.report)),
-    reports: [a.report, b.report],
-  };
-}
-
-/** Extracts the results of a run in a shape that can be compared expectation by expectation. */
-function figuresOf({ verdict, build, expectations, stages, inventory }: RunReport): object {
-  return {
-    verdict,
-    build,
-    expectations: expectations.map((judged) => ({
-      name: judged.expectation,
-      outcome: standingOf(judged),
-      limits: judged.limits,
-      figures: judged.figures,
-    })),
-    stagesMs: Object.fromEntries(stages.map(({ stage, ms }) => [stage, Math.round(ms)])),
-    inventory: { created: inventory.created, removed: inventory.removed },
-  };
-}
-
-/** Renders the plans, all figures that differ, and last the key figures. */
-function detailsText({ runs, plan, figures, reports }: Details, keyRows: readonly string[][]): string {
-  const planRows = plan.map(({ path, before, after }) => [path, cellOf(before), cellOf(after)]);
-  const sections = [
-    plan.length === 0 ? "the plans are the same\n" : tableText([["PLAN", ...runs], ...planRows]),
-    figures.length === 0
-      ? "the figures are the same\n"
-      : tableText([["FOUND", ...runs, "CHANGE"], ...figures.map((figure) => foundRow(figure, reports))]),
-  ];
-  if (figures.length > 0 && keyRows.length > 0)
-    sections.push(tableText([["KEY FIGURES", ...runs, "CHANGE"], ...keyRows]));
-  return sections.join("\n");
-}
-
-/** Gives a figure, a limit or a stage its name and unit. Anything else keeps its path. */
-function foundRow({ path, before, after }: Difference, reports: Details["reports"]): string[] {
-  const isNumeric = typeof before === "number" && typeof after === "number" && before !== 0;
-  const change = percentText(isNumeric ? (100 * (after - before)) / Math.abs(before) : null);
-  const row = (name: string, text: (value: number) => string) => [
-    name,
-    ...[before, after].map((value) => (typeof value === "number" ? text(value) : cellOf(value))),
-    change,
-  ];
-  for (const judged of reports.flatMap(({ expectations }) => expectations)) {
-    for (const part of ["figures", "limits"] as const) {
-      const prefix = `expectations.${judged.expectation}.${part}.`;
-      if (!path.startsWith(prefix)) continue;
-      const shown = (value: number | null) => showFigure(path.slice(prefix.length), value, judged);
-      const name = `${judged.expectation}: ${shown(null).name}${part === "limits" ? " (limit)" : ""}`;
-      return row(name, (value) => shown(value).text);
-    }
-  }
-  const [, stage] = /^stagesMs\.(.+)$/.exec(path) ?? [];
-  return stage === undefined ? row(path, String) : row(`stage ${stage}`, (ms) => showFigure("stageMs", ms).text);
 }

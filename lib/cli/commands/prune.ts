@@ -1,19 +1,16 @@
-import { lstatSync, readdirSync, rmSync } from "node:fs";
+import { rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import { parseDuration, parseQuantity } from "../../core/duration.ts";
 import { errorText } from "../../core/errors.ts";
 import { invalidFlag, optionError } from "../../core/refusals.ts";
 import { counted, names } from "../../evidence/text.ts";
-import { attempt, codedErrorOf } from "../../host/files/attempt.ts";
 import { wallNow } from "../../host/machine/system-clock.ts";
 import { listRuns } from "../../host/processes/runs.ts";
 import { dropLatest } from "../../host/run-folder/latest.ts";
-import { runsIn } from "../../model/traits.ts";
-import { deleteRun, filesOfRun, isProvenRun } from "../../recorded/delete-run.ts";
-import { madeAt } from "../../recorded/stored-runs.ts";
+import { deleteRun, filesOfRun } from "../../recorded/delete-run.ts";
+import { madeOrWritten, reasonToKeep, reportOf, runFolders } from "../../recorded/prunable.ts";
 import { trialFoldersIn } from "../../recorded/trial-folders.ts";
 import { printable } from "../../report/printable.ts";
-import { type RunReport, readReport } from "../../run/run-report.ts";
 import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
@@ -111,36 +108,6 @@ function readRule(args: Arguments): { readonly keep: number; readonly olderThanM
     throw invalidFlag("--older-than", age, "Write a number with its unit: 30m, 12h, 7d, 2w.");
   }
   return { keep: Number(keep ?? 0), olderThanMs };
-}
-
-/** Lists the run folders, newest first. Links and other folders aren't ours to delete. */
-function runFolders(runs: string): readonly { readonly folder: string; readonly at: number }[] {
-  return (attempt(() => readdirSync(runs, { withFileTypes: true }), ["ENOENT", "ENOTDIR"]) ?? [])
-    .filter((entry) => entry.isDirectory() && isProvenRun(join(runs, entry.name)))
-    .map(({ name }) => ({ folder: join(runs, name), at: madeAt(join(runs, name)) }))
-    .sort((a, b) => b.at - a.at || (a.folder < b.folder ? 1 : -1));
-}
-
-/** Returns null if the run has no report that this version can read. */
-function reportOf(folder: string): RunReport | null {
-  let report: RunReport | null = null;
-  codedErrorOf(() => (report = readReport(folder)));
-  return report;
-}
-
-/** A simulation has no process that bears its id, so only its events show that it is in progress. */
-const SILENT_MS = 600_000;
-
-function madeOrWritten(folder: string): number {
-  return attempt(() => lstatSync(join(folder, "events.ndjson")).mtimeMs) ?? madeAt(folder);
-}
-
-function reasonToKeep(report: RunReport | null, isAlive: boolean, silentMs: number): string | undefined {
-  if (isAlive) return "it still has processes";
-  if (report === null) return silentMs < SILENT_MS ? "it has no verdict yet, and may still be running" : undefined;
-  // `down` and `attach` need the folder, and containers and pods aren't among this machine's processes.
-  const mayBeUp = report.kept && report.takenDownAt === undefined && !runsIn(report.deployer, "processes");
-  return mayBeUp ? "its network was left up, so take it down first" : undefined;
 }
 
 /** Returns the user's files, which stay in the folder; null if the run can't be deleted. */

@@ -1,24 +1,21 @@
 import { once } from "node:events";
-import { existsSync } from "node:fs";
-import { join, resolve } from "node:path";
 import { CodedError } from "../../core/errors.ts";
 import { argumentError } from "../../core/refusals.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { cleanRun } from "../../host/processes/runs.ts";
-import { loadTasks, TASKS_FILE, tasksFileBeside } from "../../loader/loader.ts";
 import type { Task } from "../../model/task.ts";
 import { readEnvironment } from "../../plan/environment.ts";
-import { printable, printableJson } from "../../report/printable.ts";
-import { tableText } from "../../report/screen.ts";
+import { printableJson } from "../../report/printable.ts";
 import {
   type TaskProgress,
   taskProgressAsJson,
   taskProgressInLines,
   taskProgressOnTerminal,
 } from "../../report/task-progress.ts";
-import { BUILT_IN_TASKS } from "../../tasks/built-in.ts";
-import { findTask, stepsOf, taskConfiguration } from "../../tasks/prepare.ts";
-import { runTasks, type TaskOutlook, taskOutlooks } from "../../tasks/run-tasks.ts";
+import { outlookJson, outlookText, taskListJson, writeTaskList } from "../../report/task-text.ts";
+import { knownTasks } from "../../tasks/known-tasks.ts";
+import { findTask, taskConfiguration } from "../../tasks/prepare.ts";
+import { runTasks, taskOutlooks } from "../../tasks/run-tasks.ts";
 import type { TaskRunner } from "../../tasks/task-context.ts";
 import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
@@ -54,11 +51,13 @@ export const taskCommand: CommandDetail = {
     ["task fixtures --file chaos.scenario.ts", "run a task from the scenario file or from nomos.tasks.ts beside it"],
   ],
   async run(args, world) {
-    const known = await knownTasks(args.value("file"), world);
+    const loading = { api: SCENARIO_API, cacheFolder: cacheFolder(world.env), clock: systemClock };
+    const known = await knownTasks(args.value("file"), world.folder, loading);
     const [name, ...written] = args.positionals;
     const [other] = args.others;
     if (other && (args.has("list") || name === undefined)) throw other.unknown([]);
-    if (args.has("list")) return list(known, args, world);
+    if (args.has("list") && args.has("json")) return world.output.write(`${printableJson(taskListJson(known), 2)}\n`);
+    if (args.has("list")) return writeTaskList(known, world.folder, world.output);
     if (name === undefined) {
       throw argumentError(
         "the name of the task is missing",
@@ -155,98 +154,4 @@ function withoutSecrets(task: Task, options: Record<string, string>): Record<str
   const message = `the option ${secret} of task ${task.name} is secret, but other users can read command lines`;
   const hint = variable === undefined ? "Declare a variable for the option and set it." : `Set ${variable} instead.`;
   throw new CodedError("NR-TASK-OPTION", message, { hint });
-}
-
-function list(known: ReadonlyMap<string, KnownTask>, args: Arguments, { output, folder }: World): void {
-  if (args.has("json")) {
-    const document = [...known.values()].map(({ task: { name, description, options, needs }, file }) => ({
-      name,
-      description,
-      file,
-      needs,
-      options: Object.entries(options).map(([option, { summary, default: value, variable }]) => ({
-        name: option,
-        summary,
-        default: value ?? null,
-        variable: variable ?? null,
-      })),
-    }));
-    return output.write(`${printableJson(document, 2)}\n`);
-  }
-  for (const { task, file } of known.values()) {
-    const where = file === null ? "" : `  (${file.startsWith(`${folder}/`) ? file.slice(folder.length + 1) : file})`;
-    output.write(`${printable(`${task.name}: ${task.description}${where}`)}\n`);
-    if (task.needs.length > 0) output.write(`  needs ${printable(task.needs.join(", "))}\n`);
-    const rows = Object.entries(task.options).map(([name, { summary, default: value, variable }]) => [
-      `  ${name}`,
-      `${summary}${value === undefined ? "" : ` (${value})`}${variable === undefined ? "" : `, or ${variable}`}`,
-    ]);
-    if (rows.length > 0) output.write(tableText(rows));
-    output.write("\n");
-  }
-}
-
-function outlookJson({ prepared: { task, given, inputs, outputs, tools, hide }, runs, why }: TaskOutlook) {
-  return hide({
-    task: task.name,
-    runs,
-    why,
-    options: given.options,
-    inputs: inputs.files,
-    outputs,
-    tools,
-    steps: stepsOf(task, given, hide),
-  });
-}
-
-function outlookText({ prepared: { task, given, inputs, outputs, hide }, runs, why }: TaskOutlook): string {
-  const lines = [
-    `${task.name} would ${runs ? "run" : "be skipped"}: ${why}`,
-    ...(runs ? stepsOf(task, given, hide).map((step) => `  ${step}`) : []),
-    ...inputs.files.map((path) => `  reads ${path}`),
-    ...Object.values(outputs).map((path) => `  ${runs ? "makes" : "has made"} ${path}`),
-  ];
-  return `${printable(hide(lines)).join("\n")}\n`;
-}
-
-interface KnownTask {
-  readonly task: Task;
-  /** Absolute path of the file; null for a built-in task. */
-  readonly file: string | null;
-}
-
-/**
- * Returns every available task: the built-in ones, and those of the given file and of `nomos.tasks.ts` beside it.
- * Without a file, reads `nomos.tasks.ts` in the working directory.
- * @throws CodedError NR-HOST-SCENARIO-*, NR-PLAN-DUPLICATE
- */
-async function knownTasks(written: string | undefined, world: World): Promise<ReadonlyMap<string, KnownTask>> {
-  const known = new Map<string, KnownTask>([...BUILT_IN_TASKS].map(([name, task]) => [name, { task, file: null }]));
-  for (const path of taskFiles(written, world)) {
-    const tasks = await loadTasks({ path, api: SCENARIO_API, cacheFolder: cacheFolder(world.env), clock: systemClock });
-    for (const [name, task] of tasks) {
-      const other = known.get(name);
-      if (other) {
-        const where = other.file === null ? "a built-in task has that name" : `${other.file} defines it too`;
-        throw new CodedError("NR-PLAN-DUPLICATE", `task ${name} of ${path}: ${where}`, { hint: "Rename it." });
-      }
-      known.set(name, { task, file: path });
-    }
-  }
-  return known;
-}
-
-function taskFiles(written: string | undefined, { folder }: World): readonly string[] {
-  if (written === undefined) {
-    const here = join(folder, TASKS_FILE);
-    return existsSync(here) ? [here] : [];
-  }
-  const path = resolve(folder, written);
-  if (!existsSync(path)) {
-    throw new CodedError("NR-HOST-SCENARIO-FILE", `there is no file ${written}`, {
-      hint: "--file names a scenario file, or a file that exports tasks.",
-    });
-  }
-  const beside = tasksFileBeside(path);
-  return beside === null ? [path] : [path, beside];
 }

@@ -20,11 +20,11 @@ import type { LogosProgram } from "../../nodes/logos/program.ts";
 import { usualPlace } from "../../nodes/logos/source.ts";
 import { printable } from "../../report/printable.ts";
 import { every } from "../../report/screen.ts";
+import { onSite } from "../../run/doctor-site.ts";
 import { listenForInterrupts } from "../interrupts.ts";
 import { notesTo } from "../notes.ts";
 import { cacheFolder } from "../setup/cache-folder.ts";
 import type { World } from "../world.ts";
-import { onSite } from "./site.ts";
 
 const PROGRESS_MS = 2_000;
 

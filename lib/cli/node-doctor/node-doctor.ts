@@ -14,12 +14,12 @@ import { readEnvironment } from "../../plan/environment.ts";
 import { printable } from "../../report/printable.ts";
 import { paintFor, wrap } from "../../report/screen.ts";
 import { hasCode } from "../../run/coded.ts";
+import { onSite } from "../../run/doctor-site.ts";
 import { EXIT, SIGNAL_EXIT } from "../exit-codes.ts";
 import { listenForInterrupts } from "../interrupts.ts";
 import { notesTo } from "../notes.ts";
 import type { Output } from "../output.ts";
 import type { World } from "../world.ts";
-import { onSite } from "./site.ts";
 
 const PROGRESS_MS = 2_000;
 

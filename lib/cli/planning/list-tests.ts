@@ -3,6 +3,7 @@ import type { Registry } from "../../model/registry.ts";
 import { refusalOf } from "../../plan/written.ts";
 import { printable, printableJson } from "../../report/printable.ts";
 import { paintFor } from "../../report/screen.ts";
+import { Skips } from "../../suite/skips.ts";
 import { placeOf } from "../../suite/test.ts";
 import type { Arguments } from "../arguments.ts";
 import { notesTo } from "../notes.ts";
@@ -11,7 +12,6 @@ import type { World } from "../world.ts";
 import { phrasesAt } from "./load-plans.ts";
 import { planSettings } from "./plan-flags.ts";
 import { selectTests } from "./select-tests.ts";
-import { Skips } from "./skips.ts";
 
 /** Prints the phrases that the features of the first file or folder can use, by default those of this folder. */
 export async function listPhrases(args: Arguments, world: World): Promise<void> {

@@ -12,6 +12,7 @@ import { resolve } from "../../plan/resolve.ts";
 import { allRefused, RefusedPlan } from "../../plan/written.ts";
 import type { LeftOut } from "../../report/command-result.ts";
 import { printable } from "../../report/printable.ts";
+import { Skips } from "../../suite/skips.ts";
 import type { Skipped } from "../../suite/test.ts";
 import type { Arguments } from "../arguments.ts";
 import { notesTo } from "../notes.ts";
@@ -24,7 +25,6 @@ import { IS_CHILD } from "./idle-variables.ts";
 import { PLAN_OPTIONS, planSettings } from "./plan-flags.ts";
 import { ProofPace, withSlotsListed } from "./proof-pace.ts";
 import { noTestsError, type Selected, selectTests } from "./select-tests.ts";
-import { Skips } from "./skips.ts";
 
 /** The arguments of one invocation, with the matrix values that distinguish it from other runs. */
 export interface Invocation extends Omit<OwedRun, "again"> {

@@ -7,16 +7,17 @@ import type { Verdict } from "../../model/verdict.ts";
 import { type CommandResult, countRuns, type Unfinished } from "../../report/command-result.ts";
 import { createReporter, REPORTER_TRAITS, type ReporterName, type RunReporterName } from "../../report/create.ts";
 import { createGithubReporter } from "../../report/github.ts";
+import { openJobSummary } from "../../report/job-summary.ts";
 import { createJunitReporter } from "../../report/junit.ts";
 import { printableJson } from "../../report/printable.ts";
 import type { CallReporter, Reporter, RunHeader } from "../../report/reporter.ts";
 import { isDumb, type Screen } from "../../report/screen.ts";
 import { createListReporter } from "../../report/suite/list.ts";
+import { checkTarget, isOwnTarget, isReplaced, openTarget, ownOutput } from "../../report/target.ts";
 import type { Arguments } from "../arguments.ts";
 import { isCi } from "../ci.ts";
+import { notesTo } from "../notes.ts";
 import type { World } from "../world.ts";
-import { openJobSummary } from "./job-summary.ts";
-import { checkTarget, isOwnTarget, isReplaced, openTarget, ownOutput } from "./report-target.ts";
 import type { ReporterRequest } from "./run-flags.ts";
 import { readReporters } from "./run-flags.ts";
 
@@ -116,7 +117,10 @@ const CHANNELS: Readonly<Record<ReporterName, (to: Destination, world: World) =>
   plain: ({ screen }) => runChannel("plain", screen),
   json: ({ screen }) => jsonChannel(runChannel("json", screen).open, (text) => screen.write(text)),
   junit: ({ replace }, world) => forBuildServer(createJunitReporter(replace, wallNow), world),
-  github: ({ append }, world) => forBuildServer(createGithubReporter(append, openJobSummary(world)), world),
+  github({ append }, world) {
+    const summary = openJobSummary(world.env["GITHUB_STEP_SUMMARY"], notesTo(world.errors).warn);
+    return forBuildServer(createGithubReporter(append, summary), world);
+  },
 };
 
 function openChannel({ name, file }: ReporterRequest, world: World): CallReporter {

@@ -8,8 +8,8 @@ import fc from "fast-check";
 import { signerOf, verifySignature } from "../../../lib/chain/keys.ts";
 import { openSignerOf } from "../../../lib/chain/open-signer.ts";
 import { walletWithKeys } from "../../../lib/chain/wallet.ts";
-import { readKeys } from "../../../lib/cli/attach/attach-keys.ts";
 import { bytesToHex, hexToBytes } from "../../../lib/core/bytes.ts";
+import { readKeys } from "../../../lib/deployers/attached/keys.ts";
 import { scratch } from "../../support/program.ts";
 
 const bytes = (minLength: number, maxLength = minLength) => fc.uint8Array({ minLength, maxLength });

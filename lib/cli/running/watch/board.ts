@@ -1,6 +1,6 @@
+import type { News, RoundResult } from "../../../batch/watch-protocol.ts";
 import { getOrMake } from "../../../core/get-or-make.ts";
 import { EXIT } from "../../exit-codes.ts";
-import type { News, RoundResult } from "./protocol.ts";
 
 /** Where a scenario file stands. */
 type Standing =

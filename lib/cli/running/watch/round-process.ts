@@ -1,10 +1,10 @@
 import { type ChildProcess, spawn } from "node:child_process";
+import type { News, Order } from "../../../batch/watch-protocol.ts";
 import { systemClock } from "../../../host/machine/system-clock.ts";
 import { selfCommand } from "../../../host/runtime/self.ts";
 import { EXIT } from "../../exit-codes.ts";
 import type { World } from "../../world.ts";
 import type { RoundEnd } from "./board.ts";
-import type { News, Order } from "./protocol.ts";
 
 /** A round that hasn't ended this long after it was told to is killed. Its guardian then removes the nodes. */
 const GRACE_MS = 60_000;

@@ -3,12 +3,12 @@
 import { once } from "node:events";
 import { resolve } from "node:path";
 import type { PreparedRun } from "../../../batch/prepared-run.ts";
+import type { News, Order, Round } from "../../../batch/watch-protocol.ts";
+import { scenarioFilesIn } from "../../../loader/changes.ts";
 import { importedBy, ROOTS } from "../../../loader/loaded-files.ts";
 import { readTarget, withoutLine } from "../../../loader/loader.ts";
 import type { Plan } from "../../../model/plan.ts";
 import { main } from "../../main.ts";
-import { scenarioFilesIn } from "./changes.ts";
-import type { News, Order, Round } from "./protocol.ts";
 
 /** The entry point of a round's process. */
 export async function runRound(): Promise<number> {

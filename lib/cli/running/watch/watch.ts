@@ -6,6 +6,7 @@ import { optionError } from "../../../core/refusals.ts";
 import { pause } from "../../../core/wait.ts";
 import { counted } from "../../../evidence/text.ts";
 import { systemClock, wallNow } from "../../../host/machine/system-clock.ts";
+import { Changes, scenarioFilesIn } from "../../../loader/changes.ts";
 import { printable } from "../../../report/printable.ts";
 import { paintFor } from "../../../report/screen.ts";
 import type { Arguments } from "../../arguments.ts";
@@ -13,7 +14,6 @@ import { EXIT, SIGNAL_EXIT } from "../../exit-codes.ts";
 import { listenForInterrupts } from "../../interrupts.ts";
 import type { World } from "../../world.ts";
 import { Board, type RoundEnd } from "./board.ts";
-import { Changes, scenarioFilesIn } from "./changes.ts";
 import { KEYS_HELP, type Key, listenForKeys } from "./keys.ts";
 import { RoundProcess } from "./round-process.ts";
 

@@ -1,6 +1,6 @@
 /** The messages between `--watch` and the process of one round. Scenario files are named by their absolute paths. */
 
-import type { PreparedRun } from "../../../batch/prepared-run.ts";
+import type { PreparedRun } from "./prepared-run.ts";
 
 /** Starts a round. */
 export interface Order {

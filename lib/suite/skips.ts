@@ -1,12 +1,16 @@
 /** Decides which of the selected tests a command skips. */
 
-import { getOrMake } from "../../core/get-or-make.ts";
-import type { Registry } from "../../model/registry.ts";
-import type { Settings } from "../../plan/inputs.ts";
-import { choiceOf, resolve } from "../../plan/resolve.ts";
-import { RefusedPlan } from "../../plan/written.ts";
-import { factsOf, missingNeeds, skipReason, waitsForVersion } from "../../suite/conditions.ts";
-import type { Selected } from "./select-tests.ts";
+import { getOrMake } from "../core/get-or-make.ts";
+import type { Registry } from "../model/registry.ts";
+import type { Settings } from "../plan/inputs.ts";
+import { choiceOf, resolve } from "../plan/resolve.ts";
+import { RefusedPlan, type WrittenPlan } from "../plan/written.ts";
+import { factsOf, missingNeeds, skipReason, waitsForVersion } from "./conditions.ts";
+import type { Candidate } from "./test.ts";
+
+interface Selected extends Candidate {
+  readonly loaded: { readonly plan: WrittenPlan };
+}
 
 /** Why a test can't or shouldn't run. */
 export interface Obstacle {

@@ -1,14 +1,13 @@
 import { closeSync, constants, openSync, type Stats, statSync, writeFileSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
-import { CodedError, systemCode } from "../../core/errors.ts";
-import { valueError } from "../../core/refusals.ts";
-import { attempt } from "../../host/files/attempt.ts";
-import { writeError } from "../../host/files/disk-errors.ts";
-import { foldersAbove, makeFolderSync } from "../../host/files/paths.ts";
-import type { ReporterName } from "../../report/create.ts";
-import { isEarlierReport } from "../../report/earlier-report.ts";
-import type { Output } from "../output.ts";
-import type { World } from "../world.ts";
+import { CodedError, systemCode } from "../core/errors.ts";
+import { valueError } from "../core/refusals.ts";
+import { attempt } from "../host/files/attempt.ts";
+import { writeError } from "../host/files/disk-errors.ts";
+import { foldersAbove, makeFolderSync } from "../host/files/paths.ts";
+import type { ReporterName } from "./create.ts";
+import { isEarlierReport } from "./earlier-report.ts";
+import type { Screen } from "./screen.ts";
 
 /** The destination of a reporter that writes to a file. */
 export interface ReportTarget {
@@ -69,11 +68,11 @@ function isStream(stats: Stats): boolean {
  * Opens a path that passed {@link checkTarget}, or standard output for null. Creates the folders of a new file.
  * @throws CodedError NR-HOST-WRITE if the file can't be created
  */
-export function openTarget(path: string | null, world: World): ReportTarget {
-  const ofOutput = (output: Output) => lastDocument({ append: (text) => output.write(text), close: () => undefined });
-  if (path === null) return ofOutput(world.output);
+export function openTarget(path: string | null, streams: Readonly<Record<"output" | "errors", Screen>>): ReportTarget {
+  const ofOutput = (output: Screen) => lastDocument({ append: (text) => output.write(text), close: () => undefined });
+  if (path === null) return ofOutput(streams.output);
   const own = ownOutput(path);
-  if (own) return ofOutput(world[own]);
+  if (own) return ofOutput(streams[own]);
   const exists = statSync(path, { throwIfNoEntry: false }) !== undefined;
   return exists && !isOwnTarget(path) ? lastDocument(new StreamTarget(path)) : openFile(path, exists ? "w" : "wx");
 }

@@ -1,12 +1,9 @@
 import { appendFileSync, closeSync, ftruncateSync, openSync, readFileSync, statSync, writeSync } from "node:fs";
-import { writeError } from "../../host/files/disk-errors.ts";
-import type { JobSummary } from "../../report/github.ts";
-import { notesTo } from "../notes.ts";
-import type { World } from "../world.ts";
+import { writeError } from "../host/files/disk-errors.ts";
+import type { JobSummary } from "./github.ts";
 
-/** Opens the job summary of GitHub Actions; null outside of it. Other programs of the step write to the same file. */
-export function openJobSummary({ env, errors }: World): JobSummary | null {
-  const path = env["GITHUB_STEP_SUMMARY"];
+/** Opens the job summary of GitHub Actions; null without a path. Other programs of the step write to the same file. */
+export function openJobSummary(path: string | undefined, warn: (text: string) => void): JobSummary | null {
   if (path === undefined || path === "") return null;
   let hasFailed = false;
   const attempt = <T>(act: () => T): T | undefined => {
@@ -14,7 +11,7 @@ export function openJobSummary({ env, errors }: World): JobSummary | null {
       return hasFailed ? undefined : act();
     } catch (error) {
       hasFailed = true;
-      notesTo(errors).warn(`the job summary wasn't written: ${writeError(path, error, "file").message}`);
+      warn(`the job summary wasn't written: ${writeError(path, error, "file").message}`);
       return undefined;
     }
   };

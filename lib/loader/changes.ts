@@ -1,9 +1,9 @@
 import { statSync } from "node:fs";
 import { join } from "node:path";
-import { CodedError } from "../../../core/errors.ts";
-import { attempt } from "../../../host/files/attempt.ts";
-import { systemClock } from "../../../host/machine/system-clock.ts";
-import { folderContent } from "../../../loader/folder.ts";
+import { CodedError } from "../core/errors.ts";
+import { attempt } from "../host/files/attempt.ts";
+import { systemClock } from "../host/machine/system-clock.ts";
+import { folderContent } from "./folder.ts";
 
 /** A program counts as rebuilt once it has stayed the same for this long. */
 const PROGRAM_QUIET_MS = 1_000;

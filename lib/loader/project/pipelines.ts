@@ -1,7 +1,7 @@
 /** The pipelines that `init --ci` writes. */
 
 import { quoteWord } from "../../host/programs/command-words.ts";
-import { PROJECT_FILE } from "../../loader/project/config.ts";
+import { PROJECT_FILE } from "./config.ts";
 
 /** A file for a CI service. */
 export interface Pipeline {

@@ -1,19 +1,19 @@
 import { cp, mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { DisposalStack } from "../../core/disposal-stack.ts";
-import { must } from "../../core/errors.ts";
-import { pause } from "../../core/wait.ts";
-import { SYSTEM_ADDRESSES } from "../../deployers/local/addresses.ts";
-import { reserveAddresses } from "../../deployers/local/reserve.ts";
-import { temporaryFolder } from "../../host/files/temporary-folder.ts";
-import type { Guardian } from "../../host/guardian/client.ts";
-import { systemClock, wallNow } from "../../host/machine/system-clock.ts";
-import { timeServer } from "../../host/machine/time-server.ts";
-import { type Binding, boundNode } from "../../model/binding.ts";
-import { epochSlots } from "../../model/chain-definition.ts";
-import { plainLine } from "../../model/log-text.ts";
-import type { Exit, SpawnedProcess } from "../../model/spawner.ts";
-import { createUndiciTransport } from "../../nodes/client/undici-transport.ts";
+import { DisposalStack } from "../core/disposal-stack.ts";
+import { must } from "../core/errors.ts";
+import { pause } from "../core/wait.ts";
+import { SYSTEM_ADDRESSES } from "../deployers/local/addresses.ts";
+import { reserveAddresses } from "../deployers/local/reserve.ts";
+import { temporaryFolder } from "../host/files/temporary-folder.ts";
+import type { Guardian } from "../host/guardian/client.ts";
+import { systemClock, wallNow } from "../host/machine/system-clock.ts";
+import { timeServer } from "../host/machine/time-server.ts";
+import { type Binding, boundNode } from "../model/binding.ts";
+import { epochSlots } from "../model/chain-definition.ts";
+import { plainLine } from "../model/log-text.ts";
+import type { Exit, SpawnedProcess } from "../model/spawner.ts";
+import { createUndiciTransport } from "../nodes/client/undici-transport.ts";
 import {
   type BenchProcess,
   FOLLOWER,
@@ -23,12 +23,12 @@ import {
   type Site,
   SOLO,
   soloPlan,
-} from "../../nodes/logos/assumptions/bench.ts";
-import { START } from "../../nodes/logos/files.ts";
-import type { LogosProgram } from "../../nodes/logos/program.ts";
-import type { NetworkPlan } from "../../nodes/real/network.ts";
-import { refusalOf } from "../../nodes/real/program.ts";
-import { endGuardian, startGuardianIn } from "../../run/part-from-guardian.ts";
+} from "../nodes/logos/assumptions/bench.ts";
+import { START } from "../nodes/logos/files.ts";
+import type { LogosProgram } from "../nodes/logos/program.ts";
+import type { NetworkPlan } from "../nodes/real/network.ts";
+import { refusalOf } from "../nodes/real/program.ts";
+import { endGuardian, startGuardianIn } from "./part-from-guardian.ts";
 
 interface Place {
   readonly program: LogosProgram;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { PIPELINES } from "../../../lib/cli/setup/pipelines.ts";
+import { PIPELINES } from "../../../lib/loader/project/pipelines.ts";
 
 /** The first major version of each action that is made for Node 24. GitHub has removed Node 20 from its runners. */
 const FOR_NODE_24: Readonly<Record<string, number>> = {

@@ -1,17 +1,16 @@
 import { basename, join } from "node:path";
 import * as v from "valibot";
-import { CodedError } from "../../core/errors.ts";
-import { attachError } from "../../core/refusals.ts";
-import { presentRuns } from "../../deployers/present-runs.ts";
-import { RESTORE } from "../../evidence/stream/event-reader.ts";
-import { systemClock } from "../../host/machine/system-clock.ts";
-import { readRegular } from "../../host/run-folder/regular-file.ts";
-import { type Binding, BindingSchema } from "../../model/binding.ts";
-import type { Plan } from "../../model/plan.ts";
-import type { PlanLock } from "../../plan/lock.ts";
-import { readRunDocuments } from "../../recorded/recorded-run.ts";
-import { alteredError } from "../../run/run-report.ts";
-import type { World } from "../world.ts";
+import { CodedError } from "../core/errors.ts";
+import { attachError } from "../core/refusals.ts";
+import { presentRuns } from "../deployers/present-runs.ts";
+import { RESTORE } from "../evidence/stream/event-reader.ts";
+import { systemClock } from "../host/machine/system-clock.ts";
+import { readRegular } from "../host/run-folder/regular-file.ts";
+import { type Binding, BindingSchema } from "../model/binding.ts";
+import type { Plan } from "../model/plan.ts";
+import type { PlanLock } from "../plan/lock.ts";
+import { alteredError } from "../run/run-report.ts";
+import { readRunDocuments } from "./recorded-run.ts";
 
 /** A run whose network is up on this machine. */
 export interface UpRun {
@@ -25,7 +24,7 @@ export interface UpRun {
  * Reads the plan and addresses of a network that an earlier run left running.
  * @throws CodedError NR-ATTACH-NETWORK when it isn't up, NR-EVIDENCE-*, NR-PLAN-LOCK-*
  */
-export async function readUpRun(folder: string, env: World["env"]): Promise<UpRun> {
+export async function readUpRun(folder: string, env: Readonly<Record<string, string | undefined>>): Promise<UpRun> {
   const runId = basename(folder);
   const { lock } = readRunDocuments(folder);
   const up = (await presentRuns(env, systemClock)).runs.find((run) => run.runId === runId);

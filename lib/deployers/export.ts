@@ -1,0 +1,64 @@
+import { must } from "../core/errors.ts";
+import { optionError } from "../core/refusals.ts";
+import { systemClock } from "../host/machine/system-clock.ts";
+import { providersOf } from "../model/chain-definition.ts";
+import { genesisOf } from "../model/node-kind.ts";
+import type { Plan } from "../model/plan.ts";
+import type { Registry } from "../model/registry.ts";
+import { runsIn } from "../model/traits.ts";
+import { COMPOSE_FILE } from "./compose/compose-file.ts";
+import { composeFiles } from "./compose/export.ts";
+import { chartFiles, manifestFiles } from "./kubernetes/export.ts";
+import { writeNodeFiles } from "./managed/node-files.ts";
+
+/** The formats of an exported network, each with its backend and the command that starts it. */
+export const FORMATS = {
+  helm: { deployer: "k8s", files: chartFiles, command: (folder: string) => `helm install NAME ${folder} --wait` },
+  k8s: {
+    deployer: "k8s",
+    files: manifestFiles,
+    command: (folder: string) => `kubectl apply --server-side -f ${folder}`,
+  },
+  compose: {
+    deployer: "compose",
+    files: composeFiles,
+    command: (folder: string) => `docker compose -f ${folder}/${COMPOSE_FILE} up`,
+  },
+} as const;
+
+interface Destination {
+  readonly format: keyof typeof FORMATS;
+  readonly folder: string;
+  readonly env: Readonly<Record<string, string | undefined>>;
+}
+
+/** Writes a plan's network as files for another tool. @throws CodedError NR-CLI-OPTION if the format can't carry it */
+export async function writeNetwork(
+  plan: Plan,
+  registry: Registry,
+  { format, folder, env }: Destination,
+): Promise<void> {
+  const { deployer, files } = FORMATS[format];
+  if (plan.services) throw optionError("a network with services can't be exported", "Use nomos-run up.");
+  if (plan.snapshot) {
+    throw optionError("a network that starts from a snapshot can't be exported", "Use nomos-run up.");
+  }
+  const nodeKind = must(registry.nodeKinds.get(plan.nodeKind), `node kind ${plan.nodeKind}`);
+  if (runsIn(deployer, "pods") && (nodeKind.program.genesisHasAddresses || providersOf(plan).length > 0)) {
+    throw optionError(
+      `${nodeKind.name} nodes can't be exported for Kubernetes: their genesis needs their addresses`,
+      "Use nomos-run up with --backend k8s.",
+    );
+  }
+  const prepared = await nodeKind.program.prepare({ plan, runId: `export-${process.pid}` });
+  const contents = await files({
+    plan,
+    nodeKind,
+    prepared,
+    genesis: genesisOf(nodeKind, plan),
+    clock: systemClock,
+    env,
+  });
+  // Containers run as another user, who must be able to read the files.
+  await writeNodeFiles(folder, contents, 0o644);
+}

@@ -1,0 +1,59 @@
+/** The files that `init` writes into a new project. */
+
+import { DECLARATIONS_FOLDER } from "../declarations.ts";
+
+export const STARTER_NAME = "first.scenario.ts";
+
+export const STARTER = `import { scenario } from "nomos-run";
+
+/**
+ * Three validators make blocks while ten wallets together send one transaction per block and nodes are restarted. The
+ * expectations are judged at the end; \`nomos-run plan ${STARTER_NAME}\` lists them.
+ */
+export default scenario("first")
+  .topologyWith((t) => t.networkStar().validators(3))
+  .wallets(10)
+  .transactionsWith((txs) => txs.rate(1).users(10))
+  .enableNodeControl()
+  .chaosWith((chaos) => chaos.restart({ minDelay: "20s", maxDelay: "40s", targetCooldown: "30s" }))
+  .expectConsensusLiveness()
+  .withRunDuration("90s")
+  .build();
+`;
+
+export const PROJECT = `import { defineConfig } from "nomos-run";
+
+/** Defaults for \`nomos-run run\`. A flag beats the environment, which beats this file. */
+export default defineConfig({
+  tests: ".",
+  // Choose one with --setup, or name one as defaultSetup.
+  setups: {
+    sim: { backend: "sim" },
+    // This finds logos-blockchain-node on the PATH. nodeBin names another file.
+    real: { nodeKind: "logos", profile: "fast", jobs: "auto" },
+    cluster: { backend: "k8s", retries: 1 },
+  },
+});
+`;
+
+/**
+ * Compiler options for scenario files: they are modules, run without a build, and find the types of `nomos-run` and
+ * Node beside them. `check` uses these options if there is no tsconfig.json.
+ */
+export const COMPILER_OPTIONS = {
+  target: "ES2024",
+  lib: ["ES2024", "ESNext.Disposable"],
+  module: "ESNext",
+  moduleResolution: "Bundler",
+  moduleDetection: "force",
+  strict: true,
+  noEmit: true,
+  skipLibCheck: true,
+  allowImportingTsExtensions: true,
+  resolveJsonModule: true,
+  typeRoots: [`./${DECLARATIONS_FOLDER}/@types`],
+  types: ["node"],
+  paths: { "nomos-run": [`./${DECLARATIONS_FOLDER}/nomos-run/lib/index.d.ts`] },
+};
+
+export const TSCONFIG = `${JSON.stringify({ compilerOptions: COMPILER_OPTIONS, include: ["**/*.ts"] }, null, 2)}\n`;
