@@ -26,7 +26,17 @@ const FLAG_GROUPS: Groups = [
   ["Scenario", ["seed", "duration", "profile", "set", "snapshot", "strict", "fail-on-known-faults", "retire-fault"]],
   [
     "Nodes",
-    ["backend", "in-cluster", "node-kind", "node-bin", "node-image", "node-release", "node-source", "node-files"],
+    [
+      "backend",
+      "in-cluster",
+      "node-kind",
+      "node-bin",
+      "node-image",
+      "node-release",
+      "node-source",
+      "node-files",
+      "node-env",
+    ],
   ],
   [
     "Many runs",

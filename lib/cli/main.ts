@@ -118,7 +118,7 @@ async function dispatch(argv: readonly string[], world: World): Promise<number> 
     printCommandHelp(command, world.output);
     return EXIT.passed;
   }
-  const configured = await withProject(command, args, world).catch((thrown: unknown) => {
+  const configured = await configure(command, args, world).catch((thrown: unknown) => {
     command.onRefused?.(args, world);
     throw thrown;
   });
@@ -127,6 +127,14 @@ async function dispatch(argv: readonly string[], world: World): Promise<number> 
   } catch (thrown) {
     throw configured.placed(thrown);
   }
+}
+
+async function configure(command: Command, args: Arguments, world: World): ReturnType<typeof withProject> {
+  const configured = await withProject(command, args, world);
+  // Imported on demand, so that other commands start quickly.
+  if (configured.args.has("node-env"))
+    (await import("./planning/node-env-flag.ts")).adoptNodeSecrets(configured.args, world);
+  return configured;
 }
 
 /** Reads the arguments. If they are refused, the command learns of those that make sense, with the project's defaults. */

@@ -10,6 +10,7 @@ import { COMPOSE_FILE } from "./compose/compose-file.ts";
 import { composeFiles } from "./compose/export.ts";
 import { chartFiles, manifestFiles } from "./kubernetes/export.ts";
 import { writeNodeFiles } from "./managed/node-files.ts";
+import { withVariables } from "./node-variables.ts";
 
 /** The formats of an exported network, each with its backend and the command that starts it. */
 export const FORMATS = {
@@ -54,7 +55,7 @@ export async function writeNetwork(
   const contents = await files({
     plan,
     nodeKind,
-    prepared,
+    prepared: withVariables(prepared, () => plan.nodeEnv),
     genesis: genesisOf(nodeKind, plan),
     clock: systemClock,
     env,

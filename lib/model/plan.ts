@@ -87,6 +87,9 @@ const nodeLimits = v.object({
 /** The resource limits of each node. Omitted limits are left to the backend. */
 export type NodeLimits = v.InferOutput<typeof nodeLimits>;
 
+/** Environment variables of nodes, by name. */
+export type NodeEnv = Readonly<Record<string, string>>;
+
 /** A number above 0 and at most 1, such as a probability. */
 export const fraction = v.pipe(v.number(), v.gtValue(0), v.maxValue(1));
 
@@ -173,6 +176,8 @@ export const PlanSchema = v.object({
   nodeSource: v.optional(v.string()),
   /** The folder with a finished deployment file, and a file for each node. */
   nodeFiles: v.optional(v.string()),
+  /** The environment variables that every node gets, beside those of its kind. */
+  nodeEnv: v.optional(v.record(v.string(), v.string())),
   /** The programs that the scenario names. All are of the plan's node kind. */
   programs: v.optional(v.array(plannedProgram)),
   /** Length of the drive, scaled by the profile. For steps, it is the limit on their time. */

@@ -1,3 +1,4 @@
+import type { NodeEnv } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import type { Environment } from "./environment.ts";
 import type { Sources } from "./sources.ts";
@@ -45,6 +46,8 @@ export interface Settings {
   readonly nodeSource?: string | undefined;
   /** `--node-files`: path of a folder with the nodes' finished files. */
   readonly nodeFiles?: string | undefined;
+  /** `--node-env` */
+  readonly nodeEnv?: NodeEnv | undefined;
   /** `--snapshot`: path of the snapshot to start from. */
   readonly snapshot?: string | undefined;
   /** `--duration`, in ms; not scaled by the profile. */

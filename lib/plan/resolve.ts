@@ -20,6 +20,7 @@ import type { Inputs, Settings } from "./inputs.ts";
 import { kubernetesSettings } from "./kubernetes.ts";
 import type { Marks } from "./marks.ts";
 import { withNodeCounts } from "./node-counts.ts";
+import { withNodeEnv } from "./node-env.ts";
 import { planNodeFolders } from "./node-folders.ts";
 import { knownWorkloads, PieceResolver } from "./pieces.ts";
 import { type Problem, WrongParts } from "./problem.ts";
@@ -254,8 +255,9 @@ function draftPlan(
     ...(deployer.hasPods && { kubernetes: kubernetesSettings(document.kubernetes, environment, sources) }),
     ...(setup.length > 0 && { setup }),
   };
+  if (Object.keys(settings.nodeEnv ?? {}).length > 0) sources.override("nodeEnv", "--node-env");
   return {
-    plan,
+    plan: withNodeEnv(plan, { ...document.nodeEnv, ...settings.nodeEnv }),
     objections: [...pieces.objections, ...named.objections, ...folders.objections],
     writtenMs: pieces.writtenMs,
   };

@@ -18,6 +18,7 @@ const FIXED: readonly (readonly [pattern: string, instead: string])[] = [
   ["timeScale", "The profile determines it: use --profile."],
   ["deployer", "Use --backend."],
   ["nodeKind", "Use --node-kind."],
+  ["nodeEnv", "Use --node-env."],
   ["topology.nodes.*.name", "The role and position of a node determine its name."],
   ["topology.nodes.*.role", "Set the numbers of nodes instead: validators=N, executors=N."],
   ["topology.nodes.*.index", "The order of the nodes determines it."],

@@ -4,7 +4,7 @@ import type { ChainDefinition } from "../model/chain-definition.ts";
 import type { Expectation } from "../model/expectation.ts";
 import type { KubernetesSettings } from "../model/kubernetes.ts";
 import type { Consensus } from "../model/node-chain.ts";
-import type { Json, NodeLimits, Observability, Plan, PlannedProgram } from "../model/plan.ts";
+import type { Json, NodeEnv, NodeLimits, Observability, Plan, PlannedProgram } from "../model/plan.ts";
 import type { ServiceCode } from "../model/service.ts";
 import type { Task } from "../model/task.ts";
 import type { Workload } from "../model/workload.ts";
@@ -94,6 +94,7 @@ export interface WrittenDocument {
   readonly consensus: Readonly<Partial<Consensus>>;
   readonly chain?: ChainDefinition;
   readonly programs?: readonly WrittenProgram[];
+  readonly nodeEnv?: NodeEnv;
   readonly wallets: Plan["wallets"];
   readonly services?: Plan["services"];
   /** The path of the snapshot to start from. */

@@ -115,7 +115,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     : withinMemory(options.resolved, parts.registry, () => memoryLimit(parts.env));
   const { plan, customs } = resolved;
   const inFiles = await parts.registry.nodeKinds.get(plan.nodeKind)?.secretsOf?.(plan);
-  const hidden = new Secrets({ ...parts.env, ...inFiles });
+  const hidden = new Secrets({ ...plan.nodeEnv, ...parts.env, ...inFiles });
   const { hide } = hidden;
   const { plan: recordedPlan, digest } = withoutSecretsIn(resolved, hidden);
   const { setup } = plan;

@@ -15,6 +15,7 @@ const OWN: readonly string[] = [
   "topology",
   "consensus",
   "chain",
+  "nodeEnv",
   "wallets",
   "snapshot",
   "nodeControl",

@@ -2,6 +2,7 @@ import type { Duration } from "../core/duration.ts";
 import { OBSERVABILITY_URLS, type Observability } from "../model/plan.ts";
 import { callSite } from "../plan/call-site.ts";
 import type { RunCondition, TestNeed } from "../plan/marks.ts";
+import { readNodeEnv } from "../plan/node-env.ts";
 import { readDuration, readFlag, readSeed, readUrl } from "../plan/read.ts";
 import { ExpectationCalls } from "./expectation-calls.ts";
 import { type KubernetesOptions, takeKubernetes } from "./kubernetes.ts";
@@ -71,6 +72,17 @@ export class SettingCalls extends ExpectationCalls {
    */
   seed(text: string): this {
     this.draft.part("", callSite(this.seed)).set(this.draft.document, "seed", readSeed(text));
+    return this;
+  }
+
+  /**
+   * Gives every node these environment variables. A later call adds to them, and `--node-env` overrides them.
+   * @param variables text or numbers; one that is undefined is left out
+   * @example .nodeEnv({ RUST_BACKTRACE: "full", ASAN_OPTIONS: "abort_on_error=1" })
+   */
+  nodeEnv(variables: Readonly<Record<string, string | number | undefined>>): this {
+    const more = this.draft.part("nodeEnv", callSite(this.nodeEnv)).take(readNodeEnv("nodeEnv", variables));
+    this.draft.document.nodeEnv = { ...this.draft.document.nodeEnv, ...more };
     return this;
   }
 

@@ -34,6 +34,7 @@ export function documentOf(plan: Plan, original: WrittenDocument | undefined, re
     topology: topologyOf(plan),
     consensus: changed(plan.consensus, nodeKind ? defaultConsensus(nodeKind) : {}),
     ...(plan.chain && { chain: plan.chain }),
+    ...(plan.nodeEnv && { nodeEnv: plan.nodeEnv }),
     ...(plan.snapshot && { snapshot: plan.snapshot.path }),
     ...(plan.failOnKnownFaults && { failOnKnownFaults: true }),
     wallets: plan.wallets,

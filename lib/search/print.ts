@@ -24,6 +24,7 @@ export function scenarioSource(document: WrittenDocument, heading: readonly stri
   const calls = [
     closureCall("topologyWith", "t", topologyCalls(document)),
     ...(chain ? [call("chainWith", withDurations(chainOptions(chain)))] : []),
+    ...(document.nodeEnv ? [call("nodeEnv", document.nodeEnv)] : []),
     ...(snapshot === undefined ? [] : [call("fromSnapshot", snapshot)]),
     ...walletCalls(document),
     ...(nodeControl ? [call("enableNodeControl")] : []),

@@ -56,6 +56,7 @@ export const attachCommand: CommandDetail = {
       "node-release",
       "node-source",
       "node-files",
+      "node-env",
       "snapshot",
     ),
     ...without(RUN_OPTIONS, "keep"),

@@ -5,6 +5,7 @@ import type { Plan } from "../../model/plan.ts";
 import { withCustomNodeKind } from "../../plan/custom-node-kind.ts";
 import { forecast } from "../../plan/forecast.ts";
 import { withLaterOptions } from "../../plan/later-options.ts";
+import { withNodeEnv } from "../../plan/node-env.ts";
 import type { ResolvedPlan } from "../../plan/resolve.ts";
 import { Sources } from "../../plan/sources.ts";
 import type { Customs } from "../../plan/written.ts";
@@ -12,17 +13,19 @@ import { readPlannedRun } from "../../recorded/recorded-run.ts";
 import { recordedMarks } from "../../suite/outcome.ts";
 import type { CommandDetail } from "../command.ts";
 import { notes } from "../notes.ts";
+import { NODE_ENV_OPTION, nodeEnvOf } from "../planning/node-env-flag.ts";
 import { recordedScenario, SCENARIO_OPTION } from "../recorded/recorded-scenario.ts";
 import { revealedPlan } from "../recorded/revealed-plan.ts";
 import { findRunFolder } from "../recorded/run-places.ts";
 import { builtIn } from "../registry.ts";
+import { flagWords } from "../running/again.ts";
 import { forgetNamedReports } from "../running/reporting.ts";
 import { runAll } from "../running/run-all.ts";
 import { RUN_OPTIONS, runSettings } from "../running/run-flags.ts";
 
 /** Runs a recorded plan again. Its seed gives the same schedule of faults on the same nodes. */
 export const replayCommand: CommandDetail = {
-  options: [...RUN_OPTIONS, SCENARIO_OPTION],
+  options: [...RUN_OPTIONS, NODE_ENV_OPTION, SCENARIO_OPTION],
   fromProject: () => [],
   examples: [
     ["replay latest", "repeat the newest run, even if it was cut off"],
@@ -37,7 +40,7 @@ export const replayCommand: CommandDetail = {
     const { environment } = lock;
     const parts = builtIn();
     const { registry, deployers } = parts;
-    const plan = withLaterOptions(revealedPlan(lock, world), registry);
+    const plan = withNodeEnv(withLaterOptions(revealedPlan(lock, world), registry), nodeEnvOf(args));
     const subject = customPieces(lock.plan);
     const own = subject
       ? await recordedScenario({ folder, lock, subject, place: args.value("scenario") }, world)
@@ -69,7 +72,8 @@ export const replayCommand: CommandDetail = {
     }
     const { scenarioDigest } = environment;
     const scenario = own?.scenario ?? environment.scenario;
-    const run = { resolved, scenarioDigest, scenario, sources: own?.sources, again: ["replay", folder] };
+    const again = ["replay", folder, ...args.values("node-env").flatMap((one) => flagWords("node-env", one))];
+    const run = { resolved, scenarioDigest, scenario, sources: own?.sources, again };
     return runAll([run], settings, parts, world);
   },
 };

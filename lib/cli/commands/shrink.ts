@@ -10,6 +10,7 @@ import { type Shrunk, shrinkInto } from "../../explore/shrinking.ts";
 import { nodeKindHas } from "../../model/traits.ts";
 import { withCustomNodeKind } from "../../plan/custom-node-kind.ts";
 import { withLaterOptions } from "../../plan/later-options.ts";
+import { withNodeEnv } from "../../plan/node-env.ts";
 import { type RecordedRun, readRecordedRun } from "../../recorded/recorded-run.ts";
 import { printable, printableJson } from "../../report/printable.ts";
 import { withRecordedActions } from "../../search/actions.ts";
@@ -20,6 +21,7 @@ import { bundlesOf } from "../../search/symptoms.ts";
 import type { Arguments } from "../arguments.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { EXIT, verdictExit } from "../exit-codes.ts";
+import { NODE_ENV_OPTION, nodeEnvOf } from "../planning/node-env-flag.ts";
 import { nodeBinaryOf, PROGRAM_OPTIONS } from "../planning/program-flags.ts";
 import { ProofPace } from "../planning/proof-pace.ts";
 import { recordedScenario, SCENARIO_OPTION } from "../recorded/recorded-scenario.ts";
@@ -38,6 +40,7 @@ export const shrinkCommand: CommandDetail = {
     { flags: "--expectation <name>", summary: "Keep the failure of this expectation, if several have failed" },
     JOBS_OPTION,
     ...PROGRAM_OPTIONS,
+    NODE_ENV_OPTION,
     SCENARIO_OPTION,
     JSON_OPTION,
     OUT_OPTION,
@@ -62,7 +65,7 @@ export const shrinkCommand: CommandDetail = {
         { hint },
       );
     }
-    const plan = withLaterOptions(revealedPlan(lock, world), registry);
+    const plan = withNodeEnv(withLaterOptions(revealedPlan(lock, world), registry), nodeEnvOf(args));
     const path = savedPath(args, plan.name, world);
     const wanted = { folder, lock, subject: "parts of the plan are", place: args.value("scenario") };
     // A run of `demo` has settings for its pods, but no file.

@@ -34,8 +34,8 @@ export async function exportNetwork(format: keyof typeof FORMATS, args: Argument
   }
   const { plan, registry } = await plannedNetwork(deployer, args, world);
   await writeNetwork(plan, registry, { format, folder, env });
-  // The nodes can't start without the secrets of their patches, so these files must have them.
-  const secrets = hiddenVariables(new Secrets(env).hide(plan.topology));
+  // The nodes can't start without the secrets of their patches and variables, so these files must have them.
+  const secrets = hiddenVariables(new Secrets(env).hide([plan.topology, plan.nodeEnv]));
   if (secrets.length > 0)
     notes.warn(`the exported files have the secrets of ${secrets.join(", ")}: don't publish them`);
   const done = `exported ${plan.name} with seed ${plan.seed}; start it with: ${command(quoteWord(folder))}`;
@@ -53,7 +53,7 @@ async function plannedNetwork(deployer: string, args: Arguments, world: World) {
     return { plan, registry: withCustomNodeKind(registry, customs) };
   }
   const { plan } = readPlannedRun(findRunFolder(written, args, world)).lock;
-  const flag = ["seed", "profile", "node-kind", "set"].find(args.has);
+  const flag = ["seed", "profile", "node-kind", "node-env", "set"].find(args.has);
   const hint = "Export the scenario file instead.";
   if (flag) throw optionError(`--${flag} can't change a recorded run`, hint);
   if (plan.customNodeKind) throw optionError(`the node kind ${plan.nodeKind} exists only in its scenario file`, hint);

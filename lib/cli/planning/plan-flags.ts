@@ -6,6 +6,7 @@ import type { SetField, Settings } from "../../plan/inputs.ts";
 import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
 import type { World } from "../world.ts";
+import { NODE_ENV_OPTION, nodeEnvOf } from "./node-env-flag.ts";
 import { filledProgramsOf, nodeBinaryOf, nodeFoldersOf, PROGRAM_OPTIONS } from "./program-flags.ts";
 
 export const KNOWN_FAULT_OPTIONS: readonly OptionSpec[] = [
@@ -24,6 +25,7 @@ export const PLAN_OPTIONS: readonly OptionSpec[] = [
   { flags: "--backend <name>", formerName: "deployer", summary: "Backend that the nodes run on; local by default" },
   { flags: "--node-kind <name>", summary: "Kind of node; by default embedded, which is part of this program" },
   ...PROGRAM_OPTIONS,
+  NODE_ENV_OPTION,
   { flags: "--snapshot <folder>", summary: "Start the network from a snapshot, with its chain, keys and wallets" },
   { flags: "--set <path=value>", summary: "Replace a field of the plan, by its path in plan --json", repeatable: true },
   { flags: "--strict", summary: "Refuse a scenario that its nodes can't carry, instead of fitting it to them" },
@@ -44,6 +46,7 @@ export function planSettings(args: Arguments, { env }: Pick<World, "env">): Sett
     programs: filledProgramsOf(args),
     kindOfFile,
     ...nodeFoldersOf(args),
+    nodeEnv: nodeEnvOf(args),
     snapshot: args.value("snapshot"),
     strict: args.has("strict"),
     failOnKnownFaults: args.has("fail-on-known-faults"),

@@ -48,6 +48,7 @@ const ENTRIES: Readonly<Record<Key, Entry>> = {
   nodeSource: { about: "plan", isPath: true },
   nodeImage: { about: "plan" },
   nodeRelease: { about: "plan" },
+  nodeEnv: { about: "plan" },
   set: { about: "plan" },
   strict: { about: "plan" },
   failOnKnownFaults: { about: "plan" },
@@ -63,6 +64,8 @@ const ENTRIES: Readonly<Record<Key, Entry>> = {
 
 /** Their values are `name=value`, and each name is decided by itself. Without a name, it is the nodes' program. */
 const PROGRAM_FLAGS = ["node-bin", "node-source", "node-image", "node-release"];
+/** A set-up replaces only those of their values that it names. */
+const MERGED: readonly Key[] = ["set", "nodeEnv"];
 /** The variables that set a field of the plan. */
 const FIELD_VARIABLES = new Map<string | undefined, string>(
   ["slotMs", "k", "f"].map((key) => [`consensus.${key}`, key] as const),
@@ -201,14 +204,14 @@ function defaultsOf(layers: readonly Layer[], project: Project, near: (path: str
           ? Object.entries(written)
           : [written].flat().map((value) => [undefined, value]);
       const own = pairs
-        .filter(([name, value]) => name !== undefined || value !== false)
+        .filter(([name, value]) => value !== undefined && (name !== undefined || value !== false))
         .map(([name, value]): Default => {
           const text = name === undefined && value === true ? "" : placed(String(value));
           const at = project.placeOf([...keys, key, ...(name === undefined ? [] : [name])]);
           return { key, flag, name, value: name === undefined ? text : `${name}=${text}`, at };
         });
       const isReplaced = (one: Default) =>
-        one.key === key && (key !== "set" || own.some(({ name }) => name === one.name));
+        one.key === key && (!MERGED.includes(key) || own.some(({ name }) => name === one.name));
       all = [...all.filter((one) => !isReplaced(one)), ...own];
     }
   }
@@ -221,6 +224,7 @@ function isBeaten({ key, flag, name, value }: Default, args: Arguments, env: Wor
   const nameOf = (written: string) => /^([^=/]+)=/.exec(written)?.[1];
   // Retiring one more fault must not excuse the others again.
   if (key === "retireFault") return args.values(flag).includes(value);
+  if (key === "nodeEnv") return args.values(flag).map(nameOf).includes(name);
   if (key === "set") {
     const isDuration = name === "durationMs" && args.has("duration");
     const byFlags = [...args.values("set"), ...args.values("matrix")].map(nameOf);

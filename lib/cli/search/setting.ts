@@ -89,6 +89,8 @@ export function flagsFor(
     ...(isKindClear ? [] : ["--node-kind", kindName(plan.nodeKind)]),
     ...paths.flatMap(([flag, path]) => (path === undefined ? [] : flagWords(flag, path))),
     ...programFlags(plan, args),
+    // A scenario that an earlier search saved may lack them.
+    ...args.values("node-env").flatMap((variable) => flagWords("node-env", variable)),
     ...(plan.retiredFaults ?? []).flatMap((name) => flagWords("retire-fault", name)),
     ...sets.flatMap((set) => flagWords("set", set)),
   ];

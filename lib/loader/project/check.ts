@@ -87,6 +87,11 @@ function options(known: Readonly<Record<string, Check>>, what: string, example: 
   return members((key) => (Object.hasOwn(known, key) && known[key] ? optional(known[key]) : unknown(key)), example);
 }
 
+function variables(example: string): Check {
+  const isValue = (value: unknown) => value === "" || isText(value);
+  return named(/^[A-Za-z_]\w*$/, optional(that(isValue, "Write a text in quotes.")), example);
+}
+
 const byProgram = named(/^[\w-]+$/, text, '{ old: "a", new: "b" }');
 const places: Check = (value, path) => (isPlainObject(value) ? byProgram : text)(value, path);
 
@@ -114,6 +119,7 @@ const DEFAULTS: Readonly<Record<keyof ProjectDefaults, Check>> = {
   nodeSource: places,
   nodeImage: byProgram,
   nodeRelease: byProgram,
+  nodeEnv: variables('{ RUST_BACKTRACE: "full" }'),
   set: named(
     /^[^=]+$/,
     that(
@@ -131,11 +137,7 @@ const DEFAULTS: Readonly<Record<keyof ProjectDefaults, Check>> = {
   reporter: texts,
   keepOnFailure: toggle,
   inCluster: toggle,
-  env: named(
-    /^[A-Za-z_]\w*$/,
-    optional(that((value) => value === "" || isText(value), "Write a text in quotes.")),
-    '{ NOMOS_LOG_LEVEL: "debug" }',
-  ),
+  env: variables('{ NOMOS_LOG_LEVEL: "debug" }'),
 };
 
 const PROJECT: Readonly<Record<keyof ProjectConfig, Check>> = {

@@ -37,6 +37,8 @@ export interface ProjectDefaults {
   readonly nodeImage?: ByName | undefined;
   /** Like `--node-release`: a release for each named program. */
   readonly nodeRelease?: ByName | undefined;
+  /** Like `--node-env`: `{ RUST_BACKTRACE: "full" }`. A flag replaces only the variable that it names. */
+  readonly nodeEnv?: Readonly<Record<string, string | undefined>> | undefined;
   /** Like `--set`: `{ "wallets.count": 80 }`. A flag replaces only the value of its own path. */
   readonly set?: Readonly<Record<string, string | number | boolean>> | undefined;
   /** Like `--strict`. */
@@ -65,7 +67,7 @@ export interface ProjectDefaults {
 export interface ProjectConfig extends ProjectDefaults {
   /** Like `--out`, for all commands. */
   readonly out?: string | undefined;
-  /** Named groups of defaults, which `--setup` chooses. They beat the defaults above; `set` and `env` are merged. */
+  /** Named groups of defaults, which `--setup` chooses. They beat the defaults above; `set`, `env` and `nodeEnv` merge. */
   readonly setups?: Readonly<Record<string, ProjectDefaults>> | undefined;
   /** The set-up to use without `--setup`. */
   readonly defaultSetup?: string | undefined;

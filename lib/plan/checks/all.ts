@@ -7,6 +7,7 @@ import {
   checkCapabilities,
   ingestWithoutEffect,
   limitsWithoutEffect,
+  variablesWithoutEffect,
 } from "./capabilities.ts";
 import { blendAroundRelays, blendWithoutEffect, checkChain, outsideSafeRanges } from "./chain.ts";
 import type { CheckContext } from "./context.ts";
@@ -70,6 +71,7 @@ export function checkAll(
     ...blendAroundRelays(context, capabilities),
     ...ingestWithoutEffect(context),
     ...limitsWithoutEffect(context),
+    ...variablesWithoutEffect(context),
   ];
   return { objections, suggestions, warnings, sound: { forecast, capabilities } };
 }

@@ -3,7 +3,7 @@ import type { Objection } from "../../model/objection.ts";
 import type { NodeLimits, Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import { STEPS } from "../../model/steps.ts";
-import { kindName } from "../../model/traits.ts";
+import { kindName, runsIn } from "../../model/traits.ts";
 import { knownWorkloads } from "../pieces.ts";
 import { figure } from "../shown.ts";
 import type { Customs } from "../written.ts";
@@ -115,6 +115,14 @@ export function limitsWithoutEffect({ plan, deployer, registry }: CheckContext):
   const message = `the backend ${deployer.name} can't limit nodes to ${limitsText(limits)}, so the limits have no effect`;
   const hint = others.length === 0 ? "Remove them." : useInstead("backend", others);
   return [{ code: "NR-PLAN-LIMITS", path: "topology.limits", message, hint }];
+}
+
+/** Warns of variables for nodes that get no process from the run. */
+export function variablesWithoutEffect({ plan, deployer }: CheckContext): Objection[] {
+  if (!plan.nodeEnv || !(runsIn(deployer.name, "virtual time") || deployer.attaches)) return [];
+  const names = Object.keys(plan.nodeEnv).join(", ");
+  const message = `the backend ${deployer.name} starts no process for a node, so the nodes don't get ${names}`;
+  return [{ code: "NR-PLAN-VALUE", path: "nodeEnv", message, hint: "Use --backend local, compose or k8s." }];
 }
 
 /** Warns if an OTLP ingest URL is set although the nodes don't push metrics. */

@@ -104,6 +104,8 @@ function networkEntries(resolved: ResolvedPlan): Entry[] {
     configPatch === undefined ? [] : [`${name} (${Object.keys(configPatch ?? {}).join(", ")})`],
   );
   if (patched.length > 0) entries.push(["patched", [patched.join(", ")]]);
+  const variables = Object.entries(plan.nodeEnv ?? {}).map(([name, value]) => `${name}=${value}`);
+  if (variables.length > 0) entries.push(["variables", variables]);
   if (limits) {
     const from = `${by("topology.limits.memoryMiB")}${by("topology.limits.cpus")}`;
     entries.push(["limits", [`each node ${limitsText(limits)}${from}`]]);

@@ -1,5 +1,6 @@
 import type { Genesis } from "../../chain/types.ts";
 import { CodedError, must } from "../../core/errors.ts";
+import { withVariables } from "../../deployers/node-variables.ts";
 import type { Capability } from "../../model/capability.ts";
 import { bootstrapMs } from "../../model/chain-definition.ts";
 import type { Cluster } from "../../model/cluster.ts";
@@ -127,7 +128,7 @@ export async function reserve(run: Run, preparedHere: PreparedNodes | null): Pro
     const gateway = deployment.gateway?.() ?? "127.0.0.1";
     const receiveMetrics = () => receiverOf(run, gateway);
     const giveUp = (error: CodedError) => run.broken.abort(error);
-    return await prepared.bind(reserved, {
+    return await withVariables(prepared, () => plan.nodeEnv).bind(reserved, {
       genesis,
       gateway,
       needs,

@@ -1,0 +1,42 @@
+import { valueError } from "../../core/refusals.ts";
+import { secretVariables } from "../../core/secret-variables.ts";
+import type { NodeEnv } from "../../model/plan.ts";
+import { readNodeEnv } from "../../plan/node-env.ts";
+import type { Arguments } from "../arguments.ts";
+import type { OptionSpec } from "../command.ts";
+import { forgetOwnSecrets } from "../own-secrets.ts";
+import type { World } from "../world.ts";
+
+export const NODE_ENV_OPTION: OptionSpec = {
+  flags: "--node-env <NAME=value>",
+  summary: "Give the nodes this environment variable",
+  repeatable: true,
+};
+
+/** Returns the variables of `--node-env`. @throws CodedError NR-CLI-VALUE */
+export function nodeEnvOf(args: Arguments): NodeEnv {
+  const read = readNodeEnv("--node-env", Object.fromEntries(args.values("node-env").map(nameAndValue)));
+  if ("refusal" in read) throw valueError(read.refusal.message, read.refusal.hint);
+  return read.value;
+}
+
+/**
+ * Adds the secrets of `--node-env` to the command's own environment, because all output hides those that it finds there.
+ * @throws CodedError NR-CLI-VALUE
+ */
+export function adoptNodeSecrets(args: Arguments, { env }: Pick<World, "env">): void {
+  for (const [name, value] of Object.entries(secretVariables(nodeEnvOf(args)))) {
+    if (env[name] && env[name] !== value) {
+      const hint = `A run records a secret by the name of its variable. Unset ${name}, or give it the same value.`;
+      throw valueError(`--node-env gives ${name} another secret than the environment does`, hint);
+    }
+    Object.assign(env, { [name]: value });
+  }
+  forgetOwnSecrets();
+}
+
+function nameAndValue(written: string): [string, string] {
+  const equals = written.indexOf("=");
+  if (equals >= 0) return [written.slice(0, equals), written.slice(equals + 1)];
+  throw valueError(`--node-env ${written} has no equals sign`, "Write it as in --node-env RUST_BACKTRACE=full.");
+}
