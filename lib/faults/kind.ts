@@ -129,8 +129,9 @@ export interface FaultTimes {
   /** Longest time to the next start. */
   readonly maxDelay?: Duration;
   /**
-   * From each start time on, waits until a target is `"downloading"` the chain, has just `"proposed"` a block, or is at
-   * an `"epoch-change"`. A `kill` can also fall while its target is `"stopping"` or, in a simulation, `"writing"`.
+   * From each start time on, waits until a target is `"downloading"` the chain, has just `"proposed"` a block, has
+   * `"finalized"` one, or is at an `"epoch-change"`.
+   * A `kill` can also fall while its target is `"stopping"` or, in a simulation, `"writing"`.
    */
   readonly when?: Moment;
 }

@@ -9,14 +9,14 @@ import { nearestOrAll } from "../plan/nearest.ts";
 import { isNot, type Read } from "../plan/read.ts";
 
 /** A fault waits for one of these. */
-const AWAITED = ["downloading", "proposed", "epoch-change"] as const;
+const AWAITED = ["downloading", "proposed", "finalized", "epoch-change"] as const;
 /** A kill brings these about by itself. */
 const OF_KILLS = ["stopping", "writing"] as const;
 const MOMENTS = [...AWAITED, ...OF_KILLS];
 
 export type AwaitedMoment = (typeof AWAITED)[number];
 /** A state of a fault's target. */
-export type Moment = "downloading" | "proposed" | "epoch-change" | "stopping" | "writing";
+export type Moment = "downloading" | "proposed" | "finalized" | "epoch-change" | "stopping" | "writing";
 
 /** A fault that has only a moment begins to wait for it at this time of the drive, in ms. */
 export const FIRST_WAIT_MS = 1_000;
@@ -42,6 +42,7 @@ export function awaitedBy(fault: Timed | undefined): AwaitedMoment | undefined {
 export const MOMENT_TEXTS: Readonly<Record<Moment, string>> = {
   downloading: "while it downloads the chain",
   proposed: "just after it proposed a block",
+  finalized: "once it has a final block",
   "epoch-change": "at a change of epoch",
   stopping: "while it stops",
   writing: "between a write and its messages",
@@ -83,7 +84,7 @@ function whyNever({ kind, when }: Timed, { isService, joins }: Hit, plan: Plan, 
   if (when === "proposed") {
     return (nodeKind.chain.leaders ?? nodeKind.chain.proposalIn) ? null : "these nodes don't show who made a block";
   }
-  if (when === "downloading") return null;
+  if (when === "downloading" || when === "finalized") return null;
   if (!faultHas(kind, "kills")) return "only kill can fall there";
   return when === "stopping" || runsIn(plan.deployer, "virtual time")
     ? null

@@ -2,6 +2,7 @@
 
 import { RETURN_MS } from "../faults/checks/cuts.ts";
 import { kindOf } from "../faults/kinds.ts";
+import { FIRST_WAIT_MS } from "../faults/moments.ts";
 import type { Plan } from "../model/plan.ts";
 import { hasSteps } from "../model/steps.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
@@ -17,6 +18,7 @@ import {
   withoutPeriod,
 } from "./action-cuts.ts";
 import { actionsOf, withActions } from "./actions.ts";
+import { afterFinality, atLatest } from "./after-finality.ts";
 import { type Candidate, type Cut, partsOf, unitOf } from "./candidate.ts";
 import {
   automaticExpectations,
@@ -52,6 +54,7 @@ export const CUTS: readonly Cut[] = [
   plainerNetwork,
   fewerPatches,
   rounderTimes,
+  afterFinality,
 ];
 
 /** The cuts that gain enough to be tried with many seeds. */
@@ -80,10 +83,15 @@ function* earlierEnd(document: WrittenDocument, resolved: ResolvedPlan): Generat
   const actions = actionsOf(document);
   const drives = drivesFor(actions, resolved);
   const step = 5 * unitOf(plan);
-  const leastMs = drives.reduce((most, ms) => Math.max(most, ms), driveFor(faults, plan));
+  const driveOf = (some: readonly FixedFault[]) =>
+    driveFor(
+      some.map((fault) => atLatest(fault, resolved)),
+      plan,
+    );
+  const leastMs = drives.reduce((most, ms) => Math.max(most, ms), driveOf(faults));
   const ends = [plan.durationMs / 2, leastMs, (3 * plan.durationMs) / 4];
   for (const durationMs of ends.map((ms) => step * Math.ceil(ms / step)).filter((ms) => ms < plan.durationMs)) {
-    const kept = faults.filter((fault) => driveFor([fault], plan) <= durationMs);
+    const kept = faults.filter((fault) => driveOf([fault]) <= durationMs);
     const change = kept.length < faults.length ? `keep ${kept.length} faults` : `end at ${durationMs}`;
     const fitting = actions.filter((_, i) => (drives[i] ?? 0) <= durationMs);
     yield [change, withActions(withFaults({ ...document, durationMs }, kept), fitting)];
@@ -217,7 +225,7 @@ function* fewerPatches(document: WrittenDocument): Generator<Candidate> {
 function* rounderTimes(document: WrittenDocument, { plan }: ResolvedPlan): Generator<Candidate> {
   const faults = faultsOf(document);
   for (const step of [5 * unitOf(plan), unitOf(plan)]) {
-    for (const part of partsOf(faults.filter(({ atMs }) => atMs % step !== 0))) {
+    for (const part of partsOf(faults.filter(({ atMs }) => atMs % step !== 0 && atMs !== FIRST_WAIT_MS))) {
       for (const round of [Math.floor, Math.ceil]) {
         const rounded = faults.map((fault) =>
           part.includes(fault) ? { ...fault, atMs: step * Math.max(1, round(fault.atMs / step)) } : fault,

@@ -36,7 +36,7 @@ export function titleOf(
 /** Returns the first sentence of a failure without what differs from run to run: names, ids and times. */
 function symptomOf({ summary, trace }: Failure): string {
   let nodes = 0;
-  const sentence = (trace?.symptom ?? summary).replace(/(?:; |\n).*|, and \d+ more$/s, "");
+  const sentence = (trace?.symptom ?? summary).replace(/(?:; |\n|\\n ).*|, and \d+ more$/s, "");
   // A list of ids says nothing without them.
   const general = (trace?.role === "crash" ? sentence : sentence.replace(/: (?:0x)?[\da-f]{8,}\b.*/, ""))
     .replace(/(?:(?:validator|executor)-\d+(?:, | and ))+(?:validator|executor)-\d+/g, "several nodes")

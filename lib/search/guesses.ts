@@ -5,6 +5,7 @@ import type { ResolvedPlan } from "../plan/resolve.ts";
 import type { WrittenDocument } from "../plan/written.ts";
 import { FEW_ACTIONS, namedAction, plainest, without, withoutPeriod } from "./action-cuts.ts";
 import { actionsOf, type Listed, withActions } from "./actions.ts";
+import { afterFinality } from "./after-finality.ts";
 import type { Candidate, Cut } from "./candidate.ts";
 import { fewerExpectations, fewerNodes, lessTraffic, lessWaiting, plainerNetwork } from "./cuts.ts";
 import { type FixedFault, faultsOf, withFaults } from "./document.ts";
@@ -16,9 +17,6 @@ export type Accept = (document: WrittenDocument) => ResolvedPlan | null;
 
 /** Most checks compare a node with others, so a guess keeps this many. */
 const LEAST_NODES = 3;
-
-/** Blocks come at random, so a guess waits this many times as long as the first final block takes on average. */
-const FINALITIES = 1.75;
 
 const fewNodes: Cut = (document) =>
   [...fewerNodes(document)].filter(([, { topology }]) => topology.validators + topology.executors >= LEAST_NODES);
@@ -64,21 +62,13 @@ export function guesses(document: WrittenDocument, failure: Failure, accept: Acc
       : [];
   const base = named ? withActions(document, [named]) : document;
   const onTime = guess(base, own.slice(-1), small);
-  const ofFault = [guess(base, own.slice(-1), [...small, lessWaiting]), afterFinality(onTime, original), onTime];
+  const whenFinal = [...afterFinality(onTime, original)].map(([, one]) => one);
+  const ofFault = [guess(base, own.slice(-1), [...small, lessWaiting]), ...whenFinal, onTime];
   return [
     ...(named || own.length === 0 ? [...ofActions, ...ofFault] : [...ofFault, ...ofActions]),
     guess(document, own, [fewNodes]),
     guess(document, earlier, []),
   ].map((one, i) => [`guess ${i}`, one]);
-}
-
-/** Many faults of a node need a final block, but nothing older. So this moves a lone fault to where the chain has some. */
-function afterFinality(document: WrittenDocument, { plan, forecast }: ResolvedPlan): WrittenDocument {
-  const [fault] = faultsOf(document);
-  const atMs = 5_000 * Math.ceil((FINALITIES * plan.consensus.k * forecast.blockIntervalMs) / 5_000);
-  if (!fault || fault.atMs <= atMs) return document;
-  const durationMs = (document.durationMs ?? plan.durationMs) - 1_000 * Math.floor((fault.atMs - atMs) / 1_000);
-  return withFaults({ ...document, durationMs }, [{ ...fault, atMs }]);
 }
 
 /** Makes every change of these cuts that the checks accept, without a run. */

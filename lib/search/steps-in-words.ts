@@ -3,6 +3,7 @@
 import { formatDuration } from "../core/duration.ts";
 import { counted, names } from "../evidence/text.ts";
 import { type FaultName, kindOf } from "../faults/kinds.ts";
+import { FIRST_WAIT_MS } from "../faults/moments.ts";
 import type { FaultOptions } from "../faults/options.ts";
 import { listedActions } from "../model/actions.ts";
 import { isSteps } from "../model/steps.ts";
@@ -44,10 +45,14 @@ const PICKS = {
 const MOMENTS: Readonly<Record<NonNullable<FaultOptions["when"]>, string>> = {
   downloading: "while it downloads the chain",
   proposed: "just after it has made a block",
+  finalized: "as soon as it has a final block",
   "epoch-change": "at a change of epoch",
   stopping: "while it shuts down",
   writing: "while it writes to its disk",
 };
+
+/** A longer list of actions becomes one step, because it would bury the faults. */
+const MOST_TOLD = 12;
 
 interface Step {
   readonly atMs: number;
@@ -88,6 +93,16 @@ function stepsOfWorkload(workload: WrittenPiece): Step[] {
   const { about, list } = searched(workload);
   const actions = listedActions(workload.options);
   if (!actions || !list) return [{ atMs: 0, text: about }];
+  if (actions.length > MOST_TOLD) {
+    const lastMs = actions.findLast(({ atMs }) => atMs !== undefined)?.atMs;
+    const period = lastMs ? `during the first ${formatDuration(1_000 * Math.ceil(lastMs / 1_000))}, ` : "";
+    return [
+      {
+        atMs: 0,
+        text: `${period}send the ${actions.length} ${workload.name.replace("-", " ")} that the scenario lists`,
+      },
+    ];
+  }
   let latestMs = 0;
   return actions.map((action) => {
     latestMs = action.atMs ?? latestMs;
@@ -109,7 +124,7 @@ function stepOfFault(fault: FaultOptions): Step {
     ...(when ? [MOMENTS[when]] : []),
     ...(everyMs ? [`every ${formatDuration(everyMs)}`] : maxDelayMs ? ["at random times"] : []),
   ].join(", ");
-  return { atMs: atMs ?? 0, text: timed(atMs, text) };
+  return { atMs: atMs ?? 0, text: when && atMs === FIRST_WAIT_MS ? text : timed(atMs, text) };
 }
 
 function whatHappens(fault: FaultOptions): string {

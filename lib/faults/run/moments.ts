@@ -2,6 +2,7 @@ import { CodedError } from "../../core/errors.ts";
 import { type Look, waitFor } from "../../core/wait.ts";
 import { names } from "../../evidence/text.ts";
 import { epochSlots } from "../../model/chain-definition.ts";
+import type { NodeView } from "../../model/feed.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import type { AwaitedMoment } from "../moments.ts";
 import { CALL_TIMEOUT_MS, doneIf, orNotYet } from "./processes.ts";
@@ -15,6 +16,7 @@ interface Watch {
 const WATCHES: Readonly<Record<AwaitedMoment, (ctx: RunContext, nodes: readonly string[]) => Watch>> = {
   downloading,
   proposed,
+  finalized,
   "epoch-change": epochChange,
 };
 
@@ -77,6 +79,12 @@ function proposed({ cluster, feed, nodeKind: { proposalIn } }: RunContext, nodes
   const isOwn = (node: string, tip: string) => (feed.block(tip)?.slot ?? 0) > slot && feed.leaderOf(tip) === node;
   const look = () => feed.views().some(({ node, tip }) => nodes.includes(node) && isOwn(node, tip));
   return { intervalMs: 20, look: () => doneIf(look(), seen) };
+}
+
+function finalized({ feed }: RunContext, nodes: readonly string[]): Watch {
+  const hasFinal = ({ node, lib }: NodeView) => nodes.includes(node) && (feed.block(lib)?.height ?? 0) > 0;
+  const seen = `${names(nodes)} had no final block but the genesis`;
+  return { intervalMs: 100, look: () => doneIf(feed.views().some(hasFinal), seen) };
 }
 
 /** The fault begins in the last half slot of an epoch, so that it is in force when the next one starts. */

@@ -39,6 +39,14 @@ test("a fault that waits for a proposal begins in the slot of its target's block
   assert.ok(own && t - own.t < 100, `its last block was seen at ${own?.t}, and the kill came at ${t}`);
 });
 
+test("a fault that waits for a final block begins as soon as its target has one", async () => {
+  const written = network((c) => c.kill({ ...hit, when: "finalized" })).withRunDuration("3m");
+  const events = await passed(written);
+  const { t } = must(ofType(events, "fault.started")[0], "the kill");
+  const first = ofType(events, "chain.view").find((view) => view.node === node && (view.libHeight ?? 0) > 0);
+  assert.ok(first && t >= first.t && t - first.t <= 100, `it had one at ${first?.t}, and the kill came at ${t}`);
+});
+
 test("a fault that waits for a download hits the wiped node before it has the chain", async () => {
   const events = await passed(network((c) => c.wipe({ ...hit, at: "30s" }).kill({ ...hit, when: "downloading" })));
   const [wipe, kill] = ofType(events, "fault.started");

@@ -7,6 +7,7 @@ import type { WrittenDocument } from "../../../lib/plan/written.ts";
 import { faultsOf } from "../../../lib/search/document.ts";
 import { guesses } from "../../../lib/search/guesses.ts";
 import { measureRate, Shrinker } from "../../../lib/search/shrink.ts";
+import { stepsInWords } from "../../../lib/search/steps-in-words.ts";
 import { runsToRuleOut, type Trial } from "../../../lib/search/trial.ts";
 import { plannerOf } from "./support.ts";
 
@@ -131,9 +132,37 @@ test("a guess takes the last fault before the failure by the drive's time, and t
   const trace = { bug: "behind", role: "proof", node: "validator-1", atMs: 330_000, driveAtMs: 140_000 } as const;
   const guessed = guesses(written.document, { ...failure, trace }, (document) => planner.resolve(document));
   assert.deepEqual(
-    guessed.slice(0, 3).map(([, document]) => faultsOf(document).map(({ kind, atMs }) => `${kind} ${atMs}`)),
-    [["kill 5000"], ["kill 40000"], ["kill 180000"]],
+    guessed
+      .slice(0, 3)
+      .map(([, document]) => faultsOf(document).map(({ kind, atMs, when }) => `${kind} ${when ?? atMs}`)),
+    [["kill 5000"], ["kill finalized"], ["kill 180000"]],
   );
+});
+
+test("a fault that needs a final block waits for one, and the drive keeps room for it", async () => {
+  const written = scenario("final")
+    .topologyWith((t) => t.networkFull().validators(3).securityParam(20))
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.kill({ at: "3m", targets: "validator-1" }))
+    .withRunDuration("8m")
+    .build();
+  const planner = plannerOf(written);
+  const finalMs = 21 * planner.resolve(written.document).forecast.blockIntervalMs;
+  let best = written.document;
+  const shrinker = new Shrinker(best, {
+    failure,
+    isExact: true,
+    jobs: 1,
+    planner,
+    signal: new AbortController().signal,
+    run: async (document) => (faultsOf(document).some(({ atMs, when }) => when || atMs > finalMs) ? FAILED : PASSED),
+    onSmaller(smaller) {
+      best = smaller;
+    },
+  });
+  await shrinker.shrink(await shrinker.reproduce());
+  assert.match(stepsInWords(best)[1] ?? "", /^Kill validator-\d for \S+, as soon as it has a final block$/);
+  assert.ok(Number(best.durationMs) > 1.5 * finalMs, `the drive has ${best.durationMs} ms`);
 });
 
 /** Makes a shrinker in real time for a wipe among much that isn't needed. Each run takes one turn of the event loop. */
