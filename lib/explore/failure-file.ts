@@ -30,7 +30,7 @@ import { stepsInWords } from "../search/steps-in-words.ts";
 import type { Request } from "../search/story.ts";
 import type { SearchSession, SearchSetting } from "./context.ts";
 
-export interface PageFacts extends Pick<FindingFacts, "build" | "folder" | "symptoms" | "otherRuns"> {
+export interface PageFacts extends Pick<FindingFacts, "build" | "folder" | "symptoms" | "joined" | "otherRuns"> {
   readonly shrunk?:
     | {
         readonly end: "smallest" | "budget" | "interrupted" | "lost";
@@ -74,7 +74,9 @@ export class FailureFile {
   readonly experiments: Experiments;
   readonly #setting: SearchSetting;
   readonly #session: SearchSession;
-  #written: { readonly document: WrittenDocument; readonly source: string } | undefined;
+  #written:
+    | { readonly document: WrittenDocument; readonly smallest: WrittenDocument; readonly source: string }
+    | undefined;
   /** The text that the file had at first, if there was one. */
   readonly #found: string | undefined;
 
@@ -99,8 +101,11 @@ export class FailureFile {
     return text !== undefined && text !== (this.#written?.source ?? this.#found);
   }
 
-  /** @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */
-  write(document: WrittenDocument): void {
+  /**
+   * @param smallest the scenario that the experiments are about, if `document` only repeats it
+   * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE
+   */
+  write(document: WrittenDocument, smallest = document): void {
     const folder = dirname(this.path);
     try {
       mkdirSync(folder, { recursive: true });
@@ -112,7 +117,7 @@ export class FailureFile {
     const lender = original && lenderOf(original, realpathSync(folder));
     const source = scenarioSource(hide(document), hide(heading), hide(lender));
     writeFileAtomicallySync(this.path, source);
-    this.#written = { document, source };
+    this.#written = { document, smallest, source };
   }
 
   /** What it wrote last; undefined if it has written nothing. */
@@ -141,9 +146,9 @@ export class FailureFile {
   describe(document: WrittenDocument, { symptoms, shrunk }: Pick<PageFacts, "symptoms" | "shrunk">) {
     const { summary, trace } = { ...this.failure, ...shrunk?.shownBy };
     const failure = { ...this.failure, summary, trace };
-    const needs = this.experiments.needs(document);
+    const needs = this.experiments.needs(this.#written?.smallest ?? document);
     const isShrunk = shrunk?.end === "smallest" || needs.length > 0;
-    const all = [failure, ...symptoms.map((one) => one.failure)];
+    const all = [failure, ...symptoms];
     return {
       failure,
       needs,
@@ -154,7 +159,7 @@ export class FailureFile {
 
   /** Writes the page beside the written scenario. A page that the user has edited stays. @throws as `write` */
   writePage(given: PageFacts): void {
-    const { build, folder, symptoms, otherRuns, shrunk } = given;
+    const { build, folder, symptoms, joined = {}, otherRuns, shrunk } = given;
     if (!this.mayWritePage) return;
     const { document, source } = must(this.#written, "the written scenario");
     const { needs, ...described } = this.describe(document, given);
@@ -164,6 +169,7 @@ export class FailureFile {
     const facts = {
       ...described,
       symptoms,
+      joined,
       steps: stepsInWords(document),
       expected: resolved ? demandsOf(described.failure, resolved) : [],
       shrunk: shrunk

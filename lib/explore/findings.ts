@@ -11,6 +11,7 @@ import { type Bundle, beginsWith, bundlesOf, distanceOf } from "../search/sympto
 import { inParallel, isDecided, type Trial } from "../search/trial.ts";
 import { FailureFile, freePath, pageOf } from "./failure-file.ts";
 import { type Group, lacksRestart, pageFacts, type Sighting, worthKeeping } from "./group.ts";
+import type { StoredFinding } from "./memory.ts";
 import type { FindingsOptions, SavedRun } from "./saved-scenarios.ts";
 import { shrinkInto } from "./shrinking.ts";
 
@@ -29,8 +30,8 @@ export class Findings {
   readonly known = new Map<string, string>();
   /** The path of the list of all findings as the user would type it; null if this search has written none. */
   index: string | null = null;
-  /** The bugs of earlier searches, each with the symptoms that its page lists. */
-  readonly #foundBefore = new Map<string, readonly string[]>();
+  /** The bugs of earlier searches, each with its record. */
+  readonly #foundBefore = new Map<string, StoredFinding | undefined>();
   readonly #needRestart = new Set<string>();
   /** The bugs that trials have shown, marked ones too. */
   readonly #seen = new Set<string>();
@@ -56,11 +57,12 @@ export class Findings {
   #bundlesOf({ failures }: Trial): readonly Bundle[] {
     const isOld = (failure: Failure) => withFormerName(failure).some((one) => this.#foundBefore.has(bugOf(one)));
     // An earlier finding takes only what its page lists, and a saved finding stays one.
-    const belongs = (failure: Failure, lead: Failure) =>
-      !isOld(failure) &&
-      (isOld(lead) || this.markOf(lead) !== undefined
-        ? this.#foundBefore.get(bugOf(lead))?.includes(bugOf(failure)) === true
-        : beginsWith(failure, lead));
+    const belongs = (failure: Failure, lead: Failure) => {
+      if (isOld(failure)) return false;
+      if (!isOld(lead) && this.markOf(lead) === undefined) return beginsWith(failure, lead);
+      const { symptoms = [], joined = {} } = this.#foundBefore.get(bugOf(lead)) ?? {};
+      return Object.hasOwn(joined, bugOf(failure)) || (symptoms.includes(bugOf(failure)) && beginsWith(failure, lead));
+    };
     const named = failures.map((failure) => this.#toldApart(failure));
     return bundlesOf(named, belongs, isOld).filter(({ lead }) => this.markOf(lead) === undefined);
   }
@@ -105,7 +107,7 @@ export class Findings {
     this.#savedRuns = runs;
     for (const { path, bugs, known } of runs) {
       const stored = memory?.findingIn(relative(saved, path));
-      for (const bug of bugs) this.#foundBefore.set(bug, stored?.symptoms ?? []);
+      for (const bug of bugs) this.#foundBefore.set(bug, stored);
       for (const bug of known) this.known.set(bug, basename(path).replace(/(\.scenario)?\.\w+$/, ""));
       if (stored?.needsRestart) this.#needRestart.add(stored.bug);
     }
@@ -128,7 +130,7 @@ export class Findings {
     group.alongside = failures.map(bugOf).filter((bug) => !old || old.alongside.includes(bug));
     group.runs++;
     for (const symptom of symptoms.filter((one) => bugOf(one) !== bugOf(failure))) {
-      if (isFirst || !group.symptoms.has(bugOf(symptom))) group.symptoms.set(bugOf(symptom), { failure: symptom });
+      if (isFirst || !group.symptoms.has(bugOf(symptom))) group.symptoms.set(bugOf(symptom), symptom);
     }
     if ("number" in origin) group.kept = worthKeeping([...group.kept, { trial: origin.number, failure, run }]);
     for (const dropped of before.kept.filter((one) => !group.kept.includes(one))) this.#dropFolder(dropped.run.folder);
@@ -164,7 +166,8 @@ export class Findings {
     const isNew = !withFormerName(failure).some((one) => this.#foundBefore.has(bugOf(one)));
     const mayShrink = earlier === undefined || memory?.awaitsShrinking(relative(saved, path)) === true;
     const document = earlier === undefined ? withPlannedRestart(run.document, failure, setting.planner) : run.document;
-    const empty = { runs: 0, symptoms: new Map(), kept: [], alongside: [] };
+    const joined = new Map(earlier === undefined ? [] : Object.entries(this.#foundBefore.get(bug)?.joined ?? {}));
+    const empty = { runs: 0, symptoms: new Map(), joined, kept: [], alongside: [] };
     const group = { ...run, ...empty, document, file, trial, seconds: session.seconds, mayShrink, isNew };
     this.groups.set(bug, group);
     if (earlier === undefined) {
@@ -194,11 +197,12 @@ export class Findings {
 
   #writePage(group: Group): void {
     const { memory, saved } = this.#options;
-    const { file, symptoms } = group;
+    const { file, symptoms, joined } = group;
     file.writePage(pageFacts(group));
     memory?.describeFinding(relative(saved, file.path), {
       ...this.summaryOf(group),
       ...(file.mayWritePage && { symptoms: [...symptoms.keys()].sort() }),
+      ...(joined.size > 0 && { joined: Object.fromEntries(joined) }),
       needsRestart: this.#needRestart.has(bugOf(file.failure)) || undefined,
     });
   }
@@ -266,7 +270,7 @@ export class Findings {
   /** Opens a second finding if a bug needs a restart, but one of its trials had none. A panic is one bug anyway. */
   #split(group: Group): void {
     const { failure, experiments, written } = group.file;
-    if (!written || failure.trace?.role === "crash" || !experiments.needsRestart(written.document)) return;
+    if (!written || failure.trace?.role === "crash" || !experiments.needsRestart(written.smallest)) return;
     this.#needRestart.add(bugOf(failure));
     const others = group.kept.filter((one) => lacksRestart(one.failure));
     group.kept = group.kept.filter((one) => !others.includes(one));
@@ -285,25 +289,27 @@ export class Findings {
   /** Puts findings on one page if experiments show that they come and go together. */
   #join(isBusy: (group: Group) => boolean): void {
     const brings = ({ file: { experiments, written } }: Group, other: Group) =>
-      written !== undefined && experiments.comesWith(other.file.failure, written.document);
+      written !== undefined && experiments.comesWith(other.file.failure, written.smallest);
     const own = [...this.groups.values()]
       .filter((group) => group.file.written && !isBusy(group))
       .sort((a, b) => distanceOf(a.file.failure) - distanceOf(b.file.failure));
     for (const [i, group] of own.entries()) {
-      const bug = bugOf(group.file.failure);
+      const { failure: follower, written } = group.file;
+      // What an earlier search has saved stays, and each crash names its own place in the code.
+      if (!written || !group.isNew || follower.trace?.role === "crash") continue;
+      const bug = bugOf(follower);
       // A failure that has also shown alone may have a second cause, which only its own experiments can rule out.
       const lead = own.slice(0, i).find((one) => {
         const { failure, mayWritePage } = one.file;
         const isAlways = group.alongside.includes(bugOf(failure));
-        return (
-          this.groups.has(bugOf(failure)) && mayWritePage && (brings(group, one) || (isAlways && brings(one, group)))
-        );
+        const mayLead = this.groups.has(bugOf(failure)) && mayWritePage && identityOf(failure) !== identityOf(follower);
+        return mayLead && (brings(group, one) || (isAlways && brings(one, group)));
       });
       if (!lead || !group.file.remove()) continue;
       this.groups.delete(bug);
       this.#options.memory?.removeFinding(relative(this.#options.saved, group.file.path));
-      lead.symptoms.set(bug, { failure: group.file.failure, source: group.file.written?.source });
-      for (const [name, symptom] of group.symptoms) lead.symptoms.set(name, symptom);
+      for (const [name, symptom] of [[bug, follower] as const, ...group.symptoms]) lead.symptoms.set(name, symptom);
+      for (const [name, source] of [[bug, written.source] as const, ...group.joined]) lead.joined.set(name, source);
       this.#writePage(lead);
       this.#options.session.note(`${bug} comes and goes with ${bugOf(lead.file.failure)}, so they are one finding`);
     }

@@ -2,7 +2,6 @@
 
 import type { WrittenDocument } from "../plan/written.ts";
 import type { Failure } from "../search/failure.ts";
-import type { Symptom } from "../search/finding-page.ts";
 import { distanceOf } from "../search/symptoms.ts";
 import type { Trial } from "../search/trial.ts";
 import type { FailureFile, PageFacts } from "./failure-file.ts";
@@ -31,7 +30,9 @@ export interface Group {
   /** False if a saved scenario already stood for the bug. */
   readonly isNew: boolean;
   /** The other failures that share its cause, by their bugs. */
-  readonly symptoms: Map<string, Symptom>;
+  readonly symptoms: Map<string, Failure>;
+  /** The former findings that experiments have joined to it, each with the text of its scenario. */
+  readonly joined: Map<string, string>;
   /** The trials whose folders are kept. */
   kept: readonly Sighting[];
   /** The bugs that each of its runs has shown. */
@@ -53,13 +54,14 @@ export function worthKeeping<T extends Pick<Sighting, "trial" | "failure">>(all:
   return sorted.filter((one, i) => i < MOST_KEPT || one === plain);
 }
 
-export function pageFacts({ build, folder, symptoms, kept, shrunk }: Group): PageFacts {
+export function pageFacts({ build, folder, symptoms, joined, kept, shrunk }: Group): PageFacts {
   return {
     build,
     folder,
     symptoms: [...symptoms]
-      .sort(([a, one], [b, other]) => distanceOf(one.failure) - distanceOf(other.failure) || (a < b ? -1 : 1))
+      .sort(([a, one], [b, other]) => distanceOf(one) - distanceOf(other) || (a < b ? -1 : 1))
       .map(([, symptom]) => symptom),
+    joined: Object.fromEntries(joined),
     otherRuns: kept.flatMap(({ run, failure: { summary } }) =>
       run.folder === null || run.folder === folder ? [] : { folder: run.folder, summary },
     ),

@@ -30,6 +30,8 @@ const FindingSchema = v.object({
   harm: v.fallback(v.optional(v.picklist(WORST_FIRST)), undefined),
   /** The other bugs that its page lists as its symptoms. They are no findings in a run that shows this one. */
   symptoms: v.optional(v.array(v.string())),
+  /** The bugs that experiments have joined to it, each with the text of its former scenario. */
+  joined: v.optional(v.record(v.string(), v.string())),
   /** Set if experiments have shown that it needs a restart. The same failure without one is another bug. */
   needsRestart: v.optional(v.literal(true)),
 });
@@ -94,7 +96,7 @@ export class Memory {
   }
 
   /** Stores what the page of a finding says. */
-  describeFinding(name: string, facts: Pick<StoredFinding, "title" | "harm" | "symptoms" | "needsRestart">): void {
+  describeFinding(name: string, facts: Omit<StoredFinding, "bug" | "alias" | "unshrunk">): void {
     this.#change(({ findings }) => {
       const stored = findings[name];
       if (stored) findings[name] = { ...stored, ...facts };

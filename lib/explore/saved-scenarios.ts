@@ -5,7 +5,7 @@ import { join, relative } from "node:path";
 import { counted } from "../evidence/text.ts";
 import { folderContent } from "../loader/folder.ts";
 import { RefusedPlan } from "../plan/written.ts";
-import { bugOf, leadsOf, withFormerName } from "../search/failure.ts";
+import { bugOf, identityOf, leadsOf, withFormerName } from "../search/failure.ts";
 import { asStartError, failedToStart } from "../search/start-failure.ts";
 import { inParallel, isDecided, type Trial } from "../search/trial.ts";
 import { namedInHeading } from "./failure-file.ts";
@@ -67,11 +67,13 @@ export function savedRun(path: string, ran: Trial, options: FindingsOptions): Sa
   return trial.marked || failedToStart(trial) ? { ...run, state: "failed as expected" } : run;
 }
 
-/** Returns the record of a saved file. A bug that an earlier version named by its line gets its lasting name. */
+/** Returns the record of a saved file. A bug that an earlier version named by its line or its check gets its present name. */
 function findingOf(path: string, { failures }: Trial, { saved, memory, session }: FindingsOptions) {
   const name = relative(saved, path);
   const stored = memory?.findingIn(name);
-  const same = failures.find((failure) => withFormerName(failure).some((one) => bugOf(one) === stored?.bug));
+  const same =
+    failures.find((failure) => withFormerName(failure).some((one) => bugOf(one) === stored?.bug)) ??
+    failures.find((failure) => failure.trace?.answer !== undefined && identityOf(failure) === stored?.bug);
   if (!memory || !stored || !same || bugOf(same) === stored.bug) return stored;
   session.note(`the bug of ${session.shown(path)}, ${stored.bug}, is now called ${bugOf(same)}`);
   memory.addFinding(name, bugOf(same), !memory.awaitsShrinking(name));

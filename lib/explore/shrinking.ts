@@ -69,13 +69,13 @@ export async function shrinkInto(
   // A symptom, such as a late node, may still pass. The written file runs to its end in any case.
   const { expectation, finding, trace } = failure;
   const endsAt = !isExact && trace?.role === "proof" ? { expectation, finding } : undefined;
-  const write = (next: WrittenDocument) => {
+  const write = (next: WrittenDocument, smallest = next) => {
     if (file.isEdited) {
       session.note(`${file.shown} was edited, so it isn't shrunk any further`);
       return sooner.abort();
     }
     best = next;
-    file.write(best);
+    file.write(best, smallest);
     onWritten?.();
   };
   const shrinker = new Shrinker(document, {
@@ -89,27 +89,32 @@ export async function shrinkInto(
   write(best);
   doing("repeating the failure");
   const rateBefore = await shrinker.reproduce();
-  if (!isExact && isRare(rateBefore)) ifRare.addEventListener("abort", () => sooner.abort());
+  if (!isExact && isRare(rateBefore)) {
+    if (ifRare.aborted) sooner.abort();
+    else ifRare.addEventListener("abort", () => sooner.abort());
+  }
   doing(`shrinking ${failure.expectation}`);
   if (rateBefore.failed > 0) await shrinker.shrink(rateBefore);
   const early = session.interrupted.aborted ? "interrupted" : "budget";
   const end = signal.aborted ? early : rateBefore.failed > 0 ? "smallest" : "lost";
   doing("running the written file");
   const measure = () => measureFile(file, session, measuring, noted);
-  let result = end === "lost" ? { rate: rateBefore, shownBy: null } : await measure();
+  // The rate of an edited file says nothing about the scenario on the page.
+  const unmeasured = { rate: end === "lost" ? rateBefore : { failed: 0, runs: 0 }, shownBy: null };
+  let result = end === "lost" || file.isEdited ? unmeasured : await measure();
   const likelier =
     !isExact && isRare(result.rate) && !measuring.signal.aborted && !file.isEdited && shrinker.likelier(result.rate);
   if (likelier) {
     doing("making the failure likelier");
     const smallest = best;
-    write(likelier);
+    write(likelier, smallest);
     const longer = await measure();
     if (leastRate(longer.rate) > result.rate.failed / result.rate.runs) result = longer;
     else write(smallest);
   }
   doing("trying other seeds");
   const last = isExact ? session.within(budgetMs * MEASURING_SHARE + MEASURING_MS) : measuring.signal;
-  const canVary = result.rate.failed > 0 && !setting.planner.resolve(best).plan.snapshot;
+  const canVary = result.rate.failed > 0 && !file.isEdited && !setting.planner.resolve(best).plan.snapshot;
   const rateOverSeeds = canVary
     ? await measureSeeds(file, session, { ...measuring, signal: last }, noted)
     : { failed: 0, runs: 0 };

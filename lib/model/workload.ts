@@ -41,6 +41,8 @@ export interface Workload {
    * there is nothing to wait for.
    */
   settle?(ctx: RunContext): Promise<void>;
+  /** Records what a run that ends early leaves undone. Only built-in workloads have this. */
+  abandon?(ctx: RunContext): void;
 }
 
 /** A planned node before the layout has assigned its peers. */

@@ -12,6 +12,7 @@ import type { UsualError } from "../model/node-program.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Finding } from "../model/verdict.ts";
 import type { JudgedExpectation } from "../run/judged.ts";
+import { cluesOf } from "./actions.ts";
 import { type Failure, identityOf, type Trace, violationsOf } from "./failure.ts";
 import { storyOf } from "./story.ts";
 
@@ -32,6 +33,8 @@ const UNUSUAL = 3;
 const NEAR_MS = 20_000;
 /** A panic that lies further back than this didn't end the node. */
 const DYING_MS = 30_000;
+/** The rest of a message often prints values whose shape varies. */
+const NAME_CHARACTERS = 42;
 const MOST_SIGNS = 20;
 const MOST_DETAILS = 5;
 
@@ -60,13 +63,31 @@ export function traced(failures: readonly Failure[], remains: Remains): readonly
     // The summary of a check without violations only counts what it found.
     const found = judged?.findings.find((line) => !judged.details?.some(({ text }) => text === line));
     return traces.map((trace) => {
-      const violation = violations.find(({ node }) => node === trace.node) ?? violations[0];
+      const alike = violations.filter((one) => trace.role !== "proof" || answerOf(one) === trace.answer);
+      const violation = alike.find(({ node }) => node === trace.node) ?? alike[0];
+      const flaw = violation?.fields["flaw"];
       const isNamed = trace.role === "proof" && trace.node !== undefined && found?.startsWith(trace.node);
       const symptom = trace.symptom ?? violation?.text ?? (isNamed ? found : undefined);
       const story = storyOf(trace, violation, remains.events, remains.history);
       return {
         ...failure,
-        trace: { ...trace, rule: violation?.kind, symptom, story, details, began, driveAtMs, knownFaults },
+        // The failure itself describes only the first answer.
+        ...(violation &&
+          !alike.includes(violations[0] ?? violation) && {
+            summary: violation.text,
+            actions: cluesOf(failure.expectation, violation, remains),
+          }),
+        trace: {
+          ...trace,
+          ...(typeof flaw === "string" && { flaw }),
+          rule: violation?.kind,
+          symptom,
+          story,
+          details,
+          began,
+          driveAtMs,
+          knownFaults,
+        },
       };
     });
   });
@@ -106,11 +127,26 @@ function tracesOf(
   const [first] = violations;
   const isSymptom = hasTrait("seesSymptoms")(judged) && (first?.lateSinceMs !== undefined || !first);
   if (isSymptom) return [symptomTrace(bug, judged, first, remains, warningsOf)];
+  if (first) {
+    return [...Map.groupBy(violations, answerOf)].map(([answer, [{ node, atMs } = first]]) => ({
+      role: "proof",
+      node,
+      atMs,
+      ...(answer === undefined ? { bug } : { bug: `the answer ${answer}`, answer }),
+    }));
+  }
   // Some checks have no violations as values, but their causes are counted by node.
-  const culprit = first ? undefined : culpritOf(judged, remains);
-  return [
-    { bug, role: "proof", node: first?.node ?? culprit?.node ?? undefined, atMs: first?.atMs ?? culprit?.firstAt },
-  ];
+  const culprit = culpritOf(judged, remains);
+  return [{ bug, role: "proof", node: culprit?.node ?? undefined, atMs: culprit?.firstAt }];
+}
+
+/** Like a panic, the words of an error name a place in the node's code, whichever request got there. */
+function answerOf({ fields: { status, said } }: Finding): string | undefined {
+  if (typeof status !== "number" || status < 400 || typeof said !== "string") return undefined;
+  // A quoted body may be cut off, so it needn't be valid JSON.
+  const message = (/"message":\s*"((?:[^"\\]|\\.)*)/.exec(said)?.[1] ?? said).trim();
+  if (message === "" || /^internal server error$/i.test(message)) return undefined;
+  return `${status} "${wholeWords(fingerprint(message), NAME_CHARACTERS)}"`;
 }
 
 function culpritOf(judged: JudgedExpectation, { history }: Pick<Remains, "history">) {
@@ -119,8 +155,7 @@ function culpritOf(judged: JudgedExpectation, { history }: Pick<Remains, "histor
 }
 
 function panicName(location: string | undefined, message: string): string {
-  // The rest of a message often prints values whose shape varies.
-  return `panic${location === undefined ? "" : ` in ${location}`}: ${wholeWords(fingerprint(message), 42)}`;
+  return `panic${location === undefined ? "" : ` in ${location}`}: ${wholeWords(fingerprint(message), NAME_CHARACTERS)}`;
 }
 
 function panicText(node: string | undefined, location: string | undefined, message: string): string {

@@ -50,8 +50,9 @@ export class Experiments {
   add(trial: Trial): void {
     const { run, failures } = trial;
     const shown = failures.find((one) => isSame(one, this.#failure));
-    // Another crash may have ended the run before the failure could show.
-    if (!run || !isDecided(trial) || (!shown && failures.some(({ trace }) => trace?.role === "crash"))) return;
+    if (!run || !isDecided(trial)) return;
+    // Another failure may have ended the run before this one could show.
+    if (!shown && (run.coverage.isCut || failures.some(({ trace }) => trace?.role === "crash"))) return;
     const { document, coverage } = run;
     const durationMs = document.durationMs ?? 0;
     this.#all.push({ parts: partsOf(document), durationMs, failures, isCut: coverage.isCut, shown });
@@ -88,17 +89,18 @@ export class Experiments {
   }
 
   /**
-   * Returns true if another failure comes and goes with this one: the smallest scenario always shows both, and neither
-   * shows without one of its parts. A bug that shows in every run would otherwise belong to every finding.
+   * Returns true if another failure comes and goes with this one: the smallest scenario always shows both, neither
+   * shows without one of its parts, and no run shows the other alone. A bug that shows in every run would otherwise belong to every finding.
    */
   comesWith(other: Failure, smallest: WrittenDocument): boolean {
-    const hasOther = ({ failures }: Experiment) => failures.some((one) => isSame(one, other));
+    const hasOther = ({ failures, shown }: Experiment) => failures.some((one) => one !== shown && isSame(one, other));
+    if (this.#all.some((one) => !one.shown && hasOther(one))) return false;
     const parts = partsOf(smallest);
     const own = this.#all
       .filter((one) => one.shown && lacking(one.parts, parts).length === 0)
       .filter((one) => !one.isCut || hasOther(one));
-    const controls = [...this.#controls(smallest)].filter(([{ type }]) => type !== "node");
-    return own.length > 1 && own.every(hasOther) && controls.some(([, runs]) => !runs.some(hasOther));
+    const hasControl = [...this.#controls(smallest).keys()].some(({ type }) => type !== "node");
+    return own.length > 1 && own.every(hasOther) && hasControl;
   }
 
   /** Returns the runs that had all of the smallest scenario except one part, if none of them failed. */

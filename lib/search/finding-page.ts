@@ -8,13 +8,6 @@ import type { Quote } from "./log-clues.ts";
 import { block, code, prose, sealed } from "./markdown.ts";
 import type { Rate } from "./shrink.ts";
 
-/** A further failure with the same cause. */
-export interface Symptom {
-  readonly failure: Failure;
-  /** Set if it was a finding of its own until experiments joined the two. */
-  readonly source?: string | undefined;
-}
-
 /** A further run that showed the failure. */
 export interface OtherRun {
   readonly summary: string;
@@ -25,7 +18,10 @@ export interface FindingFacts {
   readonly title: string;
   readonly harm: Harm;
   readonly failure: Failure;
-  readonly symptoms: readonly Symptom[];
+  /** The further failures with the same cause. */
+  readonly symptoms: readonly Failure[];
+  /** The scenarios of the findings that experiments have joined to this one, by their bugs. */
+  readonly joined?: Readonly<Record<string, string>>;
   readonly steps: readonly string[];
   /** What the failed check demands. */
   readonly expected: readonly string[];
@@ -127,9 +123,7 @@ function timeline({ story, atMs, node, role, began }: Trace): string[] {
     "## What happened",
     ...(began ? [`Times count from the start of the run, at ${code(began)}.`] : []),
     block(shortIds(moments.map(({ t, text }) => timed(t, text)).join("\n"))),
-    ...(revived
-      ? [`A known panic caused that restart of ${code(revived.node)}. The scenario has a fault for it.`]
-      : []),
+    ...(revived ? [`A known panic caused that restart of ${code(revived.node)}.`] : []),
   ];
 }
 
@@ -159,16 +153,17 @@ function logs({ node, knownFaults = [], clues, logLines = [], atMs, role }: Trac
 }
 
 function symptoms(facts: FindingFacts): string[] {
-  const all = facts.symptoms.filter(({ failure }) => bugOf(failure) !== bugOf(facts.failure));
-  if (all.length === 0) return [];
-  const lines = all.map(({ failure }) => `${identityOf(failure)}: ${failure.trace?.symptom ?? failure.summary}`);
-  const scenarios = all.flatMap(({ failure, source }) =>
-    source === undefined ? [] : [`This scenario shows ${code(identityOf(failure))}:`, block(source, "ts")],
-  );
+  const all = facts.symptoms.filter((failure) => bugOf(failure) !== bugOf(facts.failure));
+  const lines = all.map((failure) => `${identityOf(failure)}: ${failure.trace?.symptom ?? failure.summary}`);
+  const scenarios = Object.entries(facts.joined ?? {}).flatMap(([bug, source]) => [
+    `This scenario shows ${code(bug)}:`,
+    block(source, "ts"),
+  ]);
+  if (lines.length + scenarios.length === 0) return [];
   return [
     "## Other symptoms",
     "These came with it, in this run or in others. One that shows alone becomes a finding of its own.",
-    block(shortIds(lines.join("\n"))),
+    ...(lines.length > 0 ? [block(shortIds(lines.join("\n")))] : []),
     ...scenarios,
   ];
 }

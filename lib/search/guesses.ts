@@ -11,6 +11,7 @@ import { fewerExpectations, fewerNodes, lessTraffic, lessWaiting, plainerNetwork
 import { type FixedFault, faultsOf, withFaults } from "./document.ts";
 import { driveFor } from "./episodes.ts";
 import type { Failure } from "./failure.ts";
+import { isOfStart } from "./start-failure.ts";
 
 /** Returns the plan of a candidate, or null if it can't run or can't show the failure. */
 export type Accept = (document: WrittenDocument) => ResolvedPlan | null;
@@ -26,11 +27,20 @@ const otherTraffic: Cut = (document) =>
 
 const atOnce = ({ workload, action }: Listed): Listed => ({ workload, action: without(action, "atMs") });
 
-/** Returns the guesses, the boldest first. There are none unless the failure has a time. */
+/** Returns the guesses, the boldest first. There are none for a failure in the drive that has no time. */
 export function guesses(document: WrittenDocument, failure: Failure, accept: Accept): Candidate[] {
   const { node, atMs: seenMs, driveAtMs = 0, role } = failure.trace ?? {};
   const original = accept(document);
-  if (seenMs === undefined || !original || hasSteps(document)) return [];
+  if (!original || hasSteps(document)) return [];
+  if (isOfStart(failure)) {
+    // The drive never began, so only the network can matter.
+    const idle = cutAll(withFaults(document, []), [fewerExpectations, lessTraffic], failure, accept);
+    return [
+      ["plain", cutAll(idle, [plainerNetwork, fewNodes], failure, accept)],
+      ["idle", idle],
+    ];
+  }
+  if (seenMs === undefined) return [];
   const atMs = Math.max(0, seenMs - driveAtMs);
   const earlier = faultsOf(document).filter((fault) => fault.atMs <= atMs);
   const own = earlier.filter(({ targets }) => [targets].flat().some((target) => target === node));

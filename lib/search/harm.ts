@@ -1,6 +1,7 @@
 /** Judges how bad a finding is. It claims only what the evidence shows. */
 
 import { isExpectationThat } from "../model/traits.ts";
+import type { Flaw } from "../traffic/operations/flaws.ts";
 import type { Need } from "./experiments.ts";
 import type { Failure } from "./failure.ts";
 
@@ -30,6 +31,21 @@ const MONEY = [
   "both-rivals-included",
   "wrong-included",
 ];
+/** A transaction with one of these flaws spends only what is the sender's. */
+const FLAWS_OF_FORM: readonly string[] = [
+  "no-inputs",
+  "zero-output",
+  "too-many-outputs",
+  "too-many-messages",
+  "message-too-long",
+  "larger-than-block",
+  "zero-threshold",
+  "no-keys",
+  "no-notes",
+  "unknown-parent",
+  "unknown-channel",
+  "unknown-declaration",
+] satisfies Flaw[];
 const FATAL_REQUEST = ["exit-on-request", "silent-after-request"];
 const STANDSTILL = ["chain-stalled", "chain-stood-still", "gap-too-long"];
 
@@ -37,9 +53,9 @@ const STANDSTILL = ["chain-stalled", "chain-stood-still", "gap-too-long"];
 export function harmOf(symptoms: readonly Failure[], needs: readonly Need[], hasFaults: boolean): Harm {
   const isSent = !hasFaults && needs.some(({ type }) => type === "traffic");
   const harms = symptoms.map(({ expectation: kind, trace }): Harm => {
-    const { role = "proof", rule = "", story } = trace ?? {};
+    const { role = "proof", rule = "", flaw = "", story } = trace ?? {};
     const stops = role === "crash" || STANDSTILL.includes(rule);
-    if (MONEY.includes(rule)) return "money";
+    if (MONEY.includes(rule) && !FLAWS_OF_FORM.includes(flaw)) return "money";
     if (FATAL_REQUEST.includes(rule) || (stops && (isSent || story?.requests))) return "attack";
     if (stops) return role === "crash" ? "crash" : "standstill";
     if (isExpectationThat("forbidsForks")({ kind })) return "fork";

@@ -7,6 +7,7 @@ import type { Failure } from "./failure.ts";
 import { type Accept, guesses } from "./guesses.ts";
 import { checked, type Planner } from "./planner.ts";
 import { repeated } from "./repeated.ts";
+import { isOfStart } from "./start-failure.ts";
 import { inParallel, isDecided, leastRate, runsToRuleOut, shows, type Trial } from "./trial.ts";
 
 /** Of `runs` decided runs, `failed` showed the failure. */
@@ -203,7 +204,8 @@ export class Shrinker {
     // Fitting would undo the change.
     if (resolved instanceof RefusedPlan || fits(resolved) > fits(this.#original)) return null;
     const { expectations, workloads } = resolved.plan;
-    return [...expectations, ...workloads].some(({ name }) => name === failure.expectation) ? resolved : null;
+    const isChecked = [...expectations, ...workloads].some(({ name }) => name === failure.expectation);
+    return isChecked || isOfStart(failure) ? resolved : null;
   };
 
   *#worthTrying(candidates: Iterable<Candidate>, rejected: ReadonlySet<string>) {

@@ -32,8 +32,12 @@ export function startFailure(
   return { ...failure, trace };
 }
 
+export function isOfStart({ expectation, trace }: Failure): boolean {
+  return expectation === START && trace?.role === "crash";
+}
+
 export function failedToStart({ failures }: Trial): boolean {
-  return failures.some(({ expectation, trace }) => expectation === START && trace?.role === "crash");
+  return failures.some(isOfStart);
 }
 
 /** Returns a trial that failed to start as the error that it is if no network of these nodes starts. */

@@ -97,7 +97,7 @@ export const shrinkCommand: CommandDetail = {
     file.writePage({
       build: testedBuild(recorded.report, events),
       folder: session.shown(folder),
-      symptoms: symptoms.map((one) => ({ failure: one })),
+      symptoms,
       otherRuns: [],
       shrunk,
     });

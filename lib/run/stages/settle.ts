@@ -27,6 +27,7 @@ export async function settle(
       Promise.all([untilFinal(run, network, plannedMs, waiting), settleWorkloads(run, window, timeoutMs, waiting)]),
     );
     early?.stop();
+    if (early?.signal.aborted) for (const one of window.workloads) one.abandon?.(window.context(one.name, inner));
     waitingFor = "the expectations to collect their evidence";
     await collect(run, window, inner);
   };

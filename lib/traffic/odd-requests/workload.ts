@@ -155,6 +155,10 @@ export class OddRequestsWorkload implements Workload {
     }
   }
 
+  abandon(ctx: RunContext): void {
+    this.#outcomes.cut(ctx);
+  }
+
   /** Draws one such request of each route, for the last node. */
   async #drawFatal(ctx: RunContext): Promise<Numbered[]> {
     const random = ctx.random("fatal");

@@ -138,3 +138,36 @@ test("a trial whose workload sent nothing is undecided, and a trial that passes 
   assert.deepEqual([...totals.undecided.keys()], ["operations", "odd-requests"]);
   assert.deepEqual([...totals.warnings], [["log-errors: block # is lost", 1]]);
 });
+
+test("a node's words for an error name its bug, whichever check meets them", () => {
+  const answered = (kind: string, said: string, atMs: number) =>
+    ({ kind, text: said, node, atMs, fields: { route: "POST /x", status: 500, said } }) as const;
+  const expectations = [
+    judged("operations", {
+      violations: [
+        answered("status-5xx", "Item 12 is already there", 1),
+        answered("status-5xx", "channel closed", 2),
+        answered("status-5xx", "Internal server error", 3),
+        answered("resend-refused", "Item 7 is already there", 4),
+      ],
+    }),
+    judged("odd-requests", {
+      violations: [answered("status-5xx", '{"code":500,"message":"Item 3 is already there"}', 5)],
+    }),
+  ];
+  const history = foldHistory({ plan, events: [], occupancy: () => 0.9 });
+  const remains = { plan, events: [], expectations, history, complaints: [], usualErrors: [] };
+  const leads = leadsOf(traced(failuresOf({ verdict: "failed", expectations }, remains), remains));
+  assert.deepEqual(
+    leads.map((one) => [bugOf(one), one.trace?.symptom]),
+    [
+      ['the answer 500 "Item N is already there"', "Item 12 is already there"],
+      ['the answer 500 "channel closed"', "channel closed"],
+      ["operations (status-5xx)", "Internal server error"],
+    ],
+  );
+  assert.deepEqual(
+    leads.map((one) => leads.filter((other) => isSame(one, other)).length),
+    [1, 1, 1],
+  );
+});

@@ -163,3 +163,10 @@ test("a backtrace has the node's own frames, from a field of the panic's line or
     ]);
   }
 });
+
+test("a wrong transaction in a block is about money unless its flaw is one of form", () => {
+  const harms = ["overspend", "zero-output"].map((flaw) =>
+    harmOf([failure("operations", { rule: "wrong-included", flaw })], [], false),
+  );
+  assert.deepEqual(harms, ["money", "rule"]);
+});

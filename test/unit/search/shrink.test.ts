@@ -210,3 +210,25 @@ test("a rare failure gets its faults several times in one run, but a node joins 
     "wipe 1490",
   ]);
 });
+
+test("a network that doesn't form shrinks first to one without traffic and faults", async () => {
+  const written = scenario("stuck")
+    .topologyWith((t) => t.networkFull().validators(6).stake(0, 3_000))
+    .operationsWith((ops) => ops.rate(1))
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.kill({ at: "30s", targets: "validator-1" }))
+    .withRunDuration("8m")
+    .build();
+  const stuck = { expectation: "start", finding: "", summary: "", trace: { bug: "start", role: "crash" } } as const;
+  const steps: WrittenDocument[] = [];
+  await new Shrinker(written.document, {
+    failure: stuck,
+    isExact: false,
+    jobs: 1,
+    planner: plannerOf(written),
+    signal: new AbortController().signal,
+    run: async () => ({ ...FAILED, failures: [stuck] }),
+    onSmaller: (smaller) => steps.push(smaller),
+  }).reproduce();
+  assert.deepEqual(steps.map(stepsInWords), [["Start 3 validators"]]);
+});

@@ -2,15 +2,19 @@ import assert from "node:assert/strict";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { must } from "../../../../lib/core/errors.ts";
 import { nodeFolder } from "../../../../lib/deployers/managed/node-files.ts";
+import { FailureFile } from "../../../../lib/explore/failure-file.ts";
 import { Findings } from "../../../../lib/explore/findings.ts";
 import { Memory } from "../../../../lib/explore/memory.ts";
 import { dropIdleState } from "../../../../lib/explore/remains.ts";
 import { savedRun } from "../../../../lib/explore/saved-scenarios.ts";
 import { scenario } from "../../../../lib/index.ts";
 import { coverageOf } from "../../../../lib/search/coverage.ts";
-import { fixedFault, withFaults } from "../../../../lib/search/document.ts";
+import { faultsOf, fixedFault, withFaults } from "../../../../lib/search/document.ts";
+import { Experiments } from "../../../../lib/search/experiments.ts";
 import type { Failure, Trace } from "../../../../lib/search/failure.ts";
+import { repeated } from "../../../../lib/search/repeated.ts";
 import type { Trial } from "../../../../lib/search/trial.ts";
 import { scratch } from "../../../support/program.ts";
 import { openSearch } from "../../../support/search-session.ts";
@@ -280,4 +284,93 @@ test("a marked bug isn't gone if a trial shows it after its scenario has passed"
   const second = begin({ ledger: { ...failing("1", []), verdict: "passed", expectedFailure: { reason: "tracked" } } });
   second.add(failing("2"), 1);
   assert.match(read("index.md"), /^\| known, marked \|/m);
+});
+
+const PAUSE = fixedFault({ kind: "pause", targets: ["validator-1"], forMs: 3_000 }, 30_000);
+const PAUSING = withFaults(written.document, [PAUSE]);
+const CRASH = failure("no-unexpected-exit", { role: "crash", atMs: 40_000 });
+
+function addExperiments(findings: Findings, bug: string, trials: readonly Trial[]) {
+  for (const trial of trials) findings.groups.get(bug)?.file.experiments.add(trial);
+}
+
+test("two bugs that fail the same check stay two findings after their experiments", async (t) => {
+  const findings = (await searches(t)).begin();
+  const astray = (bug: string) => failure("convergence", { role: "symptom", bug, atMs: 9_000 });
+  findings.add(failing("1", [astray("after a restart")], RESTARTING), 1);
+  const paused = failing("2", [astray("after a pause")], PAUSING);
+  findings.add(paused, 2);
+  addExperiments(findings, "after a pause", [paused, paused, failing("calm", [])]);
+  await findings.shrink({ eachMs: 1 }, true);
+  assert.deepEqual([...findings.groups.keys()], ["after a restart", "after a pause"]);
+});
+
+test("a failure that one experiment shows alone stays a finding of its own", async (t) => {
+  const findings = (await searches(t)).begin();
+  const low = afterRestart("ledger", 6_000);
+  const both = failing("1", [CRASH, low], withFaults(written.document, [...faultsOf(RESTARTING), PAUSE]));
+  findings.add(both, 1);
+  addExperiments(findings, "no-unexpected-exit", [
+    both,
+    both,
+    failing("c", [low], RESTARTING),
+    failing("d", [], PAUSING),
+  ]);
+  await findings.shrink({ eachMs: 1 }, true);
+  assert.deepEqual([...findings.groups.keys()], ["no-unexpected-exit", "ledger"]);
+});
+
+test("a mark doesn't hide a listed symptom that shows on another node, much later", async (t) => {
+  const { begin } = await searches(t);
+  const lead = afterRestart("ledger", 6_000);
+  begin().add(failing("1", [lead, afterRestart("logs", 9_000)]), 1);
+  const second = begin({ ledger: { ...failing("1", [lead]), expectedFailure: { reason: "tracked" } } });
+  const other = failure("logs", { node: "validator-2", atMs: 300_000 });
+  assert.deepEqual(second.leadsOf(failing("2", [lead, other])), [other]);
+});
+
+test("a later search keeps a joined finding joined, and its scenario on the page", async (t) => {
+  const { begin, read } = await searches(t);
+  const all = [CRASH, afterRestart("ledger", 6_000)];
+  const first = begin();
+  first.add(failing("1", all, RESTARTING), 1);
+  experiment(first, "no-unexpected-exit", all);
+  await first.shrink({ eachMs: 1 }, true);
+
+  const second = begin({ "no-unexpected-exit": failing("1", all, RESTARTING) });
+  await second.shrink({ eachMs: 1 }, true);
+  assert.deepEqual([...second.groups.keys()], ["no-unexpected-exit"]);
+  assert.match(read("no-unexpected-exit.md"), /This scenario shows `ledger`/);
+});
+
+test("no experiment removes the files of an earlier search", async (t) => {
+  const { begin, read } = await searches(t);
+  const low = afterRestart("ledger", 6_000);
+  begin().add(failing("1", [low], RESTARTING), 1);
+  const second = begin({ ledger: failing("1", [low], RESTARTING) });
+  second.add(failing("2", [CRASH], RESTARTING), 1);
+  experiment(second, "ledger", [CRASH, low]);
+  await second.shrink({ eachMs: 1 }, true);
+  assert.match(read("ledger.scenario.ts"), /\.restart\(/);
+});
+
+test("a run that another failure has ended early shows nothing to be necessary", () => {
+  const experiments = new Experiments(afterRestart("ledger", 6_000));
+  const { run, ...cut } = failing("calm", ["agreement"]);
+  experiments.add({ ...cut, ...(run && { run: { ...run, coverage: { ...run.coverage, isCut: true } } }) });
+  assert.deepEqual(experiments.needs(RESTARTING), []);
+});
+
+test("a crash by traffic alone stays private when its scenario is repeated to fail more often", async (t) => {
+  const { setting, session, saved } = await searches(t);
+  const { document } = scenario("one")
+    .topologyWith((t) => t.validators(3))
+    .operationsWith((ops) => ops.send("payment"))
+    .withRunDuration("60s")
+    .build();
+  const file = new FailureFile(join(saved, "crash.scenario.ts"), CRASH, setting, session);
+  file.experiments.add(failing("calm", [], { ...document, workloads: [] }));
+  const longer = must(repeated(document, { ...plan, durationMs: 60_000 }, 4), "the longer scenario");
+  file.write(longer, document);
+  assert.equal(file.describe(longer, { symptoms: [] }).harm, "attack");
 });
