@@ -99,7 +99,7 @@ export function exploreResult(search: Exploration) {
 function groupResult(group: Group, findings: Findings) {
   const { file, document, trial, seconds, runs, naturalConflict, folder, shrunk, isNew } = group;
   const { title, harm } = findings.summaryOf(group);
-  const symptoms = [...group.symptoms.values()].map(({ failure }) => identityOf(failure));
+  const symptoms = [...group.symptoms.values()].map((failure) => identityOf(failure));
   const found = { trial, isNew, seconds, runs, naturalConflict, size: sizeOf(document), shrunk: shrunk ?? null };
   return {
     ...file.failure,
