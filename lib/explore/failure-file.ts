@@ -160,7 +160,10 @@ export class FailureFile {
   /** Writes the page beside the written scenario. A page that the user has edited stays. @throws as `write` */
   writePage(given: PageFacts): void {
     const { build, folder, symptoms, joined = {}, otherRuns, shrunk } = given;
-    if (!this.mayWritePage) return;
+    if (!this.mayWritePage) {
+      if (shrunk) this.#session.note(`${pageOf(this.shown)} has your own text, so it isn't updated`);
+      return;
+    }
     const { document, source } = must(this.#written, "the written scenario");
     const { needs, ...described } = this.describe(document, given);
     const resolved = resolvedIfValid(document, this.#setting.planner);

@@ -222,9 +222,10 @@ export class Findings {
       ({ path }) => isTaken(path) && !groups.some(({ file }) => file.path === path),
     );
     const earlier = unseen.flatMap(({ path, trial, bugs: [bug], known }): IndexEntry[] => {
-      if (bug === undefined) return [];
+      // A bug that a trial has shown again has its row already.
+      if (bug === undefined || this.groups.has(bug)) return [];
       const { title = bug, harm } = memory?.findingIn(relative(saved, path)) ?? {};
-      const isShown = this.groups.has(bug) || this.#seen.has(bug) || trial.failures.some((one) => bugOf(one) === bug);
+      const isShown = this.#seen.has(bug) || trial.failures.some((one) => bugOf(one) === bug);
       // Another failure may have ended the run before its own could show.
       const isWhole = isDecided(trial) && !trial.run?.coverage.isCut;
       const state = isShown ? (known.length > 0 ? "marked" : "known") : isWhole ? "gone" : "undecided";

@@ -73,7 +73,7 @@ function findingOf(path: string, { failures }: Trial, { saved, memory, session }
   const stored = memory?.findingIn(name);
   const same =
     failures.find((failure) => withFormerName(failure).some((one) => bugOf(one) === stored?.bug)) ??
-    failures.find((failure) => failure.trace?.answer !== undefined && identityOf(failure) === stored?.bug);
+    failures.find((failure) => failure.trace?.variant !== undefined && identityOf(failure) === stored?.bug);
   if (!memory || !stored || !same || bugOf(same) === stored.bug) return stored;
   session.note(`the bug of ${session.shown(path)}, ${stored.bug}, is now called ${bugOf(same)}`);
   memory.addFinding(name, bugOf(same), !memory.awaitsShrinking(name));

@@ -63,6 +63,9 @@ export function* simplerActions(document: WrittenDocument, { plan }: ResolvedPla
       document,
       all.map((one) => ({ ...one, action: change(one) })),
     );
+  // Some checks leave with the last action of their workload. Only another action can show that this one is necessary.
+  if (all.length === 1)
+    yield ["ordinary", each((one) => searched({ kind: one.workload }).list?.ordinary ?? one.action)];
   yield ["plainest, in turn", each((one) => without(plainest(one).action, "atMs"))];
   yield ["plainest", each((one) => plainest(one).action)];
   yield ["in turn", each(({ action }) => without(action, "atMs"))];

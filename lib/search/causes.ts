@@ -63,7 +63,9 @@ export function traced(failures: readonly Failure[], remains: Remains): readonly
     // The summary of a check without violations only counts what it found.
     const found = judged?.findings.find((line) => !judged.details?.some(({ text }) => text === line));
     return traces.map((trace) => {
-      const alike = violations.filter((one) => trace.role !== "proof" || answerOf(one) === trace.answer);
+      const alike = violations.filter(
+        (one) => trace.role !== "proof" || variantOf(one, failure, judged) === trace.variant,
+      );
       const violation = alike.find(({ node }) => node === trace.node) ?? alike[0];
       const flaw = violation?.fields["flaw"];
       const isNamed = trace.role === "proof" && trace.node !== undefined && found?.startsWith(trace.node);
@@ -71,7 +73,7 @@ export function traced(failures: readonly Failure[], remains: Remains): readonly
       const story = storyOf(trace, violation, remains.events, remains.history);
       return {
         ...failure,
-        // The failure itself describes only the first answer.
+        // The failure itself describes only the first variant.
         ...(violation &&
           !alike.includes(violations[0] ?? violation) && {
             summary: violation.text,
@@ -128,16 +130,24 @@ function tracesOf(
   const isSymptom = hasTrait("seesSymptoms")(judged) && (first?.lateSinceMs !== undefined || !first);
   if (isSymptom) return [symptomTrace(bug, judged, first, remains, warningsOf)];
   if (first) {
-    return [...Map.groupBy(violations, answerOf)].map(([answer, [{ node, atMs } = first]]) => ({
-      role: "proof",
-      node,
-      atMs,
-      ...(answer === undefined ? { bug } : { bug: `the answer ${answer}`, answer }),
-    }));
+    return [...Map.groupBy(violations, (one) => variantOf(one, failure, judged))].map(
+      ([variant, [{ node, atMs } = first]]) => ({
+        role: "proof",
+        node,
+        atMs,
+        ...(variant === undefined ? { bug } : { bug: variant, variant }),
+      }),
+    );
   }
   // Some checks have no violations as values, but their causes are counted by node.
   const culprit = culpritOf(judged, remains);
   return [{ bug, role: "proof", node: culprit?.node ?? undefined, atMs: culprit?.firstAt }];
+}
+
+/** The identity of a custom check comes from its figures, so all of its rules may share one. */
+function variantOf(violation: Finding, failure: Failure, judged: JudgedExpectation | undefined): string | undefined {
+  if (!judged || BUILT_IN_EXPECTATIONS.has(judged.kind)) return answerOf(violation);
+  return violation.kind === failure.finding ? undefined : `${identityOf(failure)}: ${violation.kind}`;
 }
 
 /** Like a panic, the words of an error name a place in the node's code, whichever request got there. */
@@ -146,7 +156,7 @@ function answerOf({ fields: { status, said } }: Finding): string | undefined {
   // A quoted body may be cut off, so it needn't be valid JSON.
   const message = (/"message":\s*"((?:[^"\\]|\\.)*)/.exec(said)?.[1] ?? said).trim();
   if (message === "" || /^internal server error$/i.test(message)) return undefined;
-  return `${status} "${wholeWords(fingerprint(message), NAME_CHARACTERS)}"`;
+  return `the answer ${status} "${wholeWords(fingerprint(message), NAME_CHARACTERS)}"`;
 }
 
 function culpritOf(judged: JudgedExpectation, { history }: Pick<Remains, "history">) {

@@ -41,8 +41,8 @@ export interface Trace {
   /** The unusual warning that the node logged then, and all that it logged in the run, without numbers and ids. */
   readonly warning?: string | undefined;
   readonly signs?: readonly string[];
-  /** The status and the words with which the node refused a request, if they tell this error from others. */
-  readonly answer?: string | undefined;
+  /** Tells it from other bugs with its identity: the words of a node's refusal, or the rule of a custom check. */
+  readonly variant?: string | undefined;
   /** The flaw of the wrong transaction that it names. */
   readonly flaw?: string | undefined;
   /** The kind of its first violation, and the most exact sentence about it. */
@@ -78,11 +78,11 @@ export function withFormerName(failure: Failure): readonly Failure[] {
   ];
 }
 
-/** Returns true if a failure is the wanted one again. Another crash or answer, or a node without the telling warning, is not. */
+/** Returns true if a failure is the wanted one again. Another crash or variant, or a node without the telling warning, is not. */
 export function isSame(failure: Failure, wanted: Failure): boolean {
   if (!withFormerName(failure).map(identityOf).includes(identityOf(wanted))) return false;
   if (wanted.trace?.role === "crash") return bugOf(failure) === bugOf(wanted);
-  if (wanted.trace && failure.trace?.answer !== wanted.trace.answer) return false;
+  if (wanted.trace && failure.trace?.variant !== wanted.trace.variant) return false;
   const warning = wanted.trace?.warning;
   return warning === undefined || failure.trace?.signs?.includes(warning) === true;
 }

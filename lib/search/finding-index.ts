@@ -30,7 +30,7 @@ export function findingIndex(entries: readonly IndexEntry[]): string {
     });
   return sealed([
     "# Findings",
-    `The worst come first. A finding is *new* if the last search was the first to see it, *known* if it has shown again, and *gone* if its scenario has passed and no trial has shown it. A *marked* one has ${code(".fail")} in its scenario.`,
+    `The worst come first. A finding is *new* if the last search was the first to see it, *known* if it has shown again, and *gone* if neither its scenario nor a trial has shown it. It is *undecided* if its scenario had no verdict. A *marked* one has ${code(".fail")} in its scenario.`,
     ["| State | Harm | Finding |", "|---|---|---|", ...rows].join("\n"),
   ]);
 }

@@ -35,12 +35,18 @@ export function titleOf(
 
 /** Returns the first sentence of a failure without what differs from run to run: names, ids and times. */
 function symptomOf({ summary, trace }: Failure): string {
-  let nodes = 0;
+  let firstNode: string | undefined;
+  const anonymous = (name: string) => {
+    if (firstNode !== undefined) return name === firstNode ? "the same node" : "another node";
+    firstNode = name;
+    return "a node";
+  };
   const sentence = (trace?.symptom ?? summary).replace(/(?:; |\n|\\n ).*|, and \d+ more$/s, "");
   // A list of ids says nothing without them.
   const general = (trace?.role === "crash" ? sentence : sentence.replace(/: (?:0x)?[\da-f]{8,}\b.*/, ""))
     .replace(/(?:(?:validator|executor)-\d+(?:, | and ))+(?:validator|executor)-\d+/g, "several nodes")
-    .replace(/(?:validator|executor)-\d+/g, () => (nodes++ === 0 ? "a node" : "another node"))
+    .replace(/(?:validator|executor)-\d+/g, anonymous)
+    .replace(/(?<=\b(?:which|that) )(?:0x)?[\da-f]{8,}\b/g, "another")
     .replace(/\b(?<!(?:the|a|its|final|valid|wrong) )(block|transaction|note) (?:0x)?[\da-f]{8,}\b/g, "a $1")
     .replace(/ (?:0x)?(?=\d*[a-f])[\da-f]{8,}\b|,? (?:first )?at (?:\d[\d.]*(?:ms|s|m|h))+\b/g, "");
   if (general.length <= MOST_CHARACTERS || trace?.role === "crash") return wholeWords(general, MOST_CHARACTERS);

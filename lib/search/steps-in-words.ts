@@ -18,7 +18,7 @@ const FAULT_WORDS: Readonly<Record<FaultName, (whom: string) => string>> = {
   stop: (whom) => `stop ${whom}`,
   kill: (whom) => `kill ${whom}`,
   pause: (whom) => `freeze ${whom}`,
-  wipe: (whom) => `stop ${whom} and delete the state`,
+  wipe: (whom) => `delete the state of ${whom}, and keep it down`,
   join: (whom) => `start ${whom} for the first time`,
   partition: (whom) => `cut ${whom} off from the other nodes`,
   delay: (whom) => `delay the links of ${whom}`,

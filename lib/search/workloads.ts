@@ -23,6 +23,8 @@ interface SearchedList {
   simpler?(action: Action): readonly Action[];
   /** Returns the time that most actions take, and the further time that the last one gets. */
   lasts(blockMs: number): { readonly usualMs: number; readonly spareMs: number };
+  /** An action that every node handles all the time. */
+  readonly ordinary: Action;
 }
 
 /** What a search must be able to do with a built-in workload. */
@@ -79,6 +81,7 @@ const SEARCHED: Readonly<Record<WorkloadName, SearchedWorkload>> = {
           ...SIZES.flatMap((name) => smallerThan(sizes[name] ?? 0).map((size) => ({ [name]: size }))),
         ];
       },
+      ordinary: { kind: "payment" },
       lasts: (blockMs) => ({ usualMs: 4 * blockMs, spareMs: 8 * blockMs }),
     },
     draw: scaling("rate"),
@@ -101,6 +104,7 @@ const SEARCHED: Readonly<Record<WorkloadName, SearchedWorkload>> = {
     list: {
       inWords: (action) => requestInWords(v.parse(RequestSchema, action)),
       details: [],
+      ordinary: { route: "GET /cryptarchia/info" },
       // The exit of a node takes some seconds to be noticed.
       lasts: () => ({ usualMs: 200, spareMs: 5_000 }),
     },

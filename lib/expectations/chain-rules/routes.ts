@@ -59,6 +59,7 @@ export function* noServerErrors(facts: Facts): Iterable<Finding> {
     yield breach("server-error", erred, `answered ${route} with status ${status} ${atTime(t)}: ${text}`, {
       route,
       status,
+      said: text,
     });
   }
 }

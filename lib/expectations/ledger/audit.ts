@@ -200,7 +200,7 @@ class Audit {
       if (!answer || answer.route !== before.get(node)?.route || !isOnline) continue;
       const { route, status } = answer;
       const text = `${node} keeps answering ${route} with status ${status}: ${answer.text}`;
-      this.#record.violation({ kind: "server-error", text, node, fields: { route, status } });
+      this.#record.violation({ kind: "server-error", text, node, fields: { route, status, said: answer.text } });
     }
   }
 

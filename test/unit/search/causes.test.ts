@@ -171,3 +171,12 @@ test("a node's words for an error name its bug, whichever check meets them", () 
     [1, 1, 1],
   );
 });
+
+test("each rule of a custom check is a bug of its own", () => {
+  const violations = ["index-lost", "cache-stale"].map((kind) => ({ kind, text: kind, fields: {} }));
+  const expectations = [judged("mine", { violations, figures: { broken: 2 }, limits: { broken: 0 } })];
+  const history = foldHistory({ plan, events: [], occupancy: () => 0.9 });
+  const remains = { plan, events: [], expectations, history, complaints: [], usualErrors: [] };
+  const leads = leadsOf(traced(failuresOf({ verdict: "failed", expectations }, remains), remains));
+  assert.deepEqual(leads.map(bugOf), ["mine (broken): index-lost", "mine (broken): cache-stale"]);
+});

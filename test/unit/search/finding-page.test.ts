@@ -80,6 +80,14 @@ test("a title has the trigger and the symptom, without the names, ids and times 
   );
 });
 
+test("a title says when one node is named twice, and keeps a subject for a transaction's id", () => {
+  const said = `${node} accepted what ${node} made, which ${"ab".repeat(32)} had spent`;
+  assert.equal(
+    titleOf(failure("x", {}, said), [], written.document, true),
+    "In a calm network, a node accepted what the same node made, which another had spent",
+  );
+});
+
 function storyAt(atMs: number, { events }: Recording, violation?: Finding) {
   return storyOf({ role: "proof", node, atMs }, violation, events, foldHistory({ plan, events, occupancy: () => 0.9 }));
 }

@@ -251,6 +251,13 @@ test("the index lists the worst findings first, as new, known or gone, until the
   assert.equal(read("index.md"), "mine");
 });
 
+test("a bug that returns after its scenario has passed has one row in the index", async (t) => {
+  const { begin, read } = await searches(t);
+  begin().add(failing("1"), 1);
+  begin({ ledger: { ...failing("1", []), verdict: "passed" } }).add(failing("2"), 1);
+  assert.deepEqual(read("index.md").match(/\(ledger.*\.md\)/g), ["(ledger-2.md)"]);
+});
+
 test("a scenario that the user edits during a search is neither replaced nor shrunk", async (t) => {
   const { begin, read, saved } = await searches(t);
   const findings = begin();
