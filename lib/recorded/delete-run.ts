@@ -9,6 +9,7 @@ import {
   EXPORT_LIST,
   FILE_LIST,
   filesIn,
+  hasDigest,
   recordedFiles,
   wasExported,
   writtenDigest,
@@ -74,15 +75,17 @@ export function filesOfRun(folder: string): { readonly own: readonly string[]; r
   const custom = customNodeKind ? names : new Set(services.map(({ name }) => name));
   const older = lock && !digests ? olderSources(folder, lock.environment) : [];
   const recorded = recordedFiles(folder);
-  const listed = new Set(recorded);
-  const isFromRun = recorded ? () => true : writtenInTime(folder, [...names]);
+  const isInTime = writtenInTime(folder, [...names]);
   const snapshots = new Map<string, readonly string[]>();
   const isOwn = (path: string): boolean => {
     const [top = "", below, inNode = ""] = path.split("/");
     if (path === FILE_LIST || path === EXPORT_LIST || TEMPORARY.test(path)) return true;
     if (path === "report.html" || path === "comparison.html") return isOwnFile(join(folder, path), isReportPage);
     if (below === undefined && path.endsWith(".csv")) return isOwnFile(join(folder, path), wasExported(folder, path));
-    if (recorded && !listed.has(path)) return false;
+    if (recorded && !recorded.has(path)) return false;
+    const digest = recorded?.get(path);
+    if (digest && !hasDigest(join(folder, path), digest)) return false;
+    if (!digest && (top === "nodes" || path === "docker-compose.yml") && !isInTime(path)) return false;
     if (below === undefined) return DOCUMENTS.includes(path);
     if (top === "snapshots") {
       const files = getOrMake(snapshots, dirname(path), () => snapshotFilesIn(join(folder, dirname(path))));
@@ -92,8 +95,7 @@ export function filesOfRun(folder: string): { readonly own: readonly string[]; r
     if (top === "nodes")
       return (
         names.has(below) &&
-        (OF_A_NODE.includes(inNode) || BLOB.test(inNode) || (recorded !== null && custom.has(below))) &&
-        isFromRun(path)
+        (OF_A_NODE.includes(inNode) || BLOB.test(inNode) || (recorded !== null && custom.has(below)))
       );
     if (top !== "sources") return false;
     if (digests) return isOwnFile(join(folder, path), (text) => digests.includes(writtenDigest(path, text)));
@@ -105,11 +107,12 @@ export function filesOfRun(folder: string): { readonly own: readonly string[]; r
 
 /**
  * Returns a test of whether a file is no newer than the run's last record. That is the only proof for the state of a
- * node if the run has no list of its files. A file that was moved there keeps its `mtime`, but gets a new `ctime`.
+ * node if the run has no digest of it. A file that was moved there keeps its `mtime`, but gets a new `ctime`.
  */
 function writtenInTime(folder: string, nodes: readonly string[]): (path: string) => boolean {
   const statOf = (path: string) => lstatSync(join(folder, path), { throwIfNoEntry: false });
-  const paths = ["events.ndjson", "run.json", "guardian.log", ...nodes.map((name) => `logs/${name}.log`)];
+  const logs = nodes.map((name) => `logs/${name}.log`);
+  const paths = [FILE_LIST, "events.ndjson", "run.json", "guardian.log", ...logs];
   const records = paths.flatMap((path) => statOf(path) ?? []);
   return (path) => {
     const file = statOf(path);

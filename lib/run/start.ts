@@ -198,7 +198,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
   const report = ending.then(async (ended) => {
     if (!ended.kept) for (const warning of hideSecretsIn(path, hidden)) await parts.warn?.(warning);
     if (!ended.kept && !simulated) freeSpareBlocks(path);
-    if (!ended.kept && !options.isUnwatched) recordFiles(path);
+    if (!ended.kept && !options.isUnwatched) await recordFiles(path);
     // A network that is only deployed has no verdict to explain.
     if (options.page ?? !act)
       await parts.writePage?.({ folder: path, plan: recordedPlan, command, events: recorded, report: ended, hide });

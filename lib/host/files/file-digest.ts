@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { createReadStream } from "node:fs";
+import { createReadStream, readSync } from "node:fs";
 import { CodedError } from "../../core/errors.ts";
 
 /** Read size for hashing. With Node's default of 64 KiB, a large file takes twice as long. */
@@ -14,6 +14,16 @@ export async function checkedDigest(path: string, expected?: string): Promise<st
   const hash = createHash("sha256");
   for await (const chunk of createReadStream(path, { highWaterMark: CHUNK_BYTES })) hash.update(chunk as Buffer);
   return verifyDigest(path, hash.digest("hex"), expected);
+}
+
+/** Returns the SHA-256 of an open file in hexadecimal. */
+export function digestOfOpenFile(file: number): string {
+  const hash = createHash("sha256");
+  const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
+  for (let length = readSync(file, chunk); length > 0; length = readSync(file, chunk)) {
+    hash.update(chunk.subarray(0, length));
+  }
+  return hash.digest("hex");
 }
 
 /** Returns the SHA-256 of a file or URL if it is the expected one. @throws CodedError NR-HOST-CHECKSUM */

@@ -1,12 +1,13 @@
 /** The records by which a run's own files are later told from those that the user has added or changed. */
 import { createHash } from "node:crypto";
-import { readdirSync, writeFileSync } from "node:fs";
+import { lstatSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
 import { writeFileAtomicallySync } from "../files/atomic-files.ts";
 import { attempt } from "../files/attempt.ts";
+import { checkedDigest, digestOfOpenFile } from "../files/file-digest.ts";
 import { type Proof, replaceable } from "../files/own-files.ts";
-import { documentIn } from "./regular-file.ts";
+import { documentIn, ifRegular } from "./regular-file.ts";
 
 export const FILE_LIST = ".files.json";
 export const EXPORT_LIST = ".exported.json";
@@ -18,14 +19,34 @@ export function filesIn(folder: string): readonly string[] {
   );
 }
 
+/** The files that a user may work on after the run, and that have no other proof of their origin. */
+const EDITABLE = /^(nodes|logs|snapshots)\/|^docker-compose\.yml$/;
+
+/** Each file with its digest, or null if it has none. Earlier versions listed only the names. */
+const FileList = v.union([v.array(v.string()), v.record(v.string(), v.nullable(v.string()))]);
+
 /** Records the files of a run that has ended. A failure is ignored, because the usual names then have to do. */
-export function recordFiles(folder: string): void {
-  attempt(() => writeFileSync(join(folder, FILE_LIST), JSON.stringify(filesIn(folder).toSorted()), { flag: "wx" }));
+export async function recordFiles(folder: string): Promise<void> {
+  const digests = new Map<string, string | null>();
+  for (const path of attempt(() => filesIn(folder).toSorted()) ?? []) {
+    const file = join(folder, path);
+    const needsDigest = EDITABLE.test(path) && attempt(() => lstatSync(file).isFile());
+    // Reading is asynchronous, because other runs of this process must keep their pace beside a large state.
+    digests.set(path, needsDigest ? await checkedDigest(file).catch(() => null) : null);
+  }
+  if (digests.size === 0) return;
+  attempt(() => writeFileSync(join(folder, FILE_LIST), JSON.stringify(Object.fromEntries(digests)), { flag: "wx" }));
 }
 
-/** Returns null for a run that was killed, was kept, or is from an older version. */
-export function recordedFiles(folder: string): readonly string[] | null {
-  return documentIn(join(folder, FILE_LIST), v.array(v.string()));
+/** Returns the files with their digests. Returns null for a run that was killed, was kept, or is too old to have a list. */
+export function recordedFiles(folder: string): ReadonlyMap<string, string | null> | null {
+  const list = documentIn(join(folder, FILE_LIST), FileList);
+  return list && new Map(Array.isArray(list) ? list.map((path) => [path, null]) : Object.entries(list));
+}
+
+/** Returns true if this is still a regular file with the recorded digest. */
+export function hasDigest(path: string, digest: string): boolean {
+  return attempt(() => lstatSync(path).isFile()) === true && ifRegular(path, digestOfOpenFile) === digest;
 }
 
 function exportedDigests(folder: string): readonly string[] {

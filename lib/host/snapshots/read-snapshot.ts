@@ -1,12 +1,10 @@
-import { createHash } from "node:crypto";
-import { readFileSync, readSync, realpathSync, statSync } from "node:fs";
+import { readFileSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import * as v from "valibot";
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 import { archiveOf, checkManifest, damaged, MANIFEST, type StoredSnapshot } from "../../model/snapshot.ts";
+import { digestOfOpenFile } from "../files/file-digest.ts";
 import { documentIn, ifRegular, withRegular } from "../run-folder/regular-file.ts";
-
-const CHUNK_BYTES = 2 ** 20;
 
 /**
  * Reads a snapshot, and checks the digests of its files.
@@ -31,7 +29,7 @@ export function readSnapshot(given: string): StoredSnapshot {
   );
   for (const { node, sha256 } of manifest.states) {
     const name = archiveOf(node);
-    if (read(name, digestOf) !== sha256) throw damaged(given, `${name} was changed or cut off after it was saved`);
+    if (read(name, digestOfOpenFile) !== sha256) throw damaged(given, `${name} was changed or cut off after it was saved`);
   }
   return { path, manifest };
 }
@@ -41,7 +39,7 @@ export function snapshotFilesIn(folder: string): readonly string[] {
   const manifest = documentIn(join(folder, MANIFEST), AnyManifest);
   if (manifest === null) return [];
   const intact = manifest.states.filter(
-    ({ node, sha256 }) => ifRegular(join(folder, archiveOf(node)), digestOf) === sha256,
+    ({ node, sha256 }) => ifRegular(join(folder, archiveOf(node)), digestOfOpenFile) === sha256,
   );
   return [...intact.map(({ node }) => archiveOf(node)), MANIFEST];
 }
@@ -52,16 +50,6 @@ const AnyManifest = v.object({
   chain: v.object({ genesis: v.string() }),
   states: v.array(v.object({ node: v.string(), sha256: v.string() })),
 });
-
-/** Returns the SHA-256 of a file in hexadecimal. */
-function digestOf(file: number): string {
-  const hash = createHash("sha256");
-  const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
-  for (let length = readSync(file, chunk); length > 0; length = readSync(file, chunk)) {
-    hash.update(chunk.subarray(0, length));
-  }
-  return hash.digest("hex");
-}
 
 /** Resolves links, because the next run points `latest` at its own folder. */
 function folderOf(given: string): string {

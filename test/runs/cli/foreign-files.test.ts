@@ -17,7 +17,7 @@ import test, { type TestContext } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { EXIT } from "../../../lib/cli/exit-codes.ts";
 import { type Random, randomStream } from "../../../lib/core/random.ts";
-import { filesIn } from "../../../lib/host/run-folder/written-files.ts";
+import { filesIn, recordFiles } from "../../../lib/host/run-folder/written-files.ts";
 import { LAST_WRITES_MS } from "../../../lib/recorded/delete-run.ts";
 import { ask } from "../../support/ask.ts";
 import { eventually } from "../../support/eventually.ts";
@@ -144,8 +144,14 @@ test("prune keeps added and edited files in a run that was killed, and in one of
   assert.deepEqual(filesIn(killed).toSorted(), [...added, "sources/a.scenario.ts", "sources/mine.ts"].toSorted());
 });
 
-test("prune keeps files that were put into a node's state after a run that has no list of its files", async (t) => {
-  const { cwd, older } = await recorded(t);
+test("prune keeps a node's files that are newer than a run without digests of its files", async (t) => {
+  const { cwd, older, newer } = await recorded(t);
+  // Earlier versions listed only the names of the files.
+  const listed = join(cwd, ".nomos-run/runs", newer);
+  mkdirSync(join(listed, "nodes/validator-0"), { recursive: true });
+  const edited = ["docker-compose.yml", "nodes/validator-0/node.json"];
+  for (const path of [...edited, "nodes/validator-0/db"]) writeFileSync(join(listed, path), "ours");
+  writeFileSync(join(listed, ".files.json"), JSON.stringify(filesIn(listed)));
   const folder = join(cwd, ".nomos-run/runs", older);
   const state = join(folder, "nodes/validator-0/state");
   rmSync(join(folder, ".files.json"));
@@ -155,12 +161,36 @@ test("prune keeps files that were put into a node's state after a run that has n
   await setTimeout(LAST_WRITES_MS + 100);
   for (const name of ["moved.txt", "new.txt"]) writeFileSync(join(state, name), "mine");
   utimesSync(join(state, "moved.txt"), 0, 0);
+  for (const path of edited) writeFileSync(join(listed, path), "mine");
   const { stdout } = await ask(["prune", "--keep", "0"], { cwd });
   assert.deepEqual(filesIn(join(folder, "nodes")).toSorted(), [
     "validator-0/state/moved.txt",
     "validator-0/state/new.txt",
   ]);
   assert.match(stdout, /except for what the run didn't write: .*state\/moved\.txt/);
+  assert.deepEqual(filesIn(listed).toSorted(), edited);
+});
+
+test("prune keeps the files that were edited after a finished run, also in a copy of its folder", async (t) => {
+  const { cwd, older, newer } = await recorded(t);
+  const folder = join(cwd, ".nomos-run/runs", older);
+  const edited = ["docker-compose.yml", "nodes/validator-0/node.json", "nodes/validator-0/state/db"];
+  // A simulation writes none of these, so the end of the run is recorded again with them.
+  for (const path of [...edited, "nodes/validator-1/node.json"]) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), "ours");
+  }
+  rmSync(join(folder, ".files.json"));
+  await recordFiles(folder);
+  for (const path of edited) writeFileSync(join(folder, path), "mine");
+  writeFileSync(join(cwd, ".nomos-run/runs", newer, "logs/validator-0.log"), "look here\n", { flag: "a" });
+  cpSync(join(cwd, ".nomos-run/runs"), join(cwd, "copy/runs"), { recursive: true });
+  for (const out of [".nomos-run", "copy"]) {
+    const { stdout } = await ask(["prune", "--keep", "0", "--out", out], { cwd });
+    assert.match(stdout, /except for what the run didn't write: .*validator-0\/node\.json/);
+    assert.deepEqual(filesIn(join(cwd, out, "runs", older)).toSorted(), edited);
+    assert.deepEqual(filesIn(join(cwd, out, "runs", newer)), ["logs/validator-0.log"]);
+  }
 });
 
 test("diff isn't green if a run of the second side broke off", async (t) => {
