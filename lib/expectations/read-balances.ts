@@ -21,7 +21,7 @@ const PATIENCE_BLOCKS = 8;
  * balances at its tip, and the transfers of all blocks up to those tips.
  */
 export async function readBalances(ctx: RunContext): Promise<void> {
-  const ledger = must(await ctx.nodeKind.books?.(), "the ledger of the chain");
+  const ledger = must(await ctx.nodeKind.chainLedger?.(), "the ledger of the chain");
   const wallets = fundedWallets(ledger);
   ctx.events.emit("wallets.funded", { wallets });
   const funded = new Set(wallets.map(({ pk }) => pk));

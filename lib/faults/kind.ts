@@ -10,7 +10,7 @@ import type { RosterEntry } from "../model/workload.ts";
 import type { Read } from "../plan/read.ts";
 import type { Act, LinkEffect } from "./act.ts";
 import type { Moment } from "./moments.ts";
-import type { LinkBook } from "./run/links.ts";
+import type { LinkFaults } from "./run/links.ts";
 
 /** Describes an option of a fault: how to read it from a scenario, and how the plan stores it. */
 export interface Field<Key extends string = string, Value = unknown> {
@@ -115,7 +115,7 @@ export interface FaultKind<Options = unknown> {
   /** Draws options for `explore`, except the start time. Returns null if this kind has no use in the plan. */
   draw(room: FaultRoom): Partial<Options> | null;
   /** Returns the steps that inject, verify and undo the fault on these targets. */
-  act(options: Options, targets: readonly string[], book: LinkBook, program?: Turn["program"]): Act;
+  act(options: Options, targets: readonly string[], linkFaults: LinkFaults, program?: Turn["program"]): Act;
 }
 
 /** Start times of a fault, counted from the start of the drive. Needs `at`, `every`, `when`, or `minDelay` with `maxDelay`. */

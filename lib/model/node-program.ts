@@ -229,7 +229,7 @@ export interface NodeAccess {
   /** The erasure code for blobs. Absent if the nodes store none. */
   readonly blobCode?: BlobCode;
   /** Describes the chain to the model of the ledger. Absent if the run doesn't know the genesis. */
-  readonly books?: () => Promise<ChainLedger>;
+  readonly chainLedger?: () => Promise<ChainLedger>;
 }
 
 /** A value that a node reports differently from what the run wrote. */

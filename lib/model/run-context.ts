@@ -16,7 +16,7 @@ import type { SignAhead, SigningRow, Wallet } from "./sign-ahead.ts";
 export type RunningKind = NodeKind &
   NodeChain &
   Omit<NodeProgram, "prepare" | "attach"> &
-  Pick<NodeAccess, "connect" | "books"> &
+  Pick<NodeAccess, "connect" | "chainLedger"> &
   Pick<BoundNodes, "identityOf"> & {
     /** Returns the erasure code for blobs. Absent if the nodes store none. */
     blobCode?(): BlobCode;

@@ -16,7 +16,7 @@ const NO_CHAIN: NodeChain = {
 /** Returns `ctx.nodeKind`. Scenario files written before kinds had two parts use its flat members. */
 export function runningKind(
   kind: NodeKind,
-  { connect, blobCode, books, identityOf }: NodeAccess & Pick<BoundNodes, "identityOf">,
+  { connect, blobCode, chainLedger, identityOf }: NodeAccess & Pick<BoundNodes, "identityOf">,
 ): RunningKind {
   const { prepare: _prepare, attach: _attach, ...program } = kind.program;
   return {
@@ -25,7 +25,7 @@ export function runningKind(
     ...kind,
     connect,
     ...(blobCode && { blobCode: () => blobCode }),
-    ...(books && { books }),
+    ...(chainLedger && { chainLedger }),
     ...(identityOf && { identityOf }),
   };
 }

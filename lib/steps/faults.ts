@@ -21,7 +21,7 @@ import type { Upgrade } from "../faults/kinds/upgrade.ts";
 import { FAULT_KINDS, type FaultMethod, type FaultName, faultMethod, kindOf } from "../faults/kinds.ts";
 import { type FaultOptions, FaultSchema } from "../faults/options.ts";
 import { FaultRun, type Meanwhile } from "../faults/run/fault-run.ts";
-import { linkBookOf } from "../faults/run/links.ts";
+import { linkFaultsOf } from "../faults/run/links.ts";
 import { newestLeader } from "../faults/run/workload.ts";
 import { occurrence, type PlannedFault } from "../faults/schedule.ts";
 import { checkServiceTargets } from "../faults/services.ts";
@@ -202,7 +202,7 @@ async function inject(tools: StepTools, drawn: PlannedFault, meanwhile: Meanwhil
   const same = whyNoChange(planned, programsIn(ctx.cluster));
   if (same !== null) throw wrongUse(`faults.${kind}: ${same}`, "Choose other nodes or another program.");
   ctx.events.emit("fault.planned", { fault, kind, target: targets.join(", "), at: ctx.clock.now() });
-  const act = kindOf(planned).act(options, targets, linkBookOf(ctx.cluster), planned.program);
+  const act = kindOf(planned).act(options, targets, linkFaultsOf(ctx.cluster), planned.program);
   // A node that the steps have stopped can't recover.
   const affected: typeof act.affected = (now) => act.affected(now).filter((name) => !leftDown.has(name));
   await new FaultRun(planned, { ...act, affected }, () => new Set(), meanwhile).run(ctx);

@@ -61,7 +61,7 @@ const LAZY_MODULES = {
   "ledger-audit": "lib/expectations/ledger/audit.ts",
   "ledger-transfers": "lib/expectations/ledger/transfers.ts",
   "read-balances": "lib/expectations/read-balances.ts",
-  "reference-books": "lib/nodes/reference/books.ts",
+  "reference-ledger": "lib/nodes/reference/chain-ledger.ts",
   "node-config": "lib/nodes/reference/render.ts",
   "reference-programs": "lib/nodes/reference/programs.ts",
   "logos-client": "lib/nodes/logos/client.ts",

@@ -26,7 +26,7 @@ const LATENT: readonly Kind[] = [
 /** The selftest shows that `chain-rules` catches these. */
 const BY_RULES = RULE_CASES.map(({ misbehaviour }) => misbehaviour?.kind);
 /** `selftest` has a case for each of these, with the traffic and the faults that it needs. */
-const IN_THE_BOOKS = LEDGER_CASES.map(({ misbehaviour }) => misbehaviour?.kind);
+const IN_THE_LEDGER = LEDGER_CASES.map(({ misbehaviour }) => misbehaviour?.kind);
 const SETTINGS: Partial<Record<Kind, Readonly<Record<string, number>>>> = {
   "serve-old-tip": { slots: 30 },
   "lie-about-height": { by: 5 },
@@ -64,7 +64,7 @@ async function cell(kind: Kind, fromSlot: number): Promise<string> {
 }
 
 for (const kind of [
-  ...MISBEHAVIOURS.filter((each) => ![...LATENT, ...BY_RULES, ...IN_THE_BOOKS].includes(each)),
+  ...MISBEHAVIOURS.filter((each) => ![...LATENT, ...BY_RULES, ...IN_THE_LEDGER].includes(each)),
   HANG,
 ] as const) {
   const must = MUST.includes(kind) ? "is caught by name" : "is judged";

@@ -4,21 +4,6 @@ import { createSharedMemo, type SharedMemo } from "../machine/shared-memo.ts";
 import type { Machine, MachineConfig, Snapshot } from "../machine/types.ts";
 import { Equivocates, WithholdsBlocks } from "./blocks.ts";
 import {
-  FailsBalances,
-  FailsStatuses,
-  ForgetsStatuses,
-  HasOtherRules,
-  HidesPending,
-  IgnoresNamedBlock,
-  KeepsIncluded,
-  KeepsSpentNotes,
-  LagsChannelTips,
-  MINTING,
-  MiscountsBalances,
-  MiscountsPending,
-  REPEATING,
-} from "./books.ts";
-import {
   ChangesOldBlocks,
   CutsHeaders,
   configOf,
@@ -45,6 +30,21 @@ import {
   LosesAbandonedTransactions,
   WithholdsTransactions,
 } from "./transactions.ts";
+import {
+  FailsBalances,
+  FailsStatuses,
+  ForgetsStatuses,
+  HasOtherRules,
+  HidesPending,
+  IgnoresNamedBlock,
+  KeepsIncluded,
+  KeepsSpentNotes,
+  LagsChannelTips,
+  MINTING,
+  MiscountsBalances,
+  MiscountsPending,
+  REPEATING,
+} from "./wrong-ledgers.ts";
 
 export interface NodeMachineConfig extends MachineConfig {
   /** The node is honest if this is absent. */

@@ -58,19 +58,19 @@ function auditOf(ctx: RunContext, ledger: ChainLedger): Audit {
 
 /** Looks at the nodes in turn and after each fault, until the last look begins. */
 export async function watchLedger(ctx: RunContext): Promise<void> {
-  const ledger = await ctx.nodeKind.books?.();
+  const ledger = await ctx.nodeKind.chainLedger?.();
   if (ledger) await auditOf(ctx, ledger).watch(ctx.signal);
 }
 
 /** Looks at a node that a step is about to stop. */
 export async function compareBeforeStop(ctx: RunContext, node: RunningNode, stop: StopKind): Promise<void> {
-  const ledger = await ctx.nodeKind.books?.();
+  const ledger = await ctx.nodeKind.chainLedger?.();
   if (ledger) await auditOf(ctx, ledger).beforeStop(node, stop, ctx.signal);
 }
 
 /** Takes the last look, at every running node. */
 export async function closeLedger(ctx: RunContext): Promise<void> {
-  const ledger = await ctx.nodeKind.books?.();
+  const ledger = await ctx.nodeKind.chainLedger?.();
   if (ledger) return await auditOf(ctx, ledger).close(ctx.signal);
   ctx.events.emit("ledger.skipped", { why: "the model needs the genesis, which only the run that made it knows" });
 }

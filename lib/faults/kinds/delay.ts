@@ -11,7 +11,7 @@ import type { LinkEffect } from "../act.ts";
 import { duration, LINK_FIELDS, type LinkFault } from "../fields.ts";
 import type { FaultKind, Fields, OptionsOf } from "../kind.ts";
 import { byPair, linkPairs, type Pairs } from "../links.ts";
-import { type LinkBook, type LinkObserver, linksAct, linksInUse } from "../run/links.ts";
+import { type LinkFaults, type LinkObserver, linksAct, linksInUse } from "../run/links.ts";
 import { bothWays, probeAll, type Trip } from "../run/probes.ts";
 import { doneIf } from "../run/processes.ts";
 
@@ -58,7 +58,7 @@ export const delay: FaultKind<Options> = {
     const jitterMs = random.pick([0, Math.floor(longestMs / 2)]);
     return { targets, forMs, delayMs: longestMs - jitterMs, jitterMs };
   },
-  act: (options, targets, book) => linksAct(links, options, targets, book, createDelayObserver(book)),
+  act: (options, targets, linkFaults) => linksAct(links, options, targets, linkFaults, createDelayObserver(linkFaults)),
 };
 
 /** Returns a delay for each link with which a block still crosses the whole network within its slot, in ms. */
@@ -76,7 +76,7 @@ const TIMER_MS = 2;
  * subtracting the delays of other faults, the median must have grown by at least half of the expected delay. This
  * detects even a delay that is smaller than the links' natural jitter.
  */
-function createDelayObserver(book: LinkBook): LinkObserver {
+function createDelayObserver(linkFaults: LinkFaults): LinkObserver {
   const before: number[] = [];
   const during: number[] = [];
   let rounds = 0;
@@ -87,7 +87,7 @@ function createDelayObserver(book: LinkBook): LinkObserver {
       if (ctx.cluster.isRelayed) return;
       const began = ctx.clock.now();
       for (let i = 0; i === 0 || (i < ROUNDS && ctx.clock.now() - began < ctx.plan.consensus.slotMs); i++) {
-        const round = await probeAll(ctx, conditions, book);
+        const round = await probeAll(ctx, conditions, linkFaults);
         if ("failed" in round) continue;
         const others = byPair(round.inForce);
         for (const trip of round.trips) if (trip.ms !== null) before.push(trip.ms - expected(trip, others));
@@ -96,7 +96,7 @@ function createDelayObserver(book: LinkBook): LinkObserver {
 
     async look(ctx, conditions) {
       if (ctx.cluster.isRelayed) return lookAtRelays(ctx, conditions);
-      const round = await probeAll(ctx, conditions, book);
+      const round = await probeAll(ctx, conditions, linkFaults);
       if ("failed" in round) return { done: false, seen: round.failed };
       const all = byPair(round.inForce);
       const known = round.trips.filter(({ ms }) => ms !== null);

@@ -5,7 +5,7 @@ import type { Act, LinkEffect } from "../act.ts";
 import { duration, LINK_FIELDS, type LinkFault } from "../fields.ts";
 import type { FaultKind, Fields, OptionsOf } from "../kind.ts";
 import { linkPairs } from "../links.ts";
-import { type LinkBook, linksAct } from "../run/links.ts";
+import { type LinkFaults, linksAct } from "../run/links.ts";
 import { createLossObserver } from "../run/loss-observer.ts";
 import { doneIf } from "../run/processes.ts";
 
@@ -64,8 +64,8 @@ export const flap: FaultKind<Options> = {
 };
 
 /** The fault counts as effective once the links were seen cut, restored and cut again. */
-function flapAct(options: Options, targets: readonly string[], book: LinkBook): Act {
-  const cut = linksAct(links, options, targets, book, createLossObserver(book, options.oneWay));
+function flapAct(options: Options, targets: readonly string[], linkFaults: LinkFaults): Act {
+  const cut = linksAct(links, options, targets, linkFaults, createLossObserver(linkFaults, options.oneWay));
   /** True while the links are cut; false while they are up or being changed. */
   let isCut = false;
   const seen: boolean[] = [];

@@ -19,7 +19,7 @@ export function linksAct<Options>(
   links: LinkEffect<Options>,
   options: Options,
   targets: readonly string[],
-  book: LinkBook,
+  linkFaults: LinkFaults,
   observer: LinkObserver,
 ): Act {
   const key = {};
@@ -42,9 +42,9 @@ export function linksAct<Options>(
       const imposed = conditions(ctx);
       await observer.before?.(ctx, imposed);
       impairedBefore ??= impaired(ctx);
-      await book.impose(ctx, key, imposed);
+      await linkFaults.impose(ctx, key, imposed);
     },
-    end: (ctx) => book.lift(ctx, key),
+    end: (ctx) => linkFaults.lift(ctx, key),
     look: (ctx) => observer.look(ctx, conditions(ctx)),
     affected: (ctx) => [...new Set(conditions(ctx).flatMap(({ from, to }) => [from, to]))],
   };
@@ -58,15 +58,15 @@ export function linksInUse(cluster: Cluster, conditions: readonly LinkCondition[
   );
 }
 
-const books = new WeakMap<Cluster, LinkBook>();
+const byCluster = new WeakMap<Cluster, LinkFaults>();
 
-/** Returns the book that all faults of a network share, whether chaos or a step injects them. */
-export function linkBookOf(cluster: Cluster): LinkBook {
-  return getOrMake(books, cluster, () => new LinkBook());
+/** Returns the state of the links that all faults of a network share, whether chaos or a step injects them. */
+export function linkFaultsOf(cluster: Cluster): LinkFaults {
+  return getOrMake(byCluster, cluster, () => new LinkFaults());
 }
 
 /** Combines the link conditions of all current faults and applies them to the network, one change at a time. */
-export class LinkBook {
+export class LinkFaults {
   readonly #faults = new Map<object, readonly LinkCondition[]>();
   #inForce: readonly LinkCondition[] = [];
   #last: Promise<unknown> = Promise.resolve();

@@ -3,7 +3,7 @@ import { isLinked } from "../../model/cluster.ts";
 import type { LinkCondition } from "../../model/conditions.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { byPair, type Pairs } from "../links.ts";
-import { type LinkBook, type LinkObserver, linksInUse } from "./links.ts";
+import { type LinkFaults, type LinkObserver, linksInUse } from "./links.ts";
 import { bothWays, peersOf, probeAll, type Trip } from "./probes.ts";
 import { CALL_TIMEOUT_MS, doneIf, everyLook, orNotYet } from "./processes.ts";
 
@@ -17,21 +17,21 @@ const MOST_PER_LINK = 32;
  * loss, no probe may return. With partial loss, the observed rate must be closer to the rate expected with this fault
  * than without it. A link that is cut in both directions can't carry probes, so peer counts are checked instead.
  */
-export function createLossObserver(book: LinkBook, oneWay: boolean): LinkObserver {
+export function createLossObserver(linkFaults: LinkFaults, oneWay: boolean): LinkObserver {
   let others: Pairs = new Map();
   const tally = { sent: 0, lost: 0, expected: 0, withoutIt: 0 };
   let perLink = 1;
   return {
     /** Records the packet loss that other faults already cause, as a baseline. */
     async before() {
-      others = byPair(book.inForce());
+      others = byPair(linkFaults.inForce());
     },
 
     async look(ctx, conditions) {
       if (ctx.cluster.filtered) return lookAtFilters(ctx, conditions);
       const total = conditions.every(({ loss }) => loss === 1);
       if (!oneWay && total) return lookForCut(ctx, conditions);
-      const round = await probeAll(ctx, conditions, book, perLink);
+      const round = await probeAll(ctx, conditions, linkFaults, perLink);
       if ("failed" in round) return { done: false, seen: round.failed };
       const lost = round.trips.filter(({ ms }) => ms === null).length;
       tally.sent += round.trips.length;

@@ -3,7 +3,7 @@ import type { RunningNode } from "../../model/cluster.ts";
 import type { LinkCondition } from "../../model/conditions.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import type { Pairs } from "../links.ts";
-import type { LinkBook } from "./links.ts";
+import type { LinkFaults } from "./links.ts";
 
 /** A probe counts as lost if it takes this much longer than the longest delay in force. */
 const PROBE_SLACK_MS = 1_000;
@@ -29,18 +29,18 @@ export type Round =
 export async function probeAll(
   ctx: RunContext,
   conditions: readonly LinkCondition[],
-  book: LinkBook,
+  linkFaults: LinkFaults,
   perLink = 1,
 ): Promise<Round> {
   const peers = peersOf(conditions);
-  const inForce = book.inForce();
+  const inForce = linkFaults.inForce();
   const longest = inForce.reduce((most, { delayMs, jitterMs }) => Math.max(most, delayMs + jitterMs), 0);
   const senders = ctx.cluster.running().filter(({ planned }) => peers.has(planned.name));
   const nodes = senders.flatMap((node) => Array.from({ length: perLink }, () => node));
   const before = await awake(ctx, conditions);
   const answers = await Promise.all(nodes.map((node) => roundTrips(ctx, node, 2 * longest + PROBE_SLACK_MS)));
   const after = await awake(ctx, conditions);
-  if (book.inForce() !== inForce) return { failed: "the links changed during the probes" };
+  if (linkFaults.inForce() !== inForce) return { failed: "the links changed during the probes" };
   const failed = answers.find((answer) => "failed" in answer);
   if (failed && answers.every((answer) => "failed" in answer)) return failed;
   const stayed = (name: string) => before.has(name) && before.get(name) === after.get(name);

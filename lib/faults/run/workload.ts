@@ -13,7 +13,7 @@ import type { ChaosOptions } from "../options.ts";
 import { hitsServices } from "../services.ts";
 import { healAllowanceMs, spanMs } from "../span.ts";
 import { FaultRun } from "./fault-run.ts";
-import { linkBookOf } from "./links.ts";
+import { linkFaultsOf } from "./links.ts";
 import { awaitMoment } from "./moments.ts";
 
 type Successor = (fault: ForeseenFault) => ForeseenFault | undefined;
@@ -84,7 +84,7 @@ export class ChaosWorkload implements Workload {
     const others = () => new Set([...this.#runs.values()].filter((one) => one !== run).flatMap((one) => one.held(ctx)));
     const run = new FaultRun(
       planned,
-      kindOf(planned).act(planned.options, planned.targets, linkBookOf(ctx.cluster), planned.program),
+      kindOf(planned).act(planned.options, planned.targets, linkFaultsOf(ctx.cluster), planned.program),
       others,
     );
     this.#runs.set(planned.fault, run);

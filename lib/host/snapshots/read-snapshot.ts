@@ -29,7 +29,8 @@ export function readSnapshot(given: string): StoredSnapshot {
   );
   for (const { node, sha256 } of manifest.states) {
     const name = archiveOf(node);
-    if (read(name, digestOfOpenFile) !== sha256) throw damaged(given, `${name} was changed or cut off after it was saved`);
+    if (read(name, digestOfOpenFile) !== sha256)
+      throw damaged(given, `${name} was changed or cut off after it was saved`);
   }
   return { path, manifest };
 }

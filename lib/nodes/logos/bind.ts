@@ -14,8 +14,8 @@ import { peerId } from "../real/keys.ts";
 import { quic } from "../real/network.ts";
 import { timeServerFor } from "../real/time.ts";
 import { type Tracing, tracingOfNode } from "../real/tracing.ts";
-import { logosBooks } from "./books.ts";
 import { type Build, labelOf } from "./builds.ts";
+import { logosLedger } from "./chain-ledger.ts";
 import { createLogosClient } from "./client.ts";
 import { clockConfig, machineConfig } from "./config.ts";
 import { START, USER_FILE } from "./files.ts";
@@ -51,7 +51,7 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
     const { host, peerPort } = boundNode(binding, name);
     return `${quic(host, peerPort)}/p2p/${idOf(name)}`;
   };
-  let books: ChainLedger | undefined;
+  let chainLedger: ChainLedger | undefined;
   const listeners: ((funding: Funding) => void)[] = [];
   const onFunded = (listener: (funding: Funding) => void) => void listeners.push(listener);
   const tell = (funding: Funding) => {
@@ -61,7 +61,8 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
   const running = new Map<string, Build>();
   const declarationIds = new Map<string, string>();
   const timed = startMs === undefined ? binding : { ...binding, chainStartMs: startMs };
-  const booksOf = () => (books ??= logosBooks({ plan, dialect: first.build.dialect, chain: first.chain, onFunded }));
+  const chainLedgerOf = () =>
+    (chainLedger ??= logosLedger({ plan, dialect: first.build.dialect, chain: first.chain, onFunded }));
 
   const readBack: BoundNodes["readBack"] = async (node, isAtGenesis, call) => {
     // One route that fails must not hide what the others show.
@@ -76,7 +77,7 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
       for (const [provider, id] of await correctedIds(node, plan, fileOf, call)) declarationIds.set(provider, id);
     }
     if (!isAtGenesis) return null;
-    const written = { books: booksOf(), knowsIds: genesisId !== null };
+    const written = { chainLedger: chainLedgerOf(), knowsIds: genesisId !== null };
     return (
       (await ledgerMismatch(node, plan, written, call)) ??
       (await providersMismatch(node, plan, call)) ??
@@ -165,6 +166,6 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
       return createLogosClient(name, watched, idOf(name));
     },
 
-    books: async () => booksOf(),
+    chainLedger: async () => chainLedgerOf(),
   };
 }

@@ -50,14 +50,14 @@ export async function timeMismatch(
 export async function ledgerMismatch(
   node: RunningNode,
   { topology }: Plan,
-  { books, knowsIds }: { books: ChainLedger; knowsIds: boolean },
+  { chainLedger, knowsIds }: { chainLedger: ChainLedger; knowsIds: boolean },
   call: CallOptions,
 ): Promise<Mismatch | null> {
   const { name } = node.planned;
-  const reader = books.readerOf(node);
-  const minted = books.genesis.flatMap((operation) => (operation.type === "mint" ? operation.outputs : []));
+  const reader = chainLedger.readerOf(node);
+  const minted = chainLedger.genesis.flatMap((operation) => (operation.type === "mint" ? operation.outputs : []));
   const first = topology.nodes.filter(({ joinsLate }) => !joinsLate);
-  const accounts = books.accounts.filter(({ keeper }, i) => (keeper ?? first[i % first.length]?.name) === name);
+  const accounts = chainLedger.accounts.filter(({ keeper }, i) => (keeper ?? first[i % first.length]?.name) === name);
   for (const account of accounts) {
     const notes = minted.filter(({ owner }) => owner === account.key);
     if (notes.length === 0) continue;
@@ -72,7 +72,7 @@ export async function ledgerMismatch(
     const other = [...(said.notes?.keys() ?? [])].find((id) => !notes.some((note) => note.id === id));
     return unequal(`the id of a note of ${account.name}`, other ?? "none", missing.id);
   }
-  const message = knowsIds && books.genesis.find((operation) => operation.type === "message");
+  const message = knowsIds && chainLedger.genesis.find((operation) => operation.type === "message");
   const tip = message && (await reader.channelTip?.(message.channel, call));
   return message && tip ? unequal("the id of the genesis's message", tip, message.id) : null;
 }

@@ -10,13 +10,13 @@ import { peerId } from "../real/keys.ts";
 import { quic } from "../real/network.ts";
 import { timeServerFor } from "../real/time.ts";
 import { type Tracing, tracingOfNode } from "../real/tracing.ts";
-import { nomosBooks } from "./books.ts";
+import { nomosLedger } from "./chain-ledger.ts";
 import { type Common, createNomosClient } from "./client.ts";
 import { machineConfig, samplingDelayConfig } from "./config.ts";
 import { CONFIG_FILE, filesOf } from "./files.ts";
 import { walletKeys } from "./keys.ts";
 import { networkOf } from "./network.ts";
-import { NoteBook } from "./notes.ts";
+import { UnspentNotes } from "./notes.ts";
 import { IN_IMAGES } from "./places.ts";
 import type { Installation } from "./program.ts";
 import { type ZkSignature, zkSign } from "./proof.ts";
@@ -45,7 +45,7 @@ export async function bindNomos(prepared: Prepared, binding: Binding, context: B
   const { blobCodeOf } = await import("./blobs.ts");
   const names = new Map([...nodes].map(([name, { keys }]) => [peerId(keys.identity.public), name]));
   const common: Common = {
-    notes: new NoteBook(genesis.id, genesis.tx.ledger_tx),
+    notes: new UnspentNotes(genesis.id, genesis.tx.ledger_tx),
     wallets: new Map(walletKeys(plan.wallets.count).map((key) => [key.public, key])),
     nameOf: (peer) => names.get(peer) ?? peer,
     prove: (tx, owners) => zkSign(installation.circuits, tx, owners),
@@ -54,7 +54,7 @@ export async function bindNomos(prepared: Prepared, binding: Binding, context: B
   const sampling = samplingDelayMs === undefined ? undefined : samplingDelayConfig(samplingDelayMs);
   const idOf = (name: string) => peerId(must(nodes.get(name), `the keys of ${name}`).keys.identity.public);
   const addressOf = (name: string) => quic(boundNode(binding, name).host, boundNode(binding, name).peerPort);
-  let books: ChainLedger | undefined;
+  let chainLedger: ChainLedger | undefined;
   return {
     binding,
     genesisId: genesis.id,
@@ -93,6 +93,6 @@ export async function bindNomos(prepared: Prepared, binding: Binding, context: B
     },
 
     connect: ({ name }, transport) => createNomosClient(name, transport, () => common),
-    books: async () => (books ??= nomosBooks(common)),
+    chainLedger: async () => (chainLedger ??= nomosLedger(common)),
   };
 }

@@ -10,7 +10,7 @@ import { DISPERSE_TIMEOUT_MS } from "../client/node-client.ts";
 import { baseClient } from "../real/client.ts";
 import type { KeyPair } from "../real/keys.ts";
 import type { JsonLedgerTx } from "../real/transaction.ts";
-import type { NoteBook } from "./notes.ts";
+import type { UnspentNotes } from "./notes.ts";
 import type { ZkSignature } from "./proof.ts";
 import { NOMOS_ROUTES } from "./routes.ts";
 import { CHUNK, shareOf } from "./shares.ts";
@@ -18,7 +18,7 @@ import { type InscribeOp, type JsonMantleTx, signedBytes, transactionHash } from
 
 /** The state that all clients of a network share. */
 export interface Common {
-  readonly notes: NoteBook;
+  readonly notes: UnspentNotes;
   /** The wallets' key pairs, by public key. */
   readonly wallets: ReadonlyMap<NotePublicKey, KeyPair>;
   /** Looks up a node's name by its peer id. */

@@ -17,7 +17,7 @@ type Notes = ReadonlyMap<NoteId, JsonNote>;
 const CACHED_BLOCKS = 50;
 
 /** Tracks the unspent notes after each block. All clients of a network share it, so each block is fetched only once. */
-export class NoteBook {
+export class UnspentNotes {
   readonly #first: HeaderId;
   /** The notes of the genesis. */
   readonly created: Notes;

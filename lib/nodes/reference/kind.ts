@@ -27,7 +27,7 @@ import type { StartSettings } from "../../model/start-settings.ts";
 import { createNodeClient } from "../client/node-client.ts";
 import { walletTokens } from "../wallet-tokens.ts";
 import { embeddedOperations } from "./acts.ts";
-import { bookedAccess } from "./books.ts";
+import { embeddedAccess } from "./chain-ledger.ts";
 import { daLayout } from "./da-layout.ts";
 import { embeddedWallets, namedNotes } from "./named-wallets.ts";
 import { findEmbedded, programObjections } from "./programs.ts";
@@ -94,7 +94,7 @@ function prepared(plan: Plan, programs: readonly PreparedProgram[] | undefined):
     executableOf: (node) => named(node)?.executable ?? "self",
     bind: async (binding, { genesis }) => ({
       ...access(false),
-      ...bookedAccess(plan, genesis),
+      ...embeddedAccess(plan, genesis),
       binding,
       startSettings: ["peers", "downloadFrom", "patch", ...(programs ? (["program"] as const) : [])],
       identityOf(name) {

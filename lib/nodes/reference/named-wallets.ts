@@ -11,7 +11,7 @@ import type { OwnedNote, SealedTx, TxDraft } from "../../model/ledger.ts";
 import type { NamedWallets } from "../../model/node-chain.ts";
 import type { NodeClient } from "../../model/node-client.ts";
 import type { Plan } from "../../model/plan.ts";
-import { embeddedReader } from "./books.ts";
+import { embeddedReader } from "./chain-ledger.ts";
 import { walletNamed } from "./named-keys.ts";
 
 /** Returns the notes that the named wallets have in the genesis. */

@@ -16,8 +16,8 @@ import type { Network, Run } from "../run.ts";
 import type { RunReport } from "../run-report.ts";
 import { HeldTime } from "./held-time.ts";
 import { LibrarySteps } from "./library-steps.ts";
-import { Purse } from "./purse.ts";
 import { VerdictGuard, withFolder } from "./verdict-guard.ts";
+import { WalletNotes } from "./wallet-notes.ts";
 
 /** The timeout of a wait. The profile doesn't scale it. */
 export interface Within {
@@ -116,7 +116,7 @@ export function deployedCluster(run: Run, network: Network, { close, closed, war
   const { cluster, feed, wallets } = network;
   const { clock, plan, signal } = run;
   const folder = run.folder.path;
-  const purse = new Purse(wallets);
+  const walletNotes = new WalletNotes(wallets);
   const over = AbortSignal.any([signal, closed]);
   const time = new HeldTime(run, over);
   const steps = new LibrarySteps(run, network, over);
@@ -173,7 +173,7 @@ export function deployedCluster(run: Run, network: Network, { close, closed, war
     control: whileOpen(cluster.control, checkOpen, named),
     feed,
     wallets,
-    balance: (wallet) => purse.balance(wallet),
+    balance: (wallet) => walletNotes.balance(wallet),
 
     transfer: named(async ({ from, to, value, via }) => {
       checkOpen();
@@ -183,7 +183,7 @@ export function deployedCluster(run: Run, network: Network, { close, closed, war
           hint: "Start a node first, or name a running one.",
         });
       }
-      const payment = purse.pay(from, to, value);
+      const payment = walletNotes.pay(from, to, value);
       try {
         for (const tx of payment.after) {
           const what = `transfer ${tx}, which made a note that ${from.label} spends, to be in the chain`;

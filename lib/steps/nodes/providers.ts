@@ -9,7 +9,7 @@ import { argument, StepFailure } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
 import { blocksToInclude, NotYet, notesOn, patiently } from "../wallets/reading.ts";
 import { type OnOptions, watchedNodes } from "../wallets/transaction-waits.ts";
-import { checkBlend, type Errand, onceAble, readWithin, servicesFor } from "./service-calls.ts";
+import { checkBlend, type NodeAction, onceAble, readWithin, servicesFor } from "./service-calls.ts";
 import { askEach } from "./state-waits.ts";
 import { nodesText, runningNode } from "./views.ts";
 
@@ -41,14 +41,14 @@ const WITHDRAWAL_EPOCHS = 2;
 
 export function provider(tools: StepTools, name: string): Provider {
   const own = async () => declarationOf(tools, name, await declarationsOn(tools, name));
-  const errand = (verb: string, within: Duration | undefined): Errand => {
+  const action = (verb: string, within: Duration | undefined): NodeAction => {
     const withinMs = readWithin(within) ?? timeForBlocks(tools, [name], blocksToInclude(tools));
     return { node: name, verb, withinMs };
   };
-  const titled = ({ verb, withinMs }: Errand) => ({ title: `let ${name} ${verb}`, nodes: [name], withinMs });
-  const until = <T>({ verb, withinMs }: Errand, look: () => Promise<T | NotYet>) =>
+  const titled = ({ verb, withinMs }: NodeAction) => ({ title: `let ${name} ${verb}`, nodes: [name], withinMs });
+  const until = <T>({ verb, withinMs }: NodeAction, look: () => Promise<T | NotYet>) =>
     patiently(tools, { node: name, expected: `${name} to ${verb} within ${formatDuration(withinMs)}`, withinMs }, look);
-  const failure = ({ verb }: Errand, found: Declaration | undefined) =>
+  const failure = ({ verb }: NodeAction, found: Declaration | undefined) =>
     new StepFailure({ nodes: [name], expected: `${name} to ${verb}`, seen: declarationText(name, name, found) });
 
   return {
@@ -57,7 +57,7 @@ export function provider(tools: StepTools, name: string): Provider {
       checkKeys("declare", options, ["nodeChoosesNote", "within"]);
       const at = servicesFor(tools, "declare");
       const namesNote = !argument(readFlag("nodeChoosesNote", options.nodeChoosesNote ?? false));
-      const task = errand("declare itself for Blend", options.within);
+      const task = action("declare itself for Blend", options.within);
       return tools.step(titled(task), async () => {
         // An earlier declaration has the same id, so it would pass for the new one.
         const earlier = await until(task, own);
@@ -75,7 +75,7 @@ export function provider(tools: StepTools, name: string): Provider {
       checkBlend(tools, "withdraw");
       checkKeys("withdraw", options, ["within"]);
       const at = servicesFor(tools, "withdraw");
-      const task = errand("withdraw its declaration", options.within);
+      const task = action("withdraw its declaration", options.within);
       return tools.step(titled(task), async () => {
         const declared = await until(task, own);
         if (declared?.withdrawnEpoch !== null) throw failure(task, declared);

@@ -36,7 +36,7 @@ export function readWithin(within: Duration | undefined): number | undefined {
 }
 
 /** A request to a node, and its deadline. */
-export interface Errand {
+export interface NodeAction {
   readonly node: string;
   /** Completes "validator-0 to ...". */
   readonly verb: string;
@@ -49,7 +49,7 @@ export interface Errand {
  */
 export async function onceAble<T>(
   tools: StepTools,
-  { node, verb, withinMs }: Errand,
+  { node, verb, withinMs }: NodeAction,
   ask: () => Promise<Reply<T> | NotYet>,
 ): Promise<T> {
   const expected = `${node} to ${verb} within ${formatDuration(withinMs)}`;

@@ -5,7 +5,7 @@ import test from "node:test";
 import { promisify } from "node:util";
 import { createComposeDeployer } from "../../../lib/deployers/compose/compose.ts";
 import { bandwidth } from "../../../lib/faults/kinds/bandwidth.ts";
-import { LinkBook } from "../../../lib/faults/run/links.ts";
+import { LinkFaults } from "../../../lib/faults/run/links.ts";
 import type { Cluster } from "../../../lib/model/cluster.ts";
 import type { RunContext } from "../../../lib/model/run-context.ts";
 import { standInKind, standInPlan } from "../../unit/deployers/processes/stand-in/kind.ts";
@@ -73,7 +73,7 @@ test("limits a node's bandwidth to its peers, also after a restart", async (t) =
   const ctx = { cluster, plan, nodeKind: standInKind, signal } as unknown as RunContext;
   const times = { atMs: 0, everyMs: null, minDelayMs: null, maxDelayMs: null, forMs: 10_000 };
   const options = { ...times, targets: [b], links: null, oneWay: true, rateKbit: RATE_KBIT };
-  const act = bandwidth.act(options, [b], new LinkBook());
+  const act = bandwidth.act(options, [b], new LinkFaults());
   const isFree = (kbit: number) => assert.ok(kbit > FREE_KBIT, `${kbit} kbit/s`);
   // The first burst adds to the rate. On a busy machine a connection needs some time to reach its limit.
   const isNarrow = (kbit: number) => assert.ok(kbit > 0.25 * RATE_KBIT && kbit < 1.15 * RATE_KBIT, `${kbit} kbit/s`);

@@ -153,11 +153,11 @@ export async function startPeers(
     }),
   );
   const inventory: { item: InventoryItem; gone(): Promise<boolean> }[] = [];
-  const book = {
+  const recorder = {
     add: (item: InventoryItem, gone: () => Promise<boolean>) => void inventory.push({ item, gone }),
     removedByOthers: () => undefined,
   };
-  const filters = new Filters(engine, { runId, image: tools, network, clock: systemClock, inventory: book });
+  const filters = new Filters(engine, { runId, image: tools, network, clock: systemClock, inventory: recorder });
   return { engine, runId, image: tools, network, peers, filters, inventory };
 }
 

@@ -3,7 +3,7 @@
 import { ROUTES } from "../../../chain/http/routes.ts";
 import type { NodeRequest, Transport } from "../../../model/node-client.ts";
 import { type AnswerForm, unknownForm } from "../../client/unknown-form.ts";
-import { HOLDINGS, PENDING } from "../books.ts";
+import { HOLDINGS, PENDING } from "../chain-ledger.ts";
 import { WHOLE_BLOCK } from "../decode.ts";
 import { USAGE } from "../market.ts";
 import { BLOCK_OPERATIONS } from "../operations.ts";

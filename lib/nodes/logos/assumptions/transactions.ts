@@ -5,7 +5,7 @@ import { ZERO_ID } from "../../../chain/types.ts";
 import { must } from "../../../core/errors.ts";
 import type { Operation } from "../../../model/chain-ledger.ts";
 import type { TxDraft } from "../../../model/ledger.ts";
-import { genesisOps, PENDING } from "../books.ts";
+import { genesisOps, PENDING } from "../chain-ledger.ts";
 import { decodeGenesis } from "../decode.ts";
 import { channelTip } from "../ledger.ts";
 import { LOGOS_ROUTES } from "../routes.ts";

@@ -50,7 +50,7 @@ test("the model imports neither the embedded node nor the rules of its chain, no
   const shared = [...files].filter((file) => /^lib\/(devnet|chain)\//.test(file));
   assert.deepEqual(shared, ["lib/chain/types.ts"]);
   assert.doesNotMatch(
-    readFileSync("lib/nodes/reference/books.ts", "utf8"),
+    readFileSync("lib/nodes/reference/chain-ledger.ts", "utf8"),
     /devnet\/|chain\/(ledger|gas|verify-tx)\.ts/,
   );
 });

@@ -5,7 +5,7 @@ import type { NodeRequest } from "../../../../lib/model/node-client.ts";
 import { type Common, createNomosClient } from "../../../../lib/nodes/nomos/client.ts";
 import { NO_PROOF } from "../../../../lib/nodes/nomos/genesis.ts";
 import { walletKeys } from "../../../../lib/nodes/nomos/keys.ts";
-import { NoteBook } from "../../../../lib/nodes/nomos/notes.ts";
+import { UnspentNotes } from "../../../../lib/nodes/nomos/notes.ts";
 import type { KeyPair } from "../../../../lib/nodes/real/keys.ts";
 import { recorded } from "./recorded.ts";
 
@@ -23,7 +23,7 @@ const EXCHANGES: Readonly<Record<string, Exchange>> = recorded("answers.json");
 const [WALLET, OTHER] = walletKeys(2) as [KeyPair, KeyPair];
 const FIRST = "01".repeat(32);
 const COMMON: Common = {
-  notes: new NoteBook(FIRST, { inputs: [], outputs: [{ value: 100, pk: WALLET.public }] }),
+  notes: new UnspentNotes(FIRST, { inputs: [], outputs: [{ value: 100, pk: WALLET.public }] }),
   wallets: new Map([[WALLET.public, WALLET]]),
   nameOf: (peer) => peer.slice(-4),
   prove: async () => NO_PROOF,

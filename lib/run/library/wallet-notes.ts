@@ -22,7 +22,7 @@ export interface Payment {
 }
 
 /** Tracks who owns which notes, based on the genesis and the transfers made through it. */
-export class Purse {
+export class WalletNotes {
   readonly #notes = new Map<NotePublicKey, readonly OwnNote[]>();
 
   constructor(wallets: readonly Wallet[]) {

@@ -9,7 +9,7 @@ import { NOMOS_ROUTES } from "./routes.ts";
 import { noteIds } from "./transaction.ts";
 
 /** Describes a chain of `nomos-node` to the model of the ledger. These nodes tell little about theirs. */
-export function nomosBooks({ notes, wallets }: Common): ChainLedger {
+export function nomosLedger({ notes, wallets }: Common): ChainLedger {
   const outputs = [...notes.created].map(([id, { pk, value }]) => ({ id, owner: pk, value: BigInt(value) }));
   return {
     genesis: [{ type: "mint", outputs }],

@@ -26,10 +26,10 @@ import { namedKey } from "./named-keys.ts";
 const WAITING_BLOCKS = 32;
 
 /** Connects to embedded nodes, and describes their chain to the model of the ledger. */
-export function bookedAccess(plan: Plan, genesis: Genesis): Required<Pick<NodeAccess, "connect" | "books">> {
+export function embeddedAccess(plan: Plan, genesis: Genesis): Required<Pick<NodeAccess, "connect" | "chainLedger">> {
   const waiting = new BoundedMap<HeaderId, DecodedBlock>(WAITING_BLOCKS);
   const decode = decoder();
-  let books: ChainLedger | undefined;
+  let chainLedger: ChainLedger | undefined;
   const open = (): ChainLedger => ({
     genesis: genesisEffects(genesis),
     accounts: accountsOf(plan, genesis),
@@ -46,12 +46,12 @@ export function bookedAccess(plan: Plan, genesis: Genesis): Required<Pick<NodeAc
   });
   let newest = -1;
   return {
-    books: async () => (books ??= open()),
+    chainLedger: async () => (chainLedger ??= open()),
     connect({ name }, transport) {
       const client = createNodeClient(name, transport);
       const outline: NodeClient["outline"] = async (id, options) => {
         const block = await client.block(id, options);
-        if (books && block && block.header.slot > newest) {
+        if (chainLedger && block && block.header.slot > newest) {
           newest = block.header.slot;
           waiting.set(id, decode(block));
         }

@@ -41,7 +41,7 @@ interface Network {
 }
 
 /** Describes a chain of `logos-blockchain-node` to the model of the ledger. */
-export function logosBooks({ plan, dialect, chain, onFunded }: Network): ChainLedger {
+export function logosLedger({ plan, dialect, chain, onFunded }: Network): ChainLedger {
   const genesis = decodeGenesis(genesisOps(parseYaml(chain.deployment, "the deployment file")));
   const minted = genesis.flatMap((operation) => (operation.type === "mint" ? operation.outputs : []));
   const accounts = accountsOf(plan, dialect.keyRule);
