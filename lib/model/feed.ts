@@ -24,7 +24,7 @@ export interface BlockOutline extends Omit<SeenBlock, "height"> {
   readonly unreadable?: number;
 }
 
-/** A change of the canonical chain: the blocks that left it (newest first) and those that joined it (oldest first). */
+/** A change of the canonical chain. */
 export interface HeadChange {
   /** The blocks that left the chain, newest first. */
   readonly removed: readonly SeenBlock[];

@@ -75,7 +75,7 @@ export type ReportedSlots = { readonly chainStartMs: number } & (
   | { readonly slotMs: null; readonly slot: number }
 );
 
-/** Options of one call: the time limit for the answer (5 s by default) and a signal that cancels it. */
+/** Options of one call. */
 export interface CallOptions {
   /** Time limit for the answer; 5 s by default. */
   readonly timeoutMs?: number;

@@ -63,7 +63,8 @@ function prose(comment: string): string {
     .map((part) => {
       const [, tag, rest = ""] = /^(?:@(\w+) ?)?(.*)$/.exec(part.replaceAll(/\s+/g, " ")) ?? [];
       if (tag === undefined) return rest;
-      if (tag === "example") return `Example: ${code(rest)}.`;
+      // The page of each subject has examples of its own.
+      if (tag === "example") return "";
       const text = rest.replace(/\.?$/, ".").replace(/^CodedError /, "");
       const isParameter = tag === "param" || tag === "typeParam";
       return isParameter ? text.replace(/^[\w.]+/, "`$&`:") : `${tag[0]?.toUpperCase()}${tag.slice(1)} ${text}`;

@@ -2,6 +2,19 @@ import { EXIT } from "../../lib/cli/exit-codes.ts";
 import { ERROR_CODES, type ErrorCode } from "../../lib/core/error-codes.ts";
 import { ERROR_PAGES } from "../../lib/core/error-pages.ts";
 
+const CODES = (Object.keys(ERROR_CODES) as ErrorCode[]).toSorted();
+
+function sentencesOf(code: ErrorCode): readonly string[] {
+  return ERROR_PAGES[code]?.split(/(?<=\.) /) ?? [];
+}
+
+/** The sentences that three or more errors have, each with their codes. */
+const SHARED = new Map(
+  [...new Set(CODES.flatMap(sentencesOf))]
+    .map((text) => [text, CODES.filter((code) => sentencesOf(code).includes(text))] as const)
+    .filter(([, codes]) => codes.length >= 3),
+);
+
 /** Returns `docs/reference/errors.md`. */
 export function errorsPage(): string {
   return [
@@ -9,7 +22,7 @@ export function errorsPage(): string {
     "# Errors",
     "",
     "Every error has a code, which never changes its meaning. Its message says what happened, where, and what to do.",
-    "`nomos-run explain CODE` prints the text below.",
+    "`nomos-run explain CODE` prints the text below, with the [advice that several errors share](#shared-advice).",
     "",
     "## Invalid input",
     "",
@@ -23,13 +36,20 @@ export function errorsPage(): string {
     "",
     ...listOf("error"),
     "",
+    "## Shared advice",
+    "",
+    ...sharedAdvice(),
+    "",
   ].join("\n");
 }
 
+function sharedAdvice(): readonly string[] {
+  const groups = Map.groupBy(SHARED, ([, codes]) => codes.map((code) => `\`${code}\``).join(", "));
+  return [...groups].map(([codes, sentences]) => `- ${codes}: ${sentences.map(([text]) => text).join(" ")}`);
+}
+
 function listOf(kind: "refused" | "error"): readonly string[] {
-  const codes = (Object.keys(ERROR_CODES) as ErrorCode[]).filter((code) => ERROR_CODES[code].class === kind).toSorted();
-  return codes.map((code) => {
-    const page = ERROR_PAGES[code];
-    return `- \`${code}\`: ${ERROR_CODES[code].title}.${page === undefined ? "" : ` ${page}`}`;
-  });
+  return CODES.filter((code) => ERROR_CODES[code].class === kind).map((code) =>
+    [`- \`${code}\`: ${ERROR_CODES[code].title}.`, ...sentencesOf(code).filter((text) => !SHARED.has(text))].join(" "),
+  );
 }

@@ -4,6 +4,9 @@ import * as v from "valibot";
 import { formatDuration } from "../../lib/core/duration.ts";
 import { table } from "./marked-tables.ts";
 
+/** A comment may end with a default that the schema doesn't have. That belongs in the column of defaults. */
+const MEANING = /^(.*?)(?:; null means (.*)|; (\S+) if it is left out)?$/;
+
 /**
  * Returns a table of the options in a schema called `schema`. The descriptions come from its doc comments. Limits on
  * percentiles share the comment and the row of the first.
@@ -15,10 +18,11 @@ export function optionTable(file: string, entries: Readonly<Record<string, v.Gen
   const rows: { names: string; meaning: string; usual: string }[] = [];
   for (const [key, schema] of Object.entries(entries)) {
     const name = `\`${key.replace(/Ms$/, "")}\``;
-    const [, meaning = "", ofNull] = /^(.*?)(?:; null means (.*))?$/.exec(comments.get(key) ?? "") ?? [];
+    const [, meaning = "", ofNull, ifLeftOut] = MEANING.exec(comments.get(key) ?? "") ?? [];
     const usual = defaultText(key, schema);
     const last = rows.at(-1);
-    if (meaning !== "") rows.push({ names: name, meaning, usual: usual === "none" && ofNull ? ofNull : usual });
+    if (meaning !== "")
+      rows.push({ names: name, meaning, usual: usual === "none" ? (ofNull ?? ifLeftOut ?? usual) : usual });
     else if (last && /^(?:p\d+|max)Ms$/.test(key)) last.names += `, ${name}`;
     else throw new Error(`${file}: the option ${key} has no comment`);
   }

@@ -10,21 +10,20 @@ export function selftestPage() {
       table(
         ["Expectation", "Cases that it catches"],
         [...caught].flatMap(([name, cases]) =>
-          name ? [[`[\`${name}\`](expectations.md#${name})`, cases.map(caseText).join(", ")]] : [],
+          name ? [[`[\`${name}\`](expectations.md#${name})`, namesOf(cases)]] : [],
         ),
       ),
     silent: () =>
       table(
         ["Case", "Network"],
         [...Map.groupBy(caught.get(undefined) ?? [], ({ what }) => what)].map(([what, cases]) => [
-          cases.map(({ name }) => `\`${name}\``).join(", "),
+          namesOf(cases),
           what,
         ]),
       ),
   });
 }
 
-/** The page describes each kind of misbehaviour further down, so a case with the name of its kind needs no words. */
-function caseText({ name, what, misbehaviour }: SelftestCase): string {
-  return name === misbehaviour?.kind ? `\`${name}\`` : `\`${name}\` (${what})`;
+function namesOf(cases: readonly SelftestCase[]): string {
+  return cases.map(({ name }) => `\`${name}\``).join(", ");
 }
