@@ -68,7 +68,7 @@ export async function shrinkInto(
   };
   // A symptom, such as a late node, may still pass. The written file runs to its end in any case.
   const { expectation, finding, trace } = failure;
-  const endsAt = !isExact && trace?.role === "proof" ? { expectation, finding } : undefined;
+  const endsAt = !isExact && trace && trace.role !== "symptom" ? { expectation, finding } : undefined;
   const write = (next: WrittenDocument, smallest = next) => {
     if (file.isEdited) {
       session.note(`${file.shown} was edited, so it isn't shrunk any further`);

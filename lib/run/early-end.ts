@@ -54,7 +54,8 @@ async function certainFailure(run: Run, network: Network, signal: AbortSignal): 
     const alarmed = watched.filter(({ rings }) => fresh.filter(rings).length > 0);
     // A person who gives commands by hand wants to look at the broken network.
     if (alarmed.length === 0 || network.commandFiles.size > 0) continue;
-    await clock.sleep(GRACE_MS + GRACE_SLOTS * plan.consensus.slotMs, signal);
+    // A run that only looks for one failure needn't see what follows from it.
+    await clock.sleep((run.endsAt ? 0 : GRACE_MS) + GRACE_SLOTS * plan.consensus.slotMs, signal);
     const evidence = evidenceSoFar(run, network);
     const excuses = new Excuses(evidence.events);
     const failed = alarmed.find(({ kind, options }) => {

@@ -56,8 +56,22 @@ export function withRecordedActions(document: WrittenDocument, events: readonly 
 export interface ActionClues {
   /** The action that the violation names, and the operation in it that has the flaw. */
   readonly named?: (Listed & { readonly in?: string }) | undefined;
+  /** The actions that made a transaction shortly before the trouble, the latest first. */
+  readonly busy?: readonly Listed[] | undefined;
   /** The actions of a list that never started. */
   readonly unstarted?: readonly Listed[] | undefined;
+}
+
+const MOST_BUSY = 12;
+
+/** An operation can prepare for many blocks, so its start says little about when it did harm. */
+export function busyBefore(atMs: number, events: readonly RunEvent[]): Listed[] {
+  const made = events.filter((event) => event.type === "operation.made").filter(({ t }) => t <= atMs);
+  const ended = events.filter((event) => event.type === "action.ended").filter(({ action }) => "kind" in action);
+  return [...new Set(made.map(({ n }) => n).toReversed())].slice(0, MOST_BUSY).flatMap((wanted) => {
+    const found = ended.find(({ n }) => n === wanted);
+    return found ? { workload: found.workload, action: found.action } : [];
+  });
 }
 
 /** Returns undefined if there are none. @param workload an expectation of actions has the name of their workload */

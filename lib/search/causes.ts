@@ -12,7 +12,7 @@ import type { UsualError } from "../model/node-program.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Finding } from "../model/verdict.ts";
 import type { JudgedExpectation } from "../run/judged.ts";
-import { cluesOf } from "./actions.ts";
+import { busyBefore, cluesOf } from "./actions.ts";
 import { type Failure, identityOf, type Trace, violationsOf } from "./failure.ts";
 import { storyOf } from "./story.ts";
 
@@ -71,14 +71,14 @@ export function traced(failures: readonly Failure[], remains: Remains): readonly
       const isNamed = trace.role === "proof" && trace.node !== undefined && found?.startsWith(trace.node);
       const symptom = trace.symptom ?? violation?.text ?? (isNamed ? found : undefined);
       const story = storyOf(trace, violation, remains.events, remains.history);
+      // The failure itself describes only the first variant.
+      const isLater = violation !== undefined && !alike.includes(violations[0] ?? violation);
+      const actions = isLater ? cluesOf(failure.expectation, violation, remains) : failure.actions;
+      const busy = busyBefore(trace.atMs ?? Infinity, remains.events);
       return {
         ...failure,
-        // The failure itself describes only the first variant.
-        ...(violation &&
-          !alike.includes(violations[0] ?? violation) && {
-            summary: violation.text,
-            actions: cluesOf(failure.expectation, violation, remains),
-          }),
+        ...(isLater && { summary: violation.text }),
+        ...((actions || busy.length > 0) && { actions: { ...actions, busy } }),
         trace: {
           ...trace,
           ...(typeof flaw === "string" && { flaw }),

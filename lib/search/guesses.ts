@@ -3,7 +3,7 @@
 import { hasSteps } from "../model/steps.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import type { WrittenDocument } from "../plan/written.ts";
-import { FEW_ACTIONS, namedAction, plainest, without, withoutPeriod } from "./action-cuts.ts";
+import { drivesFor, FEW_ACTIONS, namedAction, plainest, withoutPeriod } from "./action-cuts.ts";
 import { actionsOf, type Listed, withActions } from "./actions.ts";
 import { afterFinality } from "./after-finality.ts";
 import type { Candidate, Cut } from "./candidate.ts";
@@ -12,6 +12,7 @@ import { type FixedFault, faultsOf, withFaults } from "./document.ts";
 import { driveFor } from "./episodes.ts";
 import type { Failure } from "./failure.ts";
 import { isOfStart } from "./start-failure.ts";
+import { copiesOf, inQuickSuccession, latestActions, suspectsAmong } from "./suspects.ts";
 
 /** Returns the plan of a candidate, or null if it can't run or can't show the failure. */
 export type Accept = (document: WrittenDocument) => ResolvedPlan | null;
@@ -25,7 +26,7 @@ const fewNodes: Cut = (document) =>
 const otherTraffic: Cut = (document) =>
   [...lessTraffic(document)].filter(([name]) => !actionsOf(document).some(({ workload }) => workload === name));
 
-const atOnce = ({ workload, action }: Listed): Listed => ({ workload, action: without(action, "atMs") });
+const byTime = (a: Listed, b: Listed) => (a.action.atMs ?? 0) - (b.action.atMs ?? 0);
 
 /** Returns the guesses, the boldest first. There are none for a failure in the drive that has no time. */
 export function guesses(document: WrittenDocument, failure: Failure, accept: Accept): Candidate[] {
@@ -45,37 +46,39 @@ export function guesses(document: WrittenDocument, failure: Failure, accept: Acc
   const earlier = faultsOf(document).filter((fault) => fault.atMs <= atMs);
   const own = earlier.filter(({ targets }) => [targets].flat().some((target) => target === node));
 
-  const guess = (base: WrittenDocument, faults: readonly FixedFault[], cuts: readonly Cut[]) => {
+  const guess = (base: WrittenDocument, faults: readonly FixedFault[], cuts: readonly Cut[], leastMs = atMs) => {
     const plain = cutAll(withFaults(base, faults), [fewerExpectations], failure, accept);
+    const actions = actionsOf(plain);
+    const ofFew = actions.length > FEW_ACTIONS ? [] : drivesFor(actions, original);
     // A symptom begins at its time, but a check may need the rest of the run to be sure of it.
-    const endMs =
-      role === "symptom" ? Infinity : Math.max(1_000 * Math.ceil(atMs / 1_000), driveFor(faults, original.plan));
-    const durationMs = Math.min(endMs, original.plan.durationMs);
+    const endMs = role === "symptom" ? Infinity : Math.max(leastMs, driveFor(faults, original.plan), ...ofFew);
+    const durationMs = Math.min(1_000 * Math.ceil(endMs / 1_000), original.plan.durationMs);
     const short = withoutPeriod({ ...plain, durationMs }, durationMs - 1, Infinity);
     return cutAll(accept(short) ? short : plain, cuts, failure, accept);
   };
   const calm = [otherTraffic, plainerNetwork, fewNodes];
   const small = [lessTraffic, plainerNetwork, fewNodes];
   const named = namedAction(document, failure);
-  // A crash names no action, but most follow soon after theirs.
-  const latest = actionsOf(document).filter(({ action }) => (action.atMs ?? 0) <= atMs);
-  const suspects = Object.values(Object.groupBy(latest, ({ workload }) => workload)).flatMap((all = []) =>
-    all.slice(-FEW_ACTIONS),
-  );
+  const latest = latestActions(document, failure, atMs);
+  const soon = (actions: readonly Listed[]) => withActions(document, inQuickSuccession(actions));
+  const suspected = soon(suspectsAmong(latest));
   const ofActions = named
-    ? [
-        guess(withActions(document, [atOnce(plainest(named))]), [], [...calm, lessWaiting]),
-        guess(withActions(document, [atOnce(named)]), [], calm),
-      ]
-    : suspects.length > 0 && role !== "symptom"
-      ? [guess(withActions(document, suspects), [], [...calm, lessWaiting])]
+    ? [[plainest(named)], [named], copiesOf(named)].map((some) => guess(soon(some), [], calm, 0))
+    : latest.length > 0 && role !== "symptom"
+      ? [
+          guess(suspected, [], calm, 0),
+          guess(withActions(document, latest.slice(0, FEW_ACTIONS).toSorted(byTime)), [], [...calm, lessWaiting]),
+        ]
       : [];
   const base = named ? withActions(document, [named]) : document;
-  const onTime = guess(base, own.slice(-1), small);
+  const last = own.slice(-1);
+  const onTime = guess(base, last, small);
   const whenFinal = [...afterFinality(onTime, original)].map(([, one]) => one);
-  const ofFault = [guess(base, own.slice(-1), [...small, lessWaiting]), ...whenFinal, onTime];
+  const ofFault = [guess(base, last, [...small, lessWaiting]), ...whenFinal, onTime];
+  const ofBoth = latest.length > 0 ? [guess(suspected, own.length > 0 ? last : earlier.slice(-1), calm)] : [];
   return [
     ...(named || own.length === 0 ? [...ofActions, ...ofFault] : [...ofFault, ...ofActions]),
+    ...ofBoth,
     guess(document, own, [fewNodes]),
     guess(document, earlier, []),
   ].map((one, i) => [`guess ${i}`, one]);

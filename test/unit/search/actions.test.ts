@@ -102,14 +102,26 @@ test("in real time, the first guess has only the named operation, in its plaines
   assert.ok(Number(first?.durationMs) < 90_000, String(first?.durationMs));
 });
 
-test("in real time, the first guess for a crash has the actions just before it", () => {
+test("in real time, a guess for a crash has the actions just before it", () => {
   const trace = { bug: "", role: "crash", node: "validator-1", atMs: 68_000 } as const;
-  const [first] = guessed(forty, { ...failure, expectation: "no-unexpected-exit", trace });
-  const actions = first ? listIn(first) : [];
+  const [, second] = guessed(forty, { ...failure, expectation: "no-unexpected-exit", trace });
+  const actions = second ? listIn(second) : [];
   assert.deepEqual(
     [actions.length, actions.at(-1)?.["kind"], actions[0]?.atMs && actions[0].atMs < 10_000],
     [12, "split", true],
   );
+});
+
+test("in real time, the first guess for a crash has one action of each sort, and the last to be busy comes last", () => {
+  const trace = { bug: "", role: "crash", node: "validator-1", atMs: 68_000 } as const;
+  const actions = { busy: actionsOf(forty.document).slice(11, 12) };
+  const [first] = guessed(forty, { ...failure, expectation: "no-unexpected-exit", trace, actions });
+  assert.deepEqual(first && listIn(first).map(({ kind, atMs }) => [kind, atMs]), [
+    ["payment", undefined],
+    ["split", 1_000],
+    ["join", 2_000],
+  ]);
+  assert.ok(Number(first?.durationMs) < 40_000, String(first?.durationMs));
 });
 
 test("a scenario that is repeated to fail more often has its actions in each round", () => {
