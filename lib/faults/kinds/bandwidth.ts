@@ -45,7 +45,7 @@ export const bandwidth: FaultKind<Options> = {
   links,
   size: ({ rateKbit }) => `${figure(rateKbit)} kbit/s`,
   draw: ({ random, targets, forMs }) => ({ targets, forMs, rateKbit: random.pick([64, 256, 1_000]) }),
-  act: (options, targets, book) => linksAct(links, options, targets, book, { look: lookAtLines }),
+  act: (options, targets, linkFaults) => linksAct(links, options, targets, linkFaults, { look: lookAtLines }),
 };
 
 function readRate(call: string, value: unknown): Read<number> {

@@ -41,7 +41,8 @@ export const loss: FaultKind<Options> = {
       : [],
   size: (options) => `${figure(100 * options.loss)} %`,
   draw: ({ random, targets, forMs }) => ({ targets, forMs, loss: random.pick([0.1, 0.3, 0.5, 0.8]) }),
-  act: (options, targets, book) => linksAct(links, options, targets, book, createLossObserver(book, options.oneWay)),
+  act: (options, targets, linkFaults) =>
+    linksAct(links, options, targets, linkFaults, createLossObserver(linkFaults, options.oneWay)),
 };
 
 function readLoss(call: string, value: unknown): Read<number> {

@@ -76,7 +76,8 @@ export const partition: FaultKind<Options> = {
       .map((side) => side.join(" and "))
       .join(" | "),
   draw: ({ random, targets, forMs }) => ({ targets, forMs, oneWay: random.int(1, 4) === 1 }),
-  act: (options, targets, book) => linksAct(links, options, targets, book, createLossObserver(book, options.oneWay)),
+  act: (options, targets, linkFaults) =>
+    linksAct(links, options, targets, linkFaults, createLossObserver(linkFaults, options.oneWay)),
 };
 
 /** Returns the sides of a partition, by node name, without empty ones. */
