@@ -16,6 +16,8 @@ import { judgeViolations } from "./violations.ts";
 const schema = v.strictObject({
   /** Fails on a group of errors that healthy nodes of this kind don't log. By default, such a group is a warning. */
   failOnUnusual: v.optional(v.boolean(), false),
+  /** Fails on the unusual errors whose messages begin with one of these texts. Write `#` for each word with a digit. */
+  failOn: v.optional(v.array(v.pipe(v.string(), v.minLength(1)))),
 });
 
 /** Expects that no node panics, and shows the errors in the nodes' logs in groups. */
@@ -29,8 +31,9 @@ export const logErrors: BuiltInExpectation<typeof schema> = {
   traits: ["readsPanics"],
 
   planning: {
-    describe: ({ failOnUnusual }) => [
+    describe: ({ failOnUnusual, failOn = [] }) => [
       failOnUnusual ? "no node panics or logs an unusual error" : "no node panics, and errors in the logs are shown",
+      ...failOn.map((stem) => `no node logs the error "${stem}"`),
     ],
   },
 
@@ -38,7 +41,7 @@ export const logErrors: BuiltInExpectation<typeof schema> = {
     readLogs: (ctx) => readErrors(ctx),
   },
 
-  judge(evidence, { failOnUnusual }) {
+  judge(evidence, { failOnUnusual, failOn = [] }) {
     const { events } = evidence;
     const read = events.find((event) => event.type === "log.read");
     if (!read) return notJudged("the run read no logs");
@@ -57,10 +60,10 @@ export const logErrors: BuiltInExpectation<typeof schema> = {
     const groups = read.groups.toSorted((a, b) => countOf(a) - countOf(b) || a.at - b.at);
     const usual = groups.filter((group) => group.usual !== undefined);
     const unusual = groups.filter((group) => group.usual === undefined);
+    const isForbidden = ({ isGrave, template }: Group) =>
+      failOnUnusual || isGrave === true || failOn.some((stem) => template.startsWith(stem));
     const findingsOf = (fails: boolean) =>
-      unusual
-        .filter(({ isGrave = false }) => (failOnUnusual || isGrave) === fails)
-        .map((group) => errorFinding(group, active));
+      unusual.filter((group) => isForbidden(group) === fails).map((group) => errorFinding(group, active));
     const judgement = judgeViolations(evidence, {
       facts: factsOf(read, usual),
       figures: {

@@ -1,4 +1,3 @@
-import type { Shard } from "../batch/shard.ts";
 import { counted } from "../evidence/text.ts";
 import type { Verdict } from "../model/verdict.ts";
 import { RefusedPlan } from "../plan/written.ts";
@@ -6,37 +5,29 @@ import { type Coverage, CoverageTotals, count, reasonOf } from "../search/covera
 import { bugOf, leadsOf } from "../search/failure.ts";
 import { SEARCH_FALSE_ALARM } from "../search/false-alarms.ts";
 import { families } from "../search/families.ts";
-import { Mixes, NOTHING_COVERED } from "../search/mixes.ts";
-import type { Space } from "../search/space.ts";
+import { reachedBy } from "../search/gaps.ts";
 import { asStartError, failedToStart, hasStarted } from "../search/start-failure.ts";
-import type { Carried } from "../search/themes/carried.ts";
-import { inParallel, isDecided, type Trial } from "../search/trial.ts";
+import { hasEndedEarly, inParallel, isDecided, type Trial } from "../search/trial.ts";
 import { FailureFile, freePath } from "./failure-file.ts";
 import { Findings } from "./findings.ts";
+import { FollowUps } from "./follow-ups.ts";
 import { GrownChain } from "./grown-chain.ts";
-import type { Memory } from "./memory.ts";
-import type { DrawJob } from "./protocol.ts";
+import { Guide, type GuideOptions } from "./guide.ts";
+import { Leads } from "./leads.ts";
+import type { TrialJob } from "./protocol.ts";
 import { runSavedScenarios, type SavedState } from "./saved-scenarios.ts";
 import type { Means } from "./shrinking.ts";
 
-export interface ExploreOptions extends Means {
-  readonly space: Space;
-  readonly seed: string;
+export interface ExploreOptions extends Means, GuideOptions {
   /** The number of trials of all shards together. */
   readonly trials: number;
-  readonly shard: Shard;
   readonly untilFailure: boolean;
-  /** The folder of the saved scenarios. */
-  readonly saved: string;
   /** The folder that stores runs. */
   readonly out: string;
   /** How long to shrink each finding. If absent, the findings share the last part of the budget. */
   readonly shrinkMs: number | undefined;
-  /** Set for a search without a file. */
-  readonly carried?: Carried | undefined;
   /** How the build differs from what nomos-run assumes, by assumption. */
   readonly differences?: Readonly<Record<string, string>>;
-  readonly memory?: Memory | undefined;
 }
 
 /** After this many errors in a row, the machine or the nodes can't run any plan. */
@@ -50,6 +41,9 @@ export class Exploration {
   readonly verdicts = new Map<Verdict, number>();
   readonly coverage = new CoverageTotals();
   readonly findings: Findings;
+  readonly leads: Leads;
+  readonly followUps: FollowUps;
+  readonly guide: Guide;
   /** The verdict of each saved scenario, by its path. */
   readonly saved = new Map<string, Verdict | SavedState>();
   firstError: { readonly why: string; readonly command?: string } | null = null;
@@ -61,14 +55,14 @@ export class Exploration {
   #hasStarted = false;
   readonly #enough = new AbortController();
   readonly #signal: AbortSignal;
-  readonly #mixes: Mixes | undefined;
 
   constructor(options: ExploreOptions) {
-    const { carried, seed, memory, shard } = options;
     this.options = options;
     this.findings = new Findings(options);
-    // Shards must agree on the themes of each trial, whatever their machines remember.
-    this.#mixes = carried && new Mixes(carried.themes, seed, (shard.count === 1 && memory?.earlier) || NOTHING_COVERED);
+    this.leads = new Leads(options, this.findings);
+    const onRun = (trial: Trial, number: number) => this.#takeRepeat(trial, number);
+    this.followUps = new FollowUps(options, { leads: this.leads, findings: this.findings, onRun });
+    this.guide = new Guide(options);
     this.#signal = AbortSignal.any([options.session.within(options.budgetMs), this.#enough.signal]);
   }
 
@@ -103,49 +97,72 @@ export class Exploration {
 
   /** @throws RefusedPlan if no plan can be drawn */
   async search(): Promise<void> {
-    const { session, setting, space, seed, jobs, saved } = this.options;
-    const { findings } = this;
+    const { session, setting, space, jobs, saved, budgetMs } = this.options;
+    const { findings, leads, followUps, guide } = this;
     const waiting = this.#families();
     const places = { scratch: session.workers.scratch, saved, shown: (path: string) => session.shown(path) };
     const chain = this.#adapts && !session.isInJob ? new GrownChain(setting.planner, places) : null;
     const running = new Map<number, readonly string[]>();
-    const mixOf = (number: number) => this.#mixes?.of(number, this.#adapts ? [...running.values()].flat() : []);
+    const runningThemes = () => (this.#adapts ? [...running.values()].flat() : []);
+    // Repeats between simulated trials would let the clock decide what a number of trials finds.
+    const followsAtOnce = !space.isSimulated || budgetMs < Infinity;
     session.status = () => `exploring: ${counted(this.trials, "trial")}, ${counted(findings.groups.size, "finding")}`;
-    const make = async (job: DrawJob, number: number) => {
-      const run = (draw: DrawJob) => {
-        running.set(number, draw.mix ?? []);
-        return this.#run(draw, number);
+    const make = async (job: TrialJob, number: number) => {
+      let begunAt = session.seconds;
+      const run = (one: TrialJob) => {
+        begunAt = session.seconds;
+        running.set(number, (one.type === "draw" && one.mix) || []);
+        return this.#run(one, number);
       };
-      const trial = await (chain ? chain.trial(job, run) : run(job));
+      const ran = await followUps.beside(() => (chain && job.type === "draw" ? chain.trial(job, run) : run(job)));
       running.delete(number);
-      const isSaved = findings.wants(trial, number) || (trial.verdict === "error" && !this.firstError);
-      if (trial.verdict !== "interrupted") this.#take(chain && isSaved ? chain.lasting(trial) : trial, number);
+      guide.add(ran, number);
+      if (ran.verdict === "interrupted") return;
+      const isSaved = this.#wants(ran, number) || (ran.verdict === "error" && !this.firstError);
+      const trial = chain && isSaved ? chain.lasting(ran) : ran;
+      this.#take(trial, number);
+      leads.add(trial, { trial: number, seconds: session.seconds - begunAt });
     };
     const underWay = new Set<Promise<void>>();
-    await inParallel(jobs, async () => {
+    const lane = async () => {
       for (const family of waiting) {
-        for (const [number, mix] of family.map((one) => [one, mixOf(one)] as const)) {
-          if (this.#signal.aborted || this.#isTimeToShrink) return;
-          const seeds = { family: `${seed}-${family[0]}`, trial: `${seed}-${number}` };
-          const making = make({ type: "draw", space, seeds, mix }, number);
+        for (const [number, job] of await guide.jobsOf(family, runningThemes)) {
+          if (this.#signal.aborted || this.#isTimeToShrink) return guide.close();
+          const making = make(job, number);
           underWay.add(making);
           await making.finally(() => underWay.delete(making));
+          if (followsAtOnce && !this.#isTimeToShrink) await followUps.keepUp(this.#signal);
           if (this.#unstarted.size < MOST_ERRORS) continue;
           // A node dies at its start within seconds, while the networks that did start need minutes to say so.
           await Promise.allSettled(underWay);
           this.#countUnstarted();
         }
       }
-    });
+    };
+    await inParallel(jobs, lane).finally(() => guide.close());
     this.#countUnstarted();
+    session.status = () => `following up leads: ${counted(followUps.runs, "repeat")}`;
+    if (!this.#isTimeToShrink) await inParallel(jobs, () => followUps.finish(this.trials, this.#signal));
+    findings.listLeads(leads.results);
   }
 
-  async #run(job: DrawJob, number: number): Promise<Trial> {
+  #wants(trial: Trial, number: number): boolean {
+    return this.findings.wants(trial, number) || this.leads.wants(trial);
+  }
+
+  /** A repeat is no trial, so only its findings and its chance of a false alarm count. */
+  #takeRepeat(trial: Trial, number: number): void {
+    this.coverage.falseAlarm += trial.run?.coverage.falseAlarm ?? 0;
+    if (!failedToStart(trial)) this.findings.add(trial, number);
+    this.#endIfFound();
+  }
+
+  async #run(job: TrialJob, number: number): Promise<Trial> {
     try {
-      return await this.options.session.workers.run(job, this.#signal, (ended) => this.findings.wants(ended, number));
+      return await this.options.session.workers.run(job, this.#signal, (ended) => this.#wants(ended, number));
     } catch (thrown) {
       // One mix that finds no room says nothing about the others.
-      if (job.mix && thrown instanceof RefusedPlan) return undrawn(thrown);
+      if ((job.type !== "draw" || job.mix) && thrown instanceof RefusedPlan) return undrawn(thrown);
       throw thrown;
     }
   }
@@ -218,8 +235,9 @@ export class Exploration {
     this.coverage.add({ ...coverage, themes, known, reasons: trial.verdict === "inconclusive" ? reasons : [] });
     if (!carried || (!isDecided(trial) && !isRepeat)) return;
     // The next search tries the themes again that one of their companions may have cut short.
-    if (!hasEndedEarly(trial) || coverage.themes.length === 1) memory?.addTrial(coverage.themes, isRepeat);
-    if (this.#adapts) this.#mixes?.note(coverage.themes, isRepeat, hasEndedEarly(trial));
+    if (!hasEndedEarly(trial) || coverage.themes.length === 1)
+      memory?.addTrial(coverage.themes, isRepeat, reachedBy(coverage));
+    if (this.#adapts) this.guide.mixes?.note(coverage.themes, isRepeat, hasEndedEarly(trial));
   }
 
   #endIfFound(): void {
@@ -242,10 +260,6 @@ export class Exploration {
     const detail = isDecided(trial) ? this.findings.leadsOf(trial).map(bugOf).join("; ") : why;
     return `${themes.length > 0 ? ` (${themes.join(", ")})` : ""}: ${verdict}${detail && `, ${detail}`}`;
   }
-}
-
-function hasEndedEarly({ failures, run }: Trial): boolean {
-  return run?.coverage.isCut === true || failures.some(({ trace }) => trace?.role === "crash");
 }
 
 function undrawn({ problems }: RefusedPlan): Trial {

@@ -5,6 +5,7 @@ import { isOwnFile, isTaken } from "../host/files/own-files.ts";
 import { bugOf, type Failure, identityOf, withFormerName } from "../search/failure.ts";
 import { findingIndex, type IndexEntry } from "../search/finding-index.ts";
 import type { Harm } from "../search/harm.ts";
+import type { LeadResult } from "../search/inquiry.ts";
 import { isUnedited } from "../search/markdown.ts";
 import { withPlannedRestart } from "../search/planned-restart.ts";
 import { type Bundle, beginsWith, bundlesOf, distanceOf } from "../search/symptoms.ts";
@@ -36,6 +37,7 @@ export class Findings {
   /** The bugs that trials have shown, marked ones too. */
   readonly #seen = new Set<string>();
   #savedRuns: readonly SavedRun[] = [];
+  #leads: readonly LeadResult[] = [];
   readonly #options: FindingsOptions;
 
   constructor(options: FindingsOptions) {
@@ -207,6 +209,13 @@ export class Findings {
     });
   }
 
+  /** Puts the leads of the search into the index. */
+  listLeads(leads: readonly LeadResult[]): void {
+    const hasChanged = leads.length + this.#leads.length > 0;
+    this.#leads = leads;
+    if (hasChanged) this.#writeIndex();
+  }
+
   #writeIndex(): void {
     const { memory, saved, session } = this.#options;
     const linked = (path: string) => relative(saved, isTaken(pageOf(path)) ? pageOf(path) : path);
@@ -231,9 +240,10 @@ export class Findings {
       const state = isShown ? (known.length > 0 ? "marked" : "known") : isWhole ? "gone" : "undecided";
       return [{ state, title, harm, path: linked(path) }];
     });
+    const leads = this.#leads.map((one) => ({ ...one, path: relative(saved, resolve(session.folder, one.file)) }));
     const path = join(saved, INDEX);
-    if (isTaken(path) ? !isOwnFile(path, isUnedited) : shown.length + earlier.length === 0) return;
-    writeFileAtomicallySync(path, findingIndex([...shown, ...earlier]));
+    if (isTaken(path) ? !isOwnFile(path, isUnedited) : shown.length + earlier.length + leads.length === 0) return;
+    writeFileAtomicallySync(path, findingIndex([...shown, ...earlier], leads));
     this.index = session.shown(path);
   }
 

@@ -1,16 +1,13 @@
 /** Stores the findings of searches, and the coverage of those without a file. It writes at once, so a killed search loses nothing. */
-import { mkdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
 import { digestOf } from "../core/canonical-json.ts";
-import { CodedError } from "../core/errors.ts";
-import { writeFileAtomicallySync } from "../host/files/atomic-files.ts";
-import { attempt, jsonOrNull } from "../host/files/attempt.ts";
-import { writeError } from "../host/files/disk-errors.ts";
-import { foreignError, isTaken } from "../host/files/own-files.ts";
+import { attempt } from "../host/files/attempt.ts";
 import { pairsOf } from "../search/coverage.ts";
 import { WORST_FIRST } from "../search/harm.ts";
 import type { Covered } from "../search/mixes.ts";
+import { isForeign, StoredFile } from "./stored-file.ts";
 
 const counts = v.record(v.string(), v.pipe(v.number(), v.minValue(0)));
 const SubjectSchema = v.object({
@@ -19,6 +16,8 @@ const SubjectSchema = v.object({
   themes: counts,
   repeats: counts,
   pairs: counts,
+  /** The kinds of operation that have succeeded, the rules that have applied and the faults that have taken effect. */
+  reached: v.optional(v.array(v.string()), []),
 });
 const FindingSchema = v.object({
   bug: v.string(),
@@ -47,35 +46,35 @@ type Stored = v.InferOutput<typeof schema>;
 
 const FILE = "coverage.json";
 
-function jsonIn(path: string): unknown {
-  return jsonOrNull(attempt(() => readFileSync(path, "utf8"))?.replace(/^\uFEFF/, "") ?? "");
-}
-
 /** Returns true if the coverage.json of a folder belongs to another tool. One that isn't JSON may have been ours. */
 export function hasForeignCoverage(folder: string): boolean {
-  const json = jsonIn(join(folder, FILE));
-  return typeof json === "object" && json !== null && !("nomos-run" in json);
+  return isForeign(join(folder, FILE));
 }
 
 export class Memory {
   /** What earlier searches have covered. */
-  readonly earlier: Covered & { readonly trials: number };
+  readonly earlier: Covered & { readonly trials: number; readonly reached: readonly string[] };
+  readonly subject: string;
+  readonly build: string;
   readonly #folder: string;
-  readonly #path: string;
-  readonly #subject: string;
-  readonly #build: string;
+  readonly #file: StoredFile<Stored>;
 
   /** @param build changes whenever the nodes' program does. @throws CodedError NR-HOST-WRITE */
   constructor(folder: string, subject: string, build: string) {
     this.#folder = folder;
-    this.#path = join(folder, FILE);
-    this.#subject = subject;
-    this.#build = build;
-    this.earlier = this.#own(this.#read());
+    const empty = (): Stored => ({ "nomos-run": "coverage 1", subjects: {}, findings: {} });
+    this.#file = new StoredFile(join(folder, FILE), {
+      schema,
+      empty,
+      loss: "the bug of each saved scenario is unknown",
+    });
+    this.subject = subject;
+    this.build = build;
+    this.earlier = this.#own(this.#file.read());
   }
 
-  addTrial(themes: readonly string[], isRepeat: boolean): void {
-    this.#change((stored) => {
+  addTrial(themes: readonly string[], isRepeat: boolean, reached: readonly string[] = []): void {
+    this.#file.change((stored) => {
       const own = this.#own(stored);
       const add = (to: Record<string, number>, names: readonly string[]) => {
         for (const name of names) to[name] = (to[name] ?? 0) + 1;
@@ -83,13 +82,14 @@ export class Memory {
       add(own.themes, themes);
       add(own.repeats, isRepeat ? themes : []);
       add(own.pairs, pairsOf(themes));
-      stored.subjects[this.#subject] = { ...own, trials: own.trials + 1 };
+      const all = [...new Set([...own.reached, ...reached])].sort();
+      stored.subjects[this.subject] = { ...own, trials: own.trials + 1, reached: all };
     });
   }
 
   addFinding(name: string, bug: string, isShrunk: boolean, alias = bug): void {
     const unshrunk = isShrunk ? undefined : this.#digestOf(name);
-    this.#change(({ findings }) => {
+    this.#file.change(({ findings }) => {
       const { alias: _alias, unshrunk: _unshrunk, ...described } = findings[name] ?? {};
       findings[name] = { ...described, bug, ...(alias !== bug && { alias }), ...(unshrunk && { unshrunk }) };
     });
@@ -97,24 +97,24 @@ export class Memory {
 
   /** Stores what the page of a finding says. */
   describeFinding(name: string, facts: Omit<StoredFinding, "bug" | "alias" | "unshrunk">): void {
-    this.#change(({ findings }) => {
+    this.#file.change(({ findings }) => {
       const stored = findings[name];
       if (stored) findings[name] = { ...stored, ...facts };
     });
   }
 
   removeFinding(name: string): void {
-    this.#change(({ findings }) => void Reflect.deleteProperty(findings, name));
+    this.#file.change(({ findings }) => void Reflect.deleteProperty(findings, name));
   }
 
   /** Returns the bug for which a search saved this file. */
   findingIn(name: string): StoredFinding | undefined {
-    return this.#read().findings[name];
+    return this.#file.read().findings[name];
   }
 
   /** Returns true if a search ended before it had shrunk this file, and nobody has changed it since. */
   awaitsShrinking(name: string): boolean {
-    const { unshrunk } = this.#read().findings[name] ?? {};
+    const { unshrunk } = this.#file.read().findings[name] ?? {};
     return unshrunk !== undefined && unshrunk === this.#digestOf(name);
   }
 
@@ -124,34 +124,8 @@ export class Memory {
 
   /** A new build meets each theme again, but goes on with the pairs that have met least often. */
   #own({ subjects }: Stored): Stored["subjects"][string] {
-    const fresh = { build: this.#build, trials: 0, themes: {}, repeats: {}, pairs: {} };
-    const own = subjects[this.#subject] ?? fresh;
-    return own.build === this.#build ? own : { ...fresh, trials: own.trials, pairs: own.pairs };
-  }
-
-  #read(): Stored {
-    if (!isTaken(this.#path)) return { "nomos-run": "coverage 1", subjects: {}, findings: {} };
-    const stored = v.safeParse(schema, jsonIn(this.#path));
-    if (stored.success) return stored.output;
-    if (hasForeignCoverage(this.#folder)) throw foreignError(this.#path);
-    throw new CodedError(
-      "NR-HOST-WRITE",
-      `${this.#path} is damaged or from a later version, so the bug of each saved scenario is unknown`,
-      {
-        hint: "Restore it, or resolve its merge conflict. To do without it, move it away.",
-      },
-    );
-  }
-
-  /** Reads the file again each time, because another search may share it. */
-  #change(change: (stored: Stored) => void): void {
-    const stored = this.#read();
-    change(stored);
-    try {
-      mkdirSync(this.#folder, { recursive: true });
-    } catch (thrown) {
-      throw writeError(this.#folder, thrown, "file");
-    }
-    writeFileAtomicallySync(this.#path, `${JSON.stringify(stored, null, 2)}\n`);
+    const fresh = { build: this.build, trials: 0, themes: {}, repeats: {}, pairs: {}, reached: [] };
+    const own = subjects[this.subject] ?? fresh;
+    return own.build === this.build ? own : { ...fresh, trials: own.trials, pairs: own.pairs };
   }
 }

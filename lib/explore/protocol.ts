@@ -1,10 +1,12 @@
 /** The messages between a search and its workers. Each is one line of JSON. */
+
 import type { Problem } from "../plan/problem.ts";
 import type { WrittenDocument } from "../plan/written.ts";
 import type { SoughtFailure } from "../run/run.ts";
 import type { TrialSeeds } from "../search/families.ts";
 import type { Space } from "../search/space.ts";
 import type { Trial } from "../search/trial.ts";
+import type { Part } from "../search/triggers.ts";
 
 /** The values that all runs of a search share. */
 export interface Setting {
@@ -29,6 +31,8 @@ export type Job =
       readonly space: Space;
       readonly seeds: TrialSeeds;
       readonly mix?: readonly string[] | undefined;
+      /** What to leave out, because it has ended earlier trials. */
+      readonly avoid?: readonly Part[];
       /** The folder in which to save a snapshot if the trial finds no failure. */
       readonly snapshotTo?: string;
     }
@@ -36,6 +40,8 @@ export type Job =
   | { readonly type: "file"; readonly file: string; readonly round: number; readonly bisect?: BisectJob };
 
 export type DrawJob = Extract<Job, { type: "draw" }>;
+
+export type TrialJob = Exclude<Job, { type: "file" }>;
 
 interface BisectJob {
   /** The only expectation whose failures count. */

@@ -9,6 +9,7 @@ import { clamp, shortIds } from "../report/shorten.ts";
 import { neverReached, pairsOf } from "../search/coverage.ts";
 import { bugOf, identityOf } from "../search/failure.ts";
 import { HARMS, isPrivate, WORST_FIRST } from "../search/harm.ts";
+import { type LeadResult, openLeadsText } from "../search/inquiry.ts";
 import type { Rate } from "../search/shrink.ts";
 import { leastRate } from "../search/trial.ts";
 import { actName } from "../traffic/operations/plainest.ts";
@@ -62,12 +63,16 @@ export function exploreResult(search: Exploration) {
   const { coverage, options } = search;
   const { space, seed, shard, session, carried, memory } = options;
   const themes = carried?.themes.map(({ name }) => name) ?? [];
+  const verdict = verdictOf(search);
+  const leads = search.leads.results;
+  const { operations, counts: guided, corpus } = search.guide;
   const all = (keys: readonly string[], counts: ReadonlyMap<string, number>) =>
     Object.fromEntries(keys.map((key) => [key, counts.get(key) ?? 0]));
   return {
     v: 1,
     name: space.base.name,
-    ...verdictOf(search),
+    ...verdict,
+    why: verdict.why + openLeadsText(leads),
     seed,
     shard,
     seconds: session.seconds,
@@ -86,6 +91,11 @@ export function exploreResult(search: Exploration) {
     pairs: all(pairsOf(space.faults), coverage.pairs),
     states: Object.fromEntries(coverage.states),
     sometimes: Object.fromEntries(coverage.sometimes),
+    operations: all([...new Set([...operations, ...coverage.operations.keys()])], coverage.operations),
+    rules: Object.fromEntries(coverage.rules),
+    guidance: { ...guided, avoided: Object.fromEntries(guided.avoided), kept: corpus.trials.length },
+    leads,
+    repeats: search.followUps.runs,
     undecided: Object.fromEntries(coverage.undecided),
     reasons: Object.fromEntries(coverage.reasons),
     refused: Object.fromEntries(coverage.refused),
@@ -168,6 +178,7 @@ function exploreText(result: ExploreResult, screen: Screen): string {
     ["", savedBy.has("failed") ? 'to let a bug that you track pass, add .fail("its issue") to its scenario' : null],
     ["index", result.index, "whole"],
     ["earlier", earlier.trials > 0 ? `${counted(earlier.trials, "trial")} of other searches guided this one` : null],
+    ...guidanceRows(result.guidance),
     ...coverageRows(result, earlier.themes),
     ...[...Map.groupBy(Object.keys(leftOut), (theme) => leftOut[theme])].map(
       ([why, themes], i): Row => [i === 0 ? "left out" : "", `${themes.join(", ")}: ${why}`],
@@ -179,6 +190,7 @@ function exploreText(result: ExploreResult, screen: Screen): string {
   ];
   const blocks = [
     `Explored ${name} for ${duration(1_000 * seconds)} with the seed ${printable(seed)}\n${rowsText(rows, screen)}`,
+    ...(result.leads.length > 0 ? [leadsText(result.leads, screen)] : []),
     ...failures
       .toSorted((a, b) => WORST_FIRST.indexOf(a.harm) - WORST_FIRST.indexOf(b.harm))
       .map((failure) => failureText(failure, screen)),
@@ -199,11 +211,13 @@ type Counted =
   | "pairs"
   | "states"
   | "sometimes"
+  | "operations"
+  | "rules"
   | "refused";
 
 /** @param covered the themes that earlier searches have tried on this build */
 export function coverageRows(
-  result: Pick<ExploreResult, Counted | "trials" | "falseAlarm">,
+  result: Pick<ExploreResult, Counted | "trials" | "falseAlarm" | "leads">,
   covered: readonly string[] = [],
 ): Row[] {
   const reached = (counts: Counts) => Object.fromEntries(Object.entries(counts).filter(([, trials]) => trials > 0));
@@ -231,8 +245,11 @@ export function coverageRows(
       result.trials === 0 ? null : hasThemes ? pairsText(result.mixed, "themes") : pairsText(result.pairs, "kinds"),
     ],
     ["not reached", hasThemes ? never.join(", ") : null],
+    ["operations", outcomesText(result.operations, "kinds succeeded")],
+    ["rules", outcomesText(result.rules, "judged something")],
     ["known faults", countsText(result.known)],
-    ...warningRows(result.warnings),
+    // The leads say more about the same warnings.
+    ...(result.leads.length > 0 ? [] : warningRows(result.warnings)),
     ["states", countsText({ ...result.states, ...result.sometimes })],
     [
       "refused",
@@ -290,6 +307,45 @@ function countsText(counts: Counts): string {
     .sort(([, a], [, b]) => b - a)
     .map(([name, count]) => `${name} ${count}`)
     .join(", ");
+}
+
+function outcomesText(counts: Counts, did: string): string {
+  const { length } = Object.keys(counts);
+  const never = neverReached(Object.entries(counts));
+  return length === 0
+    ? ""
+    : `${length - never.length} of ${length} ${did}${never.length > 0 ? `; never ${never.join(", ")}` : ""}`;
+}
+
+function guidanceRows({ varied, aimed, avoided, kept }: ExploreResult["guidance"]): Row[] {
+  const parts = [
+    ...(varied > 0 ? [`${counted(varied, "trial")} varied one of the ${kept} that reached something new`] : []),
+    ...(aimed > 0 ? [`${counted(aimed, "trial")} aimed at what none had reached`] : []),
+  ];
+  const spared = Object.entries(avoided).sort(([, a], [, b]) => b - a);
+  return [
+    ["guidance", parts.join("; ")],
+    ["steered from", spared.map(([part, trials]) => `${part} (${counted(trials, "trial")})`).join(", ")],
+  ];
+}
+
+const MOST_OPEN_LEADS = 4;
+
+/** @param leads the most urgent first */
+export function leadsText(leads: readonly LeadResult[], screen: Screen): string {
+  const { open = [], finding = [], explained = [] } = Object.groupBy(leads, ({ state }) => state);
+  const more = open.length - MOST_OPEN_LEADS;
+  const rows = open.slice(0, MOST_OPEN_LEADS).flatMap(({ id, why, trials, folder, file }): Row[] => [
+    [trials > 0 ? counted(trials, "trial") : "earlier", `${id}: ${why}`],
+    ["", folder ?? file, "whole"],
+  ]);
+  const states = [
+    `${open.length} open`,
+    ...(finding.length > 0 ? [`${finding.length} in findings`] : []),
+    ...(explained.length > 0 ? [`${explained.length} explained`] : []),
+  ];
+  const rest: Row = ["", more > 0 ? `and ${more} more, which the index lists` : null];
+  return `${paintFor(screen)("bold", "Leads")}: ${states.join(", ")}\n${rowsText([...rows, rest], screen)}`;
 }
 
 function pairsText(pairs: Counts, of: string): string {

@@ -18,7 +18,9 @@ import type { Screen } from "../report/screen.ts";
 import { readRunFile } from "../run/run-report.ts";
 import { count, neverReached } from "../search/coverage.ts";
 import { identityOf } from "../search/failure.ts";
-import { coverageRows, type ExploreResult, type Row, rowsText, verdictLine } from "./results.ts";
+import { LEAD_STATES, type LeadResult, openLeadsText } from "../search/inquiry.ts";
+import { LEAD_KINDS } from "../search/lead.ts";
+import { coverageRows, type ExploreResult, leadsText, type Row, rowsText, verdictLine } from "./results.ts";
 
 const counts = v.record(v.string(), v.number());
 const COUNTS = {
@@ -31,10 +33,23 @@ const COUNTS = {
   pairs: counts,
   states: counts,
   sometimes: counts,
+  operations: v.optional(counts, {}),
+  rules: v.optional(counts, {}),
   undecided: counts,
   reasons: v.optional(counts, {}),
   refused: counts,
 };
+const lead = v.object({
+  id: v.string(),
+  kind: v.picklist(LEAD_KINDS),
+  text: v.string(),
+  state: v.picklist(LEAD_STATES),
+  why: v.string(),
+  trials: v.number(),
+  file: v.string(),
+  command: v.string(),
+  folder: v.nullable(v.string()),
+});
 const schema = v.object({
   v: v.literal(1),
   name: v.string(),
@@ -46,6 +61,7 @@ const schema = v.object({
   trials: v.number(),
   falseAlarm: v.number(),
   failures: v.array(v.object({ expectation: v.string(), finding: v.string(), summary: v.string(), file: v.string() })),
+  leads: v.optional(v.array(lead), []),
   ...COUNTS,
 });
 type ShardResult = v.InferOutput<typeof schema> & { readonly path: string };
@@ -80,8 +96,10 @@ export function joinSearches(paths: readonly string[], screen: Screen) {
       failures.map((one): Row => [`shard ${shard.index}`, `${identityOf(one)}: ${one.file}`, "whole"]),
     );
     const title = `Explored ${printable(name)} in ${counted(shards.length, "shard")}`;
-    const rows = rowsText([...coverageRows(totals), ...failures], screen);
-    const found = failures.map(([shard, text]) => `${shard}: ${text}`);
+    const leads = totals.leads.length > 0 ? `\n${leadsText(totals.leads, screen)}` : "";
+    const rows = rowsText([...coverageRows(totals), ...failures], screen) + leads;
+    const open = totals.leads.filter(({ state }) => state === "open").map(({ id, file }) => `open lead ${id}: ${file}`);
+    const found = [...failures.map(([shard, text]) => `${shard}: ${text}`), ...open];
     return { name, verdict, why, failures: found, text: `\n${title}\n${rows}\n${verdictLine(verdict, why, screen)}` };
   });
 }
@@ -111,15 +129,26 @@ function totalsOf(shards: readonly ShardResult[]) {
     pairs: sums("pairs"),
     states: sums("states"),
     sometimes: sums("sometimes"),
+    operations: sums("operations"),
+    rules: sums("rules"),
+    leads: joinedLeads(shards.flatMap(({ leads }) => leads)),
     undecided: sums("undecided"),
     reasons: sums("reasons"),
     refused: sums("refused"),
   };
 }
 
+/** A lead is open if one shard has left it open. */
+function joinedLeads(all: readonly LeadResult[]): readonly LeadResult[] {
+  const openFirst = all.toSorted((a, b) => LEAD_STATES.indexOf(a.state) - LEAD_STATES.indexOf(b.state));
+  return [...Map.groupBy(openFirst, ({ id }) => id).values()].map((same) =>
+    same.reduce((first, { trials }) => ({ ...first, trials: first.trials + trials })),
+  );
+}
+
 function verdictOf(
   shards: readonly ShardResult[],
-  { sometimes, trials }: ReturnType<typeof totalsOf>,
+  { sometimes, trials, leads }: ReturnType<typeof totalsOf>,
 ): { verdict: Verdict; why: string } {
   const absent = absentShards(shards.map(({ path, shard, name, of = name }) => ({ path, ...shard, of })));
   if (absent.length > 0) return { verdict: "error", why: `${names(absent)} left no result` };
@@ -130,6 +159,7 @@ function verdictOf(
   );
   if (verdict !== "passed") return { verdict, why: `shard ${worst.shard.index}/${worst.shard.count}: ${worst.why}` };
   const never = neverReached(Object.entries(sometimes));
-  if (never.length > 0) return { verdict: "inconclusive", why: `no trial reached ${names(never)}` };
-  return { verdict, why: `no failure in ${counted(trials, "trial")}` };
+  if (never.length > 0)
+    return { verdict: "inconclusive", why: `no trial reached ${names(never)}${openLeadsText(leads)}` };
+  return { verdict, why: `no failure in ${counted(trials, "trial")}${openLeadsText(leads)}` };
 }

@@ -39,6 +39,7 @@ const judgement = {
   findings: v.array(v.string()),
   details: v.optional(details),
   notJudged: v.optional(v.literal(true)),
+  cases: v.optional(v.record(v.string(), int)),
   violations: v.optional(findings),
   warnings: v.optional(findings),
   known: v.optional(occurrences),

@@ -17,6 +17,7 @@ const WORKLOADS = {
   inscriptions: ["inscribes", "sendsTexts"],
   "data-availability": ["inscribes", "sendsBlobs"],
   operations: ["sendsOperations"],
+  "odd-requests": ["sendsOddRequests"],
   chaos: ["injectsFaults"],
 } as const;
 
@@ -34,6 +35,8 @@ const FAULTS = {
   pause: ["hitsProcesses", "freezes"],
   wipe: ["hitsProcesses", "erasesState"],
   "power-cut": ["erasesState"],
+  declare: ["asksProvider"],
+  withdraw: ["asksProvider"],
   // These leave a node's process and disk alone, so it still answers requests.
   flap: ["endsByItself", "sparesRequests"],
   partition: ["sparesRequests"],

@@ -35,6 +35,8 @@ export interface Judgement {
    * doesn't change, but no output counts the check as passed.
    */
   readonly notJudged?: true | undefined;
+  /** For a check with several rules: how many cases each has judged. */
+  readonly cases?: Readonly<Record<string, number>> | undefined;
   /** The broken rules that made it fail, as values, at most 20. */
   readonly violations?: readonly Finding[] | undefined;
   /** Things that the reader should see although they fail nothing. */

@@ -32,7 +32,7 @@ export interface Unfinished {
 
 /** A search, joined from its shards. */
 export interface Searched extends Pick<RunReport, "name" | "verdict" | "why"> {
-  /** Each kind of failure, with the file that repeats it. */
+  /** Each kind of failure and each open lead, with the file that repeats it. */
   readonly failures: readonly string[];
 }
 

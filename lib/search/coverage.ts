@@ -18,12 +18,16 @@ export interface Coverage {
   readonly themes: readonly string[];
   /** The known faults that it met. */
   readonly known: readonly string[];
-  /** Its warnings, without numbers and names. A trial that passes keeps no folder, so nothing else shows them. */
+  /** Its warnings, without numbers and names. */
   readonly warnings: readonly string[];
   /** The types of operation that the build didn't take in their plainest form, each with what happened. */
   readonly untested?: Readonly<Record<string, string>>;
   /** The types of operation that it probed. */
   readonly probed?: readonly string[];
+  /** The kinds of operation that it began, and whether one of each kind succeeded. */
+  readonly operations: Readonly<Record<string, boolean>>;
+  /** Its checks and their rules, and whether each has judged something. */
+  readonly rules: Readonly<Record<string, boolean>>;
   /** True if a failure ended it early, or one of its workloads. */
   readonly isCut: boolean;
   /** The kind of each fault that took effect. */
@@ -90,6 +94,8 @@ export function coverageOf(
     warnings: [...new Set(judged.flatMap(warningsOf))],
     untested: Object.fromEntries(judged.flatMap(untestedIn)),
     probed: [...new Set([...events.flatMap(probedBy), ...judged.flatMap(untestedIn).map(([act]) => act)])],
+    operations: operationsIn(events, included),
+    rules: Object.fromEntries(judged.filter((one) => !asked.includes(one)).flatMap(rulesIn)),
     isCut: events.some(cutsShort),
     faults: kinds,
     states: Object.entries(states).flatMap(([state, isReached]) => (isReached ? [state] : [])),
@@ -97,6 +103,30 @@ export function coverageOf(
     undecided: open.map(({ expectation }) => expectation),
     reasons: [...new Set(open.map((one) => (isExcused(one) ? TROUBLED : reasonOf(one))))],
   };
+}
+
+/** An operation has succeeded if it came to its end, and a block has one of its transactions or one was wrong. */
+function operationsIn(events: readonly RunEvent[], included: ReadonlySet<string>): Record<string, boolean> {
+  const effective = new Set(
+    events.flatMap((event) => {
+      if (event.type !== "operation.made" && event.type !== "operation.claimed") return [];
+      const isWrong = event.type === "operation.made" && event.role === "wrong";
+      return isWrong || included.has(event.tx ?? "") ? event.n : [];
+    }),
+  );
+  const kinds: Record<string, boolean> = {};
+  for (const { n, action, outcome } of events.filter((event) => event.type === "action.ended")) {
+    const { kind } = action;
+    if (kind !== undefined) kinds[kind] ||= outcome === "done" && effective.has(n);
+  }
+  return kinds;
+}
+
+function rulesIn({ expectation, outcome, notJudged, cases = {} }: JudgedExpectation): [string, boolean][] {
+  return [
+    [expectation, outcome !== "inconclusive" && !notJudged],
+    ...Object.entries(cases).map(([rule, judged]): [string, boolean] => [rule, judged > 0]),
+  ];
 }
 
 function cutsShort(event: RunEvent): boolean {
@@ -147,6 +177,9 @@ export class CoverageTotals {
   readonly pairs = new Map<string, number>();
   readonly states = new Map<string, number>();
   readonly sometimes = new Map<string, number>();
+  /** The trials in which a kind of operation has succeeded, and those in which a rule has judged something. */
+  readonly operations = new Map<string, number>();
+  readonly rules = new Map<string, number>();
   readonly undecided = new Map<string, number>();
   readonly reasons = new Map<string, number>();
   readonly refused = new Map<string, number>();
@@ -161,7 +194,9 @@ export class CoverageTotals {
     }
     for (const name of coverage.warnings)
       count(this.warnings, this.warnings.has(name) || this.warnings.size < MOST_WARNINGS ? name : "others");
-    for (const [name, isReached] of Object.entries(coverage.sometimes)) count(this.sometimes, name, Number(isReached));
+    for (const list of ["sometimes", "operations", "rules"] as const) {
+      for (const [name, isReached] of Object.entries(coverage[list])) count(this[list], name, Number(isReached));
+    }
     for (const pair of pairsOf(coverage.faults)) count(this.pairs, pair);
     for (const pair of pairsOf(coverage.themes)) count(this.mixed, pair);
     for (const act of coverage.probed ?? []) {

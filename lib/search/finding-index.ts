@@ -1,5 +1,9 @@
-/** Writes the list of all findings of a folder. */
+/** Writes the list of all findings and leads of a folder. */
+
+import { shortIds } from "../diagnosis/words.ts";
+import { wholeWords } from "../evidence/text.ts";
 import { HARMS, type Harm, isPrivate, WORST_FIRST } from "./harm.ts";
+import type { LeadResult } from "./inquiry.ts";
 import { code, prose, sealed } from "./markdown.ts";
 
 const STATES = ["new", "known", "marked", "undecided", "gone"] as const;
@@ -13,9 +17,12 @@ export interface IndexEntry {
   readonly path: string;
 }
 
+/** `path` leads from the index to its scenario. */
+type LeadEntry = LeadResult & { readonly path: string };
+
 const STATE_WORDS = { new: "**new**", known: "known", marked: "known, marked", undecided: "undecided", gone: "gone" };
 
-export function findingIndex(entries: readonly IndexEntry[]): string {
+export function findingIndex(entries: readonly IndexEntry[], leads: readonly LeadEntry[] = []): string {
   const isGone = ({ state }: IndexEntry) => Number(state === "gone");
   const badness = ({ harm = "rule" }: IndexEntry) => WORST_FIRST.indexOf(harm);
   const age = ({ state }: IndexEntry) => STATES.indexOf(state);
@@ -24,13 +31,30 @@ export function findingIndex(entries: readonly IndexEntry[]): string {
       (a, b) => isGone(a) - isGone(b) || badness(a) - badness(b) || age(a) - age(b) || (a.path < b.path ? -1 : 1),
     )
     .map(({ state, title, harm, path }) => {
-      const link = encodeURIComponent(path).replaceAll("%2F", "/").replace(/[()]/g, "\\$&");
       const words = harm ? `${HARMS[harm]}${isPrivate(harm) ? " (**private**)" : ""}` : "";
-      return `| ${STATE_WORDS[state]} | ${words} | [${prose(title)}](${link}) |`;
+      return `| ${STATE_WORDS[state]} | ${words} | [${prose(title)}](${linkTo(path)}) |`;
     });
-  return sealed([
-    "# Findings",
+  const findings = [
     `The worst come first. A finding is *new* if the last search was the first to see it, *known* if it has shown again, and *gone* if neither its scenario nor a trial has shown it. It is *undecided* if its scenario had no verdict. A *marked* one has ${code(".fail")} in its scenario.`,
     ["| State | Harm | Finding |", "|---|---|---|", ...rows].join("\n"),
-  ]);
+  ];
+  return sealed(["# Findings", ...(rows.length > 0 ? findings : ["No check has failed."]), ...leadParts(leads)]);
+}
+
+function leadParts(leads: readonly LeadEntry[]): readonly string[] {
+  if (leads.length === 0) return [];
+  const rows = leads.map(({ state, id, text, why, trials, path, folder }) => {
+    const logs = folder === null ? "" : prose(folder);
+    const cells = [state === "open" ? "**open**" : state, `[${prose(id)}](${linkTo(path)})`, prose(why), trials];
+    return `| ${[...cells, prose(wholeWords(shortIds(text), 300)), logs].join(" | ")} |`;
+  });
+  return [
+    "## Leads",
+    "A lead looks odd, but fails no check. Each links to the scenario that first showed it.",
+    ["| State | Lead | Why | Trials | First seen | Logs |", "|---|---|---|--:|---|---|", ...rows].join("\n"),
+  ];
+}
+
+function linkTo(path: string): string {
+  return encodeURIComponent(path).replaceAll("%2F", "/").replace(/[()]/g, "\\$&");
 }

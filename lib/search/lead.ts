@@ -24,12 +24,14 @@ export interface Lead {
   readonly kind: (typeof LEAD_KINDS)[number];
   /** What this run has shown. */
   readonly text: string;
-  /** How often this run has shown it. */
+  /** How often this run has shown it. For an error, that is the average of the nodes that log it. */
   readonly count: number;
   /** When it first showed, counted from the start of the drive. */
   readonly atMs?: number | undefined;
   /** The start of an error's message, as the option `failOn` of `log-errors` takes it. */
   readonly stem?: string | undefined;
+  /** Set if an error first came while a fault was in force. */
+  readonly isDuringFault?: true | undefined;
   /** Set if the machine had trouble in this run. */
   readonly wasBusy?: true | undefined;
 }
@@ -58,11 +60,11 @@ const LONG = { silenceMs: 15_000, lagMs: 30_000 };
 
 /**
  * Returns the leads of a run, each once.
- * @param undecided the judgements that leave the run inconclusive
+ * @param undecided why the run is inconclusive
  */
 export function leadsIn(
   judged: readonly JudgedExpectation[],
-  undecided: readonly JudgedExpectation[],
+  undecided: readonly Parameters<typeof reasonOf>[0][],
   recorded: Recorded,
 ): readonly Lead[] {
   const { events } = recorded;
@@ -93,7 +95,9 @@ function ofWarning(expectation: string, { kind: warning, text, atMs, count = 1, 
   if (kind === null) return [];
   if (kind === "error") {
     const stem = stemOf(String(fields["template"]));
-    return [{ id: `${expectation}: ${stem}`, kind, text, count, atMs, stem }];
+    const ofNode = Math.round(count / Number(fields["nodes"] ?? 1));
+    const during = fields["fault"] ? { isDuringFault: true as const } : {};
+    return [{ id: `${expectation}: ${stem}`, kind, text, count: ofNode, atMs, stem, ...during }];
   }
   const id = [`${expectation}:`, warning, ...TELLING.flatMap((field) => fields[field] ?? [])].join(" ");
   return [{ id, kind: kind ?? "warning", text, count, atMs }];

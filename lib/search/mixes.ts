@@ -57,15 +57,21 @@ export class Mixes {
     this.#repeats = new Map(Object.entries(earlier.repeats));
   }
 
+  /** True while some theme waits for its first trial. */
+  get isOpening(): boolean {
+    return this.#firstTrials.length > 0;
+  }
+
   /**
    * Returns the themes of a trial. Numbers must rise, but a shard may skip some.
    * @param running the themes of the trials that are under way, which may still test them
+   * @param wanted the themes that the mix must have, unless a theme still waits for its first trial
    */
-  of(number: number, running: readonly string[] = []): readonly string[] {
+  of(number: number, running: readonly string[] = [], wanted?: readonly string[]): readonly string[] {
     let mix: readonly Theme[] = [];
     while (this.#number < number) {
       const random = randomStream(`${this.#seed}-${++this.#number}`, "explore", "mix");
-      const first = this.#nextFirst(running);
+      const first = this.#nextFirst(running) ?? (wanted && this.#themes.filter(({ name }) => wanted.includes(name)));
       mix = first?.reduce<readonly Theme[]>((some, theme) => this.#joined(some, theme), []) ?? this.#best(random);
       for (const pair of pairsOf(namesOf(mix))) count(this.#pairs, pair);
     }

@@ -2,11 +2,13 @@
  * A signal names something that a trial has reached, such as a message in a log. A search only compares signals: it
  * keeps a trial that has one which no earlier trial had. Each begins with its source, so that sources can't collide.
  */
+
 import { entryIn, stemOf } from "../evidence/log-groups.ts";
 import type { RunEvent } from "../model/events.ts";
 import { asTextLine } from "../model/log-json.ts";
 import { plainLine } from "../model/log-text.ts";
 import type { Coverage } from "./coverage.ts";
+import { reachedBy } from "./gaps.ts";
 
 /** A log in which every line differs must not make every trial new. */
 const MOST_OF_MODULE = 50;
@@ -28,11 +30,11 @@ export function logSignals(logs: Iterable<Iterable<string>>): readonly string[] 
 }
 
 /** Returns a signal for each state that a run has reached, and for each way in which a node has answered. */
-export function stateSignals({ states, faults, sometimes }: Coverage, events: readonly RunEvent[]): readonly string[] {
-  const reached = Object.keys(sometimes).filter((name) => sometimes[name]);
+export function stateSignals(coverage: Coverage, events: readonly RunEvent[]): readonly string[] {
+  const { states, sometimes } = coverage;
   const signals = [
-    ...[...states, ...reached].map((state) => `state ${state}`),
-    ...faults.map((kind) => `fault ${kind}`),
+    ...[...states, ...Object.keys(sometimes).filter((name) => sometimes[name])].map((state) => `state ${state}`),
+    ...reachedBy(coverage),
     ...events.flatMap(signalOf),
   ];
   return [...new Set(signals)];

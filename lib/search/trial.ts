@@ -46,6 +46,11 @@ export function isDecided({ verdict }: Trial): boolean {
   return verdict === "passed" || verdict === "failed";
 }
 
+/** Returns true if a failure has cut a run short, so that it may hide other bugs. */
+export function hasEndedEarly({ failures, run }: Trial): boolean {
+  return run?.coverage.isCut === true || failures.some(({ trace }) => trace?.role === "crash");
+}
+
 /** Returns how many runs must pass to rule out a failure that a run shows with probability `rate`. */
 export function runsToRuleOut(rate: number, confidence = 0.95): number {
   return Math.max(1, Math.ceil(Math.log(1 - confidence) / Math.log(1 - rate)));

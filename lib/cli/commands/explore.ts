@@ -155,6 +155,7 @@ export const exploreCommand: CommandDetail = {
       budgetMs,
       shrinkMs: shrinkMs ?? (loaded || budgetMs === Infinity ? usualBudgetMs(isSimulated) : undefined),
       untilFailure: args.has("until-failure"),
+      isUnguided: given.environment?.values.unguided,
     });
     if (space.faults.length === 0)
       session.note("no faults are drawn; .exploreWith({ faultCount: [1, 3] }) asks for some");

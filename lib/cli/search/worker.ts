@@ -24,6 +24,7 @@ import { falseAlarmOf } from "../../search/false-alarms.ts";
 import { leadsIn } from "../../search/lead.ts";
 import { stateSignals } from "../../search/signals.ts";
 import { startFailure } from "../../search/start-failure.ts";
+import { avoiding } from "../../search/triggers.ts";
 import { markedEnd } from "../../suite/outcome.ts";
 import { listenForSignals } from "../interrupts.ts";
 import { type LoadedPlan } from "../planning/load-plans.ts";
@@ -86,7 +87,9 @@ async function prepare(job: Job, setting: OpenSetting, world: World): Promise<Pr
   if (job.type === "document") return { resolved: planner.resolve(job.document), loaded: original, ...job.asTrial };
   if (job.type === "draw") {
     const { document, refused, themes } = drawScenario(job.space, job.seeds, planner, job.mix);
-    return { resolved: planner.resolve(document), loaded: original, refused, themes };
+    const leastFaults = job.mix ? 0 : job.space.faultCount[0];
+    const spared = avoiding(document, job.avoid ?? [], planner, leastFaults);
+    return { resolved: planner.resolve(spared), loaded: original, refused, themes };
   }
   const loaded = await setting.load(job.file);
   const given = settings.seed ?? loaded.plan.document.seed ?? settings.environment?.values.seed;
@@ -151,8 +154,9 @@ async function runJob(
     { folder: started.folder, plan, events, report, unstarted },
     must(withCustomNodeKind(parts.registry, customs).nodeKinds.get(plan.nodeKind), "the node kind"),
   );
-  const undecided = verdict === "inconclusive" ? judged.filter(({ outcome }) => outcome === "inconclusive") : [];
-  const leads = leadsIn(report.expectations, undecided, { plan, events });
+  const open = judged.filter(({ outcome }) => outcome === "inconclusive");
+  const undecided = open.length > 0 ? open : [{ expectation: "the run", summary: why }];
+  const leads = leadsIn(report.expectations, verdict === "inconclusive" ? undecided : [], { plan, events });
   const isEvidence = verdict === "failed" || (isTrial && leads.length > 0);
   const faults = fixedSchedule(plan, events);
   const run = {

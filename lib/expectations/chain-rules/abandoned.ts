@@ -31,6 +31,7 @@ export function* abandonedTransactionsReturn(facts: Facts): Iterable<Finding> {
       // Another change of branch may have taken them out again, and only just given them back.
       const settled = life.views.findLast(({ t }) => t <= next.at - RETURN_MS) ?? after;
       if (onlyBelow(facts, settled.tip, made.block).length > 0) continue;
+      facts.tally();
       const lost = onlyBelow(facts, before.tip, made.block).filter((tx) => abandoned.includes(tx));
       if (lost.length === 0) continue;
       const did = `left a branch ${atTime(after.t)}, but its next block ${short(made.block)} lacks ${counted(lost.length, "transaction")} that only that branch had, such as ${lost[0]}`;

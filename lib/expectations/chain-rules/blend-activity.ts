@@ -98,6 +98,7 @@ function missesOf(facts: Facts): readonly Misses[] {
       ({ epoch, members }) =>
         members.has(node) && since <= epoch && epoch + 1 < until && knewPrice(facts, node, epoch + 1),
     );
+    facts.tally(calm.filter(({ members }) => members.has(node)).length);
     if (missed.length === 0) return [];
     const chance = missed.reduce((product, { members }) => product * chanceOfNoProof(facts, members.size), 1);
     const numbers = missed.map(({ epoch }) => epoch);

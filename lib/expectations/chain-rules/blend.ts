@@ -9,6 +9,7 @@ import type { RunningNode } from "../../model/cluster.ts";
 import type { EventOf } from "../../model/events.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { serverErrorOf } from "../../model/status-error.ts";
+import { faultHas } from "../../model/traits.ts";
 import type { Finding } from "../../model/verdict.ts";
 import { KINDS } from "../../traffic/operations/kinds.ts";
 import { hadRoom } from "./abandoned.ts";
@@ -103,6 +104,7 @@ export function* membersMatchLedger(facts: Facts): Iterable<Finding> {
     for (const [epoch, samples] of Map.groupBy(own.filter(isSettled), ({ t }) => epochs.at(t))) {
       const [first, second] = samples;
       if (!first || !second || samples.some(({ isCore }) => isCore !== first.isCore)) continue;
+      facts.tally();
       const earlier = own.findLast(({ slot }) => epochs.ofTip(slot) <= epoch - DELAY_EPOCHS);
       const { surely, perhaps } = membersIn(epoch, atLeast(facts, earlier, first), first.providers, blend);
       const makesCore = (members: readonly string[]) =>
@@ -149,6 +151,7 @@ export function* coresHavePeers(facts: Facts): Iterable<Finding> {
     // A node that failed to dial in the epoch before may still be waiting to try again.
     const span = { from: epochs.start(epoch - 1), to: Math.min(last.t, epochs.start(epoch + 1)) };
     if (cores.size < 2 || facts.timeline.explains("lost-message", span)) continue;
+    facts.tally(cores.size);
     for (const own of cores.values()) {
       const latest = own.at(-1);
       if (!latest || own.length < LOOKS_PER_EPOCH / 2 || own.some(({ peers }) => peers !== 0)) continue;
@@ -160,6 +163,7 @@ export function* coresHavePeers(facts: Facts): Iterable<Finding> {
 
 /** A node carries out a provider's request that it has taken, unless a fault gets in the way. */
 export function* requestsTakeEffect(facts: Facts): Iterable<Finding> {
+  facts.tally(facts.all("fault.started").filter(({ kind }) => faultHas(kind, "asksProvider")).length);
   for (const dropped of facts.all("blend.dropped")) {
     const { request, since, blocks, isNonceTaken, t } = dropped;
     if (facts.timeline.explains("lost-message", { from: since - RECOVERY_MS, to: t })) continue;

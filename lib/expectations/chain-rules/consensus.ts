@@ -31,6 +31,7 @@ function* finalMove(facts: Facts, before: View, after: View, ended?: Life): Iter
   const overRestart = ended !== undefined;
   const [from, to] = [before.libHeight, after.libHeight];
   if (from === null || to === null || before.lib === after.lib) return;
+  facts.tally();
   const when = `${overRestart ? "over a restart " : ""}${atTime(after.t)}`;
   if (to < from) {
     const did = `took back final blocks ${when}: its last one fell from height ${from} to ${to}`;
@@ -58,6 +59,7 @@ export function* finalBlocksAreDeep(facts: Facts): Iterable<Finding> {
       const depth = height - libHeight;
       // A node that has lost blocks keeps its final one. Another rule reports the loss.
       const hasMoved = lib !== (life.views[i - 1] ?? view).lib;
+      if (hasMoved) facts.tally();
       const isEarly = hasMoved && libHeight > 0 && depth < k;
       if (!isEarly && !(depth > k && isOnlineAt(life, view))) continue;
       const did = `had its last final block ${counted(depth, "block")} below its tip ${atTime(t)}, but finality takes ${k}`;
@@ -72,6 +74,7 @@ export function* restartsKeepBlocks(facts: Facts): Iterable<Finding> {
     const stored = storedView(facts, life);
     const [first] = life.views;
     if (!stored || !first) continue;
+    facts.tally();
     // A node may get the lost blocks from its peers before it is first asked. Only its log shows the loss then.
     const { height = first.height, refusedFor = null } = loadOf(facts, life) ?? {};
     const to = Math.min(first.height, height);
@@ -90,6 +93,7 @@ export function* restoredStatesLoad(facts: Facts): Iterable<Finding> {
     const first = life?.views[0];
     if (!stored || !life || !first || life.isAltered) continue;
     if (renewals.some((later) => later.node === node && seq < later.seq && later.seq < first.seq)) continue;
+    facts.tally();
     // Beside running peers, only the log may show that the node began with less.
     const { height = first.height, refusedFor = null } = loadOf(facts, life) ?? {};
     const to = Math.min(first.height, height);
@@ -111,7 +115,9 @@ export function* chainsImprove(facts: Facts): Iterable<Finding> {
   const { tieBreak } = facts.plan.consensus;
   for (const life of facts.lives) {
     for (const [before, after] of steadyMoves(facts, life)) {
-      if (after.height > before.height || after.tip === before.tip) continue;
+      if (after.tip === before.tip) continue;
+      facts.tally();
+      if (after.height > before.height) continue;
       // While it bootstraps, a node judges forks that are deeper than k by their density, not by their length.
       if (!isOnlineAt(life, before) && (!keepsPlan(facts, life) || mayBeDeep(facts, before, after))) continue;
       const fields = { from: before.height, to: after.height, left: before.tip, block: after.tip };
@@ -142,10 +148,11 @@ function mayBeDeep(facts: Facts, before: View, after: View): boolean {
 }
 
 /** Each block has a later slot than its parent. */
-export function* slotsRise({ blocks }: Facts): Iterable<Finding> {
+export function* slotsRise({ blocks, tally }: Facts): Iterable<Finding> {
   for (const seen of blocks.values()) {
     const { block, height, slot } = seen;
     const parentSlot = blocks.get(seen.parent)?.slot;
+    if (parentSlot !== undefined) tally();
     if (parentSlot === undefined || slot > parentSlot) continue;
     const did = `accepted block ${short(block)} of slot ${slot} at height ${height}, although its parent has slot ${parentSlot}`;
     yield breach("slot-did-not-rise", seen, did, { block, slot, parentSlot });

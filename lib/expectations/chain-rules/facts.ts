@@ -40,6 +40,8 @@ export interface Facts extends Evidence {
   all<T extends EventType>(type: T): readonly EventOf<T>[];
   /** Returns true if another expectation already reports that the chain is too slow. */
   isPaceReported(): boolean;
+  /** Counts cases in which the rule could have been broken. */
+  tally(cases?: number): void;
 }
 
 /** A rule returns each breach that it finds. Only the first of each kind on each node is shown. */
@@ -64,6 +66,7 @@ export function factsOf(evidence: Evidence, falseAlarm: number, isPaceReported: 
     falseAlarm,
     all,
     isPaceReported,
+    tally: () => undefined,
   };
 }
 

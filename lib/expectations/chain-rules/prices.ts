@@ -55,6 +55,7 @@ export function* pricesFollowUse(facts: Facts): Iterable<Finding> {
       if (said === 0) yield wrong("price-fell-to-zero", "from which it can never rise; prices must be rounded up");
       else if (said !== first[price]) yield wrong("prices-differ", `but ${first.node} had ${first[price]}`);
       else if (parent && use && (price === "execution" || protocol.epochs)) {
+        facts.tally();
         const [least, most] = PRICES[price](parent, use);
         const due = least === most ? least : `${least} to ${most}`;
         if (said < least || said > most) {

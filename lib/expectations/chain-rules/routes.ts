@@ -38,6 +38,7 @@ const MISMATCHES: Readonly<Record<Mismatch["about"], { kind: string; did(found: 
 
 /** The routes for headers, blocks, branches and the time agree with the node's chain. */
 export function* routesAgree(facts: Facts): Iterable<Finding> {
+  facts.tally(facts.all("chain.audited").reduce((sum, { answers }) => sum + answers, 0));
   for (const found of facts.all("chain.mismatch")) {
     const { about, block, said, seen } = found;
     const life = lifeOf(facts, found);
@@ -99,6 +100,7 @@ interface Stream {
 /** The stream of final blocks has each block that becomes final: once, in order, and with its height. */
 export function* streamsAreWhole(facts: Facts): Iterable<Finding> {
   for (const stream of streamsOf(facts)) {
+    facts.tally(stream.lines.length);
     yield* wrongLines(facts, stream);
     yield* gaps(facts, stream);
   }

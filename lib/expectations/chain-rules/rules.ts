@@ -16,7 +16,7 @@ import {
   restoredStatesLoad,
   slotsRise,
 } from "./consensus.ts";
-import { type Facts, factsOf, type Rule } from "./facts.ts";
+import { factsOf, type Rule } from "./facts.ts";
 import { pricesFollowUse } from "./prices.ts";
 import { peersStayConnected, walletsAnswerAtOnce } from "./repairs.ts";
 import { noServerErrors, routesAgree, streamsAreWhole, streamsStayOpen } from "./routes.ts";
@@ -25,28 +25,29 @@ import { bootstrapsLast } from "./start-up.ts";
 import { chainMoves, leadersBuildOnTheirTips, tipsAreNotAhead } from "./time.ts";
 
 /** The rules whose breach fails the run, the gravest first. */
-const RULES: readonly Rule[] = [
-  finalBlocksStay,
-  restartsKeepBlocks,
-  restoredStatesLoad,
-  chainsImprove,
-  finalBlocksAreDeep,
-  slotsRise,
-  tipsAreNotAhead,
-  leadersBuildOnTheirTips,
-  pricesFollowUse,
-  estimatesCarryOver,
-  estimatesFollowBlocks,
-  bootstrapsLast,
-  membersMatchLedger,
-  providersStayActive,
-  coresHavePeers,
-  requestsTakeEffect,
-  abandonedTransactionsReturn,
-  routesAgree,
-  streamsAreWhole,
-  chainMoves,
-];
+const RULES = {
+  "final-blocks-stay": finalBlocksStay,
+  "restarts-keep-blocks": restartsKeepBlocks,
+  "restored-states-load": restoredStatesLoad,
+  "chains-improve": chainsImprove,
+  "final-blocks-are-deep": finalBlocksAreDeep,
+  "slots-rise": slotsRise,
+  "tips-are-not-ahead": tipsAreNotAhead,
+  "leaders-build-on-their-tips": leadersBuildOnTheirTips,
+  "prices-follow-use": pricesFollowUse,
+  "estimates-carry-over": estimatesCarryOver,
+  "estimates-follow-blocks": estimatesFollowBlocks,
+  "bootstraps-last": bootstrapsLast,
+  "members-match-ledger": membersMatchLedger,
+  "providers-stay-active": providersStayActive,
+  "cores-have-peers": coresHavePeers,
+  "requests-take-effect": requestsTakeEffect,
+  "abandoned-transactions-return": abandonedTransactionsReturn,
+  "routes-agree": routesAgree,
+  "streams-are-whole": streamsAreWhole,
+  "chain-moves": chainMoves,
+} satisfies Record<string, Rule>;
+export type RuleName = keyof typeof RULES;
 
 /** The rules whose breach is a warning. */
 const WARNINGS: readonly Rule[] = [
@@ -82,19 +83,28 @@ export function judgeRules(evidence: Evidence, falseAlarm: number, isPaceReporte
   const parts = examined.flatMap(([count, noun]) => (count === 0 ? [] : counted(count, noun)));
   const unknown = facts.protocol.isPlanned ? "" : "; those that need the nodes' settings are left out";
   const repaired = dials === 0 ? "" : `; the runner dialled a lost peer ${counted(dials, "time")}`;
-  return judgeViolations(evidence, {
+  const cases: Record<string, number> = {};
+  const broken = Object.entries(RULES).flatMap(([name, rule]) => {
+    let judged = 0;
+    const found = [...rule({ ...facts, tally: (more = 1) => void (judged += more) })];
+    cases[name] = Math.max(judged, found.length);
+    return found;
+  });
+  const warned = WARNINGS.flatMap((rule) => [...rule(facts)]);
+  const judgement = judgeViolations(evidence, {
     facts: `${names(parts)} keep the rules${unknown}${repaired}`,
     figures,
-    violations: breaches(RULES, facts, evidence),
-    warnings: breaches(WARNINGS, facts, evidence),
+    violations: firstOfLike(broken, evidence),
+    warnings: firstOfLike(warned, evidence),
   });
+  return { ...judgement, cases };
 }
 
 /**
  * A sick node breaks a rule with every block, so only the first of like findings is kept. Findings are alike if they
  * differ only in numbers and ids. One that a known fault or the machine explains is never like one that they don't.
  */
-function breaches(rules: readonly Rule[], facts: Facts, evidence: Evidence): readonly Finding[] {
+function firstOfLike(found: readonly Finding[], evidence: Evidence): readonly Finding[] {
   const known = new KnownFaults(evidence);
   const excuses = new Excuses(evidence.events);
   const likeness = (finding: Finding) => {
@@ -109,7 +119,6 @@ function breaches(rules: readonly Rule[], facts: Facts, evidence: Evidence): rea
       Object.values(others).filter((one) => typeof one !== "number"),
     ]);
   };
-  const found = rules.flatMap((rule) => [...rule(facts)]);
   return [...Map.groupBy(found, likeness).values()].flatMap(([first, ...more]) => {
     if (!first || more.length === 0) return first ?? [];
     return { ...first, text: `${first.text}; it happened ${more.length + 1} times`, count: more.length + 1 };

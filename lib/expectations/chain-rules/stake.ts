@@ -8,7 +8,7 @@ import type { Finding } from "../../model/verdict.ts";
 import { breach, type Facts, short } from "./facts.ts";
 
 /** Each change of epoch begins with the estimate that the change before it has made, on some branch. */
-export function* estimatesCarryOver({ all, slots }: Facts): Iterable<Finding> {
+export function* estimatesCarryOver({ all, slots, tally }: Facts): Iterable<Finding> {
   const made = Map.groupBy(
     all("chain.logged").flatMap(({ estimates }) => estimates),
     ({ toEpoch }) => toEpoch,
@@ -18,6 +18,7 @@ export function* estimatesCarryOver({ all, slots }: Facts): Iterable<Finding> {
     for (const { slot, fromEpoch, toEpoch, before, after } of estimates) {
       entered.set(toEpoch, after);
       const own = entered.get(fromEpoch);
+      if (own !== undefined) tally();
       if (own === undefined || made.get(fromEpoch)?.some((earlier) => earlier.after === before)) continue;
       const did = `used a total stake of ${before} in epoch ${fromEpoch}, although it had estimated ${own} for that epoch`;
       yield breach("estimate-not-used", { node, t: slotStart(slots, slot) }, did, {
@@ -47,6 +48,7 @@ export function* estimatesFollowBlocks(facts: Facts): Iterable<Finding> {
     const filled = filledSlots(facts, uncles, parent, epoch * epochs.slots, epochs);
     const [line] = lines;
     if (!line || filled === null) continue;
+    facts.tally();
     const dueAfter = (before: number) => nextEstimate(before, filled, passed, facts.plan.consensus.f, epochs);
     // Nodes round each step down, and numbers of 64 bits lose digits here.
     if (lines.some(({ before, after }) => Math.abs(after - dueAfter(before)) <= 2 * passed + before * 1e-9)) continue;

@@ -9,7 +9,7 @@ import { breach, type Facts } from "./facts.ts";
 const RECORDED_WITHIN_MS = 2_000;
 
 /** A node that comes with an empty disk, or says that it bootstraps, does so for the whole period of the plan. */
-export function* bootstrapsLast({ all, lives, plan }: Facts): Iterable<Finding> {
+export function* bootstrapsLast({ all, lives, plan, tally }: Facts): Iterable<Finding> {
   const periodMs = bootstrapMs(plan);
   // A step or a patch may give a node another period.
   if (periodMs === 0 || hasSteps(plan) || plan.programs) return;
@@ -23,6 +23,7 @@ export function* bootstrapsLast({ all, lives, plan }: Facts): Iterable<Finding> 
       : planned?.joinsLate && !plan.snapshot;
     const bootstraps = isEmpty || all("node.bootstrapping").some((one) => one.node === node && one.start === start);
     const tookMs = online.t - started.t;
+    if (bootstraps) tally();
     if (!bootstraps || tookMs + RECORDED_WITHIN_MS >= periodMs) continue;
     const did = `went online ${seconds(tookMs)} after its start, but its bootstrap period is ${formatDuration(periodMs)}`;
     yield breach("online-too-early", online, did, { tookMs: Math.round(tookMs), periodMs });

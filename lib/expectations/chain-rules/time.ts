@@ -39,6 +39,7 @@ export function* tipsAreNotAhead(facts: Facts): Iterable<Finding> {
     const latestAt = clockOf(life.node);
     for (const [before, view] of moves(life)) {
       const aheadMs = Math.round(slotStart(slots, view.slot) - latestAt(view.t));
+      if (view.tip !== before.tip) facts.tally();
       if (view.tip === before.tip || aheadMs <= allowedMs) continue;
       const did = `had block ${short(view.tip)} as its tip ${atTime(view.t)}, ${seconds(aheadMs)} before its clock reached that block's slot ${view.slot}`;
       const finding = breach("tip-ahead-of-clock", view, did, { block: view.tip, slot: view.slot, aheadMs });
@@ -77,6 +78,7 @@ export function* leadersBuildOnTheirTips(facts: Facts): Iterable<Finding> {
     if (!life || !keepsPlan(facts, life) || (life.ended?.t ?? t) < t) continue;
     const view = viewAt(life.views, before);
     const tip = view && isOnlineAt(life, view) ? blocks.get(view.tip) : undefined;
+    if (tip) facts.tally();
     if (!view || !tip || tip.height < height || tip.slot >= slot) continue;
     const did = `made block ${short(block)} of slot ${slot} at height ${height}, although its tip was already at height ${tip.height} before that slot`;
     const finding = breach("built-on-old-block", { node, t }, did, { block, height, slot, tipHeight: tip.height });
@@ -128,6 +130,7 @@ export function* chainMoves(facts: Facts): Iterable<Finding> {
     .sort((a, b) => a - b);
   // Without steps, `keep-up` prolongs a run that ends in a standstill, and judges it.
   const times = [openedAt, ...growths, ...(hasSteps(plan) ? [closedAt] : [])];
+  facts.tally(times.length - 1);
   // A standstill can begin in any slot, so the slots share the chance of a false alarm.
   const limit = facts.falseAlarm / Math.max(1, (closedAt - openedAt) / slots.slotMs);
   let chanceOfNone: ((slot: number) => number) | undefined;

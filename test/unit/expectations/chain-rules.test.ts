@@ -49,6 +49,12 @@ test("a run without the evidence for the rules is not judged", () => {
   assert.deepEqual([judge(grown(begun(), [1, 2, 3])).notJudged, kinds(grown(begun(), [1, 2, 3]))], [undefined, []]);
 });
 
+test("each rule counts the cases that it has judged", () => {
+  const casesOf = (run: Recording) => ["slots-rise", "restarts-keep-blocks"].map((rule) => judge(run).cases?.[rule]);
+  assert.deepEqual(casesOf(grown(begun(), [1, 2, 3, 4])), [3, 0]);
+  assert.deepEqual(casesOf(view(restarted(grown(begun(), [1, 2, 3, 4]), 9_000), 9_300, 4, 2)), [3, 1]);
+});
+
 test("a restart must keep blocks and finality, unless the disk was wiped", () => {
   const lost = (wipes: boolean) => {
     const run = grown(begun(), [1, 2, 3, 4]);

@@ -23,13 +23,14 @@ const word = (n: number) => String(n).replaceAll(/\d/g, (digit) => "ghijklmnop"[
 interface Setting {
   readonly before?: (recording: Recording) => unknown;
   readonly failOnUnusual?: boolean;
+  readonly failOn?: readonly string[];
   readonly isAttached?: boolean;
   readonly knownFaults?: readonly KnownFault[];
 }
 
 /** Judges the logs of the first nodes. */
 function judge(logs: readonly Iterable<string>[], setting: Setting = {}) {
-  const { before, failOnUnusual, isAttached, knownFaults = [] } = setting;
+  const { before, failOnUnusual, failOn, isAttached, knownFaults = [] } = setting;
   const recording = new Recording(plan).boot();
   before?.(recording);
   const context = {
@@ -44,7 +45,7 @@ function judge(logs: readonly Iterable<string>[], setting: Setting = {}) {
     events: { emit: recording.at.bind(recording, 90_000) },
     cluster: { log: (name: string) => logs[Number(name.at(-1))] ?? [], ...(!isAttached && { starts: {} }) },
   } as unknown as RunContext;
-  const options = optionsOf(logErrors, { failOnUnusual });
+  const options = optionsOf(logErrors, { failOnUnusual, failOn });
   logErrors.observing?.readLogs?.(context, options);
   return logErrors.judge({ ...recording.evidence(), knownFaults }, options);
 }
@@ -105,9 +106,15 @@ test("a block that can't be rebuilt is the known fault only if the node's own ch
 });
 
 test("an error that proves a bug fails the run without the option", () => {
-  const invalid = "Failed to create valid block during proposal: Body root mismatch";
+  const invalid = "Failed to prune ledger state for block 7 which should exist.";
   const { outcome, summary, warnings } = judge([[line(5, invalid), line(6, "disk full")]]);
   assert.deepEqual([outcome, summary, warnings?.length], ["failed", `1 error of validator-0, at 5s: ${invalid}`, 1]);
+});
+
+test("failOn fails only the errors that begin with its texts", () => {
+  const logs = [[line(5, "block 7 is too large: Size { bytes: 9 }"), line(6, "disk full")]];
+  const { outcome, violations = [], warnings = [] } = judge(logs, { failOn: ["block # is too large"] });
+  assert.deepEqual([outcome, violations.length, warnings.length], ["failed", 1, 1]);
 });
 
 test("a broken invariant or an invalid own block fails the run, but an own block that came too late doesn't", () => {

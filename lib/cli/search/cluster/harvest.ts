@@ -1,8 +1,10 @@
 /** Brings the findings and the evidence of a search from its Job to this machine. */
+
 import { mkdirSync, readFileSync, renameSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { PodFiles } from "../../../deployers/kubernetes/pod-files.ts";
 import { insideFolder } from "../../../deployers/managed/node-files.ts";
+import { LEADS_FOLDER } from "../../../explore/leads.ts";
 import { writeFileAtomically } from "../../../host/files/atomic-files.ts";
 import { attempt } from "../../../host/files/attempt.ts";
 import { writeError } from "../../../host/files/disk-errors.ts";
@@ -14,6 +16,8 @@ import { ERROR_FILE, LAYOUT_FILE, type Layout, LayoutSchema } from "./job-folder
 export const SEEN = "findings";
 /** Ends the name of a finding whose own name the user's changed file keeps. */
 const BESIDE = ".from-cluster";
+
+const IN_LEADS = new RegExp(`^${LEADS_FOLDER}/`);
 
 interface Harvest {
   readonly files: Pick<PodFiles, "list" | "copy" | "copyRun">;
@@ -40,8 +44,8 @@ export async function fetchFindings(
 ): Promise<void> {
   const from = join(layout.folder, layout.saved);
   const incoming = join(folder, "incoming");
-  // A search writes only at the top of its folder. A hidden file is still being written.
-  const names = (await files.list(from, signal)).filter((name) => /^[^./][^/]*$/.test(name));
+  // A search writes only at the top of its folder, and in that of the leads. A hidden file is still being written.
+  const names = (await files.list(from, signal)).filter((name) => /^[^./][^/]*$/.test(name.replace(IN_LEADS, "")));
   for (const name of names) {
     await files.copy(join(from, name), incoming, signal);
     const [seenPath, path] = [join(folder, SEEN, name), join(saved, name)];

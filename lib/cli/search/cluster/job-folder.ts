@@ -2,10 +2,13 @@
  * The files of a search in its Job. They lie there as they do on the user's machine, so that the imports, commands and
  * paths in a finding hold on both.
  */
+
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import * as v from "valibot";
 import { valueError } from "../../../core/refusals.ts";
+import { CORPUS_FILE } from "../../../explore/guide.ts";
+import { LEADS_FILE } from "../../../explore/leads.ts";
 import { attempt } from "../../../host/files/attempt.ts";
 import { bundleFolderOf, neededFiles } from "../../../loader/bundle.ts";
 import { folderContent } from "../../../loader/folder.ts";
@@ -45,7 +48,9 @@ export function jobFolder({ loaded, ...given }: Places, world: World) {
   const scenarios = existsSync(saved) ? folderContent(saved).files.map((file) => join(saved, file)) : [];
   const gone = scenarios.find((path) => !isFile(path));
   if (gone) throw valueError(`the saved scenario ${gone} is a link that leads nowhere`, "Mend the link, or remove it.");
-  const pages = namesIn(saved).filter((name) => name.endsWith(".md") || name === "coverage.json");
+  const pages = namesIn(saved).filter(
+    (name) => name.endsWith(".md") || ["coverage.json", CORPUS_FILE, LEADS_FILE].includes(name),
+  );
   const findings = [...scenarios, ...pages.map((name) => join(saved, name))].filter(isFile);
   const bundle = loaded && bundleFolderOf(loaded.path);
   const sources = [

@@ -1,0 +1,189 @@
+/** Repeats the scenarios of leads, within a share of the search's time. */
+import { Changes } from "../core/changes.ts";
+import { logErrors } from "../expectations/log-errors.ts";
+import type { WrittenDocument } from "../plan/written.ts";
+import { bugOf } from "../search/failure.ts";
+import { type Repeat, type Step, showHarm, standingOf, unprovoked } from "../search/inquiry.ts";
+import { resolvedIfValid } from "../search/planner.ts";
+import { withExpectation } from "../search/themes/theme.ts";
+import { hasEndedEarly, showsLead, type Trial } from "../search/trial.ts";
+import { withMoreBefore, withSeed } from "../search/variations.ts";
+import type { Findings } from "./findings.ts";
+import { byUrgency, type KeptLead, type Leads } from "./leads.ts";
+import { asError, type Means } from "./shrinking.ts";
+
+/** Repeats get at most this share of the time of all workers. */
+const SHARE = 0.25;
+/** A repeat is expected to take this many times as long as its trial. */
+const LENGTH: Readonly<Record<Step, number>> = { alone: 1, more: 1.5, calm: 1, strict: 1 };
+const STEP_WORDS: Readonly<Record<Step, string>> = {
+  alone: "alone",
+  more: "with more of what came before",
+  calm: "without faults and wrong input",
+  strict: "to fail on its error",
+};
+
+/** One run, which serves all leads of a scenario that wait for the same step. */
+interface Work {
+  readonly step: Step;
+  readonly leads: readonly [KeptLead, ...KeptLead[]];
+  /** The time that it is expected to take from all workers together. */
+  readonly seconds: number;
+}
+
+interface Parts {
+  readonly leads: Leads;
+  readonly findings: Findings;
+  /** Takes a repeat's failures as those of the trial with this number. */
+  onRun(trial: Trial, number: number): void;
+}
+
+export class FollowUps {
+  /** The number of repeats that have ended. */
+  runs = 0;
+  readonly #means: Means;
+  readonly #parts: Parts;
+  /** The scenarios that are being repeated. */
+  readonly #busy = new Set<string>();
+  /** The open leads of earlier searches that have no step left. Each search gives them one more repeat. */
+  readonly #again: Set<string>;
+  readonly #changes = new Changes();
+  #running = 0;
+  #isAlone = false;
+  #seconds = 0;
+
+  constructor(means: Means, parts: Parts) {
+    this.#means = means;
+    this.#parts = parts;
+    const stalled = parts.leads.all.filter((kept) => standingOf(kept).state === "open" && !standingOf(kept).next);
+    this.#again = new Set(stalled.map(({ lead }) => lead.id));
+  }
+
+  /** Makes a run that may share the machine. It waits while a repeat needs the machine alone. */
+  async beside<T>(run: () => Promise<T>): Promise<T> {
+    await this.#changes.until(() => !this.#isAlone && ++this.#running > 0);
+    return await run().finally(() => {
+      this.#running--;
+      this.#changes.notify();
+    });
+  }
+
+  async #alone<T>(run: () => Promise<T>): Promise<T> {
+    await this.#changes.until(() => !this.#isAlone && (this.#isAlone = true));
+    await this.#changes.until(() => this.#running === 0);
+    return await run().finally(() => {
+      this.#isAlone = false;
+      this.#changes.notify();
+    });
+  }
+
+  /** Makes repeats between trials, for as long as they have had less than their share of the time so far. */
+  async keepUp(signal: AbortSignal): Promise<void> {
+    const { session, jobs } = this.#means;
+    // A lead that is about to become a finding doesn't wait for its turn.
+    const isDue = ({ step }: Work) => step === "strict" || this.#seconds <= SHARE * jobs * session.seconds;
+    await this.#follow(isDue, signal);
+  }
+
+  /** Makes repeats after the last trial, until their number is that share of the trials, or enough for one lead. */
+  async finish(trials: number, signal: AbortSignal): Promise<void> {
+    const most = Math.max(Object.keys(LENGTH).length, SHARE * trials);
+    await this.#follow(() => this.runs + this.#busy.size < most, signal);
+  }
+
+  async #follow(isDue: (work: Work) => boolean, signal: AbortSignal): Promise<void> {
+    for (let work = this.#next(); work && isDue(work) && !signal.aborted; work = this.#next()) {
+      const [{ scenario }] = work.leads;
+      this.#busy.add(scenario);
+      await this.#repeat(work, signal).finally(() => this.#busy.delete(scenario));
+    }
+  }
+
+  #next(): Work | undefined {
+    const { session, jobs, budgetMs } = this.#means;
+    const { leads } = this.#parts;
+    const stepOf = (kept: KeptLead) => standingOf(kept).next ?? (this.#again.has(kept.lead.id) ? "more" : undefined);
+    const waiting = byUrgency(leads.all.filter((kept) => stepOf(kept) && !this.#busy.has(kept.scenario)));
+    const works = waiting.flatMap((kept): Work[] => {
+      const step = stepOf(kept) ?? "more";
+      const ownSeconds = LENGTH[step] * leads.scenarioOf(kept).seconds;
+      const seconds = ownSeconds * (step === "alone" ? jobs : 1);
+      const budget = budgetMs / 1_000;
+      if (session.seconds + ownSeconds > budget || this.#seconds + seconds > SHARE * jobs * budget) return [];
+      // A finding's scenario fails on its own error only, and only a lead of chance gets another lottery.
+      const shares = (other: KeptLead) =>
+        other !== kept &&
+        step !== "strict" &&
+        other.scenario === kept.scenario &&
+        stepOf(other) === step &&
+        isChance(other) === isChance(kept);
+      return [{ step, leads: [kept, ...waiting.filter(shares)], seconds }];
+    });
+    return works.find(({ step }) => step === "strict") ?? works[0];
+  }
+
+  async #repeat(work: Work, signal: AbortSignal): Promise<void> {
+    const { session, jobs } = this.#means;
+    const { leads, findings, onRun } = this.#parts;
+    const { step, leads: served } = work;
+    const number = leads.scenarioOf(served[0]).trial;
+    const job = { type: "document", document: this.#documentFor(work), asTrial: { themes: [] } } as const;
+    const run = () => session.workers.run(job, signal, (ended) => findings.wants(ended, number)).catch(asError);
+    const begunAt = session.seconds;
+    // Other workers must count on this time before it is used.
+    this.#seconds += work.seconds;
+    const trial = await (step === "alone" ? this.#alone(run) : this.beside(run));
+    this.#seconds += (session.seconds - begunAt) * (step === "alone" ? jobs : 1) - work.seconds;
+    if (trial.verdict === "interrupted") return;
+    this.runs++;
+    const fresh = findings.leadsOf(trial).find((failure) => !findings.groups.has(bugOf(failure)));
+    session.log(`trial ${number} again, ${STEP_WORDS[step]}: ${trial.verdict}`);
+    onRun(trial, number);
+    // A later trial may have given a lead another scenario meanwhile.
+    const current = served.filter((kept) => leads.all.includes(kept));
+    for (const { lead } of served) this.#again.delete(lead.id);
+    leads.update(
+      current.map((kept) => ({
+        ...kept,
+        repeats: [...kept.repeats, repeatOf(kept, step, trial)],
+        bug: bugShown(kept, step, trial, fresh && bugOf(fresh)),
+      })),
+    );
+  }
+
+  #documentFor({ step, leads: served }: Work): WrittenDocument {
+    const { planner } = this.#means.setting;
+    const [first] = served;
+    const { document } = this.#parts.leads.scenarioOf(first);
+    // The worker reports why a scenario of an earlier version is refused.
+    if (step === "alone" || !resolvedIfValid(document, planner)) return document;
+    if (step === "calm") return unprovoked(document);
+    const times = served.map(({ lead }) => lead.atMs);
+    if (step === "more") {
+      const more = withMoreBefore(document, times, planner);
+      return isChance(first) ? withSeed(more, `${document.seed}-${first.repeats.length + 1}`) : more;
+    }
+    const last = first.repeats.at(-1)?.step;
+    const shown = last === "calm" ? unprovoked(document) : last ? withMoreBefore(document, times, planner) : document;
+    return withExpectation(shown, logErrors.kind, { failOn: [first.lead.stem ?? ""] });
+  }
+}
+
+const isChance = ({ lead }: KeptLead) => lead.kind === "chance";
+
+function repeatOf({ lead }: KeptLead, step: Step, trial: Trial): Repeat {
+  const { verdict, leads = [] } = trial;
+  // Another doubt can hide an undecided check, but no line of a log.
+  const isWhole = lead.kind === "undecided" ? verdict === "passed" : verdict !== "error" && !hasEndedEarly(trial);
+  const count = leads.find(({ id }) => id === lead.id)?.count ?? (isWhole ? 0 : null);
+  return { step, count, hasHarm: showHarm(leads) };
+}
+
+/** Returns the bug into which a repeat has turned a lead. @param fresh a bug that no earlier run has shown */
+function bugShown({ lead }: KeptLead, step: Step, trial: Trial, fresh: string | undefined): string | undefined {
+  // Any other lead is gone from a run in which its check fails.
+  if (lead.stem === undefined) return fresh;
+  const { stem } = lead;
+  const own = step === "strict" ? trial.failures.find(({ finding }) => finding.includes(stem)) : undefined;
+  return own ? bugOf(own) : showsLead(trial, lead) ? fresh : undefined;
+}

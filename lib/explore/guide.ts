@@ -1,0 +1,213 @@
+/** Chooses what each trial does, from what earlier trials have reached and from what has ended them. */
+import { join } from "node:path";
+import * as v from "valibot";
+import type { Shard } from "../batch/shard.ts";
+import { Changes } from "../core/changes.ts";
+import { type Random, randomStream } from "../core/random.ts";
+import type { WrittenDocument } from "../plan/written.ts";
+import { Corpus, type CorpusContent } from "../search/corpus.ts";
+import { faultsOf, withFaults } from "../search/document.ts";
+import { Gaps, type Reach, reachedBy } from "../search/gaps.ts";
+import { Mixes, NOTHING_COVERED } from "../search/mixes.ts";
+import { possibleFaults, type Space } from "../search/space.ts";
+import type { Carried } from "../search/themes/carried.ts";
+import { hasEndedEarly, type Trial } from "../search/trial.ts";
+import { avoiding, type Part, partText, Triggers } from "../search/triggers.ts";
+import { varied } from "../search/variations.ts";
+import { KINDS } from "../traffic/operations/kinds.ts";
+import { carried as carriedBy } from "../traffic/operations/options.ts";
+import type { Memory } from "./memory.ts";
+import type { TrialJob } from "./protocol.ts";
+import type { Means } from "./shrinking.ts";
+import { DocumentSchema, StoredFile } from "./stored-file.ts";
+
+export interface GuideOptions extends Pick<Means, "session" | "setting"> {
+  readonly space: Space;
+  readonly seed: string;
+  readonly shard: Shard;
+  /** The folder of the saved scenarios. */
+  readonly saved: string;
+  /** Set for a search without a file. */
+  readonly carried?: Carried | undefined;
+  readonly memory?: Memory | undefined;
+  /** True if every trial is a fresh draw, to compare such a search with a guided one. */
+  readonly isUnguided?: boolean | undefined;
+}
+
+export const CORPUS_FILE = "corpus.json";
+
+const names = v.array(v.string());
+const kept = v.object({ document: DocumentSchema, themes: names, signals: names, varied: v.number() });
+const schema = v.object({
+  "nomos-run": v.literal("corpus 1"),
+  subjects: v.record(v.string(), v.object({ build: v.string(), seen: names, trials: v.array(kept) })),
+});
+interface Stored {
+  readonly "nomos-run": "corpus 1";
+  readonly subjects: Record<string, CorpusContent & { readonly build: string }>;
+}
+
+/** The shares of the later trials that vary a kept one, that aim at a gap, and that leave the triggers out. */
+const SHARES = { varying: 1 / 3, aiming: 1 / 3, avoiding: 3 / 4 };
+/** A search with a file begins with this many fresh draws. */
+const FIRST_DRAWS = { simulated: 32, real: 8 };
+/** A simulated trial knows the first half of the trials before it, or all but this many. The rest may still run. */
+const MOST_UNKNOWN = 512;
+/** A variation's drive is at most this many times as long as that of a fresh draw has been. */
+const MOST_GROWTH = 1.5;
+
+export class Guide {
+  readonly mixes: Mixes | undefined;
+  /** The kinds of operation that a search without a file can send. */
+  readonly operations: Reach["operations"] = [];
+  /** The trials that varied a kept one, those that aimed at a gap, and those that left each part out. */
+  readonly counts = { varied: 0, aimed: 0, avoided: new Map<string, number>() };
+  readonly #options: GuideOptions;
+  readonly #corpus: Corpus;
+  readonly #file: StoredFile<Stored> | undefined;
+  readonly #gaps: Gaps | undefined;
+  readonly #triggers = new Triggers();
+  /** The simulated trials that have ended, but may not guide yet. */
+  readonly #ended = new Map<number, Trial>();
+  readonly #changes = new Changes();
+  #known = 0;
+  #chosen = 0;
+  #mixed = 0;
+  #longestMs = 0;
+  #isClosed = false;
+
+  /** @throws CodedError NR-HOST-WRITE */
+  constructor(options: GuideOptions) {
+    const { carried, seed, memory, shard, saved, space, setting } = options;
+    this.#options = options;
+    // Shards must agree on the themes of each trial, whatever their machines remember.
+    this.mixes = carried && new Mixes(carried.themes, seed, (shard.count === 1 && memory?.earlier) || NOTHING_COVERED);
+    if (carried) {
+      const calm = setting.planner.resolve(withFaults(space.base, []), { lengthens: space.lengthens });
+      const features = setting.planner.kindOf(calm).chain?.operations?.(calm.plan).features;
+      this.operations = features ? carriedBy(KINDS, features) : [];
+      const reach = { themes: carried.themes, operations: this.operations, faults: possibleFaults(calm) };
+      this.#gaps = new Gaps(reach, memory?.earlier.reached ?? []);
+    }
+    // The kept trials of a file would outlive the changes to that file.
+    if (carried && memory && this.#isGuiding) {
+      const empty = (): Stored => ({ "nomos-run": "corpus 1", subjects: {} });
+      const format = { schema, empty, loss: "the kept trials are unknown", isCompact: true } as const;
+      this.#file = new StoredFile<Stored>(join(saved, CORPUS_FILE), format);
+    }
+    const earlier = this.#file?.read().subjects[memory?.subject ?? ""];
+    // A new build has to reach everything again, and the kept trials are a good way there.
+    this.#corpus = new Corpus(earlier && { ...earlier, seen: earlier.build === memory?.build ? earlier.seen : [] });
+  }
+
+  get #isGuiding(): boolean {
+    return !this.#options.isUnguided && this.#options.shard.count === 1;
+  }
+
+  get corpus(): CorpusContent {
+    return this.#corpus.content;
+  }
+
+  /**
+   * Returns the job of each trial of a family. A seed must give the same simulated trials whichever ends first, so
+   * this waits for the trials that may guide them.
+   * @param running returns the themes of the trials that are under way
+   */
+  async jobsOf(family: readonly number[], running: () => readonly string[]): Promise<Map<number, TrialJob>> {
+    const [first = 0] = family;
+    if (this.#isGuiding && this.#options.space.isSimulated) {
+      const known = first <= FIRST_DRAWS.simulated ? 0 : Math.max(Math.floor(first / 2), first - MOST_UNKNOWN);
+      await this.#changes.until(() => this.#isClosed || (this.#chosen === first - 1 && this.#learnUpTo(known)));
+    }
+    const jobs = new Map(family.map((number) => [number, this.#jobOf(number, first, running())]));
+    this.#chosen += family.length;
+    this.#changes.notify();
+    return jobs;
+  }
+
+  add(trial: Trial, number: number): void {
+    if (!this.#isGuiding) return;
+    if (this.#options.space.isSimulated && !this.#isClosed) this.#ended.set(number, trial);
+    else this.#learn(trial);
+    this.#changes.notify();
+  }
+
+  /** Says that no further trial begins, so that nobody waits for one. */
+  close(): void {
+    this.#isClosed = true;
+    for (const [, trial] of [...this.#ended].sort(([a], [b]) => a - b)) this.#learn(trial);
+    this.#ended.clear();
+    this.#changes.notify();
+  }
+
+  /** Returns false if one of these trials is still running. */
+  #learnUpTo(last: number): boolean {
+    while (this.#known < last) {
+      const trial = this.#ended.get(this.#known + 1);
+      if (!trial) return false;
+      this.#ended.delete(++this.#known);
+      this.#learn(trial);
+    }
+    return true;
+  }
+
+  #learn(trial: Trial): void {
+    const { run, verdict, signals = [] } = trial;
+    if (!run || verdict === "error" || verdict === "interrupted") return;
+    const { document, coverage } = run;
+    this.#gaps?.close(reachedBy(coverage));
+    this.#triggers.add(document, hasEndedEarly(trial));
+    // A variation of a failed trial would only fail again, and a grown chain is gone after the search.
+    if (verdict !== "passed" || document.snapshot !== this.#options.space.base.snapshot) return;
+    if (this.#corpus.add({ document, themes: coverage.themes, signals })) this.#store();
+  }
+
+  #store(): void {
+    const { memory, session } = this.#options;
+    if (!memory) return;
+    this.#file?.change(({ subjects }) => {
+      subjects[memory.subject] = { build: memory.build, ...session.hide(this.corpus) };
+    });
+  }
+
+  #jobOf(number: number, first: number, running: readonly string[]): TrialJob {
+    const { space, seed } = this.#options;
+    const draw = { type: "draw", space, seeds: { family: `${seed}-${first}`, trial: `${seed}-${number}` } } as const;
+    if (!this.#isGuiding) return { ...draw, mix: this.mixes?.of(number, running) };
+    const random = randomStream(draw.seeds.trial, "explore", "guide");
+    const isEarly = number <= FIRST_DRAWS[space.isSimulated ? "simulated" : "real"];
+    const isOpening = this.mixes ? this.mixes.isOpening || (space.isSimulated && isEarly) : isEarly;
+    const suspects = random.float() < SHARES.avoiding ? this.#triggers.suspects : [];
+    // The first trial of a theme must have that theme's faults.
+    const avoid = this.mixes?.isOpening ? suspects.filter(({ type }) => type !== "fault") : suspects;
+    const { avoided } = this.counts;
+    for (const part of avoid.map(partText)) avoided.set(part, (avoided.get(part) ?? 0) + 1);
+    const variation = !isOpening && random.float() < SHARES.varying && this.#variation(number, random, avoid);
+    if (variation) return variation;
+    const aim = !isOpening && random.float() < SHARES.aiming ? this.#gaps?.aim() : undefined;
+    if (aim) this.counts.aimed++;
+    const faults = space.faults.filter((kind) => !avoid.some(({ type, name }) => type === "fault" && name === kind));
+    const spared = faults.length > 0 ? { ...space, faults } : space;
+    return { ...draw, space: spared, avoid, mix: this.mixes?.of(++this.#mixed, running, aim) };
+  }
+
+  #variation(number: number, random: Random, avoid: readonly Part[]): TrialJob | undefined {
+    const { seed, setting, space, carried } = this.#options;
+    const { planner } = setting;
+    const parent = this.#corpus.take(random);
+    if (!parent) return undefined;
+    this.#longestMs ||= Math.max(...this.corpus.trials.map(({ document }) => document.durationMs ?? 0));
+    const [least, most] = carried ? [0, Infinity] : space.faultCount;
+    const mostMs = space.lengthens ? MOST_GROWTH * this.#longestMs : (parent.document.durationMs ?? 0);
+    const fits = (one: WrittenDocument) =>
+      (one.durationMs ?? 0) <= mostMs && least <= faultsOf(one).length && faultsOf(one).length <= most;
+    const document = varied(parent.document, { seed: `${seed}-${number}`, random, planner }, fits);
+    if (!document) return undefined;
+    this.counts.varied++;
+    return {
+      type: "document",
+      document: avoiding(document, avoid, planner, least),
+      asTrial: { themes: parent.themes },
+    };
+  }
+}

@@ -1,0 +1,234 @@
+/** The leads of a search and of those before it, each with the scenario and the logs of its first trial. */
+import { existsSync } from "node:fs";
+import { join, resolve } from "node:path";
+import * as v from "valibot";
+import { digestOf } from "../core/canonical-json.ts";
+import { must } from "../core/errors.ts";
+import { isTaken } from "../host/files/own-files.ts";
+import type { WrittenDocument } from "../plan/written.ts";
+import { bugOf } from "../search/failure.ts";
+import {
+  type Inquiry,
+  LEAD_STATES,
+  type LeadResult,
+  provocationIn,
+  STEPS,
+  showHarm,
+  standingOf,
+} from "../search/inquiry.ts";
+import { LEAD_KINDS, type Lead } from "../search/lead.ts";
+import { hasEndedEarly, type Trial } from "../search/trial.ts";
+import { FailureFile } from "./failure-file.ts";
+import type { Findings } from "./findings.ts";
+import type { FindingsOptions } from "./saved-scenarios.ts";
+import { DocumentSchema, isForeign, StoredFile } from "./stored-file.ts";
+
+/** A trial that is the first of some leads. */
+export interface LeadScenario {
+  readonly document: WrittenDocument;
+  readonly trial: number;
+  /** How long its run took. */
+  readonly seconds: number;
+  /** As the user would type it. */
+  readonly folder: string | null;
+}
+
+export interface KeptLead extends Inquiry {
+  /** The name of its scenario's file. */
+  readonly scenario: string;
+}
+
+export const LEADS_FILE = "leads.json";
+/** The files in this folder don't end in `.scenario.ts`, so no search runs them as saved findings. */
+export const LEADS_FOLDER = "leads";
+
+const flag = v.optional(v.literal(true));
+const fileName = v.pipe(v.string(), v.regex(/^[\w-]+\.ts$/));
+const keptLead = v.object({
+  lead: v.object({
+    id: v.string(),
+    kind: v.picklist(LEAD_KINDS),
+    text: v.string(),
+    count: v.number(),
+    atMs: v.optional(v.number()),
+    stem: v.optional(v.string()),
+    isDuringFault: flag,
+    wasBusy: flag,
+  }),
+  hasHarm: v.boolean(),
+  provocation: v.nullable(v.picklist(["faults", "wrong input"])),
+  repeats: v.array(v.object({ step: v.picklist(STEPS), count: v.nullable(v.number()), hasHarm: v.boolean() })),
+  bug: v.optional(v.string()),
+  scenario: fileName,
+});
+const scenario = v.object({
+  document: DocumentSchema,
+  trial: v.number(),
+  seconds: v.number(),
+  folder: v.nullable(v.string()),
+});
+const subject = v.pipe(
+  v.object({ leads: v.array(keptLead), scenarios: v.record(fileName, scenario) }),
+  v.check(({ leads, scenarios }) => leads.every((one) => one.scenario in scenarios)),
+);
+const schema = v.object({ "nomos-run": v.literal("leads 1"), subjects: v.record(v.string(), subject) });
+interface Stored {
+  readonly "nomos-run": "leads 1";
+  readonly subjects: Record<string, { leads: readonly KeptLead[]; scenarios: Record<string, LeadScenario> }>;
+}
+
+/** A node whose every error differs must not fill the disk. Further leads share one identity. */
+const MOST_LEADS = 200;
+const OTHERS = `further leads beyond ${MOST_LEADS}`;
+/** A search opens a settled lead again this often. */
+const MOST_REOPENINGS = 3;
+
+/** Gives the heading to the file of a trial that didn't fail. */
+const NO_FAILURE = { expectation: "no check, but has leads", finding: "", summary: "" };
+
+export class Leads {
+  readonly #options: FindingsOptions;
+  readonly #findings: Findings;
+  readonly #file: StoredFile<Stored> | undefined;
+  readonly #leads: Map<string, KeptLead>;
+  readonly #scenarios: Map<string, LeadScenario>;
+  /** What this search has done with each lead. */
+  readonly #own = new Map<string, { trials: number; openings: number }>();
+
+  /** @throws CodedError NR-HOST-WRITE */
+  constructor(options: FindingsOptions, findings: Findings) {
+    const { saved, memory } = options;
+    this.#options = options;
+    this.#findings = findings;
+    const path = join(saved, LEADS_FILE);
+    const empty = (): Stored => ({ "nomos-run": "leads 1", subjects: {} });
+    const format = { schema, empty, loss: "the leads of earlier searches are unknown", isCompact: true } as const;
+    this.#file = memory && !isForeign(path) ? new StoredFile<Stored>(path, format) : undefined;
+    const earlier = this.#file?.read().subjects[memory?.subject ?? ""];
+    this.#leads = new Map(earlier?.leads.map((one) => [one.lead.id, one]));
+    this.#scenarios = new Map(Object.entries(earlier?.scenarios ?? {}));
+  }
+
+  get all(): readonly KeptLead[] {
+    return [...this.#leads.values()];
+  }
+
+  scenarioOf({ scenario: name }: KeptLead): LeadScenario {
+    return must(this.#scenarios.get(name), `the scenario ${name}`);
+  }
+
+  /** The open leads come first, and the settled ones of earlier searches are left out unless they have come again. */
+  get results(): readonly LeadResult[] {
+    const { session, setting, saved } = this.#options;
+    const results = byUrgency(this.all).flatMap((kept): LeadResult[] => {
+      const { id, kind, text } = kept.lead;
+      const { state, why } = standingOf(kept);
+      const own = this.#own.get(id);
+      if (state !== "open" && !own) return [];
+      const file = session.shown(join(saved, LEADS_FOLDER, kept.scenario));
+      const command = session.commandLine(["run", file, ...setting.flags]);
+      const { folder: first } = this.scenarioOf(kept);
+      const folder = first !== null && existsSync(resolve(session.folder, first)) ? first : null;
+      return [{ id, kind, text, state, why, trials: own?.trials ?? 0, file, command, folder }];
+    });
+    return session.hide(results.sort((a, b) => LEAD_STATES.indexOf(a.state) - LEAD_STATES.indexOf(b.state)));
+  }
+
+  /** Returns true if a trial's scenario and logs would be kept. */
+  wants(trial: Trial): boolean {
+    return this.#leadsOf(trial).some((lead) => this.#opens(lead, trial));
+  }
+
+  add(trial: Trial, origin: Pick<LeadScenario, "trial" | "seconds">): void {
+    const { run, leads = [] } = trial;
+    if (!run) return;
+    const opened = this.#leadsOf(trial).filter((lead) => this.#opens(lead, trial));
+    for (const { id } of this.#leadsOf(trial)) this.#ownOf(id).trials++;
+    if (opened.length === 0) return;
+    const { document } = run;
+    const name = this.#keep(
+      { ...origin, document, folder: run.folder && this.#options.session.shown(run.folder) },
+      trial,
+    );
+    const facts = { hasHarm: showHarm(leads), provocation: provocationIn(document), bug: this.#causeOf(trial) };
+    for (const { id } of opened) this.#ownOf(id).openings++;
+    this.update(opened.map((lead) => ({ lead, ...facts, repeats: [], scenario: name })));
+  }
+
+  /** Stores these leads at once, so that a killed search loses nothing. */
+  update(changed: readonly KeptLead[]): void {
+    const { memory, session } = this.#options;
+    for (const kept of changed) {
+      this.#leads.set(kept.lead.id, kept);
+      this.#ownOf(kept.lead.id);
+    }
+    this.#file?.change(({ subjects }) => {
+      const key = memory?.subject ?? "";
+      const others = subjects[key]?.leads.filter(({ lead }) => !changed.some((one) => one.lead.id === lead.id)) ?? [];
+      const leads = [...others, ...changed];
+      const all = new Map([...Object.entries(subjects[key]?.scenarios ?? {}), ...this.#scenarios]);
+      const used = [...all].filter(([name]) => leads.some((one) => one.scenario === name));
+      subjects[key] = session.hide({ leads, scenarios: Object.fromEntries(used) });
+    });
+    this.#findings.listLeads(this.results);
+  }
+
+  #ownOf(id: string) {
+    const own = this.#own.get(id) ?? { trials: 0, openings: 0 };
+    this.#own.set(id, own);
+    return own;
+  }
+
+  #leadsOf({ leads = [] }: Trial): readonly Lead[] {
+    const hasRoom = ({ id }: Lead) => this.#leads.has(id) || this.#leads.size < MOST_LEADS;
+    const [other] = leads.filter((lead) => !hasRoom(lead));
+    return [...leads.filter(hasRoom), ...(other ? [{ ...other, id: OTHERS, kind: "warning" as const }] : [])];
+  }
+
+  /** Returns the bug that may have caused all else in a trial. A broken rule explains nothing but itself. */
+  #causeOf(trial: Trial): string | undefined {
+    const cause = this.#findings.leadsOf(trial).find(({ trace }) => hasEndedEarly(trial) || trace?.role !== "proof");
+    return cause && bugOf(cause);
+  }
+
+  /** Returns true if a lead is new, or if this trial says more than the one whose scenario it has. */
+  #opens(lead: Lead, trial: Trial): boolean {
+    const kept = this.#leads.get(lead.id);
+    if (!kept) return true;
+    if (this.#causeOf(trial) !== undefined) return false;
+    if ((this.#own.get(lead.id)?.openings ?? 0) > MOST_REOPENINGS) return false;
+    const { groups, known } = this.#findings;
+    if (kept.bug !== undefined) {
+      const isItself = kept.repeats.at(-1)?.step === "strict";
+      return !isItself || !(groups.has(kept.bug) || known.has(kept.bug));
+    }
+    if (lead.kind === "error" && !kept.hasHarm && showHarm(trial.leads ?? [])) return true;
+    if (standingOf(kept).state === "open") return false;
+    // Only a provoked error has an explanation that also holds for other trials.
+    const isProvoked = kept.repeats.at(-1)?.step === "calm" && trial.run && provocationIn(trial.run.document);
+    return !isProvoked;
+  }
+
+  /** Writes a scenario's file, and returns its name. */
+  #keep(kept: LeadScenario, { failures: [failure = NO_FAILURE] }: Trial): string {
+    const { saved, setting, session } = this.#options;
+    const name = `trial-${kept.trial}-${digestOf(session.hide(kept.document)).slice(-8)}.ts`;
+    const path = join(saved, LEADS_FOLDER, name);
+    if (!isTaken(path)) new FailureFile(path, failure, setting, session).write(kept.document);
+    this.#scenarios.set(name, kept);
+    return name;
+  }
+}
+
+/** An error that comes with harm is the likeliest bug, and what a busy machine has shown is the least likely. */
+export function byUrgency(leads: readonly KeptLead[]): KeptLead[] {
+  const rank = ({ lead }: KeptLead) => LEAD_KINDS.indexOf(lead.kind);
+  const isDoubtful = ({ lead }: KeptLead) => Number(lead.wasBusy === true && lead.kind !== "error");
+  return leads.toSorted(
+    (a, b) =>
+      Number(b.hasHarm) - Number(a.hasHarm) ||
+      isDoubtful(a) - isDoubtful(b) ||
+      rank(a) - rank(b) ||
+      b.lead.count - a.lead.count,
+  );
+}

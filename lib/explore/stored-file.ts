@@ -1,0 +1,77 @@
+/** A JSON file in the folder of the findings. Searches may share it, so each change reads it again. */
+import { mkdirSync, readFileSync } from "node:fs";
+import { dirname } from "node:path";
+import * as v from "valibot";
+import { CodedError } from "../core/errors.ts";
+import { writeFileAtomicallySync } from "../host/files/atomic-files.ts";
+import { attempt, jsonOrNull } from "../host/files/attempt.ts";
+import { writeError } from "../host/files/disk-errors.ts";
+import { foreignError, isTaken } from "../host/files/own-files.ts";
+import type { WrittenDocument } from "../plan/written.ts";
+
+const pieces = v.array(v.object({ kind: v.string(), name: v.string(), options: v.object({}) }));
+const outline = v.object({
+  topology: v.object({ stakes: v.object({}), configPatches: v.object({}) }),
+  consensus: v.object({}),
+  wallets: v.object({}),
+  workloads: pieces,
+  expectations: pieces,
+  without: v.array(v.string()),
+  setup: v.array(v.unknown()),
+});
+/** The checks of `plan` judge the values, before the scenario is used. */
+export const DocumentSchema = v.custom<WrittenDocument>((value) => v.is(outline, value));
+
+function jsonIn(path: string): unknown {
+  return jsonOrNull(attempt(() => readFileSync(path, "utf8"))?.replace(/^\uFEFF/, "") ?? "");
+}
+
+/** Returns true if a file belongs to another tool. One that isn't JSON may have been ours. */
+export function isForeign(path: string): boolean {
+  const json = jsonIn(path);
+  return typeof json === "object" && json !== null && !("nomos-run" in json);
+}
+
+export interface Format<Content> {
+  readonly schema: v.GenericSchema<unknown, Content>;
+  empty(): Content;
+  /** What follows if the file is damaged. */
+  readonly loss: string;
+  /** True for a large file that nobody reads. */
+  readonly isCompact?: true;
+}
+
+export class StoredFile<Content> {
+  readonly #path: string;
+  readonly #format: Format<Content>;
+
+  constructor(path: string, format: Format<Content>) {
+    this.#path = path;
+    this.#format = format;
+  }
+
+  /** @throws CodedError NR-HOST-WRITE */
+  read(): Content {
+    const { schema, empty, loss } = this.#format;
+    if (!isTaken(this.#path)) return empty();
+    const stored = v.safeParse(schema, jsonIn(this.#path));
+    if (stored.success) return stored.output;
+    if (isForeign(this.#path)) throw foreignError(this.#path);
+    throw new CodedError("NR-HOST-WRITE", `${this.#path} is damaged or from a later version, so ${loss}`, {
+      hint: "Restore it, or resolve its merge conflict. To do without it, move it away.",
+    });
+  }
+
+  /** @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */
+  change(change: (content: Content) => void): void {
+    const content = this.read();
+    change(content);
+    const folder = dirname(this.#path);
+    try {
+      mkdirSync(folder, { recursive: true });
+    } catch (thrown) {
+      throw writeError(folder, thrown, "file");
+    }
+    writeFileAtomicallySync(this.#path, `${JSON.stringify(content, null, this.#format.isCompact ? 0 : 2)}\n`);
+  }
+}

@@ -1,0 +1,95 @@
+/** Finds what no trial has reached yet, and the themes that can reach it. */
+import type { RuleName } from "../expectations/chain-rules/rules.ts";
+import type { OperationKind } from "../traffic/operations/kinds.ts";
+import { type Coverage, count } from "./coverage.ts";
+import { partitions, restarts, transfers } from "./themes/basic.ts";
+import { bootstrap, providers } from "./themes/outages.ts";
+import { blend, shortEpochs } from "./themes/settings.ts";
+import type { Theme } from "./themes/theme.ts";
+import { bursts, channels, largeMessages, nodeWallets, payments, wrongTransactions } from "./themes/traffic.ts";
+
+/** The themes of a trial in which a kind of operation can succeed. */
+const FOR_OPERATION: Readonly<Record<OperationKind, readonly Theme[]>> = {
+  payment: [payments],
+  split: [payments],
+  join: [payments],
+  chain: [payments],
+  rivals: [payments],
+  repeat: [payments],
+  message: [channels],
+  configuration: [channels],
+  deposit: [channels],
+  withdrawal: [channels],
+  "large-message": [largeMessages],
+  declaration: [nodeWallets],
+  funded: [nodeWallets],
+  claim: [nodeWallets, shortEpochs],
+  wrong: [wrongTransactions],
+  "byte-burst": [bursts],
+  "count-burst": [bursts],
+};
+
+/** The themes of a trial in which a rule can apply. The other rules need no theme, or no theme helps them. */
+const FOR_RULE: Readonly<Partial<Record<RuleName, readonly Theme[]>>> = {
+  "restarts-keep-blocks": [restarts],
+  "estimates-carry-over": [shortEpochs],
+  "estimates-follow-blocks": [shortEpochs],
+  "bootstraps-last": [bootstrap],
+  "members-match-ledger": [blend],
+  "providers-stay-active": [blend],
+  "cores-have-peers": [blend],
+  "requests-take-effect": [providers],
+  "abandoned-transactions-return": [transfers, partitions],
+};
+
+/** Returns the names of all that a trial has reached and that can be a gap. */
+export function reachedBy({ operations, rules, faults }: Pick<Coverage, "operations" | "rules" | "faults">): string[] {
+  const reached = (all: Coverage["rules"]) => Object.keys(all).filter((name) => all[name]);
+  return [
+    ...reached(operations).map((kind) => `operation ${kind}`),
+    ...reached(rules).map((rule) => `rule ${rule}`),
+    ...new Set(faults.map((kind) => `fault ${kind}`)),
+  ];
+}
+
+/** A gap that this many trials have aimed at is probably out of reach. */
+const MOST_TRIES = 4;
+
+/** What the nodes and the backend of a search can carry. */
+export interface Reach {
+  readonly themes: readonly Theme[];
+  readonly operations: readonly OperationKind[];
+  readonly faults: readonly string[];
+}
+
+export class Gaps {
+  readonly #open: Map<string, readonly Theme[]>;
+  readonly #tries = new Map<string, number>();
+
+  /** @param reached what earlier searches have reached on this build */
+  constructor({ themes, operations, faults }: Reach, reached: readonly string[]) {
+    const drawing = (kind: string) => themes.filter((theme) => theme.faults?.some((one) => one === kind)).slice(-1);
+    const all: (readonly [string, readonly Theme[]])[] = [
+      ...operations.map((kind) => [`operation ${kind}`, FOR_OPERATION[kind]] as const),
+      ...Object.entries(FOR_RULE).map(([rule, needed]) => [`rule ${rule}`, needed] as const),
+      ...faults.map((kind) => [`fault ${kind}`, drawing(kind)] as const),
+    ];
+    const isCarried = ({ name }: Theme) => themes.some((theme) => theme.name === name);
+    this.#open = new Map(all.filter(([, needed]) => needed.length > 0 && needed.every(isCarried)));
+    this.close(reached);
+  }
+
+  close(reached: readonly string[]): void {
+    for (const name of reached) this.#open.delete(name);
+  }
+
+  /** Returns the themes for the gap that has had the fewest tries. Undefined if none is worth another. */
+  aim(): readonly string[] | undefined {
+    const tries = (name: string) => this.#tries.get(name) ?? 0;
+    const [next] = [...this.#open].filter(([name]) => tries(name) < MOST_TRIES).sort(([a], [b]) => tries(a) - tries(b));
+    if (!next) return undefined;
+    const [, needed] = next;
+    for (const [name, own] of this.#open) if (own.every((theme) => needed.includes(theme))) count(this.#tries, name);
+    return needed.map(({ name }) => name);
+  }
+}

@@ -1,0 +1,132 @@
+/** Decides from the repeats of a lead what it is, and which repeat comes next. */
+import { counted } from "../evidence/text.ts";
+import type { WrittenDocument } from "../plan/written.ts";
+import { actionsOf, type Listed, withActions } from "./actions.ts";
+import { faultsOf, withFaults } from "./document.ts";
+import type { Lead } from "./lead.ts";
+
+/**
+ * `alone`: the same scenario, while no other run competes for the machine. `more`: with more of what came just before.
+ * `calm`: without faults and wrong input. `strict`: with a check that fails on the error.
+ */
+export const STEPS = ["alone", "more", "calm", "strict"] as const;
+export type Step = (typeof STEPS)[number];
+
+export interface Repeat {
+  readonly step: Step;
+  /** How often it showed the lead. Null if it didn't, but may have ended before it could. */
+  readonly count: number | null;
+  /** True if it left a check undecided or needed a tolerance, although the machine had no trouble. */
+  readonly hasHarm: boolean;
+}
+
+/** What is known about a lead. */
+export interface Inquiry {
+  /** As the trial of its scenario has shown it. */
+  readonly lead: Lead;
+  readonly hasHarm: boolean;
+  /** What its scenario does that a node may rightly complain about. */
+  readonly provocation: "faults" | "wrong input" | null;
+  readonly repeats: readonly Repeat[];
+  /** The bug of the finding that it belongs to. */
+  readonly bug?: string | undefined;
+}
+
+export const LEAD_STATES = ["open", "finding", "explained"] as const;
+
+export interface Standing {
+  readonly state: (typeof LEAD_STATES)[number];
+  readonly why: string;
+  readonly next?: Step;
+}
+
+/** A lead as the results of a search show it. Its paths are as the user would type them. */
+export interface LeadResult extends Pick<Lead, "id" | "kind" | "text">, Pick<Standing, "state" | "why"> {
+  /** The trials of this search that have shown it. */
+  readonly trials: number;
+  readonly file: string;
+  readonly command: string;
+  readonly folder: string | null;
+}
+
+/** An error repeats if each of its nodes logs it this often. */
+const REPEATING = 3;
+/** A lead is gone after this many repeats without it. Each search makes one of them. */
+const MOST_MISSES = 3;
+
+const open = (why: string, next?: Step): Standing => ({ state: "open", why, ...(next && { next }) });
+const explained = (why: string): Standing => ({ state: "explained", why });
+const WAITING = "no repeat has been made yet";
+
+export function standingOf(inquiry: Inquiry): Standing {
+  const { lead, bug, hasHarm, repeats } = inquiry;
+  if (bug !== undefined) return { state: "finding", why: `it belongs to the finding ${bug}` };
+  const last = (step: Step) => repeats.findLast((one) => one.step === step);
+  const isError = lead.kind === "error";
+  if (lead.wasBusy && !isError) {
+    const alone = last("alone");
+    if (!alone) return open(`the machine was busy, and ${WAITING}`, "alone");
+    if (alone.count === 0) return explained("the machine was busy, and a repeat alone didn't show it");
+  }
+  if (isError && hasHarm && lead.count >= REPEATING && !last("strict"))
+    return open(`it repeats and comes with harm, but ${WAITING}`, "strict");
+  const more = last("more");
+  if (!more) return open(repeats.length === 0 ? WAITING : "it waits for a longer repeat", "more");
+  if (more.count === null) return open("its repeat couldn't be judged");
+  if (more.count === 0) return afterMiss(inquiry);
+  if (isError) return ofError(inquiry, { ...more, count: more.count }, last);
+  return open(`it came again in a longer repeat, but ${lead.kind === "undecided" ? "nothing" : "no check"} failed`);
+}
+
+function afterMiss({ lead, repeats }: Inquiry): Standing {
+  if (lead.kind === "undecided") return explained("a longer repeat was judged, and passed");
+  if (lead.kind === "chance") return explained("a longer repeat with another lottery didn't show it");
+  const sinceShown = repeats.slice(repeats.findLastIndex(({ count }) => count) + 1);
+  const misses = sinceShown.filter(({ step, count }) => step === "more" && count === 0).length;
+  const why = `it didn't come again in ${counted(misses, "longer repeat")}`;
+  return misses >= MOST_MISSES ? explained(why) : open(why);
+}
+
+/** An error that repeats is a finding if it comes with harm, or if nothing provokes it. */
+function ofError(
+  { lead, provocation, hasHarm }: Inquiry,
+  more: Repeat & { readonly count: number },
+  last: (step: Step) => Repeat | undefined,
+): Standing {
+  const strict = (why: string) => (last("strict") ? open(`${why}, but not in every run`) : open(why, "strict"));
+  if (more.hasHarm && more.count >= REPEATING) return strict("it repeats, and comes with harm");
+  const calm = provocation === null ? more : last("calm");
+  if (!calm) return open("it came again in a longer repeat", "calm");
+  if (calm.count === null) return open(`it came again, and the repeat without ${provocation} couldn't be judged`);
+  if (calm.count >= REPEATING) return strict("it repeats without faults and wrong input");
+  if (calm.count > 0) return open("it comes now and then without faults and wrong input");
+  if (hasHarm || more.hasHarm) return open(`it needs ${provocation}, and has come with harm`);
+  // An error that outlasts its fault may show damage that no check sees.
+  const isPassing = provocation === "wrong input" || (lead.isDuringFault && more.count < REPEATING);
+  const why = `it needs ${provocation}, and more of that did no harm`;
+  return isPassing ? explained(why) : open(why);
+}
+
+/** Returns true if these leads of one run show that something went badly, which the machine doesn't explain. */
+export function showHarm(leads: readonly Lead[]): boolean {
+  return leads.some(({ kind, wasBusy }) => (kind === "undecided" || kind === "tolerance") && !wasBusy);
+}
+
+/** Of rivals, one must be refused. */
+const isWrong = ({ action: { route, kind } }: Listed) => route !== undefined || kind === "wrong" || kind === "rivals";
+
+export function provocationIn(document: WrittenDocument): Inquiry["provocation"] {
+  if (faultsOf(document).length > 0) return "faults";
+  return actionsOf(document).some(isWrong) ? "wrong input" : null;
+}
+
+export function unprovoked(document: WrittenDocument): WrittenDocument {
+  const valid = actionsOf(document).filter((one) => !isWrong(one));
+  return withActions(withFaults(document, []), valid);
+}
+
+/** Returns the end of a verdict's line. */
+export function openLeadsText(leads: readonly Pick<LeadResult, "state">[]): string {
+  const { length } = leads.filter(({ state }) => state === "open");
+  return length === 0 ? "" : `; ${counted(length, "open lead")}`;
+}

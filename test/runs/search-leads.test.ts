@@ -1,0 +1,46 @@
+import assert from "node:assert/strict";
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import type { ExploreResult } from "../../lib/explore/results.ts";
+import { nomosRun, scratch } from "../support/program.ts";
+import { writeBuggy } from "../support/search.ts";
+
+/** Prepares a search of nodes that log an error in every tenth slot. */
+function searchOf(t: TestContext, drive: string, fromSlot: number) {
+  const cwd = scratch(t);
+  const calls = `.withRunDuration("${drive}").exploreWith({ nodes: 3, faultCount: 0 })`;
+  const file = writeBuggy(cwd, { kind: "keep-logging-errors", fromSlot }, 3, calls);
+  const words = ["explore", file, "--trials", "1", "--jobs", "1", "--shrink-budget", "0s", "--json"];
+  const explore = async (...flags: string[]) => {
+    const { code, stdout, stderr } = await nomosRun(t, [...words, ...flags], { cwd });
+    assert.ok(stdout, stderr);
+    return { code, ...(JSON.parse(stdout) as ExploreResult) };
+  };
+  return { cwd, explore };
+}
+
+test("an unknown error that repeats without a fault becomes a finding whose scenario fails", async (t) => {
+  const { cwd, explore } = searchOf(t, "60s", 0);
+  const { code, leads, failures, trials } = await explore("--seed", "1");
+  assert.deepEqual([code, trials, leads.map(({ state }) => state)], [1, 1, ["finding"]]);
+  const again = await nomosRun(t, ["run", failures[0]?.file ?? "", "--backend", "sim"], { cwd });
+  assert.equal(again.code, 1, again.stderr);
+  assert.match(again.stdout, /could not compact the store/);
+});
+
+test("a rare error stays an open lead with its scenario and logs, also in the next search and over shards", async (t) => {
+  const { cwd, explore } = searchOf(t, "14s", 18);
+  const first = await explore("--seed", "1");
+  const [lead] = first.leads;
+  assert.deepEqual([first.code, first.why, first.repeats], [0, "no failure in 1 trial; 1 open lead", 1]);
+  assert.equal(lead?.id, "log-errors: could not compact the store in slot #");
+  assert.match(readFileSync(join(cwd, lead.folder ?? "", "logs/validator-0.log"), "utf8"), /could not compact/);
+  assert.ok(existsSync(join(cwd, lead.file)));
+  assert.match(readFileSync(join(cwd, first.index ?? ""), "utf8"), /\*\*open\*\* \| \[log-errors: could not compact/);
+
+  const next = await explore("--shard", "1/1", "--seed", "2");
+  assert.deepEqual([next.saved, next.repeats, next.leads.map(({ file }) => file)], [{}, 1, [lead.file]]);
+  const { stdout } = await nomosRun(t, ["summary"], { cwd });
+  assert.match(stdout, /Leads: 1 open\n.*could not compact.*\nPASSED {2}no failure in 1 trial; 1 open lead/s);
+});

@@ -1,0 +1,97 @@
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { Guide, type GuideOptions } from "../../../../lib/explore/guide.ts";
+import { Memory } from "../../../../lib/explore/memory.ts";
+import type { TrialJob } from "../../../../lib/explore/protocol.ts";
+import { scenario } from "../../../../lib/index.ts";
+import { coverageOf } from "../../../../lib/search/coverage.ts";
+import { fixedFault, withFaults } from "../../../../lib/search/document.ts";
+import { families } from "../../../../lib/search/families.ts";
+import { badTime, restarts } from "../../../../lib/search/themes/basic.ts";
+import { inParallel, type Trial } from "../../../../lib/search/trial.ts";
+import { openSearch } from "../../../support/search-session.ts";
+import { plannerOf } from "../../search/support.ts";
+
+const written = scenario("three")
+  .topologyWith((t) => t.validators(3))
+  .enableNodeControl()
+  .withRunDuration("90s")
+  .seed("1")
+  .build();
+const { plan, customs } = plannerOf(written).resolve(written.document);
+const SHARD = { index: 1, count: 1 };
+
+/** Every third trial has a kill, which ends it. Each other one reaches something new. */
+function outcomeOf(number: number): Trial {
+  const isCut = number % 3 === 0;
+  const fault = fixedFault({ kind: isCut ? "kill" : "pause", targets: ["validator-1"] }, 10_000 + 100 * number);
+  const coverage = { ...coverageOf([], { plan, events: [] }, customs), isCut, refused: [], falseAlarm: 0 };
+  const run = {
+    document: withFaults(written.document, [fault]),
+    coverage,
+    naturalConflict: 0,
+    build: "",
+    folder: null,
+  };
+  return { verdict: isCut ? "failed" : "passed", why: "", failures: [], signals: [`signal ${number}`], run };
+}
+
+async function optionsFor(t: TestContext): Promise<GuideOptions> {
+  const opened = await openSearch(t, written);
+  const carried = { themes: [restarts, badTime], leftOut: {} };
+  return { ...opened, seed: "s", shard: SHARD, carried, memory: new Memory(opened.saved, "nodes", "one") };
+}
+
+/** Returns the jobs of 64 trials. With several lanes, later trials end before earlier ones. */
+async function jobsOf(guide: Guide, lanes: number): Promise<TrialJob[]> {
+  const waiting = families(64, true, SHARD);
+  const jobs: TrialJob[] = [];
+  await inParallel(lanes, async () => {
+    for (const family of waiting) {
+      for (const [number, job] of await guide.jobsOf(family, () => [])) {
+        jobs[number - 1] = job;
+        for (let turns = (number * 7) % 11; turns > 0; turns--) await new Promise(setImmediate);
+        guide.add(outcomeOf(number), number);
+      }
+    }
+  });
+  guide.close();
+  return jobs;
+}
+
+test("simulated trials vary kept ones and leave a trigger out, equally with any number of workers", async (t) => {
+  const guide = new Guide(await optionsFor(t));
+  const jobs = await jobsOf(guide, 1);
+  assert.ok(jobs.some(({ type }) => type === "document"));
+  assert.deepEqual([...guide.counts.avoided.keys()], ["fault kill"]);
+  assert.deepEqual(await jobsOf(new Guide(await optionsFor(t)), 6), jobs);
+});
+
+test("without guidance, and in a shard, every trial is a fresh draw", async (t) => {
+  for (const more of [{ isUnguided: true }, { shard: { index: 1, count: 2 } }]) {
+    const jobs = await jobsOf(new Guide({ ...(await optionsFor(t)), ...more }), 1);
+    assert.ok(jobs.every((job) => job.type === "draw" && !job.avoid));
+  }
+});
+
+test("the next search has the kept trials, a new build must reach their signals again, and damage is refused", async (t) => {
+  const options = await optionsFor(t);
+  const first = new Guide(options);
+  first.add(outcomeOf(1), 1);
+  first.close();
+  const sizes = (build: string) => {
+    const { seen, trials } = new Guide({ ...options, memory: new Memory(options.saved, "nodes", build) }).corpus;
+    return [seen.length, trials.length];
+  };
+  assert.deepEqual(
+    [sizes("one"), sizes("two")],
+    [
+      [1, 1],
+      [0, 1],
+    ],
+  );
+  writeFileSync(join(options.saved, "corpus.json"), "<<<<<<< ours");
+  assert.throws(() => sizes("one"), { code: "NR-HOST-WRITE" });
+});
