@@ -17,7 +17,7 @@ const REPEATS = join(RESULTS, "repeats.txt");
 
 const HELP = `scripts/test: runs every check and test that needs only this machine's processes
 
-usage: scripts/test [--quick] [--require compose,k8s,browser,deno,chroot,machine,etcd,prometheus,vitest,release,pipelines]
+usage: scripts/test [--quick] [--require compose,k8s,browser,deno,chroot,machine,etcd,prometheus,vitest,release,pipelines,llvm]
                     [--thorough] [--only TEXT] [--checks-only]
 
   --quick          run only the static checks and the short tests, which start no nodes. Takes less than a minute on two
@@ -58,6 +58,10 @@ const COMPONENTS = {
   pipelines: {
     there: () => existsSync(ACTIONLINT),
     get: "test/needs/pipelines/install, which needs micromamba; and apt-get install curl",
+  },
+  llvm: {
+    there: () => ["clang", "llvm-profdata", "llvm-cov"].every((tool) => existsSync(`/usr/bin/${tool}`)),
+    get: "apt-get install clang libclang-rt-dev llvm",
   },
   deno: { there: () => existsSync("node_modules/@deno"), get: "npm ci on Linux x64" },
 } as const;

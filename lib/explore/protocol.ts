@@ -53,6 +53,8 @@ export interface Request {
   readonly job: Job;
   /** The folder in which to make the run folder. */
   readonly out: string;
+  /** True if the search reads the counts of lines. */
+  readonly countsLines?: boolean | undefined;
 }
 
 /** The line that interrupts a worker's run. */
@@ -67,6 +69,8 @@ export type Reply =
       readonly isSpent: boolean;
       /** Set if a cluster has taken away the worker or a node. The run says nothing then, and is made again. */
       readonly isLost?: boolean;
+      /** The folder with the counts of lines. The search removes it. */
+      readonly counts?: string | undefined;
     }
   | { readonly refused: string; readonly problems: readonly Problem[] };
 

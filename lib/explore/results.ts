@@ -3,6 +3,7 @@
 import { counted, duration, names } from "../evidence/text.ts";
 import type { Verdict } from "../model/verdict.ts";
 import { chance } from "../plan/shown.ts";
+import { linesRows } from "../report/lines-rows.ts";
 import { printable, printableJson } from "../report/printable.ts";
 import { paintFor, type Screen } from "../report/screen.ts";
 import { clamp, shortIds } from "../report/shorten.ts";
@@ -100,6 +101,7 @@ export function exploreResult(search: Exploration) {
     reasons: Object.fromEntries(coverage.reasons),
     refused: Object.fromEntries(coverage.refused),
     falseAlarm: coverage.falseAlarm,
+    lines: session.workers.lines?.report,
     firstError: search.firstError,
     index: search.findings.index,
     failures: [...search.findings.groups.values()].map((group) => groupResult(group, search.findings)),
@@ -185,6 +187,7 @@ function exploreText(result: ExploreResult, screen: Screen): string {
     ),
     ...Object.entries(result.differences).map(([what, how], i): Row => [i === 0 ? "differs" : "", `${what}: ${how}`]),
     ...Object.values(result.untested).map((text, i): Row => [i === 0 ? "untested" : "", text]),
+    ...(result.lines ? linesRows(result.lines) : []),
     ["first error", result.firstError?.why],
     ["repeat", result.firstError?.command, "whole"],
   ];

@@ -13,6 +13,7 @@ import { writeFileAtomicallySync } from "../host/files/atomic-files.ts";
 import { jsonOrNull } from "../host/files/attempt.ts";
 import { type Proof, removeOwnFile, replaceable } from "../host/files/own-files.ts";
 import { VERDICTS_WORST_FIRST, type Verdict, worstVerdict } from "../model/verdict.ts";
+import { linesRows } from "../report/lines-rows.ts";
 import { printable } from "../report/printable.ts";
 import type { Screen } from "../report/screen.ts";
 import { readRunFile } from "../run/run-report.ts";
@@ -20,6 +21,7 @@ import { count, neverReached } from "../search/coverage.ts";
 import { identityOf } from "../search/failure.ts";
 import { LEAD_STATES, type LeadResult, openLeadsText } from "../search/inquiry.ts";
 import { LEAD_KINDS } from "../search/lead.ts";
+import { joinLines } from "./lines.ts";
 import { coverageRows, type ExploreResult, leadsText, type Row, rowsText, verdictLine } from "./results.ts";
 
 const counts = v.record(v.string(), v.number());
@@ -62,6 +64,7 @@ const schema = v.object({
   falseAlarm: v.number(),
   failures: v.array(v.object({ expectation: v.string(), finding: v.string(), summary: v.string(), file: v.string() })),
   leads: v.optional(v.array(lead), []),
+  lines: v.optional(v.object({ builds: v.array(v.object({ file: v.string() })), problems: v.array(v.string()) })),
   ...COUNTS,
 });
 type ShardResult = v.InferOutput<typeof schema> & { readonly path: string };
@@ -85,11 +88,15 @@ export function writeShardResult(out: string, result: ExploreResult & { readonly
 
 /**
  * Joins these stored results into one for each scenario.
+ * @param folder gets the lcov file of all shards
  * @throws CodedError NR-CLI-VALUE, NR-EVIDENCE-ALTERED
  */
-export function joinSearches(paths: readonly string[], screen: Screen) {
+export function joinSearches(paths: readonly string[], screen: Screen, folder: string) {
   const all = paths.map(readShardResult).sort((a, b) => a.shard.index - b.shard.index);
-  return [...Map.groupBy(all, ({ name }) => name)].map(([name, shards]) => {
+  const searches = [...Map.groupBy(all, ({ name }) => name)];
+  return searches.map(([name, shards], i) => {
+    // The lines of all scenarios add up, so only the last one shows them.
+    const lines = i === searches.length - 1 ? linesRows(joinLines(all, folder)) : [];
     const totals = totalsOf(shards);
     const { verdict, why } = verdictOf(shards, totals);
     const failures = shards.flatMap(({ shard, failures }) =>
@@ -97,7 +104,7 @@ export function joinSearches(paths: readonly string[], screen: Screen) {
     );
     const title = `Explored ${printable(name)} in ${counted(shards.length, "shard")}`;
     const leads = totals.leads.length > 0 ? `\n${leadsText(totals.leads, screen)}` : "";
-    const rows = rowsText([...coverageRows(totals), ...failures], screen) + leads;
+    const rows = rowsText([...coverageRows(totals), ...lines, ...failures], screen) + leads;
     const open = totals.leads.filter(({ state }) => state === "open").map(({ id, file }) => `open lead ${id}: ${file}`);
     const found = [...failures.map(([shard, text]) => `${shard}: ${text}`), ...open];
     return { name, verdict, why, failures: found, text: `\n${title}\n${rows}\n${verdictLine(verdict, why, screen)}` };

@@ -11,6 +11,7 @@ import { RefusedPlan } from "../plan/written.ts";
 import { makeTrialFolder } from "../recorded/trial-folders.ts";
 import type { Trial } from "../search/trial.ts";
 import type { Crew, WorkerProcess } from "./crew.ts";
+import type { SearchLines } from "./lines.ts";
 import { asLine, CANCEL, END, type Job, REPLY_MARK, type Reply, type Request, type Setting } from "./protocol.ts";
 
 /** A worker that hasn't ended its run this long after it was told to is killed. Its guardian then removes the nodes. */
@@ -35,6 +36,8 @@ export class Workers implements AsyncDisposable {
   admit: ((signal: AbortSignal) => Promise<Disposable | null>) | undefined;
   /** Is told why a run is made again. */
   onLost: (why: string) => void = () => undefined;
+  /** Set if the runs count their lines. */
+  lines: SearchLines | undefined;
   readonly #setting: Setting;
   readonly #crew: Crew;
   readonly #out: string;
@@ -96,14 +99,19 @@ export class Workers implements AsyncDisposable {
     } catch (thrown) {
       return { trial: wanted.aborted ? ENDED : errorTrial(errorText(thrown)), isSpent: false };
     }
-    const reply = await worker.ask({ setting: this.#setting, job, out: this.#scratch.path }, signal);
+    const countsLines = this.lines?.isCounting;
+    const reply = await worker.ask({ setting: this.#setting, job, out: this.#scratch.path, countsLines }, signal);
     try {
-      return "trial" in reply ? await this.#withFolder(reply, worker.process, keeps) : reply;
+      return "trial" in reply ? await this.#withFolder(this.#withCounts(reply), worker.process, keeps) : reply;
     } finally {
       if ("isSpent" in reply && reply.isSpent) worker.end();
       else this.#idle.push(worker);
       this.#crew.changes.notify();
     }
+  }
+
+  #withCounts(reply: Extract<Reply, { trial: Trial }>): Extract<Reply, { trial: Trial }> {
+    return reply.counts && this.lines ? { ...reply, trial: this.lines.take(reply.trial, reply.counts) } : reply;
   }
 
   async #withFolder(

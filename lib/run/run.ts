@@ -2,6 +2,7 @@ import type { Clock } from "../core/clock.ts";
 import type { CodedError } from "../core/errors.ts";
 import { redactor } from "../core/redaction.ts";
 import type { Guardian } from "../host/guardian/client.ts";
+import type { RunCounts } from "../host/line-counts/run-counts.ts";
 import type { MachineWatch } from "../host/machine/machine-watch.ts";
 import type { LineWriter } from "../host/run-folder/line-writer.ts";
 import type { Capability } from "../model/capability.ts";
@@ -91,6 +92,8 @@ export interface RunOptions
   readonly onPause?: ((paused: PausedNetwork) => Promise<void>) | undefined;
   /** The folder for a snapshot of all nodes, if the run finds no failure and has stopped them. */
   readonly snapshotTo?: string | undefined;
+  /** Tells the nodes where to count their lines, if their program does that. */
+  readonly counts?: RunCounts;
   /** The run ends as soon as it has shown this failure. */
   readonly endsAt?: SoughtFailure | undefined;
   /** Replaces the stages before the teardown. By default they all run, up to the judgement. */

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import type { Clock } from "../core/clock.ts";
 import { must } from "../core/errors.ts";
 import { Secrets } from "../core/secrets.ts";
+import { RunCounts, type WantsCounts } from "../host/line-counts/run-counts.ts";
 import { watchMachine } from "../host/machine/machine-watch.ts";
 import { memoryLimit } from "../host/machine/memory-limit.ts";
 import { systemClock, wallNow } from "../host/machine/system-clock.ts";
@@ -88,6 +89,8 @@ export interface StartOptions
   readonly page?: boolean | undefined;
   /** True if nobody reads the folder before the run has ended. */
   readonly isUnwatched?: boolean;
+  /** Chooses the programs whose counts of lines the run keeps; none by default. */
+  readonly wantsCounts?: WantsCounts;
   /** Absolute path of the folder that run folders are made in. */
   readonly out: string;
   /** Called before the run's first event. Returns a listener for its events. */
@@ -149,6 +152,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
   });
   const freeReserve = deployer.simulate ? () => undefined : reserveSpace(path);
   const recorded: RunEvent[] = [];
+  const counts = new RunCounts(plan, path, options.wantsCounts ?? (() => false));
   const ending = executeRun({
     ...resolved,
     digest,
@@ -175,6 +179,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     onPause: options.onPause,
     endsAt: options.endsAt,
     snapshotTo: options.snapshotTo,
+    counts,
     secrets,
     hide,
     place: () => parts.place(),
@@ -196,6 +201,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     }),
   });
   const report = ending.then(async (ended) => {
+    await counts.collect(parts);
     if (!ended.kept) for (const warning of hideSecretsIn(path, hidden)) await parts.warn?.(warning);
     if (!ended.kept && !simulated) freeSpareBlocks(path);
     if (!ended.kept && !options.isUnwatched) await recordFiles(path);

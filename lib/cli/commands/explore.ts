@@ -6,6 +6,7 @@ import { valueError } from "../../core/refusals.ts";
 import { JOB_WORKERS } from "../../deployers/kubernetes/job-variables.ts";
 import { counted } from "../../evidence/text.ts";
 import { Exploration } from "../../explore/exploring.ts";
+import { SearchLines } from "../../explore/lines.ts";
 import { hasForeignCoverage, Memory } from "../../explore/memory.ts";
 import { exploreOutput, exploreResult } from "../../explore/results.ts";
 import { forgetShardResult, writeShardResult } from "../../explore/shard-results.ts";
@@ -134,6 +135,8 @@ export const exploreCommand: CommandDetail = {
     const differences = (await look?.differencesOf({ plan, nodeBinary: given.nodeBinary }, world)) ?? {};
 
     await using session = new Session(common, args, world, pace);
+    // The workers of a Job have disks of their own.
+    if (!job) session.workers.lines = new SearchLines(session);
     const what = carried ? counted(carried.themes.length, "theme") : plan.name;
     const atOnce = `${pace.admit && jobs > 1 ? "up to " : ""}${jobs} at a time`;
     session.note(
@@ -164,6 +167,8 @@ export const exploreCommand: CommandDetail = {
       session.note(`warning: ${problemLine(warning)}`);
     await search.runSaved();
     await search.search();
+    const tools = { env: world.env, signal: session.interrupts.second };
+    await session.workers.lines?.finish({ name: plan.name, saved, out, shard: readShard(args) }, tools);
     await search.shrink();
     const result = exploreResult(search);
     if (job) job.leaveResult(result);

@@ -55,7 +55,7 @@ export const summaryCommand: CommandDetail = {
     forgetReports(requests);
     if (page) removeOwnFile(page, isSummaryPage);
     const { listed, searched, ...work } = joinFolders(folders);
-    const searches = joinSearches(searched, output);
+    const searches = joinSearches(searched, output, pageFolder);
 
     const reporting = openReporting(requests, world);
     const ended = listed.map((run) => reported(run, reporting));

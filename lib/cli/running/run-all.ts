@@ -1,4 +1,5 @@
 import { once } from "node:events";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Baseline } from "../../batch/baseline.ts";
 import { openCallRecord } from "../../batch/call-record.ts";
@@ -9,6 +10,7 @@ import { Schedule, titleOf } from "../../batch/schedule.ts";
 import type { ChosenShard } from "../../batch/shard.ts";
 import { longestFirst, ownTimes, TimeRecord, type Times } from "../../batch/times.ts";
 import { CodedError, errorText, must } from "../../core/errors.ts";
+import { COUNTS_FOLDER } from "../../host/line-counts/run-counts.ts";
 import { systemClock, wallNow } from "../../host/machine/system-clock.ts";
 import { cleanRun } from "../../host/processes/runs.ts";
 import { eventLines } from "../../host/run-folder/log-lines.ts";
@@ -31,7 +33,7 @@ import { type EndSignal, verdictExit } from "../exit-codes.ts";
 import { type Interrupts, listenForInterrupts } from "../interrupts.ts";
 import { notes, notesTo } from "../notes.ts";
 import { hideOwnSecrets, ownSecrets } from "../own-secrets.ts";
-import { warnOfIdleVariables } from "../planning/idle-variables.ts";
+import { IS_CHILD, warnOfIdleVariables } from "../planning/idle-variables.ts";
 import type { World } from "../world.ts";
 import { commandLine } from "./again.ts";
 import type { Batch } from "./batch.ts";
@@ -136,6 +138,11 @@ export async function runAll(
   const screen = reporting.isDocument ? world.errors : world.output;
   const text = resultText(result, screen, { lists: planned > 1 && ended.length > 0 && !reporting.isDocument });
   if (text !== "" && !reporting.isList) screen.write(text);
+  const counted = [...ended, ...work.repeated]
+    .map(({ folder }) => folder)
+    .filter((one) => existsSync(join(one, COUNTS_FOLDER)));
+  if (counted.length > 0 && world.env[IS_CHILD] === undefined && !interrupts.second.aborted)
+    await (await import("./line-counts.ts")).reportLines(counted, settings.out, screen, world);
   // An error has its own exit code, but a failure is worse.
   if (failure && result.verdict !== "failed") throw failure.reason;
   if (failure) world.errors.write(renderError(failure.reason, { debug: settings.debug }));
@@ -290,7 +297,7 @@ async function runHere(run: PreparedRun, call: Call, marking: Marking): Promise<
     const pause = settings.pauses ? await import("./pause.ts") : undefined;
     const onPause: StartOptions["onPause"] = pause && ((paused) => pause.holdPause(paused, call.watched, world));
     const options = { ...run, ...settings, keep, parts, command, onStart, onPause, runId: world.env[JOB_RUN_ID] };
-    const { report, folder } = await startInterruptible(options, call.interrupts);
+    const { report, folder } = await startInterruptible({ ...options, wantsCounts: () => true }, call.interrupts);
     return { report: await report, folder };
   };
   const there = async () => (await import("./in-cluster.ts")).runInCluster(run, call, onStart);

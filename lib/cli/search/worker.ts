@@ -4,6 +4,7 @@ import { rm } from "node:fs/promises";
 import { createInterface } from "node:readline";
 import type { ErrorCode } from "../../core/error-codes.ts";
 import { CodedError, errorText, must } from "../../core/errors.ts";
+import { setCountsAside } from "../../explore/lines.ts";
 import { asLine, CANCEL, END, type Job, REPLY_MARK, type Reply, type Request } from "../../explore/protocol.ts";
 import { dropIdleState, loggedSignals, testedBuild, tracedFailures } from "../../explore/remains.ts";
 import { dieAfterParent } from "../../host/runtime/parent-watch.ts";
@@ -105,7 +106,7 @@ async function prepare(job: Job, setting: OpenSetting, world: World): Promise<Pr
 }
 
 async function runJob(
-  { job, out, setting: { judgesStart } }: Request,
+  { job, out, countsLines = false, setting: { judgesStart } }: Request,
   setting: OpenSetting,
   interrupt: AbortSignal,
   world: World,
@@ -131,6 +132,7 @@ async function runJob(
     command,
     keep: "never",
     isUnwatched: true,
+    wantsCounts: () => countsLines,
     snapshotTo: job.type === "draw" ? job.snapshotTo : undefined,
     endsAt: job.type === "document" ? job.endsAt : undefined,
     page: job.type === "file",
@@ -139,6 +141,7 @@ async function runJob(
     onStart: () => (event) => void events.push(event),
   });
   const report = await started.report;
+  const counts = setCountsAside(started.folder, out);
   const judged = report.expectations.filter((one) => !leavesTrialDecided(one, customs));
   const isTrial = job.type === "draw" || (job.type === "document" && job.asTrial !== undefined);
   const isJudged = isTrial && report.verdict === "inconclusive" && judged.length > 0;
@@ -190,6 +193,7 @@ async function runJob(
       marked: markedEnd(report),
       expectedFailure: report.expectedFailure,
     },
+    counts,
     isSpent: hasCode || report.verdict === "error",
     isLost: verdict === "error" && report.errors.some(({ code }) => TAKEN_AWAY.includes(code)),
   };

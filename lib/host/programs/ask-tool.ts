@@ -30,20 +30,23 @@ export async function askTool(
     readonly folder?: string;
     /** True if the folder was made for this call. It is then removed if this process ends meanwhile. */
     readonly isScratch?: boolean;
+    readonly mostCharacters?: number;
+    /** Ends the program as its timeout would. */
+    readonly signal?: AbortSignal | undefined;
   },
 ): Promise<ToolAnswer> {
-  const { env, clock, timeoutMs, folder } = options;
+  const { env, clock, timeoutMs, folder, mostCharacters, signal } = options;
   using watch = startWatch(options.isScratch ? folder : undefined);
   const child = spawn(path, args, { env, cwd: folder, detached: true, stdio: ["ignore", "pipe", "pipe"] });
   watch.cover(child.pid);
-  const [stdout, stderr] = [collected(child.stdout), collected(child.stderr)];
+  const [stdout, stderr] = [collected(child.stdout, mostCharacters), collected(child.stderr)];
   const closed = new Promise<true>((resolve) => child.once("close", () => resolve(true)));
   const ended = new Promise<Partial<ToolAnswer>>((resolve) => {
     child.once("error", (error) => resolve({ stderr: error.message }));
     child.once("exit", (code, signal) => resolve({ code, ...(signal && { signal }) }));
   });
   const within = <T>(ms: number, work: Promise<T>) =>
-    withDeadline({ clock, what: path, timeoutMs: ms }, () => work).catch(() => null);
+    withDeadline({ clock, what: path, timeoutMs: ms, ...(signal && { signal }) }, () => work).catch(() => null);
   const end = await within(timeoutMs, ended);
   const { pid } = child;
   if (pid !== undefined && !(end && (await within(LINGER_MS, closed)))) {
@@ -74,10 +77,10 @@ function startWatch(folder = ""): Disposable & { cover(group: number | undefined
   };
 }
 
-function collected(stream: Readable): () => string {
+function collected(stream: Readable, most = MOST_CHARACTERS): () => string {
   let text = "";
   stream.setEncoding("utf8").on("data", (more: string) => {
-    if (text.length < MOST_CHARACTERS) text += more;
+    if (text.length < most) text += more;
   });
   return () => text;
 }

@@ -2,6 +2,7 @@ import { spawnSync } from "node:child_process";
 import { plainLine } from "../../model/log-text.ts";
 import { kindByName } from "../../plan/choose.ts";
 import { attempt } from "../files/attempt.ts";
+import { withoutProfile } from "../line-counts/counting-program.ts";
 
 /** A program that takes longer is taken for the newer kind, whose check then reports the delay. */
 const VERSION_MS = 5_000;
@@ -10,8 +11,9 @@ const VERSION_MS = 5_000;
 export function kindOfFile(path: string): string | undefined {
   const named = kindByName(path);
   if (named !== undefined || path === "") return named;
+  const env = withoutProfile(path);
   // The types don't list `detached` for spawnSync, but it works as for spawn.
-  const options = { env: {}, encoding: "utf8", timeout: VERSION_MS, killSignal: "SIGKILL", detached: true } as const;
+  const options = { env, encoding: "utf8", timeout: VERSION_MS, killSignal: "SIGKILL", detached: true } as const;
   const { pid, error, stdout, stderr } = spawnSync(path, ["--version"], options);
   // Only the wrapper was killed, and not what it has started.
   if (error && pid > 0) attempt(() => process.kill(-pid, "SIGKILL"), ["ESRCH"]);

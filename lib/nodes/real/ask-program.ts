@@ -8,6 +8,7 @@ import { connectEngine } from "../../docker/engine/engine.ts";
 import { neededImage } from "../../docker/images/image.ts";
 import { IMAGE_HOME } from "../../docker/images/root-files.ts";
 import { projectOf, runLabels } from "../../docker/runs/labels.ts";
+import { withoutProfile } from "../../host/line-counts/counting-program.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { askTool, type ToolAnswer } from "../../host/programs/ask-tool.ts";
 import { programDigest } from "../../host/programs/running-program.ts";
@@ -64,7 +65,8 @@ async function runLocally(path: string, args: readonly string[], files: readonly
   const folder = await mkdtemp(join(tmpdir(), "nomos-run-ask-"));
   try {
     for (const file of files) await writeFile(join(folder, file.path), file.content);
-    return await askTool(path, args, { env: {}, clock, timeoutMs: ANSWER_MS, folder, isScratch: true });
+    const env = withoutProfile(path);
+    return await askTool(path, args, { env, clock, timeoutMs: ANSWER_MS, folder, isScratch: true });
   } finally {
     await rm(folder, { recursive: true, force: true });
   }

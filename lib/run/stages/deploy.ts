@@ -128,7 +128,11 @@ export async function reserve(run: Run, preparedHere: PreparedNodes | null): Pro
     const gateway = deployment.gateway?.() ?? "127.0.0.1";
     const receiveMetrics = () => receiverOf(run, gateway);
     const giveUp = (error: CodedError) => run.broken.abort(error);
-    return await withVariables(prepared, () => plan.nodeEnv).bind(reserved, {
+    const variables = withVariables(prepared, ({ name }, node) => ({
+      ...run.counts?.variablesOf(name, node),
+      ...plan.nodeEnv,
+    }));
+    return await variables.bind(reserved, {
       genesis,
       gateway,
       needs,

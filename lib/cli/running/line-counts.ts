@@ -1,0 +1,20 @@
+import { join } from "node:path";
+import { rowsText } from "../../explore/results.ts";
+import { LineCounts } from "../../host/line-counts/line-counts.ts";
+import { LINES_NAME } from "../../host/line-counts/lines-report.ts";
+import { COUNTS_FOLDER } from "../../host/line-counts/run-counts.ts";
+import { linesRows } from "../../report/lines-rows.ts";
+import { shortPath } from "../../report/result-lines.ts";
+import type { Screen } from "../../report/screen.ts";
+import { notesTo } from "../notes.ts";
+import type { World } from "../world.ts";
+
+/** Writes the lcov file of these runs into `out`, and says what never ran. */
+export async function reportLines(runs: readonly string[], out: string, screen: Screen, world: World): Promise<void> {
+  const counts = new LineCounts();
+  for (const folder of runs) counts.add(join(folder, COUNTS_FOLDER));
+  const { builds, problems } = await counts.store(join(out, LINES_NAME), false, { env: world.env });
+  const rows = linesRows({ builds, problems: [] }, (path) => shortPath(path, world.folder));
+  screen.write(rowsText(rows, screen));
+  for (const problem of problems) notesTo(world.errors).warn(problem);
+}

@@ -1,0 +1,85 @@
+/** Counts the lines that the trials of a search run, if the nodes were built for that. */
+
+import { existsSync, renameSync, rmSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import type { Shard } from "../batch/shard.ts";
+import { attempt } from "../host/files/attempt.ts";
+import { type Lcov, sumOf } from "../host/line-counts/lcov.ts";
+import { LineCounts } from "../host/line-counts/line-counts.ts";
+import { LINES_NAME, type LinesReport, lcovIn, storeLines } from "../host/line-counts/lines-report.ts";
+import type { ToolPlace } from "../host/line-counts/llvm-tools.ts";
+import { COUNTS_FOLDER } from "../host/line-counts/run-counts.ts";
+import type { Trial } from "../search/trial.ts";
+
+/** Moves the counts out of a run's folder, which may be removed before the search reads them. Returns their place. */
+export function setCountsAside(runFolder: string, scratch: string): string | undefined {
+  const [from, to] = [join(runFolder, COUNTS_FOLDER), join(scratch, `counts-${basename(runFolder)}`)];
+  return existsSync(from) && attempt(() => renameSync(from, to)) !== null ? to : undefined;
+}
+
+interface Teller {
+  status: () => string;
+  note(text: string): void;
+  shown(path: string): string;
+}
+
+interface Places {
+  /** The name of the scenario. */
+  readonly name: string;
+  readonly saved: string;
+  readonly out: string;
+  readonly shard: Shard | undefined;
+}
+
+export class SearchLines {
+  readonly counts: LineCounts;
+  /** Absent until `finish`, and if no node has counted its lines. */
+  report: LinesReport | undefined;
+  /** False after `finish`, because the runs that shrink a finding only repeat a part of their trial. */
+  isCounting = true;
+  readonly #session: Teller;
+
+  constructor(session: Teller) {
+    this.#session = session;
+    this.counts = new LineCounts((problem) => session.note(`warning: ${problem}`));
+  }
+
+  /** Adds the counts of a run, and removes their folder. Returns the trial with a signal for each counter that rose. */
+  take(trial: Trial, folder: string): Trial {
+    const raised = this.counts.add(folder);
+    attempt(() => rmSync(folder, { recursive: true, force: true }));
+    return trial.signals ? { ...trial, signals: [...trial.signals, ...raised] } : trial;
+  }
+
+  /** Writes the lcov file. A shard puts it beside its result. Other searches add to that of their findings. */
+  async finish({ name, saved, out, shard }: Places, place: ToolPlace): Promise<void> {
+    this.isCounting = false;
+    if (this.counts.isEmpty) return;
+    this.#session.status = () => "looking for the lines that never ran";
+    const stem = shard ? join(out, `${LINES_NAME}-${name}-${shard.index}-of-${shard.count}`) : join(saved, LINES_NAME);
+    const { builds, problems } = await this.counts.store(stem, !shard, place);
+    this.report = { builds: builds.map((one) => ({ ...one, file: this.#session.shown(one.file) })), problems };
+  }
+}
+
+/** What the stored result of a shard says about lines. */
+interface ShardLines {
+  /** The path of that result. */
+  readonly path: string;
+  readonly lines?: { readonly builds: readonly { file: string }[]; readonly problems: readonly string[] } | undefined;
+}
+
+/** Adds up the lcov files beside the results of shards, and writes the sum into a folder. */
+export function joinLines(shards: readonly ShardLines[], folder: string): LinesReport {
+  const sums = new Map<string, Lcov>();
+  const problems = new Set(shards.flatMap(({ lines }) => lines?.problems ?? []));
+  for (const { path, lines } of shards) {
+    for (const file of lines?.builds.map((one) => join(dirname(path), basename(one.file))) ?? []) {
+      const lcov = lcovIn(file);
+      if (lcov) sums.set(lcov.build, sumOf(lcov, sums.get(lcov.build) ?? null));
+      else problems.add(`the line counts of a shard are missing: ${file} can't be read`);
+    }
+  }
+  const stored = storeLines([...sums.values()], join(folder, LINES_NAME));
+  return { builds: stored.builds, problems: [...problems, ...stored.problems] };
+}

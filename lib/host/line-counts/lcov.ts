@@ -1,0 +1,89 @@
+/** How often each line has run, and the lcov files that store it. */
+
+import { getOrMake } from "../../core/get-or-make.ts";
+
+/** The counts of one build. */
+export interface Lcov {
+  /** The SHA-256 of the program. */
+  readonly build: string;
+  /** By the path of the source file, and then by the line's number. Lines without code are absent. */
+  readonly files: ReadonlyMap<string, ReadonlyMap<number, number>>;
+}
+
+/** Lines of a source file, with both ends. */
+export interface LineRange {
+  readonly file: string;
+  readonly from: number;
+  readonly to: number;
+}
+
+/** Lines that never ran, with none between them that did. */
+export interface Unrun extends LineRange {
+  /** How many of them have code. */
+  readonly lines: number;
+}
+
+/** The name of the test proves who wrote a file, and for which build. */
+const OWN_START = /^TN:nomos_run_([\da-f]{64})\n/;
+/** LLVM computes most counts as differences. One below 0 wraps around, if a kill has interrupted its function. */
+const WRAPPED = 2 ** 63;
+
+/** Reads a file that `lcovText` wrote; null for any other text. */
+export function readOwnLcov(text: string): Lcov | null {
+  const [, build] = OWN_START.exec(text) ?? [];
+  return build === undefined ? null : readLcov(text, build);
+}
+
+export function readLcov(text: string, build: string): Lcov {
+  const files = new Map<string, Map<number, number>>();
+  let counts = new Map<number, number>();
+  for (const line of text.split("\n")) {
+    if (line.startsWith("SF:")) counts = getOrMake(files, line.slice(3), () => new Map());
+    const [, number, count] = /^DA:(\d+),(\d+)/.exec(line) ?? [];
+    if (count !== undefined) counts.set(Number(number), Number(count) < WRAPPED ? Number(count) : 0);
+  }
+  return { build, files };
+}
+
+export function lcovText({ build, files }: Lcov): string {
+  const records = [...files].map(([file, counts]) => {
+    const lines = [...counts].map(([line, count]) => `DA:${line},${count}\n`);
+    return `SF:${file}\n${lines.join("")}LF:${counts.size}\nLH:${runIn(counts)}\nend_of_record\n`;
+  });
+  return `TN:nomos_run_${build}\n${records.join("")}`;
+}
+
+export function runIn(counts: ReadonlyMap<number, number>): number {
+  return [...counts.values()].filter((count) => count > 0).length;
+}
+
+/** Adds other counts if they are of the same build. */
+export function sumOf(own: Lcov, other: Lcov | null): Lcov {
+  if (other?.build !== own.build) return own;
+  const files = [...own.files].map(([file, counts]) => {
+    const more = other.files.get(file);
+    const sum = (line: number, count: number) => Math.min(count + (more?.get(line) ?? 0), Number.MAX_SAFE_INTEGER);
+    return [file, new Map([...counts].map(([line, count]) => [line, sum(line, count)]))] as const;
+  });
+  return { build: own.build, files: new Map(files) };
+}
+
+/** Returns the parts that never ran, the largest first. @param within the only lines to look at; all by default */
+export function neverRun({ files }: Lcov, within?: readonly LineRange[]): readonly Unrun[] {
+  const ranges = within ?? [...files.keys()].map((file) => ({ file, from: 1, to: Number.POSITIVE_INFINITY }));
+  return ranges
+    .flatMap((range) => unrunIn(files.get(range.file) ?? new Map(), range))
+    .sort((a, b) => b.lines - a.lines);
+}
+
+function unrunIn(counts: ReadonlyMap<number, number>, { file, from, to }: LineRange): readonly Unrun[] {
+  const parts: Unrun[] = [];
+  let isOpen = false;
+  for (const [line, count] of counts) {
+    if (line < from || line > to) continue;
+    const open = isOpen && count === 0 ? parts.pop() : undefined;
+    isOpen = count === 0;
+    if (isOpen) parts.push({ file, from: open?.from ?? line, to: line, lines: (open?.lines ?? 0) + 1 });
+  }
+  return parts;
+}

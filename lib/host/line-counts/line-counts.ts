@@ -1,0 +1,92 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { errorText } from "../../core/errors.ts";
+import { getOrMake } from "../../core/get-or-make.ts";
+import { attempt } from "../files/attempt.ts";
+import { temporaryFolder } from "../files/temporary-folder.ts";
+import { programDigest } from "../programs/running-program.ts";
+import { type Lcov, readLcov, sumOf } from "./lcov.ts";
+import { type LinesReport, lcovIn, lcovPath, storeLines } from "./lines-report.ts";
+import { runLlvmTool, type ToolPlace } from "./llvm-tools.ts";
+import { Profile } from "./profile.ts";
+import { countedIn } from "./run-counts.ts";
+
+/** The sources of Cargo's dependencies, of Rust's standard library, and of the system's headers. */
+const FOREIGN = "/registry/src/|/git/checkouts/|^/rustc/|/rustlib/src/|^/usr/(include|lib)/";
+
+interface Total {
+  readonly profile: Profile;
+  /** The program's digest at its first run; null if it couldn't be read. */
+  readonly build: Promise<string | null>;
+}
+
+/** The counts of all runs of a command. No failure here ends the command: its report names them. */
+export class LineCounts {
+  /** The counts that `store` has written, in the order of their files. */
+  stored: readonly Lcov[] = [];
+  readonly #totals = new Map<string, Total>();
+  readonly #problems = new Set<string>();
+  readonly #onProblem: (text: string) => void;
+
+  /** @param onProblem is told of each problem once, when it first shows */
+  constructor(onProblem: (text: string) => void = () => undefined) {
+    this.#onProblem = onProblem;
+  }
+
+  get isEmpty(): boolean {
+    return this.#totals.size === 0 && this.#problems.size === 0;
+  }
+
+  /** Adds the folder `counts` of a run. Returns a signal for each counter that the run has raised. */
+  add(folder: string): readonly string[] {
+    return countedIn(folder).flatMap((counted) => {
+      const { program } = counted;
+      if ("problem" in counted) return this.#lose(program, counted.problem);
+      const text = attempt(() => readFileSync(join(folder, counted.profile)));
+      if (!text) return this.#lose(program, "the profile of a run can't be read");
+      const total = getOrMake(this.#totals, program, () => ({ profile: new Profile(), build: digestOf(program) }));
+      return total.profile.add(text);
+    });
+  }
+
+  /**
+   * Maps the counters to lines, which is slow, and writes an lcov file for each program.
+   * @param stem the path of the first file, without its ending
+   * @param resumes true to add what such a file already has of the same build
+   */
+  async store(stem: string, resumes: boolean, place: ToolPlace): Promise<LinesReport> {
+    const builds: Lcov[] = [];
+    for (const [program, total] of this.#totals) {
+      const lcov = await linesOf(program, total, place).catch((thrown: unknown) => ({ problem: errorText(thrown) }));
+      if ("problem" in lcov) this.#lose(program, lcov.problem);
+      else builds.push(sumOf(lcov, resumes ? lcovIn(lcovPath(stem, builds.length)) : null));
+    }
+    this.stored = builds;
+    const report = storeLines(builds, stem);
+    return { ...report, problems: [...this.#problems, ...report.problems] };
+  }
+
+  #lose(program: string, why: string): readonly [] {
+    const text = `the line counts of ${program} are missing: ${why}`;
+    if (!this.#problems.has(text)) this.#onProblem(text);
+    this.#problems.add(text);
+    return [];
+  }
+}
+
+function digestOf(program: string): Promise<string | null> {
+  return programDigest(program).catch(() => null);
+}
+
+async function linesOf(program: string, total: Total, place: ToolPlace): Promise<Lcov | { readonly problem: string }> {
+  const build = await total.build;
+  if (build === null || build !== (await digestOf(program))) return { problem: "it has changed since its first run" };
+  using folder = temporaryFolder("nomos-run-lines-");
+  const [text, indexed] = [join(folder.path, "all.proftext"), join(folder.path, "all.profdata")];
+  writeFileSync(text, total.profile.text());
+  const merged = await runLlvmTool("llvm-profdata", ["merge", `--output=${indexed}`, text], place);
+  if ("problem" in merged) return merged;
+  const options = ["--format=lcov", "--skip-functions", `--ignore-filename-regex=${FOREIGN}`];
+  const exported = await runLlvmTool("llvm-cov", ["export", ...options, `--instr-profile=${indexed}`, program], place);
+  return "problem" in exported ? exported : readLcov(exported.output, build);
+}

@@ -1,0 +1,68 @@
+/** Stores the counts of lines, and sums them up for people. */
+
+import { mkdirSync, readFileSync } from "node:fs";
+import { dirname, relative, sep } from "node:path";
+import { writeFileAtomicallySync } from "../files/atomic-files.ts";
+import { attempt, codedErrorOf } from "../files/attempt.ts";
+import { replaceable } from "../files/own-files.ts";
+import { foldersAbove } from "../files/paths.ts";
+import { ifRegular } from "../run-folder/regular-file.ts";
+import { type Lcov, lcovText, neverRun, readOwnLcov, runIn, type Unrun } from "./lcov.ts";
+
+/** The name of the lcov file, without its ending. */
+export const LINES_NAME = "lines";
+const MOST_PARTS = 50;
+
+/** What has run of one build. */
+export interface BuildLines {
+  /** The lcov file. */
+  readonly file: string;
+  /** The number of lines with code, and of those that ran. */
+  readonly lines: number;
+  readonly run: number;
+  /** The largest parts. Their paths start at the folder that has all sources. */
+  readonly neverRun: readonly Unrun[];
+}
+
+export interface LinesReport {
+  readonly builds: readonly BuildLines[];
+  /** Why counts are missing. */
+  readonly problems: readonly string[];
+}
+
+export function lcovIn(path: string): Lcov | null {
+  return readOwnLcov(ifRegular(path, (file) => readFileSync(file, "utf8")) ?? "");
+}
+
+/** Returns the file of a build. Each has its own, because two builds number the lines of a source differently. */
+export function lcovPath(stem: string, position: number): string {
+  return `${stem}${position === 0 ? "" : `-${position + 1}`}.lcov`;
+}
+
+/** Writes a file for each build. A failure is only reported, because it changes no verdict. */
+export function storeLines(builds: readonly Lcov[], stem: string): LinesReport {
+  const stored = builds.map((lcov, position) => {
+    const file = lcovPath(stem, position);
+    attempt(() => mkdirSync(dirname(file), { recursive: true }));
+    const isOwn = (text: string) => readOwnLcov(text) !== null;
+    return { lcov, file, error: codedErrorOf(() => writeFileAtomicallySync(replaceable(file, isOwn), lcovText(lcov))) };
+  });
+  return {
+    builds: stored.filter(({ error }) => !error).map(({ lcov, file }) => summaryOf(lcov, file)),
+    problems: stored.flatMap(({ error }) => error?.message ?? []),
+  };
+}
+
+function summaryOf(lcov: Lcov, file: string): BuildLines {
+  const [paths, counts] = [[...lcov.files.keys()], [...lcov.files.values()]];
+  const hasAll = (folder: string) => paths.every((path) => path.startsWith(`${folder}${sep}`));
+  const root = foldersAbove(paths[0] ?? sep).find(hasAll);
+  return {
+    file,
+    lines: counts.reduce((sum, { size }) => sum + size, 0),
+    run: counts.reduce((sum, one) => sum + runIn(one), 0),
+    neverRun: neverRun(lcov)
+      .slice(0, MOST_PARTS)
+      .map((part) => ({ ...part, file: root === undefined ? part.file : relative(root, part.file) })),
+  };
+}

@@ -1,0 +1,123 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { LineCounts } from "../../../lib/host/line-counts/line-counts.ts";
+import { lcovIn } from "../../../lib/host/line-counts/lines-report.ts";
+import { filesIn } from "../../../lib/host/run-folder/written-files.ts";
+import { latestRun, nomosRun, scratch } from "../../support/program.ts";
+
+const SOURCE = join(import.meta.dirname, "node.c");
+const RELOCATION = ["-mllvm", "-runtime-counter-relocation"];
+const lineOf = (mark: string) => readFileSync(SOURCE, "utf8").split(`// ${mark}`)[0]?.split("\n").length ?? 0;
+const CLAIM = `node.c:${lineOf("claim begins")}-${lineOf("claim ends")} (5 lines)`;
+
+function build(cwd: string, options: readonly string[]): void {
+  const counting = ["-fprofile-instr-generate", "-fcoverage-mapping"];
+  execFileSync("clang", [...counting, ...options, SOURCE, "-o", join(cwd, "node")], { cwd: "/" });
+}
+
+/** Builds the node, and writes a scenario in which each of two nodes starts once. Steps start one of them again. */
+function folderWithNode(t: TestContext, options = RELOCATION): string {
+  const cwd = scratch(t);
+  build(cwd, options);
+  const source = `import { nodeKind, scenario } from "nomos-run";
+const program = ${JSON.stringify(join(cwd, "node"))};
+const counting = nodeKind({
+  name: "counting",
+  capabilities: ["node.kill", "node.stop", "node.restart"],
+  render: ({ bound }) => ({ program, args: [bound.host, String(bound.apiPort)], env: {}, files: [] }),
+  connect: (_, transport) => transport,
+  lacks: (transport) => transport.request({ server: "api", method: "GET", path: "/", timeoutMs: 2000 }).then(() => null),
+});
+const network = (name) =>
+  scenario(name).topologyWith((t) => t.validators(2).slotDuration("200ms")).withNodeKind(counting);
+export default network("calm").withWorkload({ name: "idle", async start() {} }).withRunDuration("400ms")
+  .exploreWith({ nodes: 2, faultCount: 0 }).build();
+export const killed = network("killed").enableNodeControl().steps(async ({ nodes }) => {
+  await nodes[0].kill();
+  await nodes[0].start();
+}).build();
+`;
+  writeFileSync(join(cwd, "a.scenario.ts"), source);
+  return cwd;
+}
+
+async function passes(t: TestContext, cwd: string, args: readonly string[], env = {}): Promise<string> {
+  const { code, stdout, stderr } = await nomosRun(t, args, { cwd, env });
+  assert.equal(code, 0, stdout + stderr);
+  assert.deepEqual(
+    filesIn(cwd).filter((path) => path.endsWith(".profraw")),
+    [],
+  );
+  return stdout + stderr;
+}
+
+function countIn(file: string, mark: string): number | undefined {
+  const lcov = lcovIn(file);
+  assert.deepEqual([...(lcov?.files.keys() ?? [])], [SOURCE]);
+  return lcov?.files.get(SOURCE)?.get(lineOf(mark));
+}
+
+const SEARCH = ["explore", "a.scenario.ts", "--jobs", "1"];
+
+test("a run counts the lines of all starts, also of a killed node, and names what never ran", async (t) => {
+  const cwd = folderWithNode(t);
+  const lcov = join(cwd, ".nomos-run/lines.lcov");
+  const said = await passes(t, cwd, ["run", "a.scenario.ts#killed"]);
+  assert.match(said, /lines +\d+ % ran \(\d+ of \d+\): \.nomos-run\/lines\.lcov/);
+  assert.ok(said.includes(`never ran    ${CLAIM}`), said);
+  assert.equal(countIn(lcov, "each start"), 3);
+  const signalsOfLatest = () => new LineCounts().add(join(latestRun(cwd), "counts"));
+  const usual = signalsOfLatest();
+
+  const twice = ["run", "a.scenario.ts", "--repeat", "2", "--jobs", "2", "--node-env", "CLAIM=1"];
+  assert.ok(!(await passes(t, cwd, twice)).includes(CLAIM));
+  assert.equal(countIn(lcov, "claim begins"), 4);
+  // One counter is in `main`, and one in `claim`.
+  assert.equal(signalsOfLatest().filter((signal) => !usual.includes(signal)).length, 2);
+});
+
+test("a search adds to the counts of its findings folder, until the build changes", async (t) => {
+  const cwd = folderWithNode(t);
+  const lcov = join(cwd, "a.failures/lines.lcov");
+  assert.ok((await passes(t, cwd, [...SEARCH, "--trials", "2"])).includes(CLAIM));
+  await passes(t, cwd, [...SEARCH, "--trials", "1"]);
+  assert.equal(countIn(lcov, "each start"), 6);
+  build(cwd, [...RELOCATION, "-g"]);
+  await passes(t, cwd, [...SEARCH, "--trials", "1"]);
+  assert.equal(countIn(lcov, "each start"), 2);
+});
+
+test("summary adds up the counts of shards", async (t) => {
+  const cwd = folderWithNode(t);
+  const shard = (i: number) => [...SEARCH, "--trials", "2", "--seed", "1", "--shard", `${i}/2`, "--out", `all/${i}`];
+  await Promise.all([1, 2].map((i) => nomosRun(t, shard(i), { cwd })));
+  assert.ok((await passes(t, cwd, ["summary", "all"])).includes(CLAIM));
+  assert.equal(countIn(join(cwd, "all/lines.lcov"), "each start"), 4);
+});
+
+test("counts that can't be read or stored give a warning, and lose no run", async (t) => {
+  const cwd = folderWithNode(t);
+  const [run, lcov] = [["run", "a.scenario.ts"], join(cwd, ".nomos-run/lines.lcov")];
+  const bare = { PATH: join(process.execPath, ".."), HOME: cwd };
+  assert.match(await passes(t, cwd, [...SEARCH, "--trials", "1"], bare), /llvm-profdata is missing.*LLVM_PROFDATA/);
+  assert.match(await passes(t, cwd, run, { LLVM_COV: "/bin/false" }), /\/bin\/false failed.*version.*LLVM_COV/s);
+  assert.ok(!existsSync(lcov));
+  writeFileSync(lcov, "TN:mine\n");
+  assert.match(await passes(t, cwd, run), /lines\.lcov can't be replaced/);
+  assert.equal(readFileSync(lcov, "utf8"), "TN:mine\n");
+  build(cwd, []);
+  assert.match(await passes(t, cwd, run), /lacks LLVM's option -runtime-counter-relocation/);
+});
+
+test("asking such a program for its kind leaves no profile in the user's folder", async (t) => {
+  const cwd = folderWithNode(t);
+  const plain =
+    'import { scenario } from "nomos-run"; export default scenario("p").topologyWith((t) => t.validators(3))';
+  writeFileSync(join(cwd, "p.scenario.ts"), `${plain}.build();`);
+  const { stdout, stderr } = await nomosRun(t, ["plan", "p.scenario.ts", "--node-bin", "./node"], { cwd });
+  assert.match(stdout + stderr, /logos/);
+  assert.ok(!existsSync(join(cwd, "default.profraw")));
+});
