@@ -12,7 +12,7 @@ import { type FixedFault, faultsOf, withFaults } from "./document.ts";
 import { driveFor } from "./episodes.ts";
 import type { Failure } from "./failure.ts";
 import { isOfStart } from "./start-failure.ts";
-import { copiesOf, inQuickSuccession, latestActions, suspectsAmong } from "./suspects.ts";
+import { copiesOf, inQuickSuccession, inTurnAt, latestActions, suspectsAmong } from "./suspects.ts";
 
 /** Returns the plan of a candidate, or null if it can't run or can't show the failure. */
 export type Accept = (document: WrittenDocument) => ResolvedPlan | null;
@@ -62,11 +62,13 @@ export function guesses(document: WrittenDocument, failure: Failure, accept: Acc
   const latest = latestActions(document, failure, atMs);
   const soon = (actions: readonly Listed[]) => withActions(document, inQuickSuccession(actions));
   const suspected = soon(suspectsAmong(latest));
+  const inTurn = inTurnAt(node, latest);
   const ofActions = named
     ? [[plainest(named)], [named], copiesOf(named)].map((some) => guess(soon(some), [], calm, 0))
     : latest.length > 0 && role !== "symptom"
       ? [
           guess(suspected, [], calm, 0),
+          ...(inTurn.length > 1 ? [guess(withActions(document, inTurn), [], calm, 0)] : []),
           guess(withActions(document, latest.slice(0, FEW_ACTIONS).toSorted(byTime)), [], [...calm, lessWaiting]),
         ]
       : [];

@@ -33,6 +33,16 @@ export function suspectsAmong(latest: readonly Listed[]): readonly Listed[] {
   return sorts.map((all) => all.reduce((most, one) => (sizeOf(one) > sizeOf(most) ? one : most))).toReversed();
 }
 
+/** Returns the latest sorts of one node's actions in the order in which they first came, each after the one before it. */
+export function inTurnAt(node: string | undefined, latest: readonly Listed[]): readonly Listed[] {
+  const own = latest.filter(({ action }) => action.node === node);
+  const firstMs = (one: Listed) =>
+    Math.min(...own.filter((other) => sortOf(other) === sortOf(one)).map(({ action }) => action.atMs ?? 0));
+  return suspectsAmong(own)
+    .toSorted((a, b) => firstMs(a) - firstMs(b))
+    .map(({ workload, action }) => ({ workload, action: without(action, "atMs") }));
+}
+
 /** Returns several copies of an action, for a failure that needs luck. Each has its own wallet, if it names one. */
 export function copiesOf({ workload, action }: Listed): readonly Listed[] {
   return Array.from({ length: MOST_SUSPECTS }, (_, i) => ({

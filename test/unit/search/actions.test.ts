@@ -104,8 +104,8 @@ test("in real time, the first guess has only the named operation, in its plaines
 
 test("in real time, a guess for a crash has the actions just before it", () => {
   const trace = { bug: "", role: "crash", node: "validator-1", atMs: 68_000 } as const;
-  const [, second] = guessed(forty, { ...failure, expectation: "no-unexpected-exit", trace });
-  const actions = second ? listIn(second) : [];
+  const [, , third] = guessed(forty, { ...failure, expectation: "no-unexpected-exit", trace });
+  const actions = third ? listIn(third) : [];
   assert.deepEqual(
     [actions.length, actions.at(-1)?.["kind"], actions[0]?.atMs && actions[0].atMs < 10_000],
     [12, "split", true],
@@ -122,6 +122,15 @@ test("in real time, the first guess for a crash has one action of each sort, and
     ["join", 2_000],
   ]);
   assert.ok(Number(first?.durationMs) < 40_000, String(first?.durationMs));
+});
+
+test("in real time, a guess has the sorts of action that the failing node got, one after the other", () => {
+  const trace = { bug: "", role: "crash", node: "validator-1", atMs: 68_000 } as const;
+  const [, second] = guessed(forty, { ...failure, expectation: "no-unexpected-exit", trace });
+  assert.deepEqual(second && listIn(second).map(({ kind, atMs }) => [kind, atMs]), [
+    ["payment", undefined],
+    ["join", undefined],
+  ]);
 });
 
 test("a scenario that is repeated to fail more often has its actions in each round", () => {
