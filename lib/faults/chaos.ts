@@ -68,7 +68,7 @@ export const chaos: WorkloadKind<ChaosOptions> = {
     const more = foreseen.length > LISTED ? [`and ${foreseen.length - LISTED} more`] : [];
     return [
       ...(options.restart ? [describeRestarts(options.restart)] : []),
-      `at most ${options.maxUnavailable} down at a time`,
+      `at most ${options.maxUnavailable} down at a time${options.allowsQuorumLoss ? ", with any share of the stake" : ""}`,
       `faults with this seed: ${[...listed, ...more].join(", ") || "none"}`,
     ];
   },

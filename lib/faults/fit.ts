@@ -2,8 +2,9 @@ import type { PlannedNode } from "../model/plan.ts";
 import type { NodePrograms } from "../model/programs.ts";
 import { stakeOf } from "../plan/topology.ts";
 import { sidesLeft } from "./checks/cuts.ts";
-import { stopsAll } from "./checks/faults.ts";
+import { mayLoseQuorum, stopsAll } from "./checks/faults.ts";
 import { kindOf } from "./kinds.ts";
+import type { OutageLimits } from "./options.ts";
 import type { PlannedFault } from "./schedule.ts";
 import { hitsServices } from "./services.ts";
 import { keepsQuorum } from "./targets.ts";
@@ -46,7 +47,7 @@ export function whyUnfit(
   planned: PlannedFault,
   { open, stopped, toJoin }: NetworkThen,
   nodes: readonly PlannedNode[],
-  maxUnavailable: number,
+  { maxUnavailable, allowsQuorumLoss }: OutageLimits,
 ): string | null {
   if (hitsServices(planned, nodes)) {
     const busy = planned.targets.find((name) => open.some(({ targets }) => targets.includes(name)));
@@ -72,6 +73,7 @@ export function whyUnfit(
   const missing = new Set([...down, ...toJoin, ...planned.targets]);
   const alive = stakeOf(nodes.filter(({ name }) => !missing.has(name)));
   if (keepsQuorum(alive, total)) return null;
+  if (allowsQuorumLoss && alive > 0 && [planned, ...open].every(mayLoseQuorum)) return null;
   return `only ${alive} of ${total} stake would stay up, but more than half must`;
 }
 

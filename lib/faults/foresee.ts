@@ -111,7 +111,7 @@ function whyNot(
   earlier: readonly Timed[],
   toJoin: ReadonlySet<string>,
   { topology: { nodes } }: Plan,
-  { maxUnavailable }: ChaosOptions,
+  limits: ChaosOptions,
 ): string | null {
   if (fault.follows || awaitedBy(fault.options) || earlier.length === 0) return null;
   const [current, ...open] = atWorst([fault, ...earlier.map((one) => one.fault)], nodes);
@@ -119,7 +119,7 @@ function whyNot(
   const down = open.filter((one, i) => hasNoProcess(one) && (earlier[i]?.holds ?? 0) > fault.at);
   const stopped = new Set(down.flatMap(({ targets }) => targets));
   const missing = missingFor(current, { stopped, toJoin }, nodes);
-  if (missing === null) return whyUnfit(current, { open, stopped, toJoin }, nodes, maxUnavailable);
+  if (missing === null) return whyUnfit(current, { open, stopped, toJoin }, nodes, limits);
   return missing.length > 0 ? `${missing.join(" and ")} is down at that time` : "none of its links is up at that time";
 }
 

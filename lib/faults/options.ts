@@ -42,5 +42,9 @@ export const ChaosOptionsSchema = v.strictObject({
   faults: v.optional(v.array(FaultSchema), []),
   /** The maximum number of nodes that faults may take down at the same time. */
   maxUnavailable: v.optional(v.pipe(wholeFromOne, v.maxValue(MAX_NODES)), 1),
+  /** Set if faults may take down half of the stake or more. */
+  allowsQuorumLoss: v.optional(v.literal(true)),
 });
 export type ChaosOptions = v.InferOutput<typeof ChaosOptionsSchema>;
+/** How much of the network faults may take down. */
+export type OutageLimits = Pick<ChaosOptions, "maxUnavailable" | "allowsQuorumLoss">;

@@ -169,6 +169,8 @@ export interface NodeClient {
   block(id: HeaderId, options?: CallOptions): Promise<Block | null>;
   /** Returns the outline of a block of any branch, or null when the node doesn't have it. */
   outline(id: HeaderId, options?: CallOptions): Promise<BlockOutline | null>;
+  /** Returns each event of a block as JSON, or null when the node lacks them. Absent when blocks have no events. */
+  blockEvents?(id: HeaderId, options?: CallOptions): Promise<readonly string[] | null>;
   /** Returns what the node says about its peers. */
   networkInfo(options?: CallOptions): Promise<NetworkInfo>;
   /** Offers a transaction, and returns whether the node accepted it. */

@@ -5,6 +5,8 @@ export const LONGEST_TIMER_MS = 86_400_000;
 
 const timer = v.optional(v.pipe(v.number(), v.minValue(1_000), v.maxValue(LONGEST_TIMER_MS), v.multipleOf(1_000)));
 
+const count = v.optional(v.pipe(v.number(), v.integer(), v.minValue(1)));
+
 /** Schema of the settings in which a test network may be closer to an operator's. No profile scales them. */
 export const NodeSettingsSchema = v.strictObject({
   initialDownload: v.optional(v.boolean()),
@@ -12,7 +14,10 @@ export const NodeSettingsSchema = v.strictObject({
   offlineGraceMs: timer,
   peerSearchMs: timer,
   timeRequestMs: timer,
-  uncleWindow: v.optional(v.pipe(v.number(), v.integer(), v.minValue(1))),
+  uncleWindow: count,
+  downloadBatch: count,
+  downloadsServed: count,
+  orphanLimit: count,
   learningRate: v.optional(v.pipe(v.number(), v.minValue(0), v.maxValue(1))),
 });
 export type NodeSettings = v.InferOutput<typeof NodeSettingsSchema>;

@@ -32,6 +32,8 @@ export type Act =
       readonly type: "configure";
       readonly keys: readonly Hex32[];
       readonly threshold: number;
+      /** Replaces `threshold` for the moves of its notes. */
+      readonly transferThreshold?: number;
       /** The channel's latest configuration, if it has one. */
       readonly after?: Act | undefined;
     } & InChannel)

@@ -63,6 +63,12 @@ export interface SettingsOptions {
   readonly timeRequest?: Duration;
   /** How many blocks back a block may name an uncle; 1 by default. */
   readonly uncleWindow?: number;
+  /** The most blocks in one answer to a download; 1,000 by default. */
+  readonly downloadBatch?: number;
+  /** The most downloads that a node serves at once; 10 by default. */
+  readonly downloadsServed?: number;
+  /** The most blocks that wait for their parents; 1,000 by default. */
+  readonly orphanLimit?: number;
   /**
    * The share of its error by which nodes correct their estimate of the stake in each epoch; 0.5 by default. With 0,
    * empty epochs do no harm, so a later run can go on from a snapshot at any time.
@@ -145,7 +151,10 @@ const SETTINGS: Readonly<Record<SettingName, (call: string, value: unknown) => R
   offlineGraceMs: readTimer,
   peerSearchMs: readTimer,
   timeRequestMs: readTimer,
-  uncleWindow: (call, value) => readWhole(call, value, 1),
+  uncleWindow: readCount,
+  downloadBatch: readCount,
+  downloadsServed: readCount,
+  orphanLimit: readCount,
   learningRate: (call, value) =>
     typeof value === "number" && value >= 0 && value <= 1
       ? { value }
@@ -162,6 +171,10 @@ function readSettings(part: Part, options: object): NonNullable<ChainDefinition[
     if (value !== undefined) part.set(settings, key, read(`${CALL} settings.${optionOf(key)}`, value));
   }
   return settings;
+}
+
+function readCount(call: string, value: unknown): Read<number> {
+  return readWhole(call, value, 1);
 }
 
 function readTimer(call: string, time: unknown): Read<number> {

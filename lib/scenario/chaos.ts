@@ -193,11 +193,16 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
   }
 
   /**
-   * Limits how many nodes faults may take down at the same time. More than half of the stake always stays up.
+   * Limits how many nodes faults may take down at the same time.
    * @param count a whole number from 1; 1 by default
    */
   maxUnavailable(count: number): this {
     return this.set(this.maxUnavailable, "maxUnavailable", ChaosOptionsSchema.entries.maxUnavailable, count);
+  }
+
+  /** Lets faults other than `wipe` take down half of the stake or more. The chain must go on at the pace of the rest. */
+  allowQuorumLoss(): this {
+    return this.turnOn(this.allowQuorumLoss, "allowsQuorumLoss");
   }
 
   /** Adds a fault, unless one of its options is refused. */

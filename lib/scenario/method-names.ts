@@ -22,7 +22,7 @@ const BUILDERS = {
 };
 
 /** Internal methods, which are never suggested. */
-const INTERNAL = ["constructor", "set", "optionsPart", "setAll"];
+const INTERNAL = ["constructor", "set", "turnOn", "optionsPart", "setAll"];
 
 /** Says where a method belongs that a scenario called in the wrong place, or suggests one for a method that doesn't exist. */
 export function methodHint(method: string): string {

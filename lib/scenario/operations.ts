@@ -6,7 +6,9 @@ import { isNot, type Read, readDuration, refusal } from "../plan/read.ts";
 import { asText, shown } from "../plan/shown.ts";
 import { OddRequestsOptionsSchema } from "../traffic/odd-requests/options.ts";
 import { OperationSchema } from "../traffic/operations/action.ts";
+import { AGES } from "../traffic/operations/action-run.ts";
 import { CHANNEL_ACTS, FLAWS, type Flaw } from "../traffic/operations/flaws.ts";
+import { ORDERS } from "../traffic/operations/kind.ts";
 import { OPERATION_KINDS, type OperationKind } from "../traffic/operations/kinds.ts";
 import { OperationsOptionsSchema } from "../traffic/operations/options.ts";
 import type { DraftPiece } from "./draft.ts";
@@ -42,6 +44,10 @@ export interface OperationOptions extends ActionOptions {
   readonly flaw?: Flaw;
   /** The operation on a channel that gets the flaw; by default each that can have it. */
   readonly in?: "deposit" | "withdraw" | "move" | "configure";
+  /** Whether the wrong transaction comes before its valid twin, or while that is pending; `"before"` by default. */
+  readonly order?: "before" | "after";
+  /** How old the notes or the channel are when it uses them. With `"restarted"`, it waits for a restart of its node. */
+  readonly age?: "pending" | "included" | "final" | "restarted";
   /** The number of its outputs, inputs, payments, messages, keys or notes. */
   readonly count?: number;
   /** The size of each of its messages. */
@@ -83,6 +89,8 @@ const OF_PLACES = { at: readDuration, node: readText };
 const OF_OPERATIONS: Readonly<Record<keyof OperationOptions, Reader>> = {
   flaw: oneOf(FLAWS),
   in: oneOf(CHANNEL_ACTS),
+  order: oneOf(ORDERS),
+  age: oneOf(AGES),
   count: number("count"),
   bytes: number("bytes"),
   amount: number("amount"),
@@ -163,6 +171,11 @@ export class OperationsBuilder extends WorkloadBuilder {
    */
   maxBytes(bytes: number): this {
     return this.set(this.maxBytes, "maxBytes", maxBytes, bytes);
+  }
+
+  /** Lets the seed give kinds, nodes and ages very uneven weights, and begin several operations at once. */
+  uneven(): this {
+    return this.turnOn(this.uneven, "uneven");
   }
 
   /**

@@ -36,6 +36,12 @@ export class WorkloadBuilder {
     return this;
   }
 
+  /** @internal Sets an option that a method without arguments stands for. */
+  protected turnOn(method: () => unknown, key: string): this {
+    this.optionsPart(callSite(method)).set(this.piece.options, key, { value: true });
+    return this;
+  }
+
   /** @internal Returns the part of the plan that holds this workload's options. */
   protected optionsPart(at: Site): Part {
     return this.draft.part(`workloads.${this.piece.name}.options`, at);

@@ -144,10 +144,12 @@ export function withFaults(
   document: WrittenDocument,
   faults: readonly FixedFault[],
   maxUnavailable = chaosOf(document).maxUnavailable,
+  allowsQuorumLoss = chaosOf(document).allowsQuorumLoss === true,
 ): WrittenDocument {
   const { workloads } = document;
   if (faults.length === 0) return withoutWorkload(document, "chaos");
-  const options = { faults: faults.toSorted((a, b) => a.atMs - b.atMs), maxUnavailable } as unknown as JsonObject;
+  const limits = { maxUnavailable, ...(allowsQuorumLoss && { allowsQuorumLoss }) };
+  const options = { faults: faults.toSorted((a, b) => a.atMs - b.atMs), ...limits } as unknown as JsonObject;
   const chaos = { kind: "chaos", name: "chaos", options, custom: false };
   const all = workloads.some(isChaos) ? workloads.map((one) => (isChaos(one) ? chaos : one)) : [...workloads, chaos];
   return { ...document, nodeControl: true, workloads: customLast(all) };

@@ -1,5 +1,6 @@
 import { type Random, randomStream } from "../core/random.ts";
 import { counted } from "../evidence/text.ts";
+import { chaosIn } from "../faults/foresee.ts";
 import type { Plan } from "../model/plan.ts";
 import { DEFAULT_STAKE } from "../plan/bounds.ts";
 import type { Problem } from "../plan/problem.ts";
@@ -12,6 +13,7 @@ import { driveFor, Episodes } from "./episodes.ts";
 import { withRareFalseAlarms } from "./false-alarms.ts";
 import type { TrialSeeds } from "./families.ts";
 import { withFoundations } from "./mixes.ts";
+import { canLoseQuorum, losesQuorum, withOutages } from "./outage.ts";
 import { checked, type Planner } from "./planner.ts";
 import { asBuilt, possibleFaults, type Space } from "./space.ts";
 import type { Theme } from "./themes/theme.ts";
@@ -58,7 +60,7 @@ export function drawScenario(space: Space, seeds: TrialSeeds, planner: Planner, 
     const start: Themed = { document: withFaults(plain, []), resolved: calm, themes: [] };
     const seed = `${seeds.trial} ${left}`;
     const { resolved, themes, ...drawn } = mix ? withThemes(start, mix, { space, seed, planner, accept }) : start;
-    // Real trials are few, and a theme may only need another network, such as one whose last node has less stake.
+    // Real trials are few, and a theme may only need another network, such as one with another layout.
     const lacksTheme = mix && !space.isSimulated && themes.length < mix.length;
     if (lacksTheme && left > MOST_NETWORKS - SPARE_NETWORKS) continue;
     const network = mix ? drawn.document : plain;
@@ -70,9 +72,10 @@ export function drawScenario(space: Space, seeds: TrialSeeds, planner: Planner, 
     const count = () => random.int(...faultCount);
     const isShort = mix && !space.isSimulated;
     const wanted = mix && kinds.length === 0 ? 0 : isShort ? count() : Math.max(count(), count());
-    const episodes = new Episodes(kinds, resolved, planner.kindOf(resolved), random);
+    const isWide = mix !== undefined || chaosOf(base).allowsQuorumLoss === true;
+    const episodes = new Episodes(kinds, resolved, planner.kindOf(resolved), random, isWide);
     const given = faultsOf(drawn.document);
-    const document = withEpisodes(network, given, resolved.plan, episodes, { wanted, lengthens, accept });
+    const document = withEpisodes(network, given, resolved.plan, episodes, { wanted, lengthens, accept, isWide });
     // A theme's own faults can leave no room for more.
     if (faultsOf(document).length < Math.min(wanted, faultCount[0])) continue;
     const refused = problems.map(({ code }) => code);
@@ -107,17 +110,23 @@ function withThemes(
       nodeKind: asBuilt(planner.kindOf(sofar.resolved), space),
       isSimulated,
       isGrown,
+      bounds: space,
     };
     for (let left = THEME_DRAWS; left > 0; left--) {
       const added = theme.add(sofar.document, draw);
       const loose = accept(added);
       const document = loose && isSimulated ? withRareFalseAlarms(added, loose.plan) : added;
       const resolved = document === added ? loose : accept(document);
-      if (resolved) return { document, resolved, themes };
+      if (resolved && !skipsFault(resolved.plan)) return { document, resolved, themes };
     }
     return sofar;
   };
   return THEMES.filter(({ name }) => mix.includes(name)).reduce(withTheme, start);
+}
+
+/** A story that lacks one of its faults doesn't test what its theme is about. */
+function skipsFault(plan: Plan): boolean {
+  return chaosIn(plan, chaosOf(plan)).foreseen.some(({ skipped }) => skipped !== undefined);
 }
 
 /** Adds one episode after the other behind the `given` faults, and leaves out those that the checks refuse. */
@@ -126,7 +135,7 @@ function withEpisodes(
   given: readonly FixedFault[],
   plan: Plan,
   episodes: Episodes,
-  { wanted: more, lengthens, accept }: { wanted: number; lengthens: boolean; accept: Accept },
+  { wanted: more, lengthens, accept, isWide }: { wanted: number; lengthens: boolean; accept: Accept; isWide: boolean },
 ): WrittenDocument {
   const wanted = given.length + more;
   const mostDown = Math.max(episodes.maxUnavailable, given.length > 0 ? chaosOf(network).maxUnavailable : 1);
@@ -135,7 +144,9 @@ function withEpisodes(
   for (let left = 2 * more + SPARE_EPISODES; left > 0 && faults.length < wanted; left--) {
     const all = [...faults, ...episodes.draw(faults, wanted - faults.length)];
     const durationMs = Math.max(plan.durationMs, lengthens ? driveFor(all, plan) : 0);
-    const longer = withFaults({ ...network, durationMs }, all, mostDown);
+    if (!canLoseQuorum(plan) && all.some((fault) => losesQuorum(fault, plan))) continue;
+    const timed = { ...network, durationMs };
+    const longer = isWide ? withOutages(timed, all, plan, mostDown) : withFaults(timed, all, mostDown);
     const accepted = accept(longer);
     if (accepted) [faults, document] = [all, { ...longer, durationMs: accepted.plan.durationMs }];
   }

@@ -2,17 +2,22 @@ import { must } from "../core/errors.ts";
 import type { Random } from "../core/random.ts";
 import { longestSafePartition } from "../evidence/judgement/partition.ts";
 import { lastsMs, RETURN_MS, sidesLeft } from "../faults/checks/cuts.ts";
+import { mayLoseQuorum, stopsAll } from "../faults/checks/faults.ts";
 import { whyUnfit } from "../faults/fit.ts";
 import { FAULT_KINDS, type FaultName, kindOf } from "../faults/kinds.ts";
 import { firstPrograms, type PlannedFault, stopsNodes } from "../faults/schedule.ts";
 import { healAllowanceMs } from "../faults/span.ts";
+import { bootstrapMs } from "../model/chain-definition.ts";
 import { hasOwnPace, type NodeKind } from "../model/node-kind.ts";
 import type { Plan } from "../model/plan.ts";
 import { hasSteps } from "../model/steps.ts";
+import { faultHas, isWorkloadThat } from "../model/traits.ts";
 import { occupancyOf } from "../plan/forecast.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
+import { unevenly } from "../traffic/draws.ts";
 import { type FixedFault, fixedFault } from "./document.ts";
 import { TRIAL_FALSE_ALARM } from "./false-alarms.ts";
+import { drawAbsence, drawTargets, losesQuorum } from "./outage.ts";
 
 /** The length of an episode if finality allows more, or if the nodes have no chain, in blocks. */
 const LONGEST_BLOCKS = 40;
@@ -36,14 +41,24 @@ export class Episodes {
   readonly #blockSlots: number;
   readonly #safeSlots: number;
   readonly #returnMs: number;
+  readonly #isWide: boolean;
 
-  constructor(kinds: readonly FaultName[], { plan, forecast }: ResolvedPlan, nodeKind: NodeKind, random: Random) {
+  /** @param isWide true if faults may also take down a majority or all nodes, which a user's own checks may not expect */
+  constructor(
+    kinds: readonly FaultName[],
+    { plan, forecast }: ResolvedPlan,
+    nodeKind: NodeKind,
+    random: Random,
+    isWide: boolean,
+  ) {
     const { nodes, restMs } = plan.topology;
     const patched = nodes.filter(({ configPatch }) => configPatch !== undefined);
     this.#plan = plan;
     this.#random = random;
     // With a subset of the kinds, no kind can always hide the effects of another.
-    this.#kinds = random.shuffle(kinds).slice(0, random.int(1, Math.max(1, kinds.length)));
+    const some = random.shuffle(kinds).slice(0, random.int(1, Math.max(1, kinds.length)));
+    this.#kinds = isWide ? unevenly(some, random) : some;
+    this.#isWide = isWide;
     this.#victim = random.pick(patched.length > 0 && random.int(0, 1) === 0 ? patched : nodes).name;
     this.#blockSlots = nodeKind.chain ? 1 / forecast.p : 1;
     const safe = nodeKind.chain ? safeSlots(plan, nodeKind) : BLOCKS_WITHOUT_CHAIN;
@@ -64,12 +79,18 @@ export class Episodes {
     );
     const choices = [earlier.length === 0 ? early : [], later].filter((kinds) => kinds.length > 0);
     if (choices.length === 0) return [];
-    const first = this.#fault(random.pick(random.pick(choices)), from, until);
+    const kind = random.pick(random.pick(choices));
+    const first = this.#fault(kind, from, until, this.#wideTargets(kind));
     const { joins, turns, takesDown } = kindOf(first);
     if (joins || turns) return [first];
     // An outage that leaves the others connected may outlast finality. Its node then has a long way to catch up.
     const isHarmless = takesDown && !sidesLeft(planned(first, this.#plan), this.#plan.topology.nodes);
-    if (isHarmless && "forMs" in first && random.int(1, 6) === 1) return [{ ...first, forMs: 3 * (until - from) }];
+    if (isHarmless && "forMs" in first && random.int(1, 6) === 1 && this.#leavesQuorum(first)) {
+      const longMs = 3 * (until - from);
+      return [
+        { ...first, forMs: this.#isWide ? Math.max(longMs / 2, drawAbsence(random, this.#plan, longMs)) : longMs },
+      ];
+    }
     const episode = [first];
     for (let left = Math.min(most, random.int(1, 3)) - 1, at = from; left > 0; left--) {
       at += random.int(1, Math.max(1, Math.floor((until - at) / 2)));
@@ -77,6 +98,10 @@ export class Episodes {
       if (endOf(next, this.#plan) <= until && this.#fitsBeside(next, episode)) episode.push(next);
     }
     return episode;
+  }
+
+  #leavesQuorum(fault: FixedFault): boolean {
+    return !losesQuorum(fault, this.#plan) && !stopsAll(fault, this.#plan.topology.nodes);
   }
 
   #nextStart(earlier: readonly FixedFault[], left: number): number {
@@ -89,7 +114,18 @@ export class Episodes {
     return Math.round(calmFrom + (earlier.length === 0 ? 1 : CALM_BLOCKS) * blockMs + this.#random.float() * spreadMs);
   }
 
-  #fault(kind: FaultName, atMs: number, until: number): FixedFault {
+  /** Returns the targets of every fourth episode that may be wide. The others mostly hit the victim. */
+  #wideTargets(kind: FaultName): string[] | undefined {
+    const { takesDown, joins } = FAULT_KINDS[kind];
+    if (!this.#isWide || joins || !mayLoseQuorum({ kind }) || this.#random.int(1, 4) > 1) return undefined;
+    // Nobody sends shares again, so a blob is lost if all disks lose it.
+    if (faultHas(kind, "erasesState") && this.#plan.workloads.some(isWorkloadThat("sendsBlobs"))) return undefined;
+    // With a bootstrap period, each node would wait for the others.
+    const canHitAll = takesDown === "stopped" && bootstrapMs(this.#plan) === 0;
+    return drawTargets(this.#random, this.#plan, { minority: 1, majority: 2, all: Number(canHitAll) });
+  }
+
+  #fault(kind: FaultName, atMs: number, until: number, chosen?: string[]): FixedFault {
     const [random, plan] = [this.#random, this.#plan];
     const { slotMs } = plan.consensus;
     const room = Math.max(1, Math.floor((until - atMs - (stopsNodes({ kind }) ? RETURN_MS : 0)) / slotMs));
@@ -98,7 +134,7 @@ export class Episodes {
     const size = random.int(1, 4) === 1 ? random.int(1, this.maxUnavailable) : 1;
     const targets = [...new Set(random.int(1, 4) === 1 ? names : [this.#victim, ...names])].slice(0, size).sort();
     const draw = (hit: string[]) => FAULT_KINDS[kind].draw({ random, plan, targets: hit, forMs });
-    const options = must(draw(targets) ?? draw([this.#victim]), `options of ${kind}`);
+    const options = must(draw(chosen ?? targets) ?? draw([this.#victim]), `options of ${kind}`);
     return fixedFault({ kind, ...options }, atMs);
   }
 
@@ -112,7 +148,7 @@ export class Episodes {
       one.targets.some((name) => next.targets.includes(name));
     if (kindOf(fault).turns || open.some(isDown)) return false;
     const network = { open, stopped: new Set<string>(), toJoin: new Set<string>() };
-    return whyUnfit(next, network, this.#plan.topology.nodes, this.maxUnavailable) === null;
+    return whyUnfit(next, network, this.#plan.topology.nodes, { maxUnavailable: this.maxUnavailable }) === null;
   }
 }
 

@@ -43,11 +43,11 @@ export function transactionCalls(written: JsonObject): string[] {
   ];
 }
 
-export function operationCalls({ idle, actions, ...others }: JsonObject): string[] {
+export function operationCalls({ idle, actions, uneven, ...others }: JsonObject): string[] {
   const times = v
     .parse(OperationsOptionsSchema.entries.idle, idle)
     .map(({ atMs, forMs }) => call("idle", { ...(atMs > 0 && { at: durationText(atMs) }), for: durationText(forMs) }));
-  return [...setters(others), ...times, ...sendCalls({ actions }, "kind")];
+  return [...setters(others), ...(uneven ? [call("uneven")] : []), ...times, ...sendCalls({ actions }, "kind")];
 }
 
 export function requestCalls({ rate, actions, ...others }: JsonObject): string[] {
@@ -77,8 +77,12 @@ function loadCall({ rate, per, stages, limit }: TransactionsOptions): string {
 }
 
 export function chaosCalls(written: JsonObject): string[] {
-  const { faults, maxUnavailable } = v.parse(ChaosOptionsSchema, written);
-  return [...(maxUnavailable === 1 ? [] : [call("maxUnavailable", maxUnavailable)]), ...faults.map(faultCall)];
+  const { faults, maxUnavailable, allowsQuorumLoss } = v.parse(ChaosOptionsSchema, written);
+  return [
+    ...(maxUnavailable === 1 ? [] : [call("maxUnavailable", maxUnavailable)]),
+    ...(allowsQuorumLoss ? [call("allowQuorumLoss")] : []),
+    ...faults.map(faultCall),
+  ];
 }
 
 function faultCall(fault: FaultOptions): string {

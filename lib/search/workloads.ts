@@ -72,7 +72,7 @@ const SEARCHED: Readonly<Record<WorkloadName, SearchedWorkload>> = {
     about: "keep sending operations of several kinds",
     list: {
       inWords: (action) => operationInWords(v.parse(OperationSchema, action)),
-      details: ["seed", "wallet", ...SIZES],
+      details: ["seed", "wallet", "age", "order", ...SIZES],
       simpler(action) {
         const { flaw, in: type, ...sizes } = v.parse(OperationSchema, action);
         const types = (flaw && !type && FLAW_KINDS[flaw].in) || [];
@@ -96,7 +96,7 @@ const SEARCHED: Readonly<Record<WorkloadName, SearchedWorkload>> = {
       );
       const { kinds } = options;
       if (!Array.isArray(kinds) || kinds.includes("wrong")) yield* narrowing(options, "flaws", FLAWS);
-      yield* resetting("idle", "rate")(options);
+      yield* resetting("idle", "rate", "uneven")(options);
     },
   },
   "odd-requests": {

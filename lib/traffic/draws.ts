@@ -18,7 +18,26 @@ export function drawSize(random: Random, least: number, most: number): number {
   return Math.min(most, least - 1 + Math.floor((most - least + 2) ** random.float()));
 }
 
+/** Draws a size at or beside a power of two, where encodings and buffers tend to have their limits. */
+export function drawRoundSize(random: Random, least: number, most: number): number {
+  const power = 2 ** Math.round(Math.log2(Math.max(1, drawSize(random, least, most))));
+  return Math.min(most, Math.max(least, power + random.int(-1, 1)));
+}
+
 /** Returns a new id. It is below 2^248, so it also serves as a key that nobody holds. */
 export function unknownId(random: Random): string {
   return `${bytesToHex(random.bytes(31))}00`;
+}
+
+/** How likely each name is, relative to the others. */
+export type Weights<Name extends string> = Readonly<Partial<Record<Name, number>>>;
+
+/** Returns each name as often as its weight says, so that an even draw from the list follows the weights. */
+export function byWeight<Name extends string>(weights: Weights<Name>): Name[] {
+  return (Object.keys(weights) as Name[]).flatMap((name) => Array<Name>(weights[name] ?? 0).fill(name));
+}
+
+/** Gives the items very uneven weights, as `byWeight` does. Many bugs need much of one thing, and little of the rest. */
+export function unevenly<T>(items: readonly T[], random: Random): T[] {
+  return items.flatMap((item) => Array<T>(random.pick([1, 1, 3, 9])).fill(item));
 }

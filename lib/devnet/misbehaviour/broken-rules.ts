@@ -98,7 +98,7 @@ abstract class SpoilsOldBlocks<M extends Misbehaviour> extends Disguise<M> {
     const block = this.machine.block(id);
     const final = this.machine.block(this.machine.info().lib);
     const isOld = block && final && block.header.slot < final.header.slot - this.config.consensus.k;
-    return isOld && this.active ? this.spoil(block) : block;
+    return isOld && this.active && this.affects(id) ? this.spoil(block) : block;
   }
 }
 

@@ -56,9 +56,9 @@ export const MisbehaviourSchema = v.variant("kind", [
   /** Leaves the oldest id out of each list of headers. */
   v.strictObject({ kind: v.literal("cut-headers"), fromSlot }),
   /** Doesn't serve blocks that are more than k slots older than its last final one. */
-  v.strictObject({ kind: v.literal("lose-old-blocks"), fromSlot }),
+  v.strictObject({ kind: v.literal("lose-old-blocks"), percent, fromSlot }),
   /** Serves such blocks with another slot. */
-  v.strictObject({ kind: v.literal("change-old-blocks"), fromSlot }),
+  v.strictObject({ kind: v.literal("change-old-blocks"), percent, fromSlot }),
   /** Leaves blocks out of its stream of final blocks. */
   v.strictObject({ kind: v.literal("skip-final-blocks"), percent, fromSlot }),
   /** Sends blocks twice in its stream of final blocks. */
@@ -85,8 +85,8 @@ export const MisbehaviourSchema = v.variant("kind", [
   v.strictObject({ kind: v.literal("hide-pending"), fromSlot }),
   /** Counts one more transaction than its mempool has. */
   v.strictObject({ kind: v.literal("miscount-pending"), fromSlot }),
-  /** Tells notes and balances at its tip, whichever block is asked for. */
-  v.strictObject({ kind: v.literal("ignore-named-block"), fromSlot }),
+  /** Tells notes and balances at its tip, whichever block is asked for, or only for those at least `slots` older. */
+  v.strictObject({ kind: v.literal("ignore-named-block"), slots: v.optional(whole), fromSlot }),
   /** Acknowledges shares but doesn't keep them. */
   v.strictObject({ kind: v.literal("lose-shares"), percent, fromSlot }),
   /** Serves shares with one byte changed. */

@@ -130,11 +130,17 @@ export class MiscountsPending extends Disguise<MisbehaviourOf<"miscount-pending"
 /** A node that answers from the ledger of its tip, whichever block is asked for. */
 export class IgnoresNamedBlock extends Disguise<MisbehaviourOf<"ignore-named-block">> {
   override notes(pk: NotePublicKey, tip?: HeaderId): ReadonlyMap<NoteId, bigint> | null {
-    return this.machine.notes(pk, this.active ? undefined : tip);
+    return this.machine.notes(pk, this.#heeded(tip));
   }
 
   override balance(pk: NotePublicKey, tip?: HeaderId): bigint | null {
-    return this.machine.balance(pk, this.active ? undefined : tip);
+    return this.machine.balance(pk, this.#heeded(tip));
+  }
+
+  #heeded(tip: HeaderId | undefined): HeaderId | undefined {
+    const { slots } = this.settings;
+    const age = this.machine.info().slot - ((tip && this.machine.block(tip)?.header.slot) || 0);
+    return this.active && (slots === undefined || age >= slots) ? undefined : tip;
   }
 }
 

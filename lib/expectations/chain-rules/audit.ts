@@ -1,4 +1,6 @@
+import { blake2b256 } from "../../chain/blake2b.ts";
 import type { ChainInfo, HeaderId } from "../../chain/types.ts";
+import { bytesToHex } from "../../core/bytes.ts";
 import { CodedError } from "../../core/errors.ts";
 import type { Random } from "../../core/random.ts";
 import { counted } from "../../evidence/text.ts";
@@ -29,6 +31,8 @@ export class Auditor {
   readonly #rereads: boolean;
   readonly #recorded = new Set<string>();
   readonly #used = new Set<HeaderId>();
+  /** The events of each block, as a node first told them. */
+  readonly #told = new Map<HeaderId, string>();
 
   constructor(ctx: RunContext) {
     this.#ctx = ctx;
@@ -75,6 +79,41 @@ export class Auditor {
       }
     }
     return transactions;
+  }
+
+  /**
+   * Reads a node's final blocks again, in a drawn order, and compares them with what was first said about them. They can't
+   * change, so a difference counts although the node moves on meanwhile.
+   */
+  async reread(node: RunningNode, isLate: () => boolean, signal: AbortSignal): Promise<void> {
+    const call = { signal, timeoutMs: REQUEST_TIMEOUT_MS };
+    const { events, feed } = this.#ctx;
+    const info = this.#rereads && (await this.ask(node, signal, () => node.client.info(call)));
+    const final = info && feed.block(info.lib);
+    let transactions = 0;
+    for (const block of final ? this.#random.shuffle(chainOf(feed, final).slice(0, -1)).slice(0, MOST_REREAD) : []) {
+      if (isLate() || transactions >= MOST_TRANSACTIONS) return;
+      const served = await this.ask(node, signal, () => node.client.outline(block.id, call).catch(invalidAnswer));
+      if (served === undefined) return;
+      this.answers++;
+      transactions += block.txs.length;
+      for (const mismatch of [...blockMismatch(block, served), ...(await this.#changedEvents(node, block, call))]) {
+        if (this.#isNew(node, mismatch.about)) events.emit("chain.mismatch", { ...startOf(node), ...mismatch });
+      }
+    }
+  }
+
+  /** Remembers the first answer about a block's events, and compares each later one with it. */
+  async #changedEvents(node: RunningNode, { id }: SeenBlock, call: Call): Promise<Mismatch[]> {
+    // Programs may write the same events in different forms.
+    if ((this.#ctx.plan.programs?.length ?? 1) > 1) return [];
+    const answer = await this.ask(node, call.signal, () => node.client.blockEvents?.(id, call));
+    const seen = this.#told.get(id);
+    if (answer === undefined || (answer === null && seen === undefined)) return [];
+    const said = answer === null ? "no list of events" : summaryOf(answer);
+    if (seen === undefined) this.#told.set(id, said);
+    else this.answers++;
+    return seen === undefined || seen === said ? [] : [{ about: "changed-block", block: id, said, seen }];
   }
 
   /** Returns undefined if the node gives no valid answer. Other checks report a node that is silent. */
@@ -178,6 +217,7 @@ export class Auditor {
         if (!usage) return;
         if (!this.#used.has(id)) events.emit("block.used", { block: id, ...usage });
         this.#used.add(id);
+        if (!this.#told.has(id)) await this.#changedEvents(node, block, call);
       }
       // A node keeps no state below its last final block.
       if (!isLive || !this.#isNew(node, id)) continue;
@@ -191,6 +231,15 @@ type Call = CallOptions & { readonly signal: AbortSignal };
 
 /** One audit reads the use of at most this many blocks. A long chain that the run found is read bit by bit. */
 const MOST_PRICED = 20;
+
+/** At the end, each node is asked for at most this many of its final blocks. */
+const MOST_REREAD = 256;
+
+/** The order of a block's events means nothing. */
+function summaryOf(events: readonly string[]): string {
+  const digest = bytesToHex(blake2b256(new TextEncoder().encode(events.toSorted().join())));
+  return `${counted(events.length, "event")} (${short(digest)})`;
+}
 
 export function startOf({ planned, start }: RunningNode) {
   return { node: planned.name, start };

@@ -141,7 +141,7 @@ export async function auditBeforeStop(ctx: RunContext, node: RunningNode): Promi
   await watches.get(ctx.feed)?.auditor.audit(node, BLOCKS.thorough, ctx.signal);
 }
 
-/** Audits the nodes once more, lets their streams catch up, and reads their logs. */
+/** Audits the nodes once more, reads their final blocks again, lets their streams catch up, and reads their logs. */
 export async function collectAnswers(ctx: RunContext): Promise<void> {
   const { clock, events, feed, nodeKind, signal } = ctx;
   const watch = watches.get(feed);
@@ -150,7 +150,12 @@ export async function collectAnswers(ctx: RunContext): Promise<void> {
   const nodes = ctx.random("nodes").shuffle(answering(ctx)).slice(0, MOST_NODES);
   const due = feed.views().map(({ node, lib }) => ({ node, height: feed.block(lib)?.height ?? 0 }));
   const until = clock.now() + STREAMED_WITHIN_MS;
-  await Promise.all(nodes.map((node) => auditor.audit(node, BLOCKS.thorough, signal)));
+  await Promise.all(
+    nodes.map(async (node) => {
+      await auditor.audit(node, BLOCKS.thorough, signal);
+      await auditor.reread(node, () => clock.now() > until, signal);
+    }),
+  );
   const isBehind = () => due.some(({ node, height }) => (streamed.get(node) ?? height) < height);
   while (isBehind() && clock.now() <= until) await clock.sleep(LOOK_MS, signal);
   events.emit("chain.audited", { answers: auditor.answers });

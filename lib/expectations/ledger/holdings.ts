@@ -5,9 +5,6 @@ import type { Finding } from "../../model/verdict.ts";
 import { type BlockPlace, balanceOf, blockText, type ModelState, notesOf } from "./state.ts";
 import { type Doubt, findingOn, type Visit } from "./visit.ts";
 
-/** A question about an older block goes back at most this many blocks. */
-const OLDER_BLOCKS = 8;
-
 /** The result of asking for one key. Null means that the node can't tell. */
 type Compared = "equal" | "differs" | Doubt | null;
 
@@ -39,21 +36,25 @@ export async function compareHoldings(visit: Visit, account: Account): Promise<C
 }
 
 /**
- * Asks about the newest block at which one of these keys had other notes than now. The node must be right about them at
- * its tip.
+ * Asks about blocks at which one of these keys had other notes than now: the newest, and one of all whose ledger the node
+ * keeps. The node must be right about them at its tip.
  */
 export async function compareOlderHoldings(visit: Visit, accounts: readonly Account[]): Promise<Finding | null> {
   const { reader, options, state, line, finalHeight } = visit;
-  for (const older of line.slice(1, OLDER_BLOCKS + 1)) {
-    // A block may become final, and lose its ledger, during the visit.
-    if (finalHeight > 0 && older.block.height <= finalHeight + 2) return null;
+  // A block may become final, and lose its ledger, during the visit.
+  const kept = line.slice(1).filter(({ block }) => finalHeight === 0 || block.height > finalHeight + 2);
+  const questions = kept.flatMap((older) => {
     const account = accounts.find(({ key }) => notesOf(older, key) !== notesOf(state, key));
-    if (!account) continue;
+    return account ? { older, account } : [];
+  });
+  // The tip's id is as good as a draw.
+  const drawn = Number.parseInt(state.block.id.slice(0, 6), 16) % questions.length;
+  for (const { older, account } of questions.filter((_, index) => index === 0 || index === drawn)) {
     const { id } = older.block;
     const told = await holdingsAt(visit, account, older);
     const said =
       told && !told.notes && agrees(told, older, account) ? await reader.notes?.(account.key, id, options) : told;
-    if (said?.tip !== id || agrees(said, older, account)) return null;
+    if (said?.tip !== id || agrees(said, older, account)) continue;
     const model = balanceOf(older, account.key);
     const cause = said.notes && causeIn(said.notes, older, account);
     const what = cause?.text ?? `reports a balance of ${said.balance}, but its chain gives ${model}`;

@@ -6,7 +6,7 @@ import { available } from "../../plan/nearest.ts";
 import { shown } from "../../plan/shown.ts";
 import { stakeOf } from "../../plan/topology.ts";
 import { kindOf } from "../kinds.ts";
-import type { FaultOptions } from "../options.ts";
+import type { FaultOptions, OutageLimits } from "../options.ts";
 import { checkServiceTargets, writtenNames } from "../services.ts";
 import { candidates, keepsQuorum, mostTargets, stakePercent } from "../targets.ts";
 
@@ -14,7 +14,7 @@ import { candidates, keepsQuorum, mostTargets, stakePercent } from "../targets.t
 export function checkFault(
   fault: FaultOptions,
   nodes: readonly RosterEntry[],
-  maxUnavailable: number,
+  limits: OutageLimits,
   services?: Plan["services"],
 ): Objection[] {
   const ofServices = checkServiceTargets(fault, services);
@@ -27,7 +27,7 @@ export function checkFault(
     ...checkTimes(fault),
     ...names,
     ...specific,
-    ...(known && specific.length === 0 && kind.takesDown ? checkQuorum(fault, nodes, maxUnavailable) : []),
+    ...(known && specific.length === 0 && kind.takesDown ? checkQuorum(fault, nodes, limits) : []),
   ];
 }
 
@@ -98,18 +98,38 @@ export function stopsAll(fault: FaultOptions | undefined, nodes: readonly Roster
   return (Array.isArray(targets) || targets.pick === "all") && candidates(targets, nodes).length === nodes.length;
 }
 
-function checkQuorum(fault: FaultOptions, nodes: readonly RosterEntry[], maxUnavailable: number): Objection[] {
+/** Returns the nodes that a fault takes down together, if half of the stake or less stays up without them. */
+export function quorumLostBy(fault: FaultOptions, nodes: readonly RosterEntry[]): readonly RosterEntry[] | undefined {
+  const { takesDown, inTurn } = kindOf(fault);
+  if (!takesDown || stopsAll(fault, nodes)) return undefined;
   const total = stakeOf(nodes);
+  const gone = mostTargets(fault.targets, nodes);
+  return (inTurn?.(fault) ? gone.map((node) => [node]) : [gone]).find(
+    (group) => !keepsQuorum(total - stakeOf(group), total),
+  );
+}
+
+/** Returns false for a wipe. Nodes with most of the stake and no blocks could finalise a new chain from the genesis. */
+export function mayLoseQuorum(fault: Parameters<typeof kindOf>[0]): boolean {
+  return !kindOf(fault).needs.includes("disk.wipe");
+}
+
+function checkQuorum(fault: FaultOptions, nodes: readonly RosterEntry[], limits: OutageLimits): Objection[] {
+  const { maxUnavailable, allowsQuorumLoss } = limits;
   const inTurn = kindOf(fault).inTurn?.(fault);
   const gone = mostTargets(fault.targets, nodes);
-  const groups = inTurn ? gone.map((node) => [node]) : [gone];
-  const worst = groups.find((group) => !keepsQuorum(total - stakeOf(group), total));
-  if (worst && !stopsAll(fault, nodes)) {
-    const up = nodes.filter((node) => !worst.includes(node));
+  const worst = quorumLostBy(fault, nodes);
+  const up = nodes.filter((node) => !worst?.includes(node));
+  // The other choices only ever pick nodes that leave a quorum.
+  const isMeant = Array.isArray(fault.targets) || ["majority", "all"].includes(fault.targets.pick);
+  const canBeAllowed = isMeant && up.length > 0 && mayLoseQuorum(fault);
+  if (worst && !(allowsQuorumLoss && canBeAllowed)) {
     const message =
       `${fault.kind} of ${worst.length === 1 ? worst[0]?.name : `${worst.length} nodes`} leaves ${stakePercent(up, nodes)} of the stake up, ` +
       `but more than half must stay up`;
-    const hint = nodes.length < 3 ? "Use at least 3 nodes." : "Choose fewer nodes, such as one(), or spread the stake.";
+    const remedy =
+      nodes.length < 3 ? "Use at least 3 nodes." : "Choose fewer nodes, such as one(), or spread the stake.";
+    const hint = canBeAllowed ? `${remedy} To test this outage, call allowQuorumLoss().` : remedy;
     return [{ code: "NR-PLAN-QUORUM", path: "", message, hint }];
   }
   if (inTurn || gone.length <= maxUnavailable) return [];

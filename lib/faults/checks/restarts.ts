@@ -31,14 +31,14 @@ export function checkChaos(
   nodes: readonly RosterEntry[],
   services?: Plan["services"],
 ): Objection[] {
-  const { restart, faults, maxUnavailable } = options;
+  const { restart, faults } = options;
   if (!restart && faults.length === 0) {
     const hint = "Call restart(), partition() or another fault in chaosWith.";
     return [{ code: "NR-PLAN-NO-FAULT", path: "", message: "chaos has no faults", hint }];
   }
   return [
     ...(restart ? within("options.restart", [...checkDelays(restart), ...checkTargets(restart, nodes)]) : []),
-    ...faults.flatMap((fault, i) => within(`options.faults.${i}`, checkFault(fault, nodes, maxUnavailable, services))),
+    ...faults.flatMap((fault, i) => within(`options.faults.${i}`, checkFault(fault, nodes, options, services))),
   ];
 }
 

@@ -6,7 +6,9 @@ import type { Plan } from "../../model/plan.ts";
 import { deeperFinality } from "../../plan/fit.ts";
 import { occupancyOf } from "../../plan/forecast.ts";
 import { chance } from "../../plan/shown.ts";
+import { stakeOf } from "../../plan/topology.ts";
 import { type PlannedFault, stopsNodes } from "../schedule.ts";
+import { quorumLostBy } from "./faults.ts";
 
 /** The lowest probability of a fork that triggers a warning. */
 const LEAST_CHANCE = 0.005;
@@ -21,14 +23,20 @@ export function unheardRestarts(schedule: readonly PlannedFault[], plan: Plan, n
   const restarted = new Set(stops.flatMap(({ targets }) => targets));
   const [richest] = nodes.filter(({ name }) => restarted.has(name)).toSorted((a, b) => b.stake - a.stake);
   if (!richest) return [];
-  const others = nodes.filter((node) => node !== richest);
-  const race = { own: occupancyOf([richest], plan, nodeKind), others: occupancyOf(others, plan, nodeKind) };
+  // Nodes that return together with most of the stake may hear only each other.
+  const groups = stops.flatMap(({ options, targets }) => {
+    const lost = options && targets.length > 0 && quorumLostBy({ ...options, targets: [...targets] }, nodes);
+    return lost ? [nodes.filter((node) => lost.includes(node))] : [];
+  });
+  const own = groups.reduce((most, group) => (stakeOf(group) > stakeOf(most) ? group : most), [richest]);
+  const others = nodes.filter((node) => !own.includes(node));
+  const race = { own: occupancyOf(own, plan, nodeKind), others: occupancyOf(others, plan, nodeKind) };
   const fork = (k: number) => unheardFork({ ...race, k }, Math.ceil(unheardMs / consensus.slotMs));
   let safe = consensus.k;
   while (fork(safe) >= LEAST_CHANCE) safe++;
   if (safe === consensus.k) return [];
   const message =
-    `after ${richest.name} restarts, its blocks may reach nobody for ${formatDuration(unheardMs)}: in up to ` +
+    `after ${own.map(({ name }) => name).join(" with ")} restarts, its blocks may reach nobody for ${formatDuration(unheardMs)}: in up to ` +
     `${chance(fork(consensus.k))} of such restarts, it finalises its own chain (k ${consensus.k})`;
   const hint = `Use securityParam(${safe}), a lower activeSlotCoeff, or more nodes.`;
   return [{ code: "NR-PLAN-PARTITION", path: "", message, hint, fits: [deeperFinality(safe)] }];

@@ -3,10 +3,12 @@ import { CodedError, errorText } from "../../core/errors.ts";
 import { waitFor } from "../../core/wait.ts";
 import type { Recovery } from "../../model/health.ts";
 import type { RunContext } from "../../model/run-context.ts";
+import { stakeOf } from "../../plan/topology.ts";
 import type { Act } from "../act.ts";
 import { heldMs } from "../checks/faults.ts";
 import type { PlannedFault } from "../schedule.ts";
 import { slownessMs } from "../slowness.ts";
+import { keepsQuorum } from "../targets.ts";
 
 /** How long to wait for the effect of an instant fault, in ms. Five slots are added to this. */
 const EFFECT_TIMEOUT_MS = 10_000;
@@ -170,9 +172,10 @@ export class FaultRun {
     }
   }
 
-  /** Waits until every affected node has recovered. The timeout restarts if another fault hits one of them. */
+  /** Waits until every affected node has recovered. The timeout restarts if other faults hit one of them, or half of the stake. */
   async #awaitHealing(ctx: RunContext, recovery: Recovery): Promise<void> {
     const { clock, events, nodeKind, plan, signal } = ctx;
+    const { nodes } = plan.topology;
     // A node that was never started has nothing to recover from. The fault that lets it join checks it.
     const affected = this.#act.affected(ctx).filter((name) => wasStarted(ctx, name));
     const wait = recovery(affected, (this.#act.backlogMs ?? 0) + slownessMs(plan, nodeKind), signal);
@@ -180,7 +183,9 @@ export class FaultRun {
       let held = false;
       const look = () => {
         const others = this.#heldByOthers();
-        held ||= affected.some((name) => others.has(name));
+        // Recovery takes a new block, which the few nodes that are left may not make in time.
+        const left = nodes.filter(({ name }) => !others.has(name));
+        held ||= affected.some((name) => others.has(name)) || !keepsQuorum(stakeOf(left), stakeOf(nodes));
         return wait.look();
       };
       try {

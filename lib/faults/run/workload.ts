@@ -160,7 +160,7 @@ export class ChaosWorkload implements Workload {
     }
     const open = others.map((run) => run.planned);
     const unfit =
-      whyUnfit(planned, { open, stopped, toJoin }, nodes, this.#options.maxUnavailable) ??
+      whyUnfit(planned, { open, stopped, toJoin }, nodes, this.#options) ??
       whyNoChange(planned, programsIn(cluster)) ??
       this.#whyBusy(planned);
     if (unfit !== null) return unfit;

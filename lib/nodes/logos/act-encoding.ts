@@ -72,14 +72,14 @@ export function encodeAct(act: Act, forms = USUAL_FORMS, listed?: Listed): Encod
       return { opcode: 17, payload, bytes: encodeInscription(fields), gas: GAS.channel_inscribe, signer };
     }
     case "configure": {
-      const { channel, keys, threshold, signatures } = act;
+      const { channel, keys, threshold, transferThreshold = threshold, signatures } = act;
       const parent = forms.chainsConfigurations && (act.after ? idOfAct(act.after, forms) : ZERO_ID);
       const out = new Writer().id(channel);
       if (parent) out.id(parent);
       out.u16(keys.length);
       for (const key of keys) out.id(key);
       // Without a timeframe and a timeout, the first key writes all messages.
-      const bytes = out.u32(0).u32(0).u16(threshold).u16(threshold).finish();
+      const bytes = out.u32(0).u32(0).u16(threshold).u16(transferThreshold).finish();
       const turns = { posting_timeframe: 0, posting_timeout: 0 };
       const payload = () => ({
         channel,
@@ -88,8 +88,8 @@ export function encodeAct(act: Act, forms = USUAL_FORMS, listed?: Listed): Encod
         ...turns,
         configuration_threshold: threshold,
         // Each build reads one of these two names, and ignores the other.
-        transfer_threshold: threshold,
-        withdraw_threshold: threshold,
+        transfer_threshold: transferThreshold,
+        withdraw_threshold: transferThreshold,
       });
       return { opcode: 16, payload, bytes, gas: GAS.channel_config * signatures.length, signatures };
     }

@@ -9,6 +9,7 @@ import type { Plan } from "../../model/plan.ts";
 import { Caller } from "../client/caller.ts";
 import { type EncodedAct, encodeAct, idOfAct, type Listed, sizeOf } from "./act-encoding.ts";
 import { ECONOMY } from "./economy.ts";
+import { PADDING_KEY } from "./keys.ts";
 import { reasonOf, WALLET_TIMEOUT_MS } from "./ledger.ts";
 import { noteId, operationId, outputId } from "./note-id.ts";
 import { overlaid } from "./overlaid.ts";
@@ -85,8 +86,11 @@ export function operationsClient(node: string, client: NodeClient): OperationsCl
       return { ChannelMultiSigProof: { signatures: indexed } };
     }
     if (!owners) return { Ed25519Sig: by(must(signer, "the signer of a message")) };
-    // No wallet proves for an empty list of keys.
-    if (owners.length === 0) return { ZkSig: NO_PROOF };
+    if (owners.length === 0) {
+      // Only the nodes whose keys the run wrote have this one.
+      const answer = await tolerant.tryCall(LOGOS_ROUTES.sign, { tx_hash: id, pks: [PADDING_KEY] }, slowly(signal));
+      return { ZkSig: "value" in answer ? answer.value.sig : NO_PROOF };
+    }
     const { sig } = await caller.call(LOGOS_ROUTES.sign, { tx_hash: id, pks: owners }, slowly(signal));
     return signer ? { ZkAndEd25519Sigs: { zk_sig: sig, ed25519_sig: by(signer) } } : { ZkSig: sig };
   }

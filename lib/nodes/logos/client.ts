@@ -1,3 +1,4 @@
+import * as v from "valibot";
 import { writeRequest } from "../../chain/http/route.ts";
 import { ZERO_ID } from "../../chain/types.ts";
 import { channelSigner } from "../../chain/wallet.ts";
@@ -7,13 +8,14 @@ import type { Made, NodeClient, NodeResponse, NodeWallet, Transport } from "../.
 import type { ServiceClient } from "../../model/node-services.ts";
 import { Caller } from "../client/caller.ts";
 import { finalStreamOf } from "../client/final-stream.ts";
-import { baseClient } from "../real/client.ts";
+import { baseClient, get } from "../real/client.ts";
 import { atLatestBlock } from "./late-wallet.ts";
 import { channelTip, fundRequest, inscribeOp, ledgerOf, reasonOf, WALLET_TIMEOUT_MS } from "./ledger.ts";
 import { marketOf } from "./market.ts";
+import { overlaid } from "./overlaid.ts";
 import { forkOf, probeFees } from "./probes.ts";
 import { LOGOS_ROUTES } from "./routes.ts";
-import { servicesOf } from "./service-client.ts";
+import { BLOCK_EVENTS, servicesOf } from "./service-client.ts";
 import { definitionCalls } from "./services.ts";
 import { transactionHash } from "./transaction.ts";
 
@@ -21,6 +23,8 @@ import { transactionHash } from "./transaction.ts";
 const PRIORITY_PERCENT = 12;
 /** Releases 0.2 take that reserve in units. One for each byte covers a rise by one; this is for all but the message. */
 const PRIORITY_UNITS = 500;
+/** These are only compared with each other, so any form will do. */
+const RAW_EVENTS = get(BLOCK_EVENTS.path, v.unknown());
 
 /**
  * Creates a client for one `logos-blockchain-node`.
@@ -30,6 +34,8 @@ const PRIORITY_UNITS = 500;
  */
 export function createLogosClient(node: string, transport: Transport, peer?: string): NodeClient {
   const caller = new Caller(node, transport);
+  // A build without the route for events only leaves them uncompared, so the run goes on.
+  const tolerant = new Caller(node, overlaid(transport, { onRefusal: () => undefined }));
   return {
     ...baseClient(caller, "logos"),
     ...definitionCalls(caller),
@@ -43,6 +49,11 @@ export function createLogosClient(node: string, transport: Transport, peer?: str
       const block = await caller.find(LOGOS_ROUTES.block, { id }, options);
       if (block === null || block.id === id) return block;
       throw caller.malformed(LOGOS_ROUTES.block, `block ${block.id} instead of ${id}`);
+    },
+
+    async blockEvents(id, options) {
+      const found = await tolerant.find(RAW_EVENTS, { id }, options);
+      return found === null ? null : [found].flat().map((event) => JSON.stringify(event));
     },
 
     async finalIn(fromSlot, toSlot, options) {

@@ -6,7 +6,7 @@ import { quic } from "../real/network.ts";
 import { SAMPLE_RATIO, type Tracing } from "../real/tracing.ts";
 import { tagged } from "../real/yaml.ts";
 import type { MetricsForm, NodeDialect } from "./dialect.ts";
-import type { NodeKeys } from "./keys.ts";
+import { type NodeKeys, PADDING_KEY } from "./keys.ts";
 
 /** Nothing listens at this address, so the node counts slots with its own timer. */
 const NO_TIME_SERVER = "127.0.0.1:1";
@@ -54,11 +54,13 @@ export function placeConfig({ second }: NodeDialect, { bound, keys }: KeyedNode,
 /**
  * Returns the settings that give a node its keys.
  * @param wallets the wallets' keys. Every node gets all of them, so that it can pay from any wallet.
+ * @param hasPadding true if clients need proofs for operations without notes
  */
-export function keysConfig(keys: NodeKeys, wallets: readonly KeyPair[]): Json {
+export function keysConfig(keys: NodeKeys, wallets: readonly KeyPair[], hasPadding: boolean): Json {
   // The rewards of a Blend provider go to its Blend key.
   const owned = [keys.blend, keys.stake, keys.fees, ...wallets];
-  const stored = [keys.blendSigning, ...owned];
+  const padding = { ...keys.fees, public: PADDING_KEY, secret: PADDING_KEY };
+  const stored = [keys.blendSigning, ...owned, ...(hasPadding ? [padding] : [])];
   return {
     blend: {
       non_ephemeral_signing_key_id: keys.blendSigning.public,

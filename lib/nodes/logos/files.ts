@@ -2,6 +2,7 @@ import { must } from "../../core/errors.ts";
 import type { Binding } from "../../model/binding.ts";
 import type { RenderedFile } from "../../model/node-program.ts";
 import type { Json } from "../../model/plan.ts";
+import { isWorkloadThat } from "../../model/traits.ts";
 import { merge } from "../merge.ts";
 import type { NetworkPlan } from "../real/network.ts";
 import { toYaml } from "../real/yaml.ts";
@@ -58,7 +59,8 @@ export function nodeFiles(
     `the keys of ${name}`,
   );
   const others = nodes.filter((node) => node !== own);
-  const keys = keysConfig(own.keys, underRule(walletKeys(plan), dialect.keyRule));
+  const sendsOperations = plan.workloads?.some(isWorkloadThat("sendsOperations")) ?? false;
+  const keys = keysConfig(own.keys, underRule(walletKeys(plan), dialect.keyRule), sendsOperations);
   const config = merge(merge(placeConfig(dialect, own, others), keys), patch) as object;
   return [
     { path: USER_FILE, content: toYaml(config) },

@@ -7,6 +7,12 @@ import type { KeyRule } from "./dialect.ts";
 const KDF = elementOf("KDF");
 const NULLIFIER_KDF = elementOf("NF_KDF_V1");
 
+/**
+ * The secret zero, and the name under which a node stores it. Proofs pad their list of keys with it. No wallet proves for
+ * an empty list, but a proof for this key alone is the same.
+ */
+export const PADDING_KEY = "00".repeat(32);
+
 /** Derives a key pair from a secret field element. */
 export function zkKey(secret: bigint, rule: KeyRule = "direct"): KeyPair {
   if (rule === "direct") return zkKeyPair(KDF, secret);

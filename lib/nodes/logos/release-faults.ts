@@ -10,16 +10,20 @@ export const RELEASE_FAULTS: readonly BuildFault[] = [
     title: "the node accepts and spreads a transaction that is wrong in every state, and only a leader drops it",
     expectation: "operations",
     kind: "wrong-accepted",
-    where: { flaw: { pattern: "^(?:no-inputs|no-notes|zero-output|zero-threshold)$" } },
+    where: {
+      flaw: {
+        pattern: "^(?:no-inputs|no-notes|zero-output|zero-threshold|zero-transfer-threshold|forged-declaration)$",
+      },
+    },
     confirmedIn: ["0.2.0", "0.2.1", "0.2.2"],
     ...UNTIL_0_3,
   },
   {
     id: "empty-withdrawal",
-    title: "a block takes a withdrawal from a channel that names no note",
+    title: "a block takes a deposit or a withdrawal that names no note",
     expectation: "operations",
     kind: "wrong-included",
-    where: { flaw: "no-notes", in: "withdraw" },
+    where: { flaw: "no-notes", in: { pattern: "^(?:deposit|withdraw)$" } },
     upstream: "logos-blockchain/logos-blockchain#3298",
     confirmedIn: ["0.2.2"],
     ...UNTIL_0_3,

@@ -14,10 +14,13 @@ export const LOGOS_SETTINGS: VariedSettings = {
   initialDownload: [true],
   bootstrapPeriodMs: [20_000, 75_000, 130_000],
   offlineGraceMs: [5_000, 15_000],
-  peerSearchMs: [5_000, 60_000],
+  peerSearchMs: [5_000, 60_000, 1_000],
   timeRequestMs: [5_000],
   uncleWindow: [3, 12],
-  learningRate: [0.25, 1],
+  learningRate: [0.25, 1, 0],
+  downloadBatch: [2, 3, 8],
+  downloadsServed: [1, 2],
+  orphanLimit: [4, 16],
 };
 
 export function logosRanges(plan: Plan): readonly SafeRange[] {
@@ -81,20 +84,32 @@ export function settingsObjections({ chain, deployer, nodeFiles, nodeSource, sna
 }
 
 /** Returns the settings of every start. */
-export function timersConfig(
-  { offlineGraceMs, peerSearchMs, timeRequestMs }: NodeSettings,
-  dialect: NodeDialect,
-): Json {
+export function timersConfig(settings: NodeSettings, dialect: NodeDialect): Json {
+  const { offlineGraceMs, peerSearchMs, timeRequestMs } = settings;
   // A node measures its absence from its last note of the time, which it makes once a minute by default.
   const offline = offlineGraceMs && {
     grace_period: duration(offlineGraceMs, dialect),
     state_recording_interval: dialect.second,
   };
   const kademlia = peerSearchMs && { periodic_bootstrap_interval_secs: peerSearchMs / 1_000 };
-  return {
+  const timers = {
     ...(offline && { cryptarchia: { service: { bootstrap: { offline_grace_period: offline } } } }),
     ...(kademlia && { network: { backend: { swarm: { kademlia } } } }),
     ...(timeRequestMs && { time: { backend: { update_interval: duration(timeRequestMs, dialect) } } }),
+  };
+  return merge(timers, limitsConfig(settings));
+}
+
+function limitsConfig({ downloadBatch, downloadsServed, orphanLimit }: NodeSettings): Json {
+  const cryptarchia = {
+    ...(downloadBatch && { service: { sync: { block_provider: { batch_size: downloadBatch } } } }),
+    ...(orphanLimit && { network: { sync: { orphan: { max_orphan_cache_size: orphanLimit } } } }),
+  };
+  return {
+    ...(Object.keys(cryptarchia).length > 0 && { cryptarchia }),
+    ...(downloadsServed && {
+      network: { backend: { swarm: { chain_sync: { max_inbound_requests: downloadsServed } } } },
+    }),
   };
 }
 

@@ -8,7 +8,8 @@ import { UNITS_PER_TOKEN } from "./restrictions.ts";
 import type { JsonNote } from "./transaction.ts";
 
 /** The parts of a plan that the configuration files of real nodes depend on. */
-export type NetworkPlan = Pick<Plan, "seed" | "consensus" | "chain" | "topology" | "wallets">;
+export type NetworkPlan = Pick<Plan, "seed" | "consensus" | "chain" | "topology" | "wallets"> &
+  Partial<Pick<Plan, "workloads">>;
 
 /** Returns the phases of an epoch as the nodes' files name them. */
 export function epochConfig(phases: EpochPhases = DEFAULT_EPOCH): object {

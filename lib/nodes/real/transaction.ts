@@ -18,7 +18,7 @@ export function encodeLedgerTx({ inputs, outputs }: JsonLedgerTx): Uint8Array {
   const out = new Writer().count(inputs.length, "inputs");
   for (const input of inputs) out.id(input);
   out.u8(outputs.length % 256);
-  for (const { value, pk } of outputs) out.u64(value).id(pk);
+  for (const { value, pk } of outputs) out.u64(value > Number.MAX_SAFE_INTEGER ? BigInt(value) : value).id(pk);
   return out.finish();
 }
 

@@ -1,4 +1,5 @@
 /** The themes of steady traffic, and of faults at drawn times. */
+import { chaosOf, faultsOf, withFaults } from "../document.ts";
 import { type Theme, withWallets, withWorkload } from "./theme.ts";
 
 export const TRANSFER_WALLETS = 24;
@@ -25,6 +26,10 @@ export const restarts: Theme = {
   name: "restarts",
   about: "nodes stop, die and start again",
   faults: ["restart", "rolling-restart", "stop", "kill", "upgrade"],
+  *cut(document) {
+    const { maxUnavailable, allowsQuorumLoss } = chaosOf(document);
+    if (allowsQuorumLoss) yield ["keep a quorum", withFaults(document, faultsOf(document), maxUnavailable, false)];
+  },
 };
 
 export const newcomers: Theme = {

@@ -19,7 +19,12 @@ const PROBES = 3;
 
 export function carriedThemes(space: Space, planner: Planner, offered = THEMES): Carried {
   const resolved = planner.resolve(withFaults(space.base, []), { lengthens: space.lengthens });
-  const subject = { resolved, nodeKind: asBuilt(planner.kindOf(resolved), space), isSimulated: space.isSimulated };
+  const subject = {
+    resolved,
+    nodeKind: asBuilt(planner.kindOf(resolved), space),
+    isSimulated: space.isSimulated,
+    bounds: space,
+  };
   const themes: Theme[] = [];
   const leftOut: Record<string, string> = {};
   for (const theme of offered) {

@@ -8,7 +8,7 @@ import { withOwnWallets } from "../../traffic/own-wallets.ts";
 import { checked, type Planner } from "../planner.ts";
 import type { Space } from "../space.ts";
 import { TRANSFER_WALLETS } from "./basic.ts";
-import { possible, Story } from "./story.ts";
+import { FEW, possible, Story } from "./story.ts";
 import { type Theme, withDrive, withExpectation, withWallets } from "./theme.ts";
 
 /** `growth` judges 300 blocks. The rest is for chance, and for forks. */
@@ -26,7 +26,7 @@ export const longChain: Theme = {
     if (!draw.isGrown)
       return withDrive(withExpectation(document, "growth"), LONG_BLOCKS * draw.resolved.forecast.blockIntervalMs);
     if (possible(draw, ["wipe"]).length === 0) return document;
-    const story = new Story(document, draw);
+    const story = new Story(document, draw, FEW);
     return story
       .wait(5 * story.blockMs)
       .hit("wipe", story.blockMs)

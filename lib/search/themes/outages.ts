@@ -6,50 +6,47 @@ import { isWorkloadThat } from "../../model/traits.ts";
 import { faultsOf, withFaults } from "../document.ts";
 import { RECONNECT_MS } from "../episodes.ts";
 import { lacksSetting, withSettings } from "./settings.ts";
-import { possible, Story } from "./story.ts";
+import { ANY, FEW, possible, Story } from "./story.ts";
 import type { Theme } from "./theme.ts";
 
 /** A node with a third of the stake that makes none of this many blocks is suspect, and the run then watches it. */
 const LEADING_BLOCKS = 35;
 
-/** Programs often give up waiting after a minute. */
-const ALONE_MS = 65_000;
+/** Programs give up waiting after anything from seconds to minutes. A long wait also outlasts all shorter limits. */
+const ALONE_MS = [5_000, 130_000] as const;
+
+const DOWN = { stop: 3, kill: 3, "power-cut": 1 } as const;
+const BAD_LINKS = { delay: 1, loss: 1, bandwidth: 1 } as const;
 
 export const initialDownload: Theme = {
   name: "initial-download",
-  about: "a node downloads the chain before it goes online: with no blocks, with old ones, or with a branch of its own",
+  about: "nodes download the chain before they go online: with no blocks, with old ones, or with a branch of their own",
   needs: ["node.stop", "link.partition", "disk.wipe", "node.join"],
   lacks: (subject) => lacksSetting(subject, "initialDownload"),
   add(document, draw) {
     const { random, resolved } = draw;
-    const story = new Story(withSettings(document, draw, ["initialDownload"]), draw);
+    const story = new Story(withSettings(document, draw, ["initialDownload"]), draw, FEW);
     const { blockMs } = story;
-    const { k } = resolved.plan.consensus;
-    const cutMs = blockMs * random.int(Math.ceil(k / 3), Math.ceil(k / 2));
-    story.wait(blockMs * random.int(4, k + 5));
-    story.hit("partition", cutMs + blockMs).wait(cutMs);
-    story.hit(random.pick(["stop", "kill"]), blockMs * random.int(4, 10));
-    // Half of the nodes then lose their state too.
-    if (random.int(0, 1) === 0)
-      story
-        .recover()
-        .wait(5 * blockMs)
-        .hit("wipe", blockMs);
+    story.wait(blockMs * random.int(4, resolved.plan.consensus.k + 5));
+    for (let left = random.int(1, 2); left > 0; left--) {
+      const inside = { partition: 8, nothing: 2, ...BAD_LINKS };
+      story.outage({ by: { ...DOWN, wipe: 3 }, inside, forMs: story.absenceMs(12 * blockMs) }).recover();
+    }
     return story.end(5 * blockMs);
   },
 };
 
 export const bootstrap: Theme = {
   name: "bootstrap",
-  about: "a new or long absent node has a real bootstrap period, and must lead after it",
+  about: "new or long absent nodes have a real bootstrap period, and must lead after it",
   needs: ["node.stop", "disk.wipe", "node.join"],
   lacks: (subject) => lacksSetting(subject, "bootstrapPeriodMs"),
   add(document, draw) {
     const set = withSettings(document, draw, ["bootstrapPeriodMs", "offlineGraceMs"]);
-    const story = new Story(set, draw);
-    const awayMs = (set.chain?.settings?.offlineGraceMs ?? 0) + 5 * story.blockMs;
+    const story = new Story(set, draw, FEW);
+    const forMs = (set.chain?.settings?.offlineGraceMs ?? 0) + 5 * story.blockMs;
     story.wait(story.blockMs * draw.random.int(4, 2 * draw.resolved.plan.consensus.k));
-    if (draw.random.int(0, 2) === 0) story.hit("stop", awayMs);
+    if (draw.random.int(0, 2) === 0) story.outage({ by: DOWN, inside: { nothing: 3, partition: 1 }, forMs });
     else story.hit(story.arrival, story.blockMs);
     return story.end(LEADING_BLOCKS * story.blockMs);
   },
@@ -57,13 +54,13 @@ export const bootstrap: Theme = {
 
 export const longAbsence: Theme = {
   name: "long-absence",
-  about: "a node with final blocks is away for a moment or for longer than finality, and must lead again",
+  about: "nodes with final blocks are away for anything from a slot to several epochs, and must lead again",
   needs: ["node.stop", "node.kill"],
   add(document, draw) {
-    const { random } = draw;
-    const story = new Story(document, draw);
+    const story = new Story(document, draw, ANY);
     const { finalityMs } = story;
-    story.wait(finalityMs).hit(random.pick(["stop", "kill"]), finalityMs * random.pick([0.3, 1, 2]));
+    const inside = { nothing: 8, partition: 2, "clock-offset": 1, ...BAD_LINKS };
+    story.wait(finalityMs).outage({ by: DOWN, inside, forMs: story.absenceMs(2.5 * finalityMs) });
     return story.end(LEADING_BLOCKS * story.blockMs);
   },
 };
@@ -75,29 +72,29 @@ export const blackout: Theme = {
   // With their settings, each node would wait for the others.
   excludes: ["initial-download", "bootstrap", "lone-start"],
   add(document, draw) {
-    const { random, resolved } = draw;
-    const story = new Story(document, draw);
-    const targets = resolved.plan.topology.nodes.map(({ name }) => name);
+    const { random } = draw;
+    const story = new Story(document, draw, { all: 1 });
     // Nobody sends shares again, so a blob is lost if all disks lose it.
     const hasBlobs = document.workloads.some(isWorkloadThat("sendsBlobs"));
     const kind = random.pick(possible(draw, hasBlobs ? ["stop", "kill"] : ["stop", "kill", "power-cut"]));
-    story.wait(story.finalityMs).hit(kind, story.blockMs * random.pick([1, 6, 15]), { targets });
+    story.wait(story.finalityMs).hit(kind, story.blockMs * random.int(1, 15));
     return story.end(LEADING_BLOCKS * story.blockMs);
   },
 };
 
 export const loneStart: Theme = {
   name: "lone-start",
-  about: "a node starts while it is cut off, waits for more than a minute to download the chain, and must then lead",
+  about: "nodes start while they are cut off, wait for seconds or minutes to download the chain, and must then lead",
   needs: ["node.stop", "link.partition"],
   lacks: (subject) => lacksSetting(subject, "initialDownload"),
   add(document, draw) {
-    const story = new Story(withSettings(document, draw, ["initialDownload"]), draw);
+    const { random } = draw;
+    const story = new Story(withSettings(document, draw, ["initialDownload"]), draw, FEW);
     const { blockMs } = story;
-    story.wait(blockMs * draw.random.int(4, 10)).hit("partition", ALONE_MS + 6 * blockMs, { oneWay: false });
+    const outlastedMs = Math.max(random.int(...ALONE_MS), random.int(...ALONE_MS));
     return story
-      .wait(5 * blockMs)
-      .hit("stop", blockMs)
+      .wait(blockMs * random.int(4, 10))
+      .outage({ by: DOWN, inside: { partition: 1 }, forMs: story.absenceMs(3 * blockMs), outlastedMs })
       .end(LEADING_BLOCKS * blockMs);
   },
 };
@@ -108,7 +105,9 @@ export const troubledDownload: Theme = {
   needs: ["node.stop", "node.kill", "disk.wipe", "node.join"],
   add(document, draw) {
     const isInitial = !lacksSetting(draw, "initialDownload") && draw.random.int(0, 1) === 0;
-    const story = new Story(isInitial ? withSettings(document, draw, ["initialDownload"]) : document, draw);
+    const set = isInitial ? withSettings(document, draw, ["initialDownload"]) : document;
+    // The run skips a fault that would split a network which is still split.
+    const story = new Story(set, draw, { leaf: 1 });
     const { blockMs } = story;
     const kind = draw.random.pick(possible(draw, ["kill", "stop", "pause", "bandwidth", "delay", "loss"]));
     story.wait(blockMs * draw.random.int(15, 40));
@@ -135,7 +134,7 @@ export const badMoments: Theme = {
     const { isSimulated, nodeKind, random, resolved } = draw;
     const { plan } = resolved;
     const epochMs = epochSlots(plan) * plan.consensus.slotMs;
-    const story = new Story(document, draw).wait(5_000);
+    const story = new Story(document, draw, { any: 1 }).wait(5_000);
     const gapMs = (isSimulated ? 0 : RECONNECT_MS) + 20 * story.blockMs;
     for (let left = random.int(2, 3); left > 0; left--) {
       const kind = random.pick(possible(draw, ["kill", "kill", "kill", "restart", "pause", "power-cut"]));
@@ -163,12 +162,14 @@ export const providers: Theme = {
   add(document, draw) {
     const { plan } = draw.resolved;
     const epochMs = epochSlots(plan) * plan.consensus.slotMs;
-    const story = new Story(document, draw).wait(draw.random.float() * epochMs + 1_000);
     const declared = providersOf(plan);
-    const comes = !declared.includes(story.node);
+    const others = plan.topology.nodes.map(({ name }) => name).filter((name) => !declared.includes(name));
+    const comes = others.length > 0;
+    const node = draw.random.pick(comes ? others : declared.slice(1));
+    const story = new Story(document, draw, [node]).wait(draw.random.float() * epochMs + 1_000);
     if (comes) story.hit("declare", 0).wait(draw.random.int(1, 3) * epochMs);
     if (!comes || draw.random.int(0, 1) === 0) {
-      story.hit("withdraw", 0, { targets: [draw.random.pick([...declared.slice(1), story.node])] });
+      story.hit("withdraw", 0, { targets: [draw.random.pick([...declared.slice(1), node])] });
     }
     return story.end(3 * epochMs);
   },

@@ -20,7 +20,9 @@ export const shortEpochs: Theme = {
   add(document, { isSimulated, random, resolved: { plan } }) {
     // With the plan's own k, the stakes can stay as they are, but a trial takes three times as long.
     const keepsK = random.int(1, isSimulated ? 4 : 8) === 1;
-    const epochal = keepsK ? withChain(document, { epoch: SHORTEST_EPOCH }) : withQuickEpochs(document, plan);
+    const epochal = keepsK
+      ? withChain(document, { epoch: SHORTEST_EPOCH })
+      : withQuickEpochs(document, plan, random.int(0, plan.topology.nodes.length - 1));
     return withDrive(epochal, EPOCHS * epochMs(epochal, plan));
   },
   cut: (document) => without(document, "epoch"),
@@ -33,7 +35,7 @@ export const blend: Theme = {
   add(document, { random, resolved: { plan } }) {
     const providers = random.int(2, plan.topology.nodes.length);
     const settings = { ...DEFAULT_BLEND, providers, layers: random.pick([1, 1, 2]) };
-    const blended = withChain(withQuickEpochs(document, plan), { blend: settings });
+    const blended = withChain(withQuickEpochs(document, plan, 0), { blend: settings });
     return withDrive(blended, (EPOCHS + 1) * epochMs(blended, plan));
   },
   cut: (document) => without(document, "blend"),
@@ -104,12 +106,12 @@ function withChain(document: WrittenDocument, chain: ChainDefinition): WrittenDo
 }
 
 const QUICK_K = 6;
-/** The first node gets this many times the stake of each other one. */
+/** One node gets this many times the stake of each other one. */
 const MAIN_STAKE = 12;
 
 /** An epoch lasts at least 3 k blocks. So small a k is safe only if one node makes most blocks, so that forks stay short. */
-function withQuickEpochs(document: WrittenDocument, { topology }: Plan): WrittenDocument {
-  const stakes = { 0: MAIN_STAKE * DEFAULT_STAKE * Math.max(1, topology.nodes.length - 1) };
+function withQuickEpochs(document: WrittenDocument, { topology }: Plan, main: number): WrittenDocument {
+  const stakes = { [main]: MAIN_STAKE * DEFAULT_STAKE * Math.max(1, topology.nodes.length - 1) };
   const quick = { consensus: { ...document.consensus, k: QUICK_K }, topology: { ...document.topology, stakes } };
   return withChain({ ...document, ...quick }, { epoch: SHORTEST_EPOCH });
 }

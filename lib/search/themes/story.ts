@@ -1,14 +1,21 @@
-import { must } from "../../core/errors.ts";
 import { FAULT_KINDS, type FaultName } from "../../faults/kinds.ts";
 import type { Moment } from "../../faults/moments.ts";
+import { keepsQuorum } from "../../faults/targets.ts";
 import { bootstrapMs } from "../../model/chain-definition.ts";
+import { stakeOf } from "../../plan/topology.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
-import { chaosOf, type FixedFault, faultsOf, fixedFault, withFaults } from "../document.ts";
+import { byWeight, type Weights } from "../../traffic/draws.ts";
+import { type FixedFault, faultsOf, fixedFault } from "../document.ts";
 import { driveFor, RECONNECT_MS } from "../episodes.ts";
+import { drawAbsence, drawTargets, type Scope, withOutages } from "../outage.ts";
 import { type ThemeDraw, withDrive } from "./theme.ts";
 
 /** Blocks come by chance, so the time of k blocks often has fewer. */
 const SPARE_BLOCKS = 8;
+
+/** The targets of faults that must leave a quorum, such as a wipe. */
+export const FEW: Weights<Scope> = { spare: 3, minority: 1 };
+export const ANY: Weights<Scope> = { any: 4, minority: 1, majority: 2 };
 
 /** The options of a fault that a story doesn't leave to chance. */
 interface Chosen {
@@ -17,27 +24,38 @@ interface Chosen {
   readonly oneWay?: false;
 }
 
-/** Lays fixed faults on one node after those that the trial has, and makes the drive long enough for them. */
+/** How a theme weighs the choices of an outage. */
+interface Outage {
+  /** The ways to go down. */
+  readonly by: Weights<FaultName>;
+  /** The faults of the same nodes that may have begun before. */
+  readonly inside: Weights<FaultName | "nothing">;
+  readonly forMs: number;
+  /** For how long that outer fault goes on after the return. Without it, it may also end before. */
+  readonly outlastedMs?: number;
+}
+
+/** Lays fixed faults on the same nodes after those that the trial has, and makes the drive long enough for them. */
 export class Story {
-  /** The last node. No other node depends on its links in any layout. */
-  readonly node: string;
+  readonly targets: string[];
   readonly blockMs: number;
   readonly #draw: ThemeDraw;
   readonly #document: WrittenDocument;
   readonly #faults: FixedFault[];
   #now: number;
 
-  constructor(document: WrittenDocument, draw: ThemeDraw) {
+  /** @param targets their names, or the weights by which they are drawn */
+  constructor(document: WrittenDocument, draw: ThemeDraw, targets: Weights<Scope> | string[]) {
     const { plan, forecast } = draw.resolved;
     this.#draw = draw;
     this.#document = document;
     this.#faults = [...faultsOf(document)];
-    this.node = must(plan.topology.nodes.at(-1), "the last node").name;
+    this.targets = Array.isArray(targets) ? targets : drawTargets(draw.random, plan, targets);
     this.blockMs = Math.max(plan.consensus.slotMs, forecast.blockIntervalMs);
     this.#now = this.#faults.length === 0 ? 0 : this.#recovered();
   }
 
-  /** Returns the way in which the node starts with an empty disk. Only one that no fault has hit yet can join. */
+  /** Returns the way in which the nodes start with an empty disk. Only those that no fault has hit yet can join. */
   get arrival(): "join" | "wipe" {
     return this.#faults.length === 0 && this.#draw.random.int(0, 1) === 0 ? "join" : "wipe";
   }
@@ -46,6 +64,16 @@ export class Story {
   get finalityMs(): number {
     const { k } = this.#draw.resolved.plan.consensus;
     return this.blockMs * (this.#draw.isSimulated ? k + 3 : Math.min(k + SPARE_BLOCKS, 30));
+  }
+
+  /** Draws the length of an absence. Most of the stake must be back before the rest can finalise blocks without it. */
+  absenceMs(longMs: number): number {
+    const { random, resolved } = this.#draw;
+    const { nodes } = resolved.plan.topology;
+    const up = nodes.filter(({ name }) => !this.targets.includes(name));
+    const isMost = up.length > 0 && !keepsQuorum(stakeOf(up), stakeOf(nodes));
+    const safeMs = (resolved.plan.consensus.k * this.blockMs) / 2;
+    return drawAbsence(random, resolved.plan, isMost ? Math.min(longMs, safeMs) : longMs);
   }
 
   wait(ms: number): this {
@@ -62,17 +90,32 @@ export class Story {
   /** Starts a fault now. @param forMs its length, of which a kind may draw a part */
   hit(kind: FaultName, forMs: number, options: Chosen = {}): this {
     const { random, resolved } = this.#draw;
-    const room = { random, plan: resolved.plan, targets: [this.node], forMs: 1_000 * Math.ceil(forMs / 1_000) };
+    const room = { random, plan: resolved.plan, targets: this.targets, forMs: 1_000 * Math.ceil(forMs / 1_000) };
     const drawn = FAULT_KINDS[kind].draw(room) ?? { targets: room.targets };
     this.#faults.push(fixedFault({ kind, ...drawn, ...options }, 1_000 * Math.ceil(this.#now / 1_000)));
     return this;
   }
 
-  /** Returns the trial, with this much of the drive left after the node has recovered. */
+  /** Takes the nodes down in a drawn way, alone or inside another fault. */
+  outage({ by, inside, forMs, outlastedMs }: Outage): this {
+    const draw = this.#draw;
+    const { random } = draw;
+    const kind = random.pick(possible(draw, byWeight(by)));
+    const outers = byWeight(inside).filter((one) => one === "nothing" || possible(draw, [one]).length > 0);
+    const outer = random.pick(outers);
+    if (outer === "nothing") return this.hit(kind, forMs);
+    // In this time, the run sees the effect of the outer fault, and nodes behind a cut make blocks of their own.
+    const beforeMs = this.blockMs * random.int(5, 10);
+    const afterMs = outlastedMs === undefined ? random.float() * (forMs + 5 * this.blockMs) : forMs + outlastedMs;
+    const bothWays = outer === "partition" && outlastedMs !== undefined && ({ oneWay: false } as const);
+    return this.hit(outer, beforeMs + afterMs, { ...bothWays })
+      .wait(beforeMs)
+      .hit(kind, forMs);
+  }
+
+  /** Returns the trial, with this much of the drive left after the nodes have recovered. */
   end(afterMs = 0): WrittenDocument {
-    const hit = this.#faults.map(({ targets }) => (Array.isArray(targets) ? targets.length : 1));
-    const mostDown = Math.max(chaosOf(this.#document).maxUnavailable, ...hit);
-    return withDrive(withFaults(this.#document, this.#faults, mostDown), this.#recovered() + afterMs);
+    return withDrive(withOutages(this.#document, this.#faults, this.#draw.resolved.plan), this.#recovered() + afterMs);
   }
 
   #recovered(): number {

@@ -15,6 +15,7 @@ import { DEFAULT_FUNDS_PER_WALLET } from "../../plan/bounds.ts";
 import type { ResolvedPlan } from "../../plan/resolve.ts";
 import type { WrittenDocument, WrittenPiece } from "../../plan/written.ts";
 import type { Cut } from "../candidate.ts";
+import type { Space } from "../space.ts";
 
 /** The nodes that a search tests. */
 export interface Subject {
@@ -22,6 +23,8 @@ export interface Subject {
   /** The plan of a calm network of these nodes, with its forecast. */
   readonly resolved: ResolvedPlan;
   readonly isSimulated: boolean;
+  /** Flags and snapshots can fix the number of nodes, or their stakes. */
+  readonly bounds: Pick<Space, "nodes" | "stakes">;
 }
 
 /** In `add`, `resolved` is the plan of the document so far. */

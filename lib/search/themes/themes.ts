@@ -1,6 +1,7 @@
 import { badLinks, badTime, messages, newcomers, partitions, restarts, transfers } from "./basic.ts";
 import { blobs } from "./blobs.ts";
 import { longChain } from "./long-chain.ts";
+import { crowd, lowLimits, unevenStakes } from "./network.ts";
 import {
   badDisks,
   badMoments,
@@ -29,11 +30,13 @@ import {
 /** All themes, in the order in which they add themselves to a trial. `theme.ts` says how to add one. */
 export const THEMES: readonly Theme[] = [
   // Settings of the chain and the nodes come first, because rates and times depend on them.
+  unevenStakes,
   shortEpochs,
   blend,
   oddGenesis,
   otherSettings,
   longChain,
+  crowd,
 
   // Traffic.
   transfers,
@@ -64,4 +67,5 @@ export const THEMES: readonly Theme[] = [
   troubledDownload,
   blackout,
   badMoments,
+  lowLimits,
 ];

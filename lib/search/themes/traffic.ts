@@ -7,16 +7,22 @@ import type { ChainFeature } from "../../model/operations.ts";
 import { isWorkloadThat } from "../../model/traits.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
 import { REQUEST_WALLET, routeName } from "../../traffic/odd-requests/options.ts";
+import { FLAW_KINDS } from "../../traffic/operations/flaws.ts";
 import { KINDS, type OperationKind } from "../../traffic/operations/kinds.ts";
 import { carried, OPERATION_WALLETS, OperationsOptionsSchema } from "../../traffic/operations/options.ts";
 import { withOwnWallets } from "../../traffic/own-wallets.ts";
-import { possible, Story } from "./story.ts";
+import { FEW, possible, Story } from "./story.ts";
 import { type Subject, type Theme, type ThemeDraw, withDrive, withExpectation, withWorkload } from "./theme.ts";
 
 /** In this many blocks, each of a theme's kinds has some turns. */
 const DRIVE_BLOCKS = 40;
-/** Megabytes keep a debug build busy for many slots, and take most of the CPU time of a simulated trial. */
-const MAX_BYTES = 200_000;
+/**
+ * A limit on the way of a block, in gossip, download or storage, shows only with a block beyond it. So the longest message
+ * of a trial lies just beyond one of these powers of two, or at the chain's own limit. Megabytes keep a debug build busy
+ * for many slots, and take most of the CPU time of a simulated trial.
+ */
+const POWERS = { real: [16, 16, 17, 17, 18, 18, 19, 20, null, null], simulated: [16, 16, 16, 17, 17, 18, 19] };
+const LEAST_SLOW_POWER = 19;
 /** The workload's wallets can't begin more operations than this in a block. */
 const MAX_RATE = 3;
 
@@ -45,7 +51,8 @@ function withKinds(
   const longer = withDrive(funded, DRIVE_BLOCKS * draw.resolved.forecast.blockIntervalMs);
   // Real trials are few, so a kind must not get fewer turns for sharing its trial.
   const shared = earlier && !draw.isSimulated && { rate: Math.min(MAX_RATE, before.rate + (own.rate ?? 1)) };
-  return withWorkload(longer, "operations", { kinds, ...own, ...shared });
+  const uneven = !earlier && draw.random.int(0, 1) === 0 && { uneven: true };
+  return withWorkload(longer, "operations", { kinds, ...own, ...shared, ...uneven });
 }
 
 /** A debug build can need this long for a full block, in ms. */
@@ -106,16 +113,16 @@ export const largeMessages: Theme = {
   about: "long messages, which nodes that join or lose their state must download",
   lacks: lacking(),
   add(document, draw) {
-    // Each limit on the way of a block, in gossip, download or storage, shows only with a block beyond it.
-    const isUnbounded = !draw.isSimulated && draw.random.int(1, 4) === 1;
-    const options = isUnbounded ? { rate: 0.25 } : { rate: 0.5, maxBytes: MAX_BYTES };
+    const power = draw.random.pick(draw.isSimulated ? POWERS.simulated : POWERS.real);
+    const isSlow = power === null || power >= LEAST_SLOW_POWER;
+    const options = { rate: isSlow ? 0.25 : 0.5, ...(power !== null && { maxBytes: 2 ** power + 2 ** 10 }) };
     const busy = withKinds(
-      isUnbounded ? withPatience(document, draw) : document,
+      isSlow ? withPatience(document, draw) : document,
       draw,
       ["message", "large-message"],
       options,
     );
-    const story = new Story(busy, draw);
+    const story = new Story(busy, draw, FEW);
     const { arrival, blockMs } = story;
     if (possible(draw, [arrival]).length === 0) return busy;
     // A node that comes early has no long message to download.
@@ -155,7 +162,13 @@ export const wrongTransactions: Theme = {
   name: "wrong-transactions",
   about: "transactions with one flaw each, such as a wrong signature or a size beyond a limit",
   lacks: lacking(),
-  add: (document, draw) => withKinds(document, draw, ["wrong"], { rate: 2 }),
+  add(document, draw) {
+    // The wallets try about one flaw in a block.
+    const blocks = 1.5 * carried(FLAW_KINDS, featuresOf(draw) ?? []).length;
+    return withKinds(withDrive(document, blocks * draw.resolved.forecast.blockIntervalMs), draw, ["wrong"], {
+      rate: 2,
+    });
+  },
 };
 
 export const oddRequests: Theme = {

@@ -23,6 +23,10 @@ export interface OwnWallet {
   isSpoilt?: boolean;
 }
 
+/** How old the notes or the channel are when an operation uses them. `restarted`: its node has started again since. */
+export const AGES = ["pending", "included", "final", "restarted"] as const;
+export type Age = (typeof AGES)[number];
+
 /** Ends an operation that can't go on. Whatever it has sent is still judged. */
 export class Abandoned extends Error {
   readonly outcome: Outcome;
@@ -54,23 +58,26 @@ export class ActionRun {
   readonly wallet: OwnWallet;
   /** The keys of the workload's other wallets. */
   readonly others: readonly NotePublicKey[];
-  readonly node: RunningNode;
+  /** Both change when the operation has waited for a restart of its node. */
+  node: RunningNode;
+  client: OperationsClient;
   /** Returns false for a type of operation that this build didn't take in its plainest form. */
   readonly canSend: (type: Act["type"] | "fund") => boolean;
-  readonly client: OperationsClient;
   readonly random: Random;
   readonly n: number;
   readonly #isPlain: boolean;
+  #age: Age | undefined;
   #hasSent = false;
   #prices: Promise<(acts: readonly Act[]) => number> | undefined;
 
-  /** @param seed without one, each choice is the plainest */
+  /** Without a seed, each choice is the plainest. */
   constructor(
     n: number,
-    seed: number | undefined,
+    { seed, age }: { readonly seed?: number | undefined; readonly age?: Age | undefined },
     given: Pick<ActionRun, "ctx" | "chain" | "limits" | "wallet" | "others" | "node" | "canSend">,
   ) {
     this.n = n;
+    this.#age = age;
     this.ctx = given.ctx;
     this.chain = given.chain;
     this.limits = given.limits;
@@ -201,9 +208,33 @@ export class ActionRun {
     return block !== undefined;
   }
 
-  /** Lets the next transaction follow in the same block or in a later one. */
+  /** Lets the next transaction follow in the same block or in a later one, unless the operation names an age. */
   async perhapsIncluded(): Promise<void> {
-    if (this.perhaps()) await this.included();
+    if (this.#age) await this.aged();
+    else if (this.perhaps()) await this.included();
+  }
+
+  /** Waits until all that the wallet has sent has the operation's age. The end of the drive limits this wait. */
+  async aged(): Promise<void> {
+    const age = this.#age;
+    if (age === undefined || age === "pending") return;
+    // One long wait is enough, and a second restart may never come.
+    this.#age = "included";
+    await this.included();
+    if (age === "included") return;
+    const { clock, cluster, feed, plan, signal } = this.ctx;
+    const { name } = this.node.planned;
+    const { height } = feed.head();
+    const leastStart = age === "restarted" ? this.node.start + 1 : 0;
+    for (; ; await clock.sleep(plan.consensus.slotMs / 2, signal)) {
+      const node = cluster.node(name);
+      const view = feed.views().find((one) => one.node === name && one.silence === undefined);
+      if (node.state !== "running" || node.start < leastStart || view?.start !== node.start) continue;
+      const block = age === "final" ? view.lib : view.tip;
+      if (!feed.isCanonical(block) || (feed.block(block)?.height ?? 0) < height) continue;
+      [this.node, this.client, this.#prices] = [node, this.chain.at(node), undefined];
+      return;
+    }
   }
 }
 

@@ -6,9 +6,10 @@ import { names } from "../../evidence/text.ts";
 import type { ChainLimits } from "../../model/operations.ts";
 import { wholeFromOne } from "../../model/plan.ts";
 import { PLACE } from "../actions.ts";
-import { drawSize } from "../draws.ts";
+import { drawRoundSize, drawSize } from "../draws.ts";
+import { AGES, type Age } from "./action-run.ts";
 import { CHANNEL_ACTS, FLAW_KINDS, FLAWS } from "./flaws.ts";
-import { type Details, SIZES, type SizeName } from "./kind.ts";
+import { type Details, ORDERS, SIZES, type SizeName } from "./kind.ts";
 import { KINDS, OPERATION_KINDS, type OperationKind } from "./kinds.ts";
 
 export const WALLET_COUNT = 8;
@@ -19,6 +20,8 @@ export const OperationSchema = v.strictObject({
   kind: v.picklist(OPERATION_KINDS),
   flaw: v.optional(v.picklist(FLAWS)),
   in: v.optional(v.picklist(CHANNEL_ACTS)),
+  order: v.optional(v.picklist(ORDERS)),
+  age: v.optional(v.picklist(AGES)),
   count: v.optional(wholeFromOne),
   bytes: v.optional(whole),
   amount: v.optional(wholeFromOne),
@@ -32,25 +35,46 @@ export type Operation = Readonly<v.InferOutput<typeof OperationSchema>>;
 
 export function detailsOf(action: Operation): Details {
   const size = (name: SizeName) => action[name] ?? KINDS[action.kind].sizes[name]?.least ?? 0;
-  return { count: size("count"), bytes: size("bytes"), amount: size("amount"), flaw: action.flaw, in: action.in };
+  const { flaw, order } = action;
+  return { count: size("count"), bytes: size("bytes"), amount: size("amount"), flaw, in: action.in, order };
 }
 
 /** Returns the sizes of a new operation, except those that are the least. */
-export function drawSizes(kind: OperationKind, limits: ChainLimits, random: Random): Pick<Operation, SizeName> {
+export function drawSizes(
+  kind: OperationKind,
+  limits: ChainLimits,
+  random: Random,
+  isRound = false,
+): Pick<Operation, SizeName> {
   const drawn: Partial<Record<SizeName, number>> = {};
   for (const name of SIZES) {
     const size = KINDS[kind].sizes[name];
     if (!size) continue;
-    const value = drawSize(random, size.least, size.most(limits, detailsOf({ kind, ...drawn }).count));
+    const value = (isRound ? drawRoundSize : drawSize)(
+      random,
+      size.least,
+      size.most(limits, detailsOf({ kind, ...drawn }).count),
+    );
     if (value !== size.least) drawn[name] = value;
   }
   return drawn;
 }
 
+const AGE_WORDS: Readonly<Record<Age, string>> = {
+  pending: "",
+  included: ", once a block has what it uses",
+  final: ", once what it uses is final",
+  restarted: ", once the node has stored what it uses and started again",
+};
+
 export function operationInWords(action: Operation): string {
-  const { kind, node, wallet } = action;
+  const { kind, node, wallet, age } = action;
   const means = [...(wallet ? [`with wallet ${wallet}`] : []), ...(node ? [`at ${node}`] : [])];
-  return KINDS[kind].words(detailsOf(action)) + (means.length > 0 ? ` (${means.join(" ")})` : "");
+  return (
+    KINDS[kind].words(detailsOf(action)) +
+    (age ? AGE_WORDS[age] : "") +
+    (means.length > 0 ? ` (${means.join(" ")})` : "")
+  );
 }
 
 interface Mistake {
@@ -64,12 +88,12 @@ export function misfits(action: Operation): Mistake[] {
   const { kind, flaw } = action;
   const own = [
     ...SIZES.filter((name) => KINDS[kind].sizes[name]),
-    ...(kind === "wrong" ? ["flaw", ...(!flaw || FLAW_KINDS[flaw].in ? ["in"] : [])] : []),
+    ...(kind === "wrong" ? ["flaw", "order", ...(!flaw || FLAW_KINDS[flaw].in ? ["in"] : [])] : []),
   ];
-  const hint = `Options: ${[...own, "at", "node", "wallet", "seed"].join(", ")}.`;
+  const hint = `Options: ${[...own, "at", "node", "wallet", "seed", "age"].join(", ")}.`;
   const places = (flaw && FLAW_KINDS[flaw].in) ?? CHANNEL_ACTS;
   return [
-    ...([...SIZES, "flaw", "in"] as const)
+    ...([...SIZES, "flaw", "in", "order"] as const)
       .filter((name) => action[name] !== undefined && !own.includes(name))
       .map((name) => ({
         message: `has the option ${name}, which ${(name === "in" && flaw) || kind} doesn't take`,

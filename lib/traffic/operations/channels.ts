@@ -7,6 +7,7 @@ import { counted } from "../../evidence/text.ts";
 import type { OwnedNote } from "../../model/ledger.ts";
 import type { Act, ChainLimits, ChannelSignature } from "../../model/operations.ts";
 import { type ActionRun, sumOf, times } from "./action-run.ts";
+import type { ChannelAct } from "./flaws.ts";
 import type { KindOfOperation } from "./kind.ts";
 import { ownNotes } from "./payments.ts";
 
@@ -21,7 +22,9 @@ const LEAST_BURST_BYTES = 2 ** 17;
 export interface Channel {
   readonly channel: ChannelId;
   readonly signers: readonly Signer[];
+  /** The signatures that a configuration needs, and those that its notes need. */
   readonly threshold: number;
+  readonly transferThreshold: number;
   readonly configured?: Act;
 }
 
@@ -58,6 +61,7 @@ export const largeMessage: KindOfOperation = {
   sizes: { bytes: { least: SMALL_BYTES, most: ({ messageBytes }) => messageBytes } },
   words: ({ bytes }) => `send a message of ${counted(bytes, "byte")}`,
   async run(action, { bytes }) {
+    await action.aged();
     await action.send(`a message of ${counted(bytes, "byte")}`, { acts: [action.opening(bytes)] });
   },
 };
@@ -86,7 +90,9 @@ export const byteBurst: KindOfOperation = {
 };
 
 /** Returns as many signatures as the channel needs, by keys that are drawn. */
-export function signaturesOf({ random }: ActionRun, { signers, threshold }: Channel): ChannelSignature[] {
+export function signaturesOf({ random }: ActionRun, channel: Channel, type: ChannelAct): ChannelSignature[] {
+  const { signers } = channel;
+  const threshold = type === "configure" ? channel.threshold : channel.transferThreshold;
   const all = random.shuffle(signers.map((signer, index) => ({ signer, index })));
   return all.slice(0, threshold).sort((a, b) => a.index - b.index);
 }
@@ -95,25 +101,33 @@ export function signaturesOf({ random }: ActionRun, { signers, threshold }: Chan
 export async function openChannel(action: ActionRun, isConfigured = action.perhaps()): Promise<Channel> {
   const first = action.opening(8);
   await action.send("the first message of a channel", { acts: [first] });
-  const opened = { channel: first.channel, signers: [first.signer], threshold: 1 };
+  const opened = { channel: first.channel, signers: [first.signer], threshold: 1, transferThreshold: 1 };
   return isConfigured && action.canSend("configure") ? await configure(action, opened) : opened;
 }
 
-async function configure(action: ActionRun, old: Channel, count = action.size(1, MOST_KEYS)): Promise<Channel> {
+/** Gives a channel new keys. @param both the value of both thresholds, which are otherwise drawn */
+export async function configure(
+  action: ActionRun,
+  old: Channel,
+  count = action.size(1, MOST_KEYS),
+  both?: number,
+): Promise<Channel> {
   const { channel } = old;
   const signers = times(count, () => action.newSigner());
-  const threshold = action.size(1, signers.length);
+  const threshold = both ?? action.size(1, count);
+  const transferThreshold = both ?? action.size(1, count);
   const keys = signers.map(({ key }) => key);
   const act = {
     type: "configure",
     channel,
     keys,
     threshold,
-    signatures: signaturesOf(action, old),
+    transferThreshold,
+    signatures: signaturesOf(action, old, "configure"),
     after: old.configured,
   } as const;
   await action.send(`a configuration with ${threshold} of ${counted(keys.length, "key")}`, { acts: [act] });
-  return { channel, signers, threshold, configured: act };
+  return { channel, signers, threshold, transferThreshold, configured: act };
 }
 
 export const configuration: KindOfOperation = {
@@ -140,7 +154,9 @@ export const deposit: KindOfOperation = {
   sizes: { count: { least: 1, most: ({ inputs }) => inputs } },
   words: ({ count }) => `open a channel, and deposit ${counted(count, "note")}`,
   async run(action, { count }) {
-    await depositInto(action, await openChannel(action), count);
+    const opened = await openChannel(action);
+    await action.aged();
+    await depositInto(action, opened, count);
   },
 };
 
@@ -151,7 +167,7 @@ export const withdrawal: KindOfOperation = {
   words: ({ count }) => `open a channel, and deposit, withdraw and spend ${counted(count, "note")}`,
   async run(action, { count }) {
     const opened = await openChannel(action);
-    const signed = () => ({ channel: opened.channel, signatures: signaturesOf(action, opened) });
+    const signed = () => ({ channel: opened.channel, signatures: signaturesOf(action, opened, "withdraw") });
     let inputs = await depositInto(action, opened, count);
     await action.perhapsIncluded();
     if (action.perhaps() && action.canSend("move")) {

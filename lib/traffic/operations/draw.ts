@@ -1,12 +1,16 @@
 import type { ChainLimits } from "../../model/operations.ts";
 import type { RunContext } from "../../model/run-context.ts";
-import { deckOf } from "../draws.ts";
+import { byWeight, deckOf, unevenly, type Weights } from "../draws.ts";
 import { drawSizes, type Operation } from "./action.ts";
+import type { Age } from "./action-run.ts";
 import type { Flaw } from "./flaws.ts";
-import type { OperationKind } from "./kinds.ts";
+import { KINDS, type OperationKind } from "./kinds.ts";
 
 /** There are many flaws, so `wrong` has this many turns for each turn of another kind. */
 const WRONG_TURNS = 4;
+
+/** The weights of the ages before they are made uneven. The last two keep a wallet busy for long. */
+const USUAL_AGES: Weights<Age> = { pending: 2, included: 2, final: 1, restarted: 2 };
 
 /**
  * Returns a function that draws the operations of a rate, one after the other. They follow from the seed alone. The run
@@ -16,14 +20,26 @@ export function drawOperations(
   { random }: Pick<RunContext, "random">,
   { kinds, flaws }: { readonly kinds: readonly OperationKind[]; readonly flaws: readonly Flaw[] },
   limits: ChainLimits,
+  isUneven = false,
 ): () => Operation {
-  const turns = kinds.flatMap((kind) => Array<OperationKind>(kind === "wrong" ? WRONG_TURNS : 1).fill(kind));
+  const chance = random("weights");
+  const weighted = isUneven ? unevenly(kinds, chance) : kinds;
+  const turns = weighted.flatMap((kind) => Array<OperationKind>(kind === "wrong" ? WRONG_TURNS : 1).fill(kind));
+  const ages = unevenly(byWeight(USUAL_AGES), chance);
   const nextKind = deckOf(turns, random("kinds"));
+  // The flaws keep equal turns, because a run is too short for each to get many.
   const nextFlaw = deckOf(flaws, random("flaws"));
   const sizes = random("sizes");
+  const oneIn = (count: number) => isUneven && chance.int(1, count) === 1;
   let seed = 0;
   return () => {
     const kind = nextKind();
-    return { kind, ...(kind === "wrong" && { flaw: nextFlaw() }), ...drawSizes(kind, limits, sizes), seed: ++seed };
+    return {
+      kind,
+      ...(kind === "wrong" && { flaw: nextFlaw(), ...(oneIn(4) && { order: "after" as const }) }),
+      ...drawSizes(kind, limits, sizes, oneIn(3)),
+      ...(isUneven && !KINDS[kind].isBurst && { age: chance.pick(ages) }),
+      seed: ++seed,
+    };
   };
 }

@@ -1,10 +1,12 @@
 /** Writes transactions that no block may have. Each has one flaw, and is right in all else. */
 
+import { signerOf } from "../../chain/keys.ts";
+import { hexToBytes } from "../../core/bytes.ts";
 import { must } from "../../core/errors.ts";
-import type { OwnedNote } from "../../model/ledger.ts";
+import type { Output, OwnedNote } from "../../model/ledger.ts";
 import type { Act, ChannelSignature } from "../../model/operations.ts";
-import { type ActionRun, type Order, times } from "./action-run.ts";
-import { type Channel, depositInto, openChannel, shortBytes, signaturesOf, thread } from "./channels.ts";
+import { Abandoned, type ActionRun, type Order, times } from "./action-run.ts";
+import { type Channel, configure, depositInto, openChannel, shortBytes, signaturesOf, thread } from "./channels.ts";
 import type { ChannelAct, Flaw } from "./flaws.ts";
 import { gift, ownNotes } from "./payments.ts";
 
@@ -36,11 +38,11 @@ function bareTransfer(action: ActionRun, inputs: readonly OwnedNote[], value: nu
 }
 
 const configuring =
-  (keys: number, threshold: number): Forge =>
+  (flaw: Partial<Extract<Act, { type: "configure" }>>): Forge =>
   (action) => {
     const { channel } = action.opening(0);
     const right = { type: "configure", channel, keys: [action.newSigner().key], threshold: 1, signatures: [] } as const;
-    return forgery(action, { acts: [{ ...right, keys: right.keys.slice(0, keys), threshold }] }, { acts: [right] });
+    return forgery(action, { acts: [{ ...right, ...flaw }] }, { acts: [right] });
   };
 
 /** The twin is short, because a valid message of megabytes keeps a slow node busy for longer than checks allow. */
@@ -56,7 +58,7 @@ type WithNotes = Extract<InChannel, { inputs: unknown }>;
 async function rightIn(action: ActionRun, opened: Channel, type: ChannelAct): Promise<InChannel> {
   const { channel, configured: after } = opened;
   if (type === "deposit") return { type, channel, inputs: await ownNotes(action, 1, 2) };
-  const signed = { channel, signatures: signaturesOf(action, opened) };
+  const signed = { channel, signatures: signaturesOf(action, opened, type) };
   if (type === "configure") return { type, keys: [action.newSigner().key], threshold: 1, after, ...signed };
   const inputs = await depositInto(action, opened, 1);
   return type === "move" ? { type, inputs, outputs: inputs, ...signed } : { type, inputs, ...signed };
@@ -84,9 +86,12 @@ async function inEach(
 }
 
 const missigned =
-  (spoil: (right: readonly ChannelSignature[], action: ActionRun, channel: Channel) => ChannelSignature[]): Forge =>
+  (
+    spoil: (right: readonly ChannelSignature[], action: ActionRun, channel: Channel) => ChannelSignature[],
+    open: (action: ActionRun) => Promise<Channel> = openChannel,
+  ): Forge =>
   async (action, types) => {
-    const opened = await openChannel(action);
+    const opened = await open(action);
     return await inEach(action, opened, types, async (right) =>
       "signatures" in right ? [{ ...right, signatures: spoil(right.signatures, action, opened) }] : [],
     );
@@ -104,6 +109,32 @@ const withNotes =
           }))
         : [],
     );
+
+const withOutputs =
+  (spoil: (right: readonly Output[]) => Output[]): Forge =>
+  async (action, types) =>
+    inEach(action, await openChannel(action, false), types, async (right) =>
+      "outputs" in right ? [{ ...right, outputs: spoil(right.outputs) }] : [],
+    );
+
+/** Opens a channel in which a signature can be added or repeated without a second flaw. */
+const twoOfThree = async (action: ActionRun) => configure(action, await openChannel(action, false), 3, 2);
+
+/** Returns a valid declaration. A key can have only one, so a wrong one would otherwise have two flaws. */
+async function declaring(action: ActionRun) {
+  if (action.wallet.hasDeclared) throw new Abandoned("the wallet has already declared a provider", "not-started");
+  const note = must((await ownNotes(action, 1, 2))[0], "a note");
+  return { type: "declare", note, provider: signerOf(hexToBytes(note.id)), at: action.node.bound } as const;
+}
+
+/** A twin would use up the wallet's declaration. */
+const misdeclared =
+  (spoil: (right: Awaited<ReturnType<typeof declaring>>, action: ActionRun) => Promise<Act>): Forge =>
+  async (action) =>
+    forgery(action, { acts: [await spoil(await declaring(action), action)] }, null);
+
+/** Two values whose sum is 2^64 and `rest`. A number holds each of them exactly, and JSON prints all their digits. */
+const OVERFLOW = { values: [1e19, 8_446_744_073_709_568_000], rest: 16_384 };
 
 const lastOf = (signatures: readonly ChannelSignature[]) => must(signatures.at(-1), "a signature");
 const otherChannelsNotes = async (action: ActionRun) => depositInto(action, await openChannel(action, false), 1);
@@ -124,7 +155,12 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
     return await forgery(action, { inputs: [spent] }, ownInput(action));
   },
   "unknown-input": (action) => forgery(action, {}, {}, { ...action.note, id: action.unknownId() }),
-  "no-inputs": async (action) => bareTransfer(action, [], 1),
+  // A chain with fees takes several transfers in a transaction, so another one can pay.
+  async "no-inputs"(action) {
+    if (!action.chain.features.includes("fees")) return bareTransfer(action, [], 1);
+    const alone = (inputs: readonly OwnedNote[]) => ({ acts: [{ type: "transfer", inputs, outputs: [] } as const] });
+    return await forgery(action, alone([]), async () => alone(await ownNotes(action, 1, 2)));
+  },
   "zero-output"(action) {
     const pk = action.wallet.key;
     return forgery(action, { outputs: [{ value: 0, pk }] }, { outputs: [{ value: 1, pk }] });
@@ -144,6 +180,20 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
     const right = action.opening(8);
     return forgery(action, { acts: [{ ...right, parent: action.unknownId() }] }, { acts: [right] });
   },
+  async "stale-parent"(action) {
+    const acts = thread(action, action.size(2, 4), 8);
+    const right = must(acts.pop(), "a message");
+    await action.send("the first messages of a channel", { acts });
+    const stale = { ...action.random.pick(acts), inscription: action.random.bytes(8) };
+    return await forgery(action, { acts: [stale] }, { acts: [right] });
+  },
+  async "overflowing-outputs"(action) {
+    const pk = action.unknownId();
+    const right = { outputs: OVERFLOW.values.map(() => ({ value: OVERFLOW.rest / 2, pk })) };
+    const { acts, twin } = await forgery(action, right, right);
+    const huge = (output: Output, index: number) => ({ ...output, value: OVERFLOW.values[index] ?? output.value });
+    return { acts: acts.map((act) => ("outputs" in act ? { ...act, outputs: act.outputs.map(huge) } : act)), twin };
+  },
   "no-fee": async (action) => bareTransfer(action, [action.note], action.note.value),
   // With the change, the twin has as many outputs as a transfer can have.
   "too-many-outputs"(action) {
@@ -157,14 +207,27 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
   },
   "message-too-long": (action) => tooLong(action, 1, action.chain.limits.messageBytes + 1),
   "larger-than-block": (action) => tooLong(action, 2, action.chain.limits.blockBytes / 2),
-  "zero-threshold": configuring(1, 0),
-  "no-keys": configuring(0, 1),
+  "zero-threshold": configuring({ threshold: 0, transferThreshold: 1 }),
+  "zero-transfer-threshold": configuring({ transferThreshold: 0 }),
+  "no-keys": configuring({ keys: [] }),
   "too-few-signatures": missigned((right) => right.slice(1)),
+  "too-many-signatures": missigned(
+    (_right, _action, { signers }) => signers.map((signer, index) => ({ signer, index })),
+    twoOfThree,
+  ),
+  async "former-keys"(action, types) {
+    const first = await openChannel(action, false);
+    const signatures = signaturesOf(action, first, "configure");
+    return await missigned(
+      () => signatures,
+      () => configure(action, first, action.size(1, 3), 1),
+    )(action, types);
+  },
   "foreign-signature": missigned((right, action) => [
     ...right.slice(0, -1),
     { ...lastOf(right), signer: action.newSigner() },
   ]),
-  "index-twice": missigned((right) => [...right.slice(right.length > 1 ? 1 : 0), lastOf(right)]),
+  "index-twice": missigned((right) => [lastOf(right), lastOf(right)], twoOfThree),
   "index-beyond-keys": missigned((right, { random }, { signers }) => [
     ...right.slice(0, -1),
     { ...lastOf(right), index: random.pick([signers.length, 65_535]) },
@@ -181,16 +244,44 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
     await otherChannelsNotes(action),
     ...(type === "deposit" ? [] : [await ownNotes(action, 1, 2)]),
   ]),
-  "channel-overspend": async (action, types) =>
-    inEach(action, await openChannel(action, false), types, async (right) =>
-      "outputs" in right
-        ? [{ ...right, outputs: right.outputs.map(({ value, pk }) => ({ value: value + 1, pk })) }]
-        : [],
-    ),
+  "unknown-note": withNotes(async ({ inputs }, action) => [
+    inputs.map((note) => ({ ...note, id: action.unknownId() })),
+  ]),
+  "spent-note": withNotes(async (_right, action) => {
+    const inputs = await ownNotes(action, 1, 2);
+    await action.send("2 inputs", { inputs });
+    return [inputs];
+  }),
+  "wrong-depositor": withNotes(async ({ inputs }, { random, others }) => [
+    inputs.map((note) => ({ ...note, pk: random.pick(others) })),
+  ]),
+  "channel-underspend": withOutputs((right) => right.map(({ value, pk }) => ({ value: value - 1, pk }))),
+  "channel-zero-output": withOutputs((right) =>
+    right.flatMap(({ value, pk }) => [value, 0].map((one) => ({ value: one, pk }))),
+  ),
+  "channel-overspend": withOutputs((right) => right.map(({ value, pk }) => ({ value: value + 1, pk }))),
   // A key can declare only once, so a twin would use up the wallet's declaration.
   async "unknown-declaration"(action) {
     const note = must((await ownNotes(action, 1, 2))[0], "a note");
     const declared = { note, provider: action.newSigner(), at: action.node.bound };
     return await forgery(action, { acts: [{ type: "retire", ...declared, isUndeclared: true }] }, null);
+  },
+  "forged-declaration": misdeclared(async (right, action) => {
+    const forger = action.newSigner();
+    return { ...right, provider: { key: right.provider.key, sign: (bytes) => forger.sign(bytes) } };
+  }),
+  "declared-unknown-note": misdeclared(async (right, action) => ({
+    ...right,
+    note: { ...right.note, id: action.unknownId() },
+  })),
+  "declared-deposit": misdeclared(async (right, action) => ({
+    ...right,
+    note: must((await otherChannelsNotes(action))[0], "a note"),
+  })),
+  async "locked-input"(action) {
+    const declared = await declaring(action);
+    action.wallet.hasDeclared = true;
+    await action.send("a declaration", { acts: [declared] });
+    return await forgery(action, { inputs: [declared.note] }, ownInput(action));
   },
 };

@@ -6,10 +6,14 @@ import type { ChannelAct, Flaw } from "./flaws.ts";
 export const SIZES = ["count", "bytes", "amount"] as const;
 export type SizeName = (typeof SIZES)[number];
 
+/** Whether a wrong transaction is sent before its valid twin, or while that is pending. */
+export const ORDERS = ["before", "after"] as const;
+
 /** The sizes of one operation. Those that its kind doesn't have are 0. */
 export type Details = Readonly<Record<SizeName, number>> & {
   readonly flaw?: Flaw | undefined;
   readonly in?: ChannelAct | undefined;
+  readonly order?: (typeof ORDERS)[number] | undefined;
 };
 
 export interface Size {

@@ -34,10 +34,16 @@ export const operations: WorkloadKind<OperationsOptions> = {
   needs: () => [],
   usesChain: () => [{ path: "", message: "the workload operations needs" }],
 
-  checkWritten: ({ actions, rate, kinds, flaws, idle }, network) => [
+  checkWritten: ({ actions, rate, kinds, flaws, idle, uneven }, network) => [
     ...checkList(
       actions,
-      { rate: rate !== 1, kinds: kinds !== null, flaws: flaws !== null, idle: idle.length > 0 },
+      {
+        rate: rate !== 1,
+        kinds: kinds !== null,
+        flaws: flaws !== null,
+        idle: idle.length > 0,
+        uneven: uneven === true,
+      },
       network,
     ),
     ...(actions ?? []).flatMap((action, i) => misfits(action).map((one) => objectionTo(i, "NR-PLAN-OPTION", one))),
@@ -94,6 +100,7 @@ export const operations: WorkloadKind<OperationsOptions> = {
     return [
       `${figure(rate)} ${rate === 1 ? "operation" : "operations"} per block: ${kinds.join(", ")}`,
       ...(flaws && kinds.includes("wrong") ? [`wrong transactions have the flaws ${flaws.join(", ")}`] : []),
+      ...(options.uneven ? ["the seed gives kinds, nodes and ages uneven weights"] : []),
       ...(maxBytes === null ? [] : [`valid messages have at most ${figure(maxBytes)} bytes`]),
       ...idle.map(({ atMs, forMs }) => `idle at ${formatDuration(atMs)} for ${formatDuration(forMs)}`),
     ];

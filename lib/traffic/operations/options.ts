@@ -22,6 +22,8 @@ export const OperationsOptionsSchema = v.strictObject({
   maxBytes: v.optional(v.nullable(wholeFromOne), null),
   /** Times in which no operation begins, counted from the start of the drive. */
   idle: v.optional(v.array(v.strictObject({ atMs: notNegative, forMs: positive })), []),
+  /** Set if the seed gives kinds, nodes and ages very uneven weights, and lets several operations begin at once. */
+  uneven: v.optional(v.literal(true)),
   /** The operations to send. With them, the workload draws none. */
   actions: listOf(OperationSchema),
 });

@@ -21,6 +21,7 @@ export const payment: KindOfOperation = {
   sizes: { amount: { least: 1, most: () => MAX_AMOUNT } },
   words: ({ amount }) => `pay ${counted(amount, "token")} to another wallet`,
   async run(action, { amount }) {
+    await action.aged();
     await action.send("a payment", { outputs: [gift(action, amount)] });
   },
 };
@@ -31,6 +32,7 @@ export const split: KindOfOperation = {
   sizes: { count: { least: 2, most: ({ outputs }) => outputs } },
   words: ({ count }) => `send a transfer with ${count} outputs`,
   async run(action, { count }) {
+    await action.aged();
     const pk = action.unknownId();
     await action.send(`${count} outputs`, { outputs: times(count - 1, (index) => ({ value: 1 + (index % 3), pk })) });
   },
@@ -60,6 +62,7 @@ export const chain: KindOfOperation = {
   sizes: { count: { least: 2, most: () => LONGEST_CHAIN } },
   words: ({ count }) => `send ${count} payments at once, each from the change of the last`,
   async run(action, { count }) {
+    await action.aged();
     for (let place = 1; place <= count; place++) {
       await action.send(`payment ${place} of a chain of ${count}`, { outputs: [gift(action)] });
     }
@@ -72,6 +75,7 @@ export const repeat: KindOfOperation = {
   sizes: { count: { least: 1, most: () => 3 } },
   words: ({ count }) => `send the same payment ${count + 1} times`,
   async run(action, { count }) {
+    await action.aged();
     const posted = await action.send("a payment that is sent again", { outputs: [gift(action)] });
     for (let left = count; left > 0; left--) {
       if (action.ctx.feed.txDepth(posted.tx.id) === undefined) await action.offer(posted, action.node);
@@ -93,6 +97,7 @@ export const rivals: KindOfOperation = {
   async run(action) {
     const outputs = [{ value: await fare(action), pk: action.wallet.key }];
     const source = await action.send("the note for two rivals", { outputs });
+    await action.aged();
     const far = farNode(action);
     // Beyond a cut, the other node wouldn't learn of the note.
     if (far !== action.node) await action.offer(source, far);
@@ -122,8 +127,9 @@ export const funded: KindOfOperation = {
   words: ({ count }) =>
     `let the node's wallet fund ${count === 1 ? "a payment, and send it" : "two payments at once, and send one"}`,
   async run(action, { count }) {
-    const { client, wallet, ctx } = action;
     if (!action.canSend("fund")) throw new Abandoned("this build funds no payment", "not-started");
+    await action.aged();
+    const { client, wallet, ctx } = action;
     // Two clients may ask at once, and each must get other notes.
     const asked = times(count, async () => client.fund?.(wallet.key, gift(action), ctx.signal));
     const replies = (await Promise.all(asked)).flatMap((reply) => reply ?? []);
@@ -146,6 +152,7 @@ export const claim: KindOfOperation = {
   sizes: {},
   words: () => "let the node claim the reward for one of its blocks",
   async run(action) {
+    await action.aged();
     const { client, ctx, n, node } = action;
     const answer = await client.claim?.(ctx.signal);
     if (!answer) throw new Abandoned("the node has no wallet", "not-started");
@@ -172,6 +179,7 @@ export const declaration: KindOfOperation = {
     const declared = { note, provider: signerOf(hexToBytes(note.id)), at: node.bound };
     const { tx } = await action.send("a declaration", { acts: [{ type: "declare", ...declared }] });
     if (!action.perhaps()) return;
+    await action.aged();
     // Only the node knows the id of the declaration. The end of the drive limits this wait.
     while (!action.isAtNode(tx)) await ctx.clock.sleep(ctx.plan.consensus.slotMs / 2, ctx.signal);
     await action.send("the withdrawal of a declaration", { acts: [{ type: "retire", ...declared }] });

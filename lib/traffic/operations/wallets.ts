@@ -3,6 +3,7 @@ import type { Outcome } from "../../model/actions.ts";
 import type { NamedWallets } from "../../model/node-chain.ts";
 import type { ChainFeature, ChainLimits, ChainOperations } from "../../model/operations.ts";
 import type { RunContext } from "../../model/run-context.ts";
+import type { Operation } from "./action.ts";
 import { Abandoned, ActionRun, type OwnWallet } from "./action-run.ts";
 import { FLAW_KINDS } from "./flaws.ts";
 import { KINDS } from "./kinds.ts";
@@ -106,21 +107,25 @@ export class OperationWallets {
   /** Runs operation number `n` with a wallet at a node. Returns its outcome, and why it ended early. */
   async attempt(
     ctx: RunContext,
-    { n, seed, wallet, node }: Pick<ActionRun, "n" | "wallet" | "node"> & { readonly seed: number | undefined },
+    { n, seed, age, wallet, node }: Pick<ActionRun, "n" | "wallet" | "node"> & Pick<Operation, "seed" | "age">,
     work: (action: ActionRun) => Promise<unknown>,
   ): Promise<{ readonly outcome: Outcome; readonly why?: string }> {
     const others = this.all.filter((other) => other !== wallet).map(({ key }) => key);
     const canSend = (type: Probed) =>
       this.#taken?.has(type) ?? (type !== "move" || this.#features.includes("channel-notes"));
-    const action = new ActionRun(n, seed, {
-      ctx,
-      chain: this.#chain,
-      limits: this.limits,
-      wallet,
-      others,
-      node,
-      canSend,
-    });
+    const action = new ActionRun(
+      n,
+      { seed, age },
+      {
+        ctx,
+        chain: this.#chain,
+        limits: this.limits,
+        wallet,
+        others,
+        node,
+        canSend,
+      },
+    );
     try {
       wallet.note ??= (await this.#named.at(node.client).notes(wallet.key, ctx.signal)).toSorted(
         (a, b) => b.value - a.value,

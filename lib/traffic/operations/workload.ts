@@ -11,6 +11,7 @@ import type { OwnWallet } from "./action-run.ts";
 import { drawOperations } from "./draw.ts";
 import { KINDS } from "./kinds.ts";
 import type { OperationsOptions } from "./options.ts";
+import { UnevenTurns } from "./turns.ts";
 import { OperationWallets } from "./wallets.ts";
 
 /** A burst begins at most once in this many blocks, so that the chain can catch up. */
@@ -83,15 +84,18 @@ export class OperationsWorkload implements Workload {
 
   async #sendAtRate(ctx: RunContext, wallets: OperationWallets, { tasks }: WorkloadStage): Promise<void> {
     const { clock, events, nodeKind, plan, signal } = ctx;
-    const { idle, rate } = this.#options;
-    const next = drawOperations(ctx, wallets.sendable, wallets.limits);
+    const { idle, rate, uneven } = this.#options;
+    const next = drawOperations(ctx, wallets.sendable, wallets.limits, uneven);
+    const turns = uneven && new UnevenTurns(ctx, rate);
+    const together = turns?.together ?? 1;
     const random = ctx.random("turns");
     const intervalMs = blockIntervalMs(plan, nodeKind);
     const distanceMs = intervalMs / (rate * fittedShare(ctx, this.name));
-    const busy = new Set<OwnWallet>();
+    const timeOfTurn = (n: number) => Math.ceil((n - (n % together)) * distanceMs);
+    const busy = new Map<OwnWallet, Operation>();
     const from = clock.now();
     let burstFromMs = 0;
-    for (let n = 0, ms = 0; from + ms < ctx.driveEnds; ms = Math.ceil(++n * distanceMs)) {
+    for (let n = 0, ms = 0; from + ms < ctx.driveEnds; ms = timeOfTurn(++n)) {
       await clock.sleep(Math.max(0, from + ms - clock.now()), signal);
       if (idle.some(({ atMs, forMs }) => ms >= atMs && ms < atMs + forMs)) continue;
       const free = wallets.usable.filter((wallet) => !busy.has(wallet) && wallet.outbox.missing(ctx).length === 0);
@@ -101,12 +105,13 @@ export class OperationsWorkload implements Workload {
         events.emit("operation.missed", { n, why: free.length === 0 ? "no wallet is free" : "no node answers" });
         continue;
       }
-      const drawn = next();
-      if (KINDS[drawn.kind].isBurst && ms < burstFromMs) continue;
-      if (KINDS[drawn.kind].isBurst) burstFromMs = ms + BURST_BLOCKS * intervalMs;
-      const [wallet, node] = [random.pick(free), random.pick(nodes)];
+      const due = next();
+      if (KINDS[due.kind].isBurst && ms < burstFromMs) continue;
+      if (KINDS[due.kind].isBurst) burstFromMs = ms + BURST_BLOCKS * intervalMs;
+      const wallet = random.pick(free);
+      const { drawn, node } = turns?.place(due, nodes, [...busy.values()]) ?? { drawn: due, node: random.pick(nodes) };
       const action = { ...drawn, ...timeOf(ms), node: node.planned.name, wallet: wallets.all.indexOf(wallet) };
-      busy.add(wallet);
+      busy.set(wallet, action);
       tasks.add(this.#perform(ctx, wallets, action, { n, wallet, node }).finally(() => busy.delete(wallet)));
     }
   }
@@ -117,11 +122,11 @@ export class OperationsWorkload implements Workload {
     action: Operation,
     means: { readonly n: number; readonly wallet: OwnWallet; readonly node: RunningNode },
   ): Promise<void> {
-    const { kind, seed } = action;
+    const { kind, seed, age } = action;
     ctx.signal.throwIfAborted();
     this.#outcomes.begin(means.n, action);
     ctx.events.emit("operation.started", { n: means.n, kind });
-    const end = await wallets.attempt(ctx, { ...means, seed }, (run) => KINDS[kind].run(run, detailsOf(action)));
+    const end = await wallets.attempt(ctx, { ...means, seed, age }, (run) => KINDS[kind].run(run, detailsOf(action)));
     this.#outcomes.end(ctx, means.n, end.outcome, end.why);
   }
 

@@ -1,8 +1,9 @@
 import { must } from "../../core/errors.ts";
 import { names } from "../../evidence/text.ts";
-import { Abandoned } from "./action-run.ts";
-import { FLAW_KINDS } from "./flaws.ts";
-import { FORGES } from "./forgeries.ts";
+import type { BuiltTx } from "../../model/operations.ts";
+import { Abandoned, type ActionRun } from "./action-run.ts";
+import { FLAW_KINDS, type Flaw } from "./flaws.ts";
+import { FORGES, type Forgery } from "./forgeries.ts";
 import type { Details, KindOfOperation } from "./kind.ts";
 import { ACT_NAMES } from "./plainest.ts";
 
@@ -14,23 +15,37 @@ function flawOf(details: Details) {
   return { ...FLAW_KINDS[flaw], flaw, types: details.in ? [details.in] : (FLAW_KINDS[flaw].in ?? []) };
 }
 
-/** Sends the transactions with a flaw, and then their twins. Only a twin in the chain shows that the flaw kept one out. */
+type Built = Omit<Forgery, "acts"> & { readonly tx: BuiltTx };
+
+async function sendTwins(action: ActionRun, flaw: Flaw, built: readonly Built[]): Promise<void> {
+  for (const [twin, wrongs] of Map.groupBy(built, (one) => one.twin)) {
+    const twinOf = wrongs.map(({ tx }) => tx.id);
+    if (twin) await action.send(`the same without the flaw ${flaw}`, await twin(), { twinOf });
+  }
+}
+
+/** Sends the transactions with a flaw, and their twins. Only a twin in the chain shows that the flaw kept one out. */
 export const wrong: KindOfOperation = {
   needs: null,
   sizes: {},
   words: (details) => {
     const { types, words } = flawOf(details);
-    if (types.length === 0) return `send a transaction that ${words}`;
-    return `open a channel, and send ${names(types.map((type) => ACT_NAMES[type]))}${types.length > 1 ? ", each of which" : " that"} ${words}`;
+    const when = details.order === "after" ? ", just after the same without that flaw" : "";
+    if (types.length === 0) return `send a transaction that ${words}${when}`;
+    return `open a channel, and send ${names(types.map((type) => ACT_NAMES[type]))}${types.length > 1 ? ", each of which" : " that"} ${words}${when}`;
   },
   async run(action, details) {
-    const { ctx, node } = action;
+    const { ctx } = action;
     const { flaw, types, mustRefuse } = flawOf(details);
-    const built = [];
+    const built: Built[] = [];
     for (const { acts, ...rest } of [await FORGES[flaw](action, types)].flat())
       built.push({ tx: await action.build(acts), ...rest });
     if (built.length === 0) throw new Abandoned(`this build takes no operation that can have the flaw ${flaw}`);
     await action.included();
+    await action.aged();
+    const { node } = action;
+    const isAfter = details.order === "after";
+    if (isAfter) await sendTwins(action, flaw, built);
     const answers = new Set<string>();
     for (const { tx, twin, in: type } of built) {
       action.record(tx.id, {
@@ -52,10 +67,7 @@ export const wrong: KindOfOperation = {
       action.wallet.isSpoilt = true;
       return;
     }
-    for (const [twin, wrongs] of Map.groupBy(built, (one) => one.twin)) {
-      const twinOf = wrongs.map(({ tx }) => tx.id);
-      if (twin) await action.send(`the same without the flaw ${flaw}`, await twin(), { twinOf });
-    }
+    if (!isAfter) await sendTwins(action, flaw, built);
     if (answers.has("none") || answers.has("busy"))
       throw new Abandoned("the node didn't decide on a wrong transaction");
   },

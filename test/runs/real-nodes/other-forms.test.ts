@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
-import { FLAWS } from "../../../lib/traffic/operations/flaws.ts";
+import { FLAW_KINDS, FLAWS, type Flaw } from "../../../lib/traffic/operations/flaws.ts";
 import { writeStandIn } from "../../support/planted-builds.ts";
 import { latestRun, nomosRun, readEvents, readReport, scratch } from "../../support/program.ts";
 
@@ -144,11 +144,13 @@ describe("operations on other builds", { concurrency: 3 }, () => {
   }
 
   it("each flaw is kept out, and the chain takes its twin", async (t) => {
-    const calls = FLAWS.map((flaw, i) => `send("wrong", { flaw: "${flaw}", wallet: ${i % 8}, at: "1s" })`);
-    // The declaration waits for all flaws, so it shows when the list is over.
+    // A wallet declares only once. Wallet 7 does so before the drive, and another one for the last flaw.
+    const walletOf = (flaw: Flaw, i: number) => (FLAW_KINDS[flaw].needs === "declarations" ? 1 + (i % 6) : i % 8);
+    const calls = FLAWS.map((flaw, i) => `send("wrong", { flaw: "${flaw}", wallet: ${walletOf(flaw, i)}, at: "1s" })`);
+    // The last declaration waits for all flaws, so it shows when the list is over.
     const done = `.steps(async ({ nodes: [node], expect }) => {
       const declared = async () => Object.keys(await node.get("/mantle/sdp/declarations")).length;
-      await expect(declared).toBeGreaterThan(await declared(), { within: "4m" });
+      await expect(declared).toBeGreaterThan((await declared()) + 1, { within: "4m" });
     })`;
     const source = scenarioWith(`.operationsWith((o) => o.${calls.join(".")}.send("declaration"))${done}`);
     const { operations, events, output } = await run(t, {}, source);

@@ -37,7 +37,7 @@ test("healthy nodes pass every kind and flaw through a partition, and nothing be
   assert.equal(run.report.verdict, "passed", run.report.why);
   assert.equal(judged(run, "operations").figures["kinds"], 9);
   const flaws = run.events.flatMap((event) => (event.type === "operation.made" && event.flaw) || []);
-  assert.equal(new Set(flaws).size, 10);
+  assert.equal(new Set(flaws).size, 11);
   const opened = must(
     run.events.find(({ type }) => type === "window.opened"),
     "the window",

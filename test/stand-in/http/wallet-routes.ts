@@ -142,6 +142,8 @@ export const walletRoutes: Routes = {
     const reason = `Failed to get multiple signature: NotRegisteredKeyId("${missing}")`;
     if (missing) throw failure(500, `KMS API error: ${reason}`);
     await prove();
-    return json({ sig: zkSign(tx_hash, pks) });
+    // The real proof pads its keys with the secret zero, so that one changes nothing.
+    const proved = pks.filter((pk) => !/^0+$/.test(String(user.kms.backend.keys[pk]?.secret)));
+    return json({ sig: zkSign(tx_hash, proved) });
   },
 };

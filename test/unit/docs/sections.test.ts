@@ -67,7 +67,7 @@ for (const [page, kinds] of [
 
 test("docs/reference/faults.md has a section with an example for every kind of fault", () => {
   const found = sections("reference/faults.md", "###");
-  const others = ["constructor", "apply", "maxUnavailable"];
+  const others = ["constructor", "apply", "maxUnavailable", "allowQuorumLoss"];
   const faults = Object.getOwnPropertyNames(ChaosBuilder.prototype).filter((name) => !others.includes(name));
   assert.deepEqual([...found.keys()].toSorted(), faults.toSorted());
   for (const [fault, text] of found) {

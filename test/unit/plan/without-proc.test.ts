@@ -27,6 +27,12 @@ test("without /proc, a plan warns that edge nodes of Blend evade faults of links
 
 test("without /proc, a search grows no long chain", () => {
   const nodeKind = must(registry.nodeKinds.get("logos"), "the node kind");
-  const why = (lacksProc: boolean) => longChain.lacks?.({ resolved: planned(lacksProc), nodeKind, isSimulated: false });
+  const why = (lacksProc: boolean) =>
+    longChain.lacks?.({
+      resolved: planned(lacksProc),
+      nodeKind,
+      isSimulated: false,
+      bounds: { nodes: [3, 4], stakes: null },
+    });
   assert.deepEqual([why(true), why(false)], ["local processes are measured only on Linux", null]);
 });

@@ -4,7 +4,7 @@ import { must } from "../../../lib/core/errors.ts";
 import { calmNetwork } from "../../../lib/explore/subject.ts";
 import { FAULT_KINDS } from "../../../lib/faults/kinds.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
-import { documentOf, faultsOf } from "../../../lib/search/document.ts";
+import { chaosOf, documentOf, faultsOf } from "../../../lib/search/document.ts";
 import { drawScenario } from "../../../lib/search/draw.ts";
 import { endOf, RECONNECT_MS } from "../../../lib/search/episodes.ts";
 import type { Planner } from "../../../lib/search/planner.ts";
@@ -65,6 +65,31 @@ test("a theme that the nodes can't carry is left out with the reason, and so is 
   assert.deepEqual([themes, leftOut], [[transfers], { narrow: why, top: why }]);
 });
 
+const drawsOf = (length: number, ...mix: string[]) =>
+  Array.from({ length }, (_, i) => drawScenario(space, { family: `${i}`, trial: `${i}` }, planner, mix));
+
+test("an absence hits any node or a majority, for a moment or past finality, alone or inside another fault", () => {
+  const all = drawsOf(20, "long-absence");
+  assert.ok(all.every(({ refused }) => !refused.includes("NR-PLAN-QUORUM")));
+  const stories = all.map(({ document }) => faultsOf(document));
+  const absences = stories.flatMap((faults) => faults.slice(-1));
+  const lengths = absences.map((fault) => ("forMs" in fault ? fault.forMs : 0) / calm.forecast.blockIntervalMs);
+  assert.ok(Math.min(...lengths) < 3 && Math.max(...lengths) > calm.plan.consensus.k, lengths.join());
+  assert.ok(absences.some(({ targets }) => String(targets) === "validator-0"));
+  assert.ok(all.some(({ document }) => chaosOf(document).allowsQuorumLoss));
+  assert.deepEqual(new Set(stories.map(({ length }) => length)), new Set([1, 2]));
+});
+
+test("a crowd adds nodes that all join at once", () => {
+  const { plan } = planner.resolve(draw("crowd"));
+  const late = plan.topology.nodes.filter(({ joinsLate }) => joinsLate).map(({ name }) => name);
+  assert.ok(late.length >= 3);
+  assert.deepEqual(
+    chaosOf(plan).faults.map(({ kind, targets }) => [kind, targets]),
+    [["join", late]],
+  );
+});
+
 test("a blackout hits all nodes at once", () => {
   const document = draw("blackout");
   const [outage, ...more] = faultsOf(document);
@@ -103,9 +128,16 @@ test("every first trial can be drawn for logos nodes, and drawn faults leave the
     ]);
     assert.deepEqual(drawScenario(inRealTime, seeds, logos, mix).themes, mix);
   }
-  // The first network of this seed gives its last node most of the stake, so no fault may stop that node.
+  // The first network of this seed gives one node most of the stake.
   const lopsided = drawScenario(inRealTime, { family: "u1-4", trial: "u1-4" }, logos, ["long-absence"]);
   assert.deepEqual(lopsided.themes, ["long-absence"]);
+  // Programs often give up after a minute, so lone starts must fall on both sides of that.
+  const aloneMs = Array.from({ length: 8 }, (_, i) => {
+    const { document } = drawScenario(inRealTime, { family: `s${i}`, trial: `s${i}` }, logos, ["lone-start"]);
+    const [cutEnds = 0, startsAt = 0] = faultsOf(document).map((fault) => endOf(fault, first.plan));
+    return cutEnds - startsAt;
+  });
+  assert.ok(Math.min(...aloneMs) < 60_000 && aloneMs.filter((ms) => ms > 60_000).length >= 3, aloneMs.join());
   const { document } = drawScenario({ ...inRealTime, faultCount: [4, 4] }, seeds, logos, ["partitions"]);
   const faults = faultsOf(document);
   assert.equal(faults.length, 4);

@@ -1,0 +1,78 @@
+/** Draws whom a fault hits and for how long, for both the stories of themes and the episodes after them. */
+import type { Random } from "../core/random.ts";
+import { quorumLostBy } from "../faults/checks/faults.ts";
+import { kindOf } from "../faults/kinds.ts";
+import { connectedGroups } from "../faults/links.ts";
+import { chooseTargets, keepsQuorum } from "../faults/targets.ts";
+import { epochSlots } from "../model/chain-definition.ts";
+import type { Plan, PlannedNode } from "../model/plan.ts";
+import { stakeOf } from "../plan/topology.ts";
+import type { WrittenDocument } from "../plan/written.ts";
+import { byWeight, type Weights } from "../traffic/draws.ts";
+import { chaosOf, type FixedFault, withFaults } from "./document.ts";
+
+/**
+ * `spare` is a node without which a quorum stays, and `leaf` one without which the others also stay connected. `any` can
+ * be the node with most of the stake.
+ */
+export type Scope = "leaf" | "spare" | "any" | "minority" | "majority" | "all";
+
+export function drawTargets(random: Random, plan: Plan, weights: Weights<Scope>): string[] {
+  const { nodes } = plan.topology;
+  const total = stakeOf(nodes);
+  const scope = random.pick(byWeight(weights));
+  const choose = (pick: "one" | "minority" | "majority" | "all", isAny = false) =>
+    chooseTargets(
+      { pick, role: null },
+      nodes,
+      random,
+      new Set(),
+      ({ stake }) => isAny || keepsQuorum(total - stake, total),
+    );
+  const isLeaf = (node: PlannedNode) =>
+    keepsQuorum(total - node.stake, total) && connectedGroups(nodes.filter((other) => other !== node)).length === 1;
+  const leaf = scope === "leaf" && random.shuffle(nodes).find(isLeaf);
+  if (leaf) return [leaf.name];
+  const isSpare =
+    scope === "leaf" || scope === "spare" || (!canLoseQuorum(plan) && (scope === "any" || scope === "majority"));
+  const chosen = isSpare ? choose("one") : scope === "any" ? choose("one", true) : choose(scope);
+  return [...([chosen, choose("one")].find(({ length }) => length > 0) ?? choose("one", true))];
+}
+
+/** Most of the stake can only return safely with a large k, and short epochs need a small one. */
+export function canLoseQuorum({ chain }: Plan): boolean {
+  return chain?.epoch === undefined;
+}
+
+/** Returns true if only a plan with `allowQuorumLoss` can have this fault. */
+export function losesQuorum(fault: FixedFault, { topology }: Plan): boolean {
+  return quorumLostBy(fault, topology.nodes) !== undefined;
+}
+
+/**
+ * Draws the length of an absence, from a slot on. Half of them are long, because a short one misses little.
+ * @param longMs the longest, unless the chain has short epochs. Up to three of those can pass then
+ */
+export function drawAbsence(random: Random, plan: Plan, longMs: number): number {
+  const { slotMs } = plan.consensus;
+  // A provider of Blend that misses whole epochs lapses for good.
+  const epochsMs = plan.chain?.epoch && !plan.chain.blend ? Math.min(3 * epochSlots(plan) * slotMs, 4 * longMs) : 0;
+  const mostMs = Math.max(slotMs, longMs, epochsMs);
+  const ms = random.int(0, 1) === 0 ? slotMs * (mostMs / slotMs) ** random.float() : mostMs * random.float();
+  return slotMs * Math.max(1, Math.round(ms / slotMs));
+}
+
+/** Replaces the faults of a document, and raises its limits on outages as far as they need. */
+export function withOutages(
+  document: WrittenDocument,
+  faults: readonly FixedFault[],
+  plan: Plan,
+  leastUnavailable = chaosOf(document).maxUnavailable,
+): WrittenDocument {
+  const down = faults.map((fault) => {
+    const { takesDown, inTurn } = kindOf(fault);
+    return takesDown && !inTurn?.(fault) && Array.isArray(fault.targets) ? fault.targets.length : 1;
+  });
+  const isLost = faults.some((fault) => losesQuorum(fault, plan));
+  return withFaults(document, faults, Math.max(leastUnavailable, ...down), isLost);
+}
