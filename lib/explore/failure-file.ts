@@ -37,6 +37,7 @@ export interface PageFacts extends Pick<FindingFacts, "build" | "folder" | "symp
         readonly rate: Rate;
         readonly rateOverSeeds: Rate;
         readonly shownBy: {
+          readonly finding: string;
           readonly summary: string;
           readonly folder: string;
           readonly trace: Failure["trace"];
@@ -49,8 +50,15 @@ export function pageOf(scenario: string): string {
   return scenario.replace(/(\.scenario)?\.\w+$/, ".md");
 }
 
-function headingOf(failure: Failure): string {
-  return `Fails ${identityOf(failure)}:`;
+/** Returns the heading that a search writes, and the one that earlier versions wrote. */
+function headingsOf(failure: Failure): readonly [string, string] {
+  const variant = failure.trace?.variant;
+  const plain = `Fails ${identityOf(failure)}:`;
+  if (variant === undefined) return [plain, plain];
+  return [
+    variant.startsWith(failure.expectation) ? `Fails ${variant}:` : `Fails ${failure.expectation} with ${variant}:`,
+    plain,
+  ];
 }
 
 /**
@@ -60,7 +68,11 @@ function headingOf(failure: Failure): string {
 export function namedInHeading(path: string, failures: readonly Failure[]): readonly Failure[] {
   const text = attempt(() => readFileSync(path, "utf8")) ?? "";
   if (!/^\/\/ Fails .*:\r?\n\/\/ .*nomos-run run /m.test(text)) return failures;
-  return failures.filter((failure) => withFormerName(failure).some((one) => text.includes(comment(headingOf(one)))));
+  return failures.filter((failure) =>
+    withFormerName(failure)
+      .flatMap(headingsOf)
+      .some((heading) => text.includes(comment(heading))),
+  );
 }
 
 /** The scenario file that shows a failure. */
@@ -113,7 +125,7 @@ export class FailureFile {
       throw writeError(folder, thrown, "file");
     }
     const [{ hide }, { original }] = [this.#session, this.#setting];
-    const heading = [headingOf(this.failure), this.command];
+    const heading = [headingsOf(this.failure)[0], this.command];
     const lender = original && lenderOf(original, realpathSync(folder));
     const source = scenarioSource(hide(document), hide(heading), hide(lender));
     writeFileAtomicallySync(this.path, source);
@@ -144,8 +156,8 @@ export class FailureFile {
 
   /** Returns the title and the harm of the finding, as far as the experiments have come. */
   describe(document: WrittenDocument, { symptoms, shrunk }: Pick<PageFacts, "symptoms" | "shrunk">) {
-    const { summary, trace } = { ...this.failure, ...shrunk?.shownBy };
-    const failure = { ...this.failure, summary, trace };
+    const { finding, summary, trace } = { ...this.failure, ...shrunk?.shownBy };
+    const failure = { ...this.failure, finding, summary, trace };
     const needs = this.experiments.needs(this.#written?.smallest ?? document);
     const isShrunk = shrunk?.end === "smallest" || needs.length > 0;
     const all = [failure, ...symptoms];

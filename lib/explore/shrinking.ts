@@ -18,7 +18,9 @@ export interface Shrunk {
   /** Measured with the written file and other seeds, which is what `bisect` needs. */
   readonly rateOverSeeds: Rate;
   /** The failure's summary and the folder of a run of the written file; null if none has failed. */
-  readonly shownBy: { readonly summary: string; readonly folder: string; readonly trace: Failure["trace"] } | null;
+  readonly shownBy:
+    | (Pick<Failure, "finding" | "summary"> & { readonly folder: string; readonly trace: Failure["trace"] })
+    | null;
   /** The reason of the last run that neither passed nor failed. */
   readonly undecided: string | null;
 }
@@ -142,7 +144,12 @@ async function measureFile(
       .catch(asError);
     const same = trial.failures.find((one) => isSame(one, failure));
     if (same && trial.run?.folder)
-      shownBy = { summary: same.summary, trace: same.trace, folder: session.shown(trial.run.folder) };
+      shownBy = {
+        finding: same.finding,
+        summary: same.summary,
+        trace: same.trace,
+        folder: session.shown(trial.run.folder),
+      };
     return noted(trial);
   }, options);
   return { rate, shownBy };

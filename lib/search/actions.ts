@@ -56,6 +56,8 @@ export function withRecordedActions(document: WrittenDocument, events: readonly 
 export interface ActionClues {
   /** The action that the violation names, and the operation in it that has the flaw. */
   readonly named?: (Listed & { readonly in?: string }) | undefined;
+  /** The actions that other violations of the same bug name. */
+  readonly alike?: readonly Listed[] | undefined;
   /** The actions that made a transaction shortly before the trouble, the latest first. */
   readonly busy?: readonly Listed[] | undefined;
   /** The actions of a list that never started. */

@@ -74,11 +74,15 @@ export function traced(failures: readonly Failure[], remains: Remains): readonly
       // The failure itself describes only the first variant.
       const isLater = violation !== undefined && !alike.includes(violations[0] ?? violation);
       const actions = isLater ? cluesOf(failure.expectation, violation, remains) : failure.actions;
+      const siblings = (judged?.violations ?? []).filter(
+        (one) => one !== violation && trace.variant !== undefined && variantOf(one, failure, judged) === trace.variant,
+      );
+      const others = siblings.flatMap((one) => cluesOf(failure.expectation, one, remains)?.named ?? []);
       const busy = busyBefore(trace.atMs ?? Infinity, remains.events);
       return {
         ...failure,
         ...(isLater && { summary: violation.text }),
-        ...((actions || busy.length > 0) && { actions: { ...actions, busy } }),
+        ...((actions || busy.length > 0) && { actions: { ...actions, alike: others, busy } }),
         trace: {
           ...trace,
           ...(typeof flaw === "string" && { flaw }),

@@ -80,9 +80,11 @@ export function withFormerName(failure: Failure): readonly Failure[] {
 
 /** Returns true if a failure is the wanted one again. Another crash or variant, or a node without the telling warning, is not. */
 export function isSame(failure: Failure, wanted: Failure): boolean {
+  if (wanted.trace && failure.trace?.variant !== wanted.trace.variant) return false;
+  // One request meets a wrong answer only by luck, and another always does.
+  if (wanted.trace?.variant !== undefined) return failure.expectation === wanted.expectation;
   if (!withFormerName(failure).map(identityOf).includes(identityOf(wanted))) return false;
   if (wanted.trace?.role === "crash") return bugOf(failure) === bugOf(wanted);
-  if (wanted.trace && failure.trace?.variant !== wanted.trace.variant) return false;
   const warning = wanted.trace?.warning;
   return warning === undefined || failure.trace?.signs?.includes(warning) === true;
 }

@@ -54,7 +54,8 @@ export function findingPage(facts: FindingFacts): string {
     ...warning(facts),
     steps.map((step, i) => `${i + 1}. ${prose(step)}`).join("\n"),
     ...(expected.length > 0 ? [`**Expected:** ${prose(expected.join("; "))}.`] : []),
-    "**Actual:**",
+    // The evidence comes from a run of the written file if one has failed.
+    shrunk?.own.failed === 0 ? "**Actual, before shrinking:**" : "**Actual:**",
     block(shortIds(actual(failure).join("\n"))),
     [
       `- Rate: ${rateText(shrunk)}`,

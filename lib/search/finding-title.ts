@@ -47,6 +47,9 @@ function symptomOf({ summary, trace }: Failure): string {
     .replace(/(?:(?:validator|executor)-\d+(?:, | and ))+(?:validator|executor)-\d+/g, "several nodes")
     .replace(/(?:validator|executor)-\d+/g, anonymous)
     .replace(/(?<=\b(?:which|that) )(?:0x)?[\da-f]{8,}\b/g, "another")
+    .replace(/^\d+ errors? of (several nodes|a node)\b[^:]*:/, "$1 logged:")
+    // The ids of peers.
+    .replace(/ [1-9A-Za-z]{40,}\b/g, "")
     .replace(/\b(?<!(?:the|a|its|final|valid|wrong) )(block|transaction|note) (?:0x)?[\da-f]{8,}\b/g, "a $1")
     .replace(/ (?:0x)?(?=\d*[a-f])[\da-f]{8,}\b|,? (?:first )?at (?:\d[\d.]*(?:ms|s|m|h))+\b/g, "");
   if (general.length <= MOST_CHARACTERS || trace?.role === "crash") return wholeWords(general, MOST_CHARACTERS);

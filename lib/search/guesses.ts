@@ -20,6 +20,8 @@ export type Accept = (document: WrittenDocument) => ResolvedPlan | null;
 /** Most checks compare a node with others, so a guess keeps this many. */
 const LEAST_NODES = 3;
 
+const MOST_ALIKE = 2;
+
 const fewNodes: Cut = (document) =>
   [...fewerNodes(document)].filter(([, { topology }]) => topology.validators + topology.executors >= LEAST_NODES);
 
@@ -59,12 +61,15 @@ export function guesses(document: WrittenDocument, failure: Failure, accept: Acc
   const calm = [otherTraffic, plainerNetwork, fewNodes];
   const small = [lessTraffic, plainerNetwork, fewNodes];
   const named = namedAction(document, failure);
+  const alike = failure.actions?.alike?.slice(0, MOST_ALIKE) ?? [];
   const latest = latestActions(document, failure, atMs);
   const soon = (actions: readonly Listed[]) => withActions(document, inQuickSuccession(actions));
   const suspected = soon(suspectsAmong(latest));
   const inTurn = inTurnAt(node, latest);
   const ofActions = named
-    ? [[plainest(named)], [named], copiesOf(named)].map((some) => guess(soon(some), [], calm, 0))
+    ? [...[named, ...alike].map((one) => [plainest(one)]), [named], copiesOf(named)].map((some) =>
+        guess(soon(some), [], calm, 0),
+      )
     : latest.length > 0 && role !== "symptom"
       ? [
           guess(suspected, [], calm, 0),

@@ -170,6 +170,10 @@ test("a node's words for an error name its bug, whichever check meets them", () 
     leads.map((one) => leads.filter((other) => isSame(one, other)).length),
     [1, 1, 1],
   );
+  const again = traced(failuresOf({ verdict: "failed", expectations }, remains), remains).find(
+    ({ finding }) => finding === "resend-refused",
+  );
+  assert.ok(again && leads[0] && isSame(again, leads[0]), "shrinking may keep any request that gets this answer");
 });
 
 test("each rule of a custom check is a bug of its own", () => {

@@ -88,6 +88,14 @@ test("a title says when one node is named twice, and keeps a subject for a trans
   );
 });
 
+test("the title of a logged error has its words, without their count and the ids of peers", () => {
+  const said = `79 errors of validator-0 and ${node}, first at 59.1s: Can't send to peer 12D3KooW${"x".repeat(44)}: too large`;
+  assert.equal(
+    titleOf(failure("x", {}, said), [], written.document, true),
+    "In a calm network, several nodes logged: Can't send to peer: too large",
+  );
+});
+
 function storyAt(atMs: number, { events }: Recording, violation?: Finding) {
   return storyOf({ role: "proof", node, atMs }, violation, events, foldHistory({ plan, events, occupancy: () => 0.9 }));
 }
