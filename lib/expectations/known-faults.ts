@@ -82,6 +82,11 @@ function buildOf(version: string, since: number): Build {
   return { since, release, commit };
 }
 
+/** Returns true if the table has confirmed a fault in the build that reports this version. */
+export function isConfirmedIn({ confirmedIn = [] }: KnownFault, version: string): boolean {
+  return isOneOf(confirmedIn, buildOf(version, 0));
+}
+
 function isOneOf(builds: readonly string[], { release, commit }: Build): boolean {
   const isCommit = (name: string) => commit !== undefined && (name.startsWith(commit) || commit.startsWith(name));
   return builds.some((name) => name === release || isCommit(name));

@@ -15,7 +15,7 @@ import { GrownChain } from "./grown-chain.ts";
 import { Guide, type GuideOptions } from "./guide.ts";
 import { Leads } from "./leads.ts";
 import type { TrialJob } from "./protocol.ts";
-import { runSavedScenarios, type SavedState } from "./saved-scenarios.ts";
+import { runSavedScenarios, type SavedRun, type SavedState } from "./saved-scenarios.ts";
 import type { Means } from "./shrinking.ts";
 
 export interface ExploreOptions extends Means, GuideOptions {
@@ -28,6 +28,18 @@ export interface ExploreOptions extends Means, GuideOptions {
   readonly shrinkMs: number | undefined;
   /** How the build differs from what nomos-run assumes, by assumption. */
   readonly differences?: Readonly<Record<string, string>>;
+  readonly companion?: Companion | undefined;
+}
+
+/** Other work that takes turns with the trials, such as their comparison with an old build. It follows up their leads. */
+export interface Companion {
+  afterSaved(runs: readonly SavedRun[], findings: Findings): void;
+  /** The trial's lane begins no other trial until this resolves. */
+  afterTrial(trial: Trial, number: number, signal: AbortSignal): Promise<void>;
+  /** True if no further trial should begin. */
+  readonly endsTrials: boolean;
+  /** Returns true for a bug that isn't worth shrinking. */
+  isOld(bug: string): boolean;
 }
 
 /** After this many errors in a row, the machine or the nodes can't run any plan. */
@@ -84,6 +96,7 @@ export class Exploration {
     const { session, space } = this.options;
     const runs = await runSavedScenarios(this.options, !space.base.failOnKnownFaults);
     this.findings.addSaved(runs);
+    this.options.companion?.afterSaved(runs, this.findings);
     for (const run of runs) {
       const [file, trial] = [session.shown(run.path), this.#withoutKnown(run.trial)];
       const state = trial.verdict === "failed" ? undefined : run.state;
@@ -97,7 +110,7 @@ export class Exploration {
 
   /** @throws RefusedPlan if no plan can be drawn */
   async search(): Promise<void> {
-    const { session, setting, space, jobs, saved, budgetMs } = this.options;
+    const { session, setting, space, jobs, saved, budgetMs, companion } = this.options;
     const { findings, leads, followUps, guide } = this;
     const waiting = this.#families();
     const places = { scratch: session.workers.scratch, saved, shown: (path: string) => session.shown(path) };
@@ -105,7 +118,7 @@ export class Exploration {
     const running = new Map<number, readonly string[]>();
     const runningThemes = () => (this.#adapts ? [...running.values()].flat() : []);
     // Repeats between simulated trials would let the clock decide what a number of trials finds.
-    const followsAtOnce = !space.isSimulated || budgetMs < Infinity;
+    const followsAtOnce = !companion && (!space.isSimulated || budgetMs < Infinity);
     session.status = () => `exploring: ${counted(this.trials, "trial")}, ${counted(findings.groups.size, "finding")}`;
     const make = async (job: TrialJob, number: number) => {
       let begunAt = session.seconds;
@@ -122,12 +135,13 @@ export class Exploration {
       const trial = chain && isSaved ? chain.lasting(ran) : ran;
       this.#take(trial, number);
       leads.add(trial, { trial: number, seconds: session.seconds - begunAt });
+      await companion?.afterTrial(trial, number, this.#signal);
     };
     const underWay = new Set<Promise<void>>();
     const lane = async () => {
       for (const family of waiting) {
         for (const [number, job] of await guide.jobsOf(family, runningThemes)) {
-          if (this.#signal.aborted || this.#isTimeToShrink) return guide.close();
+          if (this.#signal.aborted || this.#isTimeToShrink || companion?.endsTrials) return guide.close();
           const making = make(job, number);
           underWay.add(making);
           await making.finally(() => underWay.delete(making));
@@ -142,7 +156,7 @@ export class Exploration {
     await inParallel(jobs, lane).finally(() => guide.close());
     this.#countUnstarted();
     session.status = () => `following up leads: ${counted(followUps.runs, "repeat")}`;
-    if (!this.#isTimeToShrink) await inParallel(jobs, () => followUps.finish(this.trials, this.#signal));
+    if (!companion && !this.#isTimeToShrink) await inParallel(jobs, () => followUps.finish(this.trials, this.#signal));
     findings.listLeads(leads.results);
   }
 

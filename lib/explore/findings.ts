@@ -22,7 +22,7 @@ type Run = Sighting["run"];
 
 const INDEX = "index.md";
 /** Ends the name of a bug that fails a check as another one does, but needs no restart. */
-const APART = ", without a restart";
+export const APART = ", without a restart";
 
 /** The bugs that a search has found, each with its scenario file and its page. */
 export class Findings {
@@ -48,6 +48,7 @@ export class Findings {
   get unshrunk(): readonly Group[] {
     return [...this.groups.values()]
       .filter(({ mayShrink, shrunk, file }) => mayShrink && !shrunk && !file.isEdited)
+      .filter(({ file }) => !this.#options.companion?.isOld(bugOf(file.failure)))
       .sort((a, b) => distanceOf(a.file.failure) - distanceOf(b.file.failure));
   }
 

@@ -1,7 +1,7 @@
 /** The messages between a search and its workers. Each is one line of JSON. */
 
 import type { Problem } from "../plan/problem.ts";
-import type { WrittenDocument } from "../plan/written.ts";
+import type { WrittenDocument, WrittenProgram } from "../plan/written.ts";
 import type { SoughtFailure } from "../run/run.ts";
 import type { TrialSeeds } from "../search/families.ts";
 import type { Space } from "../search/space.ts";
@@ -16,9 +16,14 @@ export interface Setting {
   readonly original: string | null;
   /** True if a network that doesn't form fails its run. Otherwise that is an error, as the scenario may be wrong. */
   readonly judgesStart?: boolean;
+  /** True if each run also notes what a comparison of builds needs. */
+  readonly isCompared?: boolean;
 }
 
-export type Job =
+/** `programs` replaces the builds that the flags and the scenario name. */
+export type Job = Work & { readonly programs?: readonly WrittenProgram[] };
+
+type Work =
   | {
       readonly type: "document";
       readonly document: WrittenDocument;

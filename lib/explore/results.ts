@@ -162,8 +162,9 @@ function verdictOf(search: Exploration): { verdict: Verdict; why: string } {
   return { verdict: "passed", why: none + early + open };
 }
 
-export function exploreOutput(result: ExploreResult, isJson: boolean, screen: Screen): string {
-  return isJson ? `${printableJson(result, 2)}\n` : exploreText(result, screen);
+/** @param more blocks of text that come just before the verdict */
+export function exploreOutput(result: ExploreResult, isJson: boolean, screen: Screen, more: string[] = []): string {
+  return isJson ? `${printableJson(result, 2)}\n` : exploreText(result, screen, more);
 }
 
 const ADVICE: Readonly<Partial<Record<ExploreResult["saved"][string], string>>> = {
@@ -171,7 +172,7 @@ const ADVICE: Readonly<Partial<Record<ExploreResult["saved"][string], string>>> 
   skipped: "didn't run, because its snapshot doesn't suit these nodes",
 };
 
-function exploreText(result: ExploreResult, screen: Screen): string {
+function exploreText(result: ExploreResult, screen: Screen, more: readonly string[]): string {
   const { name, seed, seconds, verdict, why, saved, failures, earlier, leftOut } = result;
   const savedBy = Map.groupBy(Object.values(saved), (one) => one);
   const rows: Row[] = [
@@ -197,6 +198,7 @@ function exploreText(result: ExploreResult, screen: Screen): string {
     ...failures
       .toSorted((a, b) => WORST_FIRST.indexOf(a.harm) - WORST_FIRST.indexOf(b.harm))
       .map((failure) => failureText(failure, screen)),
+    ...more,
     verdictLine(verdict, why, screen),
   ];
   return `\n${blocks.join("\n")}`;

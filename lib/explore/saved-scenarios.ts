@@ -91,4 +91,5 @@ export interface FindingsOptions extends Omit<Means, "budgetMs"> {
   /** The folder of the saved scenarios. */
   readonly saved: string;
   readonly memory?: Memory | undefined;
+  readonly companion?: { isOld(bug: string): boolean } | undefined;
 }

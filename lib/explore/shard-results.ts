@@ -21,6 +21,8 @@ import { count, neverReached } from "../search/coverage.ts";
 import { identityOf } from "../search/failure.ts";
 import { LEAD_STATES, type LeadResult, openLeadsText } from "../search/inquiry.ts";
 import { LEAD_KINDS } from "../search/lead.ts";
+import { comparedVerdict, entriesOf, joinOutcomes, type Outcome, OutcomeSchema } from "./against/outcome.ts";
+import { comparisonPage, comparisonText } from "./against/text.ts";
 import { joinLines } from "./lines.ts";
 import { coverageRows, type ExploreResult, leadsText, type Row, rowsText, verdictLine } from "./results.ts";
 
@@ -64,6 +66,7 @@ const schema = v.object({
   falseAlarm: v.number(),
   failures: v.array(v.object({ expectation: v.string(), finding: v.string(), summary: v.string(), file: v.string() })),
   leads: v.optional(v.array(lead), []),
+  comparison: v.optional(OutcomeSchema),
   lines: v.optional(v.object({ builds: v.array(v.object({ file: v.string() })), problems: v.array(v.string()) })),
   ...COUNTS,
 });
@@ -98,6 +101,8 @@ export function joinSearches(paths: readonly string[], screen: Screen, folder: s
     // The lines of all scenarios add up, so only the last one shows them.
     const lines = i === searches.length - 1 ? linesRows(joinLines(all, folder)) : [];
     const totals = totalsOf(shards);
+    const [first, ...others] = shards.flatMap(({ comparison }) => comparison ?? []);
+    if (first) return joinedComparison(name, shards, joinOutcomes([first, ...others]), lines, screen);
     const { verdict, why } = verdictOf(shards, totals);
     const failures = shards.flatMap(({ shard, failures }) =>
       failures.map((one): Row => [`shard ${shard.index}`, `${identityOf(one)}: ${one.file}`, "whole"]),
@@ -109,6 +114,29 @@ export function joinSearches(paths: readonly string[], screen: Screen, folder: s
     const found = [...failures.map(([shard, text]) => `${shard}: ${text}`), ...open];
     return { name, verdict, why, failures: found, text: `\n${title}\n${rows}\n${verdictLine(verdict, why, screen)}` };
   });
+}
+
+function joinedComparison(
+  name: string,
+  shards: readonly ShardResult[],
+  joined: Outcome,
+  more: readonly Row[],
+  screen: Screen,
+) {
+  const totals = totalsOf(shards);
+  const comparison = { ...joined, trouble: absenceAmong(shards) ?? joined.trouble };
+  const { verdict, why } = comparedVerdict(comparison);
+  const title = `Explored ${printable(name)} in ${counted(shards.length, "shard")}`;
+  const blocks = [rowsText([...coverageRows(totals), ...more], screen), comparisonText(comparison, screen)];
+  const text = `\n${title}\n${blocks.join("\n")}\n${verdictLine(verdict, why, screen)}`;
+  const failures = entriesOf(comparison).new.map((entry) => entry.name);
+  return { name, verdict, why, failures, text, page: comparisonPage(comparison, totals) };
+}
+
+/** Returns null if all shards have left their results. */
+function absenceAmong(shards: readonly ShardResult[]) {
+  const absent = absentShards(shards.map(({ path, shard, name, of = name }) => ({ path, ...shard, of })));
+  return absent.length > 0 ? ({ verdict: "error", why: `${names(absent)} left no result` } as const) : null;
 }
 
 function readShardResult(path: string): ShardResult {
@@ -157,8 +185,8 @@ function verdictOf(
   shards: readonly ShardResult[],
   { sometimes, trials, leads }: ReturnType<typeof totalsOf>,
 ): { verdict: Verdict; why: string } {
-  const absent = absentShards(shards.map(({ path, shard, name, of = name }) => ({ path, ...shard, of })));
-  if (absent.length > 0) return { verdict: "error", why: `${names(absent)} left no result` };
+  const absence = absenceAmong(shards);
+  if (absence) return absence;
   const verdict = worstVerdict(shards.map((one) => one.verdict));
   const worst = must(
     shards.find((one) => one.verdict === verdict),

@@ -9,7 +9,7 @@ import type { Capability } from "../model/capability.ts";
 import type { Cluster, RunningNode } from "../model/cluster.ts";
 import type { Deployer } from "../model/deployer.ts";
 import type { EventSink, RunEvent } from "../model/events.ts";
-import type { StopKind } from "../model/expectation.ts";
+import type { Expectation, StopKind } from "../model/expectation.ts";
 import type { BlockFeed } from "../model/feed.ts";
 import type { Health } from "../model/health.ts";
 import type { NodeKind } from "../model/node-kind.ts";
@@ -96,6 +96,8 @@ export interface RunOptions
   readonly counts?: RunCounts;
   /** The run ends as soon as it has shown this failure. */
   readonly endsAt?: SoughtFailure | undefined;
+  /** Looks at the nodes as an expectation does, but judges nothing. */
+  readonly onlooker?: Omit<Expectation, "judge"> | undefined;
   /** Replaces the stages before the teardown. By default they all run, up to the judgement. */
   readonly act?: ((run: Run) => Promise<Conducted>) | undefined;
 }

@@ -74,7 +74,10 @@ export interface RunPlace {
 }
 
 export interface StartOptions
-  extends Pick<RunOptions, "act" | "endsAt" | "interrupt" | "keep" | "onPause" | "secrets" | "snapshotTo"> {
+  extends Pick<
+    RunOptions,
+    "act" | "endsAt" | "interrupt" | "keep" | "onlooker" | "onPause" | "secrets" | "snapshotTo"
+  > {
   readonly parts: Parts;
   /** If omitted, a new id is generated. */
   readonly runId?: string | undefined;
@@ -178,6 +181,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     act,
     onPause: options.onPause,
     endsAt: options.endsAt,
+    onlooker: options.onlooker,
     snapshotTo: options.snapshotTo,
     counts,
     secrets,

@@ -12,6 +12,8 @@ export interface Window {
   readonly driveEnds: number;
   readonly workloads: readonly Workload[];
   readonly expectations: readonly PlannedExpectation[];
+  /** The expectations, and the run's onlooker. */
+  readonly observers: readonly Omit<Expectation, "judge">[];
   /** Returns the context of a workload or expectation. */
   context(piece: string, signal: AbortSignal): RunContext;
   /** Lets a workload whose drive has ended resend what gets lost. Otherwise the stage `heal` would count as latency. */
@@ -46,9 +48,10 @@ export function openWindow(
   const driveEnds = clock.now() + driveMs;
   const context = (piece: string, signal: AbortSignal) => contextFor(run, network, driveEnds, piece, signal);
   const expectations = makeExpectations(plan, registry, customs);
+  const observers = [...expectations.map(({ expectation }) => expectation), ...(run.onlooker ? [run.onlooker] : [])];
   teardown.background("the observers", async (over) => {
     const signal = AbortSignal.any([over, run.signal]);
-    await Promise.all(expectations.map(({ expectation }) => observe(expectation, context(expectation.name, signal))));
+    await Promise.all(observers.map((observer) => observe(observer, context(observer.name, signal))));
   });
   for (const { expectation, lookBeforeStop } of expectations) {
     if (lookBeforeStop)
@@ -65,7 +68,7 @@ export function openWindow(
     if (customs.workloads.has(workload.name)) return;
     resending.push(resendIn(workload, context(workload.name, AbortSignal.any([settling.signal, run.signal]))));
   };
-  return { driveEnds, workloads, expectations, context, resend, stopResending };
+  return { driveEnds, workloads, expectations, observers, context, resend, stopResending };
 }
 
 async function resendIn(workload: Workload, context: RunContext): Promise<void> {
@@ -80,7 +83,7 @@ async function resendIn(workload: Workload, context: RunContext): Promise<void> 
 /**
  * Observes until the signal aborts. If the observer fails, its expectation lacks evidence, but the run is still judged.
  */
-async function observe(expectation: Expectation, context: RunContext): Promise<void> {
+async function observe(expectation: Omit<Expectation, "judge">, context: RunContext): Promise<void> {
   try {
     await expectation.observe?.(context);
   } catch (thrown) {

@@ -4,6 +4,7 @@ import type { ExpectedFailure, MarkedEnd } from "../suite/outcome.ts";
 import type { Coverage } from "./coverage.ts";
 import { type Failure, isSame } from "./failure.ts";
 import type { Lead } from "./lead.ts";
+import type { Observed } from "./observed.ts";
 
 /** The result of one run of a search. */
 export interface Trial {
@@ -28,6 +29,8 @@ export interface Trial {
     readonly naturalConflict: number;
     /** The nodes that it tested, in words. */
     readonly build: string;
+    /** Set if the search compares two builds. */
+    readonly observed?: Observed | undefined;
     /** Null unless the run has a failure or a lead, and its folder was kept. */
     readonly folder: string | null;
   };

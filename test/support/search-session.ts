@@ -12,9 +12,9 @@ import { scratch } from "./program.ts";
 const ownWorld = processWorld();
 
 /** Opens the parts of a simulated search in a new folder. Its workers start only when a run needs them. */
-export async function openSearch(t: TestContext, { document }: WrittenPlan) {
+export async function openSearch(t: TestContext, { document }: WrittenPlan, isCompared = false) {
   const world = { ...ownWorld, folder: scratch(t), env: {} };
-  const common = { flags: ["--backend", "sim"], original: null, judgesStart: true };
+  const common = { flags: ["--backend", "sim"], original: null, judgesStart: true, isCompared };
   const args = readArguments({ ...exploreCommand, name: "explore", parameters: "", summary: "" }, []);
   const session = new Session(common, args, world);
   t.after(() => session[Symbol.asyncDispose]());

@@ -5,10 +5,12 @@ import { digestOf } from "../../core/canonical-json.ts";
 import { valueError } from "../../core/refusals.ts";
 import { JOB_WORKERS } from "../../deployers/kubernetes/job-variables.ts";
 import { counted } from "../../evidence/text.ts";
+import { Comparison } from "../../explore/against/comparison.ts";
+import { comparisonPage } from "../../explore/against/text.ts";
 import { Exploration } from "../../explore/exploring.ts";
 import { SearchLines } from "../../explore/lines.ts";
 import { hasForeignCoverage, Memory } from "../../explore/memory.ts";
-import { exploreOutput, exploreResult } from "../../explore/results.ts";
+import { exploreResult } from "../../explore/results.ts";
 import { forgetShardResult, writeShardResult } from "../../explore/shard-results.ts";
 import { buildMark, calmNetwork, settingsRefusedBy } from "../../explore/subject.ts";
 import { attempt } from "../../host/files/attempt.ts";
@@ -39,6 +41,18 @@ import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
 import { builtIn } from "../registry.ts";
 import { readCount } from "../running/batch.ts";
 import { readShard } from "../running/shard-flags.ts";
+import {
+  AGAINST_OPTIONS,
+  checkOldBuild,
+  comparedResult,
+  forgetComparison,
+  NEW_BUILD,
+  onlyOfNewBuild,
+  publishComparison,
+  readOldBuild,
+  type SearchResult,
+  searchOutput,
+} from "../search/against.ts";
 import { JOBS_OPTION, readBudget, readPace, Session, usualBudgetMs } from "../search/session.ts";
 import { flagsFor, needsOriginal, openSetting } from "../search/setting.ts";
 import type { World } from "../world.ts";
@@ -48,6 +62,7 @@ const FINDINGS = "nomos-findings";
 /** Runs random scenarios, or variations of a given one, and saves the smallest form of each failure. */
 export const exploreCommand: CommandDetail = {
   options: [
+    ...AGAINST_OPTIONS,
     { flags: "--budget <time>", summary: "How long to search; by default 5m in the simulation, else 1h" },
     { flags: "--trials <n>", summary: "End after n trials; without --budget, there is then no time limit" },
     { flags: "--until-failure", summary: "End the search at its first failure" },
@@ -79,10 +94,12 @@ export const exploreCommand: CommandDetail = {
     "backend",
     "profile",
     "failOnKnownFaults",
+    "accept",
     ...(positionals.length > 0 ? SCENARIO_KEYS : []),
   ],
   examples: [
     ["explore --node-bin ./node --budget 8h", "search a real node overnight, with all that it can carry"],
+    ["explore --node-bin ./mine --against ./main --budget 20m", "fail only on what the old build doesn't have"],
     ["explore chaos.scenario.ts", "search for five minutes; exits with 1 if a trial fails"],
     ["explore chaos.scenario.ts --trials 4000 --seed 7 --shard 2/4", "make a quarter of 4,000 trials"],
     ["explore --backend k8s --in-cluster --jobs 20", "search in a cluster, with 20 networks at a time"],
@@ -95,6 +112,7 @@ export const exploreCommand: CommandDetail = {
     const shard = readShard(args) ?? { index: 1, count: 1 };
     const saved = savedFolder(args, world);
     const [file] = args.positionals;
+    const old = readOldBuild(args, world);
     const given = planSettings(args, world);
     const parts = builtIn(nodeBinaryOf(args));
     const { registry } = parts;
@@ -109,6 +127,7 @@ export const exploreCommand: CommandDetail = {
       flags: flagsFor(plan, args, world),
       original: loaded && needsOriginal(plan) ? loaded.scenario : null,
       judgesStart: !loaded,
+      isCompared: old !== null,
     };
     const setting = await openSetting(common, world);
     const isSimulated = setting.isSimulated(plan);
@@ -117,6 +136,8 @@ export const exploreCommand: CommandDetail = {
     const refusedSettings = canLook && !loaded ? await settingsRefusedBy(setting.planner.kindOf(resolved), plan) : [];
     const space = { ...spaceOf(document, resolved, written.document.explore ?? {}, isSimulated), refusedSettings };
     const out = outFolder(args, world);
+    if (old) checkOldBuild(old, { plan, document, setting, isInCluster: client !== null }, world);
+    if (old) forgetComparison(out);
     const budgetMs = askedMs ?? (args.has("trials") ? Infinity : usualBudgetMs(isSimulated));
     if (client) {
       const { options } = exploreCommand;
@@ -142,7 +163,7 @@ export const exploreCommand: CommandDetail = {
     session.note(
       `exploring ${what}: ${kindName(plan.nodeKind)} nodes on ${plan.deployer}, ${atOnce}, seed ${plan.seed}`,
     );
-    const search = new Exploration({
+    const options = {
       session,
       setting,
       space,
@@ -159,27 +180,43 @@ export const exploreCommand: CommandDetail = {
       shrinkMs: shrinkMs ?? (loaded || budgetMs === Infinity ? usualBudgetMs(isSimulated) : undefined),
       untilFailure: args.has("until-failure"),
       isUnguided: given.environment?.values.unguided,
-    });
+    };
+    const comparison = old ? new Comparison({ old, new: NEW_BUILD }, options) : undefined;
+    // Only a finding that is new ends a comparison.
+    const search = new Exploration({ ...options, ...(comparison && { companion: comparison, untilFailure: false }) });
     if (space.faults.length === 0)
       session.note("no faults are drawn; .exploreWith({ faultCount: [1, 3] }) asks for some");
     const lengthens = { lengthens: space.lengthens };
     for (const warning of setting.planner.resolve(withFaults(space.base, []), lengthens).warnings)
       session.note(`warning: ${problemLine(warning)}`);
+    await comparison?.begin();
+    const assumptions = comparison ? await onlyOfNewBuild(differences, comparison, { document, setting }, world) : {};
     await search.runSaved();
     await search.search();
+    await comparison?.settle();
     const tools = { env: world.env, signal: session.interrupts.second };
     await session.workers.lines?.finish({ name: plan.name, saved, out, shard: readShard(args) }, tools);
     await search.shrink();
-    const result = exploreResult(search);
+    const result: SearchResult = comparison
+      ? comparedResult(search, comparison, assumptions, args)
+      : exploreResult(search);
     if (job) job.leaveResult(result);
-    else session.finish(exploreOutput(result, args.has("json"), world.output));
+    else session.finish(searchOutput(result, args.has("json"), world.output));
+    if (result.comparison && !job && !args.has("shard"))
+      publishComparison(comparisonPage(result.comparison, result), out, world);
     if (args.has("shard")) {
       const shared = simulatedIfPossible(written, { ...settings, drawnSeed: SHARED_SEED }, registry).plan;
+      const against = result.comparison ? [result.comparison.builds] : [];
       writeShardResult(
         out,
         {
           ...result,
-          of: digestOf([loaded?.digest ?? "", String(trials), sharedDigest(shared, world.folder, hideOwnSecrets)]),
+          of: digestOf([
+            loaded?.digest ?? "",
+            String(trials),
+            sharedDigest(shared, world.folder, hideOwnSecrets),
+            ...against,
+          ]),
         },
         hideOwnSecrets,
       );

@@ -58,6 +58,8 @@ export const initCommand: CommandDetail = {
 const PIPELINE_ADVICE = `Next: give the pipeline a way to get nomos-run, and commit the files.
       Either add nomos-run to package.json, or set the CI variable NOMOS_RUN_URL to the address of its executable.
       For a nightly search for bugs, also set NOMOS_NODE_URL to the address of your node's executable.
+      To compare each pull request with its base, set NOMOS_NODE_BUILD to a command that builds the node
+      and prints its path.
 `;
 
 /**

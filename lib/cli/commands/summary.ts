@@ -24,6 +24,7 @@ import { notesTo } from "../notes.ts";
 import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
 import { forgetNamedReports, forgetReports, openReporting, type Reporting } from "../running/reporting.ts";
 import { readReporters } from "../running/run-flags.ts";
+import { publishComparison } from "../search/against.ts";
 import type { World } from "../world.ts";
 
 /** Joins the results of shards, or of any folders with runs. */
@@ -57,6 +58,7 @@ export const summaryCommand: CommandDetail = {
     const { listed, searched, ...work } = joinFolders(folders);
     const searches = joinSearches(searched, output, pageFolder);
 
+    const [comparison] = searches.flatMap((search) => ("page" in search ? [search.page] : []));
     const reporting = openReporting(requests, world);
     const ended = listed.map((run) => reported(run, reporting));
     const planned = ended.length + countRuns(work.unfinished);
@@ -66,6 +68,7 @@ export const summaryCommand: CommandDetail = {
     reporting.close();
 
     const hasPage = page !== null && (await writePage(page, summaryHtml(result, pageFolder), world));
+    if (comparison) publishComparison(comparison, pageFolder, world);
     if (!reporting.isDocument) {
       if (hasPage) output.write(`summary: ${printable(page)}\n`);
       for (const { title } of result.unfinished) output.write(`no verdict: ${printable(title)}\n`);

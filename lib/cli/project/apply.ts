@@ -53,6 +53,7 @@ const ENTRIES: Readonly<Record<Key, Entry>> = {
   strict: { about: "plan" },
   failOnKnownFaults: { about: "plan" },
   retireFault: { about: "plan" },
+  accept: { about: "plan" },
   jobs: { about: "command", flags: ["ui", "metrics-port", "in-cluster", "pause-on-failure"] },
   retries: { about: "command" },
   maxFailures: { about: "command" },
@@ -222,8 +223,8 @@ function isBeaten({ key, flag, name, value }: Default, args: Arguments, env: Wor
   const isGiven = (variable: string | undefined) =>
     ENVIRONMENT.some((one) => one.key === variable && valueInForce(one, env) !== null);
   const nameOf = (written: string) => /^([^=/]+)=/.exec(written)?.[1];
-  // Retiring one more fault must not excuse the others again.
-  if (key === "retireFault") return args.values(flag).includes(value);
+  // A flag adds to these lists. Retiring one more fault must not excuse the others again.
+  if (key === "retireFault" || key === "accept") return args.values(flag).includes(value);
   if (key === "nodeEnv") return args.values(flag).map(nameOf).includes(name);
   if (key === "set") {
     const isDuration = name === "durationMs" && args.has("duration");

@@ -1,13 +1,15 @@
 import { must } from "../../core/errors.ts";
 import type { Setting } from "../../explore/protocol.ts";
 import type { Plan } from "../../model/plan.ts";
+import type { Registry } from "../../model/registry.ts";
 import { kindName, nodeKindHas } from "../../model/traits.ts";
 import { DEFAULT_DEPLOYER } from "../../plan/choose.ts";
 import { withCustomNodeKind } from "../../plan/custom-node-kind.ts";
 import { readEnvironment } from "../../plan/environment.ts";
+import type { Settings } from "../../plan/inputs.ts";
 import { SOURCE_FLAGS } from "../../plan/programs.ts";
 import { resolve } from "../../plan/resolve.ts";
-import { type Customs, writtenPlan } from "../../plan/written.ts";
+import { type Customs, type WrittenDocument, type WrittenProgram, writtenPlan } from "../../plan/written.ts";
 import type { Planner } from "../../search/planner.ts";
 import type { Arguments } from "../arguments.ts";
 import { loadPlan } from "../planning/load-plans.ts";
@@ -51,18 +53,36 @@ export async function openSetting(setting: Setting, world: World) {
   const parts = builtIn(nodeBinaryOf(args));
   const settings = planSettings(args, world);
   const customs = original?.plan.customs ?? NO_CUSTOMS;
-  const { nodeKinds } = withCustomNodeKind(parts.registry, customs);
-  const planner: Planner = {
+  const planner = plannerOf(customs, settings, parts.registry);
+  const isSimulated = ({ deployer }: Plan) => parts.deployers.get(deployer)?.simulate !== undefined;
+  return { flags: setting.flags, load, original, parts, settings, planner, isSimulated };
+}
+
+function plannerOf(customs: Customs, settings: Settings, registry: Registry, own?: Partial<WrittenDocument>): Planner {
+  const { nodeKinds } = withCustomNodeKind(registry, customs);
+  return {
     resolve: (document, options) =>
       resolve(
-        writtenPlan({ document, customs, sites: new Map() }),
+        writtenPlan({ document: { ...document, ...own }, customs, sites: new Map() }),
         { ...settings, ...options, seed: document.seed ?? undefined },
-        parts.registry,
+        registry,
       ),
     kindOf: ({ plan }) => must(nodeKinds.get(plan.nodeKind), `node kind ${plan.nodeKind}`),
   };
-  const isSimulated = ({ deployer }: Plan) => parts.deployers.get(deployer)?.simulate !== undefined;
-  return { flags: setting.flags, load, original, parts, settings, planner, isSimulated };
+}
+
+/** Returns a setting whose scenarios run these programs. */
+export function withPrograms(setting: OpenSetting, programs: readonly WrittenProgram[]): OpenSetting {
+  // A build that runs alone makes its own files, and not the checkout of another.
+  const settings = { ...setting.settings, ...(programs.every(({ source }) => source) && { nodeSource: undefined }) };
+  const load = async (file: string) => {
+    const loaded = await setting.load(file);
+    return { ...loaded, plan: writtenPlan({ ...loaded.plan, document: { ...loaded.plan.document, programs } }) };
+  };
+  const planner = plannerOf(setting.original?.plan.customs ?? NO_CUSTOMS, settings, setting.parts.registry, {
+    programs,
+  });
+  return { ...setting, settings, load, planner };
 }
 
 /** Returns the flags with which a written scenario runs where this plan did. */

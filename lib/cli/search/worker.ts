@@ -4,6 +4,7 @@ import { rm } from "node:fs/promises";
 import { createInterface } from "node:readline";
 import type { ErrorCode } from "../../core/error-codes.ts";
 import { CodedError, errorText, must } from "../../core/errors.ts";
+import { Onlooker } from "../../explore/against/onlooker.ts";
 import { setCountsAside } from "../../explore/lines.ts";
 import { asLine, CANCEL, END, type Job, REPLY_MARK, type Reply, type Request } from "../../explore/protocol.ts";
 import { dropIdleState, loggedSignals, testedBuild, tracedFailures } from "../../explore/remains.ts";
@@ -32,7 +33,7 @@ import { type LoadedPlan } from "../planning/load-plans.ts";
 import { commandLine, flagWords } from "../running/again.ts";
 import { processWorld, type World } from "../world.ts";
 import { checkExpectation, isIncurable } from "./bisect-mistakes.ts";
-import { type OpenSetting, openSetting } from "./setting.ts";
+import { type OpenSetting, openSetting, withPrograms } from "./setting.ts";
 
 /** A worker has this long to end its run after the search was killed. Then its guardian removes the nodes. */
 const ORPHAN_MS = 5_000;
@@ -106,7 +107,7 @@ async function prepare(job: Job, setting: OpenSetting, world: World): Promise<Pr
 }
 
 async function runJob(
-  { job, out, countsLines = false, setting: { judgesStart } }: Request,
+  { job, out, countsLines = false, setting: { judgesStart, isCompared } }: Request,
   setting: OpenSetting,
   interrupt: AbortSignal,
   world: World,
@@ -115,7 +116,7 @@ async function runJob(
   const bisect = job.type === "file" ? job.bisect : undefined;
   let prepared: Prepared;
   try {
-    prepared = await prepare(job, setting, world);
+    prepared = await prepare(job, job.programs ? withPrograms(setting, job.programs) : setting, world);
   } catch (thrown) {
     if (job.type !== "file" || !bisect || !isIncurable(thrown, job.file, world)) throw thrown;
     const mistake = renderError(thrown, { debug: false });
@@ -124,6 +125,7 @@ async function runJob(
   const { resolved, loaded, command, themes, refused = [] } = prepared;
   const { plan, customs, forecast } = resolved;
   const events: RunEvent[] = [];
+  const onlooker = isCompared ? new Onlooker() : undefined;
   const started = await startRun({
     parts,
     resolved,
@@ -132,6 +134,7 @@ async function runJob(
     command,
     keep: "never",
     isUnwatched: true,
+    onlooker,
     wantsCounts: () => countsLines,
     snapshotTo: job.type === "draw" ? job.snapshotTo : undefined,
     endsAt: job.type === "document" ? job.endsAt : undefined,
@@ -171,6 +174,7 @@ async function runJob(
     },
     naturalConflict: forecast.naturalConflict,
     build: testedBuild(report, events),
+    observed: onlooker?.observed(plan, report, events),
     folder: isEvidence ? started.folder : null,
   };
   const signals = isTrial ? [...stateSignals(run.coverage, events), ...loggedSignals(started.folder)] : [];

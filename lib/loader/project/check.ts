@@ -131,6 +131,7 @@ const DEFAULTS: Readonly<Record<keyof ProjectDefaults, Check>> = {
   strict: toggle,
   failOnKnownFaults: toggle,
   retireFault: texts,
+  accept: texts,
   jobs: count(1, "auto"),
   retries: count(0),
   maxFailures: count(1),

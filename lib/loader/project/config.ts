@@ -47,6 +47,8 @@ export interface ProjectDefaults {
   readonly failOnKnownFaults?: boolean | undefined;
   /** Like `--retire-fault`, which adds to it. Outside a set-up, it holds for every command with that flag. */
   readonly retireFault?: OneOrMore | undefined;
+  /** Like `--accept` of `explore`, which adds to it. */
+  readonly accept?: OneOrMore | undefined;
   /** Like `--jobs`. */
   readonly jobs?: number | "auto" | undefined;
   /** Like `--retries`. */

@@ -47,6 +47,23 @@ fi
 chmod +x .nomos/bin/node-under-test
 nomos-run explore --node-bin .nomos/bin/node-under-test --budget "\${NOMOS_SEARCH_BUDGET:-${budget}}" --out ${RESULTS}`;
 
+const COMPARING = `# Compares the node of each proposed change with that of its base, once the variable NOMOS_NODE_BUILD has a command that
+# builds the node and then prints its path. The log can show how to stop nodes; the summary leaves that out.`;
+
+/** Both builds use one folder, so that the second reuses the work of the first. @param base the base's commit, for a shell */
+const compare = (base: string, config: string) => `mkdir -p .nomos/bin
+build() {
+  git checkout --quiet --force "$2"
+  sh -ec "$NOMOS_NODE_BUILD" >.nomos/built
+  cp "$(tail -n 1 .nomos/built)" ".nomos/bin/$1"
+}
+change=$(git rev-parse HEAD)
+git fetch --quiet --depth=1 origin "${base}"
+build node-old "${base}"
+build node-new "$change"
+nomos-run explore --node-bin .nomos/bin/node-new --against .nomos/bin/node-old \\
+  --budget "\${NOMOS_COMPARE_BUDGET:-20m}" --out ${RESULTS}${config}`;
+
 function indented(text: string, blanks: number): string {
   return text.replace(/^/gm, " ".repeat(blanks));
 }
@@ -57,8 +74,12 @@ function pathWord(path: string): string {
 }
 
 /** The job runs in the repository's root, from where it wouldn't find the project file of another folder. */
+function configWords(folder: string): string {
+  return folder === "." ? "" : ` --config ${pathWord(`${folder}/${PROJECT_FILE}`)}`;
+}
+
 function testWords(folder: string): string {
-  return folder === "." ? folder : `${pathWord(folder)} --config ${pathWord(`${folder}/${PROJECT_FILE}`)}`;
+  return (folder === "." ? folder : pathWord(folder)) + configWords(folder);
 }
 
 const GITHUB_INSTALL = `      - uses: actions/checkout@v5
@@ -148,6 +169,33 @@ ${GITHUB_INSTALL}
           overwrite: true
           retention-days: 14
 
+${indented(COMPARING, 2)}
+  compare:
+    if: github.event_name == 'pull_request' && vars.NOMOS_NODE_BUILD != ''
+    runs-on: ubuntu-latest
+    timeout-minutes: 180
+    env:
+      BASE: \${{ github.event.pull_request.base.sha }}
+      NOMOS_NODE_BUILD: \${{ vars.NOMOS_NODE_BUILD }}
+      NOMOS_COMPARE_BUDGET: \${{ vars.NOMOS_COMPARE_BUDGET }}
+    steps:
+${GITHUB_INSTALL}
+      - name: Recall earlier comparisons
+        uses: actions/cache/restore@v5
+        with:
+          path: nomos-findings
+          key: nomos-compared-\${{ github.run_id }}-\${{ github.run_attempt }}
+          restore-keys: nomos-compared-
+      - name: Compare the builds
+        run: |
+${indented(compare("$BASE", configWords(scenarios)), 10)}
+      - name: Remember this comparison
+        if: always()
+        uses: actions/cache/save@v5
+        with:
+          path: nomos-findings
+          key: nomos-compared-\${{ github.run_id }}-\${{ github.run_attempt }}
+
 ${indented(NIGHTLY, 2)}
   search:
     if: (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && vars.NOMOS_NODE_URL != ''
@@ -219,6 +267,23 @@ nomos-run:summary:
     paths: [${RESULTS}]
     reports:
       junit: ${RESULTS}/junit.xml
+
+${COMPARING}
+nomos-run:compare:
+  extends: .nomos-run
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "merge_request_event" && $NOMOS_NODE_BUILD
+  needs: []
+  timeout: 3h
+  cache: { key: "nomos-compared-$CI_MERGE_REQUEST_IID", paths: [nomos-findings], when: always }
+  script:
+    - |
+${indented(compare("$CI_MERGE_REQUEST_DIFF_BASE_SHA", configWords(scenarios)), 6)}
+  artifacts:
+    when: always
+    expire_in: 14 days
+    expose_as: comparison
+    paths: [${RESULTS}/comparison.md]
 
 ${NIGHTLY}
 # It runs in the project's pipeline schedules.

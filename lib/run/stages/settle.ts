@@ -85,9 +85,9 @@ async function settleWorkloads(
   );
 }
 
-async function collect({ recorder }: Run, { context, expectations }: Window, signal: AbortSignal): Promise<void> {
+async function collect({ recorder }: Run, { context, observers }: Window, signal: AbortSignal): Promise<void> {
   await Promise.all(
-    expectations.map(async ({ expectation }) => {
+    observers.map(async (expectation) => {
       const { name } = expectation;
       try {
         await expectation.collect?.(context(name, signal));

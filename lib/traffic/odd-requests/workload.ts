@@ -245,13 +245,17 @@ async function revive(ctx: RunContext, name: string): Promise<void> {
   await waitFor({ ...recovery([name], 0, signal), clock, signal, timeoutMs: RETURN_MS });
 }
 
-function materialFor(ctx: RunContext, node: RequestMaterial["node"]): RequestMaterial {
+export function materialFor(
+  ctx: RunContext,
+  node: RequestMaterial["node"],
+  ownKey?: RequestMaterial["key"],
+): RequestMaterial {
   const { feed, nodeKind, plan } = ctx;
   const head = feed.head();
   let block = feed.block(head.id);
   while (block?.txs.length === 0) block = feed.block(block.parent);
   const unknown = unknownId(ctx.random("unknown"));
-  const key = must(nodeKind.chain?.namedWallets?.(plan), "the named wallets").keyOf(REQUEST_WALLET.name);
+  const key = ownKey ?? must(nodeKind.chain?.namedWallets?.(plan), "the named wallets").keyOf(REQUEST_WALLET.name);
   return { node, tip: head.id, slot: head.slot, tx: block?.txs[0] ?? unknown, key, unknown };
 }
 

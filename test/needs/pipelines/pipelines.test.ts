@@ -134,6 +134,20 @@ export default scenario("red").topologyWith((t) => t.validators(2)).without("agr
   assert.match(without.stderr, /nomos-run is missing: .* NOMOS_RUN_URL/);
 });
 
+test("the job for pull requests builds the base and the change, and compares them", async (t) => {
+  const root = await repository(t, "github");
+  const commit = (text: string) =>
+    `echo ${text} >source && git add source && git -c user.name=a -c user.email=a@example.org commit -qm ${text}`;
+  const made = await bash(t, `git init -q && ${commit("base")} && git rev-parse HEAD && ${commit("change")}`, root, {});
+  await bash(t, "git remote add origin .", root, {});
+  const { jobs } = parse(readFileSync(join(root, ".github/workflows/nomos-run.yml"), "utf8"));
+  const { run } = jobs.compare.steps.find((step: Step) => step.run?.includes("--against"));
+  const env = { BASE: made.stdout.trim(), NOMOS_NODE_BUILD: "echo building; cp source node; echo node" };
+  const shown = 'nomos-run() { echo "$1 $2 $(cat "$3") $4 $(cat "$5") $6 $7 $(basename "$' + '{11}")"; }';
+  const { stdout, stderr } = await bash(t, `${shown}\n${run}`, root, env);
+  assert.equal(stdout, "explore --node-bin change --against base --budget 20m nomos.config.ts\n", stderr);
+});
+
 test("init keeps another pipeline and the user's scenarios, and refuses an unknown service", async (t) => {
   const cwd = scratch(t);
   writeFileSync(join(cwd, ".gitlab-ci.yml"), "build: { script: make }\n");

@@ -5,7 +5,7 @@ import * as v from "valibot";
 import { invalidFlag, optionError, unknownRunError } from "../../../core/refusals.ts";
 import { checkSettings } from "../../../deployers/kubernetes/deployment.ts";
 import type { RunningJob } from "../../../deployers/kubernetes/running-job.ts";
-import { type ExploreResult, exploreOutput } from "../../../explore/results.ts";
+import { comparisonPage } from "../../../explore/against/text.ts";
 import { systemClock, wallNow } from "../../../host/machine/system-clock.ts";
 import { dropLatest, pointLatest } from "../../../host/run-folder/latest.ts";
 import { documentIn } from "../../../host/run-folder/regular-file.ts";
@@ -29,6 +29,7 @@ import { readJobCount } from "../../running/batch.ts";
 import { type JobClient, noVerdictError, receiveJob } from "../../running/follow-job.ts";
 import { checkNodes, INTERRUPTING, launchJob } from "../../running/in-cluster.ts";
 import type { World } from "../../world.ts";
+import { publishComparison, type SearchResult, searchOutput } from "../against.ts";
 import { fetchEvidence, fetchFindings, fetchLayout, SEEN, write } from "./harvest.ts";
 import { jobFolder, LAYOUT_FILE, LayoutSchema, RESULT_FILE } from "./job-folder.ts";
 
@@ -177,14 +178,15 @@ async function receiveSearch(job: RunningJob, folder: string, isJson: boolean, c
       if ((await job.files.list(RESULT_FILE, signal)).length > 0) await job.files.copy(RESULT_FILE, resultPath, signal);
     },
   });
-  const result = existsSync(resultPath) ? (JSON.parse(readFileSync(resultPath, "utf8")) as ExploreResult) : null;
+  const result = existsSync(resultPath) ? (JSON.parse(readFileSync(resultPath, "utf8")) as SearchResult) : null;
   // This folder holds no run, so `list` and `summary` must not find it.
   rmSync(folder, { recursive: true });
   const shown = basename(result?.failures.at(-1)?.folder ?? "");
   if (runs.includes(shown)) await pointLatest(out, shown);
   else dropLatest(out, []);
   if (result) {
-    world.output.write(exploreOutput(result, isJson || layout.json === true, world.output));
+    if (result.comparison) publishComparison(comparisonPage(result.comparison, result), out, world);
+    world.output.write(searchOutput(result, isJson || layout.json === true, world.output));
     return verdictExit(result.verdict, interrupts.signal);
   }
   if (interrupts.signal !== null) return verdictExit("interrupted", interrupts.signal);

@@ -7,6 +7,7 @@ import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from "n
 import { basename, dirname, join, relative } from "node:path";
 import * as v from "valibot";
 import { valueError } from "../../../core/refusals.ts";
+import { OLD_BUILDS_FILE } from "../../../explore/against/old-builds.ts";
 import { CORPUS_FILE } from "../../../explore/guide.ts";
 import { LEADS_FILE } from "../../../explore/leads.ts";
 import { attempt } from "../../../host/files/attempt.ts";
@@ -49,7 +50,7 @@ export function jobFolder({ loaded, ...given }: Places, world: World) {
   const gone = scenarios.find((path) => !isFile(path));
   if (gone) throw valueError(`the saved scenario ${gone} is a link that leads nowhere`, "Mend the link, or remove it.");
   const pages = namesIn(saved).filter(
-    (name) => name.endsWith(".md") || ["coverage.json", CORPUS_FILE, LEADS_FILE].includes(name),
+    (name) => name.endsWith(".md") || ["coverage.json", CORPUS_FILE, LEADS_FILE, OLD_BUILDS_FILE].includes(name),
   );
   const findings = [...scenarios, ...pages.map((name) => join(saved, name))].filter(isFile);
   const bundle = loaded && bundleFolderOf(loaded.path);

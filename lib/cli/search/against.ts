@@ -1,0 +1,130 @@
+/** The command line's side of `explore --against`: its flags, its checks and its output. */
+
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { errorText } from "../../core/errors.ts";
+import { optionError } from "../../core/refusals.ts";
+import type { Comparison } from "../../explore/against/comparison.ts";
+import { oldBuildNamed } from "../../explore/against/old-build.ts";
+import { comparedVerdict, entriesOf, type Outcome, outcomeOf } from "../../explore/against/outcome.ts";
+import { findingNamed, nameOf } from "../../explore/against/signs.ts";
+import { comparisonText } from "../../explore/against/text.ts";
+import type { Exploration } from "../../explore/exploring.ts";
+import { type ExploreResult, exploreOutput, exploreResult } from "../../explore/results.ts";
+import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
+import { removeOwnFile, replaceable } from "../../host/files/own-files.ts";
+import type { Plan } from "../../model/plan.ts";
+import type { WrittenDocument, WrittenProgram } from "../../plan/written.ts";
+import { openJobSummary } from "../../report/job-summary.ts";
+import { printable } from "../../report/printable.ts";
+import type { Screen } from "../../report/screen.ts";
+import { isUnedited, sealed } from "../../search/markdown.ts";
+import type { Arguments } from "../arguments.ts";
+import type { OptionSpec } from "../command.ts";
+import { notesTo } from "../notes.ts";
+import { hideOwnSecrets } from "../own-secrets.ts";
+import { checkNodes } from "../running/in-cluster.ts";
+import type { World } from "../world.ts";
+import { isUnnamed, type OpenSetting, withPrograms } from "./setting.ts";
+
+export const AGAINST_OPTIONS: readonly OptionSpec[] = [
+  { flags: "--against <build>", summary: "Fail only on what this old build lacks: a file, checkout, release or image" },
+  { flags: "--accept <name>", summary: "Let this change from the old build pass", repeatable: true },
+];
+
+/** Without a source, a program is the one that the flags and variables name. */
+export const NEW_BUILD: WrittenProgram = { name: "new", nodes: [] };
+const PAGE = "comparison.md";
+
+export type SearchResult = ExploreResult & { readonly comparison?: Outcome };
+
+/** Returns null without `--against`. @throws CodedError NR-CLI-VALUE */
+export function readOldBuild(args: Arguments, { folder }: World): WrittenProgram | null {
+  const written = args.value("against");
+  return written === undefined ? null : { name: "old", source: oldBuildNamed(written, folder), nodes: [] };
+}
+
+interface Searched {
+  readonly document: WrittenDocument;
+  readonly setting: OpenSetting;
+}
+
+/** @throws CodedError NR-CLI-OPTION, RefusedPlan if the search can't run the old build */
+export function checkOldBuild(
+  old: WrittenProgram,
+  { plan, document, setting, isInCluster }: Searched & { readonly plan: Plan; readonly isInCluster: boolean },
+  { env }: World,
+): void {
+  if (plan.programs && !isUnnamed(plan))
+    throw optionError("--against can't be used with a scenario that names programs", "Remove program() from it.");
+  const alone = withPrograms(setting, [old]).planner.resolve(document).plan;
+  if (alone.nodeKind !== plan.nodeKind)
+    throw optionError(
+      "--against needs a new build of the same node",
+      "Name that one with --node-bin or --node-source.",
+    );
+  if (isInCluster) checkNodes(alone, env);
+}
+
+/** Leaves out the assumptions that the old build breaks too. */
+export async function onlyOfNewBuild(
+  differences: Readonly<Record<string, string>>,
+  { builds: { old } }: Comparison,
+  { document, setting }: Searched,
+  world: World,
+): Promise<Readonly<Record<string, string>>> {
+  if (Object.keys(differences).length === 0 || old.source?.type === "image") return differences;
+  const { differencesOf } = await import("../node-doctor/first-look.ts");
+  const { plan } = withPrograms(setting, [old]).planner.resolve(document);
+  const before = await differencesOf({ plan, nodeBinary: undefined }, world);
+  return Object.fromEntries(Object.entries(differences).filter(([name]) => !Object.hasOwn(before, name)));
+}
+
+/** Returns the result of a search, with the verdict of its comparison. */
+export function comparedResult(
+  search: Exploration,
+  compared: Comparison,
+  assumptions: Readonly<Record<string, string>>,
+  args: Arguments,
+): SearchResult {
+  const { session } = search.options;
+  const result = exploreResult(search);
+  const comparison = session.hide(
+    outcomeOf(compared, result, {
+      against: args.value("against") ?? "",
+      accept: args.values("accept"),
+      assumptions,
+      isInterrupted: session.interrupted.aborted,
+      shown: (path) => session.shown(path),
+    }),
+  );
+  return { ...result, ...comparedVerdict(comparison), comparison };
+}
+
+/** The text of a comparison describes only the findings that count. */
+export function searchOutput(result: SearchResult, isJson: boolean, screen: Screen): string {
+  const { comparison } = result;
+  if (!comparison || isJson) return exploreOutput(result, isJson, screen);
+  const { new: fresh, undecided } = entriesOf(comparison);
+  const counts = ({ bug }: { bug: string }) =>
+    [...fresh, ...undecided].some(({ name }) => name === nameOf(findingNamed(bug)));
+  const shown = { ...result, failures: result.failures.filter(counts), differences: {}, leads: [] };
+  return exploreOutput(shown, false, screen, [comparisonText(comparison, screen)]);
+}
+
+/** Removes an earlier page, which would stand in for a comparison that ends with an error. */
+export function forgetComparison(out: string): void {
+  removeOwnFile(join(out, PAGE), isUnedited);
+}
+
+/** Writes the page for a pull request. Only a warning follows if that fails, because it changes no verdict. */
+export function publishComparison(page: readonly string[], folder: string, world: World): void {
+  const text = sealed(hideOwnSecrets(page));
+  openJobSummary(world.env["GITHUB_STEP_SUMMARY"], notesTo(world.errors).warn)?.append(text);
+  try {
+    mkdirSync(folder, { recursive: true });
+    writeFileAtomicallySync(replaceable(join(folder, PAGE), isUnedited), text);
+  } catch (thrown) {
+    notesTo(world.errors).warn(printable(errorText(thrown)));
+  }
+}

@@ -1,0 +1,303 @@
+/** Tries on the old build what a search finds in the new one. Its runs take turns with the trials. */
+
+import { digestOf } from "../../core/canonical-json.ts";
+import { CodedError } from "../../core/errors.ts";
+import { counted } from "../../evidence/text.ts";
+import { isConfirmedIn } from "../../expectations/known-faults.ts";
+import { BUILD } from "../../host/runtime/build-stamp.ts";
+import type { KnownFault } from "../../model/known-fault.ts";
+import { RefusedPlan } from "../../plan/written.ts";
+import { leadsOf } from "../../search/failure.ts";
+import type { Observed } from "../../search/observed.ts";
+import { failedToStart } from "../../search/start-failure.ts";
+import { inParallel, type Trial } from "../../search/trial.ts";
+import type { Companion, ExploreOptions } from "../exploring.ts";
+import type { Findings } from "../findings.ts";
+import { type SavedRun, savedRun } from "../saved-scenarios.ts";
+import { asError } from "../shrinking.ts";
+import type { Pair } from "./figures.ts";
+import { OldBuilds } from "./old-builds.ts";
+import { Experiment, Question, type Side } from "./question.ts";
+import { type Builds, Scenarios } from "./scenarios.ts";
+import { findingNamed, Look, nameOf, Shown, type Sign } from "./signs.ts";
+import { breakIn, Together, WAYS } from "./together.ts";
+
+type Options = Omit<ExploreOptions, "companion">;
+
+/** One run that the comparison wants. Those of a lower rank come first. */
+interface Task {
+  readonly experiment: Experiment;
+  readonly side: Side;
+  readonly rank: number;
+}
+
+/** The verdict depends on the first three. The last ones get only spare turns. */
+const RANK = { promising: 0, together: 1, stubborn: 2, difference: 3, extra: 4, spare: 5 } as const;
+/** After a trial, its lane makes this many runs beside the promising ones, so that the search goes on. */
+const TURNS = 2;
+const WANTED_PAIRS = 8;
+const MIXED_EVERY = 3;
+/** A finding of the calm network has this number of a trial. */
+const CALM_TRIAL = 0;
+/** This share of the budget is kept for the questions that are still open. */
+const LAST_SHARE = 0.25;
+
+export class Comparison implements Companion {
+  readonly builds: Builds;
+  readonly knownFaults: readonly KnownFault[];
+  /** What each side has shown in any scenario. That of the old build begins with earlier searches. */
+  readonly shown: Record<Side, Shown> = { new: new Shown(), old: new Shown(), mixed: new Shown() };
+  readonly identities: Partial<Record<Side, Observed["build"]>> = {};
+  readonly pairs: Pair[] = [];
+  readonly runs: Record<Side, number> = { new: 0, old: 0, mixed: 0 };
+  /** Null if another shard mixes the builds, or if they are the same. */
+  together: Together | null = null;
+  readonly #options: Options;
+  readonly #scenarios: Scenarios;
+  readonly #calm: Experiment;
+  readonly #memory: OldBuilds;
+  readonly #questions = new Map<string, Question>();
+  readonly #underWay = new Set<Promise<unknown>>();
+  #extras: Task[] = [];
+  #trials = 0;
+  #digest: string | undefined;
+  #findings: Findings | undefined;
+
+  /** @throws CodedError NR-HOST-WRITE */
+  constructor(builds: Builds, options: Options) {
+    const { space, setting, saved } = options;
+    this.builds = builds;
+    this.knownFaults = setting.planner.kindOf(setting.planner.resolve(space.base)).knownFaults ?? [];
+    this.#options = options;
+    this.#scenarios = new Scenarios(space.base, builds, setting.planner);
+    this.#calm = this.#scenarios.alone(this.#scenarios.calm, CALM_TRIAL);
+    this.#memory = new OldBuilds(saved);
+  }
+
+  /** Runs a calm network of each build. @throws CodedError NR-NODE-PROGRAM, RefusedPlan */
+  async begin(): Promise<void> {
+    const { session, jobs, shard } = this.#options;
+    session.status = () => "trying whether both builds start";
+    const sides = (["old", "new"] as const).values();
+    const trials = new Map<Side, Trial>();
+    const failed = new AbortController();
+    const signal = AbortSignal.any([session.interrupted, failed.signal]);
+    await inParallel(Math.min(jobs, 2), async () => {
+      for (const side of sides) {
+        const trial = await session.workers.run(
+          this.#calm.jobFor(side),
+          signal,
+          ({ verdict }) => side === "new" && verdict === "failed",
+        );
+        trials.set(side, trial);
+        if (trial.verdict !== "error" && !failedToStart(trial)) continue;
+        const hint = "nomos-run doctor --node-bin FILE shows what a build lacks.";
+        failed.abort(new CodedError("NR-NODE-PROGRAM", `the ${side} build forms no network: ${trial.why}`, { hint }));
+      }
+    }).catch((thrown: unknown) => failed.abort(thrown));
+    failed.signal.throwIfAborted();
+    for (const [side, { run }] of trials) this.identities[side] = run?.observed?.build ?? null;
+    const { old, new: mine } = this.identities;
+    if (old) {
+      // Another nomos-run may give the same bug another name.
+      this.#digest = digestOf([BUILD, old.sha256 ?? "", old.version, this.builds.old.embeddedPatch ?? {}]);
+      this.shown.old = this.#memory.recall(this.#digest);
+    }
+    const isSame = old?.sha256 !== undefined && old.sha256 === mine?.sha256;
+    if (isSame) session.note("both builds have the same bytes, so they aren't mixed");
+    else if (shard.index === 1) this.together = new Together(this.#scenarios);
+    for (const [side, trial] of trials) if (trial.verdict !== "interrupted") this.#take(this.#calm, side, trial);
+  }
+
+  afterSaved(runs: readonly SavedRun[], findings: Findings): void {
+    const options = this.#options;
+    // Only now do the findings know whether a saved file stands for a bug of the calm network.
+    this.#findings = findings;
+    for (const { trial } of this.#calm.looks.new) if (findings.isNew(trial)) findings.add(trial, CALM_TRIAL);
+    for (const { path, trial, bugs } of runs) {
+      const file = options.session.shown(path);
+      const experiment = new Experiment(
+        (side) => ({ type: "file", file, round: 1, programs: this.#scenarios.programsOf(side) }),
+        undefined,
+        (ran) => savedRun(path, ran, options).trial,
+      );
+      const look = this.#record(experiment, "new", trial);
+      // A bug that the file no longer shows is fixed only if the old build still has it.
+      if (bugs.some((bug) => !look.shown.has(findingNamed(bug))))
+        this.#extras.push({ experiment, side: "old", rank: RANK.difference });
+    }
+  }
+
+  async afterTrial(trial: Trial, number: number, signal: AbortSignal): Promise<void> {
+    if (trial.run) {
+      const { document } = trial.run;
+      const experiment = this.#scenarios.alone(document, number);
+      const look = this.#record(experiment, "new", trial);
+      const isWanted = this.pairs.length < WANTED_PAIRS && look.wasJudged && !look.hasEndedEarly;
+      const mixed = ++this.#trials % MIXED_EVERY === 0 && this.#mixedFormOf(trial.run);
+      if (mixed) this.#extras.push({ experiment: mixed, side: "mixed", rank: RANK.difference });
+      if (isWanted) this.#extras.push({ experiment, side: "old", rank: RANK.extra });
+    }
+    for (let turns = 0; !signal.aborted && !this.#hasFound; ) {
+      const task = this.#next();
+      if (!task || (task.rank > RANK.promising && ++turns > (task.rank === RANK.spare ? 1 : TURNS))) return;
+      await this.#make(task, signal);
+    }
+  }
+
+  /** Returns a trial's scenario with both builds, in a way that is known to work. */
+  #mixedFormOf({ document }: NonNullable<Trial["run"]>): Experiment | null {
+    const works = (way: (typeof WAYS)[number]) => this.together?.standingOf(way).is === "working";
+    if (!works("mixed network") || document.snapshot !== undefined) return null;
+    const upgrades = works("rollback") && this.#trials % (2 * MIXED_EVERY) === 0;
+    return (upgrades && this.#scenarios.upgradeWithin(document)) || this.#scenarios.mixed(document);
+  }
+
+  get endsTrials(): boolean {
+    const { session, budgetMs } = this.#options;
+    const isLate = 1_000 * session.seconds >= (1 - LAST_SHARE) * budgetMs;
+    return this.#hasFound || (isLate && (this.#next()?.rank ?? RANK.spare) <= RANK.difference);
+  }
+
+  get #hasFound(): boolean {
+    return this.#options.untilFailure && this.questions.some((one) => one.isNew);
+  }
+
+  isOld(bug: string): boolean {
+    return this.shown.old.has(findingNamed(bug));
+  }
+
+  /** Answers the open questions, until the budget ends. */
+  async settle(): Promise<void> {
+    const { session, jobs, budgetMs } = this.#options;
+    const signal = session.within(budgetMs - 1_000 * session.seconds);
+    const open = () => this.questions.filter((one) => one.isDecisive && !one.isConfirmed).length;
+    session.status = () => `comparing the builds: ${counted(open(), "finding")} undecided`;
+    await inParallel(jobs, async () => {
+      while (!signal.aborted && !this.#hasFound) {
+        const task = this.#next();
+        if (task && task.rank < RANK.spare) await this.#make(task, signal);
+        else if (this.#underWay.size > 0) await Promise.race(this.#underWay);
+        else return;
+      }
+    });
+  }
+
+  /** The questions whose sign the other build has shown too. */
+  get shared(): readonly Question[] {
+    return [...this.#questions.values()].filter(({ side, sign }) => side === "new" && this.shown.old.has(sign));
+  }
+
+  /** The questions whose sign only one side has shown so far. The new build alone explains a sign of both together. */
+  get questions(): readonly Question[] {
+    const isAlone = ({ side, control, sign }: Question) =>
+      !this.shown[control].has(sign) && (side !== "mixed" || !this.shown.new.has(sign));
+    return [...this.#questions.values()].filter((one) => isAlone(one) && !one.isNoise);
+  }
+
+  #next(): Task | undefined {
+    const asked = this.questions.flatMap((question): Task[] => {
+      const side = question.wanted;
+      return side ? [{ experiment: question.experiment, side, rank: rankOf(question) }] : [];
+    });
+    const mixing = WAYS.flatMap((way): Task[] => {
+      const standing = this.together?.standingOf(way);
+      const experiment = standing?.is === "open" && standing.next;
+      return experiment && experiment.running.mixed === 0 ? [{ experiment, side: "mixed", rank: RANK.together }] : [];
+    });
+    const isUseful = ({ rank }: Task) => rank !== RANK.extra || this.pairs.length < WANTED_PAIRS;
+    this.#extras = this.#extras.filter((task) => task.experiment.begun(task.side) === 0 && isUseful(task));
+    // A stubborn question must not take all turns from the others.
+    const order = ({ rank, experiment, side }: Task) =>
+      rank + (rank === RANK.stubborn ? experiment.begun(side) / 2 : 0);
+    const [task] = [...asked, ...mixing, ...this.#extras].sort((a, b) => order(a) - order(b));
+    return task;
+  }
+
+  async #make({ experiment, side }: Task, signal: AbortSignal): Promise<void> {
+    const refused = (thrown: unknown) => {
+      if (thrown instanceof RefusedPlan && side === "mixed" && this.together?.has(experiment))
+        this.together.refuse(thrown.problems[0]?.message ?? thrown.message);
+      return asError(thrown);
+    };
+    experiment.running[side]++;
+    const making = this.#options.session.workers
+      .run(experiment.jobFor(side), signal, this.#keeps(experiment, side))
+      .catch(refused)
+      .then((trial) => {
+        experiment.running[side]--;
+        if (trial.verdict !== "interrupted") this.#take(experiment, side, experiment.renamed(trial));
+      });
+    this.#underWay.add(making);
+    await making.finally(() => this.#underWay.delete(making));
+  }
+
+  /** Keeps the folder of the first run that shows a failure of the new build, or of both together. */
+  #keeps(experiment: Experiment, side: Side): (trial: Trial) => boolean {
+    return (trial) => {
+      if (side === "new") return experiment.number !== undefined && this.#findings?.isNew(trial) === true;
+      const isUnseen = (sign: Sign) => sign.failure && !Object.values(this.shown).some((shown) => shown.has(sign));
+      return side === "mixed" && new Look(trial, false).signs.some(isUnseen);
+    };
+  }
+
+  #take(experiment: Experiment, side: Side, trial: Trial): void {
+    const { number } = experiment;
+    const found = leadsOf(trial.failures).map(({ trace, expectation }) => trace?.bug ?? expectation);
+    const who = side === "mixed" ? "both builds together" : `the ${side} build`;
+    const what = number === undefined ? "" : number === CALM_TRIAL ? " in a calm network" : ` in trial ${number}`;
+    const detail = trial.verdict === "passed" ? "" : `, ${found.join("; ") || trial.why}`;
+    this.runs[side]++;
+    this.#options.session.log(`${who}${what}: ${trial.verdict}${detail}`);
+    // A repeat can show a bug that its trial didn't.
+    if (side === "new" && number !== undefined && this.#findings?.isNew(trial)) this.#findings.add(trial, number);
+    this.#record(experiment, side, trial);
+  }
+
+  #record(experiment: Experiment, side: Side, trial: Trial): Look {
+    const look = new Look(trial, experiment === this.#calm);
+    const index = experiment.looks[side].push(look) - 1;
+    const [old, mine] = [experiment.looks.old[index], experiment.looks.new[index]].map(figuresOf);
+    if (side !== "mixed" && old && mine) this.pairs.push({ old, new: mine });
+    // A break is said once, without all that follows from it.
+    if (side === "mixed" && this.together?.has(experiment) && breakIn(look)) return look;
+    for (const [name, values] of look.shown.values) for (const value of values) this.shown[side].add(name, value);
+    if (side === "old" && this.#digest) this.#memory.add(this.#digest, look);
+    for (const sign of look.signs) {
+      // A changed value is one question, and the answers of a mixed network may come from either build.
+      if (side !== "new" && sign.value !== "") continue;
+      // The new build never runs the control of a mixed scenario.
+      if (side === "old" && experiment.looks.mixed.length > 0) continue;
+      const key = JSON.stringify([side, nameOf(sign), sign.value]);
+      const earlier = this.#questions.get(key);
+      const isBetter = earlier && earlier.experiment !== experiment && isFruitless(earlier);
+      if (!earlier || isBetter)
+        this.#questions.set(key, new Question(sign, side, experiment, look, this.#isListed(sign)));
+    }
+    return look;
+  }
+
+  #isListed({ topic, subject }: Sign): boolean {
+    const fault = topic === "known fault" && this.knownFaults.find(({ id }) => id === subject);
+    return !!fault && isConfirmedIn(fault, this.identities.old?.version ?? "");
+  }
+}
+
+function figuresOf(look: Look | undefined): Pair["old"] | undefined {
+  return look?.wasJudged && !look.hasEndedEarly ? look.trial.run?.observed?.figures : undefined;
+}
+
+/** Returns true if the scenario of a question doesn't show its sign again, so that another one may do better. */
+function isFruitless(question: Question): boolean {
+  const { repeats, hits } = question.counts;
+  return hits === 0 && (repeats >= 2 || (question.wanted === null && question.experiment.looks.old.length >= 3));
+}
+
+function rankOf(question: Question): number {
+  const { isDecisive, isPromising, side, sign } = question;
+  if (isDecisive) return isPromising ? RANK.promising : RANK.stubborn;
+  // Healthy nodes show usual errors and other leads now and then, so one sighting seldom means a difference.
+  const isTelling = side === "old" ? sign.failure !== undefined : sign.lead?.kind === "error";
+  const isLikely = sign.value !== "" || question.counts.hits > 0 || isTelling;
+  return isPromising && isLikely ? RANK.difference : RANK.spare;
+}

@@ -1,0 +1,63 @@
+/** Compares the figures that vary from run to run. Each pair of runs has the same scenario and seed. */
+
+import { meanOf, squaresOf, studentTail } from "../../core/statistics/student.ts";
+import { NOISE_CHANCE } from "../../report/comparison.ts";
+
+/** `least` is added to both values, so that a step from nothing to very little is no large change. */
+const FIGURES = {
+  "CPU per block": { unit: " ms", least: 1 },
+  memory: { unit: " MiB", least: 1 },
+  "disk per block": { unit: " KiB", least: 1 },
+  "blocks per 100 slots": { unit: "", least: 1 },
+  "inclusion time": { unit: " ms", least: 100 },
+  repairs: { unit: "", least: 1 },
+} as const;
+export type FigureName = keyof typeof FIGURES;
+
+/** The figures of a run on the old build, and of one on the new build. */
+export interface Pair {
+  readonly old: Readonly<Record<string, number>>;
+  readonly new: Readonly<Record<string, number>>;
+}
+
+export const FEWEST_PAIRS = 4;
+/** A few runs can agree closely by luck, so the test assumes at least this deviation between pairs. */
+const LEAST_NOISE = 0.05;
+/** Two builds of the same source can differ by less than this factor. */
+const LEAST_FACTOR = 1.2;
+
+export interface FigureChange {
+  readonly name: string;
+  readonly pairs: number;
+  /** The means of both sides, with their unit. */
+  readonly before: string;
+  readonly after: string;
+  /** The geometric mean of the pairs' ratios. */
+  readonly factor: number;
+  readonly outcome: "differs" | "within noise" | "too few runs";
+}
+
+/** Applies a two-sided t-test to the logarithms of the ratios. The figures share the probability of a false alarm. */
+export function compareFigures(all: readonly Pair[]): FigureChange[] {
+  const figures = Object.entries(FIGURES);
+  return figures.flatMap(([name, { unit, least }]) => {
+    const pairs = all.flatMap(({ old: { [name]: a }, new: { [name]: b } }) =>
+      a === undefined || b === undefined ? [] : { a, b },
+    );
+    if (pairs.length === 0) return [];
+    const logs = pairs.map(({ a, b }) => Math.log((b + least) / (a + least)));
+    const shift = Math.abs(meanOf(logs));
+    const deviation = Math.max(LEAST_NOISE, Math.sqrt(squaresOf(logs) / (logs.length - 1)));
+    const chance = 2 * figures.length * studentTail((shift * Math.sqrt(logs.length)) / deviation, logs.length - 1);
+    const differs = chance < NOISE_CHANCE && shift >= Math.log(LEAST_FACTOR);
+    const mean = (side: "a" | "b") => Number(meanOf(pairs.map((pair) => pair[side])).toPrecision(3)) + unit;
+    return {
+      name,
+      pairs: pairs.length,
+      before: mean("a"),
+      after: mean("b"),
+      factor: Math.exp(meanOf(logs)),
+      outcome: pairs.length < FEWEST_PAIRS ? "too few runs" : differs ? "differs" : "within noise",
+    };
+  });
+}

@@ -1,0 +1,60 @@
+/** Remembers what old builds have shown. The base of pull requests changes seldom, so most questions have an answer. */
+
+import { mkdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import * as v from "valibot";
+import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
+import { attempt, jsonOrNull } from "../../host/files/attempt.ts";
+import { writeError } from "../../host/files/disk-errors.ts";
+import { replaceable } from "../../host/files/own-files.ts";
+import { type Look, nameOf, Shown } from "./signs.ts";
+
+export const OLD_BUILDS_FILE = "old-builds.json";
+const MOST_BUILDS = 4;
+
+const schema = v.object({
+  "nomos-run": v.literal("old builds 1"),
+  /** The values of each sign by its name, for each digest. The build that was used last comes last. */
+  builds: v.record(v.string(), v.record(v.string(), v.array(v.string()))),
+});
+
+export class OldBuilds {
+  readonly #folder: string;
+  readonly #path: string;
+
+  /** @throws CodedError NR-HOST-WRITE if another file has its name */
+  constructor(folder: string) {
+    this.#folder = folder;
+    this.#path = replaceable(join(folder, OLD_BUILDS_FILE), (text) => v.is(schema, jsonOrNull(text)));
+  }
+
+  recall(digest: string): Shown {
+    const shown = new Shown();
+    for (const [name, values] of Object.entries(this.#read()[digest] ?? {}))
+      for (const value of values) shown.add(name, value);
+    return shown;
+  }
+
+  /** Stores what a run has shown, without lateness, which the machine may have caused, and values, which may be noise. */
+  add(digest: string, { signs }: Look): void {
+    const shown = this.recall(digest);
+    const lasting = signs.filter(({ topic, failure }) => topic !== "value" && failure?.trace?.role !== "symptom");
+    if (lasting.every((sign) => shown.has(sign))) return;
+    for (const sign of lasting) shown.add(nameOf(sign), sign.value);
+    const others = Object.entries(this.#read()).filter(([other]) => other !== digest);
+    const own = Object.fromEntries([...shown.values].map(([name, values]) => [name, [...values]]));
+    const builds = Object.fromEntries([...others.slice(1 - MOST_BUILDS), [digest, own]]);
+    try {
+      mkdirSync(this.#folder, { recursive: true });
+    } catch (thrown) {
+      throw writeError(this.#folder, thrown, "file");
+    }
+    writeFileAtomicallySync(this.#path, `${JSON.stringify({ "nomos-run": "old builds 1", builds })}\n`);
+  }
+
+  /** Reads the file each time, because shards may share it. */
+  #read(): v.InferOutput<typeof schema>["builds"] {
+    const stored = v.safeParse(schema, jsonOrNull(attempt(() => readFileSync(this.#path, "utf8")) ?? ""));
+    return stored.success ? stored.output.builds : {};
+  }
+}

@@ -1,0 +1,249 @@
+/** The outcome of a comparison as data, and its verdict. */
+
+import * as v from "valibot";
+import { counted, names } from "../../evidence/text.ts";
+import { VERDICTS_WORST_FIRST, type Verdict } from "../../model/verdict.ts";
+import { harmOf, isPrivate } from "../../search/harm.ts";
+import type { ExploreResult } from "../results.ts";
+import { FIELD_SEPARATOR } from "./answers.ts";
+import type { Comparison } from "./comparison.ts";
+import { compareFigures } from "./figures.ts";
+import type { Question } from "./question.ts";
+import { findingNamed, isFault, nameOf } from "./signs.ts";
+import { WAYS } from "./together.ts";
+
+/** If shards disagree, the earlier state holds. `unconfirmed` is a difference that too few runs have shown. */
+const STATES = ["accepted", "in both", "new", "undecided", "open lead", "fixed", "differs", "unconfirmed"] as const;
+export type State = (typeof STATES)[number];
+
+const EntrySchema = v.object({
+  state: v.picklist(STATES),
+  /** The name by which a project accepts it. */
+  name: v.string(),
+  /** What happens, if the name doesn't say that. */
+  what: v.optional(v.string()),
+  /** The runs that its state rests on, in words. */
+  evidence: v.optional(v.string()),
+  /** Its page or its run folder. */
+  path: v.optional(v.string()),
+  /** Set if a stranger could do harm with it. */
+  isPrivate: v.optional(v.boolean()),
+});
+export type Entry = v.InferOutput<typeof EntrySchema>;
+
+const figures = v.record(v.string(), v.number());
+export const OutcomeSchema = v.object({
+  /** The old build as the user named it, and the versions and checksums of both. */
+  against: v.string(),
+  builds: v.object({ old: v.string(), new: v.string() }),
+  accept: v.array(v.string()),
+  /** All but the figures, which follow from `pairs`. */
+  entries: v.array(EntrySchema),
+  pairs: v.array(v.object({ old: figures, new: figures })),
+  /** The ways in which both builds have worked together. */
+  together: v.array(v.string()),
+  /** The runs beside the trials. */
+  runs: v.object({ old: v.number(), new: v.number(), mixed: v.number() }),
+  /** The answers of the new build that the old one was never asked for. */
+  uncompared: v.number(),
+  /** Set if the search was interrupted, or had an error. */
+  trouble: v.nullable(v.object({ verdict: v.picklist(VERDICTS_WORST_FIRST), why: v.string() })),
+  /** Why the search says too little, whatever it has found. */
+  doubts: v.array(v.string()),
+});
+export type Outcome = v.InferOutput<typeof OutcomeSchema>;
+
+interface Surroundings {
+  readonly against: string;
+  readonly accept: readonly string[];
+  /** How the new build differs from what nomos-run assumes, and the old one doesn't. */
+  readonly assumptions: Readonly<Record<string, string>>;
+  readonly isInterrupted: boolean;
+  shown(path: string): string;
+}
+
+export function outcomeOf(comparison: Comparison, search: ExploreResult, given: Surroundings): Outcome {
+  const { questions, shared, together, identities, pairs, runs } = comparison;
+  const { against, accept, assumptions, shown } = given;
+  const entryOf = (question: Question, state: State) => describe(question, state, comparison, search, given);
+  const standings = WAYS.map((name) => ({ name, standing: together?.standingOf(name) }));
+  const entries = [
+    ...shared.filter(({ sign }) => isFault(sign)).map((one) => entryOf(one, "in both")),
+    ...questions.flatMap((one) => {
+      const state = stateOf(one);
+      return state && !isSymptom(one, questions, search) ? entryOf(one, state) : [];
+    }),
+    ...standings.flatMap(({ name, standing }): Entry[] => {
+      if (standing?.is === "open") return [{ state: "undecided", name, what: standing.why }];
+      if (standing?.is !== "broken") return [];
+      const path = standing.folder === null ? undefined : shown(standing.folder);
+      return [{ state: "new", name, what: "it doesn't work", evidence: standing.evidence, path }];
+    }),
+    ...Object.entries(assumptions).map(
+      ([name, what]): Entry => ({ state: "differs", name: `assumption ${name}`, what }),
+    ),
+  ];
+  const blinding = Object.keys(assumptions).filter((name) => !isAccepted(`assumption ${name}`, accept));
+  const decided = (search.verdicts["passed"] ?? 0) + (search.verdicts["failed"] ?? 0);
+  const label = (side: "old" | "new") => {
+    const { version = "unknown", sha256 } = identities[side] ?? {};
+    return sha256 ? `${version} [${sha256.slice(0, 8)}]` : version;
+  };
+  return {
+    against,
+    builds: { old: label("old"), new: label("new") },
+    accept: [...accept],
+    entries: distinct(entries),
+    pairs: [...pairs],
+    together: standings.flatMap(({ name, standing }) => (standing?.is === "working" ? name : [])),
+    runs,
+    uncompared: questions.filter((one) => !isFault(one.sign) && one.side === "new" && !stateOf(one)).length,
+    trouble: given.isInterrupted
+      ? { verdict: "interrupted", why: "the search was interrupted" }
+      : search.firstError && { verdict: "error", why: "not every run could be completed" },
+    doubts: [
+      ...(search.trials === 0 && search.verdict !== "passed" ? ["no trial ended in time"] : []),
+      ...(2 * decided < search.trials ? ["most trials couldn't be judged"] : []),
+      ...(blinding.length > 0 ? [`the new build differs in this: ${names(blinding)}`] : []),
+    ],
+  };
+}
+
+/** Returns null if a question isn't worth a line. */
+function stateOf({ side, sign, isNew, isDecisive, isConfirmed, isLeftToTable, counts }: Question): State | null {
+  if (isNew) return "new";
+  if (isDecisive) return "undecided";
+  if (isLeftToTable) return "in both";
+  if (sign.lead && side !== "old") return "open lead";
+  if (isConfirmed) return side === "old" && isFault(sign) ? "fixed" : "differs";
+  return counts.controls > 0 && counts.hits > 0 && counts.hits === counts.repeats ? "unconfirmed" : null;
+}
+
+function findingOf({ sign }: Question, { failures }: ExploreResult) {
+  return sign.failure && failures.find(({ bug }) => findingNamed(bug).subject === sign.subject);
+}
+
+/** Returns true if the page of a new finding lists this failure, so that one line stands for both. */
+function isSymptom(question: Question, all: readonly Question[], search: ExploreResult): boolean {
+  const isLead = (other: Question) => other.isNew && other.first === question.first && findingOf(other, search);
+  return question.sign.failure !== undefined && !findingOf(question, search) && all.some(isLead);
+}
+
+function describe(
+  question: Question,
+  state: State,
+  comparison: Comparison,
+  search: ExploreResult,
+  { shown }: Surroundings,
+): Entry {
+  const { sign, side, control, first, experiment } = question;
+  const { topic, subject, value, failure } = sign;
+  const { hits, repeats, controls } = question.counts;
+  const finding = findingOf(question, search);
+  const folder = side === "mixed" ? first.trial.run?.folder : null;
+  const where = side === "new" ? "" : side === "old" ? " of the old build" : " with both builds";
+  const blind = controls === 0 && experiment.looks[control].at(-1)?.trial.why;
+  const own = repeats === 0 ? "seen once" : `in ${hits} of ${counted(repeats, "repeat")}`;
+  const other = blind
+    ? `the ${control} build couldn't be asked: ${blind}`
+    : controls === 0
+      ? `not tried on the ${control} build`
+      : `in 0 of ${counted(controls, "run")} of the ${control} build`;
+  const evidence = `${own}${where}, and ${other}`;
+  const known = topic === "known fault" ? comparison.knownFaults.find(({ id }) => id === subject)?.title : undefined;
+  const logged = topic === "error" ? `only in the logs${where || " of the new build"}` : sign.lead?.text;
+  const change = value === "" || state === "in both" ? value : changeOf(question, comparison.shown.old.of(sign));
+  return {
+    state,
+    name: nameOf(sign),
+    what: change || (known ?? logged ?? failure?.summary),
+    evidence: state === "in both" ? undefined : evidence,
+    path: finding?.page ?? finding?.file ?? (folder ? shown(folder) : undefined),
+    isPrivate: (failure && isPrivate(finding?.harm ?? harmOf([failure], [], true))) || undefined,
+  };
+}
+
+function changeOf({ sign: { topic, value } }: Question, old: readonly string[]): string {
+  if (old.length === 0) return value;
+  const [mine, theirs] = [value.split(FIELD_SEPARATOR), old.flatMap((one) => one.split(FIELD_SEPARATOR))];
+  const [lost, gained] = [theirs.filter((one) => !mine.includes(one)), mine.filter((one) => !theirs.includes(one))];
+  if (topic !== "fields" || lost.length + gained.length === 0)
+    return `${value}, but ${old.join(" or ")} on the old build`;
+  return [lost.length > 0 && `lacks ${names(lost)}`, gained.length > 0 && `adds ${names(gained)}`]
+    .filter(Boolean)
+    .join("; ");
+}
+
+function isAccepted(name: string, accept: readonly string[]): boolean {
+  return accept.some((one) => (one.endsWith("*") ? name.startsWith(one.slice(0, -1)) : name === one));
+}
+
+/** Keeps one entry of each name. */
+function distinct(entries: readonly Entry[]): Entry[] {
+  const sorted = entries.toSorted((a, b) => STATES.indexOf(a.state) - STATES.indexOf(b.state));
+  return sorted.filter((entry, i) => sorted.findIndex(({ name }) => name === entry.name) === i);
+}
+
+/** Returns all entries by their state, with the figures and with what the project accepts. */
+export function entriesOf({ entries, pairs, accept }: Outcome): Record<State, Entry[]> {
+  const changed = compareFigures(pairs)
+    .filter(({ outcome }) => outcome === "differs")
+    .map(
+      ({ name, before, after, pairs: count }): Entry => ({
+        state: "differs",
+        name: `figure ${name}`,
+        what: `${after}, but ${before} on the old build`,
+        evidence: `in ${counted(count, "pair")} of runs`,
+      }),
+    );
+  const stateFor = ({ state, name }: Entry) =>
+    state !== "in both" && state !== "fixed" && isAccepted(name, accept) ? "accepted" : state;
+  const all = [...entries, ...changed];
+  const byState = STATES.map((state) => [state, all.filter((entry) => stateFor(entry) === state)]);
+  return Object.fromEntries(byState);
+}
+
+/** Joins the outcomes of shards. What one of them saw on the old build is old for all. */
+export function joinOutcomes([first, ...others]: readonly [Outcome, ...Outcome[]]): Outcome {
+  const all = [first, ...others];
+  const sum = (count: (one: Outcome) => number) => all.reduce((total, one) => total + count(one), 0);
+  return {
+    ...first,
+    entries: distinct(all.flatMap(({ entries }) => entries)),
+    pairs: all.flatMap(({ pairs }) => pairs),
+    together: all.flatMap(({ together }) => together),
+    runs: { old: sum(({ runs }) => runs.old), new: sum(({ runs }) => runs.new), mixed: sum(({ runs }) => runs.mixed) },
+    uncompared: sum(({ uncompared }) => uncompared),
+    trouble: all.find(({ trouble }) => trouble)?.trouble ?? null,
+    doubts: [...new Set(all.flatMap(({ doubts }) => doubts))],
+  };
+}
+
+interface Ending {
+  readonly verdict: Verdict;
+  readonly why: string;
+}
+
+const MOST_NAMED = 3;
+
+/** @param named gives an entry its words in the verdict's line */
+export function comparedVerdict(outcome: Outcome, named = ({ name }: Entry) => name): Ending {
+  const { trouble } = outcome;
+  const entries = entriesOf(outcome);
+  const list = (state: State) => {
+    const more = entries[state].length > MOST_NAMED ? ", and more" : "";
+    return `${entries[state].length} ${state}: ${entries[state].slice(0, MOST_NAMED).map(named).join(", ")}${more}`;
+  };
+  const ending = (verdict: Verdict, start: string, ...states: State[]): Ending => {
+    const rest = [...states, "in both", "fixed", "accepted"] as const;
+    const counts = rest.flatMap((state) => (entries[state].length > 0 ? `${entries[state].length} ${state}` : []));
+    const nouns = { difference: entries.differs.length, "open lead": entries["open lead"].length };
+    const others = Object.entries(nouns).flatMap(([noun, count]) => (count > 0 ? counted(count, noun) : []));
+    return { verdict, why: [start, [...counts, ...others].join(", ")].filter(Boolean).join("; ") };
+  };
+  if (entries.new.length > 0) return ending("failed", list("new"), "undecided");
+  if (trouble) return ending(trouble.verdict, `nothing new so far, but ${trouble.why}`, "undecided");
+  if (entries.undecided.length > 0) return ending("inconclusive", `nothing new so far, but ${list("undecided")}`);
+  const [doubt] = outcome.doubts;
+  return doubt ? ending("inconclusive", `nothing new so far, but ${doubt}`) : ending("passed", "nothing new");
+}

@@ -1,0 +1,137 @@
+/** Decides whether only one build shows a sign, by running the same scenario on both. */
+
+import { binomialAtLeast } from "../../core/statistics/binomial.ts";
+import type { Trial } from "../../search/trial.ts";
+import type { Job } from "../protocol.ts";
+import { isFault, type Look, type Sign } from "./signs.ts";
+
+/** The nodes of a run have the new build, the old one, or both. */
+export type Side = "new" | "old" | "mixed";
+
+/** A scenario, and its runs on each side. */
+export class Experiment {
+  readonly looks: Readonly<Record<Side, Look[]>> = { new: [], old: [], mixed: [] };
+  readonly running: Record<Side, number> = { new: 0, old: 0, mixed: 0 };
+  readonly jobFor: (side: Side) => Job;
+  /** The number of the trial that drew it. Absent if a finding can't be saved from its runs. */
+  readonly number: number | undefined;
+  /** Gives the failures of a saved file the names that the search knows them by. */
+  readonly renamed: (trial: Trial) => Trial;
+
+  constructor(jobFor: (side: Side) => Job, number?: number, renamed = (trial: Trial) => trial) {
+    this.jobFor = jobFor;
+    this.number = number;
+    this.renamed = renamed;
+  }
+
+  begun(side: Side): number {
+    return this.looks[side].length + this.running[side];
+  }
+}
+
+/**
+ * A sign belongs to one build if equal builds would give its counts less often than this. After a repeat has missed it,
+ * each further run is another try, so the limit is lower. Together they err in less than 1 % of the questions.
+ */
+const MOST_CHANCE = { always: 0.005, sometimes: 0.001 };
+/** A question stays open after this many runs on one side. A fault is worth more of them than a difference. */
+const MOST_RUNS = { fault: 30, difference: 6 };
+/** A build that had no chance to show a sign in this many runs probably can't run the scenario. */
+const MOST_BLIND = { fault: 3, difference: 1 };
+const RATES = Array.from({ length: 99 }, (_, i) => (i + 1) / 100);
+
+interface Counts {
+  /** The repeats on the side that showed the sign, and those that showed it again. The first run doesn't count. */
+  readonly repeats: number;
+  readonly hits: number;
+  /** The runs of the other side that didn't show it. */
+  readonly controls: number;
+}
+
+/** Returns true if no rate that both sides share makes these counts likely. */
+function isBeyondChance({ repeats, hits, controls }: Counts): boolean {
+  const most = hits === repeats ? MOST_CHANCE.always : MOST_CHANCE.sometimes;
+  return hits > 0 && RATES.every((rate) => binomialAtLeast(repeats, rate, hits) * (1 - rate) ** controls < most);
+}
+
+export class Question {
+  readonly sign: Sign;
+  /** The side that showed the sign, and the one that is asked for it. */
+  readonly side: Side;
+  readonly control: Side;
+  readonly experiment: Experiment;
+  readonly first: Look;
+  readonly #isListed: boolean;
+
+  /** @param isListed true for a known fault that the table has confirmed in the old build's version */
+  constructor(sign: Sign, side: Side, experiment: Experiment, first: Look, isListed = false) {
+    this.#isListed = isListed;
+    this.sign = sign;
+    this.side = side;
+    this.control = side === "old" ? "new" : "old";
+    this.experiment = experiment;
+    this.first = first;
+  }
+
+  /** True if no search passes without the answer. Healthy nodes give too many rare leads for that. */
+  get isDecisive(): boolean {
+    return isFault(this.sign) && this.side !== "old" && !this.sign.lead && !this.isLeftToTable;
+  }
+
+  /** True for a fault that is too rare to repeat. A changed build can report the same version, so runs come first. */
+  get isLeftToTable(): boolean {
+    return this.#isListed && this.side !== "old" && !this.isPromising && !this.isConfirmed;
+  }
+
+  #answers(side: Side): readonly (boolean | undefined)[] {
+    const looks = this.experiment.looks[side].filter((look) => look !== this.first);
+    return looks.map((look) => look.shows(this.sign, this.first));
+  }
+
+  get counts(): Counts {
+    const own = this.#answers(this.side).filter((answer) => answer !== undefined);
+    const controls = this.#answers(this.control).filter((answer) => answer === false).length;
+    return { repeats: own.length, hits: own.filter(Boolean).length, controls };
+  }
+
+  get isConfirmed(): boolean {
+    return isBeyondChance(this.counts);
+  }
+
+  get isNew(): boolean {
+    return isFault(this.sign) && this.side !== "old" && this.isConfirmed;
+  }
+
+  /** True if the sign is a value that varies on one build, so that it is no constant. */
+  get isNoise(): boolean {
+    const varies = (side: Side) =>
+      new Set(this.experiment.looks[side].flatMap(({ shown }) => shown.of(this.sign))).size > 1;
+    return this.sign.topic === "value" && (varies(this.side) || varies(this.control));
+  }
+
+  /** True while at least half of the repeats show the sign. Otherwise an answer takes many runs. */
+  get isPromising(): boolean {
+    const { repeats, hits } = this.counts;
+    return 2 * hits >= repeats;
+  }
+
+  /** Returns the side of the next run; null if no run can help, or if those under way may be enough. */
+  get wanted(): Side | null {
+    const { experiment, side, control } = this;
+    const worth = this.isDecisive ? "fault" : "difference";
+    const isBlind = (one: Side) => {
+      const answers = this.#answers(one);
+      return answers.length >= MOST_BLIND[worth] && answers.every((answer) => answer === undefined);
+    };
+    if (isBlind(control) || (isBlind(side) && this.#answers(side).length >= MOST_BLIND.fault)) return null;
+    const counts = this.counts;
+    const [own, others] = [experiment.running[side], experiment.running[control]];
+    // One run of the other build answers most questions, and one repeat ends most of the others.
+    if (counts.controls === 0) return others === 0 && experiment.begun(control) < MOST_RUNS[worth] ? control : null;
+    if (counts.repeats === 0 && own > 0) return null;
+    const hoped = { repeats: counts.repeats + own, hits: counts.hits + own, controls: counts.controls + others };
+    if (isBeyondChance(hoped)) return null;
+    const next = hoped.controls <= hoped.repeats ? control : side;
+    return experiment.begun(next) < MOST_RUNS[worth] ? next : null;
+  }
+}

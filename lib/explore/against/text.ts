@@ -1,0 +1,98 @@
+/** Words the outcome of a comparison, for the terminal and for a pull request. */
+
+import { counted } from "../../evidence/text.ts";
+import { printable } from "../../report/printable.ts";
+import type { Screen } from "../../report/screen.ts";
+import { neverReached } from "../../search/coverage.ts";
+import { code, prose } from "../../search/markdown.ts";
+import { type ExploreResult, type Row, rowsText } from "../results.ts";
+import { compareFigures } from "./figures.ts";
+import { comparedVerdict, type Entry, entriesOf, type Outcome, type State } from "./outcome.ts";
+
+type Searched = Pick<ExploreResult, "trials" | "themes">;
+
+const HEADINGS: Readonly<Record<State, string>> = {
+  new: "New",
+  undecided: "Undecided",
+  differs: "Differences",
+  "open lead": "Leads that too few runs have shown",
+  unconfirmed: "Differences that too few runs have shown",
+  fixed: "Fixed",
+  accepted: "Accepted",
+  "in both": "In both builds",
+};
+const IN_ORDER = Object.keys(HEADINGS) as State[];
+const MOST_ROWS = 6;
+const MOST_ITEMS = 30;
+
+/** The most important rows come last, just above the verdict. */
+export function comparisonText(outcome: Outcome, screen: Screen): string {
+  const { against, builds, together, runs } = outcome;
+  const entries = entriesOf(outcome);
+  const rowsOf = (state: State): Row[] => {
+    const all = entries[state];
+    const isBrief = ["in both", "accepted", "unconfirmed", "open lead"].includes(state);
+    if (isBrief) return [[state, all.map(({ name }) => name).join("; ")]];
+    const rows = all.slice(0, MOST_ROWS).flatMap(({ name, what, evidence, path }): Row[] => [
+      [state, what && !path ? `${name}: ${what}` : name],
+      ["", state === "differs" ? null : evidence],
+      ["", path, "whole"],
+    ]);
+    return [...rows, ["", all.length > MOST_ROWS ? `and ${all.length - MOST_ROWS} more, which --json lists` : null]];
+  };
+  const rows: Row[] = [
+    ["builds", `old ${builds.old}, new ${builds.new}`],
+    ["runs", `${runs.old} of the old build, ${runs.new} more of the new one, ${runs.mixed} of both together`],
+    ["together", together.join(", ")],
+    ["not compared", uncompared(outcome).join("; ")],
+    ...IN_ORDER.toReversed().flatMap(rowsOf),
+  ];
+  return `Compared with ${printable(against)}\n${rowsText(rows, screen)}`;
+}
+
+function uncompared({ pairs, uncompared: answers }: Outcome): string[] {
+  const few = compareFigures(pairs).filter(({ outcome }) => outcome === "too few runs");
+  const figures = pairs.length === 0 ? "all figures" : few.map(({ name }) => name).join(", ");
+  return [
+    ...(figures ? [`${figures}, for want of runs`] : []),
+    ...(answers > 0 ? [`${counted(answers, "answer")} of the new build, for want of repeats`] : []),
+  ];
+}
+
+const PRIVATE = "a finding that needs a private report";
+
+/** Returns the paragraphs of a Markdown page that anyone may read. */
+export function comparisonPage(outcome: Outcome, { trials, themes }: Searched): string[] {
+  const { against, builds, together, runs, pairs } = outcome;
+  const entries = entriesOf(outcome);
+  const { verdict, why } = comparedVerdict(outcome, ({ name, isPrivate }) => (isPrivate ? PRIVATE : name));
+  const item = ({ name, what, evidence, path, isPrivate }: Entry) => {
+    const title = isPrivate ? PRIVATE : `${code(name)}${what ? `: ${prose(what)}` : ""}`;
+    return `- ${[title, evidence && prose(evidence), !isPrivate && path && code(path)].filter(Boolean).join("  \n  ")}`;
+  };
+  const sections = IN_ORDER.filter((state) => entries[state].length > 0).flatMap((state) => {
+    const rest = entries[state].length - MOST_ITEMS;
+    const items = [...entries[state].slice(0, MOST_ITEMS).map(item), ...(rest > 0 ? [`- and ${rest} more`] : [])];
+    return [`### ${HEADINGS[state]}`, items.join("\n")];
+  });
+  const table = compareFigures(pairs).map(
+    ({ name, before, after, pairs: count, outcome: result }) =>
+      `| ${name} | ${before} | ${after} | ${count} | ${result} |`,
+  );
+  const never = neverReached(Object.entries(themes));
+  const missing = [...(never.length > 0 ? [`the themes ${never.join(", ")}`] : []), ...uncompared(outcome)];
+  return [
+    `## ${verdict.toUpperCase()}: ${prose(why)}`,
+    `The new build ${code(builds.new)} was compared with ${code(against)}, which is ${code(builds.old)}. ` +
+      `It had ${counted(trials, "trial")} and ${counted(runs.new, "other run")}, the old one ${counted(runs.old, "run")}, ` +
+      `and both together ${runs.mixed}.${together.length > 0 ? ` This works: ${together.join(", ")}.` : ""}`,
+    ...sections,
+    ...(table.length > 0
+      ? [
+          "### Figures",
+          ["| Figure | Old | New | Pairs of runs | Result |", "|---|--:|--:|--:|---|", ...table].join("\n"),
+        ]
+      : []),
+    ...(missing.length > 0 ? ["### Not reached", missing.map((text) => `- ${prose(text)}`).join("\n")] : []),
+  ];
+}

@@ -1,0 +1,69 @@
+import assert from "node:assert/strict";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, it, type TestContext } from "node:test";
+import { writeStandIn } from "../../support/planted-builds.ts";
+import { nomosRun, scratch } from "../../support/program.ts";
+
+/** One node makes all blocks. A task keeps the first check of the build from taking most of the test's time. */
+const scenarioWith = (calls = "") => `import { scenario, task } from "nomos-run";
+export default scenario("one")
+  .topologyWith((t) => t.validators(1).activeSlotCoeff(0.9).securityParam(6))
+  .chainWith({ epoch: { stakeStabilization: 99, nonceBuffer: 99, nonceStabilization: 99 } })
+  .setup(task("nothing", { description: "does nothing", run: async () => {} }))
+  .exploreWith({ nodes: 1, faultCount: 0 })${calls}
+  .build();
+`;
+
+function project(t: TestContext, mine: Readonly<Record<string, string>> = {}) {
+  const cwd = scratch(t);
+  writeFileSync(join(cwd, "one.scenario.ts"), scenarioWith());
+  writeStandIn(join(cwd, "old"), {});
+  writeStandIn(join(cwd, "mine"), mine);
+  const explore = (more: readonly string[], file = "one.scenario.ts", env = {}) =>
+    nomosRun(t, ["explore", file, "--node-bin", "./mine", "--seed", "1", "--trials", "1", ...more], { cwd, env });
+  return { cwd, explore };
+}
+
+describe("explore --against", { concurrency: 2 }, () => {
+  it("names a field that is gone, and shards, summary and the project file agree about it", async (t) => {
+    const { cwd, explore } = project(t, { STAND_IN_CHANGE: "field /network/info n_discovered_peers" });
+    writeFileSync(join(cwd, "nomos.config.ts"), 'export default { accept: "rollback" };');
+    // This shard has no trial, and leaves the mixed networks to the first.
+    const flags = ["--against", "./old", "--shard", "2/2", "--jobs", "6", "--accept", "upgrade", "--json"];
+    const { code, stdout, stderr } = await explore([...flags, "--out", "results"]);
+    assert.equal(code, 0, stdout + stderr);
+    const { why, comparison } = JSON.parse(stdout);
+    assert.deepEqual([why, comparison.accept], ["nothing new; 1 difference", ["rollback", "upgrade"]], stdout);
+
+    const env = { GITHUB_STEP_SUMMARY: join(cwd, "job.md") };
+    const joined = await nomosRun(t, ["summary", "results"], { cwd, env });
+    assert.equal(joined.code, 3, joined.stdout + joined.stderr);
+    assert.match(
+      joined.stdout,
+      /differs +fields GET \/network\/info: lacks n_discovered_peers; adds new_n_discovered_peers/,
+    );
+    const page = readFileSync(join(cwd, "results/comparison.md"), "utf8");
+    assert.match(page, /^## ERROR: nothing new so far, but shard 1\/2 left no result; 1 difference\n/);
+    assert.equal(readFileSync(env.GITHUB_STEP_SUMMARY, "utf8"), page);
+  });
+
+  it("ends with a coded error before any trial if it can't compare the builds", async (t) => {
+    const { cwd, explore } = project(t);
+    const old = readFileSync(join(cwd, "old"), "utf8");
+    const dying = 'case "$*" in *--version* | *--check-config*) ;; *) exit 7 ;; esac\nexec ';
+    writeFileSync(join(cwd, "dying"), old.replace("exec ", dying), { mode: 0o755 });
+    writeFileSync(join(cwd, "named.scenario.ts"), scenarioWith('.program("a")'));
+    for (const [against, exit, says, file] of [
+      ["./gone", 64, /NR-CLI-VALUE.*No such file/s],
+      ["node:1", 64, /NR-PLAN-PROGRAM.*local processes can't use an image/s],
+      ["./old", 64, /NR-CLI-OPTION.*names programs/s, "named.scenario.ts"],
+      ["./dying", 3, /NR-NODE-PROGRAM.*the old build forms no network.*7/s],
+    ] as const) {
+      const { code, stdout, stderr } = await explore(["--against", against, "--jobs", "1"], file);
+      assert.deepEqual([code, stdout], [exit, ""], stderr);
+      assert.match(stderr, says);
+    }
+    assert.ok(!existsSync(join(cwd, "one.failures")));
+  });
+});

@@ -1,0 +1,184 @@
+import assert from "node:assert/strict";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import test from "node:test";
+import { type Random, randomStream } from "../../../lib/core/random.ts";
+import { factsOfAnswer } from "../../../lib/explore/against/answers.ts";
+import { compareFigures } from "../../../lib/explore/against/figures.ts";
+import { oldBuildNamed } from "../../../lib/explore/against/old-build.ts";
+import { comparedVerdict, type Entry, joinOutcomes, type Outcome } from "../../../lib/explore/against/outcome.ts";
+import { Experiment, Question, type Side } from "../../../lib/explore/against/question.ts";
+import { findingNamed, Look } from "../../../lib/explore/against/signs.ts";
+import { comparisonPage } from "../../../lib/explore/against/text.ts";
+import type { Trial } from "../../../lib/search/trial.ts";
+import { scratch } from "../../support/program.ts";
+
+/** Returns a run with these bugs. Only the fields that a comparison reads are set. */
+function runWith(bugs: readonly string[], coverage = {}): Look {
+  const failures = bugs.map((bug) => ({
+    expectation: "ledger",
+    finding: "",
+    summary: "",
+    trace: { bug, role: "proof" },
+  }));
+  const run = { coverage: { isCut: false, undecided: [], ...coverage } };
+  return new Look(
+    { verdict: bugs.length > 0 ? "failed" : "passed", why: "", failures, run } as unknown as Trial,
+    false,
+  );
+}
+
+/** Makes the runs that a question wants, until the old build shows its bug. */
+function asked(make: (side: Side) => Look): { isNew: boolean; runs: number } {
+  const first = runWith(["bug"]);
+  const [sign] = first.signs;
+  assert.ok(sign);
+  const experiment = new Experiment(() => assert.fail("no job is needed"));
+  const question = new Question(sign, "new", experiment, first);
+  let runs = 0;
+  for (let side = question.wanted; side; side = question.wanted) {
+    const look = make(side);
+    experiment.looks[side].push(look);
+    runs++;
+    if (side === "old" && look.shown.has(sign)) return { isNew: false, runs };
+  }
+  return { isNew: question.isNew, runs };
+}
+
+const atRate = (random: Random, rate: number) => runWith(random.float() < rate ? ["bug"] : []);
+const shareOf = (rounds: number, holds: () => boolean) => Array.from({ length: rounds }).filter(holds).length / rounds;
+
+test("a bug that both builds have at one rate is hardly ever called new, although each run is looked at", () => {
+  const random = randomStream("equal builds");
+  for (const rate of [0.2, 0.3, 0.5]) {
+    const share = shareOf(1_000, () => asked(() => atRate(random, rate)).isNew);
+    assert.ok(share < 0.01, `${share} at the rate ${rate}`);
+  }
+});
+
+test("a bug of the new build alone takes eight runs, and more if it is rare", () => {
+  assert.deepEqual(
+    asked((side) => runWith(side === "new" ? ["bug"] : [])),
+    { isNew: true, runs: 8 },
+  );
+  const random = randomStream("rare bug");
+  assert.ok(shareOf(50, () => asked((side) => atRate(random, side === "new" ? 0.5 : 0)).isNew) > 0.9);
+});
+
+test("a run of the old build that had no chance to show a bug doesn't count against the new one", () => {
+  for (const blind of [runWith(["other"], { isCut: true }), runWith([], { undecided: ["ledger"] })]) {
+    assert.deepEqual(
+      asked((side) => (side === "new" ? runWith(["bug"]) : blind)),
+      { isNew: false, runs: 3 },
+    );
+  }
+});
+
+test("the table of known faults answers for the old build only after a repeat has missed the fault", () => {
+  const first = runWith([], { known: ["rare"] });
+  const [sign] = first.signs;
+  assert.ok(sign);
+  const experiment = new Experiment(() => assert.fail("no job is needed"));
+  const [listed, unlisted] = [true, false].map((is) => new Question(sign, "new", experiment, first, is));
+  assert.equal(listed?.isDecisive, true);
+  experiment.looks.new.push(runWith([]));
+  assert.deepEqual([listed?.isDecisive, unlisted?.isDecisive], [false, true]);
+});
+
+test("a panic keeps its name when its line moves or its library is updated", () => {
+  const nameOf = (place: string) => findingNamed(`panic in ${place}: no parent`).subject;
+  assert.equal(nameOf("/home/a/tree-1.2.0/src/lib.rs:10:5"), nameOf("/build/tree-1.3.1/src/lib.rs:14:9"));
+  assert.notEqual(nameOf("ledger/src/lib.rs:10:5"), nameOf("wallet/src/lib.rs:10:5"));
+});
+
+test("the facts of an answer have its fields and constants, but not its ids or the length of its lists", () => {
+  const answer = (id: string, items: number) => ({
+    limit: 5,
+    notes: { [id.repeat(64)]: { value: items } },
+    peers: Array(items).fill("x"),
+    gone: null,
+  });
+  const facts = (id: string, items: number) =>
+    new Set(factsOfAnswer("GET /x", answer(id, items)).map((one) => `${one.topic} ${one.subject} = ${one.value}`));
+  assert.deepEqual(facts("a", 1), facts("b", 3));
+  for (const fact of [
+    "fields GET /x = gone, limit, notes, peers",
+    "value GET /x limit = 5",
+    "fields GET /x notes.* = value",
+  ])
+    assert.ok(facts("a", 1).has(fact), fact);
+});
+
+test("twice the CPU for each block differs, and noise doesn't", () => {
+  const random = randomStream("figures");
+  const noisy = (cost: number) => ({ "CPU per block": cost * (0.85 + 0.3 * random.float()) });
+  const differs = (factor: number, count: number) => {
+    const costs = Array.from({ length: count }, () => random.int(20, 400));
+    const [change] = compareFigures(costs.map((cost) => ({ old: noisy(cost), new: noisy(factor * cost) })));
+    return change?.outcome === "differs";
+  };
+  for (const count of [4, 8, 30])
+    assert.equal(
+      shareOf(1_000, () => differs(1, count)),
+      0,
+    );
+  assert.ok(shareOf(200, () => differs(2, 8)) > 0.95);
+  assert.equal(differs(10, 3), false);
+});
+
+function outcomeWith(entries: Entry[], more: Partial<Outcome> = {}): Outcome {
+  const counts = { runs: { old: 1, new: 1, mixed: 0 }, uncompared: 0, pairs: [], together: [] };
+  return {
+    against: "./main",
+    builds: { old: "a", new: "b" },
+    accept: [],
+    entries,
+    doubts: [],
+    trouble: null,
+    ...counts,
+    ...more,
+  };
+}
+
+test("what one shard saw on the old build is old for all", () => {
+  const shards = [
+    outcomeWith([
+      { state: "new", name: "finding a" },
+      { state: "undecided", name: "finding b" },
+    ]),
+    outcomeWith([{ state: "in both", name: "finding a" }]),
+  ] as const;
+  assert.deepEqual(comparedVerdict(joinOutcomes(shards)), {
+    verdict: "inconclusive",
+    why: "nothing new so far, but 1 undecided: finding b; 1 in both",
+  });
+});
+
+test("the page for a pull request hides a private finding, keeps a node's words as text, and names what wasn't reached", () => {
+  const outcome = outcomeWith([
+    { state: "new", name: "finding secret", what: "secret", path: "secret.md", isPrivate: true },
+    { state: "differs", name: "status GET /x", what: "<b>@all</b> [x](y)" },
+  ]);
+  const page = comparisonPage(outcome, { trials: 1, themes: { payments: 1, blend: 0 } });
+  assert.equal(page[0], "## FAILED: 1 new: a finding that needs a private report; 1 difference");
+  assert.doesNotMatch(page.join("\n"), /secret|payments/);
+  assert.ok(page.includes("- `status GET /x`: `<b>@all</b>` \\[x\\](y)"), page.join("\n"));
+  assert.match(page.at(-1) ?? "", /^- the themes blend\n- all figures/);
+});
+
+test("--against takes a file, a checkout, a release or an image, and refuses a path that is missing", (t) => {
+  const folder = scratch(t);
+  writeFileSync(join(folder, "0.2.1"), "");
+  mkdirSync(join(folder, "main"));
+  assert.deepEqual(
+    ["0.2.1", "main", "v0.4.0-rc.2", "registry.example:5000/node:1"].map((one) => oldBuildNamed(one, folder)),
+    [
+      { type: "file", name: join(folder, "0.2.1") },
+      { type: "checkout", name: join(folder, "main") },
+      { type: "release", name: "0.4.0-rc.2" },
+      { type: "image", name: "registry.example:5000/node:1" },
+    ],
+  );
+  for (const missing of ["./old", "target/release/node", ""])
+    assert.throws(() => oldBuildNamed(missing, folder), { code: "NR-CLI-VALUE" });
+});

@@ -1,0 +1,104 @@
+import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { Comparison } from "../../../../lib/explore/against/comparison.ts";
+import { comparedVerdict, entriesOf, type Outcome, outcomeOf } from "../../../../lib/explore/against/outcome.ts";
+import { Exploration } from "../../../../lib/explore/exploring.ts";
+import { Memory } from "../../../../lib/explore/memory.ts";
+import { exploreResult } from "../../../../lib/explore/results.ts";
+import type { JsonObject } from "../../../../lib/plan/written.ts";
+import { scenario } from "../../../../lib/scenario/scenario.ts";
+import { openSearch } from "../../../support/search-session.ts";
+
+const SMALL = scenario("small")
+  .topologyWith((t) => t.networkFull().validators(3))
+  .withRunDuration("30s")
+  .exploreWith({ nodes: 3, faultCount: 0 })
+  .build();
+const HEALTHY = {};
+/** Differs from a healthy build in nothing that a run can see. */
+const HARMLESS = { mempoolCapacity: 5_000 };
+const buggy = (kind: string, more = {}) => ({ misbehave: { kind }, ...more });
+const PANIC = "finding panic in metrics/src/lib.rs: the queue of metrics is closed";
+
+/** Returns a function that compares two configurations of the embedded node. Its searches share their findings. */
+async function comparing(t: TestContext) {
+  const parts = await openSearch(t, SMALL, true);
+  return async (mine: JsonObject, old: JsonObject, { trials = 1, settles = true } = {}) => {
+    const builds = {
+      new: { name: "new", nodes: [], embeddedPatch: mine },
+      old: { name: "old", nodes: [], embeddedPatch: old },
+    };
+    const options = {
+      ...parts,
+      space: { ...parts.space, base: { ...parts.space.base, programs: [builds.new] } },
+      ...{ seed: "1", trials, shard: { index: 1, count: 1 }, untilFailure: false, budgetMs: Infinity, shrinkMs: 0 },
+      memory: new Memory(parts.saved, "small", ""),
+    };
+    const comparison = new Comparison(builds, options);
+    const search = new Exploration({ ...options, companion: comparison });
+    await comparison.begin();
+    if (settles) {
+      await search.runSaved();
+      await search.search();
+      await comparison.settle();
+    }
+    const given = { against: "old", accept: [], assumptions: {}, isInterrupted: false, shown: String };
+    const outcome = outcomeOf(comparison, exploreResult(search), given);
+    return { outcome, search, ...comparedVerdict(outcome), names: namesIn(outcome) };
+  };
+}
+
+function namesIn(outcome: Outcome): Record<string, string[]> {
+  const states = Object.entries(entriesOf(outcome)).filter(([, entries]) => entries.length > 0);
+  return Object.fromEntries(states.map(([state, entries]) => [state, entries.map(({ name }) => name)]));
+}
+
+test("builds that behave alike have nothing new, and work together", async (t) => {
+  const { outcome, verdict, why, names } = await (await comparing(t))(HARMLESS, HEALTHY, { trials: 6 });
+  assert.deepEqual([verdict, why, names], ["passed", "nothing new", {}]);
+  assert.deepEqual(outcome.together, ["mixed network", "upgrade", "rollback"]);
+  assert.equal(outcome.runs.mixed, 4, "two runs try the ways, and every third trial is mixed");
+});
+
+test("a bug is undecided without its repeats, then new, and fixed once the builds are swapped", async (t) => {
+  const compare = await comparing(t);
+  const hurried = await compare(buggy("panic-in-task"), HEALTHY, { settles: false });
+  assert.equal(hurried.verdict, "inconclusive");
+  assert.ok(hurried.names["undecided"]?.includes(PANIC), hurried.why);
+
+  const { verdict, why, outcome, search } = await compare(buggy("panic-in-task"), HEALTHY);
+  assert.deepEqual([verdict, why], ["failed", `1 new: ${PANIC}`]);
+  assert.equal(outcome.entries[0]?.evidence, "in 4 of 4 repeats, and in 0 of 4 runs of the old build");
+  assert.equal(search.findings.unshrunk.length, 1);
+  assert.equal(comparedVerdict({ ...outcome, accept: ["finding panic in metrics/*"] }).why, "nothing new; 1 accepted");
+
+  const swapped = await compare(HEALTHY, buggy("panic-in-task"));
+  assert.deepEqual([swapped.verdict, swapped.names], ["passed", { fixed: [PANIC] }]);
+});
+
+test("a bug of both builds passes, and isn't shrunk", async (t) => {
+  const { verdict, names, search } = await (await comparing(t))(
+    buggy("panic-in-task", HARMLESS),
+    buggy("panic-in-task"),
+  );
+  assert.deepEqual([verdict, names], ["passed", { "in both": [PANIC] }]);
+  assert.deepEqual([search.findings.groups.size, search.findings.unshrunk.length], [1, 0]);
+});
+
+test("what an earlier search saw on an old build counts for that build alone", async (t) => {
+  const compare = await comparing(t);
+  const { search } = await compare(HARMLESS, HEALTHY, { settles: false });
+  const path = join(search.options.saved, "old-builds.json");
+  writeFileSync(path, readFileSync(path, "utf8").replace('{"status ', `{"${PANIC}":[""],"status `));
+  const same = await compare(buggy("panic-in-task"), HEALTHY, { settles: false });
+  const other = await compare(buggy("panic-in-task"), HARMLESS, { settles: false });
+  assert.deepEqual([same.names["in both"], other.names["in both"]], [[PANIC], undefined]);
+});
+
+test("an error that only the new build logs is new, although it fails no check", async (t) => {
+  const { verdict, names, search } = await (await comparing(t))(buggy("keep-logging-errors"), HEALTHY);
+  assert.deepEqual([verdict, search.findings.groups.size], ["failed", 0]);
+  assert.match(names["new"]?.join() ?? "", /^lead log-errors: [^,]+$/);
+});
