@@ -68,12 +68,17 @@ const MOST_BUSY = 12;
 
 /** An operation can prepare for many blocks, so its start says little about when it did harm. */
 export function busyBefore(atMs: number, events: readonly RunEvent[]): Listed[] {
-  const made = events.filter((event) => event.type === "operation.made").filter(({ t }) => t <= atMs);
   const ended = events.filter((event) => event.type === "action.ended").filter(({ action }) => "kind" in action);
-  return [...new Set(made.map(({ n }) => n).toReversed())].slice(0, MOST_BUSY).flatMap((wanted) => {
-    const found = ended.find(({ n }) => n === wanted);
-    return found ? { workload: found.workload, action: found.action } : [];
-  });
+  const operations = new Map(ended.map(({ n, workload, action }) => [n, { workload, action }]));
+  const busy = events
+    .filter((event) => event.type === "operation.made")
+    .filter(({ t }) => t <= atMs)
+    .flatMap(({ n, role }) => {
+      const one = operations.get(n);
+      // The valid transactions of a flaw only prepare it.
+      return one && (role === "wrong" || !("flaw" in one.action)) ? one : [];
+    });
+  return [...new Set(busy.toReversed())].slice(0, MOST_BUSY);
 }
 
 /** Returns undefined if there are none. @param workload an expectation of actions has the name of their workload */
