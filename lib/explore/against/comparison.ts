@@ -156,7 +156,7 @@ export class Comparison implements Companion {
   get endsTrials(): boolean {
     const { session, budgetMs } = this.#options;
     const isLate = 1_000 * session.seconds >= (1 - LAST_SHARE) * budgetMs;
-    return this.#hasFound || (isLate && (this.#next()?.rank ?? RANK.spare) <= RANK.difference);
+    return this.#hasFound || (isLate && this.#next(RANK.difference) !== undefined);
   }
 
   get #hasFound(): boolean {
@@ -170,17 +170,25 @@ export class Comparison implements Companion {
   /** Answers the open questions, until the budget ends. */
   async settle(): Promise<void> {
     const { session, jobs, budgetMs } = this.#options;
-    const signal = session.within(budgetMs - 1_000 * session.seconds);
+    const leftMs = budgetMs - 1_000 * session.seconds;
+    if (leftMs <= 0) return;
+    const signal = session.within(leftMs);
     const open = () => this.questions.filter((one) => one.isDecisive && !one.isConfirmed).length;
     session.status = () => `comparing the builds: ${counted(open(), "finding")} undecided`;
     await inParallel(jobs, async () => {
       while (!signal.aborted && !this.#hasFound) {
-        const task = this.#next();
-        if (task && task.rank < RANK.spare) await this.#make(task, signal);
+        const task = this.#next(this.#lastRank);
+        if (task) await this.#make(task, signal);
         else if (this.#underWay.size > 0) await Promise.race(this.#underWay);
         else return;
       }
     });
+  }
+
+  /** Shrinking a new finding is worth more than a difference, if both must share the rest of the budget. */
+  get #lastRank(): number {
+    const mustShare = this.#options.shrinkMs === undefined && (this.#findings?.unshrunk.length ?? 0) > 0;
+    return mustShare ? RANK.stubborn : RANK.extra;
   }
 
   /** The questions whose sign the other build has shown too. */
@@ -195,7 +203,7 @@ export class Comparison implements Companion {
     return [...this.#questions.values()].filter((one) => isAlone(one) && !one.isNoise);
   }
 
-  #next(): Task | undefined {
+  #next(lastRank: number = RANK.spare): Task | undefined {
     const asked = this.questions.flatMap((question): Task[] => {
       const side = question.wanted;
       return side ? [{ experiment: question.experiment, side, rank: rankOf(question) }] : [];
@@ -210,8 +218,8 @@ export class Comparison implements Companion {
     // A stubborn question must not take all turns from the others.
     const order = ({ rank, experiment, side }: Task) =>
       rank + (rank === RANK.stubborn ? experiment.begun(side) / 2 : 0);
-    const [task] = [...asked, ...mixing, ...this.#extras].sort((a, b) => order(a) - order(b));
-    return task;
+    const tasks = [...asked, ...mixing, ...this.#extras].filter(({ rank }) => rank <= lastRank);
+    return tasks.sort((a, b) => order(a) - order(b))[0];
   }
 
   async #make({ experiment, side }: Task, signal: AbortSignal): Promise<void> {

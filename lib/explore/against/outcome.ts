@@ -1,7 +1,7 @@
 /** The outcome of a comparison as data, and its verdict. */
 
 import * as v from "valibot";
-import { counted, names } from "../../evidence/text.ts";
+import { counted, names, wholeWords } from "../../evidence/text.ts";
 import { VERDICTS_WORST_FIRST, type Verdict } from "../../model/verdict.ts";
 import { harmOf, isPrivate } from "../../search/harm.ts";
 import type { ExploreResult } from "../results.ts";
@@ -15,6 +15,9 @@ import { WAYS } from "./together.ts";
 /** If shards disagree, the earlier state holds. `unconfirmed` is a difference that too few runs have shown. */
 const STATES = ["accepted", "in both", "new", "undecided", "open lead", "fixed", "differs", "unconfirmed"] as const;
 export type State = (typeof STATES)[number];
+
+/** The reason of an inconclusive run can name many checks. */
+const REASON_CHARACTERS = 200;
 
 const EntrySchema = v.object({
   state: v.picklist(STATES),
@@ -74,7 +77,7 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
       return state && !isSymptom(one, questions, search) ? entryOf(one, state) : [];
     }),
     ...standings.flatMap(({ name, standing }): Entry[] => {
-      if (standing?.is === "open") return [{ state: "undecided", name, what: standing.why }];
+      if (standing?.is === "open") return [{ state: "undecided", name, what: wholeWords(standing.why, REASON_CHARACTERS) }];
       if (standing?.is !== "broken") return [];
       const path = standing.folder === null ? undefined : shown(standing.folder);
       return [{ state: "new", name, what: "it doesn't work", evidence: standing.evidence, path }];
@@ -145,7 +148,7 @@ function describe(
   const blind = controls === 0 && experiment.looks[control].at(-1)?.trial.why;
   const own = repeats === 0 ? "seen once" : `in ${hits} of ${counted(repeats, "repeat")}`;
   const other = blind
-    ? `the ${control} build couldn't be asked: ${blind}`
+    ? `the ${control} build couldn't be asked: ${wholeWords(blind, REASON_CHARACTERS)}`
     : controls === 0
       ? `not tried on the ${control} build`
       : `in 0 of ${counted(controls, "run")} of the ${control} build`;
@@ -156,7 +159,7 @@ function describe(
   return {
     state,
     name: nameOf(sign),
-    what: change || (known ?? logged ?? failure?.summary),
+    what: change || (known ?? (state === "in both" ? undefined : (logged ?? failure?.summary))),
     evidence: state === "in both" ? undefined : evidence,
     path: finding?.page ?? finding?.file ?? (folder ? shown(folder) : undefined),
     isPrivate: (failure && isPrivate(finding?.harm ?? harmOf([failure], [], true))) || undefined,

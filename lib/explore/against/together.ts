@@ -37,7 +37,7 @@ export class Together {
   /** Set if the files of the builds already show that they can't share a chain. */
   #refusal: string | undefined;
 
-  constructor(scenarios: Scenarios) {
+  constructor(scenarios: Pick<Scenarios, "mixed" | "upgradeOfAll">) {
     this.#experiments = {
       "mixed network": scenarios.mixed(),
       upgrade: scenarios.upgradeOfAll(false),

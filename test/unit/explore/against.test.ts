@@ -10,18 +10,19 @@ import { comparedVerdict, type Entry, joinOutcomes, type Outcome } from "../../.
 import { Experiment, Question, type Side } from "../../../lib/explore/against/question.ts";
 import { findingNamed, Look } from "../../../lib/explore/against/signs.ts";
 import { comparisonPage } from "../../../lib/explore/against/text.ts";
+import { Together, WAYS } from "../../../lib/explore/against/together.ts";
 import type { Trial } from "../../../lib/search/trial.ts";
 import { scratch } from "../../support/program.ts";
 
 /** Returns a run with these bugs. Only the fields that a comparison reads are set. */
-function runWith(bugs: readonly string[], coverage = {}): Look {
+function runWith(bugs: readonly string[], coverage = {}, expectation = "ledger"): Look {
   const failures = bugs.map((bug) => ({
-    expectation: "ledger",
+    expectation,
     finding: "",
-    summary: "",
+    summary: bug,
     trace: { bug, role: "proof" },
   }));
-  const run = { coverage: { isCut: false, undecided: [], ...coverage } };
+  const run = { coverage: { isCut: false, undecided: [], sometimes: {}, ...coverage } };
   return new Look(
     { verdict: bugs.length > 0 ? "failed" : "passed", why: "", failures, run } as unknown as Trial,
     false,
@@ -83,6 +84,29 @@ test("the table of known faults answers for the old build only after a repeat ha
   assert.equal(listed?.isDecisive, true);
   experiment.looks.new.push(runWith([]));
   assert.deepEqual([listed?.isDecisive, unlisted?.isDecisive], [false, true]);
+});
+
+test("a break needs two runs, and a broken upgrade isn't said again as a broken rollback", () => {
+  const standings = (broken: readonly string[]) => {
+    const experiments = new Map(WAYS.map((way) => [new Experiment(() => assert.fail("no job is needed")), way]));
+    const [mixed = null, upgrade = null, rollback = null] = experiments.keys();
+    const together = new Together({ mixed: () => mixed, upgradeOfAll: (back) => (back ? rollback : upgrade) });
+    const next = () =>
+      WAYS.map((way) => together.standingOf(way)).flatMap((one) => (one.is === "open" && one.next) || []);
+    let runs = 0;
+    for (let [one] = next(); one; [one] = next()) {
+      const fails = broken.includes(experiments.get(one) ?? "");
+      one.looks.mixed.push(
+        fails ? runWith(["exit"], {}, "compatibility") : runWith([], { sometimes: { compatibility: true } }),
+      );
+      runs++;
+    }
+    return [...WAYS.map((way) => together.standingOf(way).is), runs];
+  };
+  assert.deepEqual(standings([]), ["working", "working", "working", 2]);
+  assert.deepEqual(standings(["mixed network"]), ["broken", "working", "working", 3]);
+  assert.deepEqual(standings(["rollback"]), ["working", "working", "broken", 4]);
+  assert.deepEqual(standings(["upgrade", "rollback"]), ["working", "broken", "needless", 4]);
 });
 
 test("a panic keeps its name when its line moves or its library is updated", () => {
