@@ -3,13 +3,13 @@ import { Changes } from "../core/changes.ts";
 import { logErrors } from "../expectations/log-errors.ts";
 import type { WrittenDocument } from "../plan/written.ts";
 import { bugOf } from "../search/failure.ts";
-import { type Repeat, type Step, showHarm, standingOf, unprovoked } from "../search/inquiry.ts";
+import { byUrgency, isHarm, type Repeat, type Step, showHarm, standingOf, unprovoked } from "../search/inquiry.ts";
 import { resolvedIfValid } from "../search/planner.ts";
 import { withExpectation } from "../search/themes/theme.ts";
 import { hasEndedEarly, showsLead, type Trial } from "../search/trial.ts";
 import { withMoreBefore, withSeed } from "../search/variations.ts";
 import type { Findings } from "./findings.ts";
-import { byUrgency, type KeptLead, type Leads } from "./leads.ts";
+import type { KeptLead, Leads } from "./leads.ts";
 import { asError, type Means } from "./shrinking.ts";
 
 /** Repeats get at most this share of the time of all workers. */
@@ -109,14 +109,15 @@ export class FollowUps {
       const ownSeconds = LENGTH[step] * leads.scenarioOf(kept).seconds;
       const seconds = ownSeconds * (step === "alone" ? jobs : 1);
       const budget = budgetMs / 1_000;
-      if (session.seconds + ownSeconds > budget || this.#seconds + seconds > SHARE * jobs * budget) return [];
-      // A finding's scenario fails on its own error only, and only a lead of chance gets another lottery.
+      // Even a short search has time for one repeat that is likely to give a finding.
+      const isOwed = step === "strict" && this.#seconds === 0;
+      if (session.seconds + ownSeconds > budget || (this.#seconds + seconds > SHARE * jobs * budget && !isOwed))
+        return [];
+      // Only a lead of chance gets another lottery.
       const shares = (other: KeptLead) =>
         other !== kept &&
-        step !== "strict" &&
         other.scenario === kept.scenario &&
-        stepOf(other) === step &&
-        isChance(other) === isChance(kept);
+        ((stepOf(other) === step && isChance(other) === isChance(kept)) || (step === "strict" && isHarm(other.lead)));
       return [{ step, leads: [kept, ...waiting.filter(shares)], seconds }];
     });
     return works.find(({ step }) => step === "strict") ?? works[0];
@@ -139,16 +140,12 @@ export class FollowUps {
     const fresh = findings.leadsOf(trial).find((failure) => !findings.groups.has(bugOf(failure)));
     session.log(`trial ${number} again, ${STEP_WORDS[step]}: ${trial.verdict}`);
     onRun(trial, number);
-    // A later trial may have given a lead another scenario meanwhile.
-    const current = served.filter((kept) => leads.all.includes(kept));
+    const bugs = { fresh: fresh && bugOf(fresh), cause: leads.causeOf(trial) };
+    const changed = step === "strict" ? afterStrict(served, trial) : served.map((one) => after(one, step, trial, bugs));
     for (const { lead } of served) this.#again.delete(lead.id);
-    leads.update(
-      current.map((kept) => ({
-        ...kept,
-        repeats: [...kept.repeats, repeatOf(kept, step, trial)],
-        bug: bugShown(kept, step, trial, fresh && bugOf(fresh)),
-      })),
-    );
+    // A later trial may have given a lead another scenario meanwhile.
+    const isCurrent = ({ lead }: KeptLead) => leads.all.some((kept) => kept.lead === lead);
+    leads.update(changed.filter(isCurrent));
   }
 
   #documentFor({ step, leads: served }: Work): WrittenDocument {
@@ -158,7 +155,7 @@ export class FollowUps {
     // The worker reports why a scenario of an earlier version is refused.
     if (step === "alone" || !resolvedIfValid(document, planner)) return document;
     if (step === "calm") return unprovoked(document);
-    const times = served.map(({ lead }) => lead.atMs);
+    const times = (step === "more" ? served : [first]).map(({ lead }) => lead.atMs);
     if (step === "more") {
       const more = withMoreBefore(document, times, planner);
       return isChance(first) ? withSeed(more, `${document.seed}-${first.repeats.length + 1}`) : more;
@@ -174,16 +171,30 @@ const isChance = ({ lead }: KeptLead) => lead.kind === "chance";
 function repeatOf({ lead }: KeptLead, step: Step, trial: Trial): Repeat {
   const { verdict, leads = [] } = trial;
   // Another doubt can hide an undecided check, but no line of a log.
-  const isWhole = lead.kind === "undecided" ? verdict === "passed" : verdict !== "error" && !hasEndedEarly(trial);
+  const isHidden = lead.kind === "undecided" && leads.some(({ kind }) => kind === "undecided");
+  const isWhole = verdict !== "error" && !hasEndedEarly(trial) && !isHidden;
   const count = leads.find(({ id }) => id === lead.id)?.count ?? (isWhole ? 0 : null);
   return { step, count, hasHarm: showHarm(leads) };
 }
 
-/** Returns the bug into which a repeat has turned a lead. @param fresh a bug that no earlier run has shown */
-function bugShown({ lead }: KeptLead, step: Step, trial: Trial, fresh: string | undefined): string | undefined {
-  // Any other lead is gone from a run in which its check fails.
-  if (lead.stem === undefined) return fresh;
-  const { stem } = lead;
-  const own = step === "strict" ? trial.failures.find(({ finding }) => finding.includes(stem)) : undefined;
-  return own ? bugOf(own) : showsLead(trial, lead) ? fresh : undefined;
+/** `fresh` is a bug that no earlier run has shown, and `cause` one that has crashed or delayed the repeat's nodes. */
+type Bugs = Readonly<Record<"fresh" | "cause", string | undefined>>;
+
+function after(kept: KeptLead, step: Step, trial: Trial, { fresh, cause }: Bugs): KeptLead {
+  const { lead, repeats } = kept;
+  // An error stays in the log, but any other lead is gone from a run in which its check fails.
+  const ofLead = lead.kind !== "error" || showsLead(trial, lead) ? fresh : undefined;
+  const bug = ofLead ?? (isHarm(lead) && !hasEndedEarly(trial) ? cause : undefined);
+  return { ...kept, repeats: [...repeats, repeatOf(kept, step, trial)], bug };
+}
+
+/** One bug often brings several errors and some harm. Those that come again with the first belong to its finding. */
+function afterStrict([first, ...others]: Work["leads"], trial: Trial): readonly KeptLead[] {
+  const failure = trial.failures.find(({ finding }) => finding.includes(first.lead.stem ?? first.lead.id));
+  const bug = failure && bugOf(failure);
+  return [first, ...others.filter(({ lead }) => failure && showsLead(trial, lead))].map((kept) => ({
+    ...kept,
+    repeats: [...kept.repeats, repeatOf(kept, "strict", trial)],
+    bug,
+  }));
 }

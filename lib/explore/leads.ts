@@ -8,6 +8,7 @@ import { isTaken } from "../host/files/own-files.ts";
 import type { WrittenDocument } from "../plan/written.ts";
 import { bugOf } from "../search/failure.ts";
 import {
+  byUrgency,
   type Inquiry,
   LEAD_STATES,
   type LeadResult,
@@ -150,7 +151,7 @@ export class Leads {
       { ...origin, document, folder: run.folder && this.#options.session.shown(run.folder) },
       trial,
     );
-    const facts = { hasHarm: showHarm(leads), provocation: provocationIn(document), bug: this.#causeOf(trial) };
+    const facts = { hasHarm: showHarm(leads), provocation: provocationIn(document), bug: this.causeOf(trial) };
     for (const { id } of opened) this.#ownOf(id).openings++;
     this.update(opened.map((lead) => ({ lead, ...facts, repeats: [], scenario: name })));
   }
@@ -186,7 +187,7 @@ export class Leads {
   }
 
   /** Returns the bug that may have caused all else in a trial. A broken rule explains nothing but itself. */
-  #causeOf(trial: Trial): string | undefined {
+  causeOf(trial: Trial): string | undefined {
     const cause = this.#findings.leadsOf(trial).find(({ trace }) => hasEndedEarly(trial) || trace?.role !== "proof");
     return cause && bugOf(cause);
   }
@@ -195,18 +196,22 @@ export class Leads {
   #opens(lead: Lead, trial: Trial): boolean {
     const kept = this.#leads.get(lead.id);
     if (!kept) return true;
-    if (this.#causeOf(trial) !== undefined) return false;
+    if (this.causeOf(trial) !== undefined) return false;
     if ((this.#own.get(lead.id)?.openings ?? 0) > MOST_REOPENINGS) return false;
-    const { groups, known } = this.#findings;
-    if (kept.bug !== undefined) {
-      const isItself = kept.repeats.at(-1)?.step === "strict";
-      return !isItself || !(groups.has(kept.bug) || known.has(kept.bug));
-    }
+    if (kept.bug !== undefined) return !this.#hasErrorOf(kept.bug, trial);
     if (lead.kind === "error" && !kept.hasHarm && showHarm(trial.leads ?? [])) return true;
     if (standingOf(kept).state === "open") return false;
     // Only a provoked error has an explanation that also holds for other trials.
     const isProvoked = kept.repeats.at(-1)?.step === "calm" && trial.run && provocationIn(trial.run.document);
     return !isProvoked;
+  }
+
+  /** Returns true if a trial has an error that has become this finding. No check of the trial fails on it. */
+  #hasErrorOf(bug: string, { leads = [] }: Trial): boolean {
+    const { groups, known } = this.#findings;
+    const errors = leads.flatMap(({ id, kind }) => (kind === "error" && this.#leads.get(id)) || []);
+    const isOfBug = (one: KeptLead) => one.bug === bug && one.repeats.at(-1)?.step === "strict";
+    return (groups.has(bug) || known.has(bug)) && errors.some(isOfBug);
   }
 
   /** Writes a scenario's file, and returns its name. */
@@ -218,17 +223,4 @@ export class Leads {
     this.#scenarios.set(name, kept);
     return name;
   }
-}
-
-/** An error that comes with harm is the likeliest bug, and what a busy machine has shown is the least likely. */
-export function byUrgency(leads: readonly KeptLead[]): KeptLead[] {
-  const rank = ({ lead }: KeptLead) => LEAD_KINDS.indexOf(lead.kind);
-  const isDoubtful = ({ lead }: KeptLead) => Number(lead.wasBusy === true && lead.kind !== "error");
-  return leads.toSorted(
-    (a, b) =>
-      Number(b.hasHarm) - Number(a.hasHarm) ||
-      isDoubtful(a) - isDoubtful(b) ||
-      rank(a) - rank(b) ||
-      b.lead.count - a.lead.count,
-  );
 }

@@ -49,7 +49,8 @@ export interface Coverage {
 /** One busy machine leaves many expectations undecided, and their doubts would crowd out the other reasons. */
 const TROUBLED = "the machine had trouble, such as too little CPU time; fewer --jobs may help";
 
-const isExcused = ({ details = [] }: JudgedExpectation) => details.some(({ kind }) => kind === "machine");
+export const isExcused = ({ details = [] }: Pick<JudgedExpectation, "details">) =>
+  details.some(({ kind }) => kind === "machine");
 
 /** Returns true if an expectation only asks for states, so that it is judged over the whole search. */
 function isAboutStates({ kind, expectation }: JudgedExpectation, customs: Customs): boolean {
@@ -129,7 +130,7 @@ function rulesIn({ expectation, outcome, notJudged, cases = {} }: JudgedExpectat
   ];
 }
 
-function cutsShort(event: RunEvent): boolean {
+export function cutsShort(event: RunEvent): boolean {
   if (event.type === "workload.ended" || event.type === "step.ended") return event.outcome === "failed";
   return event.type === "window.cut";
 }

@@ -49,17 +49,19 @@ export interface LeadResult extends Pick<Lead, "id" | "kind" | "text">, Pick<Sta
   readonly folder: string | null;
 }
 
-/** An error repeats if each of its nodes logs it this often. */
-const REPEATING = 3;
+/** An error repeats if each of its nodes logs it this often. One stopped peer makes a healthy node log a few. */
+const REPEATING = 10;
 /** A lead is gone after this many repeats without it. Each search makes one of them. */
 const MOST_MISSES = 3;
 
 const open = (why: string, next?: Step): Standing => ({ state: "open", why, ...(next && { next }) });
 const explained = (why: string): Standing => ({ state: "explained", why });
-const WAITING = "no repeat has been made yet";
+const WAITING = "its scenario hasn't run again yet";
+const WITH_HARM = "it keeps coming, and with harm";
+const UNPROVOKED = "it keeps coming without faults and wrong input";
 
 export function standingOf(inquiry: Inquiry): Standing {
-  const { lead, bug, hasHarm, repeats } = inquiry;
+  const { lead, bug, hasHarm, provocation, repeats } = inquiry;
   if (bug !== undefined) return { state: "finding", why: `it belongs to the finding ${bug}` };
   const last = (step: Step) => repeats.findLast((one) => one.step === step);
   const isError = lead.kind === "error";
@@ -68,8 +70,8 @@ export function standingOf(inquiry: Inquiry): Standing {
     if (!alone) return open(`the machine was busy, and ${WAITING}`, "alone");
     if (alone.count === 0) return explained("the machine was busy, and a repeat alone didn't show it");
   }
-  if (isError && hasHarm && lead.count >= REPEATING && !last("strict"))
-    return open(`it repeats and comes with harm, but ${WAITING}`, "strict");
+  if (isError && lead.count >= REPEATING && (hasHarm || provocation === null) && !last("strict"))
+    return open(`${hasHarm ? WITH_HARM : UNPROVOKED}; ${WAITING}`, "strict");
   const more = last("more");
   if (!more) return open(repeats.length === 0 ? WAITING : "it waits for a longer repeat", "more");
   if (more.count === null) return open("its repeat couldn't be judged");
@@ -79,7 +81,7 @@ export function standingOf(inquiry: Inquiry): Standing {
 }
 
 function afterMiss({ lead, repeats }: Inquiry): Standing {
-  if (lead.kind === "undecided") return explained("a longer repeat was judged, and passed");
+  if (lead.kind === "undecided") return explained("a longer repeat decided all its checks");
   if (lead.kind === "chance") return explained("a longer repeat with another lottery didn't show it");
   const sinceShown = repeats.slice(repeats.findLastIndex(({ count }) => count) + 1);
   const misses = sinceShown.filter(({ step, count }) => step === "more" && count === 0).length;
@@ -94,11 +96,11 @@ function ofError(
   last: (step: Step) => Repeat | undefined,
 ): Standing {
   const strict = (why: string) => (last("strict") ? open(`${why}, but not in every run`) : open(why, "strict"));
-  if (more.hasHarm && more.count >= REPEATING) return strict("it repeats, and comes with harm");
+  if (more.hasHarm && more.count >= REPEATING) return strict(WITH_HARM);
   const calm = provocation === null ? more : last("calm");
   if (!calm) return open("it came again in a longer repeat", "calm");
   if (calm.count === null) return open(`it came again, and the repeat without ${provocation} couldn't be judged`);
-  if (calm.count >= REPEATING) return strict("it repeats without faults and wrong input");
+  if (calm.count >= REPEATING) return strict(UNPROVOKED);
   if (calm.count > 0) return open("it comes now and then without faults and wrong input");
   if (hasHarm || more.hasHarm) return open(`it needs ${provocation}, and has come with harm`);
   // An error that outlasts its fault may show damage that no check sees.
@@ -107,9 +109,26 @@ function ofError(
   return isPassing ? explained(why) : open(why);
 }
 
+/** Puts the likeliest bugs first: errors that repeat, then harm, and then the rest by how often it came. */
+export function byUrgency<T extends Inquiry>(all: readonly T[]): T[] {
+  const repeats = ({ lead }: T) => Number(lead.kind === "error" && lead.count >= REPEATING);
+  const harms = ({ lead }: T) => Number(isHarm(lead));
+  return all.toSorted(
+    (a, b) =>
+      repeats(b) - repeats(a) ||
+      harms(b) - harms(a) ||
+      Number(b.hasHarm) - Number(a.hasHarm) ||
+      b.lead.count - a.lead.count,
+  );
+}
+
+export function isHarm({ kind }: Lead): boolean {
+  return kind === "undecided" || kind === "tolerance";
+}
+
 /** Returns true if these leads of one run show that something went badly, which the machine doesn't explain. */
 export function showHarm(leads: readonly Lead[]): boolean {
-  return leads.some(({ kind, wasBusy }) => (kind === "undecided" || kind === "tolerance") && !wasBusy);
+  return leads.some((lead) => isHarm(lead) && !lead.wasBusy);
 }
 
 /** Of rivals, one must be refused. */

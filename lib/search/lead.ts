@@ -7,9 +7,9 @@ import { stemOf } from "../evidence/log-groups.ts";
 import { atTime, seconds } from "../evidence/text.ts";
 import { hasTrait } from "../expectations/built-in.ts";
 import type { Evidence } from "../model/expectation.ts";
-import type { Finding } from "../model/verdict.ts";
+import type { Finding, Verdict } from "../model/verdict.ts";
 import type { JudgedExpectation } from "../run/judged.ts";
-import { reasonOf } from "./coverage.ts";
+import { cutsShort, isExcused, reasonOf } from "./coverage.ts";
 
 /**
  * `error`: a line that healthy nodes don't log. `undecided`: a check couldn't decide. `tolerance`: a check passed only
@@ -58,20 +58,31 @@ const TELLING = ["route", "status", "usualError", "operation"];
 /** A silence or a lag of this length is odd, however much its check allows. In ms. */
 const LONG = { silenceMs: 15_000, lagMs: 30_000 };
 
-/**
- * Returns the leads of a run, each once.
- * @param undecided why the run is inconclusive
- */
+type Doubt = Pick<JudgedExpectation, "expectation" | "summary" | "doubt" | "details">;
+
+/** Returns what a run has left undecided. One failure must not hide that, unless it has ended the run early. */
+export function doubtsOf(
+  { verdict, why }: { readonly verdict: Verdict; readonly why: string },
+  judged: readonly JudgedExpectation[],
+  events: Recorded["events"],
+): readonly Doubt[] {
+  const open = judged.filter(({ outcome }) => outcome === "inconclusive");
+  if (verdict === "failed") return events.some(cutsShort) ? [] : open;
+  if (verdict !== "inconclusive") return [];
+  return open.length > 0 ? open : [{ expectation: "the run", summary: why, doubt: why }];
+}
+
+/** Returns the leads of a run, each once. */
 export function leadsIn(
   judged: readonly JudgedExpectation[],
-  undecided: readonly Parameters<typeof reasonOf>[0][],
+  undecided: readonly Doubt[],
   recorded: Recorded,
 ): readonly Lead[] {
   const { events } = recorded;
   const passed = judged.filter(({ outcome }) => outcome === "passed");
   const all: Lead[] = [
     ...judged.flatMap(({ expectation, warnings = [] }) => warnings.flatMap((one) => ofWarning(expectation, one))),
-    ...undecided.map((one): Lead => ({ id: reasonOf(one), kind: "undecided", text: one.summary, count: 1 })),
+    ...undecided.map(ofDoubt),
     ...passed.filter(hasTrait("limitsLag")).flatMap(longLag),
     ...(passed.some(hasTrait("forbidsExits")) ? longSilences(recorded) : []),
     ...handOvers(recorded),
@@ -101,6 +112,12 @@ function ofWarning(expectation: string, { kind: warning, text, atMs, count = 1, 
   }
   const id = [`${expectation}:`, warning, ...TELLING.flatMap((field) => fields[field] ?? [])].join(" ");
   return [{ id, kind: kind ?? "warning", text, count, atMs }];
+}
+
+/** A summary has facts that differ from run to run, so it is no part of the identity. */
+function ofDoubt(one: Doubt): Lead {
+  const doubt = isExcused(one) ? "it fails, but the machine had trouble" : (one.doubt ?? "it can't decide");
+  return { id: reasonOf({ ...one, doubt }), kind: "undecided", text: one.summary, count: 1 };
 }
 
 function longLag({ figures, summary }: JudgedExpectation): Lead[] {

@@ -21,7 +21,7 @@ function searchOf(t: TestContext, drive: string, fromSlot: number) {
 }
 
 test("an unknown error that repeats without a fault becomes a finding whose scenario fails", async (t) => {
-  const { cwd, explore } = searchOf(t, "60s", 0);
+  const { cwd, explore } = searchOf(t, "120s", 0);
   const { code, leads, failures, trials } = await explore("--seed", "1");
   assert.deepEqual([code, trials, leads.map(({ state }) => state)], [1, 1, ["finding"]]);
   const again = await nomosRun(t, ["run", failures[0]?.file ?? "", "--backend", "sim"], { cwd });

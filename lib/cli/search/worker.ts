@@ -23,7 +23,7 @@ import { documentOf, fixedSchedule, withFaults } from "../../search/document.ts"
 import { drawScenario } from "../../search/draw.ts";
 import { leadsOf } from "../../search/failure.ts";
 import { falseAlarmOf } from "../../search/false-alarms.ts";
-import { leadsIn } from "../../search/lead.ts";
+import { doubtsOf, leadsIn } from "../../search/lead.ts";
 import { stateSignals } from "../../search/signals.ts";
 import { startFailure } from "../../search/start-failure.ts";
 import { avoiding } from "../../search/triggers.ts";
@@ -160,9 +160,7 @@ async function runJob(
     { folder: started.folder, plan, events, report, unstarted },
     must(withCustomNodeKind(parts.registry, customs).nodeKinds.get(plan.nodeKind), "the node kind"),
   );
-  const open = judged.filter(({ outcome }) => outcome === "inconclusive");
-  const undecided = open.length > 0 ? open : [{ expectation: "the run", summary: why }];
-  const leads = leadsIn(report.expectations, verdict === "inconclusive" ? undecided : [], { plan, events });
+  const leads = leadsIn(report.expectations, doubtsOf({ verdict, why }, judged, events), { plan, events });
   const isEvidence = verdict === "failed" || (isTrial && leads.length > 0);
   const faults = fixedSchedule(plan, events);
   const run = {

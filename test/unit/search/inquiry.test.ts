@@ -40,7 +40,7 @@ type Answers = Partial<Record<Step, number | null>>;
 
 /** Follows a lead to its end. Each repeat shows it as often as `answers` says. */
 function followed(lead: Partial<Lead>, answers: Answers, facts: Partial<Inquiry> = {}): string {
-  const whole: Lead = { id: "", kind: "error", text: "", count: 5, ...lead };
+  const whole: Lead = { id: "", kind: "error", text: "", count: 20, ...lead };
   let inquiry: Inquiry = { lead: whole, hasHarm: false, provocation: null, repeats: [], ...facts };
   for (let step = standingOf(inquiry).next; step; step = standingOf(inquiry).next) {
     const count = answers[step];
@@ -54,9 +54,10 @@ function followed(lead: Partial<Lead>, answers: Answers, facts: Partial<Inquiry>
 test("an error that repeats becomes a finding if it comes with harm, or if nothing provokes it", () => {
   const faults = { provocation: "faults" } as const;
   assert.equal(followed({}, { strict: 5 }, { ...faults, hasHarm: true }), "strict finding");
-  assert.equal(followed({}, { more: 9, strict: 9 }), "more strict finding");
-  assert.equal(followed({}, { more: 9, calm: 5, strict: 5 }, faults), "more calm strict finding");
-  assert.equal(followed({}, { more: 9, strict: 0 }), "more strict open");
+  assert.equal(followed({}, { strict: 9 }), "strict finding");
+  assert.equal(followed({ count: 6 }, { more: 12, strict: 9 }), "more strict finding");
+  assert.equal(followed({}, { more: 30, calm: 20, strict: 5 }, faults), "more calm strict finding");
+  assert.equal(followed({ count: 6 }, { more: 12, strict: 0 }), "more strict open");
   assert.equal(followed({ count: 1 }, { more: 1 }), "more open");
 });
 
