@@ -49,11 +49,11 @@ export function complaintIn(line: string): Complaint | null {
   return { isError: level === "error", module, message, pieces, template };
 }
 
-/** Returns the start of a template, without the structures and lists whose shape differs from line to line. */
+/** Returns the start of a template, without the structures, lists and further lines whose shape differs from line to line. */
 export function stemOf(template: string): string {
   return template
     .slice(0, STEM_CHARACTERS)
-    .replace(/(?<=.{12})[{[].*/, "")
+    .replace(/(?<=.{12})(?:[{[]|\\n).*/, "")
     .trimEnd();
 }
 

@@ -27,6 +27,7 @@ const STEP_WORDS: Readonly<Record<Step, string>> = {
 interface Work {
   readonly step: Step;
   readonly leads: readonly [KeptLead, ...KeptLead[]];
+  readonly isAlone: boolean;
   /** The time that it is expected to take from all workers together. */
   readonly seconds: number;
 }
@@ -107,7 +108,9 @@ export class FollowUps {
     const works = waiting.flatMap((kept): Work[] => {
       const step = stepOf(kept) ?? "more";
       const ownSeconds = LENGTH[step] * leads.scenarioOf(kept).seconds;
-      const seconds = ownSeconds * (step === "alone" ? jobs : 1);
+      // Other runs must not cause the error that becomes a finding.
+      const isAlone = step === "alone" || (step === "strict" && kept.lead.wasBusy === true);
+      const seconds = ownSeconds * (isAlone ? jobs : 1);
       const budget = budgetMs / 1_000;
       // Even a short search has time for one repeat that is likely to give a finding.
       const isOwed = step === "strict" && this.#seconds === 0;
@@ -118,7 +121,7 @@ export class FollowUps {
         other !== kept &&
         other.scenario === kept.scenario &&
         ((stepOf(other) === step && isChance(other) === isChance(kept)) || (step === "strict" && isHarm(other.lead)));
-      return [{ step, leads: [kept, ...waiting.filter(shares)], seconds }];
+      return [{ step, isAlone, leads: [kept, ...waiting.filter(shares)], seconds }];
     });
     return works.find(({ step }) => step === "strict") ?? works[0];
   }
@@ -126,15 +129,15 @@ export class FollowUps {
   async #repeat(work: Work, signal: AbortSignal): Promise<void> {
     const { session, jobs } = this.#means;
     const { leads, findings, onRun } = this.#parts;
-    const { step, leads: served } = work;
+    const { step, isAlone, leads: served } = work;
     const number = leads.scenarioOf(served[0]).trial;
     const job = { type: "document", document: this.#documentFor(work), asTrial: { themes: [] } } as const;
     const run = () => session.workers.run(job, signal, (ended) => findings.wants(ended, number)).catch(asError);
     const begunAt = session.seconds;
     // Other workers must count on this time before it is used.
     this.#seconds += work.seconds;
-    const trial = await (step === "alone" ? this.#alone(run) : this.beside(run));
-    this.#seconds += (session.seconds - begunAt) * (step === "alone" ? jobs : 1) - work.seconds;
+    const trial = await (isAlone ? this.#alone(run) : this.beside(run));
+    this.#seconds += (session.seconds - begunAt) * (isAlone ? jobs : 1) - work.seconds;
     if (trial.verdict === "interrupted") return;
     this.runs++;
     const fresh = findings.leadsOf(trial).find((failure) => !findings.groups.has(bugOf(failure)));

@@ -53,8 +53,8 @@ const SHARES = { varying: 1 / 3, aiming: 1 / 3, avoiding: 3 / 4 };
 const FIRST_DRAWS = { simulated: 32, real: 8 };
 /** A simulated trial knows the first half of the trials before it, or all but this many. The rest may still run. */
 const MOST_UNKNOWN = 512;
-/** A variation's drive is at most this many times as long as that of a fresh draw has been. */
-const MOST_GROWTH = 1.5;
+/** A variation's drive grows to at most this many times the median of the kept trials. */
+const MOST_GROWTH = 2;
 
 export class Guide {
   readonly mixes: Mixes | undefined;
@@ -73,7 +73,6 @@ export class Guide {
   #known = 0;
   #chosen = 0;
   #mixed = 0;
-  #longestMs = 0;
   #isClosed = false;
 
   /** @throws CodedError NR-HOST-WRITE */
@@ -137,6 +136,7 @@ export class Guide {
     this.#isClosed = true;
     for (const [, trial] of [...this.#ended].sort(([a], [b]) => a - b)) this.#learn(trial);
     this.#ended.clear();
+    if (this.counts.varied > 0) this.#store();
     this.#changes.notify();
   }
 
@@ -196,9 +196,11 @@ export class Guide {
     const { planner } = setting;
     const parent = this.#corpus.take(random);
     if (!parent) return undefined;
-    this.#longestMs ||= Math.max(...this.corpus.trials.map(({ document }) => document.durationMs ?? 0));
+    const { durationMs: parentMs } = parent.document;
+    const drives = this.corpus.trials.map(({ document }) => document.durationMs ?? 0).sort((a, b) => a - b);
+    const usualMs = drives[drives.length >> 1] ?? 0;
     const [least, most] = carried ? [0, Infinity] : space.faultCount;
-    const mostMs = space.lengthens ? MOST_GROWTH * this.#longestMs : (parent.document.durationMs ?? 0);
+    const mostMs = Math.max(parentMs ?? 0, space.lengthens ? MOST_GROWTH * usualMs : 0);
     const fits = (one: WrittenDocument) =>
       (one.durationMs ?? 0) <= mostMs && least <= faultsOf(one).length && faultsOf(one).length <= most;
     const document = varied(parent.document, { seed: `${seed}-${number}`, random, planner }, fits);

@@ -1,4 +1,5 @@
 /** The leads of a search and of those before it, each with the scenario and the logs of its first trial. */
+
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import * as v from "valibot";
@@ -18,6 +19,7 @@ import {
   standingOf,
 } from "../search/inquiry.ts";
 import { LEAD_KINDS, type Lead } from "../search/lead.ts";
+import { failedToStart } from "../search/start-failure.ts";
 import { hasEndedEarly, type Trial } from "../search/trial.ts";
 import { FailureFile } from "./failure-file.ts";
 import type { Findings } from "./findings.ts";
@@ -180,7 +182,9 @@ export class Leads {
     return own;
   }
 
-  #leadsOf({ leads = [] }: Trial): readonly Lead[] {
+  #leadsOf(trial: Trial): readonly Lead[] {
+    // A network that doesn't form is a finding or an error, and has done nothing else.
+    const { leads = [] } = failedToStart(trial) ? {} : trial;
     const hasRoom = ({ id }: Lead) => this.#leads.has(id) || this.#leads.size < MOST_LEADS;
     const [other] = leads.filter((lead) => !hasRoom(lead));
     return [...leads.filter(hasRoom), ...(other ? [{ ...other, id: OTHERS, kind: "warning" as const }] : [])];

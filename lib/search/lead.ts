@@ -1,4 +1,5 @@
 /** Finds what looks odd in a run, but fails none of its checks. */
+
 import { foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
 import { foldSilences } from "../evidence/folds/silence.ts";
 import { Timeline } from "../evidence/folds/timeline.ts";
@@ -6,6 +7,8 @@ import { findWindow } from "../evidence/folds/window.ts";
 import { stemOf } from "../evidence/log-groups.ts";
 import { atTime, seconds } from "../evidence/text.ts";
 import { hasTrait } from "../expectations/built-in.ts";
+import { CLOCK_SLACK_MS } from "../expectations/log-errors/moments.ts";
+import { FAILED_WRITE } from "../expectations/log-errors/read.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Finding, Verdict } from "../model/verdict.ts";
 import type { JudgedExpectation } from "../run/judged.ts";
@@ -81,7 +84,9 @@ export function leadsIn(
   const { events } = recorded;
   const passed = judged.filter(({ outcome }) => outcome === "passed");
   const all: Lead[] = [
-    ...judged.flatMap(({ expectation, warnings = [] }) => warnings.flatMap((one) => ofWarning(expectation, one))),
+    ...judged.flatMap(({ expectation, warnings = [] }) =>
+      warnings.filter((one) => !isOfFullDisk(one, events)).flatMap((one) => ofWarning(expectation, one)),
+    ),
     ...undecided.map(ofDoubt),
     ...passed.filter(hasTrait("limitsLag")).flatMap(longLag),
     ...(passed.some(hasTrait("forbidsExits")) ? longSilences(recorded) : []),
@@ -99,6 +104,16 @@ export function leadsIn(
       ...(wasBusy && { wasBusy }),
     };
   });
+}
+
+/** A node must report a write that fails because the run has filled its disk. */
+function isOfFullDisk({ node, atMs = 0, fields }: Finding, events: Recorded["events"]): boolean {
+  if (!FAILED_WRITE.test(String(fields["message"] ?? ""))) return false;
+  const disks = events.filter((event) => event.type === "node.disk").filter(({ t }) => t <= atMs + CLOCK_SLACK_MS);
+  const isFull = (one: (typeof disks)[number]) =>
+    one.condition === "full" &&
+    !disks.some((later) => later.node === one.node && later.seq > one.seq && later.t < atMs - CLOCK_SLACK_MS);
+  return disks.some((one) => (node ?? one.node) === one.node && isFull(one));
 }
 
 function ofWarning(expectation: string, { kind: warning, text, atMs, count = 1, fields }: Finding): Lead[] {

@@ -23,7 +23,8 @@ const MOST_PANICS = 5;
 /** Most lines are no errors, and this test is much cheaper than reading them. */
 const MAY_MATTER = /ERROR|FATAL|panic|^\{/;
 /** The words in which systems and databases report a write to a full disk. */
-const FAILED_WRITE = /no space left|file too large|disk quota|\bE(?:NOSPC|FBIG|DQUOT)\b|os error 2[78]\b|\bIO error: /i;
+export const FAILED_WRITE =
+  /no space left|disk is full|file too large|disk quota|\bE(?:NOSPC|FBIG|DQUOT)\b|os error 2[78]\b|\bIO error: /i;
 /** One thread may panic this long before another logs the failed write, in ms. */
 const LOGGED_WITHIN_MS = 2_000;
 

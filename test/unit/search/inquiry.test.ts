@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { scenario } from "../../../lib/index.ts";
+import type { RunEvent } from "../../../lib/model/events.ts";
 import type { Finding } from "../../../lib/model/verdict.ts";
 import { type Inquiry, type Step, standingOf } from "../../../lib/search/inquiry.ts";
-import { type Lead, leadsIn } from "../../../lib/search/lead.ts";
+import { doubtsOf, type Lead, leadsIn } from "../../../lib/search/lead.ts";
 import { plannerOf } from "./support.ts";
 
 const written = scenario("calm")
@@ -11,9 +12,9 @@ const written = scenario("calm")
   .build();
 const { plan } = plannerOf(written).resolve(written.document);
 
-function leadsOfWarnings(expectation: string, warnings: readonly Finding[], figures = {}) {
+function leadsOfWarnings(expectation: string, warnings: readonly Finding[], figures = {}, events: RunEvent[] = []) {
   const judged = { expectation, kind: expectation, outcome: "passed", summary: "", limits: {}, findings: [] } as const;
-  return leadsIn([{ ...judged, figures, warnings }], [], { plan, events: [] });
+  return leadsIn([{ ...judged, figures, warnings }], [], { plan, events });
 }
 
 test("an error keeps its identity whatever structure follows it, and counts by node", () => {
@@ -34,6 +35,34 @@ test("repairs, long lags and unknown warnings are leads, but a remark about the 
   assert.deepEqual(["connection-lost", "brand-new", "unsupported"].map(kindsOf), [["repair"], ["warning"], []]);
   const ofLag = (longestLagMs: number) => leadsOfWarnings("keep-up", [], { longestLagMs }).map(({ kind }) => kind);
   assert.deepEqual([4_000, 90_000].map(ofLag), [[], ["tolerance"]]);
+});
+
+test("a failed write is no lead while the run has filled that node's disk", () => {
+  const disks = (["full", "sound"] as const).map(
+    (condition, seq): RunEvent => ({
+      v: 1,
+      seq,
+      t: 10_000 * (seq + 1),
+      type: "node.disk",
+      node: "validator-0",
+      condition,
+    }),
+  );
+  const isLead = (node: string, atMs: number, message = "No space left on device") =>
+    leadsOfWarnings("log-errors", [{ kind: "log-error", text: "", node, atMs, fields: { message } }], {}, disks)
+      .length > 0;
+  assert.equal(isLead("validator-0", 15_000), false);
+  assert.ok(
+    isLead("validator-1", 15_000) && isLead("validator-0", 30_000) && isLead("validator-0", 15_000, "bad block"),
+  );
+});
+
+test("a failure hides no undecided check of its run, unless it has ended the run early", () => {
+  const open = { expectation: "agreement", kind: "agreement", summary: "", figures: {}, limits: {}, findings: [] };
+  const cut = { type: "window.cut" } as RunEvent;
+  const doubts = (events: RunEvent[]) =>
+    doubtsOf({ verdict: "failed", why: "" }, [{ ...open, outcome: "inconclusive" }], events);
+  assert.deepEqual([doubts([]).length, doubts([cut]).length], [1, 0]);
 });
 
 type Answers = Partial<Record<Step, number | null>>;
