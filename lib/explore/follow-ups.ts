@@ -132,7 +132,10 @@ export class FollowUps {
     const { step, isAlone, leads: served } = work;
     const number = leads.scenarioOf(served[0]).trial;
     const job = { type: "document", document: this.#documentFor(work), asTrial: { themes: [] } } as const;
-    const run = () => session.workers.run(job, signal, (ended) => findings.wants(ended, number)).catch(asError);
+    // The scenario of a strict repeat belongs to a finding.
+    const hasNews = (ended: Trial) => step !== "strict" && leads.wants(leads.onlyNew(ended));
+    const keeps = (ended: Trial) => findings.wants(ended, number) || hasNews(ended);
+    const run = () => session.workers.run(job, signal, keeps).catch(asError);
     const begunAt = session.seconds;
     // Other workers must count on this time before it is used.
     this.#seconds += work.seconds;
@@ -148,7 +151,10 @@ export class FollowUps {
     for (const { lead } of served) this.#again.delete(lead.id);
     // A later trial may have given a lead another scenario meanwhile.
     const isCurrent = ({ lead }: KeptLead) => leads.all.some((kept) => kept.lead === lead);
-    leads.update(changed.filter(isCurrent));
+    const isBeside = (kept: KeptLead) => kept.scenario === served[0].scenario && !served.includes(kept);
+    const grown = step === "alone" ? leads.all.filter(isBeside).flatMap((kept) => grownIn(kept, trial)) : [];
+    leads.update([...changed.filter(isCurrent), ...grown]);
+    if (hasNews(trial)) leads.add(leads.onlyNew(trial), { trial: number, seconds: session.seconds - begunAt });
   }
 
   #documentFor({ step, leads: served }: Work): WrittenDocument {
@@ -173,11 +179,18 @@ const isChance = ({ lead }: KeptLead) => lead.kind === "chance";
 
 function repeatOf({ lead }: KeptLead, step: Step, trial: Trial): Repeat {
   const { verdict, leads = [] } = trial;
-  // Another doubt can hide an undecided check, but no line of a log.
-  const isHidden = lead.kind === "undecided" && leads.some(({ kind }) => kind === "undecided");
+  // An undecided check can hide other harm, but no line of a log.
+  const isHidden = isHarm(lead) && leads.some(({ kind }) => kind === "undecided");
   const isWhole = verdict !== "error" && !hasEndedEarly(trial) && !isHidden;
   const count = leads.find(({ id }) => id === lead.id)?.count ?? (isWhole ? 0 : null);
   return { step, count, hasHarm: showHarm(leads) };
+}
+
+/** A busy machine slows the nodes, so the same scenario may show an error far more often when it runs alone. */
+function grownIn(kept: KeptLead, { leads = [] }: Trial): KeptLead[] {
+  const again = leads.find(({ id, kind }) => kind === "error" && id === kept.lead.id);
+  if (!again || again.count <= kept.lead.count) return [];
+  return [{ ...kept, lead: { ...kept.lead, count: again.count }, hasHarm: kept.hasHarm || showHarm(leads) }];
 }
 
 /** `fresh` is a bug that no earlier run has shown, and `cause` one that has crashed or delayed the repeat's nodes. */

@@ -142,6 +142,11 @@ export class Leads {
     return this.#leadsOf(trial).some((lead) => this.#opens(lead, trial));
   }
 
+  /** Returns a repeat with only those leads that no run has shown before. */
+  onlyNew(repeat: Trial): Trial {
+    return { ...repeat, leads: repeat.leads?.filter(({ id }) => !this.#leads.has(id)) ?? [] };
+  }
+
   add(trial: Trial, origin: Pick<LeadScenario, "trial" | "seconds">): void {
     const { run, leads = [] } = trial;
     if (!run) return;
