@@ -7,14 +7,12 @@ import { writeFileAtomicallySync } from "../host/files/atomic-files.ts";
 import { attempt } from "../host/files/attempt.ts";
 import { writeError } from "../host/files/disk-errors.ts";
 import { isOwnFile, isTaken } from "../host/files/own-files.ts";
-import { quoteWord } from "../host/programs/command-words.ts";
 import { isScript } from "../loader/formats.ts";
 import { type LoadedScenario, tasksFileBeside } from "../loader/loader.ts";
 import { hasSteps } from "../model/steps.ts";
 import { knownExpectations } from "../plan/pieces.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import type { WrittenDocument } from "../plan/written.ts";
-import { actionsOf } from "../search/actions.ts";
 import { faultsOf, isChaos } from "../search/document.ts";
 import { Experiments } from "../search/experiments.ts";
 import { type Failure, identityOf, withFormerName } from "../search/failure.ts";
@@ -24,11 +22,12 @@ import { harmOf } from "../search/harm.ts";
 import { isUnedited } from "../search/markdown.ts";
 import { resolvedIfValid } from "../search/planner.ts";
 import { type Lender, scenarioSource } from "../search/print.ts";
+import type { Move } from "../search/requests.ts";
 import type { Rate } from "../search/shrink.ts";
 import { comment } from "../search/source-text.ts";
 import { stepsInWords } from "../search/steps-in-words.ts";
-import type { Request } from "../search/story.ts";
 import type { SearchSession, SearchSetting } from "./context.ts";
+import { BodyFiles, curlLines, hasOnlyRequests } from "./curl-lines.ts";
 
 export interface PageFacts extends Pick<FindingFacts, "build" | "folder" | "symptoms" | "joined" | "otherRuns"> {
   readonly shrunk?:
@@ -89,6 +88,8 @@ export class FailureFile {
   #written:
     | { readonly document: WrittenDocument; readonly smallest: WrittenDocument; readonly source: string }
     | undefined;
+  /** The first form that it wrote. The run of its failure had this one. */
+  #first: WrittenDocument | undefined;
   /** The text that the file had at first, if there was one. */
   readonly #found: string | undefined;
 
@@ -130,6 +131,7 @@ export class FailureFile {
     const source = scenarioSource(hide(document), hide(heading), hide(lender));
     writeFileAtomicallySync(this.path, source);
     this.#written = { document, smallest, source };
+    this.#first ??= document;
   }
 
   /** What it wrote last; undefined if it has written nothing. */
@@ -140,7 +142,8 @@ export class FailureFile {
   /** Removes the scenario and its page, and returns true. It leaves both if the user has changed one. */
   remove(): boolean {
     if (!isOwnFile(this.path, (text) => text === this.#written?.source) || !this.mayWritePage) return false;
-    for (const path of [this.path, pageOf(this.path)]) rmSync(path, { force: true });
+    rmSync(this.path, { force: true });
+    this.#changePage(() => rmSync(pageOf(this.path), { force: true }));
     return true;
   }
 
@@ -194,19 +197,22 @@ export class FailureFile {
       source,
       file: this.shown,
       command: this.command,
-      requests: resolved && hasOnlyRequests(document) ? this.#requestLines(described.failure, resolved) : [],
       folder: own,
       otherRuns: [...first, ...otherRuns],
       snapshot: document.snapshot,
     };
-    writeFileAtomicallySync(pageOf(this.path), findingPage(this.#session.hide(facts)));
+    const { moves = [] } = described.failure.trace?.story ?? {};
+    // The requests of another form of the scenario may name nodes and notes that this one lacks.
+    const isRepeatable = resolved && hasOnlyRequests(document) && (shrunk?.shownBy || document === this.#first);
+    this.#changePage((files) => {
+      const requests = isRepeatable ? this.#requestLines(moves, resolved, files) : [];
+      writeFileAtomicallySync(pageOf(this.path), findingPage(this.#session.hide({ ...facts, requests })));
+    });
   }
 
   /** Returns the commands that start the network and send the requests of a failure. */
-  #requestLines({ trace }: Failure, { plan }: ResolvedPlan): string[] {
-    const { requests = [], isAfterRestart } = trace?.story ?? {};
-    if (requests.length === 0 || isAfterRestart || requests.some(({ path }) => path === undefined)) return [];
-    const { flags } = this.#setting;
+  #requestLines(moves: readonly Move[], resolved: ResolvedPlan, files: BodyFiles): string[] {
+    const [{ flags, planner }, { plan }] = [this.#setting, resolved];
     // Simulated nodes can't stay up.
     const backend = this.#setting.isSimulated(plan) ? flags.indexOf("--backend") : -1;
     const up = this.#session.commandLine([
@@ -214,26 +220,17 @@ export class FailureFile {
       this.shown,
       ...(backend < 0 ? flags : flags.with(backend + 1, "local")),
     ]);
-    const indexOf = (node: string) => plan.topology.nodes.findIndex(({ name }) => name === node);
-    const curl = ({ node, method = "GET", path = "", body }: Request) => {
-      const data = body === undefined ? [] : ["-H", "content-type: application/json", "--data-raw", body];
-      return [
-        `curl -gi --path-as-is -X ${method} "$(api ${indexOf(node)})"${quoteWord(path)}`,
-        ...data.map(quoteWord),
-      ].join(" ");
-    };
-    return [
-      `UP=$(${up} --json)`,
-      `api() { echo "$UP" | jq -r ".nodes[$1].api"; }`,
-      ...requests.map(curl),
-      "nomos-run down latest",
-    ];
+    return curlLines(moves, { plan, nodeKind: planner.kindOf(resolved), up }, files);
   }
-}
 
-function hasOnlyRequests(document: WrittenDocument): boolean {
-  const actions = actionsOf(document);
-  return document.workloads.length === 1 && actions.length > 0 && actions.every(({ action }) => "route" in action);
+  /** Changes the page, and then removes the files of bodies that it no longer names. */
+  #changePage(change: (files: BodyFiles) => void): void {
+    const page = pageOf(this.path);
+    const earlier = attempt(() => readFileSync(page, "utf8")) ?? "";
+    const files = new BodyFiles(page, pageOf(this.shown), this.#session.hide);
+    change(files);
+    files.removeOthers(earlier);
+  }
 }
 
 /** Returns what the failed check demands, as `plan` says it. */

@@ -1,7 +1,7 @@
 /** The terms in which workloads write any transaction. A node kind only prices, encodes and signs them. */
 
 import type { Signer } from "../chain/keys.ts";
-import type { ChannelId, Hex32, MessageId, NotePublicKey, TxHash } from "../chain/types.ts";
+import type { ChannelId, HeaderId, Hex32, MessageId, NotePublicKey, TxHash } from "../chain/types.ts";
 import type { RunningNode } from "./cluster.ts";
 import type { Output, OwnedNote } from "./ledger.ts";
 import type { NodeResponse } from "./node-client.ts";
@@ -122,11 +122,25 @@ export interface OperationsClient {
   claim?(signal: AbortSignal): Promise<ClaimAnswer>;
 }
 
+/** What somebody needs to send a transaction with `curl`, and to wait for its block. */
+export interface OverHttp {
+  /**
+   * Returns the POST request that submits a transaction, and a text that only a block with it has. Null if a new network
+   * of the same plan wouldn't take it.
+   */
+  submission(tx: BuiltTx): { readonly path: string; readonly body: string; readonly mark: string } | null;
+  /** The route that tells a node's tip and height. */
+  readonly infoPath: string;
+  /** Returns the request for a block. It is a POST if it has a body. */
+  block(id: HeaderId): { readonly path: string; readonly body?: string };
+}
+
 /** The operations of one chain, for the named wallets. */
 export interface ChainOperations {
   readonly features: readonly ChainFeature[];
   readonly limits: ChainLimits;
   /** Returns the id of a message, which is the parent of the channel's next message. */
   tipAfter(act: Extract<Act, { type: "message" }>): MessageId;
+  readonly overHttp: OverHttp;
   at(node: RunningNode): OperationsClient;
 }

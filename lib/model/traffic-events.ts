@@ -199,6 +199,18 @@ export const TRAFFIC_EVENTS = {
     tx: v.optional(id),
     said: v.optional(v.string()),
   }),
+  /**
+   * A wallet with a list of operations submits a transaction. The first few have this event. `body` is in pieces, each
+   * with its number of repeats. Only a block with the transaction has the text `mark`.
+   */
+  "operation.sent": v.object({
+    tx: id,
+    node: id,
+    wallet: int,
+    path: v.string(),
+    body: v.array(v.tuple([v.string(), int])),
+    mark: v.string(),
+  }),
   /** A node was offered a transaction. `again` is set if that node had accepted it before. */
   "operation.offered": v.object({
     tx: id,

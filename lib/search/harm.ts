@@ -56,7 +56,7 @@ export function harmOf(symptoms: readonly Failure[], needs: readonly Need[], has
     const { role = "proof", rule = "", flaw = "", story } = trace ?? {};
     const stops = role === "crash" || STANDSTILL.includes(rule);
     if (MONEY.includes(rule) && !FLAWS_OF_FORM.includes(flaw)) return "money";
-    if (FATAL_REQUEST.includes(rule) || (stops && (isSent || story?.requests))) return "attack";
+    if (FATAL_REQUEST.includes(rule) || (stops && (isSent || story?.isAfterRequest))) return "attack";
     if (stops) return role === "crash" ? "crash" : "standstill";
     if (isExpectationThat("forbidsForks")({ kind })) return "fork";
     return role === "proof" ? "rule" : "lateness";

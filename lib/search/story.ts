@@ -5,6 +5,7 @@ import { findWindow } from "../evidence/folds/window.ts";
 import { counted } from "../evidence/text.ts";
 import type { EventOf, RunEvent } from "../model/events.ts";
 import type { Finding } from "../model/verdict.ts";
+import { type Move, movesOf } from "./requests.ts";
 
 /** Something that happened before a failure: to the node at fault, to another node, or as traffic. */
 export interface Trigger {
@@ -30,16 +31,10 @@ export interface Story {
   readonly restartedAt?: number | undefined;
   /** Set if the run had started this node again, because a request for a known panic had ended it. */
   readonly revived?: { readonly node: string; readonly downMs: number } | undefined;
-  /** The odd request that the node mishandled, after the earlier ones of the run if those are few. */
-  readonly requests?: readonly Request[] | undefined;
-}
-
-/** It has no path if it is too long to quote, or if an earlier version recorded it. */
-export interface Request {
-  readonly node: string;
-  readonly method?: string | undefined;
-  readonly path?: string | undefined;
-  readonly body?: string | undefined;
+  /** True if the node mishandled an odd request. */
+  readonly isAfterRequest?: boolean;
+  /** Repeats the run with requests alone. Empty if the run had a restart, or too many requests. */
+  readonly moves?: readonly Move[];
 }
 
 interface Trouble {
@@ -58,7 +53,6 @@ export const NOTICE_MS = 30_000;
 const SOON_MS = 5_000;
 const MOST_OF_A_KIND = 4;
 const MOST_MOMENTS = 24;
-const MOST_QUOTED = 4_000;
 
 export function storyOf(
   { role, node, atMs }: Trouble,
@@ -88,7 +82,8 @@ export function storyOf(
     isAfterRestart: starts.length > 0,
     restartedAt: own && own.start > 1 ? own.t : undefined,
     revived: revival(node === undefined ? starts.at(-1) : own, past),
-    requests: request && requestsUpTo(request, events),
+    isAfterRequest: request !== undefined,
+    moves: starts.length > 0 ? [] : movesOf(events, until, request),
   };
 }
 
@@ -207,13 +202,6 @@ function requestOf({ role, node, atMs }: Trouble, violation: Finding | undefined
   if (role === "crash") return asked.findLast((one) => (one.status ?? 500) >= 500 && isLastOf(one, atMs + SOON_MS));
   const { route, field, oddity } = violation?.fields ?? {};
   return asked.find((one) => one.t === atMs && one.route === route && one.field === field && one.oddity === oddity);
-}
-
-function requestsUpTo(last: EventOf<"request.answered">, events: readonly RunEvent[]): Request[] {
-  const all = events.filter((one) => one.type === "request.answered").filter(({ seq }) => seq <= last.seq);
-  return (all.length <= MOST_OF_A_KIND ? all : [last]).map(({ node, method, path = "", body }) =>
-    path !== "" && path.length + (body?.length ?? 0) <= MOST_QUOTED ? { node, method, path, body } : { node },
-  );
 }
 
 function ofRequest({ node, route, field, oddity, sentAt, status, said }: EventOf<"request.answered">): Happening {

@@ -50,10 +50,18 @@ export function logosOperations({ chain }: Pick<Plan, "chain">): ChainOperations
       blockTxs: ECONOMY.max_transactions,
     },
     tipAfter: (act) => idOfAct(act),
+    overHttp: {
+      // The digest of a fork may cover the genesis, which has the time at which its network started.
+      submission: ({ id, body }) =>
+        v.is(boundSchema, body) ? null : { path: LOGOS_ROUTES.submit.path, body: JSON.stringify(body), mark: id },
+      infoPath: LOGOS_ROUTES.info.path,
+      block: (id) => ({ path: LOGOS_ROUTES.block.path.replace("{id}", id) }),
+    },
     at: ({ planned, client }) => operationsClient(planned.name, client),
   };
 }
 
+const boundSchema = v.object({ mantle_tx: v.object({ fork_digest: v.string() }) });
 const transferSchema = v.object({
   inputs: v.array(v.string()),
   outputs: v.array(v.object({ value: v.number(), pk: v.string() })),

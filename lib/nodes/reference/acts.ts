@@ -1,4 +1,6 @@
 import { MAX_BLOCK_TXS, MAX_COUNT } from "../../chain/encoding.ts";
+import { ROUTES } from "../../chain/http/routes.ts";
+import { signedTxToJson } from "../../chain/json.ts";
 import { MAX_BLOCK_BYTES } from "../../chain/ledger.ts";
 import { ledgerHash, messageId, noteId, txHash } from "../../chain/suite.ts";
 import type { Op, SignedTx } from "../../chain/types.ts";
@@ -27,6 +29,16 @@ export function embeddedOperations({ seed, wallets }: Plan): ChainOperations {
       blockTxs: MAX_BLOCK_TXS,
     },
     tipAfter: (act) => messageId(must(opsOf(act)[0], "a message")),
+    overHttp: {
+      submission({ body }) {
+        const tx = body as SignedTx;
+        // A block doesn't list the ids of its transactions, but it has their signatures.
+        const mark = tx.ledgerProof.subarray(32, 48).join();
+        return { path: ROUTES.submit.path, body: JSON.stringify(signedTxToJson(tx)), mark };
+      },
+      infoPath: ROUTES.chainInfo.path,
+      block: (id) => ({ path: ROUTES.block.path, body: JSON.stringify(id) }),
+    },
     at: ({ client }) => ({
       prices: async () => () => 0,
       build: async (acts) => build(acts, owners),

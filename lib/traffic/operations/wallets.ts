@@ -11,6 +11,7 @@ import { limitsOf, OPERATION_WALLETS, type OperationsOptions, sendable } from ".
 import { Outbox } from "./outbox.ts";
 import { PLAINEST } from "./plainest.ts";
 import { Probe, type Probed } from "./probe.ts";
+import { SentLog } from "./sent-log.ts";
 
 const isOfChannels = (feature: ChainFeature | null) => feature === "channels" || feature === "channel-notes";
 
@@ -19,6 +20,7 @@ export class OperationWallets {
   readonly #options: OperationsOptions;
   readonly #chain: ChainOperations;
   readonly #named: NamedWallets;
+  readonly #sent = new SentLog();
   readonly all: readonly OwnWallet[];
   #features: readonly ChainFeature[];
   /** The types of operation that blocks took before the drive. Undefined if there was no probe. */
@@ -113,19 +115,8 @@ export class OperationWallets {
     const others = this.all.filter((other) => other !== wallet).map(({ key }) => key);
     const canSend = (type: Probed) =>
       this.#taken?.has(type) ?? (type !== "move" || this.#features.includes("channel-notes"));
-    const action = new ActionRun(
-      n,
-      { seed, age },
-      {
-        ctx,
-        chain: this.#chain,
-        limits: this.limits,
-        wallet,
-        others,
-        node,
-        canSend,
-      },
-    );
+    const chain = this.#options.actions ? this.#sent.through(this.#chain, this.all.indexOf(wallet), ctx) : this.#chain;
+    const action = new ActionRun(n, { seed, age }, { ctx, chain, limits: this.limits, wallet, others, node, canSend });
     try {
       wallet.note ??= (await this.#named.at(node.client).notes(wallet.key, ctx.signal)).toSorted(
         (a, b) => b.value - a.value,

@@ -1,0 +1,29 @@
+/** A text as pieces, each with the number of times that it follows itself. */
+export type PackedText = readonly (readonly [piece: string, times: number])[];
+
+/** The longest pattern that is found. */
+const PATTERN = 512;
+
+/** Shortens a text by its repeats. The large requests of workloads are mostly one short pattern. */
+export function packed(text: string): [string, number][] {
+  const pieces: [string, number][] = [];
+  let from = 0;
+  for (let at = 0; at + 3 * PATTERN <= text.length; at = Math.max(from, at + PATTERN)) {
+    const period = 1 + text.slice(at + 1, at + 2 * PATTERN).indexOf(text.slice(at, at + PATTERN));
+    if (period === 0) continue;
+    const piece = text.slice(at, at + period);
+    let times = 1;
+    while (text.startsWith(piece, at + times * period)) times++;
+    pieces.push([text.slice(from, at), 1], [piece, times]);
+    from = at + times * period;
+  }
+  return [...pieces, [text.slice(from), 1]];
+}
+
+export function unpacked(pieces: PackedText): string {
+  return pieces.map(([piece, times]) => piece.repeat(times)).join("");
+}
+
+export function packedLength(pieces: PackedText): number {
+  return pieces.reduce((sum, [piece]) => sum + piece.length, 0);
+}
