@@ -19,7 +19,13 @@ interface InChannel {
 
 /** One operation of a transaction. The key that a note names signs for it. */
 export type Act =
-  | { readonly type: "transfer"; readonly inputs: readonly OwnedNote[]; readonly outputs: readonly Output[] }
+  | {
+      readonly type: "transfer";
+      readonly inputs: readonly OwnedNote[];
+      readonly outputs: readonly Output[];
+      /** The wallet that sends it. It signs if there are no inputs. */
+      readonly author?: NotePublicKey;
+    }
   | {
       readonly type: "message";
       readonly channel: ChannelId;

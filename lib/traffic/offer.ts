@@ -20,18 +20,6 @@ export interface Refusal {
   readonly isUnanswered?: true;
 }
 
-/** The delivery state of a transaction that may have to be resent. */
-export interface Offered {
-  /** True while the transaction is being offered to nodes. */
-  offering: boolean;
-  /** Height of the canonical chain when the transaction was last offered. */
-  offeredAt: number;
-  /** The last node that accepted the transaction; undefined if none has. */
-  node: string | undefined;
-  /** When it did, in ms on the run's clock. */
-  acceptedAt?: number;
-}
-
 interface Offer {
   /** The node to try last, because it accepted the transaction before and lost it. */
   readonly avoid?: string | undefined;

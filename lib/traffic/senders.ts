@@ -6,13 +6,12 @@ import type { BlockFeed, HeadChange } from "../model/feed.ts";
 import { hasOwnPace } from "../model/node-kind.ts";
 import type { RunContext } from "../model/run-context.ts";
 import { blockIntervalMs } from "../plan/forecast.ts";
-import { type Offered, offerToNodes, type Refusal, requestError } from "./offer.ts";
+import { type Refusal, requestError } from "./offer.ts";
 import { type PlannedStart, type Schedule, transactionLoop } from "./open-loop.ts";
+import { isOverdue, type Offered, offerScheduled } from "./resend.ts";
 import { allIncluded, fittedShare, untilOver, WorkloadStage } from "./stage.ts";
 import { recordMempoolRules, traceWaiting } from "./tracing.ts";
 
-/** An accepted transaction is resent to another node if this many blocks pass without including it. */
-const PATIENCE_BLOCKS = 5;
 /** On real nodes, a send waits for a free sender for the mean time of this many blocks. */
 const WAIT_BLOCKS = 6;
 
@@ -26,9 +25,8 @@ export interface TxSender {
 }
 
 /** A transaction on its way into the chain. */
-interface Sent extends Offered {
+interface Sent extends Offered, PlannedStart {
   readonly sender: TxSender;
-  readonly start: PlannedStart;
   /** The ids of all attempts. */
   readonly txs: Set<TxHash>;
 }
@@ -86,7 +84,7 @@ export class Senders {
         const sender = this.#next();
         if (!sender)
           return `no ${what} is free: all ${this.#queue.length} have a transaction that isn't in the chain yet`;
-        const sent = { sender, start, txs: new Set<TxHash>(), offering: false, offeredAt: 0, node: undefined };
+        const sent = { ...start, sender, txs: new Set<TxHash>(), offering: false, offeredAt: 0, node: undefined };
         this.#pending.add(sent);
         stage.tasks.add(this.#offer(stage, sent));
         return null;
@@ -108,7 +106,7 @@ export class Senders {
   async settle(ctx: RunContext): Promise<void> {
     const pending = () => {
       const [first] = this.#pending;
-      return first ? `${this.#pending.size} are missing, the first is number ${first.start.n}` : null;
+      return first ? `${this.#pending.size} are missing, the first is number ${first.n}` : null;
     };
     await this.#resendDuring(ctx, () => allIncluded(ctx, "transaction", pending));
   }
@@ -167,52 +165,35 @@ export class Senders {
   #offerOverdue(stage: WorkloadStage): void {
     const { height } = stage.ctx.feed.head();
     const asked = new Set<TxSender>();
-    for (const sent of [...this.#pending].toSorted((a, b) => a.start.n - b.start.n)) {
+    for (const sent of [...this.#pending].toSorted((a, b) => a.n - b.n)) {
       if (asked.has(sent.sender)) continue;
       asked.add(sent.sender);
-      if (!sent.offering && height - sent.offeredAt >= PATIENCE_BLOCKS) stage.tasks.add(this.#offer(stage, sent));
+      if (!sent.offering && isOverdue("built transaction", sent.offeredAt, height))
+        stage.tasks.add(this.#offer(stage, sent));
     }
   }
 
-  async #offer({ ctx, random }: WorkloadStage, sent: Sent): Promise<void> {
-    const { events, feed, signal } = ctx;
-    const { n, intended } = sent.start;
-    const workload = this.#workload;
-    let attempt = "";
-    const submitting = (node: string) => {
-      attempt = requestId(workload, this.#attempts++);
-      events.emit("tx.submitted", { workload, n, tx: attempt, node, intended });
-    };
-    const refused = (node: string, reason: string, final: boolean) => {
-      sent.offeredAt = feed.head().height;
-      events.emit("tx.refused", { tx: attempt, node, reason, final });
-    };
-    sent.offering = true;
-    const offer = { avoid: sent.node, submitting, refused };
-    const taken = await offerToNodes(ctx, random, offer, signal, (node) => this.#send(node, sent, signal));
-    sent.offering = false;
-    if (taken) {
-      const { tx } = taken.answer;
-      events.emit("tx.accepted", { tx: attempt, node: taken.node, made: tx });
-      sent.offeredAt = feed.head().height;
-      sent.node = taken.node;
-      sent.acceptedAt = ctx.clock.now();
-      sent.txs.add(tx);
-      this.#byTx.set(tx, sent);
-      this.#numbers.set(tx, n);
-      // The transaction may have reached a block before the node's response.
-      this.#place(sent, feed);
-    } else if (sent.txs.size === 0) {
-      if (attempt === "") events.emit("tx.missed", { workload, n, intended, why: "no node was running to accept it" });
-      this.#pending.delete(sent);
-    }
+  async #offer(stage: WorkloadStage, sent: Sent): Promise<void> {
+    const isTaken = await offerScheduled(stage, sent, {
+      nextId: () => requestId(this.#workload, this.#attempts++),
+      submit: (node) => this.#send(node, sent, stage.ctx.signal),
+      onAccepted: ({ made }) => {
+        sent.txs.add(made);
+        this.#byTx.set(made, sent);
+        this.#numbers.set(made, sent.n);
+        // The transaction may have reached a block before the node's response.
+        this.#place(sent, stage.ctx.feed);
+      },
+    });
+    if (!isTaken) this.#pending.delete(sent);
   }
 
-  async #send(node: RunningNode, { sender, start }: Sent, signal: AbortSignal): Promise<SentAnswer> {
+  async #send(node: RunningNode, sent: Sent, signal: AbortSignal): Promise<{ readonly made: TxHash } | Refusal> {
     try {
-      const answer = await sender.send(node, start, signal);
-      const earlier = "tx" in answer ? this.#numbers.get(answer.tx) : undefined;
-      if (earlier === undefined || earlier === start.n) return answer;
+      const answer = await sent.sender.send(node, sent, signal);
+      if ("refused" in answer) return answer;
+      const earlier = this.#numbers.get(answer.tx) ?? sent.n;
+      if (earlier === sent.n) return { made: answer.tx };
       // A wallet spends the same note again if its node hasn't seen the block with the first transaction.
       return { refused: `the node lags behind the chain and rebuilt transaction ${earlier}` };
     } catch (thrown) {

@@ -3,7 +3,7 @@ import { CodedError } from "../core/errors.ts";
 import { tracedFromMs } from "../evidence/folds/traces.ts";
 import type { RunningNode } from "../model/cluster.ts";
 import type { RunContext } from "../model/run-context.ts";
-import type { Offered } from "./offer.ts";
+import type { Offered } from "./resend.ts";
 import type { WorkloadStage } from "./stage.ts";
 
 /** These limits keep the questions from adding to an overload. */

@@ -10,7 +10,6 @@ import type { Act, ChannelSignature } from "../../model/operations.ts";
 import { quic } from "../real/network.ts";
 import { encodeInscription, encodeLedgerTx, type JsonNote } from "../real/transaction.ts";
 import { encodeDeclaration, idOfDeclaration } from "./declarations.ts";
-import { ECONOMY } from "./economy.ts";
 
 /** The signatures that an operation needs. */
 interface Signing {
@@ -24,7 +23,6 @@ export interface EncodedAct extends Signing {
   readonly opcode: number;
   readonly payload: () => object;
   readonly bytes: Uint8Array;
-  readonly gas: number;
   /** The notes that it makes. */
   readonly outputs?: readonly Output[];
   /** The notes that it frees. They keep their ids. */
@@ -46,7 +44,6 @@ export const USUAL_FORMS: ActForms = { chainsConfigurations: false, hasChannelBa
 /** What a node lists of a declaration. Builds derive both values in different ways. */
 export type Listed = Pick<Declaration, "id" | "nonce">;
 
-const GAS = ECONOMY.gas_profile;
 const idsOf = (notes: readonly OwnedNote[]) => notes.map(({ id }) => id);
 const ownersOf = (notes: readonly OwnedNote[]) => notes.map(({ pk }) => pk);
 const plain = (notes: readonly Output[]) => notes.map(({ value, pk }) => ({ value, pk }));
@@ -62,14 +59,15 @@ export function encodeAct(act: Act, forms = USUAL_FORMS, listed?: Listed): Encod
     case "transfer": {
       const payload = { inputs: idsOf(act.inputs), outputs: plain(act.outputs) };
       const { outputs } = payload;
-      const owners = ownersOf(act.inputs);
-      return { opcode: 0, payload: () => payload, bytes: encodeLedgerTx(payload), gas: GAS.transfer, owners, outputs };
+      // The node accepts a proof with fewer keys than inputs, but never includes it.
+      const owners = act.inputs.length === 0 && act.author ? [act.author] : ownersOf(act.inputs);
+      return { opcode: 0, payload: () => payload, bytes: encodeLedgerTx(payload), owners, outputs };
     }
     case "message": {
       const { channel: channel_id, parent, inscription, signer } = act;
       const fields = { channel_id, inscription, parent, signer: signer.key };
       const payload = () => ({ ...fields, inscription: bytesToHex(inscription) });
-      return { opcode: 17, payload, bytes: encodeInscription(fields), gas: GAS.channel_inscribe, signer };
+      return { opcode: 17, payload, bytes: encodeInscription(fields), signer };
     }
     case "configure": {
       const { channel, keys, threshold, transferThreshold = threshold, signatures } = act;
@@ -91,17 +89,17 @@ export function encodeAct(act: Act, forms = USUAL_FORMS, listed?: Listed): Encod
         transfer_threshold: transferThreshold,
         withdraw_threshold: transferThreshold,
       });
-      return { opcode: 16, payload, bytes, gas: GAS.channel_config * signatures.length, signatures };
+      return { opcode: 16, payload, bytes, signatures };
     }
     case "deposit": {
       const { channel, inputs } = act;
       const payload = () => ({ channel_id: channel, inputs: idsOf(inputs), metadata: [] });
       const bytes = withInputs(channel, inputs).u32(0).finish();
-      return { opcode: 18, payload, bytes, gas: GAS.channel_deposit, owners: ownersOf(inputs), outputs: inputs };
+      return { opcode: 18, payload, bytes, owners: ownersOf(inputs), outputs: inputs };
     }
     case "withdraw": {
       const { channel, inputs, signatures } = act;
-      const signed = { opcode: 19, gas: GAS.channel_withdraw * signatures.length, signatures };
+      const signed = { opcode: 19, signatures };
       if (forms.hasChannelBalances) {
         // No channel gets more than one withdrawal.
         const paid = { channel_id: channel, outputs: plain(inputs), withdraw_nonce: 0 };
@@ -114,9 +112,8 @@ export function encodeAct(act: Act, forms = USUAL_FORMS, listed?: Listed): Encod
       const { channel, signatures } = act;
       const notes = { inputs: idsOf(act.inputs), outputs: plain(act.outputs) };
       const bytes = new Writer().id(channel).bytes(encodeLedgerTx(notes)).finish();
-      const gas = GAS.channel_transfer * signatures.length;
       const payload = () => ({ channel_id: channel, ...notes });
-      return { opcode: 20, payload, bytes, gas, signatures, outputs: notes.outputs };
+      return { opcode: 20, payload, bytes, signatures, outputs: notes.outputs };
     }
     case "declare":
     case "retire":
@@ -150,13 +147,13 @@ function encodeProvider(
   if (type === "declare") {
     const bytes = encodeDeclaration({ ...fields, note: note.id }).subarray(1);
     const payload = () => ({ service_type: "BN", ...fields, ...locked });
-    return { opcode: 32, payload, bytes, gas: GAS.sdp_declare, owners, signer: provider };
+    return { opcode: 32, payload, bytes, owners, signer: provider };
   }
   const [id, nonce] = listed ? [listed.id, listed.nonce + 1] : [idOfDeclaration(fields), 1];
   const out = new Writer().id(id).u64(nonce);
   if (forms.retiresWithNote) out.id(note.id);
   const payload = () => ({ declaration_id: id, nonce, ...(forms.retiresWithNote && locked) });
-  return { opcode: 33, payload, bytes: out.finish(), gas: GAS.sdp_withdraw, owners };
+  return { opcode: 33, payload, bytes: out.finish(), owners };
 }
 
 /** Returns the size of an operation with its opcode and its proof. */

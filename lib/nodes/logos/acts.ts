@@ -7,7 +7,8 @@ import type { NodeClient } from "../../model/node-client.ts";
 import type { Act, ChainOperations, OperationsClient, TxAnswer } from "../../model/operations.ts";
 import type { Plan } from "../../model/plan.ts";
 import { Caller } from "../client/caller.ts";
-import { type EncodedAct, encodeAct, idOfAct, type Listed, sizeOf } from "./act-encoding.ts";
+import { type EncodedAct, encodeAct, idOfAct, type Listed, sizeOf, USUAL_FORMS } from "./act-encoding.ts";
+import { gasOf } from "./costs.ts";
 import { ECONOMY } from "./economy.ts";
 import { PADDING_KEY } from "./keys.ts";
 import { reasonOf, WALLET_TIMEOUT_MS } from "./ledger.ts";
@@ -17,7 +18,7 @@ import { forkOf, probeFees, probeForms } from "./probes.ts";
 import { LOGOS_ROUTES } from "./routes.ts";
 import { NO_PROOF } from "./samples.ts";
 import { servicesOf } from "./service-client.ts";
-import { domainHash, headBytes } from "./transaction.ts";
+import { headBytes, idOfTransaction } from "./transaction.ts";
 import { INPUTS_PER_TRANSFER } from "./wallets.ts";
 
 /** A price rises by an eighth in an epoch, rounded up. This reserve covers four such rises. */
@@ -68,17 +69,20 @@ const transferSchema = v.object({
 });
 /** Releases write these operations in different ways. Transfers, messages and deposits are the same in all. */
 const CHANGING_OPCODES = [16, 19, 20, 32, 33];
+const SAME_IN_ALL: readonly Act["type"][] = ["transfer", "message", "deposit"];
 const changingSchema = v.object({
   mantle_tx: v.object({ ops: v.looseTuple([v.object({ opcode: v.picklist(CHANGING_OPCODES) })]) }),
 });
 const paymentSchema = v.object({ mantle_tx: v.object({ ops: v.tuple([v.object({ payload: transferSchema })]) }) });
 
-export function operationsClient(node: string, client: NodeClient): OperationsClient {
+export function operationsClient(
+  node: string,
+  client: Pick<NodeClient, "transport" | "declarations">,
+): OperationsClient {
   const caller = new Caller(node, client.transport);
   // A release that can't read a changing operation only leaves that operation untested, so the run goes on.
   const tolerant = new Caller(node, overlaid(client.transport, { onRefusal: () => undefined }));
   const slowly = (signal: AbortSignal) => ({ signal, timeoutMs: WALLET_TIMEOUT_MS });
-  let fork: { fork_digest?: string } | undefined;
 
   async function listedFor(act: Act, signal: AbortSignal): Promise<Listed | undefined> {
     if (act.type !== "retire" || act.isUndeclared) return undefined;
@@ -121,20 +125,18 @@ export function operationsClient(node: string, client: NodeClient): OperationsCl
       return (acts) =>
         acts
           .map((act) => encodeAct(act, forms))
-          .reduce((sum, one) => sum + one.gas * execution + sizeOf(one) * storage, head);
+          .reduce(
+            (sum, one) => sum + (gasOf(one.opcode, one.signatures) ?? 0) * execution + sizeOf(one) * storage,
+            head,
+          );
     },
 
     async build(acts, signal) {
-      fork ??= await forkOf(caller, signal);
-      const forms = await probeForms(caller, signal);
+      const fork = await forkOf(caller, signal);
+      const isSame = acts.every(({ type }) => SAME_IN_ALL.includes(type));
+      const forms = isSame ? USUAL_FORMS : await probeForms(caller, signal);
       const encoded = await Promise.all(acts.map(async (act) => encodeAct(act, forms, await listedFor(act, signal))));
-      const parts = encoded.flatMap(({ opcode, bytes }) => [Uint8Array.of(opcode), bytes]);
-      const id = domainHash(
-        "MANTLE_TXHASH_V1",
-        hexToBytes(fork.fork_digest ?? ""),
-        Uint8Array.of(acts.length),
-        ...parts,
-      );
+      const id = idOfTransaction(fork, encoded);
       const ops_proofs: object[] = [];
       for (const one of encoded) ops_proofs.push(await proofOf(one, id, signal));
       const ops = encoded.map(({ opcode, payload }) => ({ opcode, payload: payload() }));

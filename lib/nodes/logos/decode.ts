@@ -16,8 +16,8 @@ import type { LedgerEvent } from "../../model/node-services.ts";
 import { get } from "../real/client.ts";
 import { encodeLedgerTx } from "../real/transaction.ts";
 import { encodePayOut } from "./act-encoding.ts";
+import { bytesOf, gasOf } from "./costs.ts";
 import { idOfDeclaration, knownIdsOf } from "./declarations.ts";
-import { DEPOSIT, INPUT_BYTES, INSCRIPTION, OUTPUT_BYTES, TRANSFER } from "./ledger.ts";
 import { createdNotes, operationId, outputId } from "./note-id.ts";
 import { transactionsSchema } from "./operations.ts";
 import { headBytes, inscriptionId } from "./transaction.ts";
@@ -77,54 +77,47 @@ interface RawOp {
   readonly payload?: unknown;
 }
 
-/** An operation with the gas and the bytes that it costs at least. */
-type Priced = { readonly operation: Operation; readonly gas?: number; readonly bytes?: number };
-
-function reading<T>(schema: v.GenericSchema<unknown, T>, read: (payload: T) => Priced | null) {
-  return (payload: unknown): Priced | null => {
+function reading<T>(schema: v.GenericSchema<unknown, T>, read: (payload: T) => Operation | null) {
+  return (payload: unknown): Operation | null => {
     const parsed = v.safeParse(schema, payload);
     return parsed.success ? read(parsed.output) : null;
   };
 }
 
 const renewal = (type: "activity" | "withdraw") =>
-  reading(renewSchema, ({ declaration_id: declaration, nonce }) => ({ operation: { type, declaration, nonce } }));
+  reading(renewSchema, ({ declaration_id: declaration, nonce }) => ({ type, declaration, nonce }));
 
-const READERS: Readonly<Record<number, (payload: unknown) => Priced | null>> = {
+const READERS: Readonly<Record<number, (payload: unknown) => Operation | null>> = {
   0: reading(transferSchema, (transfer) => ({
-    operation: { type: "transfer", inputs: transfer.inputs, outputs: createdNotes(transfer) },
-    gas: TRANSFER.gas,
-    bytes: TRANSFER.bytes + INPUT_BYTES * transfer.inputs.length + OUTPUT_BYTES * transfer.outputs.length,
+    type: "transfer",
+    inputs: transfer.inputs,
+    outputs: createdNotes(transfer),
   })),
-  16: reading(v.object({ channel: hex32Schema }), ({ channel }) => ({ operation: { type: "configure", channel } })),
+  16: reading(v.object({ channel: hex32Schema }), ({ channel }) => ({ type: "configure", channel })),
   17: reading(inscribeSchema, (payload) => {
-    const { channel_id: channel, parent, signer, inscription } = payload;
-    return {
-      operation: { type: "message", channel, id: inscriptionId({ opcode: 17, payload }), parent, signer },
-      gas: INSCRIPTION.gas,
-      bytes: INSCRIPTION.bytes + inscription.length / 2,
-    };
+    const { channel_id: channel, parent, signer } = payload;
+    return { type: "message", channel, id: inscriptionId({ opcode: 17, payload }), parent, signer };
   }),
   18: reading(depositSchema, ({ channel_id, inputs, metadata }) => {
     const out = new Writer().id(channel_id).count(inputs.length, "inputs");
     for (const input of inputs) out.id(input);
     const origin = operationId(out.u32(metadata.length).bytes(metadata).finish());
     const heldAs = (index: number, { value, owner }: NewNote) => outputId(origin, index, { value, pk: owner });
-    return { operation: { type: "deposit", inputs, heldAs }, ...DEPOSIT };
+    return { type: "deposit", inputs, heldAs };
   }),
   19: reading(v.union([v.object({ inputs: ids }), payOutSchema]), (taken) => {
-    if ("inputs" in taken) return { operation: { type: "release", inputs: taken.inputs } };
+    if ("inputs" in taken) return { type: "release", inputs: taken.inputs };
     const outputs = createdNotes({ inputs: [], outputs: taken.outputs }, operationId(encodePayOut(taken)));
-    return { operation: { type: "pay-out", outputs } };
+    return { type: "pay-out", outputs };
   }),
   20: reading(v.object({ channel_id: hex32Schema, ...transferSchema.entries }), (move) => {
     const origin = operationId(new Writer().id(move.channel_id).bytes(encodeLedgerTx(move)).finish());
-    return { operation: { type: "move", inputs: move.inputs, outputs: createdNotes(move, origin) } };
+    return { type: "move", inputs: move.inputs, outputs: createdNotes(move, origin) };
   }),
   32: reading(declareSchema, (declared) => {
     const note = declared.locked_note_id ?? declared.service_note_id;
     const named = { declaration: idOfDeclaration(declared), aliases: knownIdsOf(declared) };
-    return note === undefined ? null : { operation: { type: "declare", ...named, note } };
+    return note === undefined ? null : { type: "declare", ...named, note };
   }),
   33: renewal("withdraw"),
   34: renewal("activity"),
@@ -135,16 +128,16 @@ const CLAIMS = new Set([48, 64]);
 /** Events that repeat what an operation says. */
 const REDUNDANT_EVENTS = new Set(["Deposit", "SdpNoteUnlocked"]);
 
-function decodeOp({ opcode, payload }: RawOp): Priced {
+function decodeOp({ opcode, payload }: RawOp): Operation {
   const touches = [32, 33, 34].includes(opcode) ? (["declarations"] as const) : LEDGER_PARTS;
   const name = `${opcode in READERS ? "this form of " : ""}opcode ${opcode}`;
-  return READERS[opcode]?.(payload) ?? { operation: { type: "unknown", name, touches } };
+  return READERS[opcode]?.(payload) ?? { type: "unknown", name, touches };
 }
 
 /** Returns what the genesis transaction does. Its transfer has no inputs. */
 export function decodeGenesis(ops: readonly RawOp[]): Operation[] {
   return ops.map((op) => {
-    const { operation } = decodeOp(op);
+    const operation = decodeOp(op);
     return operation.type === "transfer" ? { type: "mint", outputs: operation.outputs } : operation;
   });
 }
@@ -177,19 +170,18 @@ export function decodeBlock(
   const used = { gas: 0, bytes: 0 };
   const txs = transactions.map(({ mantle_tx: { hash, ops, ...fork } }): DecodedTx => {
     const rewards = rewardsOf(events, hash);
-    const priced = ops.map((op): Priced => {
+    const decoded = ops.map((op): Operation => {
       if (!CLAIMS.has(op.opcode)) return decodeOp(op);
-      return {
-        operation: rewards.shift() ?? { type: "unknown", name: "a claim without an event", touches: ["notes"] },
-      };
+      return rewards.shift() ?? { type: "unknown", name: "a claim without an event", touches: ["notes"] };
     });
-    const gas = priced.reduce((sum, one) => sum + (one.gas ?? 0), 0);
-    const bytes = priced.reduce((sum, one) => sum + (one.bytes ?? 0), headBytes(fork));
+    // An operation of an unknown size counts as free, because this fee is only a lower bound.
+    const sized = ops.filter((op) => bytesOf(op) !== null);
+    const gas = sized.reduce((sum, { opcode }) => sum + (gasOf(opcode) ?? 0), 0);
+    const bytes = sized.reduce((sum, op) => sum + (bytesOf(op) ?? 0), headBytes(fork));
     used.gas += gas;
     used.bytes += bytes;
     const least = BigInt(gas) * BigInt(prices?.execution ?? 0) + BigInt(bytes) * BigInt(prices?.storage ?? 0);
-    const operations = [...priced.map(({ operation }) => operation), ...rewards];
-    return { id: hash, operations, fee: { least, isExact: false } };
+    return { id: hash, operations: [...decoded, ...rewards], fee: { least, isExact: false } };
   });
   const mayBeFull = used.gas > ROOMY.gas || used.bytes > ROOMY.bytes || txs.length > ROOMY.txs;
   const { id, parent_block: parent } = header;

@@ -49,9 +49,13 @@ export const probeFees = once(async (caller, signal) => {
   };
 });
 
-/** Returns what a transaction must have before its operations. */
+const forkless = new WeakSet<Transport>();
+
+/** Returns what a transaction must have before its operations. Only the node knows the digest, and each era changes it. */
 export async function forkOf(caller: Caller, signal: AbortSignal | undefined): Promise<{ fork_digest?: string }> {
+  if (forkless.has(caller.transport)) return {};
   const answer = await caller.find(LOGOS_ROUTES.fork, {}, { timeoutMs, ...(signal && { signal }) });
+  if (answer === null) forkless.add(caller.transport);
   return answer?.fork_digest ? { fork_digest: answer.fork_digest } : {};
 }
 

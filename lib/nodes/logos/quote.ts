@@ -5,7 +5,8 @@ import { u64Schema } from "../../chain/json.ts";
 import { type NotePublicKey, ZERO_ID } from "../../chain/types.ts";
 import type { CallOptions } from "../../model/node-client.ts";
 import type { Caller } from "../client/caller.ts";
-import { costOf, fundRequest, inscribeOp } from "./ledger.ts";
+import { costOf } from "./costs.ts";
+import { fundRequest, inscribeOp } from "./ledger.ts";
 import { forkOf, postProbe } from "./probes.ts";
 import { LOGOS_ROUTES } from "./routes.ts";
 

@@ -1,6 +1,5 @@
 import { blake2b256 } from "../../chain/blake2b.ts";
-import { Writer } from "../../chain/encoding.ts";
-import type { ChannelId, Hex32, MessageId, NoteId, TxHash } from "../../chain/types.ts";
+import type { Hex32, MessageId, TxHash } from "../../chain/types.ts";
 import { bytesToHex, concatBytes, hexToBytes } from "../../core/bytes.ts";
 import { encodeInscription, encodeLedgerTx, type Inscription, type JsonLedgerTx } from "../real/transaction.ts";
 
@@ -15,18 +14,8 @@ export interface InscribeOp {
   readonly payload: Inscription<string>;
 }
 
-/** Moves notes into a channel. */
-interface DepositOp {
-  readonly opcode: 18;
-  readonly payload: {
-    readonly channel_id: ChannelId;
-    readonly inputs: readonly NoteId[];
-    readonly metadata: readonly [];
-  };
-}
-
-/** An operation in the node's JSON format. */
-export type LogosOp = TransferOp | InscribeOp | DepositOp;
+/** An operation that a node funds, in its JSON format. */
+export type LogosOp = TransferOp | InscribeOp;
 
 /** Returns the BLAKE2b-256 hash of a domain separator followed by the bytes. */
 export function domainHash(domain: string, ...bytes: readonly Uint8Array[]): Hex32 {
@@ -36,11 +25,6 @@ export function domainHash(domain: string, ...bytes: readonly Uint8Array[]): Hex
 /** Encodes an operation without its opcode. */
 function encodePayload({ opcode, payload }: LogosOp): Uint8Array {
   if (opcode === 0) return encodeLedgerTx(payload);
-  if (opcode === 18) {
-    const out = new Writer().id(payload.channel_id).count(payload.inputs.length, "inputs");
-    for (const input of payload.inputs) out.id(input);
-    return out.u32(payload.metadata.length).finish();
-  }
   return encodeInscription({ ...payload, inscription: hexToBytes(payload.inscription) });
 }
 
@@ -57,9 +41,17 @@ export function headBytes({ fork_digest }: Pick<MantleTx, "fork_digest">): numbe
 }
 
 /** Returns a transaction's id, which is also the message that its signatures sign. */
-export function transactionHash({ fork_digest = "", ops }: MantleTx): TxHash {
-  const encoded = ops.flatMap((op) => [Uint8Array.of(op.opcode), encodePayload(op)]);
+export function idOfTransaction(
+  { fork_digest = "" }: Pick<MantleTx, "fork_digest">,
+  ops: readonly { readonly opcode: number; readonly bytes: Uint8Array }[],
+): TxHash {
+  const encoded = ops.flatMap(({ opcode, bytes }) => [Uint8Array.of(opcode), bytes]);
   return domainHash("MANTLE_TXHASH_V1", hexToBytes(fork_digest), Uint8Array.of(ops.length), ...encoded);
+}
+
+export function transactionHash(tx: MantleTx): TxHash {
+  const ops = tx.ops.map((op) => ({ opcode: op.opcode, bytes: encodePayload(op) }));
+  return idOfTransaction(tx, ops);
 }
 
 /** Returns the id of a message. The channel's next message uses it as its parent. */

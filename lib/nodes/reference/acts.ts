@@ -59,8 +59,12 @@ function opsOf(act: Act): Op[] {
   return [{ type: "inscribe", channel, parent, inscription, signer: signer.key }];
 }
 
-function build(acts: readonly Act[], owners: ReadonlyMap<string, Wallet>): BuiltTx {
-  const { inputs, outputs } = must(
+export function build(acts: readonly Act[], owners: ReadonlyMap<string, Wallet>): BuiltTx {
+  const {
+    inputs,
+    outputs,
+    author: sender,
+  } = must(
     acts.find((act) => act.type === "transfer"),
     "the transfer of a transaction",
   );
@@ -69,7 +73,7 @@ function build(acts: readonly Act[], owners: ReadonlyMap<string, Wallet>): Built
     outputs: outputs.map(({ value, pk }) => ({ value: BigInt(value), pk })),
   };
   const author = acts.find((act) => act.type === "message")?.signer ?? channelSigner();
-  const owner = owners.get(inputs[0]?.pk ?? "")?.signer ?? author;
+  const owner = owners.get(sender ?? inputs[0]?.pk ?? "")?.signer ?? author;
   const body = signTx(acts.flatMap(opsOf), author, ledger, owner);
   let hash: string | undefined;
   return {

@@ -1,16 +1,17 @@
 import { MAX_COUNT } from "../../chain/encoding.ts";
 import { genesisNotes } from "../../chain/genesis.ts";
 import { outputNotes } from "../../chain/ledger.ts";
-import { messageId, txHash } from "../../chain/suite.ts";
-import type { Block, Genesis, HeaderId, Note, NoteId, NotePublicKey, Op, SignedTx } from "../../chain/types.ts";
-import { channelSigner, signTx, type Wallet } from "../../chain/wallet.ts";
+import { txHash } from "../../chain/suite.ts";
+import type { Block, Genesis, HeaderId, Note, NoteId, NotePublicKey, SignedTx } from "../../chain/types.ts";
 import { bytesToHex } from "../../core/bytes.ts";
 import { CodedError, must } from "../../core/errors.ts";
 import { deriveBytes } from "../../core/random.ts";
-import type { OwnedNote, SealedTx, TxDraft } from "../../model/ledger.ts";
+import type { OwnedNote } from "../../model/ledger.ts";
 import type { NamedWallets } from "../../model/node-chain.ts";
 import type { NodeClient } from "../../model/node-client.ts";
 import type { Plan } from "../../model/plan.ts";
+import { seal } from "../drafts.ts";
+import { build, embeddedOperations } from "./acts.ts";
 import { embeddedReader } from "./chain-ledger.ts";
 import { walletNamed } from "./named-keys.ts";
 
@@ -23,7 +24,9 @@ export function namedNotes({ seed, wallets }: Plan): Note[] {
 }
 
 /** The named wallets of the embedded chain. They sign for themselves, and pay no fees. */
-export function embeddedWallets({ seed, wallets }: Plan, genesis: Genesis): NamedWallets {
+export function embeddedWallets(plan: Plan, genesis: Genesis): NamedWallets {
+  const { seed, wallets } = plan;
+  const chain = embeddedOperations(plan);
   const byName = new Map((wallets.named ?? []).map(({ name }) => [name, walletNamed(seed, name)]));
   const byKey = new Map([...byName.values()].map((wallet) => [wallet.pk, wallet]));
   const history = new NoteHistory(genesis, new Set(byKey.keys()));
@@ -49,7 +52,7 @@ export function embeddedWallets({ seed, wallets }: Plan, genesis: Genesis): Name
       },
       inscriptions: async (id, signal) => (await client.block(id, { signal }))?.txs.flatMap(inscriptionsOf) ?? null,
       prices: async () => () => ({ least: 0, safe: 0 }),
-      sign: async (draft, author) => seal(draft, must(byKey.get(author), `the wallet of ${author}`)),
+      sign: (draft, author) => seal(draft, author, chain, (acts) => build(acts, byKey)),
       async submit({ body }, signal) {
         const answer = await client.submit(body as SignedTx, { signal });
         return answer.accepted ? null : answer.reason;
@@ -62,17 +65,6 @@ function inscriptionsOf({ tx }: SignedTx) {
   return tx.ops.flatMap((op) =>
     op.type === "inscribe" ? [{ tx: txHash(tx), channel: op.channel, bytes: op.inscription }] : [],
   );
-}
-
-function seal({ inputs, outputs, message }: TxDraft, { signer }: Wallet): SealedTx {
-  const op: Op | undefined = message && { type: "inscribe", ...message, signer: channelSigner().key };
-  const ledger = {
-    inputs: inputs.map(({ id }) => id),
-    outputs: outputs.map(({ value, pk }) => ({ value: BigInt(value), pk })),
-  };
-  const body = signTx(op ? [op] : [], channelSigner(), ledger, signer);
-  const lastOutputId = () => must(outputNotes(body.tx.ledger).at(-1), "the last output").id;
-  return { id: txHash(body.tx), body, lastOutputId, ...(op && { message: messageId(op) }) };
 }
 
 /** Follows the notes of some keys through a node's blocks, because its main API has no route that lists them. */

@@ -6,13 +6,7 @@ import { blobMessageId, signBlobOp, signInscription } from "../../chain/wallet.t
 import { bytesToHex, concatBytes } from "../../core/bytes.ts";
 import { must } from "../../core/errors.ts";
 import type { BlockFeed, HeadChange, SeenBlock } from "../../model/feed.ts";
-
-/**
- * A delivered message is resent if this many blocks pass without including it. With predictable ids the wait is short,
- * because resending is harmless and all later messages of the channel are blocked. Otherwise, inclusion normally takes
- * about three blocks.
- */
-const PATIENCE_BLOCKS = { predictable: 2, unpredictable: 8 } as const;
+import { isOverdue } from "../resend.ts";
 
 export type Content =
   | { readonly type: "inscription"; readonly inscription: Uint8Array }
@@ -112,11 +106,11 @@ export class Channel {
 
   /** Returns messages to deliver (again): no node has accepted them, or the node that did has probably lost them. */
   due(headHeight: number): readonly Message[] {
-    const patience = this.#layout === null ? PATIENCE_BLOCKS.unpredictable : PATIENCE_BLOCKS.predictable;
+    const what = this.#layout === null ? "built message" : "signed message";
     // Without a layout, the parent of a later message isn't known until the chain has the one before it.
     const sendable = this.underWay().slice(0, this.#layout === null ? 1 : undefined);
     return sendable.filter(
-      ({ sending, deliveredAt }) => !sending && (deliveredAt === null || headHeight - deliveredAt >= patience),
+      ({ sending, deliveredAt }) => !sending && (deliveredAt === null || isOverdue(what, deliveredAt, headHeight)),
     );
   }
 

@@ -4,10 +4,9 @@ import type { RunningNode } from "../../model/cluster.ts";
 import type { EventData } from "../../model/events.ts";
 import type { BuiltTx, ChainOperations } from "../../model/operations.ts";
 import type { RunContext } from "../../model/run-context.ts";
+import { isOverdue } from "../resend.ts";
 
-/** A wallet sends its missing transactions again after this many blocks without one of them. */
-const PATIENCE_BLOCKS = 4;
-/** Like a client with one node, it does so this often at the same node before it tries others. */
+/** Like a client with one node, a wallet sends again this often to the same node before it tries others. */
 const OWN_ROUNDS = 2;
 /** A transaction is stuck if nodes have accepted it in this many rounds in a row. */
 const STUCK_ROUNDS = 5;
@@ -118,7 +117,7 @@ export class Outbox {
       this.#wait = entry && { entry, from: height, since: clock.now(), at: height, rounds: 0, taken: 0 };
     }
     const wait = this.#wait;
-    if (!wait || height - wait.at < PATIENCE_BLOCKS) return;
+    if (!wait || !isOverdue("operation", wait.at, height)) return;
     if (wait.taken === STUCK_ROUNDS) {
       for (const { tx, takers } of wait.entry) {
         events.emit("operation.stuck", {

@@ -1,8 +1,8 @@
 import type { NoteId, SignedTx, TxHash } from "../../chain/types.ts";
 import { type Wallet as KeyedWallet, type RowTransfer, signRowTransfer, walletWithKeys } from "../../chain/wallet.ts";
 import type { SignedAhead, Wallet } from "../../model/sign-ahead.ts";
-import type { Offered } from "../offer.ts";
 import type { PlannedStart } from "../open-loop.ts";
+import type { Offered } from "../resend.ts";
 import type { Material, OwnedNote } from "./material.ts";
 
 /** A lane's transaction that isn't final: it has yet to enter the chain, or a reorganisation can still remove it. */

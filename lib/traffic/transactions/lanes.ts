@@ -5,12 +5,10 @@ import type { Random } from "../../core/random.ts";
 import type { BlockFeed, HeadChange, SeenBlock } from "../../model/feed.ts";
 import type { SignAhead, Wallet } from "../../model/sign-ahead.ts";
 import type { PlannedStart } from "../open-loop.ts";
+import { isOverdue } from "../resend.ts";
 import { Lane, type Transfer } from "./lane.ts";
 import { REUSE_DEPTH_BLOCKS } from "./load.ts";
 import type { Material } from "./material.ts";
-
-/** A transaction is resent to another node if this many blocks pass without including it. */
-const PATIENCE_BLOCKS = 3;
 
 /** The lanes of all participating wallets, with their transfers that aren't final yet. */
 export class Lanes {
@@ -136,6 +134,8 @@ export class Lanes {
 
   /** Returns the transfers that have been pending for so long that their node has probably lost them. */
   overdue(headHeight: number): readonly Transfer[] {
-    return this.underWay().filter(({ offering, offeredAt }) => !offering && headHeight - offeredAt >= PATIENCE_BLOCKS);
+    return this.underWay().filter(
+      ({ offering, offeredAt }) => !offering && isOverdue("signed transfer", offeredAt, headHeight),
+    );
   }
 }

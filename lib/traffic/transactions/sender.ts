@@ -1,9 +1,10 @@
 import { txHash } from "../../chain/suite.ts";
-import type { TxHash } from "../../chain/types.ts";
+import type { RunningNode } from "../../model/cluster.ts";
 import type { HeadChange } from "../../model/feed.ts";
 import type { RunContext } from "../../model/run-context.ts";
-import { offerTx, submitTo } from "../offer.ts";
+import { submitTo } from "../offer.ts";
 import type { PlannedStart } from "../open-loop.ts";
+import { offerScheduled } from "../resend.ts";
 import { WorkloadStage } from "../stage.ts";
 import { traceWaiting } from "../tracing.ts";
 import type { Forgery } from "./content.ts";
@@ -32,9 +33,7 @@ export class Sender extends WorkloadStage {
 
   /** Offers a transfer to nodes in the background, unless it is already being offered. */
   send(transfer: Transfer): void {
-    if (transfer.offering) return;
-    transfer.offering = true;
-    this.tasks.add(this.#offer(transfer));
+    if (!transfer.offering) this.tasks.add(this.#offer(transfer));
   }
 
   /** Submits an invalid transaction to every running node, in the background. */
@@ -43,31 +42,9 @@ export class Sender extends WorkloadStage {
   }
 
   async #offer(transfer: Transfer): Promise<void> {
-    const { events, feed, signal } = this.ctx;
-    const { workload } = this;
-    const { tx, n, intended } = transfer;
-    let asked = 0;
-    const submitting = (node: string) => {
-      asked++;
-      events.emit("tx.submitted", { workload, n, tx, node, intended });
-    };
-    const refused = (node: string, reason: string, final: boolean) =>
-      events.emit("tx.refused", { tx, node, reason, final });
-    try {
-      const offer = { tx: transfer.signed, avoid: transfer.node, submitting, refused };
-      const taken = await offerTx(this.ctx, this.random, offer, signal);
-      if (taken) {
-        this.#recordAccepted(tx, taken.node, taken.answer.duplicate);
-        transfer.node = taken.node;
-        transfer.acceptedAt = this.ctx.clock.now();
-      } else if (transfer.node === undefined && transfer.height === null) {
-        this.#lanes.withdraw(transfer);
-        if (asked === 0) events.emit("tx.missed", { workload, n, intended, why: "no node was running to accept it" });
-      }
-      transfer.offeredAt = feed.head().height;
-    } finally {
-      transfer.offering = false;
-    }
+    const submit = (node: RunningNode) => submitTo(node, transfer.signed, this.ctx.signal);
+    const isTaken = await offerScheduled(this, transfer, { nextId: () => transfer.tx, submit });
+    if (!isTaken && transfer.height === null) this.#lanes.withdraw(transfer);
   }
 
   async #submitToAll({ n, intended }: PlannedStart, { kind, signed, refusedFrom }: Forgery): Promise<void> {
@@ -80,7 +57,8 @@ export class Sender extends WorkloadStage {
       const { name } = node.planned;
       events.emit("tx.submitted", { workload, n, tx, node: name, intended });
       const answer = await submitTo(node, signed, signal);
-      if ("duplicate" in answer) this.#recordAccepted(tx, name, answer.duplicate);
+      if ("duplicate" in answer)
+        events.emit("tx.accepted", { tx, node: name, ...(answer.duplicate && { duplicate: true }) });
       else {
         const final = i === nodes.length - 1;
         events.emit("tx.refused", { tx, node: name, reason: answer.refused, final, answered: !answer.isUnanswered });
@@ -88,9 +66,5 @@ export class Sender extends WorkloadStage {
     }
     if (nodes.length > 0) return;
     events.emit("tx.missed", { workload, n, intended, why: "no node was running to receive it" });
-  }
-
-  #recordAccepted(tx: TxHash, node: string, duplicate: boolean): void {
-    this.ctx.events.emit("tx.accepted", duplicate ? { tx, node, duplicate } : { tx, node });
   }
 }

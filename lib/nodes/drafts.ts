@@ -1,0 +1,26 @@
+/** Turns the transactions of steps into acts, so that the writer of operations encodes and signs them too. */
+
+import type { NotePublicKey } from "../chain/types.ts";
+import { channelSigner } from "../chain/wallet.ts";
+import type { SealedTx, TxDraft } from "../model/ledger.ts";
+import type { Act, BuiltTx, ChainOperations } from "../model/operations.ts";
+
+/** @param build writes acts through a node of that chain */
+export async function seal(
+  { inputs, outputs, message, deposit }: TxDraft,
+  author: NotePublicKey,
+  chain: Pick<ChainOperations, "limits" | "tipAfter">,
+  build: (acts: readonly Act[]) => BuiltTx | Promise<BuiltTx>,
+): Promise<SealedTx> {
+  const written = message && ({ type: "message", ...message, signer: channelSigner() } as const);
+  const acts: Act[] = written ? [written] : [];
+  if (deposit) acts.push({ type: "deposit", channel: deposit.channel, inputs: [deposit.note] });
+  // Only the whole transaction must balance, so the last transfer can have all outputs.
+  const left = [...inputs];
+  const most = chain.limits.inputs;
+  while (left.length > most) acts.push({ type: "transfer", inputs: left.splice(0, most), outputs: [] });
+  acts.push({ type: "transfer", inputs: left, outputs, author });
+  const { id, body, noteOf } = await build(acts);
+  const lastOutputId = () => noteOf(acts.length - 1, outputs.length - 1).id;
+  return { id, body, lastOutputId, ...(written && { message: chain.tipAfter(written) }) };
+}
