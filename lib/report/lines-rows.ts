@@ -24,6 +24,6 @@ function buildRows({ file, lines, run, neverRun }: BuildLines, shown: (path: str
   ];
 }
 
-function unrunText({ file, from, to, lines }: Unrun): string {
+export function unrunText({ file, from, to, lines }: Unrun): string {
   return `${file}:${from === to ? from : `${from}-${to}`} (${counted(lines, "line")})`;
 }

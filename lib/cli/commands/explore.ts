@@ -198,7 +198,7 @@ export const exploreCommand: CommandDetail = {
     await session.workers.lines?.finish({ name: plan.name, saved, out, shard: readShard(args) }, tools);
     await search.shrink();
     const result: SearchResult = comparison
-      ? comparedResult(search, comparison, assumptions, args)
+      ? await comparedResult(search, comparison, assumptions, args, tools)
       : exploreResult(search);
     if (job) job.leaveResult(result);
     else session.finish(searchOutput(result, args.has("json"), world.output));

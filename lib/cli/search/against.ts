@@ -4,8 +4,9 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { errorText } from "../../core/errors.ts";
 import { optionError } from "../../core/refusals.ts";
+import { changedCode } from "../../explore/against/changed-code.ts";
 import type { Comparison } from "../../explore/against/comparison.ts";
-import { oldBuildNamed } from "../../explore/against/old-build.ts";
+import { OLD_NAME, oldBuildNamed } from "../../explore/against/old-build.ts";
 import { comparedVerdict, entriesOf, type Outcome, outcomeOf } from "../../explore/against/outcome.ts";
 import { findingNamed, nameOf } from "../../explore/against/signs.ts";
 import { comparisonText } from "../../explore/against/text.ts";
@@ -13,6 +14,7 @@ import type { Exploration } from "../../explore/exploring.ts";
 import { type ExploreResult, exploreOutput, exploreResult } from "../../explore/results.ts";
 import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
 import { removeOwnFile, replaceable } from "../../host/files/own-files.ts";
+import type { ToolPlace } from "../../host/line-counts/llvm-tools.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { WrittenDocument, WrittenProgram } from "../../plan/written.ts";
 import { openJobSummary } from "../../report/job-summary.ts";
@@ -41,7 +43,7 @@ export type SearchResult = ExploreResult & { readonly comparison?: Outcome };
 /** Returns null without `--against`. @throws CodedError NR-CLI-VALUE */
 export function readOldBuild(args: Arguments, { folder }: World): WrittenProgram | null {
   const written = args.value("against");
-  return written === undefined ? null : { name: "old", source: oldBuildNamed(written, folder), nodes: [] };
+  return written === undefined ? null : { name: OLD_NAME, source: oldBuildNamed(written, folder), nodes: [] };
 }
 
 interface Searched {
@@ -81,12 +83,13 @@ export async function onlyOfNewBuild(
 }
 
 /** Returns the result of a search, with the verdict of its comparison. */
-export function comparedResult(
+export async function comparedResult(
   search: Exploration,
   compared: Comparison,
   assumptions: Readonly<Record<string, string>>,
   args: Arguments,
-): SearchResult {
+  tools: ToolPlace,
+): Promise<SearchResult> {
   const { session } = search.options;
   const result = exploreResult(search);
   const comparison = session.hide(
@@ -94,6 +97,7 @@ export function comparedResult(
       against: args.value("against") ?? "",
       accept: args.values("accept"),
       assumptions,
+      changed: await changedCode(compared, session.workers.lines?.counts.stored ?? [], tools),
       isInterrupted: session.interrupted.aborted,
       shown: (path) => session.shown(path),
     }),

@@ -4,6 +4,7 @@ import { rm } from "node:fs/promises";
 import { createInterface } from "node:readline";
 import type { ErrorCode } from "../../core/error-codes.ts";
 import { CodedError, errorText, must } from "../../core/errors.ts";
+import { OLD_NAME } from "../../explore/against/old-build.ts";
 import { Onlooker } from "../../explore/against/onlooker.ts";
 import { setCountsAside } from "../../explore/lines.ts";
 import { asLine, CANCEL, END, type Job, REPLY_MARK, type Reply, type Request } from "../../explore/protocol.ts";
@@ -135,7 +136,7 @@ async function runJob(
     keep: "never",
     isUnwatched: true,
     onlooker,
-    wantsCounts: () => countsLines,
+    wantsCounts: (program) => countsLines && !(isCompared && program === OLD_NAME),
     snapshotTo: job.type === "draw" ? job.snapshotTo : undefined,
     endsAt: job.type === "document" ? job.endsAt : undefined,
     page: job.type === "file",

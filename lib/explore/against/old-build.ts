@@ -6,6 +6,9 @@ import { invalidFlag } from "../../core/refusals.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import type { Source } from "../../plan/written.ts";
 
+/** The name of the old build among the programs of a plan. */
+export const OLD_NAME = "old";
+
 const RELEASE = /^v?(\d+\.\d+\.\d+(?:-[\w.]+)?)$/;
 /** An image needs its tag or digest, or a misspelt path would be taken for one. */
 const IMAGE = /^[a-z\d][\w.:/-]*(?::\w[\w.-]*|@sha256:[\da-f]{64})$/;

@@ -6,6 +6,7 @@ import { VERDICTS_WORST_FIRST, type Verdict } from "../../model/verdict.ts";
 import { harmOf, isPrivate } from "../../search/harm.ts";
 import type { ExploreResult } from "../results.ts";
 import { FIELD_SEPARATOR } from "./answers.ts";
+import { type ChangedCode, ChangedCodeSchema, joinChangedCode } from "./changed-code.ts";
 import type { Comparison } from "./comparison.ts";
 import { compareFigures } from "./figures.ts";
 import type { Question } from "./question.ts";
@@ -49,6 +50,8 @@ export const OutcomeSchema = v.object({
   runs: v.object({ old: v.number(), new: v.number(), mixed: v.number() }),
   /** The answers of the new build that the old one was never asked for. */
   uncompared: v.number(),
+  /** How often each changed line has run. Absent unless the new build counts its lines. */
+  changed: v.optional(ChangedCodeSchema),
   /** Set if the search was interrupted, or had an error. */
   trouble: v.nullable(v.object({ verdict: v.picklist(VERDICTS_WORST_FIRST), why: v.string() })),
   /** Why the search says too little, whatever it has found. */
@@ -61,6 +64,7 @@ interface Surroundings {
   readonly accept: readonly string[];
   /** How the new build differs from what nomos-run assumes, and the old one doesn't. */
   readonly assumptions: Readonly<Record<string, string>>;
+  readonly changed?: ChangedCode | undefined;
   readonly isInterrupted: boolean;
   shown(path: string): string;
 }
@@ -101,6 +105,7 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
     together: standings.flatMap(({ name, standing }) => (standing?.is === "working" ? name : [])),
     runs,
     uncompared: questions.filter((one) => !isFault(one.sign) && one.side === "new" && !stateOf(one)).length,
+    changed: given.changed,
     trouble: given.isInterrupted
       ? { verdict: "interrupted", why: "the search was interrupted" }
       : search.firstError && { verdict: "error", why: "not every run could be completed" },
@@ -217,6 +222,7 @@ export function joinOutcomes([first, ...others]: readonly [Outcome, ...Outcome[]
     together: all.flatMap(({ together }) => together),
     runs: { old: sum(({ runs }) => runs.old), new: sum(({ runs }) => runs.new), mixed: sum(({ runs }) => runs.mixed) },
     uncompared: sum(({ uncompared }) => uncompared),
+    changed: joinChangedCode(all.map(({ changed }) => changed)),
     trouble: all.find(({ trouble }) => trouble)?.trouble ?? null,
     doubts: [...new Set(all.flatMap(({ doubts }) => doubts))],
   };

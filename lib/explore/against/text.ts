@@ -6,6 +6,7 @@ import type { Screen } from "../../report/screen.ts";
 import { neverReached } from "../../search/coverage.ts";
 import { code, prose } from "../../search/markdown.ts";
 import { type ExploreResult, type Row, rowsText } from "../results.ts";
+import { changedCodeText } from "./changed-code.ts";
 import { compareFigures } from "./figures.ts";
 import { comparedVerdict, type Entry, entriesOf, type Outcome, type State } from "./outcome.ts";
 
@@ -45,9 +46,24 @@ export function comparisonText(outcome: Outcome, screen: Screen): string {
     ["runs", `${runs.old} of the old build, ${runs.new} more of the new one, ${runs.mixed} of both together`],
     ["together", together.join(", ")],
     ["not compared", uncompared(outcome).join("; ")],
+    ...changedRows(outcome),
     ...IN_ORDER.toReversed().flatMap(rowsOf),
   ];
   return `Compared with ${printable(against)}\n${rowsText(rows, screen)}`;
+}
+
+function changedRows({ changed }: Outcome): Row[] {
+  if (changed === undefined) return [];
+  const { summary, places } = changedCodeText(changed);
+  return [["changed code", summary], ...places.slice(0, MOST_ROWS).map((place): Row => ["", place, "whole"])];
+}
+
+function changedSection({ changed }: Outcome): string[] {
+  if (changed === undefined) return [];
+  const { summary, places } = changedCodeText(changed);
+  const rest = places.length - MOST_ITEMS;
+  const items = [...places.slice(0, MOST_ITEMS).map(code), ...(rest > 0 ? [`and ${rest} more`] : [])];
+  return ["### Changed code", [prose(summary), ...items.map((item) => `- ${item}`)].join("\n")];
 }
 
 function uncompared({ pairs, uncompared: answers }: Outcome): string[] {
@@ -93,6 +109,7 @@ export function comparisonPage(outcome: Outcome, { trials, themes }: Searched): 
           ["| Figure | Old | New | Pairs of runs | Result |", "|---|--:|--:|--:|---|", ...table].join("\n"),
         ]
       : []),
+    ...changedSection(outcome),
     ...(missing.length > 0 ? ["### Not reached", missing.map((text) => `- ${prose(text)}`).join("\n")] : []),
   ];
 }

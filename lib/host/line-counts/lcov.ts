@@ -1,6 +1,8 @@
 /** How often each line has run, and the lcov files that store it. */
 
+import { sep } from "node:path";
 import { getOrMake } from "../../core/get-or-make.ts";
+import { foldersAbove } from "../files/paths.ts";
 
 /** The counts of one build. */
 export interface Lcov {
@@ -10,15 +12,11 @@ export interface Lcov {
   readonly files: ReadonlyMap<string, ReadonlyMap<number, number>>;
 }
 
-/** Lines of a source file, with both ends. */
-export interface LineRange {
+/** Lines that never ran, with none between them that did. Both ends belong to them. */
+export interface Unrun {
   readonly file: string;
   readonly from: number;
   readonly to: number;
-}
-
-/** Lines that never ran, with none between them that did. */
-export interface Unrun extends LineRange {
   /** How many of them have code. */
   readonly lines: number;
 }
@@ -57,6 +55,13 @@ export function runIn(counts: ReadonlyMap<number, number>): number {
   return [...counts.values()].filter((count) => count > 0).length;
 }
 
+/** Returns the folder that has all sources. */
+export function sourceRoot({ files }: Lcov): string {
+  const paths = [...files.keys()];
+  const hasAll = (folder: string) => paths.every((path) => path.startsWith(`${folder}${sep}`));
+  return foldersAbove(paths[0] ?? sep).find(hasAll) ?? sep;
+}
+
 /** Adds other counts if they are of the same build. */
 export function sumOf(own: Lcov, other: Lcov | null): Lcov {
   if (other?.build !== own.build) return own;
@@ -68,19 +73,15 @@ export function sumOf(own: Lcov, other: Lcov | null): Lcov {
   return { build: own.build, files: new Map(files) };
 }
 
-/** Returns the parts that never ran, the largest first. @param within the only lines to look at; all by default */
-export function neverRun({ files }: Lcov, within?: readonly LineRange[]): readonly Unrun[] {
-  const ranges = within ?? [...files.keys()].map((file) => ({ file, from: 1, to: Number.POSITIVE_INFINITY }));
-  return ranges
-    .flatMap((range) => unrunIn(files.get(range.file) ?? new Map(), range))
-    .sort((a, b) => b.lines - a.lines);
+/** Returns the parts that never ran, the largest first. */
+export function neverRun({ files }: Pick<Lcov, "files">): readonly Unrun[] {
+  return [...files].flatMap(([file, counts]) => unrunIn(file, counts)).sort((a, b) => b.lines - a.lines);
 }
 
-function unrunIn(counts: ReadonlyMap<number, number>, { file, from, to }: LineRange): readonly Unrun[] {
+function unrunIn(file: string, counts: ReadonlyMap<number, number>): readonly Unrun[] {
   const parts: Unrun[] = [];
   let isOpen = false;
   for (const [line, count] of counts) {
-    if (line < from || line > to) continue;
     const open = isOpen && count === 0 ? parts.pop() : undefined;
     isOpen = count === 0;
     if (isOpen) parts.push({ file, from: open?.from ?? line, to: line, lines: (open?.lines ?? 0) + 1 });

@@ -1,13 +1,12 @@
 /** Stores the counts of lines, and sums them up for people. */
 
 import { mkdirSync, readFileSync } from "node:fs";
-import { dirname, relative, sep } from "node:path";
+import { dirname, relative } from "node:path";
 import { writeFileAtomicallySync } from "../files/atomic-files.ts";
 import { attempt, codedErrorOf } from "../files/attempt.ts";
 import { replaceable } from "../files/own-files.ts";
-import { foldersAbove } from "../files/paths.ts";
 import { ifRegular } from "../run-folder/regular-file.ts";
-import { type Lcov, lcovText, neverRun, readOwnLcov, runIn, type Unrun } from "./lcov.ts";
+import { type Lcov, lcovText, neverRun, readOwnLcov, runIn, sourceRoot, type Unrun } from "./lcov.ts";
 
 /** The name of the lcov file, without its ending. */
 export const LINES_NAME = "lines";
@@ -54,15 +53,13 @@ export function storeLines(builds: readonly Lcov[], stem: string): LinesReport {
 }
 
 function summaryOf(lcov: Lcov, file: string): BuildLines {
-  const [paths, counts] = [[...lcov.files.keys()], [...lcov.files.values()]];
-  const hasAll = (folder: string) => paths.every((path) => path.startsWith(`${folder}${sep}`));
-  const root = foldersAbove(paths[0] ?? sep).find(hasAll);
+  const [root, counts] = [sourceRoot(lcov), [...lcov.files.values()]];
   return {
     file,
     lines: counts.reduce((sum, { size }) => sum + size, 0),
     run: counts.reduce((sum, one) => sum + runIn(one), 0),
     neverRun: neverRun(lcov)
       .slice(0, MOST_PARTS)
-      .map((part) => ({ ...part, file: root === undefined ? part.file : relative(root, part.file) })),
+      .map((part) => ({ ...part, file: relative(root, part.file) })),
   };
 }

@@ -15,25 +15,30 @@ const CLAIM = `node.c:${lineOf("claim begins")}-${lineOf("claim ends")} (5 lines
 
 function build(cwd: string, options: readonly string[]): void {
   const counting = ["-fprofile-instr-generate", "-fcoverage-mapping"];
-  execFileSync("clang", [...counting, ...options, SOURCE, "-o", join(cwd, "node")], { cwd: "/" });
+  execFileSync("/usr/bin/clang", [...counting, ...options, SOURCE, "-o", join(cwd, "node")], { cwd: "/" });
 }
 
 /** Builds the node, and writes a scenario in which each of two nodes starts once. Steps start one of them again. */
 function folderWithNode(t: TestContext, options = RELOCATION): string {
   const cwd = scratch(t);
   build(cwd, options);
-  const source = `import { nodeKind, scenario } from "nomos-run";
+  const source = `import { existsSync, writeFileSync } from "node:fs";
+import { nodeKind, scenario } from "nomos-run";
 const program = ${JSON.stringify(join(cwd, "node"))};
+// With MARK, the nodes of the first run differ from later ones, but only in their code.
+const mark = process.env.MARK;
+const env = () => (mark && existsSync(mark) ? { CLAIM: "1" } : {});
 const counting = nodeKind({
   name: "counting",
   capabilities: ["node.kill", "node.stop", "node.restart"],
-  render: ({ bound }) => ({ program, args: [bound.host, String(bound.apiPort)], env: {}, files: [] }),
+  render: ({ bound }) => ({ program, args: [bound.host, String(bound.apiPort)], env: env(), files: [] }),
   connect: (_, transport) => transport,
   lacks: (transport) => transport.request({ server: "api", method: "GET", path: "/", timeoutMs: 2000 }).then(() => null),
 });
 const network = (name) =>
   scenario(name).topologyWith((t) => t.validators(2).slotDuration("200ms")).withNodeKind(counting);
-export default network("calm").withWorkload({ name: "idle", async start() {} }).withRunDuration("400ms")
+export default network("calm")
+  .withWorkload({ name: "idle", start: async () => mark && writeFileSync(mark, "") }).withRunDuration("400ms")
   .exploreWith({ nodes: 2, faultCount: 0 }).build();
 export const killed = network("killed").enableNodeControl().steps(async ({ nodes }) => {
   await nodes[0].kill();
@@ -79,12 +84,13 @@ test("a run counts the lines of all starts, also of a killed node, and names wha
   assert.equal(signalsOfLatest().filter((signal) => !usual.includes(signal)).length, 2);
 });
 
-test("a search adds to the counts of its findings folder, until the build changes", async (t) => {
+test("a search keeps the trials that reach new code, and adds to earlier counts of the same build", async (t) => {
   const cwd = folderWithNode(t);
   const lcov = join(cwd, "a.failures/lines.lcov");
-  assert.ok((await passes(t, cwd, [...SEARCH, "--trials", "2"])).includes(CLAIM));
-  await passes(t, cwd, [...SEARCH, "--trials", "1"]);
-  assert.equal(countIn(lcov, "each start"), 6);
+  assert.ok((await passes(t, cwd, [...SEARCH, "--trials", "1"])).includes(CLAIM));
+  const said = await passes(t, cwd, [...SEARCH, "--trials", "3", "--json"], { MARK: join(cwd, "mark") });
+  assert.match(said, /"kept": 2\b/);
+  assert.equal(countIn(lcov, "each start"), 8);
   build(cwd, [...RELOCATION, "-g"]);
   await passes(t, cwd, [...SEARCH, "--trials", "1"]);
   assert.equal(countIn(lcov, "each start"), 2);

@@ -1,0 +1,52 @@
+/** Says which of the lines that differ from the old build no run has reached. */
+
+import * as v from "valibot";
+import { counted } from "../../evidence/text.ts";
+import { changedLines, type OldSources } from "../../host/line-counts/changed-lines.ts";
+import { type Lcov, neverRun } from "../../host/line-counts/lcov.ts";
+import type { ToolPlace } from "../../host/line-counts/llvm-tools.ts";
+import { unrunText } from "../../report/lines-rows.ts";
+import type { Comparison } from "./comparison.ts";
+
+/** Null if the new build counts its lines, but the sources of a build are missing. */
+export const ChangedCodeSchema = v.nullable(
+  v.array(v.object({ file: v.string(), counts: v.array(v.tuple([v.number(), v.number()])) })),
+);
+export type ChangedCode = v.InferOutput<typeof ChangedCodeSchema>;
+
+/** Returns undefined if the new build is none of those that have counted their lines. */
+export async function changedCode(
+  { builds, identities }: Pick<Comparison, "builds" | "identities">,
+  counting: readonly Lcov[],
+  place: ToolPlace,
+): Promise<ChangedCode | undefined> {
+  const lcov = counting.find(({ build }) => build === identities.new?.sha256);
+  const { source } = builds.old;
+  // A development build names its commit after its version, and a release has a tag.
+  const revision = identities.old?.version.split("+").at(-1) ?? "";
+  const old: OldSources = source?.type === "checkout" ? { checkout: source.name } : { revision };
+  return lcov && (await changedLines(lcov, old, place));
+}
+
+/** Adds up what shards have counted. They have the same builds, and so the same changes. */
+export function joinChangedCode(all: readonly (ChangedCode | undefined)[]): ChangedCode | undefined {
+  const known = all.filter((one) => one !== undefined && one !== null);
+  const sum = (part: number, i: number) => known.reduce((total, one) => total + (one[part]?.counts[i]?.[1] ?? 0), 0);
+  const joined = known[0]?.map(({ file, counts }, part) => ({
+    file,
+    counts: counts.map(([line], i): [number, number] => [line, sum(part, i)]),
+  }));
+  return joined ?? all.find((one) => one === null);
+}
+
+/** Returns a sentence about all changed lines, and the places of those that never ran, the largest first. */
+export function changedCodeText(changed: ChangedCode): { readonly summary: string; readonly places: string[] } {
+  if (!changed) return { summary: "unknown: give --against a checkout, or a build of a commit in yours", places: [] };
+  const parts = changed.flatMap(({ file, counts }) => neverRun({ files: new Map([[file, new Map(counts)]]) }));
+  const all = changed.flatMap(({ counts }) => counts);
+  const unrun = all.filter(([, count]) => count === 0).length;
+  return {
+    summary: all.length === 0 ? "no line with code differs" : `${unrun} of ${counted(all.length, "line")} never ran`,
+    places: parts.sort((a, b) => b.lines - a.lines).map(unrunText),
+  };
+}
