@@ -107,7 +107,9 @@ async function askRoutes(ctx: RunContext): Promise<Fact[]> {
     try {
       const { status, text } = await node.client.transport.request(sent);
       facts.push({ topic: "status", subject: routeName(route), value: String(status) });
-      if (status < 300) facts.push(...factsOfAnswer(routeName(route), jsonOrNull(text)));
+      // Some routes answer with a value on each line.
+      const answer = jsonOrNull(text) ?? jsonOrNull(text.split("\n", 1)[0] ?? "");
+      if (status < 300) facts.push(...factsOfAnswer(routeName(route), answer));
     } catch (thrown) {
       if (signal.aborted || !(thrown instanceof CodedError)) throw thrown;
       // The checks judge a node that doesn't answer. Each further route would only wait as long.

@@ -81,7 +81,8 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
       return state && !isSymptom(one, questions, search) ? entryOf(one, state) : [];
     }),
     ...standings.flatMap(({ name, standing }): Entry[] => {
-      if (standing?.is === "open") return [{ state: "undecided", name, what: wholeWords(standing.why, REASON_CHARACTERS) }];
+      if (standing?.is === "open")
+        return [{ state: "undecided", name, what: wholeWords(standing.why, REASON_CHARACTERS) }];
       if (standing?.is !== "broken") return [];
       const path = standing.folder === null ? undefined : shown(standing.folder);
       return [{ state: "new", name, what: "it doesn't work", evidence: standing.evidence, path }];
