@@ -79,6 +79,8 @@ function networkText(document: WrittenDocument): string {
   const settings = [
     ...(chain?.blend ? ["Blend"] : []),
     ...(chain?.epoch ? ["changed epochs"] : []),
+    ...(chain?.genesisInMs ? [`a genesis that is ${formatDuration(chain.genesisInMs)} away`] : []),
+    ...(chain?.genesisAgoMs ? [`a genesis ${formatDuration(chain.genesisAgoMs)} ago`] : []),
     ...Object.entries(chain?.settings ?? {}).map(([name, value]) => `${name} set to ${value}`),
     ...(Object.keys(topology.stakes).length > 0 ? ["changed stakes"] : []),
     ...first.filter(({ configPatch }) => configPatch).map(({ name }) => `a changed configuration of ${name}`),

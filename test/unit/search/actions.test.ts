@@ -133,6 +133,13 @@ test("in real time, a guess has the sorts of action that the failing node got, o
   ]);
 });
 
+test("the steps name the time of the genesis, and tell a long list of actions in one sentence", () => {
+  assert.deepEqual(stepsInWords({ ...forty.document, chain: { genesisInMs: 70_000 } }), [
+    "Start 5 validators, with a genesis that is 70s away",
+    "During the first 89s, send the 40 operations that the scenario lists",
+  ]);
+});
+
 test("a scenario that is repeated to fail more often has its actions in each round", () => {
   const written = scenario("twice")
     .topologyWith((t) => t.validators(2))
