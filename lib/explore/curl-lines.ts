@@ -86,7 +86,11 @@ export function curlLines(moves: readonly Move[], { plan, nodeKind, up }: Networ
   const linesOf = (move: Move): string[] => {
     if (move.type === "included") return [`included ${indexOf(move.node)} ${quoteWord(move.mark)}`];
     if (move.type === "blocks") return [`blocks ${indexOf(move.node)} ${move.count}`];
-    return [...(move.about ? [`# ${move.about.replace(/\s+/g, " ")}`] : []), curl(move, indexOf(move.node), files)];
+    // In an interactive zsh, `#` begins no comment.
+    return [
+      ...(move.about ? [`: ${quoteWord(move.about.replace(/\s+/g, " "))}`] : []),
+      curl(move, indexOf(move.node), files),
+    ];
   };
   const http = moves.some(({ type }) => type !== "request") && nodeKind.chain?.operations?.(plan).overHttp;
   return [
@@ -94,7 +98,7 @@ export function curlLines(moves: readonly Move[], { plan, nodeKind, up }: Networ
     `api() { echo "$UP" | jq -r ".nodes[$1].api"; }`,
     ...(http ? waits(http, Math.ceil((PATIENCE_BLOCKS * blockIntervalMs(plan, nodeKind)) / 1_000)) : []),
     ...moves.flatMap(linesOf),
-    "nomos-run down latest",
+    `[ -n "$UP" ] && nomos-run down "$(echo "$UP" | jq -r .run)"`,
   ];
 }
 
@@ -118,7 +122,7 @@ function waits({ infoPath, block }: OverHttp, seconds: number): string[] {
   const { path, body } = block(ZERO_ID);
   const request = `"$(api $1)"${withId(path)}${body === undefined ? "" : ` ${JSON_BODY} -d ${withId(body)}`}`;
   return `info() { curl -fsS -m 10 "$(api $1)"${infoPath} | jq -r "(.cryptarchia_info // .).$2" | grep .; }
-included() { # waits until node $1 has a block with the text $2
+included() { : 'waits until node $1 has a block with the text $2'
   known=; for _ in $(seq ${seconds}); do
     tip=$(info $1 tip) || { echo "node $1 doesn't answer"; return; }; id=$tip
     while [ "$id" != "$known" ] && block=$(curl -fs -m 10 ${request}); do
@@ -127,9 +131,10 @@ included() { # waits until node $1 has a block with the text $2
     done; known=$tip; sleep 1
   done; echo "no block of node $1 has $2 after ${seconds} s"
 }
-blocks() { # waits until node $1 has $2 more blocks
+blocks() { : 'waits until node $1 has $2 more blocks'
   from=; for _ in $(seq $(($2 * ${seconds}))); do
     height=$(info $1 height) || { echo "node $1 doesn't answer"; return; }
+    case $height in *[!0-9]*) echo "the height of node $1 is no number"; return;; esac
     [ $((height - \${from:=$height})) -ge $2 ] && return; sleep 1
   done; echo "node $1 is still at height $height"
 }`.split("\n");

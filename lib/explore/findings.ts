@@ -64,7 +64,9 @@ export class Findings {
       if (isOld(failure)) return false;
       if (!isOld(lead) && this.markOf(lead) === undefined) return beginsWith(failure, lead);
       const { symptoms = [], joined = {} } = this.#foundBefore.get(bugOf(lead)) ?? {};
-      return Object.hasOwn(joined, bugOf(failure)) || (symptoms.includes(bugOf(failure)) && beginsWith(failure, lead));
+      const nodes = new Set([failure, lead].flatMap(({ trace }) => trace?.node ?? []));
+      const isJoined = Object.hasOwn(joined, bugOf(failure)) && nodes.size <= 1;
+      return isJoined || (symptoms.includes(bugOf(failure)) && beginsWith(failure, lead));
     };
     const named = failures.map((failure) => this.#toldApart(failure));
     return bundlesOf(named, belongs, isOld).filter(({ lead }) => this.markOf(lead) === undefined);

@@ -21,6 +21,8 @@ const SubjectSchema = v.object({
 });
 const FindingSchema = v.object({
   bug: v.string(),
+  /** Absent if an earlier version named the bug. That knew no variants of a failure. */
+  knowsVariants: v.optional(v.literal(true)),
   /** The name that the shrunk file gives the bug, if that is another. */
   alias: v.optional(v.string()),
   /** The digest of the file's text, for as long as it waits to be shrunk. */
@@ -91,12 +93,18 @@ export class Memory {
     const unshrunk = isShrunk ? undefined : this.#digestOf(name);
     this.#file.change(({ findings }) => {
       const { alias: _alias, unshrunk: _unshrunk, ...described } = findings[name] ?? {};
-      findings[name] = { ...described, bug, ...(alias !== bug && { alias }), ...(unshrunk && { unshrunk }) };
+      findings[name] = {
+        ...described,
+        bug,
+        knowsVariants: true,
+        ...(alias !== bug && { alias }),
+        ...(unshrunk && { unshrunk }),
+      };
     });
   }
 
   /** Stores what the page of a finding says. */
-  describeFinding(name: string, facts: Omit<StoredFinding, "bug" | "alias" | "unshrunk">): void {
+  describeFinding(name: string, facts: Omit<StoredFinding, "bug" | "knowsVariants" | "alias" | "unshrunk">): void {
     this.#file.change(({ findings }) => {
       const stored = findings[name];
       if (stored) findings[name] = { ...stored, ...facts };

@@ -71,9 +71,10 @@ export function savedRun(path: string, ran: Trial, options: FindingsOptions): Sa
 function findingOf(path: string, { failures }: Trial, { saved, memory, session }: FindingsOptions) {
   const name = relative(saved, path);
   const stored = memory?.findingIn(name);
+  const formerNames = stored?.knowsVariants ? [] : [stored?.bug, stored?.alias];
   const same =
     failures.find((failure) => withFormerName(failure).some((one) => bugOf(one) === stored?.bug)) ??
-    failures.find((failure) => failure.trace?.variant !== undefined && identityOf(failure) === stored?.bug);
+    failures.find((failure) => failure.trace?.variant !== undefined && formerNames.includes(identityOf(failure)));
   if (!memory || !stored || !same || bugOf(same) === stored.bug) return stored;
   session.note(`the bug of ${session.shown(path)}, ${stored.bug}, is now called ${bugOf(same)}`);
   memory.addFinding(name, bugOf(same), !memory.awaitsShrinking(name));

@@ -70,7 +70,9 @@ export async function shrinkInto(
   };
   // A symptom, such as a late node, may still pass. The written file runs to its end in any case.
   const { expectation, finding, trace } = failure;
-  const endsAt = !isExact && trace && trace.role !== "symptom" ? { expectation, finding } : undefined;
+  // A run can't tell the variants of a failure apart, so it might end at another one.
+  const mayEndEarly = !isExact && trace && trace.role !== "symptom" && trace.variant === undefined;
+  const endsAt = mayEndEarly ? { expectation, finding } : undefined;
   const write = (next: WrittenDocument, smallest = next) => {
     if (file.isEdited) {
       session.note(`${file.shown} was edited, so it isn't shrunk any further`);

@@ -160,7 +160,7 @@ function answerOf({ fields: { status, said } }: Finding): string | undefined {
   // A quoted body may be cut off, so it needn't be valid JSON.
   const message = (/"message":\s*"((?:[^"\\]|\\.)*)/.exec(said)?.[1] ?? said).trim();
   if (message === "" || /^internal server error$/i.test(message)) return undefined;
-  return `the answer ${status} "${wholeWords(fingerprint(message), NAME_CHARACTERS)}"`;
+  return `the answer ${status} "${wholeWords(fingerprint(message.replace(/0x[\da-f]+/gi, "N")), NAME_CHARACTERS)}"`;
 }
 
 function culpritOf(judged: JudgedExpectation, { history }: Pick<Remains, "history">) {

@@ -17,7 +17,7 @@ export function factsOfAnswer(route: string, answer: unknown): Fact[] {
     const type: Fact = { topic: "type", subject, value: Array.isArray(part) ? "list" : typeof part };
     if (typeof part !== "object") {
       const isFigure = typeof part !== "string" && !path.includes("*");
-      return isFigure ? [type, { topic: "value", subject, value: String(part) }] : [type];
+      return isFigure ? [type, { topic: "value", subject, value: `${part as number | boolean}` }] : [type];
     }
     const entries = Object.entries(part as object);
     if (Array.isArray(part) || entries.every(([key]) => DATA_KEY.test(key)))

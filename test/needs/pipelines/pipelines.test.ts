@@ -143,7 +143,7 @@ test("the job for pull requests builds the base and the change, and compares the
   const { jobs } = parse(readFileSync(join(root, ".github/workflows/nomos-run.yml"), "utf8"));
   const { run } = jobs.compare.steps.find((step: Step) => step.run?.includes("--against"));
   const env = { BASE: made.stdout.trim(), NOMOS_NODE_BUILD: "echo building; cp source node; echo node" };
-  const shown = 'nomos-run() { echo "$1 $2 $(cat "$3") $4 $(cat "$5") $6 $7 $(basename "$' + '{11}")"; }';
+  const shown = `nomos-run() { echo "$1 $2 $(cat "$3") $4 $(cat "$5") $6 $7 $(basename "\${11}")"; }`;
   const { stdout, stderr } = await bash(t, `${shown}\n${run}`, root, env);
   assert.equal(stdout, "explore --node-bin change --against base --budget 20m nomos.config.ts\n", stderr);
 });

@@ -45,7 +45,7 @@ export default scenario("proofs")
     assert.ok(JSON.stringify(sent).length < 30_000, "the events hold the large message in a short form");
     assert.match(
       await repeatByHand(t, cwd),
-      /# the wallet's probe.*\nincluded 0 .*--data-binary @found\/small\.body-\w+\.json\nincluded 0 .*# wrong transaction/s,
+      /: .the wallet.*s probe.*\nincluded 0 .*--data-binary @found\/small\.body-\w+\.json\nincluded 0 .*: .wrong transaction/s,
     );
   });
 
@@ -54,6 +54,6 @@ export default scenario("proofs")
     const send = '.operationsWith((o) => o.send("wrong", { flaw: "spent-input" })).withRunDuration("40s").seed("1")';
     const file = writeBuggy(cwd, { kind: "accept-double-spends" }, 1, send);
     await nomosRun(t, [file, "--backend", "sim", "--profile", "fast"], { cwd });
-    assert.match(await repeatByHand(t, cwd), /# valid transaction: a payment.*# wrong transaction/s);
+    assert.match(await repeatByHand(t, cwd), /: .valid transaction: a payment.*: .wrong transaction/s);
   });
 });

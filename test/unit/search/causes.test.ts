@@ -148,7 +148,7 @@ test("a node's words for an error name its bug, whichever check meets them", () 
         answered("status-5xx", "Item 12 is already there", 1),
         answered("status-5xx", "channel closed", 2),
         answered("status-5xx", "Internal server error", 3),
-        answered("resend-refused", "Item 7 is already there", 4),
+        answered("resend-refused", "Item 0xab12cd is already there", 4),
       ],
     }),
     judged("odd-requests", {

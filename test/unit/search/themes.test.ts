@@ -75,7 +75,7 @@ test("an absence hits any node or a majority, for a moment or past finality, alo
   const absences = stories.flatMap((faults) => faults.slice(-1));
   const lengths = absences.map((fault) => ("forMs" in fault ? fault.forMs : 0) / calm.forecast.blockIntervalMs);
   assert.ok(Math.min(...lengths) < 3 && Math.max(...lengths) > calm.plan.consensus.k, lengths.join());
-  assert.ok(absences.some(({ targets }) => String(targets) === "validator-0"));
+  assert.ok(absences.some(({ targets }) => Array.isArray(targets) && targets.join() === "validator-0"));
   assert.ok(all.some(({ document }) => chaosOf(document).allowsQuorumLoss));
   assert.deepEqual(new Set(stories.map(({ length }) => length)), new Set([1, 2]));
 });

@@ -11,7 +11,7 @@ import { scratch } from "../../../support/program.ts";
 test("the changed lines that never ran are the same against a checkout and against a tag, and shards add up", async (t) => {
   const [mine, old] = [scratch(t), scratch(t)];
   const path = (name: string) => join(mine, "src", name);
-  const write = (name: string, lines: string) => writeFileSync(path(name), `${[...lines].join("\n")}\n`);
+  const write = (name: string, lines: string) => writeFileSync(path(name), `${lines.split("").join("\n")}\n`);
   const git = (...args: string[]) =>
     execFileSync("git", ["-c", "user.name=t", "-c", "user.email=t@example.org", ...args], { cwd: mine });
   mkdirSync(join(mine, "src"));

@@ -348,6 +348,8 @@ test("a later search keeps a joined finding joined, and its scenario on the page
   await second.shrink({ eachMs: 1 }, true);
   assert.deepEqual([...second.groups.keys()], ["no-unexpected-exit"]);
   assert.match(read("no-unexpected-exit.md"), /This scenario shows `ledger`/);
+  const elsewhere = failure("ledger", { node: "validator-2", atMs: 300_000 });
+  assert.deepEqual(second.leadsOf(failing("2", [CRASH, elsewhere])), [CRASH, elsewhere]);
 });
 
 test("no experiment removes the files of an earlier search", async (t) => {
@@ -380,4 +382,14 @@ test("a crash by traffic alone stays private when its scenario is repeated to fa
   const longer = must(repeated(document, { ...plan, durationMs: 60_000 }, 4), "the longer scenario");
   file.write(longer, document);
   assert.equal(file.describe(longer, { symptoms: [] }).harm, "attack");
+});
+
+test("only a record of an earlier version takes the name of the answer that its scenario gets", async (t) => {
+  const { saved, memory, ...search } = await secondSearch(t);
+  const answered = failing("old", [failure("ledger", { bug: "closed", variant: "closed" })]);
+  const bugs = () => savedRun(join(saved, "ledger.scenario.ts"), answered, { ...search, saved, memory }).bugs;
+  assert.deepEqual(bugs(), ["ledger"]);
+  const earlier = { "nomos-run": "coverage 1", subjects: {}, findings: { "ledger.scenario.ts": { bug: "ledger" } } };
+  writeFileSync(join(saved, "coverage.json"), JSON.stringify(earlier));
+  assert.deepEqual(bugs(), ["closed"]);
 });
