@@ -39,6 +39,8 @@ export const LOGOS_USUAL_ERRORS: readonly UsualError[] = [
 
 /** The errors in which a node rejects its own work, or finds its own state broken. Nothing outside the node can cause them. */
 export const LOGOS_GRAVE_ERRORS: readonly RegExp[] = [
+  /^Failed to create valid block during proposal\b/,
+  /^Failed to send blocks to peer\b.*\bMessage too large\b/,
   // Its parent may be pruned while the block is made, and a disk may be full.
   /^Failed to apply our own proposed block\b.*while applying block: (Ledger\((?!ParentNotFound)|InvalidBlock\()/,
   /^Failed to prune ledger state for block\b/,

@@ -106,7 +106,7 @@ test("a block that can't be rebuilt is the known fault only if the node's own ch
 });
 
 test("an error that proves a bug fails the run without the option", () => {
-  const invalid = "Failed to prune ledger state for block 7 which should exist.";
+  const invalid = "Failed to create valid block during proposal: Body root mismatch";
   const { outcome, summary, warnings } = judge([[line(5, invalid), line(6, "disk full")]]);
   assert.deepEqual([outcome, summary, warnings?.length], ["failed", `1 error of validator-0, at 5s: ${invalid}`, 1]);
 });
