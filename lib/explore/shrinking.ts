@@ -37,6 +37,9 @@ const MEASURING_SHARE = 0.2;
 /** A rare failure leaves this share instead, because a longer form of the result is measured too. */
 const RARE_SHARE = 0.5;
 const isRare = ({ failed, runs }: Rate) => failed > 0 && failed <= runs / 2;
+/** A test of a fix should fail at least this often. */
+const RELIABLE = 0.8;
+const isUnreliable = ({ failed, runs }: Rate) => failed > 0 && failed < RELIABLE * runs;
 /** A simulation tries other seeds for that share of its budget, and this much longer. */
 const MEASURING_MS = 10_000;
 
@@ -107,7 +110,11 @@ export async function shrinkInto(
   const unmeasured = { rate: end === "lost" ? rateBefore : { failed: 0, runs: 0 }, shownBy: null };
   let result = end === "lost" || file.isEdited ? unmeasured : await measure();
   const likelier =
-    !isExact && isRare(result.rate) && !measuring.signal.aborted && !file.isEdited && shrinker.likelier(result.rate);
+    !isExact &&
+    isUnreliable(result.rate) &&
+    !measuring.signal.aborted &&
+    !file.isEdited &&
+    shrinker.likelier(result.rate);
   if (likelier) {
     doing("making the failure likelier");
     const smallest = best;

@@ -37,6 +37,8 @@ const SEEDS_CONFIDENCE = 0.98;
 const LEAST_RATE = 0.1;
 /** A longer scenario would be hard to read, and slow to measure. */
 const MOST_REPEATS = 4;
+/** The repeats aim at this rate. */
+const REPEATED_RATE = 0.85;
 
 /** Most cuts have fewer candidates than there are workers. Together they keep all busy. */
 const ALL_CUTS: Cut = (...now) =>
@@ -113,7 +115,7 @@ export class Shrinker {
 
   /** Returns the smallest scenario with its faults and its drive repeated, so that it fails more often. Null if it can't run. */
   likelier(rate: Rate): WrittenDocument | null {
-    const times = Math.min(MOST_REPEATS, runsToRuleOut(rate.failed / rate.runs));
+    const times = Math.min(MOST_REPEATS, runsToRuleOut(rate.failed / rate.runs, REPEATED_RATE));
     const document = repeated(this.#best, this.#options.planner.resolve(this.#best).plan, times);
     return document && this.#accept(document) && document;
   }
