@@ -83,3 +83,14 @@ test("a variable that can't work is refused, and the simulation says that it giv
   assert.match(await plan(64, `API_TOKEN=${SECRET}`, { API_TOKEN: `${SECRET}x` }), /another secret/);
   assert.match(await ends(t, cwd, 64, ["plan", "wrong.scenario.ts"]), /wrong\.scenario\.ts:2.*the value of A/s);
 });
+
+test("plan hides a secret that the scenario gives, even if the environment has another one of that name", async (t) => {
+  const cwd = scratch(t);
+  const source = `import { scenario } from "nomos-run";
+export default scenario("p").topologyWith((t) => t.validators(3)).nodeEnv({ API_TOKEN: "${SECRET}" }).build();`;
+  writeFileSync(join(cwd, "p.scenario.ts"), source);
+  for (const env of [{}, { API_TOKEN: "another-5e1b77d0" }]) {
+    const said = await ends(t, cwd, 0, ["plan", "p.scenario.ts"], env);
+    assert.ok(said.includes("API_TOKEN=") && !said.includes(SECRET), said);
+  }
+});

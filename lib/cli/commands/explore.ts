@@ -181,7 +181,7 @@ export const exploreCommand: CommandDetail = {
       untilFailure: args.has("until-failure"),
       isUnguided: given.environment?.values.unguided,
     };
-    const comparison = old ? new Comparison({ old, new: NEW_BUILD }, options) : undefined;
+    const comparison = old ? new Comparison({ old, new: NEW_BUILD }, options, args.values("accept")) : undefined;
     // Only a finding that is new ends a comparison.
     const search = new Exploration({ ...options, ...(comparison && { companion: comparison, untilFailure: false }) });
     if (space.faults.length === 0)

@@ -25,6 +25,7 @@ import { forgetOwnSecrets } from "../own-secrets.ts";
 import { SCENARIO_API } from "../scenario-api.ts";
 import { cacheFolder } from "../setup/cache-folder.ts";
 import type { World } from "../world.ts";
+import { adoptScenarioSecrets } from "./node-env-flag.ts";
 
 export interface LoadedPlan extends LoadedScenario {
   /** `/absolute/path.scenario.ts#name`, or without `#name` for the default export. */
@@ -33,7 +34,7 @@ export interface LoadedPlan extends LoadedScenario {
 
 /** Loads the plan that `FILE` or `FILE#name` names. @throws CodedError NR-HOST-SCENARIO-*, or the plan's own errors */
 export async function loadPlan(written: string, world: World): Promise<LoadedPlan> {
-  return withScenario(await guarded(written, world, loadScenario));
+  return adopted(await guarded(written, world, loadScenario), world);
 }
 
 /** Returns the exports of the file at an absolute path. @throws as `loadPlan` */
@@ -41,8 +42,9 @@ export async function loadExports(path: string, world: World): Promise<Readonly<
   return await guarded(path, world, loadModule);
 }
 
-function withScenario(loaded: LoadedScenario): LoadedPlan {
-  const { path, name } = loaded;
+function adopted(loaded: LoadedScenario, world: World): LoadedPlan {
+  const { path, name, plan } = loaded;
+  adoptScenarioSecrets(plan.document.nodeEnv ?? {}, world);
   return Object.assign(loaded, { scenario: name === "default" ? path : `${path}#${name}` });
 }
 
@@ -160,5 +162,5 @@ export async function loadTarget(
 ): Promise<readonly LoadedPlan[]> {
   const { loaded, leftOut } = await guarded(written, world, (options) => loadScenarios(options, takesAll));
   for (const { name, why } of leftOut) leave({ path: `${written}#${name}`, why });
-  return loaded.map(withScenario);
+  return loaded.map((one) => adopted(one, world));
 }

@@ -35,6 +35,16 @@ export function adoptNodeSecrets(args: Arguments, { env }: Pick<World, "env">): 
   forgetOwnSecrets();
 }
 
+/** Does the same for a scenario's variables. Scenarios may differ in a secret, so a name that is taken gets a number. */
+export function adoptScenarioSecrets(nodeEnv: NodeEnv, { env }: Pick<World, "env">): void {
+  for (const [name, value] of Object.entries(secretVariables(nodeEnv))) {
+    let free = name;
+    for (let number = 2; env[free] && env[free] !== value; number++) free = `${name}_${number}`;
+    Object.assign(env, { [free]: value });
+  }
+  forgetOwnSecrets();
+}
+
 function nameAndValue(written: string): [string, string] {
   const equals = written.indexOf("=");
   if (equals >= 0) return [written.slice(0, equals), written.slice(equals + 1)];

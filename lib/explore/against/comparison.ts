@@ -19,8 +19,8 @@ import type { Pair } from "./figures.ts";
 import { OldBuilds } from "./old-builds.ts";
 import { Experiment, Question, type Side } from "./question.ts";
 import { type Builds, Scenarios } from "./scenarios.ts";
-import { findingNamed, Look, nameOf, Shown, type Sign } from "./signs.ts";
-import { breakIn, Together, WAYS } from "./together.ts";
+import { findingNamed, hasManyCauses, isAccepted, Look, nameOf, Shown, type Sign } from "./signs.ts";
+import { Together, WAYS } from "./together.ts";
 
 type Options = Omit<ExploreOptions, "companion">;
 
@@ -53,6 +53,7 @@ export class Comparison implements Companion {
   /** Null if another shard mixes the builds, or if they are the same. */
   together: Together | null = null;
   readonly #options: Options;
+  readonly #accept: readonly string[];
   readonly #scenarios: Scenarios;
   readonly #calm: Experiment;
   readonly #memory: OldBuilds;
@@ -63,12 +64,13 @@ export class Comparison implements Companion {
   #digest: string | undefined;
   #findings: Findings | undefined;
 
-  /** @throws CodedError NR-HOST-WRITE */
-  constructor(builds: Builds, options: Options) {
+  /** @param accept the names of the changes that are meant @throws CodedError NR-HOST-WRITE */
+  constructor(builds: Builds, options: Options, accept: readonly string[] = []) {
     const { space, setting, saved } = options;
     this.builds = builds;
     this.knownFaults = setting.planner.kindOf(setting.planner.resolve(space.base)).knownFaults ?? [];
     this.#options = options;
+    this.#accept = accept;
     this.#scenarios = new Scenarios(space.base, builds, setting.planner);
     this.#calm = this.#scenarios.alone(this.#scenarios.calm, CALM_TRIAL);
     this.#memory = new OldBuilds(saved);
@@ -160,11 +162,19 @@ export class Comparison implements Companion {
   }
 
   get #hasFound(): boolean {
-    return this.#options.untilFailure && this.questions.some((one) => one.isNew);
+    if (!this.#options.untilFailure) return false;
+    const { questions } = this;
+    const accepted = questions.filter(({ sign }) => isAccepted(nameOf(sign), this.#accept));
+    // The outcome may list the other failures of a run under its accepted one.
+    const follows = ({ sign, first }: Question) =>
+      sign.failure && accepted.some((one) => one.sign.failure && one.first === first);
+    return questions.some((one) => one.isNew && !accepted.includes(one) && !follows(one));
   }
 
   isOld(bug: string): boolean {
-    return this.shown.old.has(findingNamed(bug));
+    const sign = findingNamed(bug);
+    const question = this.#questions.get(keyOf("new", sign));
+    return question ? this.#isShared(question) : this.shown.old.has(sign);
   }
 
   /** Answers the open questions, until the budget ends. */
@@ -193,14 +203,23 @@ export class Comparison implements Companion {
 
   /** The questions whose sign the other build has shown too. */
   get shared(): readonly Question[] {
-    return [...this.#questions.values()].filter(({ side, sign }) => side === "new" && this.shown.old.has(sign));
+    return [...this.#questions.values()].filter((one) => one.side === "new" && this.#isShared(one));
+  }
+
+  #isShared({ sign, control, experiment }: Question): boolean {
+    if (experiment.looks[control].some(({ shown }) => shown.has(sign))) return true;
+    return this.shown[control].has(sign) && !(control === "old" && hasManyCauses(sign));
+  }
+
+  /** A break is said once, without all that follows from it. */
+  #followsBreak({ side, experiment, first }: Question): boolean {
+    return side === "mixed" && this.together?.speaksFor(experiment, first) === true;
   }
 
   /** The questions whose sign only one side has shown so far. The new build alone explains a sign of both together. */
   get questions(): readonly Question[] {
-    const isAlone = ({ side, control, sign }: Question) =>
-      !this.shown[control].has(sign) && (side !== "mixed" || !this.shown.new.has(sign));
-    return [...this.#questions.values()].filter((one) => isAlone(one) && !one.isNoise);
+    const isAlone = (one: Question) => !this.#isShared(one) && (one.side !== "mixed" || !this.shown.new.has(one.sign));
+    return [...this.#questions.values()].filter((one) => isAlone(one) && !one.isNoise && !this.#followsBreak(one));
   }
 
   #next(lastRank: number = RANK.spare): Task | undefined {
@@ -210,8 +229,8 @@ export class Comparison implements Companion {
     });
     const mixing = WAYS.flatMap((way): Task[] => {
       const standing = this.together?.standingOf(way);
-      const experiment = standing?.is === "open" && standing.next;
-      return experiment && experiment.running.mixed === 0 ? [{ experiment, side: "mixed", rank: RANK.together }] : [];
+      const run = standing?.is === "open" && standing.next;
+      return run && run.experiment.running[run.side] === 0 ? [{ ...run, rank: RANK.together }] : [];
     });
     const isUseful = ({ rank }: Task) => rank !== RANK.extra || this.pairs.length < WANTED_PAIRS;
     this.#extras = this.#extras.filter((task) => task.experiment.begun(task.side) === 0 && isUseful(task));
@@ -224,7 +243,7 @@ export class Comparison implements Companion {
 
   async #make({ experiment, side }: Task, signal: AbortSignal): Promise<void> {
     const refused = (thrown: unknown) => {
-      if (thrown instanceof RefusedPlan && side === "mixed" && this.together?.has(experiment))
+      if (thrown instanceof RefusedPlan && side === "mixed" && this.together?.wayOf(experiment))
         this.together.refuse(thrown.problems[0]?.message ?? thrown.message);
       return asError(thrown);
     };
@@ -267,20 +286,19 @@ export class Comparison implements Companion {
     const index = experiment.looks[side].push(look) - 1;
     const [old, mine] = [experiment.looks.old[index], experiment.looks.new[index]].map(figuresOf);
     if (side !== "mixed" && old && mine) this.pairs.push({ old, new: mine });
-    // A break is said once, without all that follows from it.
-    if (side === "mixed" && this.together?.has(experiment) && breakIn(look)) return look;
-    for (const [name, values] of look.shown.values) for (const value of values) this.shown[side].add(name, value);
+    for (const sign of look.signs) this.shown[side].add(nameOf(sign), sign.value);
     if (side === "old" && this.#digest) this.#memory.add(this.#digest, look);
     for (const sign of look.signs) {
       // A changed value is one question, and the answers of a mixed network may come from either build.
       if (side !== "new" && sign.value !== "") continue;
       // The new build never runs the control of a mixed scenario.
       if (side === "old" && experiment.looks.mixed.length > 0) continue;
-      const key = JSON.stringify([side, nameOf(sign), sign.value]);
+      const key = keyOf(side, sign);
       const earlier = this.#questions.get(key);
-      const isBetter = earlier && earlier.experiment !== experiment && isFruitless(earlier);
-      if (!earlier || isBetter)
-        this.#questions.set(key, new Question(sign, side, experiment, look, this.#isListed(sign)));
+      const isBetter =
+        earlier && earlier.experiment !== experiment && (isFruitless(earlier) || this.#followsBreak(earlier));
+      const mayBeOld = () => this.#isListed(sign) || this.shown.old.has(sign);
+      if (!earlier || isBetter) this.#questions.set(key, new Question(sign, side, experiment, look, mayBeOld));
     }
     return look;
   }
@@ -289,6 +307,10 @@ export class Comparison implements Companion {
     const fault = topic === "known fault" && this.knownFaults.find(({ id }) => id === subject);
     return !!fault && isConfirmedIn(fault, this.identities.old?.version ?? "");
   }
+}
+
+function keyOf(side: Side, sign: Sign): string {
+  return JSON.stringify([side, nameOf(sign), sign.value]);
 }
 
 function figuresOf(look: Look | undefined): Pair["old"] | undefined {

@@ -10,8 +10,8 @@ import { type ChangedCode, ChangedCodeSchema, joinChangedCode } from "./changed-
 import type { Comparison } from "./comparison.ts";
 import { compareFigures } from "./figures.ts";
 import type { Question } from "./question.ts";
-import { findingNamed, isFault, nameOf } from "./signs.ts";
-import { WAYS } from "./together.ts";
+import { findingNamed, hasManyCauses, isAccepted, isFault, nameOf } from "./signs.ts";
+import { WAYS, type Way } from "./together.ts";
 
 /** If shards disagree, the earlier state holds. `unconfirmed` is a difference that too few runs have shown. */
 const STATES = ["accepted", "in both", "new", "undecided", "open lead", "fixed", "differs", "unconfirmed"] as const;
@@ -30,7 +30,9 @@ const EntrySchema = v.object({
   evidence: v.optional(v.string()),
   /** Its page or its run folder. */
   path: v.optional(v.string()),
-  /** Set if a stranger could do harm with it. */
+  /** Set if `in both` rests on the table of known faults, or on a sign with many causes. Other shards overrule that. */
+  isWeak: v.optional(v.boolean()),
+  /** Set if a stranger could do harm with it, or if that is still open. */
   isPrivate: v.optional(v.boolean()),
 });
 export type Entry = v.InferOutput<typeof EntrySchema>;
@@ -74,6 +76,8 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
   const { against, accept, assumptions, shown } = given;
   const entryOf = (question: Question, state: State) => describe(question, state, comparison, search, given);
   const standings = WAYS.map((name) => ({ name, standing: together?.standingOf(name) }));
+  const isDoubted = (way: Way) =>
+    questions.some((one) => together?.wayOf(one.experiment) === way && (one.isNew || one.isDecisive));
   const entries = [
     ...shared.filter(({ sign }) => isFault(sign)).map((one) => entryOf(one, "in both")),
     ...questions.flatMap((one) => {
@@ -103,7 +107,7 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
     accept: [...accept],
     entries: distinct(entries),
     pairs: [...pairs],
-    together: standings.flatMap(({ name, standing }) => (standing?.is === "working" ? name : [])),
+    together: standings.flatMap(({ name, standing }) => (standing?.is === "working" && !isDoubted(name) ? name : [])),
     runs,
     uncompared: questions.filter((one) => !isFault(one.sign) && one.side === "new" && !stateOf(one)).length,
     changed: given.changed,
@@ -119,10 +123,10 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
 }
 
 /** Returns null if a question isn't worth a line. */
-function stateOf({ side, sign, isNew, isDecisive, isConfirmed, isLeftToTable, counts }: Question): State | null {
+function stateOf({ side, sign, isNew, isDecisive, isConfirmed, isPresumedOld, counts }: Question): State | null {
   if (isNew) return "new";
   if (isDecisive) return "undecided";
-  if (isLeftToTable) return "in both";
+  if (isPresumedOld) return "in both";
   if (sign.lead && side !== "old") return "open lead";
   if (isConfirmed) return side === "old" && isFault(sign) ? "fixed" : "differs";
   return counts.controls > 0 && counts.hits > 0 && counts.hits === counts.repeats ? "unconfirmed" : null;
@@ -168,11 +172,23 @@ function describe(
     what: change || (known ?? (state === "in both" ? undefined : (logged ?? failure?.summary))),
     evidence: state === "in both" ? undefined : evidence,
     path: finding?.page ?? finding?.file ?? (folder ? shown(folder) : undefined),
-    isPrivate: (failure && isPrivate(finding?.harm ?? harmOf([failure], [], true))) || undefined,
+    isWeak: (state === "in both" && (hasManyCauses(sign) || !comparison.shared.includes(question))) || undefined,
+    isPrivate: mayBeAttack(question, search) || undefined,
   };
 }
 
-function changeOf({ sign: { topic, value } }: Question, old: readonly string[]): string {
+/** Only shrinking tells whether a stranger's traffic causes a crash or a standstill. */
+function mayBeAttack(question: Question, search: ExploreResult): boolean {
+  const { failure } = question.sign;
+  if (!failure) return false;
+  const finding = findingOf(question, search);
+  if (finding?.shrunk?.end === "smallest") return isPrivate(finding.harm);
+  const harms = [harmOf([failure], [], true), ...(finding ? [finding.harm] : [])];
+  return harms.some((harm) => isPrivate(harm) || harm === "crash" || harm === "standstill");
+}
+
+function changeOf({ sign: { topic, value } }: Question, seen: readonly string[]): string {
+  const old = seen.filter((one) => one !== value);
   if (old.length === 0) return value;
   const [mine, theirs] = [value.split(FIELD_SEPARATOR), old.flatMap((one) => one.split(FIELD_SEPARATOR))];
   const [lost, gained] = [theirs.filter((one) => !mine.includes(one)), mine.filter((one) => !theirs.includes(one))];
@@ -183,13 +199,10 @@ function changeOf({ sign: { topic, value } }: Question, old: readonly string[]):
     .join("; ");
 }
 
-function isAccepted(name: string, accept: readonly string[]): boolean {
-  return accept.some((one) => (one.endsWith("*") ? name.startsWith(one.slice(0, -1)) : name === one));
-}
-
 /** Keeps one entry of each name. */
 function distinct(entries: readonly Entry[]): Entry[] {
-  const sorted = entries.toSorted((a, b) => STATES.indexOf(a.state) - STATES.indexOf(b.state));
+  const rankOf = ({ state, isWeak }: Entry) => STATES.indexOf(isWeak ? "open lead" : state);
+  const sorted = entries.toSorted((a, b) => rankOf(a) - rankOf(b));
   return sorted.filter((entry, i) => sorted.findIndex(({ name }) => name === entry.name) === i);
 }
 
@@ -212,7 +225,7 @@ export function entriesOf({ entries, pairs, accept }: Outcome): Record<State, En
   return Object.fromEntries(byState);
 }
 
-/** Joins the outcomes of shards. What one of them saw on the old build is old for all. */
+/** Joins the outcomes of shards. What one of them saw on the old build is old for all, unless that is weak. */
 export function joinOutcomes([first, ...others]: readonly [Outcome, ...Outcome[]]): Outcome {
   const all = [first, ...others];
   const sum = (count: (one: Outcome) => number) => all.reduce((total, one) => total + count(one), 0);

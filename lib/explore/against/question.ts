@@ -38,6 +38,8 @@ const MOST_CHANCE = { always: 0.005, sometimes: 0.001 };
 const MOST_RUNS = { fault: 30, difference: 6 };
 /** A build that had no chance to show a sign in this many runs probably can't run the scenario. */
 const MOST_BLIND = { fault: 3, difference: 1 };
+/** A fault is too rare to repeat if this many repeats have all missed it. */
+const MISSED_REPEATS = 3;
 const RATES = Array.from({ length: 99 }, (_, i) => (i + 1) / 100);
 
 interface Counts {
@@ -61,11 +63,11 @@ export class Question {
   readonly control: Side;
   readonly experiment: Experiment;
   readonly first: Look;
-  readonly #isListed: boolean;
+  readonly #mayBeOld: () => boolean;
 
-  /** @param isListed true for a known fault that the table has confirmed in the old build's version */
-  constructor(sign: Sign, side: Side, experiment: Experiment, first: Look, isListed = false) {
-    this.#isListed = isListed;
+  /** @param mayBeOld returns true if the table of known faults, or another scenario, says that the old build has it */
+  constructor(sign: Sign, side: Side, experiment: Experiment, first: Look, mayBeOld = () => false) {
+    this.#mayBeOld = mayBeOld;
     this.sign = sign;
     this.side = side;
     this.control = side === "old" ? "new" : "old";
@@ -73,14 +75,18 @@ export class Question {
     this.first = first;
   }
 
-  /** True if no search passes without the answer. Healthy nodes give too many rare leads for that. */
+  /** True if no search passes without the answer. Healthy nodes give many rare leads, so a lead must repeat first. */
   get isDecisive(): boolean {
-    return isFault(this.sign) && this.side !== "old" && !this.sign.lead && !this.isLeftToTable;
+    if (!isFault(this.sign) || this.side === "old") return false;
+    if (!this.sign.lead) return !this.isPresumedOld;
+    const { hits, controls } = this.counts;
+    return hits > 0 && controls > 0 && this.isPromising;
   }
 
   /** True for a fault that is too rare to repeat. A changed build can report the same version, so runs come first. */
-  get isLeftToTable(): boolean {
-    return this.#isListed && this.side !== "old" && !this.isPromising && !this.isConfirmed;
+  get isPresumedOld(): boolean {
+    const { repeats, hits } = this.counts;
+    return this.side !== "old" && hits === 0 && repeats >= MISSED_REPEATS && this.#mayBeOld();
   }
 
   #answers(side: Side): readonly (boolean | undefined)[] {

@@ -29,6 +29,15 @@ export function isFault({ topic, value }: Sign): boolean {
   return ["finding", "known fault", "lead"].includes(topic) || (topic === "operation" && value !== TAKEN);
 }
 
+/** Returns true for a fault that has many causes, so that a sighting in another scenario says little. */
+export function hasManyCauses(sign: Sign): boolean {
+  return isFault(sign) && (sign.topic === "operation" || sign.failure?.trace?.role === "symptom");
+}
+
+export function isAccepted(name: string, accept: readonly string[]): boolean {
+  return accept.some((one) => (one.endsWith("*") ? name.startsWith(one.slice(0, -1)) : name === one));
+}
+
 /** Lines move with each change of a file, and folders differ with the machine and the versions of libraries. */
 function portable(bug: string): string {
   return bug.replace(/[\w./@+-]+\.\w+(?::\d+){1,2}/g, (place) =>

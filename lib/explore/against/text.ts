@@ -75,7 +75,7 @@ function uncompared({ pairs, uncompared: answers }: Outcome): string[] {
   ];
 }
 
-const PRIVATE = "a finding that needs a private report";
+const PRIVATE = "a finding that may need a private report";
 
 /** Returns the paragraphs of a Markdown page that anyone may read. */
 export function comparisonPage(outcome: Outcome, { trials, themes }: Searched): string[] {
@@ -83,8 +83,10 @@ export function comparisonPage(outcome: Outcome, { trials, themes }: Searched): 
   const entries = entriesOf(outcome);
   const { verdict, why } = comparedVerdict(outcome, ({ name, isPrivate }) => (isPrivate ? PRIVATE : name));
   const item = ({ name, what, evidence, path, isPrivate }: Entry) => {
-    const title = isPrivate ? PRIVATE : `${code(name)}${what ? `: ${prose(what)}` : ""}`;
-    return `- ${[title, evidence && prose(evidence), !isPrivate && path && code(path)].filter(Boolean).join("  \n  ")}`;
+    // Even the evidence can quote a panic.
+    if (isPrivate) return `- ${PRIVATE}`;
+    const title = `${code(name)}${what ? `: ${prose(what)}` : ""}`;
+    return `- ${[title, evidence && prose(evidence), path && code(path)].filter(Boolean).join("  \n  ")}`;
   };
   const sections = IN_ORDER.filter((state) => entries[state].length > 0).flatMap((state) => {
     const rest = entries[state].length - MOST_ITEMS;

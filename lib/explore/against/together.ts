@@ -3,24 +3,30 @@
 import { compatibility } from "../../expectations/compatibility.ts";
 import { isExpectationThat } from "../../model/traits.ts";
 import { failedToStart } from "../../search/start-failure.ts";
-import type { Experiment } from "./question.ts";
+import type { Experiment, Side } from "./question.ts";
 import type { Scenarios } from "./scenarios.ts";
-import type { Look } from "./signs.ts";
+import type { Look, Sign } from "./signs.ts";
 
 export const WAYS = ["mixed network", "upgrade", "rollback"] as const;
 export type Way = (typeof WAYS)[number];
 
+interface Run {
+  readonly experiment: Experiment;
+  readonly side: Side;
+}
+
 export type Standing =
   | { readonly is: "working" }
   | { readonly is: "broken"; readonly evidence: string; readonly folder: string | null }
-  /** `next` is the scenario that can tell; null if none can. */
-  | { readonly is: "open"; readonly why: string; readonly next: Experiment | null }
+  /** `next` is the run that can tell; null if none can. */
+  | { readonly is: "open"; readonly why: string; readonly next: Run | null }
   /** Another break, or the plan, rules it out. */
   | { readonly is: "needless" };
 
 /** One run can fail for another reason. */
 const BREAKING_RUNS = 2;
 const MOST_RUNS = 4;
+const MOST_CONTROLS = 2;
 
 /** Returns the evidence that a run's builds don't work together. Each is known to start alone. */
 export function breakIn({ trial }: Look): string | undefined {
@@ -30,6 +36,22 @@ export function breakIn({ trial }: Look): string | undefined {
     failures.find(({ expectation: kind }) => isExpectationThat("forbidsForks")({ kind }));
   if (failure) return failure.summary;
   return failedToStart(trial) || /^NR-(RUN|NODE|PLAN)-/.test(run?.observed?.error ?? "") ? why : undefined;
+}
+
+/** Returns true if the old build alone has failed in a way that can explain a break. */
+function failsAlike(control: Look, broken: Look): boolean {
+  const isCause = ({ failure }: Sign) => control.hasEndedEarly || failure?.trace?.role === "crash";
+  return !!breakIn(control) || control.signs.some((one) => one.failure && isCause(one) && broken.shown.has(one));
+}
+
+/** Returns the standing of a way whose break has repeated. The old build alone must get through the same scenario. */
+function afterControls(experiment: Experiment, broken: Look, evidence: string): Standing {
+  const controls = experiment.looks.old;
+  if (controls.some((control) => failsAlike(control, broken)))
+    return { is: "open", why: "the old build alone fails in this scenario too", next: null };
+  if (controls.some((control) => control.wasJudged && !control.hasEndedEarly))
+    return { is: "broken", evidence, folder: broken.trial.run?.folder ?? null };
+  return { is: "open", why: evidence, next: controls.length < MOST_CONTROLS ? { experiment, side: "old" } : null };
 }
 
 export class Together {
@@ -45,8 +67,16 @@ export class Together {
     };
   }
 
-  has(experiment: Experiment): boolean {
-    return Object.values(this.#experiments).includes(experiment);
+  wayOf(experiment: Experiment): Way | undefined {
+    return WAYS.find((way) => this.#experiments[way] === experiment);
+  }
+
+  /** Returns true if the standing of a way says what broke in this run. A single break is left to the questions. */
+  speaksFor(experiment: Experiment, look: Look): boolean {
+    const way = this.wayOf(experiment);
+    if (!way || !breakIn(look)) return false;
+    const { is } = this.standingOf(way);
+    return is === "needless" || (is !== "working" && experiment.looks.mixed.filter(breakIn).length >= BREAKING_RUNS);
   }
 
   refuse(why: string): void {
@@ -75,9 +105,8 @@ export class Together {
     if (looks.some(works)) return { is: "working" };
     const [first, ...more] = looks.filter(breakIn);
     const evidence = first && breakIn(first);
-    if (evidence && more.length + 1 >= BREAKING_RUNS)
-      return { is: "broken", evidence, folder: first.trial.run?.folder ?? null };
+    if (evidence && more.length + 1 >= BREAKING_RUNS) return afterControls(experiment, first, evidence);
     const last = looks.at(-1)?.trial.why ?? "the budget ended before it was tried";
-    return { is: "open", why: evidence ?? last, next: looks.length < MOST_RUNS ? experiment : null };
+    return { is: "open", why: evidence ?? last, next: looks.length < MOST_RUNS ? { experiment, side: "mixed" } : null };
   }
 }

@@ -75,18 +75,58 @@ test("a run of the old build that had no chance to show a bug doesn't count agai
   }
 });
 
-test("the table of known faults answers for the old build only after a repeat has missed the fault", () => {
+test("the table of known faults answers for the old build only after three repeats have all missed the fault", () => {
   const first = runWith([], { known: ["rare"] });
   const [sign] = first.signs;
   assert.ok(sign);
   const experiment = new Experiment(() => assert.fail("no job is needed"));
-  const [listed, unlisted] = [true, false].map((is) => new Question(sign, "new", experiment, first, is));
-  assert.equal(listed?.isDecisive, true);
-  experiment.looks.new.push(runWith([]));
+  const [listed, unlisted] = [true, false].map((is) => new Question(sign, "new", experiment, first, () => is));
+  for (let repeats = 0; repeats < 3; repeats++) {
+    assert.equal(listed?.isDecisive, true);
+    experiment.looks.new.push(runWith([]));
+  }
   assert.deepEqual([listed?.isDecisive, unlisted?.isDecisive], [false, true]);
+  experiment.looks.new.push(runWith([], { known: ["rare"] }));
+  assert.equal(listed?.isDecisive, true);
 });
 
-test("a break needs two runs, and a broken upgrade isn't said again as a broken rollback", () => {
+test("a lead that most repeats show, and the old build doesn't, is undecided until it is new", () => {
+  const withLead = () =>
+    new Look({ ...runWith([]).trial, leads: [{ id: "odd", kind: "error", text: "", count: 1 }] }, false);
+  const first = withLead();
+  const [sign] = first.signs;
+  assert.ok(sign);
+  const experiment = new Experiment(() => assert.fail("no job is needed"));
+  const question = new Question(sign, "new", experiment, first);
+  assert.equal(question.isDecisive, false);
+  for (let side = question.wanted; side; side = question.wanted) {
+    const looks = experiment.looks[side];
+    looks.push(side === "new" && looks.length % 5 !== 3 ? withLead() : runWith([]));
+    assert.equal(question.isDecisive, experiment.looks.new.length > 0);
+  }
+  assert.equal(question.isNew, true);
+});
+
+test("a break speaks for its run's failures only if it repeats, and is new only if the old build alone is clean", () => {
+  const crash = () => runWith(["exit"], { isCut: true }, "compatibility");
+  const after = (mixed: readonly Look[], old: readonly Look[]) => {
+    const experiment = new Experiment(() => assert.fail("no job is needed"));
+    const together = new Together({ mixed: () => experiment, upgradeOfAll: () => null });
+    experiment.looks.mixed.push(...mixed);
+    experiment.looks.old.push(...old);
+    const standing = together.standingOf("mixed network");
+    return { together, experiment, is: standing.is === "open" && standing.next ? standing.next.side : standing.is };
+  };
+  assert.equal(after([crash(), crash()], [runWith(["exit"], { isCut: true })]).is, "open");
+  assert.equal(after([crash(), crash()], []).is, "old");
+  const first = crash();
+  const broken = after([first, crash()], [runWith([])]);
+  assert.deepEqual([broken.is, broken.together.speaksFor(broken.experiment, first)], ["broken", true]);
+  const rare = after([first, runWith([], { sometimes: { compatibility: true } })], []);
+  assert.equal(rare.together.speaksFor(rare.experiment, first), false);
+});
+
+test("a break needs two runs and a control, and a broken upgrade isn't said again as a broken rollback", () => {
   const standings = (broken: readonly string[]) => {
     const experiments = new Map(WAYS.map((way) => [new Experiment(() => assert.fail("no job is needed")), way]));
     const [mixed = null, upgrade = null, rollback = null] = experiments.keys();
@@ -95,8 +135,8 @@ test("a break needs two runs, and a broken upgrade isn't said again as a broken 
       WAYS.map((way) => together.standingOf(way)).flatMap((one) => (one.is === "open" && one.next) || []);
     let runs = 0;
     for (let [one] = next(); one; [one] = next()) {
-      const fails = broken.includes(experiments.get(one) ?? "");
-      one.looks.mixed.push(
+      const fails = one.side === "mixed" && broken.includes(experiments.get(one.experiment) ?? "");
+      one.experiment.looks[one.side].push(
         fails ? runWith(["exit"], {}, "compatibility") : runWith([], { sometimes: { compatibility: true } }),
       );
       runs++;
@@ -104,9 +144,9 @@ test("a break needs two runs, and a broken upgrade isn't said again as a broken 
     return [...WAYS.map((way) => together.standingOf(way).is), runs];
   };
   assert.deepEqual(standings([]), ["working", "working", "working", 2]);
-  assert.deepEqual(standings(["mixed network"]), ["broken", "working", "working", 3]);
-  assert.deepEqual(standings(["rollback"]), ["working", "working", "broken", 4]);
-  assert.deepEqual(standings(["upgrade", "rollback"]), ["working", "broken", "needless", 4]);
+  assert.deepEqual(standings(["mixed network"]), ["broken", "working", "working", 4]);
+  assert.deepEqual(standings(["rollback"]), ["working", "working", "broken", 5]);
+  assert.deepEqual(standings(["upgrade", "rollback"]), ["working", "broken", "needless", 5]);
 });
 
 test("a panic keeps its name when its line moves or its library is updated", () => {
@@ -178,13 +218,19 @@ test("what one shard saw on the old build is old for all", () => {
   });
 });
 
+test("a shard that only presumes a fault to be old doesn't overrule another shard's proof", () => {
+  const presumed = outcomeWith([{ state: "in both", name: "known fault a", isWeak: true }]);
+  const proven = outcomeWith([{ state: "new", name: "known fault a" }]);
+  assert.equal(comparedVerdict(joinOutcomes([presumed, proven])).why, "1 new: known fault a");
+});
+
 test("the page for a pull request hides a private finding, keeps a node's words as text, and names what wasn't reached", () => {
   const outcome = outcomeWith([
     { state: "new", name: "finding secret", what: "secret", path: "secret.md", isPrivate: true },
     { state: "differs", name: "status GET /x", what: "<b>@all</b> [x](y)" },
   ]);
   const page = comparisonPage(outcome, { trials: 1, themes: { payments: 1, blend: 0 } });
-  assert.equal(page[0], "## FAILED: 1 new: a finding that needs a private report; 1 difference");
+  assert.equal(page[0], "## FAILED: 1 new: a finding that may need a private report; 1 difference");
   assert.doesNotMatch(page.join("\n"), /secret|payments/);
   assert.ok(page.includes("- `status GET /x`: `<b>@all</b>` \\[x\\](y)"), page.join("\n"));
   assert.match(page.at(-1) ?? "", /^- the themes blend\n- all figures/);

@@ -4,11 +4,13 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { Comparison } from "../../../../lib/explore/against/comparison.ts";
 import { comparedVerdict, entriesOf, type Outcome, outcomeOf } from "../../../../lib/explore/against/outcome.ts";
+import { Look } from "../../../../lib/explore/against/signs.ts";
 import { Exploration } from "../../../../lib/explore/exploring.ts";
 import { Memory } from "../../../../lib/explore/memory.ts";
 import { exploreResult } from "../../../../lib/explore/results.ts";
 import type { JsonObject } from "../../../../lib/plan/written.ts";
 import { scenario } from "../../../../lib/scenario/scenario.ts";
+import type { Trial } from "../../../../lib/search/trial.ts";
 import { openSearch } from "../../../support/search-session.ts";
 
 const SMALL = scenario("small")
@@ -72,6 +74,7 @@ test("a bug is undecided without its repeats, then new, and fixed once the build
   assert.deepEqual([verdict, why], ["failed", `1 new: ${PANIC}`]);
   assert.equal(outcome.entries[0]?.evidence, "in 4 of 4 repeats, and in 0 of 4 runs of the old build");
   assert.equal(search.findings.unshrunk.length, 1);
+  assert.equal(outcome.entries[0]?.isPrivate, true, "only shrinking can tell whether a stranger causes the panic");
   assert.equal(comparedVerdict({ ...outcome, accept: ["finding panic in metrics/*"] }).why, "nothing new; 1 accepted");
 
   const swapped = await compare(HEALTHY, buggy("panic-in-task"));
@@ -101,4 +104,48 @@ test("an error that only the new build logs is new, although it fails no check",
   const { verdict, names, search } = await (await comparing(t))(buggy("keep-logging-errors"), HEALTHY);
   assert.deepEqual([verdict, search.findings.groups.size], ["failed", 0]);
   assert.match(names["new"]?.join() ?? "", /^lead log-errors: [^,]+$/);
+});
+
+/** Returns a comparison that makes no runs, and has one trial in which the new build doesn't take a deposit. */
+async function withMissedDeposit(t: TestContext, accept: readonly string[] = []) {
+  const parts = await openSearch(t, SMALL, true);
+  const builds = { new: { name: "new", nodes: [] }, old: { name: "old", nodes: [] } };
+  const limits = { seed: "1", trials: 1, shard: { index: 1, count: 1 }, budgetMs: Infinity, shrinkMs: 0 };
+  const memory = new Memory(parts.saved, "small", "");
+  const comparison = new Comparison(builds, { ...parts, ...limits, untilFailure: true, memory }, accept);
+  const trialWith = (untested: JsonObject) => {
+    const run = { document: parts.space.base, coverage: { undecided: [], probed: ["deposit"], untested } };
+    return { verdict: "passed", why: "", failures: [], run } as unknown as Trial;
+  };
+  const [missed, taken] = [trialWith({ deposit: 1 }), trialWith({})];
+  await comparison.afterTrial(missed, 1, AbortSignal.abort());
+  const looks = comparison.questions[0]?.experiment.looks;
+  assert.ok(looks);
+  const repeat = (mine: Trial, old: Trial) => {
+    for (let i = 0; i < 4; i++) {
+      looks.new.push(new Look(mine, false));
+      looks.old.push(new Look(old, false));
+    }
+  };
+  return { comparison, repeat, missed, taken };
+}
+
+test("a probe that the old build has missed in another scenario excuses only a miss that doesn't repeat", async (t) => {
+  const after = async (mine: "missed" | "taken", old: "missed" | "taken") => {
+    const { comparison, repeat, ...trials } = await withMissedDeposit(t);
+    comparison.shown.old.add("operation deposit", "not taken");
+    repeat(trials[mine], trials[old]);
+    return comparison.questions.map(({ isNew, isDecisive }) => ({ isNew, isDecisive }));
+  };
+  assert.deepEqual(await after("missed", "taken"), [{ isNew: true, isDecisive: true }]);
+  assert.deepEqual(await after("taken", "taken"), [{ isNew: false, isDecisive: false }]);
+  assert.deepEqual(await after("missed", "missed"), []);
+});
+
+test("--until-failure goes on after a change that is accepted", async (t) => {
+  for (const accept of [[], ["operation dep*"]]) {
+    const { comparison, repeat, missed, taken } = await withMissedDeposit(t, accept);
+    repeat(missed, taken);
+    assert.equal(comparison.endsTrials, accept.length === 0);
+  }
 });
