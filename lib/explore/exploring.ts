@@ -2,7 +2,7 @@ import { counted } from "../evidence/text.ts";
 import type { Verdict } from "../model/verdict.ts";
 import { RefusedPlan } from "../plan/written.ts";
 import { type Coverage, CoverageTotals, count, reasonOf } from "../search/coverage.ts";
-import { bugOf, leadsOf } from "../search/failure.ts";
+import { bugOf, mainFailures } from "../search/failure.ts";
 import { SEARCH_FALSE_ALARM } from "../search/false-alarms.ts";
 import { families } from "../search/families.ts";
 import { reachedBy } from "../search/gaps.ts";
@@ -244,7 +244,7 @@ export class Exploration {
     const themes = isDecided(trial) ? coverage.themes : [];
     const isUnexplained = trial.verdict === "inconclusive" && coverage.reasons.length === 0;
     const reasons = isUnexplained ? [reasonOf({ expectation: "the run", summary: trial.why })] : coverage.reasons;
-    const marked = leadsOf(trial.failures).flatMap((failure) => this.findings.markOf(failure) ?? []);
+    const marked = mainFailures(trial.failures).flatMap((failure) => this.findings.markOf(failure) ?? []);
     const known = [...coverage.known, ...marked];
     this.coverage.add({ ...coverage, themes, known, reasons: trial.verdict === "inconclusive" ? reasons : [] });
     if (!carried || (!isDecided(trial) && !isRepeat)) return;
@@ -260,7 +260,7 @@ export class Exploration {
 
   /** A run that only known faults have failed is no finding. It is a pass only if all else was judged to its end. */
   #withoutKnown(trial: Trial): Trial {
-    if (trial.failures.length === 0 || this.findings.leadsOf(trial).length > 0) return trial;
+    if (trial.failures.length === 0 || this.findings.mainFailures(trial).length > 0) return trial;
     // A symptom can hide another one of the same node.
     const isWhole = !hasEndedEarly(trial) && trial.failures.every(({ trace }) => trace?.role === "proof");
     if (isWhole && trial.run?.coverage.undecided.length === 0) return { ...trial, verdict: "passed" };
@@ -271,7 +271,7 @@ export class Exploration {
   #outcomeOf(trial: Trial): string {
     const { verdict, why, run } = trial;
     const themes = run?.coverage.themes ?? [];
-    const detail = isDecided(trial) ? this.findings.leadsOf(trial).map(bugOf).join("; ") : why;
+    const detail = isDecided(trial) ? this.findings.mainFailures(trial).map(bugOf).join("; ") : why;
     return `${themes.length > 0 ? ` (${themes.join(", ")})` : ""}: ${verdict}${detail && `, ${detail}`}`;
   }
 }

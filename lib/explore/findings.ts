@@ -53,7 +53,7 @@ export class Findings {
   }
 
   /** Returns one failure for each bug of a trial that isn't known. */
-  leadsOf(trial: Trial): readonly Failure[] {
+  mainFailures(trial: Trial): readonly Failure[] {
     return this.#bundlesOf(trial).map(({ lead }) => lead);
   }
 
@@ -87,12 +87,12 @@ export class Findings {
 
   /** Returns true if a trial shows a bug that has no group yet. */
   isNew(trial: Trial): boolean {
-    return this.leadsOf(trial).some((failure) => !this.groups.has(bugOf(failure)));
+    return this.mainFailures(trial).some((failure) => !this.groups.has(bugOf(failure)));
   }
 
   /** Returns true if a trial is one of the first of a bug. Trials that run side by side can end in any order. */
   wants(trial: Trial, number: number): boolean {
-    return this.leadsOf(trial).some((failure) => {
+    return this.mainFailures(trial).some((failure) => {
       const own = { trial: number, failure };
       return worthKeeping([...(this.groups.get(bugOf(failure))?.kept ?? []), own]).includes(own);
     });

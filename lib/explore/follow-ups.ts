@@ -143,7 +143,7 @@ export class FollowUps {
     this.#seconds += (session.seconds - begunAt) * (isAlone ? jobs : 1) - work.seconds;
     if (trial.verdict === "interrupted") return;
     this.runs++;
-    const fresh = findings.leadsOf(trial).find((failure) => !findings.groups.has(bugOf(failure)));
+    const fresh = findings.mainFailures(trial).find((failure) => !findings.groups.has(bugOf(failure)));
     session.log(`trial ${number} again, ${STEP_WORDS[step]}: ${trial.verdict}`);
     onRun(trial, number);
     const bugs = { fresh: fresh && bugOf(fresh), cause: leads.causeOf(trial) };

@@ -197,7 +197,9 @@ export class Leads {
 
   /** Returns the bug that may have caused all else in a trial. A broken rule explains nothing but itself. */
   causeOf(trial: Trial): string | undefined {
-    const cause = this.#findings.leadsOf(trial).find(({ trace }) => hasEndedEarly(trial) || trace?.role !== "proof");
+    const cause = this.#findings
+      .mainFailures(trial)
+      .find(({ trace }) => hasEndedEarly(trial) || trace?.role !== "proof");
     return cause && bugOf(cause);
   }
 

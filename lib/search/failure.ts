@@ -90,7 +90,7 @@ export function isSame(failure: Failure, wanted: Failure): boolean {
 }
 
 /** Returns one failure for each new bug of a run. It leaves out known crashes, and symptoms that another failure explains. */
-export function leadsOf(failures: readonly Failure[]): readonly Failure[] {
+export function mainFailures(failures: readonly Failure[]): readonly Failure[] {
   const { symptom = [], crash = [] } = Object.groupBy(failures, ({ trace }) => trace?.role ?? "proof");
   const forks = symptom.filter(({ expectation: kind }) => isExpectationThat("forbidsForks")({ kind }));
   const followsCrash = ({ trace }: Failure) =>

@@ -1,7 +1,7 @@
 /** One bug often fails several checks. This file puts the failures of a run together that share a cause. */
 
 import { hasTrait } from "../expectations/built-in.ts";
-import { bugOf, type Failure, leadsOf } from "./failure.ts";
+import { bugOf, type Failure, mainFailures } from "./failure.ts";
 import { NOTICE_MS } from "./story.ts";
 
 /** The failures of one bug in one run. */
@@ -48,7 +48,7 @@ export function bundlesOf(
   belongs = beginsWith,
   isOwn: (failure: Failure) => boolean = () => false,
 ): readonly Bundle[] {
-  const own = leadsOf(failures);
+  const own = mainFailures(failures);
   const leads = own.toSorted((a, b) => Number(isOwn(b)) - Number(isOwn(a)) || distanceOf(a) - distanceOf(b));
   const bundles: Bundle[] = [];
   for (const failure of leads) {

@@ -22,7 +22,7 @@ import { withRecordedActions } from "../../search/actions.ts";
 import { coverageOf, leavesTrialDecided } from "../../search/coverage.ts";
 import { documentOf, fixedSchedule, withFaults } from "../../search/document.ts";
 import { drawScenario } from "../../search/draw.ts";
-import { leadsOf } from "../../search/failure.ts";
+import { mainFailures } from "../../search/failure.ts";
 import { falseAlarmOf } from "../../search/false-alarms.ts";
 import { doubtsOf, leadsIn } from "../../search/lead.ts";
 import { stateSignals } from "../../search/signals.ts";
@@ -177,7 +177,7 @@ async function runJob(
     folder: isEvidence ? started.folder : null,
   };
   const signals = isTrial ? [...stateSignals(run.coverage, events), ...loggedSignals(started.folder)] : [];
-  if (isEvidence) dropIdleState(started.folder, plan, leadsOf(failures));
+  if (isEvidence) dropIdleState(started.folder, plan, mainFailures(failures));
   // The next run needn't wait for the disk. The search removes whatever is left when it ends.
   else void rm(started.folder, { recursive: true }).catch(() => undefined);
   // A scenario file is evaluated once in a process, so its variables would carry over to the next run.

@@ -7,7 +7,7 @@ import { isConfirmedIn } from "../../expectations/known-faults.ts";
 import { BUILD } from "../../host/runtime/build-stamp.ts";
 import type { KnownFault } from "../../model/known-fault.ts";
 import { RefusedPlan } from "../../plan/written.ts";
-import { leadsOf } from "../../search/failure.ts";
+import { mainFailures } from "../../search/failure.ts";
 import type { Observed } from "../../search/observed.ts";
 import { failedToStart } from "../../search/start-failure.ts";
 import { inParallel, type Trial } from "../../search/trial.ts";
@@ -270,7 +270,7 @@ export class Comparison implements Companion {
 
   #take(experiment: Experiment, side: Side, trial: Trial): void {
     const { number } = experiment;
-    const found = leadsOf(trial.failures).map(({ trace, expectation }) => trace?.bug ?? expectation);
+    const found = mainFailures(trial.failures).map(({ trace, expectation }) => trace?.bug ?? expectation);
     const who = side === "mixed" ? "both builds together" : `the ${side} build`;
     const what = number === undefined ? "" : number === CALM_TRIAL ? " in a calm network" : ` in trial ${number}`;
     const detail = trial.verdict === "passed" ? "" : `, ${found.join("; ") || trial.why}`;

@@ -1,7 +1,7 @@
 /** A sign is anything that a run shows and another build may lack: a bug, a known fault, a lead, or a fact. */
 
 import { wholeWords } from "../../evidence/text.ts";
-import { bugOf, type Failure, leadsOf } from "../../search/failure.ts";
+import { bugOf, type Failure, mainFailures } from "../../search/failure.ts";
 import type { Lead } from "../../search/lead.ts";
 import type { Fact } from "../../search/observed.ts";
 import { hasEndedEarly, type Trial } from "../../search/trial.ts";
@@ -88,7 +88,7 @@ export class Look {
     const { known = [], probed = [], untested = {} } = run?.coverage ?? {};
     this.trial = trial;
     this.signs = [
-      ...leadsOf(failures).map(findingOf),
+      ...mainFailures(failures).map(findingOf),
       ...known.map((subject): Sign => ({ topic: "known fault", subject, value: "" })),
       ...probed.map((act): Sign => ({ topic: "operation", subject: act, value: untested[act] ? "not taken" : TAKEN })),
       ...leads.map((lead): Sign => ({ topic: "lead", subject: portable(lead.id), value: "", lead })),

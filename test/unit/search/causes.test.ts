@@ -6,7 +6,7 @@ import type { RunEvent } from "../../../lib/model/events.ts";
 import type { JudgedExpectation } from "../../../lib/run/judged.ts";
 import { traced } from "../../../lib/search/causes.ts";
 import { CoverageTotals, coverageOf } from "../../../lib/search/coverage.ts";
-import { bugOf, type Failure, failuresOf, isSame, leadsOf, type Trace } from "../../../lib/search/failure.ts";
+import { bugOf, type Failure, failuresOf, isSame, mainFailures, type Trace } from "../../../lib/search/failure.ts";
 import { Recording } from "../../support/recording.ts";
 import { plannerOf } from "./support.ts";
 
@@ -32,7 +32,9 @@ function bugsAfterKnownPanic(exit: { start: number; t: number }, ...others: Judg
   const expectations = [judged("no-unexpected-exit"), logs, ...others];
   const history = foldHistory({ plan, events: [], occupancy: () => 0.9 });
   const failures = failuresOf({ verdict: "failed", expectations }, { plan, events });
-  return leadsOf(traced(failures, { plan, events, expectations, history, complaints: [], usualErrors: [] })).map(bugOf);
+  return mainFailures(traced(failures, { plan, events, expectations, history, complaints: [], usualErrors: [] })).map(
+    bugOf,
+  );
 }
 
 test("a known panic explains the exit that it caused and the node's lateness, but no disagreement", () => {
@@ -57,7 +59,7 @@ test("the symptoms of one node are one finding, and a broken rule hides neither 
     failure("liveness", { bug: "follows too", role: "symptom" }),
     failure("leadership", { bug: "second", role: "symptom", node: "validator-2" }),
   ];
-  assert.deepEqual(leadsOf(all).map(bugOf), ["ledger", "first", "second"]);
+  assert.deepEqual(mainFailures(all).map(bugOf), ["ledger", "first", "second"]);
 });
 
 test("shrinking doesn't slide to the same symptom with another cause", () => {
@@ -93,7 +95,7 @@ test("each kind of finding has its own symptom, and one that the machine explain
 
 test("trouble of the whole network is a finding of its own if it began well before that of a node", () => {
   const bugs = (atMs: number) =>
-    leadsOf([
+    mainFailures([
       failure("keep-up", { bug: "late node", role: "symptom", node, atMs: 100_000 }),
       failure("operations", { bug: "left out", role: "symptom", atMs }),
     ]).map(bugOf);
@@ -157,7 +159,7 @@ test("a node's words for an error name its bug, whichever check meets them", () 
   ];
   const history = foldHistory({ plan, events: [], occupancy: () => 0.9 });
   const remains = { plan, events: [], expectations, history, complaints: [], usualErrors: [] };
-  const leads = leadsOf(traced(failuresOf({ verdict: "failed", expectations }, remains), remains));
+  const leads = mainFailures(traced(failuresOf({ verdict: "failed", expectations }, remains), remains));
   assert.deepEqual(
     leads.map((one) => [bugOf(one), one.trace?.symptom]),
     [
@@ -181,6 +183,6 @@ test("each rule of a custom check is a bug of its own", () => {
   const expectations = [judged("mine", { violations, figures: { broken: 2 }, limits: { broken: 0 } })];
   const history = foldHistory({ plan, events: [], occupancy: () => 0.9 });
   const remains = { plan, events: [], expectations, history, complaints: [], usualErrors: [] };
-  const leads = leadsOf(traced(failuresOf({ verdict: "failed", expectations }, remains), remains));
+  const leads = mainFailures(traced(failuresOf({ verdict: "failed", expectations }, remains), remains));
   assert.deepEqual(leads.map(bugOf), ["mine (broken): index-lost", "mine (broken): cache-stale"]);
 });

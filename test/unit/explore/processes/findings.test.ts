@@ -185,7 +185,7 @@ test("failures that begin together after a restart share a page, and a mark hide
 
   const second = begin({ ledger: { ...failing("1", [lead, follower]), expectedFailure: { reason: "tracked" } } });
   const bugsOf = (...failures: Failure[]) =>
-    second.leadsOf(failing("2", failures)).map(({ expectation }) => expectation);
+    second.mainFailures(failing("2", failures)).map(({ expectation }) => expectation);
   assert.deepEqual(
     [bugsOf(lead, follower), bugsOf(follower), bugsOf(lead, afterRestart("resources", 7_000))],
     [[], ["logs"], ["resources"]],
@@ -274,7 +274,7 @@ test("an earlier finding takes no new failure for its symptom, and its mark hide
   const first = begin();
   first.add(failing("1", [lead, follower]), 1);
   const bugsOf = (findings: Findings, other: Failure) =>
-    findings.leadsOf(failing("3", [lead, other])).map(({ expectation }) => expectation);
+    findings.mainFailures(failing("3", [lead, other])).map(({ expectation }) => expectation);
   assert.deepEqual(bugsOf(begin({ ledger: failing("1", [lead]) }), afterRestart("growth", 7_000)), [
     "ledger",
     "growth",
@@ -333,7 +333,7 @@ test("a mark doesn't hide a listed symptom that shows on another node, much late
   begin().add(failing("1", [lead, afterRestart("logs", 9_000)]), 1);
   const second = begin({ ledger: { ...failing("1", [lead]), expectedFailure: { reason: "tracked" } } });
   const other = failure("logs", { node: "validator-2", atMs: 300_000 });
-  assert.deepEqual(second.leadsOf(failing("2", [lead, other])), [other]);
+  assert.deepEqual(second.mainFailures(failing("2", [lead, other])), [other]);
 });
 
 test("a later search keeps a joined finding joined, and its scenario on the page", async (t) => {
@@ -349,7 +349,7 @@ test("a later search keeps a joined finding joined, and its scenario on the page
   assert.deepEqual([...second.groups.keys()], ["no-unexpected-exit"]);
   assert.match(read("no-unexpected-exit.md"), /This scenario shows `ledger`/);
   const elsewhere = failure("ledger", { node: "validator-2", atMs: 300_000 });
-  assert.deepEqual(second.leadsOf(failing("2", [CRASH, elsewhere])), [CRASH, elsewhere]);
+  assert.deepEqual(second.mainFailures(failing("2", [CRASH, elsewhere])), [CRASH, elsewhere]);
 });
 
 test("no experiment removes the files of an earlier search", async (t) => {
