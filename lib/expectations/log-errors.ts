@@ -135,9 +135,17 @@ function wasAllowed(node: string, at: number | undefined, events: readonly RunEv
   });
 }
 
+const MOST_FREQUENT = 5;
+
 function fewWarnings(warnings: readonly Finding[]): readonly Finding[] {
   if (warnings.length <= MAX_FINDINGS) return warnings;
   const groups = warnings.length - MAX_FINDINGS + 1;
   const rest = { kind: "more-log-errors", text: `${groups} more groups of errors`, fields: { groups } };
-  return [...warnings.slice(0, MAX_FINDINGS - 1), rest];
+  // The rarest come first, but a search follows up the errors that repeat.
+  const [first, later] = [
+    warnings.slice(0, MAX_FINDINGS - 1 - MOST_FREQUENT),
+    warnings.slice(MAX_FINDINGS - 1 - MOST_FREQUENT),
+  ];
+  const frequent = later.toSorted((a, b) => (b.count ?? 1) - (a.count ?? 1)).slice(0, MOST_FREQUENT);
+  return [...first, ...frequent, rest];
 }

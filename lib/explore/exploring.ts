@@ -167,7 +167,7 @@ export class Exploration {
   /** A repeat is no trial, so only its findings and its chance of a false alarm count. */
   #takeRepeat(trial: Trial, number: number): void {
     this.coverage.falseAlarm += trial.run?.coverage.falseAlarm ?? 0;
-    if (!failedToStart(trial)) this.findings.add(trial, number);
+    if (!failedToStart(trial) || this.#hasStarted) this.findings.add(trial, number);
     this.#endIfFound();
   }
 

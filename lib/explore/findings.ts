@@ -143,9 +143,10 @@ export class Findings {
     if (group.file.written && (!old || isKept || group.symptoms.size > before.symptoms)) this.#writePage(group);
   }
 
-  /** Removes the folder of a trial, unless another finding has it too. */
+  /** Removes the folder of a trial, unless another finding or a lead has it too. */
   #dropFolder(folder: string | null): void {
     const has = (group: Group) => group.folder === folder || group.kept.some(({ run }) => run.folder === folder);
+    if (this.#leads.some((lead) => lead.folder === folder)) return;
     if (folder !== null && ![...this.groups.values()].some(has))
       rmSync(resolve(this.#options.session.folder, folder), { recursive: true, force: true });
   }

@@ -146,7 +146,9 @@ export class FollowUps {
     const fresh = findings.mainFailures(trial).find((failure) => !findings.groups.has(bugOf(failure)));
     session.log(`trial ${number} again, ${STEP_WORDS[step]}: ${trial.verdict}`);
     onRun(trial, number);
-    const bugs = { fresh: fresh && bugOf(fresh), cause: leads.causeOf(trial) };
+    // A failure to start is no finding while no network of these nodes has started.
+    const ifFound = (bug: string | undefined) => (bug !== undefined && findings.groups.has(bug) ? bug : undefined);
+    const bugs = { fresh: ifFound(fresh && bugOf(fresh)), cause: ifFound(leads.causeOf(trial)) };
     const changed = step === "strict" ? afterStrict(served, trial) : served.map((one) => after(one, step, trial, bugs));
     for (const { lead } of served) this.#again.delete(lead.id);
     // A later trial may have given a lead another scenario meanwhile.

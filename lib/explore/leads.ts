@@ -14,6 +14,7 @@ import {
   LEAD_STATES,
   type LeadResult,
   provocationIn,
+  REPEATING,
   STEPS,
   showHarm,
   standingOf,
@@ -59,7 +60,7 @@ const keptLead = v.object({
     wasBusy: flag,
   }),
   hasHarm: v.boolean(),
-  provocation: v.nullable(v.picklist(["faults", "wrong input"])),
+  provocation: v.nullable(v.picklist(["faults", "wrong input", "own code"])),
   repeats: v.array(v.object({ step: v.picklist(STEPS), count: v.nullable(v.number()), hasHarm: v.boolean() })),
   bug: v.optional(v.string()),
   scenario: fileName,
@@ -210,6 +211,7 @@ export class Leads {
     if (this.causeOf(trial) !== undefined) return false;
     if ((this.#own.get(lead.id)?.openings ?? 0) > MOST_REOPENINGS) return false;
     if (kept.bug !== undefined) return !this.#hasErrorOf(kept.bug, trial);
+    if (lead.kind === "error" && lead.count >= REPEATING && kept.lead.count < REPEATING) return true;
     if (lead.kind === "error" && !kept.hasHarm && showHarm(trial.leads ?? [])) return true;
     if (standingOf(kept).state === "open") return false;
     // Only a provoked error has an explanation that also holds for other trials.

@@ -1,5 +1,6 @@
 /** Decides from the repeats of a lead what it is, and which repeat comes next. */
 import { counted } from "../evidence/text.ts";
+import { hasSteps } from "../model/steps.ts";
 import type { WrittenDocument } from "../plan/written.ts";
 import { actionsOf, type Listed, withActions } from "./actions.ts";
 import { faultsOf, withFaults } from "./document.ts";
@@ -26,7 +27,7 @@ export interface Inquiry {
   readonly lead: Lead;
   readonly hasHarm: boolean;
   /** What its scenario does that a node may rightly complain about. */
-  readonly provocation: "faults" | "wrong input" | null;
+  readonly provocation: "faults" | "wrong input" | "own code" | null;
   readonly repeats: readonly Repeat[];
   /** The bug of the finding that it belongs to. */
   readonly bug?: string | undefined;
@@ -50,7 +51,7 @@ export interface LeadResult extends Pick<Lead, "id" | "kind" | "text">, Pick<Sta
 }
 
 /** An error repeats if each of its nodes logs it this often. One stopped peer makes a healthy node log a few. */
-const REPEATING = 10;
+export const REPEATING = 10;
 /** A lead is gone after this many repeats without it. Each search makes one of them. */
 const MOST_MISSES = 3;
 
@@ -97,6 +98,7 @@ function ofError(
 ): Standing {
   const strict = (why: string) => (last("strict") ? open(`${why}, but not in every run`) : open(why, "strict"));
   if (more.hasHarm && more.count >= REPEATING) return strict(WITH_HARM);
+  if (provocation === "own code") return open("it came again, but the scenario's own code may provoke it");
   const calm = provocation === null ? more : last("calm");
   if (!calm) return open("it came again in a longer repeat", "calm");
   if (calm.count === null) return open(`it came again, and the repeat without ${provocation} couldn't be judged`);
@@ -135,6 +137,8 @@ export function showHarm(leads: readonly Lead[]): boolean {
 const isWrong = ({ action: { route, kind } }: Listed) => route !== undefined || kind === "wrong" || kind === "rivals";
 
 export function provocationIn(document: WrittenDocument): Inquiry["provocation"] {
+  // No repeat can leave out what such code does to the nodes.
+  if (hasSteps(document) || document.workloads.some(({ custom }) => custom)) return "own code";
   if (faultsOf(document).length > 0) return "faults";
   return actionsOf(document).some(isWrong) ? "wrong input" : null;
 }

@@ -331,3 +331,9 @@ test("a usual error is a warning if one node logs it far more often than the oth
   assert.deepEqual(warned([2, 50, 0]), ["frequent-error validator-1"]);
   assert.deepEqual([warned([20, 50, 0]), warned([0, 5, 0]), warned([2, 50, 0], true)], [[], [], []]);
 });
+
+test("the most frequent error keeps its warning among many rare ones", () => {
+  const rare = Array.from({ length: 30 }, (_, i) => line(5, `rare ${word(i)}`));
+  const { warnings = [] } = judge([[...rare, ...Array.from({ length: 50 }, () => line(6, "flood"))]]);
+  assert.ok(warnings.some(({ text }) => text.endsWith("flood")));
+});

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { scenario } from "../../../lib/index.ts";
 import type { RunEvent } from "../../../lib/model/events.ts";
 import type { Finding } from "../../../lib/model/verdict.ts";
-import { type Inquiry, type Step, standingOf } from "../../../lib/search/inquiry.ts";
+import { type Inquiry, provocationIn, type Step, standingOf } from "../../../lib/search/inquiry.ts";
 import { doubtsOf, type Lead, leadsIn } from "../../../lib/search/lead.ts";
 import { plannerOf } from "./support.ts";
 
@@ -97,6 +97,15 @@ test("an error is explained only if wrong input causes it, or if it passes with 
   assert.equal(followed({}, gone, { provocation: "faults" }), "more calm open");
   assert.equal(followed({ count: 1 }, gone, { provocation: "wrong input", hasHarm: true }), "more calm open");
   assert.equal(followed({}, { more: 2, calm: null }, { provocation: "wrong input" }), "more calm open");
+});
+
+test("an error stays an open lead if the scenario's own code may have provoked it", () => {
+  const own = scenario("own")
+    .topologyWith((t) => t.validators(3))
+    .steps(async ({ nodes: [node] }) => await node.stop())
+    .build();
+  const provocation = provocationIn(own.document);
+  assert.equal(followed({}, { more: 30, calm: 30, strict: 30 }, { provocation }), "more open");
 });
 
 test("a busy machine explains a lead only if a repeat alone is without it", () => {
