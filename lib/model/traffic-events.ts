@@ -208,7 +208,7 @@ export const TRAFFIC_EVENTS = {
     node: id,
     wallet: int,
     path: v.string(),
-    body: v.array(v.tuple([v.string(), int])),
+    body: v.array(v.strictTuple([v.string(), int])),
     mark: v.string(),
   }),
   /** A node was offered a transaction. `again` is set if that node had accepted it before. */
