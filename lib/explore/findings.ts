@@ -310,7 +310,7 @@ export class Findings {
       .sort((a, b) => distanceOf(a.file.failure) - distanceOf(b.file.failure));
     for (const [i, group] of own.entries()) {
       const { failure: follower, written } = group.file;
-      // What an earlier search has saved stays, and each crash names its own place in the code.
+      // The findings of earlier searches stay, and each crash names its own place in the code.
       if (!written || !group.isNew || follower.trace?.role === "crash") continue;
       const bug = bugOf(follower);
       // A failure that has also shown alone may have a second cause, which only its own experiments can rule out.

@@ -16,7 +16,7 @@ import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
 import { removeOwnFile, replaceable } from "../../host/files/own-files.ts";
 import type { ToolPlace } from "../../host/line-counts/llvm-tools.ts";
 import type { Plan } from "../../model/plan.ts";
-import type { WrittenDocument, WrittenProgram } from "../../plan/written.ts";
+import { RefusedPlan, type WrittenDocument, type WrittenProgram } from "../../plan/written.ts";
 import { openJobSummary } from "../../report/job-summary.ts";
 import { printable } from "../../report/printable.ts";
 import type { Screen } from "../../report/screen.ts";
@@ -59,13 +59,23 @@ export function checkOldBuild(
 ): void {
   if (plan.programs && !isUnnamed(plan))
     throw optionError("--against can't be used with a scenario that names programs", "Remove program() from it.");
-  const alone = withPrograms(setting, [old]).planner.resolve(document).plan;
-  if (alone.nodeKind !== plan.nodeKind)
+  const alone = planOfOld(old, { document, setting });
+  if (alone?.nodeKind !== plan.nodeKind)
     throw optionError(
       "--against needs a new build of the same node",
       "Name that one with --node-bin or --node-source.",
     );
   if (isInCluster) checkNodes(alone, env);
+}
+
+/** Returns null if the search is simulated, which it is without a new build, and the old build is a real node. */
+function planOfOld(old: WrittenProgram, { document, setting }: Searched): Plan | null {
+  try {
+    return withPrograms(setting, [old]).planner.resolve(document).plan;
+  } catch (thrown) {
+    if (thrown instanceof RefusedPlan && thrown.problems.some(({ code }) => code === "NR-SIM-NODE-KIND")) return null;
+    throw thrown;
+  }
 }
 
 /** Leaves out the assumptions that the old build breaks too. */

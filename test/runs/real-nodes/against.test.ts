@@ -26,6 +26,12 @@ function project(t: TestContext, mine: Readonly<Record<string, string>> = {}) {
 }
 
 describe("explore --against", { concurrency: 2 }, () => {
+  it("asks for the new build if only the old one is named", async (t) => {
+    const { code, stderr } = await nomosRun(t, ["explore", "--against", "./old"], { cwd: project(t).cwd });
+    assert.equal(code, 64, stderr);
+    assert.match(stderr, /--against needs a new build.*--node-bin/s);
+  });
+
   it("names a field that is gone, and shards, summary and the project file agree about it", async (t) => {
     const { cwd, explore } = project(t, { STAND_IN_CHANGE: "field /network/info n_discovered_peers" });
     writeFileSync(join(cwd, "nomos.config.ts"), 'export default { accept: "rollback" };');
