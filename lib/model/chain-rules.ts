@@ -49,9 +49,13 @@ export const CHAIN_RULE_EVENTS = {
   "wallet.behind": v.object({ node: id }),
   /**
    * What is known of the nodes' protocol. `isPlanned` is false if their consensus settings may differ from the plan's.
-   * A block that a node shows is on its disk after `storesWithinMs`.
+   * A block that a node shows is on its disk after `storesWithinMs`, which is absent if nodes store no chain.
    */
-  "chain.protocol": v.object({ isPlanned: v.boolean(), storesWithinMs: v.number(), epochs: v.optional(epochs) }),
+  "chain.protocol": v.object({
+    isPlanned: v.boolean(),
+    storesWithinMs: v.optional(v.number()),
+    epochs: v.optional(epochs),
+  }),
   /** The judged slots in which no block was seen, each with the nodes that won its lottery. */
   "slots.empty": v.object({ slots: v.array(v.object({ slot: int, winners: v.array(id) })) }),
   /** At the end of the slot in which a transaction was first accepted, some nodes had it and others didn't know it. */
@@ -102,8 +106,8 @@ export type ChainLine =
 
 /** The facts about a kind of node that the rules of consensus and API need. */
 export interface ChainProtocol {
-  /** The longest time from showing a block to having it on disk, in ms. */
-  readonly storesWithinMs: number;
+  /** The longest time from showing a block to having it on disk, in ms. Absent if every start is at the genesis. */
+  readonly storesWithinMs?: number;
   /** True if the route for headers is known to take both ends of a range. */
   readonly listsRanges: boolean;
   /** The top-level keys of a node's configuration that can change its rules, keys, stored state or time. */

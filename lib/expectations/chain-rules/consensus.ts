@@ -174,7 +174,7 @@ function* steadyMoves(facts: Facts, life: Life): Iterable<readonly [View, View]>
 
 /** Returns the last view before this start that the node had time to store. */
 function storedView({ protocol: { storesWithinMs } }: Facts, { previous, isAltered }: Life): View | undefined {
-  return previous && !isAltered ? lastStored(previous, storesWithinMs) : undefined;
+  return previous && !isAltered && storesWithinMs !== undefined ? lastStored(previous, storesWithinMs) : undefined;
 }
 
 /** Returns what a node's log says about this start. Its lines can be matched only if each start has one. */

@@ -28,7 +28,7 @@ export const patchesGas = (plan: Plan) => patchOf(plan).includes('"gas_profile"'
 /** Returns true if a patch replaces the genesis or the slots that the run has written. */
 export const patchesGenesis = (plan: Plan) => /"(?:genesis_block|slot_duration\w*)"/.test(patchOf(plan));
 
-export const logosProtocol: ChainProtocol = {
+export const logosProtocol: ChainProtocol & { readonly storesWithinMs: number } = {
   // A task in the background saves the tip, after the node has moved to it.
   storesWithinMs: 2_000,
   listsRanges: true,

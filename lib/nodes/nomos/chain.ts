@@ -12,7 +12,7 @@ export const nomosChain: NodeChain = {
   slotStepMs: 1_000,
   blobStep: CHUNK,
   protocol: {
-    storesWithinMs: 2_000,
+    // These nodes never write their state, so there is no `storesWithinMs`.
     listsRanges: false,
     alteringKeys: ["cryptarchia", "storage", "time"],
     isPlanned: () => true,

@@ -7,6 +7,7 @@ import type { Estimate } from "../../../lib/model/chain-rules.ts";
 import type { EventData } from "../../../lib/model/events.ts";
 import { LOGOS_KNOWN_FAULTS } from "../../../lib/nodes/logos/known-faults.ts";
 import { logosProtocol } from "../../../lib/nodes/logos/protocol.ts";
+import { nomosChain } from "../../../lib/nodes/nomos/chain.ts";
 import { planOf, Recording } from "../../support/recording.ts";
 
 const node = "validator-0";
@@ -94,6 +95,11 @@ test("a node that stores in the background may lose the blocks of its last runni
   };
   assert.deepEqual([after(9_000, false), after(20_000, true)], [[], []]);
   assert.equal(after(20_000, false).length, 2);
+});
+
+test("a node of December 2025 stores no chain, so it may start again at the genesis", () => {
+  const run = grown(begun({ storesWithinMs: nomosChain.protocol?.storesWithinMs }), [1, 2, 3, 4]);
+  assert.deepEqual(kinds(view(restarted(run, 20_000), 20_300, 0, 0)), []);
 });
 
 test("a node may not leave its final block, nor its tip for an equal one that came later", () => {
