@@ -3,7 +3,7 @@ import type { WrittenDocument } from "../plan/written.ts";
 import { RefusedPlan } from "../plan/written.ts";
 import { type Failure, isSame } from "../search/failure.ts";
 import { measureRate, type Rate, Shrinker } from "../search/shrink.ts";
-import { isDecided, leastRate, shows, type Trial } from "../search/trial.ts";
+import { isDecided, shows, type Trial } from "../search/trial.ts";
 import type { SearchSession, SearchSetting } from "./context.ts";
 import { type FailureFile, type Size, sizeOf, sizeText } from "./failure-file.ts";
 
@@ -34,9 +34,8 @@ export interface Means {
 
 /** In real time, this share of the budget is left for measuring the result. */
 const MEASURING_SHARE = 0.2;
-/** A rare failure leaves this share instead, because a longer form of the result is measured too. */
-const RARE_SHARE = 0.5;
-const isRare = ({ failed, runs }: Rate) => failed > 0 && failed <= runs / 2;
+/** A failure that needs luck leaves this share instead, because a longer form of the result is measured too. */
+const LUCK_SHARE = 0.5;
 /** A test of a fix should fail at least this often. */
 const RELIABLE = 0.8;
 const isUnreliable = ({ failed, runs }: Rate) => failed > 0 && failed < RELIABLE * runs;
@@ -58,7 +57,7 @@ export async function shrinkInto(
     session.within(isExact ? budgetMs : budgetMs * (1 - MEASURING_SHARE)),
     sooner.signal,
   ]);
-  const ifRare = session.within(budgetMs * (1 - RARE_SHARE));
+  const ifLucky = session.within(budgetMs * (1 - LUCK_SHARE));
   const measuring = { failure, isExact, jobs, signal: session.within(isExact ? Infinity : budgetMs) };
   const before = session.workers.runs;
   let best = document;
@@ -92,35 +91,31 @@ export async function shrinkInto(
     run: (candidate, cancel) =>
       session.workers.run({ type: "document", document: candidate, endsAt }, cancel).catch(asError).then(noted),
     onSmaller: write,
+    onLuck() {
+      if (ifLucky.aborted) sooner.abort();
+      else ifLucky.onabort = () => sooner.abort();
+    },
   });
   write(best);
   doing("repeating the failure");
   const rateBefore = await shrinker.reproduce();
-  if (!isExact && isRare(rateBefore)) {
-    if (ifRare.aborted) sooner.abort();
-    else ifRare.addEventListener("abort", () => sooner.abort());
-  }
   doing(`shrinking ${failure.expectation}`);
   if (rateBefore.failed > 0) await shrinker.shrink(rateBefore);
   const early = session.interrupted.aborted ? "interrupted" : "budget";
   const end = signal.aborted ? early : rateBefore.failed > 0 ? "smallest" : "lost";
   doing("running the written file");
-  const measure = () => measureFile(file, session, measuring, noted);
+  const likelierFor = (rate: Rate) => (!isExact && isUnreliable(rate) ? shrinker.likelier(rate) : null);
+  const measure = (isEnough?: (rate: Rate) => boolean) => measureFile(file, session, measuring, noted, isEnough);
   // The rate of an edited file says nothing about the scenario on the page.
   const unmeasured = { rate: end === "lost" ? rateBefore : { failed: 0, runs: 0 }, shownBy: null };
-  let result = end === "lost" || file.isEdited ? unmeasured : await measure();
-  const likelier =
-    !isExact &&
-    isUnreliable(result.rate) &&
-    !measuring.signal.aborted &&
-    !file.isEdited &&
-    shrinker.likelier(result.rate);
+  let result = end === "lost" || file.isEdited ? unmeasured : await measure((rate) => likelierFor(rate) !== null);
+  const likelier = !measuring.signal.aborted && !file.isEdited && likelierFor(result.rate);
   if (likelier) {
     doing("making the failure likelier");
     const smallest = best;
     write(likelier, smallest);
     const longer = await measure();
-    if (leastRate(longer.rate) > result.rate.failed / result.rate.runs) result = longer;
+    if (longer.rate.failed / longer.rate.runs > result.rate.failed / result.rate.runs) result = longer;
     else write(smallest);
   }
   doing("trying other seeds");
@@ -144,10 +139,11 @@ async function measureFile(
   session: SearchSession,
   options: Parameters<typeof measureRate>[1],
   noted: (trial: Trial) => Trial,
+  isEnough?: (rate: Rate) => boolean,
 ): Promise<Pick<Shrunk, "rate" | "shownBy">> {
   let shownBy: Shrunk["shownBy"] = null;
   const keeps = (trial: Trial) => shownBy === null && shows(trial, failure);
-  const rate = await measureRate(async () => {
+  const run = async () => {
     const trial = await session.workers
       .run({ type: "file", file: shown, round: 1 }, options.signal, keeps)
       .catch(asError);
@@ -160,7 +156,8 @@ async function measureFile(
         folder: session.shown(trial.run.folder),
       };
     return noted(trial);
-  }, options);
+  };
+  const rate = await measureRate(run, options, isEnough);
   return { rate, shownBy };
 }
 

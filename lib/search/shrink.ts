@@ -26,6 +26,8 @@ export interface ShrinkOptions {
   readonly signal: AbortSignal;
   run(document: WrittenDocument, signal: AbortSignal): Promise<Trial>;
   onSmaller(document: WrittenDocument): void;
+  /** The same scenario has shown the failure in one run and not in another. */
+  onLuck?(): void;
 }
 
 /** A measurement ends when it has seen the failure this often, or after this many runs. */
@@ -36,22 +38,23 @@ const SEEDS_CONFIDENCE = 0.98;
 /** A lower rate would take too many seeds. */
 const LEAST_RATE = 0.1;
 /** A longer scenario would be hard to read, and slow to measure. */
-const MOST_REPEATS = 4;
+const MOST_REPEATS = 5;
 /** The repeats aim at this rate. */
-const REPEATED_RATE = 0.85;
+const REPEATED_RATE = 0.95;
 
 /** Most cuts have fewer candidates than there are workers. Together they keep all busy. */
 const ALL_CUTS: Cut = (...now) =>
   CUTS.flatMap((cut, i) => [...cut(...now)].map(([change, document]): Candidate => [`${i} ${change}`, document]));
 
-/** Measures how often runs show a failure. */
+/** Measures how often runs show a failure. @param isEnough ends the measurement sooner */
 export async function measureRate(
   run: () => Promise<Trial>,
   { failure, isExact, jobs, signal }: Pick<ShrinkOptions, "failure" | "isExact" | "jobs" | "signal">,
+  isEnough: (rate: Rate) => boolean = () => false,
 ): Promise<Rate> {
   const rate = { failed: 0, runs: 0 };
   let left = isExact ? 1 : MOST_MEASURED;
-  while (!signal.aborted && rate.failed < ENOUGH_FAILURES && left > 0) {
+  while (!signal.aborted && rate.failed < ENOUGH_FAILURES && left > 0 && !isEnough(rate)) {
     // More runs than the rate so far calls for would only keep candidates waiting.
     const needed = Math.ceil(((ENOUGH_FAILURES - rate.failed) * (rate.runs + 1)) / (rate.failed + 1));
     await inParallel(Math.min(jobs, needed, left), async () => {
@@ -75,6 +78,8 @@ export class Shrinker {
   readonly #original: ResolvedPlan;
   /** The digests of the plans that were accepted or ruled out. */
   readonly #tried = new Set<string>();
+  /** Says for each plan's digest whether its last decided run showed the failure. */
+  readonly #outcomes = new Map<string, boolean>();
   #best: WrittenDocument;
   /** The changes that have kept the failure in some run beside the last accepted one. */
   #promising = new Set<string>();
@@ -92,10 +97,10 @@ export class Shrinker {
    * that fails makes this needless, and the rate is that of the one run which found the failure.
    */
   async reproduce(): Promise<Rate> {
-    const { run, signal, isExact, failure } = this.#options;
+    const { signal, isExact, failure } = this.#options;
     const guessed = isExact ? [] : guesses(this.#best, failure, this.#accept);
     if (await this.#tryOnce(() => this.#takeFirst(guessed, new Set(), 1))) return { failed: 1, runs: 1 };
-    const rate = await measureRate(() => run(this.#best, signal), this.#options);
+    const rate = await measureRate(() => this.#run(this.#best, signal), this.#options);
     if (rate.failed > 0 || !isExact || this.#original.plan.snapshot) return rate;
     const isFound = await this.#takeFirst(this.#reseeded(["", this.#best], MOST_MEASURED), new Set(), 1);
     return isFound ? { failed: 1, runs: 1 } : rate;
@@ -118,6 +123,17 @@ export class Shrinker {
     const times = Math.min(MOST_REPEATS, runsToRuleOut(rate.failed / rate.runs, REPEATED_RATE));
     const document = repeated(this.#best, this.#options.planner.resolve(this.#best).plan, times);
     return document && this.#accept(document) && document;
+  }
+
+  async #run(document: WrittenDocument, signal: AbortSignal): Promise<Trial> {
+    const { run, planner, failure, onLuck } = this.#options;
+    const trial = await run(document, signal);
+    if (!isDecided(trial)) return trial;
+    const { digest } = planner.resolve(document);
+    const isShown = shows(trial, failure);
+    if (this.#outcomes.get(digest) === !isShown) onLuck?.();
+    this.#outcomes.set(digest, isShown);
+    return trial;
   }
 
   /** One pass doesn't rule a candidate out, so those of this work get their full number of runs later. */
@@ -226,7 +242,7 @@ export class Shrinker {
     if (isExact) return shows(await run(document, signal), failure);
     const failsOnce = async () => {
       for (let [decided, all] = [0, 0]; decided < repeats && all < 2 * repeats && !signal.aborted; all++) {
-        const trial = await run(document, signal);
+        const trial = await this.#run(document, signal);
         if (shows(trial, failure)) return true;
         decided += Number(isDecided(trial));
       }

@@ -16,7 +16,7 @@ const FAILED: Trial = { verdict: "failed", why: "", failures: [failure] };
 const PASSED: Trial = { verdict: "passed", why: "", failures: [] };
 
 /** Shrinks twenty faults under a rule that says whether a run fails if it has both the wipe and the pause. */
-async function shrunk(outcome: (hasBoth: boolean) => Trial, { isExact = true, jobs = 2 } = {}) {
+async function shrunk(outcome: (hasBoth: boolean) => Trial, { isExact = true, jobs = 2, onLuck = () => {} } = {}) {
   const written = scenario("twenty")
     .topologyWith((t) => t.networkFull().validators(8))
     .enableNodeControl()
@@ -35,6 +35,7 @@ async function shrunk(outcome: (hasBoth: boolean) => Trial, { isExact = true, jo
     failure,
     isExact,
     jobs,
+    onLuck,
     planner: plannerOf(written),
     signal: new AbortController().signal,
     run: async (document) => outcome(faultsOf(document).filter(({ kind }) => kind !== "kill").length === 2),
@@ -69,6 +70,14 @@ test("a failure that shows every second time shrinks, even among inconclusive ru
   const outcome = (hasBoth: boolean) =>
     random.pick<Trial>([hasBoth ? FAILED : PASSED, PASSED, { ...PASSED, verdict: "inconclusive" }]);
   assert.deepEqual((await shrunk(outcome, { isExact: false })).kinds, ["wipe", "pause"]);
+});
+
+test("shrinking notices a failure that needs luck, even if its first runs all fail", async (t) => {
+  const [steady, lucky] = [t.mock.fn(), t.mock.fn()];
+  await shrunk((hasBoth) => (hasBoth ? FAILED : PASSED), { isExact: false, onLuck: steady });
+  let runs = 0;
+  await shrunk((hasBoth) => (hasBoth && ++runs % 7 > 0 ? FAILED : PASSED), { isExact: false, onLuck: lucky });
+  assert.deepEqual([steady.mock.callCount(), lucky.mock.callCount() > 0], [0, true]);
 });
 
 test("a rarer failure needs more passes to be ruled out", () => {
@@ -208,6 +217,7 @@ test("a rare failure gets its faults several times in one run, but a node joins 
     "wipe 530",
     "wipe 1010",
     "wipe 1490",
+    "wipe 1970",
   ]);
 });
 
