@@ -32,7 +32,9 @@ export const logErrors: BuiltInExpectation<typeof schema> = {
 
   planning: {
     describe: ({ failOnUnusual, failOn = [] }) => [
-      failOnUnusual ? "no node panics or logs an unusual error" : "no node panics, and errors in the logs are shown",
+      failOnUnusual
+        ? "no node panics or logs an unusual error"
+        : "no node panics, or logs an error that shows a broken rule",
       ...failOn.map((stem) => `no node logs the error "${stem}"`),
     ],
   },

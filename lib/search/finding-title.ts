@@ -30,7 +30,9 @@ export function titleOf(
     .map((one) => (isSteps(one) ? "the scenario's steps" : one.name));
   const isCalm = faultsOf(document).length === 0 || (failure.trace?.story !== undefined && triggers.length === 0);
   const setting = workloads.length > 0 ? `With ${names(workloads)}` : isCalm ? "In a calm network" : "Under faults";
-  return `${causes.length > 0 ? `After ${names(causes)}` : setting}, ${symptomOf(failure)}`;
+  const repeatsCause = (aside: string) => causes.some((cause) => aside.endsWith(`${cause})`));
+  const symptom = symptomOf(failure).replace(/ \([^()]*\)/g, (aside) => (repeatsCause(aside) ? "" : aside));
+  return `${causes.length > 0 ? `After ${names(causes)}` : setting}, ${symptom}`;
 }
 
 /** Returns the first sentence of a failure without what differs from run to run: names, ids and times. */
@@ -47,6 +49,7 @@ function symptomOf({ summary, trace }: Failure): string {
     .replace(/(?:(?:validator|executor)-\d+(?:, | and ))+(?:validator|executor)-\d+/g, "several nodes")
     .replace(/(?:validator|executor)-\d+/g, anonymous)
     .replace(/(?<=\b(?:which|that) )(?:0x)?[\da-f]{8,}\b/g, "another")
+    .replace(/(?<=^\d+ errors of )\d+ nodes/, "several nodes")
     .replace(/^\d+ errors? of (several nodes|a node)\b[^:]*:/, "$1 logged:")
     // The ids of peers.
     .replace(/ [1-9A-Za-z]{40,}\b/g, "")

@@ -94,6 +94,17 @@ test("the title of a logged error has its words, without their count and the ids
     titleOf(failure("x", {}, said), [], written.document, true),
     "In a calm network, several nodes logged: Can't send to peer: too large",
   );
+  const counted = failure("x", {}, "125 errors of 3 nodes, first at 50.4s: too large");
+  assert.equal(titleOf(counted, [], written.document, true), "In a calm network, several nodes logged: too large");
+});
+
+test("a title doesn't name its trigger twice", () => {
+  const name = "the flaw no-notes in a deposit";
+  const included = failure("x", {}, `a block has the wrong transaction (wrong: ${name})`);
+  assert.equal(
+    titleOf(included, [{ name, of: "traffic" }], written.document, true),
+    `After ${name}, a block has the wrong transaction`,
+  );
 });
 
 function storyAt(atMs: number, { events }: Recording, violation?: Finding) {
