@@ -10,7 +10,7 @@ import { checkLatest, pointLatest } from "../host/run-folder/latest.ts";
 import { RefusedPlan } from "../plan/written.ts";
 import { makeTrialFolder } from "../recorded/trial-folders.ts";
 import type { Trial } from "../search/trial.ts";
-import type { Crew, WorkerProcess } from "./crew.ts";
+import type { WorkerLauncher, WorkerProcess } from "./launcher.ts";
 import type { SearchLines } from "./lines.ts";
 import { asLine, CANCEL, END, type Job, REPLY_MARK, type Reply, type Request, type Setting } from "./protocol.ts";
 
@@ -39,7 +39,7 @@ export class Workers implements AsyncDisposable {
   /** Set if the runs count their lines. */
   lines: SearchLines | undefined;
   readonly #setting: Setting;
-  readonly #crew: Crew;
+  readonly #launcher: WorkerLauncher;
   readonly #out: string;
   readonly #scratch: ReturnType<typeof makeTrialFolder>;
   readonly #all = new Set<Worker>();
@@ -48,9 +48,9 @@ export class Workers implements AsyncDisposable {
   readonly #closed = new AbortController();
 
   /** @param forced kills all workers */
-  constructor(setting: Setting, out: string, forced: AbortSignal, crew: Crew) {
+  constructor(setting: Setting, out: string, forced: AbortSignal, launcher: WorkerLauncher) {
     this.#setting = setting;
-    this.#crew = crew;
+    this.#launcher = launcher;
     this.#out = out;
     checkLatest(out);
     try {
@@ -106,7 +106,7 @@ export class Workers implements AsyncDisposable {
     } finally {
       if ("isSpent" in reply && reply.isSpent) worker.end();
       else this.#idle.push(worker);
-      this.#crew.changes.notify();
+      this.#launcher.changes.notify();
     }
   }
 
@@ -144,7 +144,7 @@ export class Workers implements AsyncDisposable {
 
   /** Waits for a worker. A cluster may have fewer than there are callers, and then the earliest one must not starve. */
   async #inTurn(signal: AbortSignal): Promise<Worker> {
-    const { changes } = this.#crew;
+    const { changes } = this.#launcher;
     const turn = Symbol();
     this.#turns.push(turn);
     try {
@@ -160,7 +160,7 @@ export class Workers implements AsyncDisposable {
     // The worker that became idle last has the caches for its caller's next run.
     const idle = this.#idle.pop();
     if (idle) return idle;
-    const started = this.#crew.start();
+    const started = this.#launcher.start();
     if (!started) return null;
     const worker = new Worker(started);
     this.#all.add(worker);
@@ -173,7 +173,7 @@ export class Workers implements AsyncDisposable {
     for (const worker of this.#all) worker.end();
     await Promise.all([...this.#all].map(({ ended }) => ended));
     this.#scratch[Symbol.dispose]();
-    await this.#crew.dismiss?.();
+    await this.#launcher.dismiss?.();
   }
 }
 

@@ -3,7 +3,7 @@ import type { EventSink } from "../model/events.ts";
 import type { Inventory, InventoryItem, InventorySummary } from "../model/inventory.ts";
 
 /** Records what a run creates, and checks that it is gone. */
-export class InventoryBook implements Inventory {
+export class RunInventory implements Inventory {
   readonly #events: EventSink;
   readonly #taken = new Set<string>();
   readonly #entries: { item: InventoryItem; gone: () => Promise<boolean> }[] = [];

@@ -21,7 +21,7 @@ import { checkPrepared } from "../plan/check-program.ts";
 import { problemLine } from "../plan/problem.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import type { TaskPlace } from "../tasks/prepare.ts";
-import { InventoryBook } from "./inventory.ts";
+import { RunInventory } from "./inventory.ts";
 import type { Conducted } from "./judged.ts";
 import type { PausedNetwork } from "./paused-network.ts";
 import type { CustomPieces } from "./pieces.ts";
@@ -109,7 +109,7 @@ export interface Run extends RunOptions {
   redact<T>(value: T): T;
   readonly stages: StageRunner;
   readonly teardown: TeardownStack;
-  readonly inventory: InventoryBook;
+  readonly inventory: RunInventory;
   readonly machine: MachineWatch | undefined;
   /** The guardian that starts the run's processes. Null before preflight, and for a run without processes. */
   guardian: Guardian | null;
@@ -167,7 +167,7 @@ export function beginRun(options: RunOptions): Run {
       signal,
     }),
     teardown: new TeardownStack(clock),
-    inventory: new InventoryBook(recorder),
+    inventory: new RunInventory(recorder),
     machine,
     guardian: null,
     broken,

@@ -18,7 +18,7 @@ import type { Plan } from "../../model/plan.ts";
 import { nodeKindHas } from "../../model/traits.ts";
 import { ENVIRONMENT, readEnvironment } from "../../plan/environment.ts";
 import { printable } from "../../report/printable.ts";
-import { InventoryBook } from "../../run/inventory.ts";
+import { RunInventory } from "../../run/inventory.ts";
 import { endGuardian, startGuardianIn } from "../../run/part-from-guardian.ts";
 import type { StartOptions } from "../../run/start.ts";
 import { notesTo } from "../notes.ts";
@@ -127,7 +127,7 @@ export async function launchJob(
   const events: EventSink = {
     emit: (_type, data) => "text" in data && notesTo(errors).info(`kubernetes: ${printable(data.text)}`),
   };
-  const options = { ...run, clock: systemClock, spawner: guardian, inventory: new InventoryBook(events), events, env };
+  const options = { ...run, clock: systemClock, spawner: guardian, inventory: new RunInventory(events), events, env };
   let parted: Promise<void> | undefined;
   const dismissGuardian = () => (parted ??= endGuardian(guardian));
   const runner: RunnerJob = {

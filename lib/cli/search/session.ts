@@ -5,7 +5,7 @@ import { formatDuration, parseDuration } from "../../core/duration.ts";
 import { invalidFlag } from "../../core/refusals.ts";
 import { pause } from "../../core/wait.ts";
 import type { SearchSession } from "../../explore/context.ts";
-import { type Crew, localCrew } from "../../explore/crew.ts";
+import { localLauncher, type WorkerLauncher } from "../../explore/launcher.ts";
 import type { Setting } from "../../explore/protocol.ts";
 import { Workers } from "../../explore/workers.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
@@ -53,11 +53,11 @@ export class Session implements SearchSession, AsyncDisposable {
       setting,
       outFolder(args, world),
       this.interrupts.second,
-      pace?.crew ?? localCrew(world.folder, world.env),
+      pace?.launcher ?? localLauncher(world.folder, world.env),
     );
     this.workers.admit = pace?.admit;
     this.workers.onLost = (why) => this.note(`a run is made again, because ${why}`);
-    this.isInJob = pace?.crew !== undefined;
+    this.isInJob = pace?.launcher !== undefined;
     this.#stopProgress = every(systemClock, this.#isLive ? 500 : 2_000, () => {
       if (!this.#isLive && systemClock.now() - this.#printedAt < QUIET_MS) return;
       this.#printedAt = systemClock.now();
@@ -137,7 +137,7 @@ export interface Pace {
   /** Set if that number is only the most, and each run waits until the machine has room. */
   readonly admit?: Workers["admit"];
   /** Set in the Job of `--in-cluster`, whose workers are in other pods. */
-  readonly crew?: Crew;
+  readonly launcher?: WorkerLauncher;
 }
 
 /** A simulation fills a CPU. Nodes in real time mostly wait for the next slot, so a CPU carries several networks. */

@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { Changes } from "../../../lib/core/changes.ts";
-import type { WorkerProcess } from "../../../lib/explore/crew.ts";
+import type { WorkerProcess } from "../../../lib/explore/launcher.ts";
 import { END, REPLY_MARK, type Request } from "../../../lib/explore/protocol.ts";
 import { Workers } from "../../../lib/explore/workers.ts";
 import type { Verdict } from "../../../lib/model/verdict.ts";
@@ -45,8 +45,8 @@ function pod(verdict: Verdict, fetch: (folder: string) => string | undefined = (
 /** Makes one run, with these workers in turn. */
 async function runWith(t: TestContext, pods: WorkerProcess[], signal = NEVER) {
   const out = scratch(t);
-  const crew = { start: () => pods.shift() ?? null, changes: new Changes() };
-  await using workers = new Workers({ flags: [], original: null }, out, NEVER, crew);
+  const launcher = { start: () => pods.shift() ?? null, changes: new Changes() };
+  await using workers = new Workers({ flags: [], original: null }, out, NEVER, launcher);
   const { verdict, run } = await workers.run(JOB, signal, () => true);
   return { verdict, hasFolder: run?.folder != null, runs: workers.runs, kept: readdirSync(join(out, "runs")) };
 }

@@ -5,7 +5,7 @@ import { must } from "../../../core/errors.ts";
 import { JOB_WORKERS } from "../../../deployers/kubernetes/job-variables.ts";
 import type { WorkerPod } from "../../../deployers/kubernetes/worker-pod.ts";
 import { WorkerPods, type WorkerTerms } from "../../../deployers/kubernetes/worker-pods.ts";
-import { WORKER_ARGS, type WorkerProcess } from "../../../explore/crew.ts";
+import { WORKER_ARGS, type WorkerProcess } from "../../../explore/launcher.ts";
 import type { ExploreResult } from "../../../explore/results.ts";
 import { writeFileAtomicallySync } from "../../../host/files/atomic-files.ts";
 import { systemClock } from "../../../host/machine/system-clock.ts";
@@ -38,7 +38,7 @@ export async function paceInJob(world: World): Promise<Pace> {
     supplied.add(pod);
     return worker;
   };
-  return { jobs: terms.count, crew: { start, changes: pods.changes, dismiss: () => pods.dismiss() } };
+  return { jobs: terms.count, launcher: { start, changes: pods.changes, dismiss: () => pods.dismiss() } };
 }
 
 function workerIn(pod: WorkerPod, launch: Launch, { folder }: World): WorkerProcess {

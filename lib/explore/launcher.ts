@@ -1,4 +1,4 @@
-/** The place where the workers of a search run: this machine, or the pods of a cluster. */
+/** Starts the workers of a search, on this machine or in the pods of a cluster. */
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { Changes } from "../core/changes.ts";
@@ -8,17 +8,17 @@ import { selfCommand } from "../host/runtime/self.ts";
 
 export const WORKER_ARGS = ["search-worker"];
 
-export interface Crew {
+export interface WorkerLauncher {
   /** Starts a worker. Returns null while there is no room for one, and throws if there will be none. */
   start(): WorkerProcess | null;
-  /** Reports that there may be room now. */
+  /** Notifies its listeners when there may be room for another worker. */
   readonly changes: Changes;
-  /** Gives back the room of all workers. */
+  /** Releases the resources that were reserved for the workers, such as pods. */
   dismiss?(): Promise<void>;
 }
 
 export interface WorkerProcess {
-  /** `isLost` is true if the process has ended only because its place was taken away. */
+  /** `isLost` is true if the process has ended only because its pod was lost. */
   readonly ended: Promise<{ readonly how: string; readonly isLost: boolean }>;
   onLine(listener: (line: string) => void): void;
   write(line: string): void;
@@ -34,7 +34,7 @@ export interface WorkerProcess {
   };
 }
 
-export function localCrew(folder: string, env: Readonly<Record<string, string | undefined>>): Crew {
+export function localLauncher(folder: string, env: Readonly<Record<string, string | undefined>>): WorkerLauncher {
   const start = (): WorkerProcess => {
     const { command, args } = selfCommand(WORKER_ARGS);
     // In its own session, a worker doesn't get the terminal's Ctrl-C.
