@@ -5,7 +5,7 @@ import type { Shard } from "../batch/shard.ts";
 import { Changes } from "../core/changes.ts";
 import { type Random, randomStream } from "../core/random.ts";
 import type { WrittenDocument } from "../plan/written.ts";
-import { Corpus, type CorpusContent } from "../search/corpus.ts";
+import { Corpus, type CorpusContent, type KeptTrial } from "../search/corpus.ts";
 import { faultsOf, withFaults } from "../search/document.ts";
 import { Gaps, type Reach, reachedBy } from "../search/gaps.ts";
 import { Mixes, NOTHING_COVERED } from "../search/mixes.ts";
@@ -56,6 +56,9 @@ const MOST_UNKNOWN = 512;
 /** A variation's drive grows to at most this many times the median of the kept trials. */
 const MOST_GROWTH = 2;
 
+/** A large change is reached by most kept trials, and must leave time for the themes. */
+const MOST_FIRST = 6;
+
 export class Guide {
   readonly mixes: Mixes | undefined;
   /** The kinds of operation that a search without a file can send. */
@@ -70,6 +73,8 @@ export class Guide {
   /** The simulated trials that have ended, but may not guide yet. */
   readonly #ended = new Map<number, Trial>();
   readonly #changes = new Changes();
+  /** The kept trials that run again, before any other trial. */
+  #first: KeptTrial[] = [];
   #known = 0;
   #chosen = 0;
   #mixed = 0;
@@ -105,6 +110,12 @@ export class Guide {
 
   get corpus(): CorpusContent {
     return this.#corpus.content;
+  }
+
+  /** Puts the kept trials first that have signals with these starts. Returns their number. */
+  beginWith(starts: readonly string[]): number {
+    this.#first = this.#corpus.reaching(starts).slice(0, MOST_FIRST);
+    return this.#first.length;
   }
 
   /**
@@ -174,6 +185,8 @@ export class Guide {
     const { space, seed } = this.#options;
     const draw = { type: "draw", space, seeds: { family: `${seed}-${first}`, trial: `${seed}-${number}` } } as const;
     if (!this.#isGuiding) return { ...draw, mix: this.mixes?.of(number, running) };
+    const again = this.#first.shift();
+    if (again) return { type: "document", document: again.document, asTrial: { themes: again.themes } };
     const random = randomStream(draw.seeds.trial, "explore", "guide");
     const isEarly = number <= FIRST_DRAWS[space.isSimulated ? "simulated" : "real"];
     const isOpening = this.mixes ? this.mixes.isOpening || (space.isSimulated && isEarly) : isEarly;

@@ -44,6 +44,16 @@ export class Corpus {
     return true;
   }
 
+  /** Returns the kept trials that have signals with these starts. Those with most come first. */
+  reaching(starts: readonly string[]): readonly KeptTrial[] {
+    const reached = ({ signals }: KeptTrial) => signals.filter((one) => starts.some((start) => one.startsWith(start)));
+    return this.#trials
+      .map((trial) => ({ trial, count: reached(trial).length }))
+      .filter(({ count }) => count > 0)
+      .sort((a, b) => b.count - a.count)
+      .map(({ trial }) => trial);
+  }
+
   /** Draws a trial to vary. Each becomes less likely with its variations. */
   take(random: Random): KeptTrial | undefined {
     const all = this.#trials.reduce((sum, trial) => sum + promiseOf(trial), 0);

@@ -5,6 +5,7 @@ import { digestOf } from "../../core/canonical-json.ts";
 import { valueError } from "../../core/refusals.ts";
 import { JOB_WORKERS } from "../../deployers/kubernetes/job-variables.ts";
 import { counted } from "../../evidence/text.ts";
+import { beginWithChanges } from "../../explore/against/changed-code.ts";
 import { Comparison } from "../../explore/against/comparison.ts";
 import { comparisonPage } from "../../explore/against/text.ts";
 import { Exploration } from "../../explore/exploring.ts";
@@ -191,10 +192,11 @@ export const exploreCommand: CommandDetail = {
       session.note(`warning: ${problemLine(warning)}`);
     await comparison?.begin();
     const assumptions = comparison ? await onlyOfNewBuild(differences, comparison, { document, setting }, world) : {};
+    const tools = { env: world.env, signal: session.interrupts.second };
+    if (comparison) await beginWithChanges(comparison, search, { ...tools, signal: session.interrupted });
     await search.runSaved();
     await search.search();
     await comparison?.settle();
-    const tools = { env: world.env, signal: session.interrupts.second };
     await session.workers.lines?.finish({ name: plan.name, saved, out, shard: readShard(args) }, tools);
     await search.shrink();
     const result: SearchResult = comparison

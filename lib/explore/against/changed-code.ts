@@ -6,6 +6,7 @@ import { changedLines, type OldSources } from "../../host/line-counts/changed-li
 import { type Lcov, neverRun } from "../../host/line-counts/lcov.ts";
 import type { ToolPlace } from "../../host/line-counts/llvm-tools.ts";
 import { unrunText } from "../../report/lines-rows.ts";
+import type { Exploration } from "../exploring.ts";
 import type { Comparison } from "./comparison.ts";
 
 /** Null if the new build counts its lines, but the sources of a build are missing. */
@@ -21,11 +22,25 @@ export async function changedCode(
   place: ToolPlace,
 ): Promise<ChangedCode | undefined> {
   const lcov = counting.find(({ build }) => build === identities.new?.sha256);
+  return lcov && (await changedLines(lcov, oldSources({ builds, identities }), place));
+}
+
+/** Lets a search begin with the kept trials that have run the changed functions. */
+export async function beginWithChanges(compared: Comparison, search: Exploration, place: ToolPlace): Promise<void> {
+  const { session } = search.options;
+  const { lines } = session.workers;
+  const build = compared.identities.new?.sha256;
+  if (!lines || build === undefined || search.guide.corpus.trials.length === 0) return;
+  session.status = () => "looking for the kept trials that reach the changed lines";
+  const trials = search.guide.beginWith(await lines.counts.changedFunctions(build, oldSources(compared), place));
+  if (trials > 0) session.note(`the search begins with ${counted(trials, "kept trial")} for the changed lines`);
+}
+
+function oldSources({ builds, identities }: Pick<Comparison, "builds" | "identities">): OldSources {
   const { source } = builds.old;
   // A development build names its commit after its version, and a release has a tag.
   const revision = identities.old?.version.split("+").at(-1) ?? "";
-  const old: OldSources = source?.type === "checkout" ? { checkout: source.name } : { revision };
-  return lcov && (await changedLines(lcov, old, place));
+  return source?.type === "checkout" ? { checkout: source.name } : { revision };
 }
 
 /** Adds up what shards have counted. They have the same builds, and so the same changes. */

@@ -43,6 +43,20 @@ export function readLcov(text: string, build: string): Lcov {
   return { build, files };
 }
 
+/** Returns the functions that begin last at or before each of these lines. A generic function has several names. */
+export function functionsAt(text: string, lines: ReadonlyMap<string, readonly number[]>): ReadonlySet<string> {
+  const found = new Set<string>();
+  for (const record of text.split(/^SF:/m)) {
+    const wanted = lines.get(record.slice(0, record.indexOf("\n")));
+    if (!wanted) continue;
+    const all = [...record.matchAll(/^FN:(\d+),(.+)$/gm)].map(([, from, name = ""]) => ({ from: Number(from), name }));
+    const starts = all.map(({ from }) => from).sort((a, b) => a - b);
+    const nearest = new Set(wanted.map((line) => starts.findLast((from) => from <= line)));
+    for (const { from, name } of all) if (nearest.has(from)) found.add(name);
+  }
+  return found;
+}
+
 export function lcovText({ build, files }: Lcov): string {
   const records = [...files].map(([file, counts]) => {
     const lines = [...counts].map(([line, count]) => `DA:${line},${count}\n`);

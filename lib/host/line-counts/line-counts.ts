@@ -5,10 +5,11 @@ import { getOrMake } from "../../core/get-or-make.ts";
 import { attempt } from "../files/attempt.ts";
 import { temporaryFolder } from "../files/temporary-folder.ts";
 import { programDigest } from "../programs/running-program.ts";
-import { type Lcov, readLcov, sumOf } from "./lcov.ts";
+import { changedLines, type OldSources } from "./changed-lines.ts";
+import { functionsAt, type Lcov, readLcov, sourceRoot, sumOf } from "./lcov.ts";
 import { type LinesReport, lcovIn, lcovPath, storeLines } from "./lines-report.ts";
 import { runLlvmTool, type ToolPlace } from "./llvm-tools.ts";
-import { Profile } from "./profile.ts";
+import { Profile, signalStart } from "./profile.ts";
 import { countedIn } from "./run-counts.ts";
 
 /** The sources of Cargo's dependencies, of Rust's standard library, and of the system's headers. */
@@ -18,6 +19,12 @@ interface Total {
   readonly profile: Profile;
   /** The program's digest at its first run; null if it couldn't be read. */
   readonly build: Promise<string | null>;
+}
+
+/** The output of llvm-cov, and the counts of lines in it. */
+interface Exported {
+  readonly text: string;
+  readonly lcov: Lcov;
 }
 
 /** The counts of all runs of a command. No failure here ends the command: its report names them. */
@@ -57,13 +64,33 @@ export class LineCounts {
   async store(stem: string, resumes: boolean, place: ToolPlace): Promise<LinesReport> {
     const builds: Lcov[] = [];
     for (const [program, total] of this.#totals) {
-      const lcov = await linesOf(program, total, place).catch((thrown: unknown) => ({ problem: errorText(thrown) }));
-      if ("problem" in lcov) this.#lose(program, lcov.problem);
-      else builds.push(sumOf(lcov, resumes ? lcovIn(lcovPath(stem, builds.length)) : null));
+      const exported = await this.#export(program, total, ["--skip-functions"], place);
+      if (exported) builds.push(sumOf(exported.lcov, resumes ? lcovIn(lcovPath(stem, builds.length)) : null));
     }
     this.stored = builds;
     const report = storeLines(builds, stem);
     return { ...report, problems: [...this.#problems, ...report.problems] };
+  }
+
+  /** Returns how the signals begin of each function that a build has changed. That build must have run once. */
+  async changedFunctions(build: string, old: OldSources, place: ToolPlace): Promise<readonly string[]> {
+    for (const [program, total] of this.#totals) {
+      const exported = (await total.build) === build && (await this.#export(program, total, [], place));
+      if (!exported) continue;
+      const root = sourceRoot(exported.lcov);
+      const lines = new Map<string, number[]>();
+      for (const { file, counts } of (await changedLines(exported.lcov, old, place)) ?? [])
+        for (const [line] of counts) getOrMake(lines, join(root, file), () => []).push(line);
+      return [...functionsAt(exported.text, lines)].map(signalStart);
+    }
+    return [];
+  }
+
+  async #export(program: string, total: Total, options: readonly string[], place: ToolPlace): Promise<Exported | null> {
+    const result = await linesOf(program, total, options, place).catch((thrown) => ({ problem: errorText(thrown) }));
+    if (!("problem" in result)) return result;
+    this.#lose(program, result.problem);
+    return null;
   }
 
   #lose(program: string, why: string): readonly [] {
@@ -78,7 +105,12 @@ function digestOf(program: string): Promise<string | null> {
   return programDigest(program).catch(() => null);
 }
 
-async function linesOf(program: string, total: Total, place: ToolPlace): Promise<Lcov | { readonly problem: string }> {
+async function linesOf(
+  program: string,
+  total: Total,
+  more: readonly string[],
+  place: ToolPlace,
+): Promise<Exported | { readonly problem: string }> {
   const build = await total.build;
   if (build === null || build !== (await digestOf(program))) return { problem: "it has changed since its first run" };
   using folder = temporaryFolder("nomos-run-lines-");
@@ -86,7 +118,7 @@ async function linesOf(program: string, total: Total, place: ToolPlace): Promise
   writeFileSync(text, total.profile.text());
   const merged = await runLlvmTool("llvm-profdata", ["merge", `--output=${indexed}`, text], place);
   if ("problem" in merged) return merged;
-  const options = ["--format=lcov", "--skip-functions", `--ignore-filename-regex=${FOREIGN}`];
+  const options = ["--format=lcov", ...more, `--ignore-filename-regex=${FOREIGN}`];
   const exported = await runLlvmTool("llvm-cov", ["export", ...options, `--instr-profile=${indexed}`, program], place);
-  return "problem" in exported ? exported : readLcov(exported.output, build);
+  return "problem" in exported ? exported : { text: exported.output, lcov: readLcov(exported.output, build) };
 }

@@ -45,7 +45,7 @@ export class Profile {
 }
 
 /** Returns how the signals of a function begin. The names of Rust's functions have hundreds of characters. */
-function signalStart(name: string): string {
+export function signalStart(name: string): string {
   return `code ${createHash("sha256").update(name).digest("base64url").slice(0, 8)} `;
 }
 

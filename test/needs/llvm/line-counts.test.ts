@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { LineCounts } from "../../../lib/host/line-counts/line-counts.ts";
 import { lcovIn } from "../../../lib/host/line-counts/lines-report.ts";
+import { programDigest } from "../../../lib/host/programs/running-program.ts";
 import { filesIn } from "../../../lib/host/run-folder/written-files.ts";
 import { latestRun, nomosRun, scratch } from "../../support/program.ts";
 
@@ -94,6 +95,22 @@ test("a search keeps the trials that reach new code, and adds to earlier counts 
   build(cwd, [...RELOCATION, "-g"]);
   await passes(t, cwd, [...SEARCH, "--trials", "1"]);
   assert.equal(countIn(lcov, "each start"), 2);
+});
+
+test("the signals of a changed function are among those of the runs that called it", async (t) => {
+  const [cwd, old] = [folderWithNode(t), scratch(t)];
+  const lines = readFileSync(SOURCE, "utf8").split("\n");
+  writeFileSync(join(old, "node.c"), lines.with(lineOf("claim begins"), "// older").join("\n"));
+  const counts = new LineCounts();
+  const signalsOf = async (...flags: string[]) => {
+    await passes(t, cwd, ["run", "a.scenario.ts", ...flags]);
+    return counts.add(join(latestRun(cwd), "counts"));
+  };
+  const usual = await signalsOf();
+  const build = await programDigest(join(cwd, "node"));
+  const [start = "", ...others] = await counts.changedFunctions(build, { checkout: old }, { env: process.env });
+  const reaches = (signals: readonly string[]) => signals.some((signal) => signal.startsWith(start));
+  assert.deepEqual([others, reaches(usual), reaches(await signalsOf("--node-env", "CLAIM=1"))], [[], false, true]);
 });
 
 test("summary adds up the counts of shards", async (t) => {

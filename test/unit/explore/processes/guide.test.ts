@@ -7,7 +7,7 @@ import { Memory } from "../../../../lib/explore/memory.ts";
 import type { TrialJob } from "../../../../lib/explore/protocol.ts";
 import { scenario } from "../../../../lib/index.ts";
 import { coverageOf } from "../../../../lib/search/coverage.ts";
-import { fixedFault, withFaults } from "../../../../lib/search/document.ts";
+import { faultsOf, fixedFault, withFaults } from "../../../../lib/search/document.ts";
 import { families } from "../../../../lib/search/families.ts";
 import { badTime, restarts } from "../../../../lib/search/themes/basic.ts";
 import { inParallel, type Trial } from "../../../../lib/search/trial.ts";
@@ -74,6 +74,18 @@ test("without guidance, and in a shard, every trial is a fresh draw", async (t) 
     const jobs = await jobsOf(new Guide({ ...(await optionsFor(t)), ...more }), 1);
     assert.ok(jobs.every((job) => job.type === "draw" && !job.avoid));
   }
+});
+
+test("a search begins with the kept trials that have the wanted signals, unchanged", async (t) => {
+  const options = await optionsFor(t);
+  const first = new Guide(options);
+  for (const number of [1, 2, 4]) first.add(outcomeOf(number), number);
+  first.close();
+  const next = new Guide({ ...options, memory: new Memory(options.saved, "nodes", "two") });
+  assert.equal(next.beginWith(["signal 2", "unknown"]), 1);
+  const [one, two] = await jobsOf(next, 1);
+  assert.deepEqual(one?.type === "document" && faultsOf(one.document).map(({ atMs }) => atMs), [10_200]);
+  assert.equal(two?.type, "draw");
 });
 
 test("the next search has the kept trials, a new build must reach their signals again, and damage is refused", async (t) => {
