@@ -15,7 +15,7 @@ import { hasLastingName } from "../suite/identity.ts";
 export interface Side {
   /** The run folders, oldest first. */
   readonly folders: readonly string[];
-  /** True if the user named one run, and no folder of runs. */
+  /** True if the user named a single run rather than a folder of runs. */
   readonly isRun: boolean;
 }
 
@@ -43,7 +43,7 @@ export function samplesOf({ folders, isRun }: Side, warn: Warn): StoredSample[] 
     const { scenario, scenarioDigest: digest } = lock.environment;
     const [, file = scenario, name = "default"] = /^(.*\.(?:[cm]?[jt]s|feature))#([^/]+)$/s.exec(scenario ?? "") ?? [];
     const test = file === undefined ? undefined : { file, name, title: report.title ?? lock.plan.name, digest };
-    // A baseline in a repository can do without its large event stream, and then has fewer figures.
+    // A committed baseline may omit the large event file. It then has fewer figures.
     const stream = join(folder, "events.ndjson");
     const events = existsSync(stream) ? readEventsSoFar(stream).events : [];
     return [
@@ -57,7 +57,7 @@ export function samplesOf({ folders, isRun }: Side, warn: Warn): StoredSample[] 
   return samples;
 }
 
-/** Only their positions tell the tests of a list apart that have one title and one network. */
+/** Warns about tests that have the same title and network, because only their positions in a list tell them apart. */
 function warnOfTwins(samples: readonly Sample[], warn: Warn): void {
   const keyOf = ({ plan, test }: Sample) =>
     JSON.stringify([{ ...plan, name: "", seed: "" }, test?.title, test?.digest]);
@@ -71,24 +71,28 @@ function warnOfTwins(samples: readonly Sample[], warn: Warn): void {
   }
 }
 
-/** The runs that a command compares its own with. */
+/** The earlier runs that a command compares its new runs with. */
 export interface Baseline {
-  /** The seed of all its runs, if they have only one. */
+  /** The seed of the baseline's runs, if they all have the same seed. */
   readonly seed: string | undefined;
   /**
+   * Checks that the baseline has a run of at least one of these scenarios.
    * @param isShared true if other shards make some of the runs of these scenarios
    * @throws CodedError NR-CLI-VALUE if the baseline has none of them
    */
   check(names: readonly string[], isShared: boolean): void;
   /** Compares the runs of the command. Returns nothing if the baseline has none of them. */
   compare(runs: readonly { readonly folder: string }[]): readonly Comparison[];
-  /** Returns the runs for whose sake these comparisons don't pass. */
+  /** Returns the runs that keep these comparisons from passing. */
   fallenShort<Run extends { readonly folder: string }>(runs: readonly Run[], comparisons: readonly Comparison[]): Run[];
-  /** Returns the flags that name its runs of a scenario, and the tolerances; undefined if it has no such run. */
+  /** Returns the `--baseline` and tolerance flags for a scenario; undefined if the baseline has no run of it. */
   flagsFor(name: string, title?: string): readonly string[] | undefined;
 }
 
-/** @param toleranceFlags the flags that give these tolerances to a later command */
+/**
+ * Creates a baseline from stored runs.
+ * @param toleranceFlags the flags that give these tolerances to a later command
+ */
 export function baselineOf(
   samples: readonly StoredSample[],
   tolerances: Tolerances,
@@ -113,7 +117,7 @@ export function baselineOf(
         if (runs.length > 0) warn("the baseline has none of these scenarios, so nothing was compared");
         return [];
       }
-      // A scenario that another shard runs isn't gone.
+      // Don't report a scenario as missing if another shard runs it.
       const shared = new Set(samples.filter(({ plan }) => elsewhere.has(plan.name)).map(({ runId }) => runId));
       return compareRuns(samples, runs, tolerances).filter(
         ({ runs: { before, after } }) => after.length > 0 || !before.some((runId) => shared.has(runId)),
@@ -126,7 +130,7 @@ export function baselineOf(
       return ids.size === 0 ? [] : runs.filter(({ folder }) => ids.has(readReport(folder)?.runId ?? ""));
     },
     flagsFor(name, title = name) {
-      // By then, `latest` or a folder of runs may stand for the very run that regressed.
+      // Name each run folder, because `latest` or a folder of runs may later include the run that regressed.
       const own = samples
         .filter(({ plan, test }) => plan.name === name || test?.title === title)
         .map(({ folder }) => `--baseline=${folder}`);

@@ -44,16 +44,19 @@ const REAL_NODE = { cpus: 0.05, bytes: 150 * MIB };
 /** A node that samples blobs polls without a pause. */
 const POLLING_NODE = { cpus: 0.4, bytes: 300 * MIB };
 
-/** A prover fills up to about this many CPUs while it works. */
+/** A zero-knowledge prover uses up to about this many CPUs. */
 const PROVER_CPUS = 4;
 
-/** Returns the CPUs for the proofs of blocks, and as much again for those of transactions. */
+/** Returns the CPUs needed for proofs. It assumes that transactions need as much as blocks. */
 function provingCpus({ consensus: { f, slotMs } }: Plan, proofMs: number): number {
   if (proofMs < COSTLY_PROOF_MS) return 0;
   return (2 * f * BLOCK_PROOFS * proofMs * Math.min(PROVER_CPUS, availableParallelism())) / slotMs;
 }
 
-/** @param proofMs the time of a wallet's proof, if the nodes make any */
+/**
+ * Estimates the CPUs and memory that a run needs.
+ * @param proofMs the time of a wallet's proof, if the nodes make any
+ */
 export function demandOf(plan: Plan, proofMs = 0): Demand {
   const { deployer, nodeKind, topology } = plan;
   // Nothing here shows how full a cluster is, so its runs are limited like simulations: one for each CPU.

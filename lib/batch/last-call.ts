@@ -45,7 +45,7 @@ export interface OwedRun {
   readonly origin?: Origin | undefined;
 }
 
-/** What it takes to find the test of a run again. */
+/** The data needed to find a run's test again. */
 export interface Origin extends TestIdentity {
   /** The digest of the test's file and its imports. */
   readonly digest: string;

@@ -126,7 +126,7 @@ export class TimeRecord {
   }
 
   /**
-   * Adds the times to the record in `out`. Times only save time, so a failure is only a warning.
+   * Adds the run times to the record in `out`. They are only an optimisation, so a failed write is just a warning.
    * @param given records that must stay as they are, because the next shard reads them too
    */
   save(out: string, warn: (text: string) => void, given: readonly string[] = []): void {

@@ -22,7 +22,7 @@ interface CommandSummary {
   readonly summary: string;
 }
 
-/** `programs` stands for the files, images and releases of named programs. */
+/** An option of the project file. `programs` covers the files, images and releases of named programs. */
 export type ProjectKey = keyof ProjectDefaults | "programs";
 
 /** The part of a command that its own file in `commands/` defines. */
@@ -33,8 +33,8 @@ export interface CommandDetail {
   /** Example command lines, without the program's name, each with a description. */
   readonly examples: readonly (readonly [line: string, what: string])[];
   /**
-   * The options of the project file that it takes, beside `env`, `out` and `retireFault`. Without this, a command with
-   * `--config` takes all, and any other only the last two.
+   * Returns the project file's options that this command uses, besides `env`, `out` and `retireFault`. By default, a
+   * command with `--config` uses all options, and any other command uses only `out` and `retireFault`.
    */
   fromProject?(args: Arguments): readonly ProjectKey[];
   /** Called instead of `run` if the arguments or the project file are refused. It must not throw. */

@@ -43,7 +43,7 @@ export function listenForInterrupts(world: World, onFirst?: (signal: EndSignal) 
   const stuck = new CodedError("NR-CLI-STUCK", "the program was too busy to stop, so it ends without a verdict", {
     hint: "Its nodes are removed. Look for an endless loop or a blocking call in your workloads, steps and expectations.",
   });
-  // The live panel hides the cursor.
+  // Show the cursor again, because the live panel hides it.
   const lastWords = (world.errors.isTerminal ? "\u001b[?25h\n" : "") + renderError(stuck, { debug: false });
   const endWatch = exitIfStuck(
     handledSignals().map((name) => [name, SIGNAL_EXIT[name]]),

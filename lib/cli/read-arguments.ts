@@ -18,7 +18,7 @@ export function readArguments(command: Command, argv: readonly string[]): Argume
 
 /** Parses a command's arguments, and leaves out the flags that it doesn't accept. */
 export function soundArguments(command: Command, argv: readonly string[]): Arguments {
-  // After `--seed $UNSET`, the next flag would be taken for the value.
+  // Drop a flag that lacks its value, as in `--seed $UNSET`. Otherwise the next flag would become the value.
   const takers = flagsOf(command).flatMap((flag) => (flag.takes === undefined ? [] : spellings(flag)));
   const words = argv.filter((word, i) => !(takers.includes(word) && /^-./.test(argv[i + 1] ?? "")));
   return parsed(command, words).args;

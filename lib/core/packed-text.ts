@@ -1,10 +1,10 @@
-/** A text as pieces, each with the number of times that it follows itself. */
+/** A run-length encoded text: a list of pieces, each with its number of repeats. */
 export type PackedText = readonly (readonly [piece: string, times: number])[];
 
-/** The longest pattern that is found. */
+/** The length of the longest repeating pattern that is detected. */
 const PATTERN = 512;
 
-/** Shortens a text by its repeats. The large requests of workloads are mostly one short pattern. */
+/** Compresses a text by run-length encoding. The large requests of workloads mostly repeat one short pattern. */
 export function packed(text: string): [string, number][] {
   const pieces: [string, number][] = [];
   let from = 0;

@@ -1,7 +1,7 @@
 import type { PreparedNodes, RenderedNode } from "../model/node-program.ts";
 import type { NodeEnv, PlannedNode } from "../model/plan.ts";
 
-/** Returns the same nodes with more environment variables, at every start. These beat the node kind's own. */
+/** Returns the same nodes with extra environment variables for every start. These override the node kind's own. */
 export function withVariables(
   prepared: PreparedNodes,
   variablesOf: (node: PlannedNode, rendered: RenderedNode) => NodeEnv | undefined,

@@ -43,13 +43,13 @@ const EFFECTS: Readonly<Record<Harm["effect"], (nodes: string, was: string) => s
   bandwidth: (nodes) => `while ${nodes} had little bandwidth`,
 };
 
-/** Words a cause so that it can follow a count: `while validator-0 was down (kill, chaos 1)`. */
+/** Describes a cause in words that can follow a count: `while validator-0 was down (kill, chaos 1)`. */
 export function causeText(one: Pick<Blame, "cause" | "node" | "fault">, history: Pick<History, "faults">): string {
   if (one.cause !== "fault") return CAUSES[one.cause](one.node ?? "a node");
   const [fault] = faultsOf(one, history);
   if (!fault) return `during ${one.fault}`;
   const { name, kind, targets, harm } = fault;
-  // The targets of a partition into groups include the side that kept the chain going.
+  // Name only the harmed nodes. A partition's targets also include the side that kept the chain going.
   const hit = targets.filter((node) => harm.nodes.includes(node));
   const nodes = hit.length > 0 ? hit : targets;
   return `${EFFECTS[harm.effect](few(nodes), nodes.length === 1 ? "was" : "were")} (${kind}, ${name})`;

@@ -129,7 +129,7 @@ function chainDelays(one: TxHistory | BlobHistory, taken: Taken, history: Histor
   const own = blockOf(one, history);
   // Start at the next slot: the current slot's leader couldn't have included it.
   const fromSlot = Math.ceil((taken.t - chainStart) / slotMs);
-  // A block can claim any slot, but nothing has waited beyond the end.
+  // A block can claim any slot, so limit the wait to the end of the run.
   const untilSlot = Math.min(own?.slot ?? Infinity, Math.ceil((end - chainStart) / slotMs));
   const without: BlockHistory[] = [];
   const empty = new Map<Gap, (Blame & { ms: number })[]>();

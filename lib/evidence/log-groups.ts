@@ -8,7 +8,7 @@ const STEM_CHARACTERS = 120;
 /** Logs in which every line differs must not fill the memory. */
 const MOST_GROUPS = 10_000;
 
-/** A line of a log that has a level. */
+/** A log line that has a log level. */
 interface Entry {
   readonly level: "error" | "warning" | "other";
   /** The position of the level in the line. */
@@ -27,7 +27,7 @@ export interface Complaint extends Omit<Entry, "level" | "from"> {
   readonly isError: boolean;
 }
 
-/** Reads a line without escape sequences. Returns null if it has no level. */
+/** Parses a log line that has no escape sequences. Returns null if it has no log level. */
 export function entryIn(line: string): Entry | null {
   const found = LEVEL.exec(line);
   const [start = "", word = "", module = ""] = found ?? [];
@@ -42,14 +42,14 @@ export function entryIn(line: string): Entry | null {
 
 /** Like {@link entryIn}, but returns null unless the line is a warning or an error. */
 export function complaintIn(line: string): Complaint | null {
-  // Most lines are neither, and this test is much cheaper than reading them.
+  // Most lines are neither warnings nor errors, and this test is much cheaper than parsing them.
   const entry = /WARN|ERROR|FATAL/.test(line) ? entryIn(line) : null;
   if (!entry || entry.level === "other") return null;
   const { level, module, message, pieces, template } = entry;
   return { isError: level === "error", module, message, pieces, template };
 }
 
-/** Returns the start of a template, without the structures, lists and further lines whose shape differs from line to line. */
+/** Returns the start of a message template. It cuts off structures, lists and further lines, whose shape varies. */
 export function stemOf(template: string): string {
   return template
     .slice(0, STEM_CHARACTERS)

@@ -53,7 +53,7 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
     ],
 
     warn(_options, plan, forecast, nodeKind) {
-      // Nobody knows how long steps take.
+      // The duration of steps is unknown, so there is no forecast for them.
       if (hasSteps(plan) || forecast.naturalConflict <= NATURAL_CONFLICT_LIMIT) return [];
       const { k, tieBreak } = plan.consensus;
       const enough = sufficientSecurityParam({ ...healthyNetwork(plan, nodeKind), slots: forecast.windowSlots });

@@ -71,7 +71,7 @@ const CHECKS = {
   "odd-requests": oddRequests,
 } as const;
 
-// These two ask about the other checks.
+// These two checks depend on the list of the other checks.
 const promptness = createPromptness(new Map<string, ExpectationKind>(Object.entries(CHECKS)));
 const thresholds = createThresholds(
   new Map<string, ExpectationKind>(Object.entries({ ...CHECKS, promptness })),
@@ -86,7 +86,7 @@ const thresholds = createThresholds(
 export const EXPECTATIONS = { ...CHECKS, promptness, thresholds } as const;
 export const BUILT_IN_EXPECTATIONS: ReadonlyMap<string, ExpectationKind> = new Map(Object.entries(EXPECTATIONS));
 
-/** Returns a test for a check of a plan or a verdict. A custom one has no traits, even if it has a built-in name. */
+/** Returns a predicate for checks with this trait. A custom check has no traits, even if it has a built-in name. */
 export function hasTrait(trait: Trait): (check: { readonly kind: string; readonly custom?: boolean }) => boolean {
   return ({ kind, custom }) => !custom && BUILT_IN_EXPECTATIONS.get(kind)?.traits?.includes(trait) === true;
 }

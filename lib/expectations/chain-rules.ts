@@ -21,7 +21,7 @@ export const chainRules = standingCheck<typeof schema>({
   dependsOnPace: false,
 
   planning: {
-    // One rule finds a standstill, and two find missing proofs of Blend's providers.
+    // There is one statistical rule for a standstill. With Blend, two more look for providers' missing proofs.
     falseAlarm: ({ falseAlarm = FALSE_ALARM }, { chain }) => (chain?.blend ? 3 : 1) * falseAlarm,
   },
 

@@ -61,7 +61,7 @@ export const compatibility: BuiltInExpectation<typeof schema> = {
 
     defaults: (plan, { chain }) => ({
       rejoinMs: REJOIN_MS + (chain?.unheardMs ?? 0),
-      // Steps decide how long programs run side by side.
+      // With steps, the programs may run side by side only briefly, so no minimum applies.
       ...(hasSteps(plan) && { minAccepted: 0 }),
     }),
     isMachineTime: () => true,

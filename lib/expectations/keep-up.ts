@@ -69,7 +69,7 @@ export const keepUp: BuiltInExpectation<typeof schema> = {
       const { slotMs } = plan.consensus;
       const withinMs = BUSY_MS + (LAG_SLOTS + blendDelaySlots(plan)) * slotMs + (nodeKind.chain?.unheardMs ?? 0);
       const afterFaultMs = BUSY_MS + RECOVERY_SLOTS * slotMs + slownessMs(plan, nodeKind);
-      // The plan's own checks report a chain that makes no sense.
+      // Invalid chain settings get no defaults here. The plan's own checks report them.
       return nodeKind.chain && slotMs > 0 && Number.isFinite(afterFaultMs) ? { withinMs, afterFaultMs } : {};
     },
 

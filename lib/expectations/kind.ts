@@ -7,7 +7,7 @@ export type BuiltInExpectation<Schema extends OptionsSchema> = ExpectationKind<S
 
 type Own<Schema extends OptionsSchema> = Omit<ExpectationKind<Schema>, "options" | "comes" | "needsChain">;
 
-/** Returns a check that every plan with a chain gets. It judges with `judgeViolations`. */
+/** Creates a check that every plan with a chain gets by default. It must judge with `judgeViolations`. */
 export function standingCheck(own: Own<typeof noOptions>): ExpectationKind<typeof noOptions>;
 export function standingCheck<Schema extends OptionsSchema>(
   own: Own<Schema> & { options: Schema },

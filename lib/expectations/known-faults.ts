@@ -46,7 +46,9 @@ export class KnownFaults {
     return fault;
   }
 
-  /** A retired fault fails the run, even if a new finding of its kind would only be a warning. */
+  /**
+   * Returns true if the plan treats a known fault as fixed. Such a fault fails the run, even if it is only a warning.
+   */
   isRetired({ id }: KnownFault): boolean {
     return this.#evidence.plan.retiredFaults?.includes(id) === true;
   }
@@ -82,7 +84,7 @@ function buildOf(version: string, since: number): Build {
   return { since, release, commit };
 }
 
-/** Returns true if the table has confirmed a fault in the build that reports this version. */
+/** Returns true if the table of known faults lists this fault as confirmed in this version. */
 export function isConfirmedIn({ confirmedIn = [] }: KnownFault, version: string): boolean {
   return isOneOf(confirmedIn, buildOf(version, 0));
 }

@@ -36,7 +36,7 @@ export const leadership = standingCheck<typeof schema>({
   traits: ["seesSymptoms"],
 
   planning: {
-    // It tests the gaps between a node's blocks, and their number.
+    // There are two tests: the gaps between a node's blocks, and the number of its blocks.
     falseAlarm: ({ falseAlarm = PROVEN }) => 2 * falseAlarm,
     describe: ({ falseAlarm = PROVEN }) => [
       `every node with stake makes blocks (false-alarm probability ${falseAlarm})`,
@@ -49,7 +49,7 @@ export const leadership = standingCheck<typeof schema>({
       const open = foldLeading(evidence, window).gaps.filter((one) => one.isOpen && one.chance > falseAlarm);
       if (open.length === 0) return null;
       const slots = Math.max(...open.map(({ share }) => Math.log(falseAlarm) / Math.log1p(-share)));
-      // The chain is slower without the suspect, and real nodes lose some of their blocks.
+      // Allow three times as long: the chain is slower without the suspect's blocks, and real nodes lose some blocks.
       const forMs = (3 * slots * window.slotMs) / fullOccupancy(evidence);
       return { nodes: open.map(({ node }) => node), forMs, alsoAfterSteps: true };
     }),
@@ -79,7 +79,7 @@ function judge(evidence: Evidence, window: Window, falseAlarm: number): Judgemen
   const { led, gaps } = leading;
   if (led.size === 0) return notJudged(`no block of the judged slots has a known leader (${NO_LEADER})`);
   const findingOf = (gap: LeadingGap) => gapFinding(gap, evidence.events, window);
-  // A gap already explains why its node has too few blocks.
+  // Skip the nodes with a proven gap, because that already explains their low number of blocks.
   const rare = leading.shortfalls.filter(
     ({ node }) => !gaps.some((one) => one.node === node && one.chance <= falseAlarm),
   );

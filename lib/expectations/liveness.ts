@@ -38,7 +38,7 @@ export const liveness: BuiltInExpectation<typeof schema> = {
   traits: ["seesSymptoms"],
 
   planning: {
-    // It tests the number of blocks, and the longest gap.
+    // There are two tests: the number of blocks, and the longest gap between them.
     falseAlarm: ({ falseAlarm }) => 2 * falseAlarm,
     describe({ falseAlarm, power }, _plan, forecast) {
       return [
@@ -61,7 +61,9 @@ export const liveness: BuiltInExpectation<typeof schema> = {
   },
 
   observing: {
-    /** Faults take stake away, which can leave a window a little too short. A few more slots then decide it. */
+    /**
+     * Faults take stake offline, which can leave the window slightly too short to judge. The run then adds a few slots.
+     */
     suspects: suspectsIn((evidence, window, promise) => {
       if (!evidence.events.some(({ type }) => type === "fault.started")) return null;
       const { nodes } = evidence.plan.topology;

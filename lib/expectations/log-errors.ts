@@ -143,7 +143,7 @@ function fewWarnings(warnings: readonly Finding[]): readonly Finding[] {
   if (warnings.length <= MAX_FINDINGS) return warnings;
   const groups = warnings.length - MAX_FINDINGS + 1;
   const rest = { kind: "more-log-errors", text: `${groups} more groups of errors`, fields: { groups } };
-  // The rarest come first, but a search follows up the errors that repeat.
+  // The list starts with the rarest errors. Keep the most frequent ones too, because a search investigates those.
   const [first, later] = [
     warnings.slice(0, MAX_FINDINGS - 1 - MOST_FREQUENT),
     warnings.slice(MAX_FINDINGS - 1 - MOST_FREQUENT),

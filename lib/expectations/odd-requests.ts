@@ -45,7 +45,7 @@ function judge(evidence: Evidence): Judgement {
   if (!planned || all.length === 0) return undecided("no odd request was sent");
   const timeline = new Timeline(evidence);
   const ends = events.filter((event) => event.type === "node.ended");
-  // No fault explains why a node accepts what nobody can read.
+  // No fault excuses a node that accepts a malformed request.
   const judged = all.filter(
     (one) => isWronglyAccepted(one) || !timeline.explains("failed-request", { from: one.sentAt, to: one.t }, one.node),
   );

@@ -79,7 +79,7 @@ function judge(evidence: Evidence, window: Window): Judgement {
   ].filter((group) => group.some((life) => life.isIncluded || isAccepted(life)));
   const missing = groups.filter((group) => !group.some(({ isIncluded }) => isIncluded));
   const probes = events.filter((event) => event.type === "operation.probed");
-  // A probe says nothing about the other programs of a run.
+  // A probe tests only one build, so it proves nothing in a run with several programs.
   const isFormKnown = probes.length > 0 && (evidence.plan.programs?.length ?? 1) === 1;
   const violations = [
     ...withRole("wrong").flatMap(wronglyIncluded),

@@ -15,7 +15,7 @@ export interface Tracing {
   readonly accepted: readonly TxLife[];
 }
 
-/** A broken rule, and the transactions that it cost. */
+/** A broken rule, and the transactions that were lost because of it. */
 export interface Loss {
   readonly finding: Finding;
   readonly txs: readonly string[];

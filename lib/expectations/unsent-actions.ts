@@ -3,7 +3,7 @@ import { listedActions } from "../model/actions.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Judgement } from "../model/verdict.ts";
 
-/** A long list that was recorded from a rate has no spare time, so a slower run doesn't reach its last actions. */
+/** This share of a list's actions may stay unsent. A list recorded from a faster run may not fit into the drive. */
 const MOST_UNSENT = 0.2;
 
 /** Warns about the actions of a workload's list that weren't sent. If they are many, a pass becomes inconclusive. */
@@ -12,7 +12,7 @@ export function withUnsent(judgement: Judgement, { events, plan }: Evidence, wor
   const unsent = events
     .filter((event) => event.type === "action.ended")
     .filter((one) => one.workload === workload && listed.length > 0)
-    // As with a rate, the drive may end while an action with a time is under way.
+    // An action with a start time may still be running when the drive ends. That doesn't count as unsent.
     .filter(({ outcome, isCut, action }) => outcome === "not-started" || (isCut && action.atMs === undefined));
   const [first] = unsent;
   if (!first) return judgement;

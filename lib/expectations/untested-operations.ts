@@ -1,4 +1,4 @@
-/** Finds the types of operation that a build never took, although it should have. */
+/** Finds the types of operation that a build never accepted, although it should have. */
 
 import { foldChain } from "../evidence/folds/chain.ts";
 import { foldLeaders } from "../evidence/folds/leaders.ts";
@@ -36,14 +36,17 @@ export function untestedIn(probes: readonly EventOf<"operation.probed">[]): Find
   });
 }
 
-/** A healthy node fails a claim now and then: its wallet is taking in a block, or the claim expires with its epoch. */
+/**
+ * At least this many claims must fail. A healthy node fails some: its wallet is busy with a block, or the claim
+ * expires.
+ */
 const FAIR_CLAIMS = 3;
-/** A claim that a node has made gets this many blocks. */
+/** A reward claim has this many blocks to get into the chain. */
 const CLAIM_BLOCKS = 8;
-/** A leader can claim the reward for a block at the latest this many epochs later. */
+/** A leader can claim the reward for a block after at most this many epochs. */
 const REWARD_EPOCHS = 2;
 
-/** Returns a finding if the chain has no claim, and the reason is not that the run was too short for a reward. */
+/** Returns a finding if no reward claim reached the chain, although the run was long enough for a reward. */
 export function untestedClaims({ events, plan }: Evidence, window: Window): Finding[] {
   const claims = events.filter((event) => event.type === "operation.claimed");
   if (claims.length === 0) return [];
@@ -76,7 +79,7 @@ export function untestedClaims({ events, plan }: Evidence, window: Window): Find
   if (first && calm.length >= FAIR_CLAIMS && claims.every(({ answer }) => answer === "refused")) {
     return finding(first, `${first.node} refused it in unknown words: ${first.said}`);
   }
-  // A claim that got lost keeps its reward reserved, so the refusals after it prove nothing.
+  // A lost claim keeps its reward reserved, so later refusals prove nothing.
   const hasLost = (claim: (typeof claims)[number]) =>
     claims.some((one) => one.answer === "accepted" && one.node === claim.node && one.t < claim.t);
   const fair = calm.filter((claim) => hadChance(claim) && (claim.answer === "accepted" || !hasLost(claim)));

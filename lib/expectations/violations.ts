@@ -15,8 +15,8 @@ export interface Examined {
 }
 
 /**
- * Returns the judgement of a check that fails exactly if a rule is broken. Findings of known faults are only counted,
- * unless the plan fails on them or has retired them.
+ * Returns a judgement that fails if any rule is broken. Known faults are only counted, unless the plan fails on them or
+ * has retired them.
  */
 export function judgeViolations(evidence: Evidence, examined: Examined): Judgement {
   const { facts, figures } = examined;

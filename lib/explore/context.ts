@@ -1,4 +1,4 @@
-/** What a search needs from the command that starts it. */
+/** The interfaces through which a search uses the command that starts it. */
 
 import type { Hide } from "../core/secrets.ts";
 import type { LoadedScenario } from "../loader/loader.ts";
@@ -23,7 +23,7 @@ export interface SearchSession {
   /** Returns a signal that aborts after this time, or when the user interrupts the command. */
   within(ms: number): AbortSignal;
   note(text: string): void;
-  /** Adds a line to a log. A terminal shows the status instead. */
+  /** Prints a progress line if the output isn't a terminal. A terminal shows the live status instead. */
   log(text: string): void;
   /** Returns a path as the user would type it. */
   shown(path: string): string;
@@ -31,9 +31,9 @@ export interface SearchSession {
   commandLine(words: readonly string[]): string;
 }
 
-/** Turns the documents of a search into plans. */
+/** Turns the scenarios of a search into plans. */
 export interface SearchSetting {
-  /** The flags with which a written scenario runs as its trial did. */
+  /** The flags that make a saved scenario run as its trial did. */
   readonly flags: readonly string[];
   /** The scenario that the search varies, if there is one. */
   readonly original: LoadedScenario | null;

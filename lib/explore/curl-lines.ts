@@ -16,20 +16,20 @@ import { actionsOf } from "../search/actions.ts";
 import type { Move, Request } from "../search/requests.ts";
 import { KINDS } from "../traffic/operations/kinds.ts";
 
-/** A longer body goes into a file. */
+/** A request body with more characters than this goes into a file instead of the command line. */
 const LONGEST_QUOTED = 4_000;
-/** A wait gives each block the mean time of this many. */
+/** The timeout for each awaited block, in mean block intervals. */
 const PATIENCE_BLOCKS = 30;
 const JSON_BODY = "-H 'content-type: application/json'";
 
 interface Network {
   readonly plan: Plan;
   readonly nodeKind: NodeKind;
-  /** The command that starts it. */
+  /** The command that starts the network. */
   readonly up: string;
 }
 
-/** Returns true if a scenario does nothing but send lists of requests that we write ourselves. */
+/** Returns true if a scenario only sends listed requests that nomos-run builds itself, without a node's wallet. */
 export function hasOnlyRequests(document: WrittenDocument): boolean {
   const actions = actionsOf(document);
   const byNodes = Object.entries(KINDS).filter(([, { needs }]) => needs === "funding" || needs === "node-wallet");
@@ -39,21 +39,29 @@ export function hasOnlyRequests(document: WrittenDocument): boolean {
   );
 }
 
-/** The files beside a page with the bodies of its requests. Each name has the digest that proves who wrote the file. */
+/**
+ * The files with request bodies beside a finding's page. Each name has a digest of the content, which reveals edits.
+ */
 export class BodyFiles {
   readonly #page: string;
   readonly #shown: string;
   readonly #hide: Hide;
   readonly #names = new Set<string>();
 
-  /** @param shown the page's path as the user would type it */
+  /**
+   * Manages the body files of one page.
+   * @param shown the page's path as the user would type it
+   */
   constructor(page: string, shown: string, hide: Hide) {
     this.#page = page;
     this.#shown = shown;
     this.#hide = hide;
   }
 
-  /** Returns the file's path as the user would type it. @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */
+  /**
+   * Writes a body, and returns the file's path for display.
+   * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE
+   */
   write(body: string): string {
     const text = this.#hide(body);
     const name = this.#nameOf(text);
@@ -63,7 +71,7 @@ export class BodyFiles {
     return join(dirname(this.#shown), name);
   }
 
-  /** Removes the files that an earlier form of the page named, unless they were written again or edited. */
+  /** Removes the body files that only the `earlier` text of the page refers to. Edited files are kept. */
   removeOthers(earlier: string): void {
     for (const [ending] of earlier.matchAll(/\.body-[\da-f]{12}\.json/g)) {
       const name = this.#stem + ending;
@@ -86,7 +94,7 @@ export function curlLines(moves: readonly Move[], { plan, nodeKind, up }: Networ
   const linesOf = (move: Move): string[] => {
     if (move.type === "included") return [`included ${indexOf(move.node)} ${quoteWord(move.mark)}`];
     if (move.type === "blocks") return [`blocks ${indexOf(move.node)} ${move.count}`];
-    // In an interactive zsh, `#` begins no comment.
+    // Use `:` for comments, because an interactive zsh doesn't treat `#` as one.
     return [
       ...(move.about ? [`: ${quoteWord(move.about.replace(/\s+/g, " "))}`] : []),
       curl(move, indexOf(move.node), files),
@@ -106,7 +114,7 @@ function curl({ method, path, body }: Request, node: number, files: BodyFiles): 
   const line = `curl -gsS -m 30 --path-as-is -w ' (%{http_code})\\n' -X ${method} "$(api ${node})"${quoteWord(path)}`;
   if (body === undefined) return line;
   const text = unpacked(body);
-  // A page replaces control characters.
+  // A body with control characters goes into a file, because the page would replace them.
   return text.length > LONGEST_QUOTED || /\p{Cc}/u.test(text)
     ? `${line} ${JSON_BODY} --data-binary ${quoteWord(`@${files.write(text)}`)}`
     : `${line} ${JSON_BODY} --data-raw ${quoteWord(text)}`;

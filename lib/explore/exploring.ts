@@ -26,15 +26,15 @@ export interface ExploreOptions extends Means, GuideOptions {
   readonly out: string;
   /** How long to shrink each finding. If absent, the findings share the last part of the budget. */
   readonly shrinkMs: number | undefined;
-  /** How the build differs from what nomos-run assumes, by assumption. */
+  /** The assumptions of nomos-run that the build breaks, each with the difference. */
   readonly differences?: Readonly<Record<string, string>>;
   readonly companion?: Companion | undefined;
 }
 
-/** Other work that takes turns with the trials, such as their comparison with an old build. It follows up their leads. */
+/** Work that alternates with the trials, such as a comparison with an old build. It also investigates their leads. */
 export interface Companion {
   afterSaved(runs: readonly SavedRun[], findings: Findings): void;
-  /** The trial's lane begins no other trial until this resolves. */
+  /** Runs after each trial. The trial's worker starts no other trial until this resolves. */
   afterTrial(trial: Trial, number: number, signal: AbortSignal): Promise<void>;
   /** True if no further trial should begin. */
   readonly endsTrials: boolean;
@@ -117,7 +117,7 @@ export class Exploration {
     const chain = this.#adapts && !session.isInJob ? new GrownChain(setting.planner, places) : null;
     const running = new Map<number, readonly string[]>();
     const runningThemes = () => (this.#adapts ? [...running.values()].flat() : []);
-    // Repeats between simulated trials would let the clock decide what a number of trials finds.
+    // With a fixed number of simulated trials, repeats wait until the end, so that the results don't depend on timing.
     const followsAtOnce = !companion && (!space.isSimulated || budgetMs < Infinity);
     session.status = () => `exploring: ${counted(this.trials, "trial")}, ${counted(findings.groups.size, "finding")}`;
     const make = async (job: TrialJob, number: number) => {
@@ -164,7 +164,7 @@ export class Exploration {
     return this.findings.wants(trial, number) || this.leads.wants(trial);
   }
 
-  /** A repeat is no trial, so only its findings and its chance of a false alarm count. */
+  /** Records the findings and the false-alarm probability of a repeat. It isn't counted as a trial. */
   #takeRepeat(trial: Trial, number: number): void {
     this.coverage.falseAlarm += trial.run?.coverage.falseAlarm ?? 0;
     if (!failedToStart(trial) || this.#hasStarted) this.findings.add(trial, number);

@@ -61,8 +61,8 @@ function headingsOf(failure: Failure): readonly [string, string] {
 }
 
 /**
- * Returns the failures that a file's opening comment names, or all if no search wrote it. That comment is all that is
- * left of a finding's record after the file was renamed, or copied without coverage.json.
+ * Returns the failures that a file's opening comment names, or all failures if no search wrote the file. That comment
+ * is the only record of the finding once the file is renamed, or copied without coverage.json.
  */
 export function namedInHeading(path: string, failures: readonly Failure[]): readonly Failure[] {
   const text = attempt(() => readFileSync(path, "utf8")) ?? "";
@@ -81,16 +81,16 @@ export class FailureFile {
   readonly shown: string;
   readonly command: string;
   readonly path: string;
-  /** Gets every run that shrinking makes. */
+  /** Records every run that shrinking makes. */
   readonly experiments: Experiments;
   readonly #setting: SearchSetting;
   readonly #session: SearchSession;
   #written:
     | { readonly document: WrittenDocument; readonly smallest: WrittenDocument; readonly source: string }
     | undefined;
-  /** The first form that it wrote. The run of its failure had this one. */
+  /** The first scenario written to the file, which is the one that failed in the trial. */
   #first: WrittenDocument | undefined;
-  /** The text that the file had at first, if there was one. */
+  /** The file's original text, if the file already existed. */
   readonly #found: string | undefined;
 
   constructor(path: string, failure: Failure, setting: SearchSetting, session: SearchSession) {
@@ -115,7 +115,8 @@ export class FailureFile {
   }
 
   /**
-   * @param smallest the scenario that the experiments are about, if `document` only repeats it
+   * Writes the scenario file.
+   * @param smallest the shrunk scenario, if `document` repeats it to fail more often
    * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE
    */
   write(document: WrittenDocument, smallest = document): void {
@@ -134,7 +135,7 @@ export class FailureFile {
     this.#first ??= document;
   }
 
-  /** What it wrote last; undefined if it has written nothing. */
+  /** The scenario that was last written; undefined before the first write. */
   get written() {
     return this.#written;
   }
@@ -157,7 +158,7 @@ export class FailureFile {
     return isTaken(pageOf(this.path)) ? pageOf(this.shown) : null;
   }
 
-  /** Returns the title and the harm of the finding, as far as the experiments have come. */
+  /** Returns the title and the severity of the finding, based on the experiments so far. */
   describe(document: WrittenDocument, { symptoms, shrunk }: Pick<PageFacts, "symptoms" | "shrunk">) {
     const { finding, summary, trace } = { ...this.failure, ...shrunk?.shownBy };
     const failure = { ...this.failure, finding, summary, trace };
@@ -202,7 +203,7 @@ export class FailureFile {
       snapshot: document.snapshot,
     };
     const { moves = [] } = described.failure.trace?.story ?? {};
-    // The requests of another form of the scenario may name nodes and notes that this one lacks.
+    // Show the requests only if they were recorded from this scenario. Others may name nodes and notes that it lacks.
     const isRepeatable = resolved && hasOnlyRequests(document) && (shrunk?.shownBy || document === this.#first);
     this.#changePage((files) => {
       const requests = isRepeatable ? this.#requestLines(moves, resolved, files) : [];
@@ -213,7 +214,7 @@ export class FailureFile {
   /** Returns the commands that start the network and send the requests of a failure. */
   #requestLines(moves: readonly Move[], resolved: ResolvedPlan, files: BodyFiles): string[] {
     const [{ flags, planner }, { plan }] = [this.#setting, resolved];
-    // Simulated nodes can't stay up.
+    // `up` can't keep simulated nodes running, so use the local backend instead.
     const backend = this.#setting.isSimulated(plan) ? flags.indexOf("--backend") : -1;
     const up = this.#session.commandLine([
       "up",
@@ -223,7 +224,7 @@ export class FailureFile {
     return curlLines(moves, { plan, nodeKind: planner.kindOf(resolved), up }, files);
   }
 
-  /** Changes the page, and then removes the files of bodies that it no longer names. */
+  /** Changes the page, and then removes the request body files that it no longer refers to. */
   #changePage(change: (files: BodyFiles) => void): void {
     const page = pageOf(this.path);
     const earlier = attempt(() => readFileSync(page, "utf8")) ?? "";
@@ -233,7 +234,7 @@ export class FailureFile {
   }
 }
 
-/** Returns what the failed check demands, as `plan` says it. */
+/** Returns the requirements of the failed check, as `nomos-run plan` prints them. */
 function demandsOf({ expectation }: Failure, { plan, forecast }: ResolvedPlan): readonly string[] {
   return knownExpectations(plan, { expectations: BUILT_IN_EXPECTATIONS })
     .filter(({ piece }) => piece.name === expectation)

@@ -16,25 +16,27 @@ import type { StoredFinding } from "./memory.ts";
 import type { FindingsOptions, SavedRun } from "./saved-scenarios.ts";
 import { shrinkInto } from "./shrinking.ts";
 
-/** A trial, or a saved scenario. `isOwn` is true if that file stands for the bug. */
+/** The source of a failure: a trial or a saved scenario. `isOwn` is true if the file was saved for this bug. */
 type Origin = { readonly number: number } | { readonly path: string; readonly isOwn: boolean };
 type Run = Sighting["run"];
 
 const INDEX = "index.md";
-/** Ends the name of a bug that fails a check as another one does, but needs no restart. */
+/** The suffix that distinguishes a bug from one that fails the same check, but only after a restart. */
 export const APART = ", without a restart";
 
 /** The bugs that a search has found, each with its scenario file and its page. */
 export class Findings {
   readonly groups = new Map<string, Group>();
-  /** The bugs whose saved scenarios are marked to fail, each with the name of its file. They are no findings. */
+  /**
+   * The bugs whose saved scenarios are marked with `.fail`, each with its file's name. They don't count as findings.
+   */
   readonly known = new Map<string, string>();
-  /** The path of the list of all findings as the user would type it; null if this search has written none. */
+  /** The displayed path of the index of findings; null if this search hasn't written it. */
   index: string | null = null;
   /** The bugs of earlier searches, each with its record. */
   readonly #foundBefore = new Map<string, StoredFinding | undefined>();
   readonly #needRestart = new Set<string>();
-  /** The bugs that trials have shown, marked ones too. */
+  /** The bugs that trials have shown, including those marked with `.fail`. */
   readonly #seen = new Set<string>();
   #savedRuns: readonly SavedRun[] = [];
   #leads: readonly LeadResult[] = [];
@@ -44,7 +46,7 @@ export class Findings {
     this.#options = options;
   }
 
-  /** The most direct come first, because their experiments can make those of the others needless. */
+  /** The findings that still need shrinking. Likely root causes come first, because they may explain the others. */
   get unshrunk(): readonly Group[] {
     return [...this.groups.values()]
       .filter(({ mayShrink, shrunk, file }) => mayShrink && !shrunk && !file.isEdited)
@@ -59,7 +61,7 @@ export class Findings {
 
   #bundlesOf({ failures }: Trial): readonly Bundle[] {
     const isOld = (failure: Failure) => withFormerName(failure).some((one) => this.#foundBefore.has(bugOf(one)));
-    // An earlier finding takes only what its page lists, and a saved finding stays one.
+    // An earlier finding covers only the symptoms on its page, and never becomes a symptom of another finding.
     const belongs = (failure: Failure, lead: Failure) => {
       if (isOld(failure)) return false;
       if (!isOld(lead) && this.markOf(lead) === undefined) return beginsWith(failure, lead);
@@ -72,7 +74,7 @@ export class Findings {
     return bundlesOf(named, belongs, isOld).filter(({ lead }) => this.markOf(lead) === undefined);
   }
 
-  /** Gives a failure another name if it came without the restart that the bug of its name needs. */
+  /** Renames a failure that occurred without a restart, if the known bug with its name needs one. */
   #toldApart(failure: Failure): Failure {
     const { trace } = failure;
     const bug = bugOf(failure) + APART;
@@ -80,7 +82,7 @@ export class Findings {
     return trace && isOther && lacksRestart(failure) ? { ...failure, trace: { ...trace, bug } } : failure;
   }
 
-  /** Returns the name of the marked file that makes a failure known. */
+  /** Returns the name of the saved scenario whose `.fail` mark covers this failure. */
   markOf(failure: Failure): string | undefined {
     return withFormerName(this.#toldApart(failure)).flatMap((one) => this.known.get(bugOf(one)) ?? [])[0];
   }
@@ -90,7 +92,7 @@ export class Findings {
     return this.mainFailures(trial).some((failure) => !this.groups.has(bugOf(failure)));
   }
 
-  /** Returns true if a trial is one of the first of a bug. Trials that run side by side can end in any order. */
+  /** Returns true if a trial is among the earliest that show a bug. Parallel trials can end in any order. */
   wants(trial: Trial, number: number): boolean {
     return this.mainFailures(trial).some((failure) => {
       const own = { trial: number, failure };
@@ -106,7 +108,10 @@ export class Findings {
     if (bundles.length > 0 || this.#seen.size > before) this.#writeIndex();
   }
 
-  /** A file can show more bugs than its own. Such a bug gets a new file, unless its own file shows it too. */
+  /**
+   * Adds the runs of saved scenarios. A further bug in such a run gets a new file, unless its existing file shows it
+   * too.
+   */
   addSaved(runs: readonly SavedRun[]): void {
     const { memory, saved } = this.#options;
     this.#savedRuns = runs;
@@ -143,7 +148,7 @@ export class Findings {
     if (group.file.written && (!old || isKept || group.symptoms.size > before.symptoms)) this.#writePage(group);
   }
 
-  /** Removes the folder of a trial, unless another finding or a lead has it too. */
+  /** Removes the folder of a trial, unless another finding or a lead still refers to it. */
   #dropFolder(folder: string | null): void {
     const has = (group: Group) => group.folder === folder || group.kept.some(({ run }) => run.folder === folder);
     if (this.#leads.some((lead) => lead.folder === folder)) return;
@@ -151,7 +156,7 @@ export class Findings {
       rmSync(resolve(this.#options.session.folder, folder), { recursive: true, force: true });
   }
 
-  /** Lets an earlier trial stand for its bug, so that a seed gives the same findings with any number of workers. */
+  /** Replaces a bug's trial with an earlier one, so that a seed gives the same findings with any number of workers. */
   #replace(old: Group, failure: Failure, run: Run, trial: number): Group {
     const { session, setting } = this.#options;
     const file = new FailureFile(old.file.path, failure, setting, session);
@@ -185,13 +190,16 @@ export class Findings {
     return group;
   }
 
-  /** @param alias the name that the file's own run gives the bug */
+  /**
+   * Stores a finding for later searches.
+   * @param alias the bug's name in a run of the saved file
+   */
   #remember({ path, failure }: FailureFile, isShrunk: boolean, alias = bugOf(failure).replace(APART, "")): void {
     const { memory, saved } = this.#options;
     memory?.addFinding(relative(saved, path), bugOf(failure), isShrunk, alias);
   }
 
-  /** Returns the title and the harm of a finding. One that an earlier search has shrunk keeps those of its page. */
+  /** Returns the title and the severity of a finding. If an earlier search shrank it, the stored ones are used. */
   summaryOf(group: Group): { readonly title: string; readonly harm: Harm } {
     const { memory, saved } = this.#options;
     const { file, document } = group;
@@ -235,11 +243,11 @@ export class Findings {
       ({ path }) => isTaken(path) && !groups.some(({ file }) => file.path === path),
     );
     const earlier = unseen.flatMap(({ path, trial, bugs: [bug], known }): IndexEntry[] => {
-      // A bug that a trial has shown again has its row already.
+      // Skip a bug that a trial has shown again, because the index already lists it.
       if (bug === undefined || this.groups.has(bug)) return [];
       const { title = bug, harm } = memory?.findingIn(relative(saved, path)) ?? {};
       const isShown = this.#seen.has(bug) || trial.failures.some((one) => bugOf(one) === bug);
-      // Another failure may have ended the run before its own could show.
+      // Another failure may have ended the run before the saved bug could occur.
       const isWhole = isDecided(trial) && !trial.run?.coverage.isCut;
       const state = isShown ? (known.length > 0 ? "marked" : "known") : isWhole ? "gone" : "undecided";
       return [{ state, title, harm, path: linked(path) }];
@@ -282,7 +290,7 @@ export class Findings {
     });
   }
 
-  /** Opens a second finding if a bug needs a restart, but one of its trials had none. A panic is one bug anyway. */
+  /** Opens a second finding if a bug needs a restart, but one of its trials had none. Crashes are never split. */
   #split(group: Group): void {
     const { failure, experiments, written } = group.file;
     if (!written || failure.trace?.role === "crash" || !experiments.needsRestart(written.smallest)) return;
@@ -301,7 +309,7 @@ export class Findings {
     }
   }
 
-  /** Puts findings on one page if experiments show that they come and go together. */
+  /** Merges findings into one page if experiments show that they always occur together. */
   #join(isBusy: (group: Group) => boolean): void {
     const brings = ({ file: { experiments, written } }: Group, other: Group) =>
       written !== undefined && experiments.comesWith(other.file.failure, written.smallest);
@@ -310,10 +318,10 @@ export class Findings {
       .sort((a, b) => distanceOf(a.file.failure) - distanceOf(b.file.failure));
     for (const [i, group] of own.entries()) {
       const { failure: follower, written } = group.file;
-      // The findings of earlier searches stay, and each crash names its own place in the code.
+      // Never merge away an earlier search's finding, or a crash, which points to its own place in the code.
       if (!written || !group.isNew || follower.trace?.role === "crash") continue;
       const bug = bugOf(follower);
-      // A failure that has also shown alone may have a second cause, which only its own experiments can rule out.
+      // A failure that has also occurred alone may have a second cause. Only its own experiments can rule that out.
       const lead = own.slice(0, i).find((one) => {
         const { failure, mayWritePage } = one.file;
         const isAlways = group.alongside.includes(bugOf(failure));

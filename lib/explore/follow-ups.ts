@@ -1,4 +1,4 @@
-/** Repeats the scenarios of leads, within a share of the search's time. */
+/** Reruns the scenarios that showed suspicious behaviour (leads), within a share of the search's time. */
 import { Changes } from "../core/changes.ts";
 import { logErrors } from "../expectations/log-errors.ts";
 import type { WrittenDocument } from "../plan/written.ts";
@@ -23,19 +23,19 @@ const STEP_WORDS: Readonly<Record<Step, string>> = {
   strict: "to fail on its error",
 };
 
-/** One run, which serves all leads of a scenario that wait for the same step. */
+/** One rerun of a scenario. It serves all of the scenario's leads that need the same step. */
 interface Work {
   readonly step: Step;
   readonly leads: readonly [KeptLead, ...KeptLead[]];
   readonly isAlone: boolean;
-  /** The time that it is expected to take from all workers together. */
+  /** The expected cost in worker-seconds. */
   readonly seconds: number;
 }
 
 interface Parts {
   readonly leads: Leads;
   readonly findings: Findings;
-  /** Takes a repeat's failures as those of the trial with this number. */
+  /** Records a repeat's failures under the trial with this number. */
   onRun(trial: Trial, number: number): void;
 }
 
@@ -46,7 +46,7 @@ export class FollowUps {
   readonly #parts: Parts;
   /** The scenarios that are being repeated. */
   readonly #busy = new Set<string>();
-  /** The open leads of earlier searches that have no step left. Each search gives them one more repeat. */
+  /** The open leads of earlier searches that have been through all steps. Each search repeats them once more. */
   readonly #again: Set<string>;
   readonly #changes = new Changes();
   #running = 0;
@@ -78,15 +78,15 @@ export class FollowUps {
     });
   }
 
-  /** Makes repeats between trials, for as long as they have had less than their share of the time so far. */
+  /** Makes repeats between trials, until they have used their share of the elapsed time. */
   async keepUp(signal: AbortSignal): Promise<void> {
     const { session, jobs } = this.#means;
-    // A lead that is about to become a finding doesn't wait for its turn.
+    // A `strict` repeat runs regardless of the time share, because it will probably produce a finding.
     const isDue = ({ step }: Work) => step === "strict" || this.#seconds <= SHARE * jobs * session.seconds;
     await this.#follow(isDue, signal);
   }
 
-  /** Makes repeats after the last trial, until their number is that share of the trials, or enough for one lead. */
+  /** Makes repeats after the last trial, up to a share of the number of trials, but at least enough for one lead. */
   async finish(trials: number, signal: AbortSignal): Promise<void> {
     const most = Math.max(Object.keys(LENGTH).length, SHARE * trials);
     await this.#follow(() => this.runs + this.#busy.size < most, signal);
@@ -108,7 +108,7 @@ export class FollowUps {
     const works = waiting.flatMap((kept): Work[] => {
       const step = stepOf(kept) ?? "more";
       const ownSeconds = LENGTH[step] * leads.scenarioOf(kept).seconds;
-      // Other runs must not cause the error that becomes a finding.
+      // If the machine was busy, confirm the error alone, so that other runs can't be its cause.
       const isAlone = step === "alone" || (step === "strict" && kept.lead.wasBusy === true);
       const seconds = ownSeconds * (isAlone ? jobs : 1);
       const budget = budgetMs / 1_000;
@@ -116,7 +116,7 @@ export class FollowUps {
       const isOwed = step === "strict" && this.#seconds === 0;
       if (session.seconds + ownSeconds > budget || (this.#seconds + seconds > SHARE * jobs * budget && !isOwed))
         return [];
-      // Only a lead of chance gets another lottery.
+      // Leads that may be bad luck are repeated with a new seed, so they can't share a run with other leads.
       const shares = (other: KeptLead) =>
         other !== kept &&
         other.scenario === kept.scenario &&
@@ -132,12 +132,12 @@ export class FollowUps {
     const { step, isAlone, leads: served } = work;
     const number = leads.scenarioOf(served[0]).trial;
     const job = { type: "document", document: this.#documentFor(work), asTrial: { themes: [] } } as const;
-    // The scenario of a strict repeat belongs to a finding.
+    // A strict repeat opens no new leads, because its scenario is saved as a finding.
     const hasNews = (ended: Trial) => step !== "strict" && leads.wants(leads.onlyNew(ended));
     const keeps = (ended: Trial) => findings.wants(ended, number) || hasNews(ended);
     const run = () => session.workers.run(job, signal, keeps).catch(asError);
     const begunAt = session.seconds;
-    // Other workers must count on this time before it is used.
+    // Reserve the expected time before the run, so that other workers include it in their budget.
     this.#seconds += work.seconds;
     const trial = await (isAlone ? this.#alone(run) : this.beside(run));
     this.#seconds += (session.seconds - begunAt) * (isAlone ? jobs : 1) - work.seconds;
@@ -146,7 +146,7 @@ export class FollowUps {
     const fresh = findings.mainFailures(trial).find((failure) => !findings.groups.has(bugOf(failure)));
     session.log(`trial ${number} again, ${STEP_WORDS[step]}: ${trial.verdict}`);
     onRun(trial, number);
-    // A failure to start is no finding while no network of these nodes has started.
+    // Use only recorded findings. A failure to start isn't recorded until some network of these nodes has started.
     const ifFound = (bug: string | undefined) => (bug !== undefined && findings.groups.has(bug) ? bug : undefined);
     const bugs = { fresh: ifFound(fresh && bugOf(fresh)), cause: ifFound(leads.causeOf(trial)) };
     const changed = step === "strict" ? afterStrict(served, trial) : served.map((one) => after(one, step, trial, bugs));
@@ -163,7 +163,7 @@ export class FollowUps {
     const { planner } = this.#means.setting;
     const [first] = served;
     const { document } = this.#parts.leads.scenarioOf(first);
-    // The worker reports why a scenario of an earlier version is refused.
+    // Pass an invalid scenario from an earlier version on unchanged, so that the worker reports why it is refused.
     if (step === "alone" || !resolvedIfValid(document, planner)) return document;
     if (step === "calm") return unprovoked(document);
     const times = (step === "more" ? served : [first]).map(({ lead }) => lead.atMs);
@@ -181,14 +181,14 @@ const isChance = ({ lead }: KeptLead) => lead.kind === "chance";
 
 function repeatOf({ lead }: KeptLead, step: Step, trial: Trial): Repeat {
   const { verdict, leads = [] } = trial;
-  // An undecided check can hide other harm, but no line of a log.
+  // An undecided check can hide a lead, unless the lead is a logged error.
   const isHidden = isHarm(lead) && leads.some(({ kind }) => kind === "undecided");
   const isWhole = verdict !== "error" && !hasEndedEarly(trial) && !isHidden;
   const count = leads.find(({ id }) => id === lead.id)?.count ?? (isWhole ? 0 : null);
   return { step, count, hasHarm: showHarm(leads) };
 }
 
-/** A busy machine slows the nodes, so the same scenario may show an error far more often when it runs alone. */
+/** Updates a lead whose error was more frequent in a run alone. That happens because a busy machine slows the nodes. */
 function grownIn(kept: KeptLead, { leads = [] }: Trial): KeptLead[] {
   const again = leads.find(({ id, kind }) => kind === "error" && id === kept.lead.id);
   if (!again || again.count <= kept.lead.count) return [];
@@ -200,13 +200,13 @@ type Bugs = Readonly<Record<"fresh" | "cause", string | undefined>>;
 
 function after(kept: KeptLead, step: Step, trial: Trial, { fresh, cause }: Bugs): KeptLead {
   const { lead, repeats } = kept;
-  // An error stays in the log, but any other lead is gone from a run in which its check fails.
+  // A lead disappears from a run in which it fails its check. Only a logged error must still be there.
   const ofLead = lead.kind !== "error" || showsLead(trial, lead) ? fresh : undefined;
   const bug = ofLead ?? (isHarm(lead) && !hasEndedEarly(trial) ? cause : undefined);
   return { ...kept, repeats: [...repeats, repeatOf(kept, step, trial)], bug };
 }
 
-/** One bug often brings several errors and some harm. Those that come again with the first belong to its finding. */
+/** Attributes the leads that recur together with the first one to its finding, because one bug often causes several. */
 function afterStrict([first, ...others]: Work["leads"], trial: Trial): readonly KeptLead[] {
   const failure = trial.failures.find(({ finding }) => finding.includes(first.lead.stem ?? first.lead.id));
   const bug = failure && bugOf(failure);

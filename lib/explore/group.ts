@@ -11,11 +11,11 @@ import type { Shrunk } from "./shrinking.ts";
 export interface Sighting {
   readonly trial: number;
   readonly failure: Failure;
-  /** Its folder is as the user would type it. */
+  /** The run of the trial. Its folder is a path for display. */
   readonly run: NonNullable<Trial["run"]>;
 }
 
-/** The fields of a single run describe the first one. */
+/** One bug and the runs that show it. Fields such as `trial` and `folder` describe the first run. */
 export interface Group {
   readonly file: FailureFile;
   readonly document: WrittenDocument;
@@ -27,15 +27,15 @@ export interface Group {
   readonly seconds: number;
   /** True if the search wrote the file, so that it may replace it with a smaller one. */
   readonly mayShrink: boolean;
-  /** False if a saved scenario already stood for the bug. */
+  /** False if a saved scenario already existed for the bug. */
   readonly isNew: boolean;
-  /** The other failures that share its cause, by their bugs. */
+  /** The other failures with the same cause, by bug name. */
   readonly symptoms: Map<string, Failure>;
-  /** The former findings that experiments have joined to it, each with the text of its scenario. */
+  /** The findings that were merged into this one, each with the text of its scenario. */
   readonly joined: Map<string, string>;
   /** The trials whose folders are kept. */
   kept: readonly Sighting[];
-  /** The bugs that each of its runs has shown. */
+  /** The bugs that occurred in every run of this group. */
   alongside: readonly string[];
   runs: number;
   shrunk?: Shrunk;

@@ -1,4 +1,4 @@
-/** Chooses what each trial does, from what earlier trials have reached and from what has ended them. */
+/** Chooses what each trial does, based on the coverage and the failures of earlier trials. */
 import { join } from "node:path";
 import * as v from "valibot";
 import type { Shard } from "../batch/shard.ts";
@@ -27,7 +27,7 @@ export interface GuideOptions extends Pick<Means, "session" | "setting"> {
   readonly shard: Shard;
   /** The folder of the saved scenarios. */
   readonly saved: string;
-  /** Set for a search without a file. */
+  /** The themes that the nodes support. Set only for a search without a scenario file. */
   readonly carried?: Carried | undefined;
   readonly memory?: Memory | undefined;
   /** True if every trial is a fresh draw, to compare such a search with a guided one. */
@@ -47,13 +47,15 @@ interface Stored {
   readonly subjects: Record<string, CorpusContent & { readonly build: string }>;
 }
 
-/** The shares of the later trials that vary a kept one, that aim at a gap, and that leave the triggers out. */
+/**
+ * The shares of later trials that mutate a corpus entry, aim at a coverage gap, and avoid triggers of known failures.
+ */
 const SHARES = { varying: 1 / 3, aiming: 1 / 3, avoiding: 3 / 4 };
-/** A search with a file begins with this many fresh draws. */
+/** A search with a scenario file generates this many trials from scratch before it mutates any. */
 const FIRST_DRAWS = { simulated: 32, real: 8 };
-/** A simulated trial knows the first half of the trials before it, or all but this many. The rest may still run. */
+/** A simulated trial is guided by the first half of the earlier trials, or by all but the last this many. */
 const MOST_UNKNOWN = 512;
-/** A variation's drive grows to at most this many times the median of the kept trials. */
+/** A mutated trial lasts at most this many times the median duration in the corpus. */
 const MOST_GROWTH = 2;
 
 /** A large change is reached by most kept trials, and must leave time for the themes. */
@@ -63,14 +65,14 @@ export class Guide {
   readonly mixes: Mixes | undefined;
   /** The kinds of operation that a search without a file can send. */
   readonly operations: Reach["operations"] = [];
-  /** The trials that varied a kept one, those that aimed at a gap, and those that left each part out. */
+  /** The number of trials that mutated a corpus entry, that aimed at a coverage gap, and that avoided each trigger. */
   readonly counts = { varied: 0, aimed: 0, avoided: new Map<string, number>() };
   readonly #options: GuideOptions;
   readonly #corpus: Corpus;
   readonly #file: StoredFile<Stored> | undefined;
   readonly #gaps: Gaps | undefined;
   readonly #triggers = new Triggers();
-  /** The simulated trials that have ended, but may not guide yet. */
+  /** The simulated trials that have ended, but whose results must not guide the search yet. */
   readonly #ended = new Map<number, Trial>();
   readonly #changes = new Changes();
   /** The kept trials that run again, before any other trial. */
@@ -80,11 +82,14 @@ export class Guide {
   #mixed = 0;
   #isClosed = false;
 
-  /** @throws CodedError NR-HOST-WRITE */
+  /**
+   * Loads the stored corpus, if there is one.
+   * @throws CodedError NR-HOST-WRITE
+   */
   constructor(options: GuideOptions) {
     const { carried, seed, memory, shard, saved, space, setting } = options;
     this.#options = options;
-    // Shards must agree on the themes of each trial, whatever their machines remember.
+    // Shards ignore the stored coverage, because they must agree on the themes of each trial.
     this.mixes = carried && new Mixes(carried.themes, seed, (shard.count === 1 && memory?.earlier) || NOTHING_COVERED);
     if (carried) {
       const calm = setting.planner.resolve(withFaults(space.base, []), { lengthens: space.lengthens });
@@ -93,14 +98,14 @@ export class Guide {
       const reach = { themes: carried.themes, operations: this.operations, faults: possibleFaults(calm) };
       this.#gaps = new Gaps(reach, memory?.earlier.reached ?? []);
     }
-    // The kept trials of a file would outlive the changes to that file.
+    // A search with a scenario file stores no corpus, because that would go stale when the file changes.
     if (carried && memory && this.#isGuiding) {
       const empty = (): Stored => ({ "nomos-run": "corpus 1", subjects: {} });
       const format = { schema, empty, loss: "the kept trials are unknown", isCompact: true } as const;
       this.#file = new StoredFile<Stored>(join(saved, CORPUS_FILE), format);
     }
     const earlier = this.#file?.read().subjects[memory?.subject ?? ""];
-    // A new build has to reach everything again, and the kept trials are a good way there.
+    // For a new build, reset the coverage but keep the corpus, which helps to regain the coverage quickly.
     this.#corpus = new Corpus(earlier && { ...earlier, seen: earlier.build === memory?.build ? earlier.seen : [] });
   }
 
@@ -119,9 +124,9 @@ export class Guide {
   }
 
   /**
-   * Returns the job of each trial of a family. A seed must give the same simulated trials whichever ends first, so
-   * this waits for the trials that may guide them.
-   * @param running returns the themes of the trials that are under way
+   * Returns the job of each trial in a family. In a simulation, it first waits for the trials that guide them, so that
+   * a seed gives the same trials regardless of timing.
+   * @param running returns the themes of the trials that are in progress
    */
   async jobsOf(family: readonly number[], running: () => readonly string[]): Promise<Map<number, TrialJob>> {
     const [first = 0] = family;
@@ -142,7 +147,7 @@ export class Guide {
     this.#changes.notify();
   }
 
-  /** Says that no further trial begins, so that nobody waits for one. */
+  /** Marks the end of the search, and releases the callers that wait for further trials. */
   close(): void {
     this.#isClosed = true;
     for (const [, trial] of [...this.#ended].sort(([a], [b]) => a - b)) this.#learn(trial);
@@ -151,7 +156,7 @@ export class Guide {
     this.#changes.notify();
   }
 
-  /** Returns false if one of these trials is still running. */
+  /** Learns from the trials up to this number, in order. Returns false if one of them is still running. */
   #learnUpTo(last: number): boolean {
     while (this.#known < last) {
       const trial = this.#ended.get(this.#known + 1);
@@ -168,7 +173,7 @@ export class Guide {
     const { document, coverage } = run;
     this.#gaps?.close(reachedBy(coverage));
     this.#triggers.add(document, hasEndedEarly(trial));
-    // A variation of a failed trial would only fail again, and a grown chain is gone after the search.
+    // Keep only passed trials, because mutations of a failed one would fail again. Skip those on a temporary snapshot.
     if (verdict !== "passed" || document.snapshot !== this.#options.space.base.snapshot) return;
     if (this.#corpus.add({ document, themes: coverage.themes, signals })) this.#store();
   }

@@ -1,4 +1,4 @@
-/** The leads of a search and of those before it, each with the scenario and the logs of its first trial. */
+/** Stores the leads of this and earlier searches, each with the scenario and the logs of its first trial. */
 
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -27,13 +27,13 @@ import type { Findings } from "./findings.ts";
 import type { FindingsOptions } from "./saved-scenarios.ts";
 import { DocumentSchema, isForeign, StoredFile } from "./stored-file.ts";
 
-/** A trial that is the first of some leads. */
+/** The trial in which one or more leads first appeared. */
 export interface LeadScenario {
   readonly document: WrittenDocument;
   readonly trial: number;
-  /** How long its run took. */
+  /** The duration of the run. */
   readonly seconds: number;
-  /** As the user would type it. */
+  /** The run folder, as a path for display. */
   readonly folder: string | null;
 }
 
@@ -81,13 +81,13 @@ interface Stored {
   readonly subjects: Record<string, { leads: readonly KeptLead[]; scenarios: Record<string, LeadScenario> }>;
 }
 
-/** A node whose every error differs must not fill the disk. Further leads share one identity. */
+/** The limit on distinct leads, so that ever-changing errors can't fill the disk. Further leads are counted as one. */
 const MOST_LEADS = 200;
 const OTHERS = `further leads beyond ${MOST_LEADS}`;
-/** A search opens a settled lead again this often. */
+/** A search reopens a closed lead at most this many times. */
 const MOST_REOPENINGS = 3;
 
-/** Gives the heading to the file of a trial that didn't fail. */
+/** A placeholder for the heading of a saved trial that has leads but no failure. */
 const NO_FAILURE = { expectation: "no check, but has leads", finding: "", summary: "" };
 
 export class Leads {
@@ -96,10 +96,13 @@ export class Leads {
   readonly #file: StoredFile<Stored> | undefined;
   readonly #leads: Map<string, KeptLead>;
   readonly #scenarios: Map<string, LeadScenario>;
-  /** What this search has done with each lead. */
+  /** How often this search has seen and opened each lead. */
   readonly #own = new Map<string, { trials: number; openings: number }>();
 
-  /** @throws CodedError NR-HOST-WRITE */
+  /**
+   * Loads the leads of earlier searches.
+   * @throws CodedError NR-HOST-WRITE
+   */
   constructor(options: FindingsOptions, findings: Findings) {
     const { saved, memory } = options;
     this.#options = options;
@@ -121,7 +124,7 @@ export class Leads {
     return must(this.#scenarios.get(name), `the scenario ${name}`);
   }
 
-  /** The open leads come first, and the settled ones of earlier searches are left out unless they have come again. */
+  /** The leads to report, open ones first. Closed leads of earlier searches are omitted unless they have recurred. */
   get results(): readonly LeadResult[] {
     const { session, setting, saved } = this.#options;
     const results = byUrgency(this.all).flatMap((kept): LeadResult[] => {
@@ -189,14 +192,14 @@ export class Leads {
   }
 
   #leadsOf(trial: Trial): readonly Lead[] {
-    // A network that doesn't form is a finding or an error, and has done nothing else.
+    // Ignore the leads of a network that didn't start. That is already reported as a finding or an error.
     const { leads = [] } = failedToStart(trial) ? {} : trial;
     const hasRoom = ({ id }: Lead) => this.#leads.has(id) || this.#leads.size < MOST_LEADS;
     const [other] = leads.filter((lead) => !hasRoom(lead));
     return [...leads.filter(hasRoom), ...(other ? [{ ...other, id: OTHERS, kind: "warning" as const }] : [])];
   }
 
-  /** Returns the bug that may have caused all else in a trial. A broken rule explains nothing but itself. */
+  /** Returns the bug that may have caused the leads of a trial. A broken rule counts only if it ended the run early. */
   causeOf(trial: Trial): string | undefined {
     const cause = this.#findings
       .mainFailures(trial)
@@ -204,7 +207,7 @@ export class Leads {
     return cause && bugOf(cause);
   }
 
-  /** Returns true if a lead is new, or if this trial says more than the one whose scenario it has. */
+  /** Returns true if a lead is new, or if this trial is better evidence for it than the stored one. */
   #opens(lead: Lead, trial: Trial): boolean {
     const kept = this.#leads.get(lead.id);
     if (!kept) return true;
@@ -214,12 +217,12 @@ export class Leads {
     if (lead.kind === "error" && lead.count >= REPEATING && kept.lead.count < REPEATING) return true;
     if (lead.kind === "error" && !kept.hasHarm && showHarm(trial.leads ?? [])) return true;
     if (standingOf(kept).state === "open") return false;
-    // Only a provoked error has an explanation that also holds for other trials.
+    // Reopen the lead, unless faults or invalid input explained it and this trial has those too.
     const isProvoked = kept.repeats.at(-1)?.step === "calm" && trial.run && provocationIn(trial.run.document);
     return !isProvoked;
   }
 
-  /** Returns true if a trial has an error that has become this finding. No check of the trial fails on it. */
+  /** Returns true if a trial logged the error behind this finding. The trial's own checks don't fail on that error. */
   #hasErrorOf(bug: string, { leads = [] }: Trial): boolean {
     const { groups, known } = this.#findings;
     const errors = leads.flatMap(({ id, kind }) => (kind === "error" && this.#leads.get(id)) || []);

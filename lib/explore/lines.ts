@@ -1,4 +1,4 @@
-/** Counts the lines that the trials of a search run, if the nodes were built for that. */
+/** Collects line coverage from the trials of a search, if the nodes were built with instrumentation. */
 
 import { existsSync, renameSync, rmSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
@@ -11,7 +11,7 @@ import type { ToolPlace } from "../host/line-counts/llvm-tools.ts";
 import { COUNTS_FOLDER } from "../host/line-counts/run-counts.ts";
 import type { Trial } from "../search/trial.ts";
 
-/** Moves the counts out of a run's folder, which may be removed before the search reads them. Returns their place. */
+/** Moves the line counts out of a run's folder, which may be removed before they are read. Returns their new path. */
 export function setCountsAside(runFolder: string, scratch: string): string | undefined {
   const [from, to] = [join(runFolder, COUNTS_FOLDER), join(scratch, `counts-${basename(runFolder)}`)];
   return existsSync(from) && attempt(() => renameSync(from, to)) !== null ? to : undefined;
@@ -33,9 +33,9 @@ interface Places {
 
 export class SearchLines {
   readonly counts: LineCounts;
-  /** Absent until `finish`, and if no node has counted its lines. */
+  /** The coverage report. Undefined before `finish`, or if no node is instrumented. */
   report: LinesReport | undefined;
-  /** False after `finish`, because the runs that shrink a finding only repeat a part of their trial. */
+  /** False after `finish`. The runs that shrink a finding add no coverage, because they repeat parts of a trial. */
   isCounting = true;
   readonly #session: Teller;
 
@@ -51,7 +51,9 @@ export class SearchLines {
     return trial.signals ? { ...trial, signals: [...trial.signals, ...raised] } : trial;
   }
 
-  /** Writes the lcov file. A shard puts it beside its result. Other searches add to that of their findings. */
+  /**
+   * Writes the lcov file. A shard puts it beside its result. Other searches add to the file in the folder of findings.
+   */
   async finish({ name, saved, out, shard }: Places, place: ToolPlace): Promise<void> {
     this.isCounting = false;
     if (this.counts.isEmpty) return;
@@ -62,9 +64,9 @@ export class SearchLines {
   }
 }
 
-/** What the stored result of a shard says about lines. */
+/** The line coverage in a shard's stored result. */
 interface ShardLines {
-  /** The path of that result. */
+  /** The path of the shard's result file. */
   readonly path: string;
   readonly lines?: { readonly builds: readonly { file: string }[]; readonly problems: readonly string[] } | undefined;
 }

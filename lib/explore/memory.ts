@@ -1,4 +1,7 @@
-/** Stores the findings of searches, and the coverage of those without a file. It writes at once, so a killed search loses nothing. */
+/**
+ * Stores the findings of searches, and the coverage of searches without a scenario file. It writes each change at once,
+ * so a killed search loses nothing.
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
@@ -21,17 +24,17 @@ const SubjectSchema = v.object({
 });
 const FindingSchema = v.object({
   bug: v.string(),
-  /** Absent if an earlier version named the bug. That knew no variants of a failure. */
+  /** Absent if an earlier version named the bug, because those versions didn't distinguish variants of a failure. */
   knowsVariants: v.optional(v.literal(true)),
-  /** The name that the shrunk file gives the bug, if that is another. */
+  /** The bug's name in a run of the shrunk file, if that name differs. */
   alias: v.optional(v.string()),
-  /** The digest of the file's text, for as long as it waits to be shrunk. */
+  /** The digest of the file's text. Present only until the file is shrunk. */
   unshrunk: v.optional(v.string()),
   title: v.optional(v.string()),
   harm: v.fallback(v.optional(v.picklist(WORST_FIRST)), undefined),
-  /** The other bugs that its page lists as its symptoms. They are no findings in a run that shows this one. */
+  /** The bugs that its page lists as symptoms. They aren't reported separately in a run that shows this bug. */
   symptoms: v.optional(v.array(v.string())),
-  /** The bugs that experiments have joined to it, each with the text of its former scenario. */
+  /** The bugs that were merged into this finding, each with the text of its former scenario. */
   joined: v.optional(v.record(v.string(), v.string())),
   /** Set if experiments have shown that it needs a restart. The same failure without one is another bug. */
   needsRestart: v.optional(v.literal(true)),
@@ -39,29 +42,33 @@ const FindingSchema = v.object({
 export type StoredFinding = v.InferOutput<typeof FindingSchema>;
 const schema = v.object({
   "nomos-run": v.literal("coverage 1"),
-  /** By node kind and backend. */
+  /** The coverage for each combination of node kind and backend. */
   subjects: v.record(v.string(), SubjectSchema),
-  /** By the name of the scenario file. */
+  /** The findings, by the name of their scenario file. */
   findings: v.record(v.string(), FindingSchema),
 });
 type Stored = v.InferOutput<typeof schema>;
 
 const FILE = "coverage.json";
 
-/** Returns true if the coverage.json of a folder belongs to another tool. One that isn't JSON may have been ours. */
+/** Returns true if a folder's coverage.json belongs to another tool. Invalid JSON counts as our own damaged file. */
 export function hasForeignCoverage(folder: string): boolean {
   return isForeign(join(folder, FILE));
 }
 
 export class Memory {
-  /** What earlier searches have covered. */
+  /** The coverage of earlier searches. */
   readonly earlier: Covered & { readonly trials: number; readonly reached: readonly string[] };
   readonly subject: string;
   readonly build: string;
   readonly #folder: string;
   readonly #file: StoredFile<Stored>;
 
-  /** @param build changes whenever the nodes' program does. @throws CodedError NR-HOST-WRITE */
+  /**
+   * Opens the stored coverage and findings.
+   * @param build an id that changes whenever the nodes' program does
+   * @throws CodedError NR-HOST-WRITE
+   */
   constructor(folder: string, subject: string, build: string) {
     this.#folder = folder;
     const empty = (): Stored => ({ "nomos-run": "coverage 1", subjects: {}, findings: {} });
@@ -103,7 +110,7 @@ export class Memory {
     });
   }
 
-  /** Stores what the page of a finding says. */
+  /** Stores the title, severity and symptoms from a finding's page. */
   describeFinding(name: string, facts: Omit<StoredFinding, "bug" | "knowsVariants" | "alias" | "unshrunk">): void {
     this.#file.change(({ findings }) => {
       const stored = findings[name];
@@ -130,7 +137,7 @@ export class Memory {
     return attempt(() => digestOf(readFileSync(join(this.#folder, name), "utf8"))) ?? undefined;
   }
 
-  /** A new build meets each theme again, but goes on with the pairs that have met least often. */
+  /** Returns this subject's coverage. For a new build, it keeps only the counts of trials and of theme pairs. */
   #own({ subjects }: Stored): Stored["subjects"][string] {
     const fresh = { build: this.build, trials: 0, themes: {}, repeats: {}, pairs: {}, reached: [] };
     const own = subjects[this.subject] ?? fresh;

@@ -16,7 +16,7 @@ export interface Setting {
   readonly original: string | null;
   /** True if a network that doesn't form fails its run. Otherwise that is an error, as the scenario may be wrong. */
   readonly judgesStart?: boolean;
-  /** True if each run also notes what a comparison of builds needs. */
+  /** True if each run also collects the data for a comparison of builds. */
   readonly isCompared?: boolean;
 }
 
@@ -28,7 +28,7 @@ type Work =
       readonly type: "document";
       readonly document: WrittenDocument;
       readonly endsAt?: SoughtFailure | undefined;
-      /** Set if the run is judged as a drawn trial is. It then has signals, and keeps its folder for a lead. */
+      /** Set to treat the run like a generated trial: it collects coverage signals, and keeps its folder for a lead. */
       readonly asTrial?: { readonly themes: readonly string[] };
     }
   | {
@@ -36,7 +36,7 @@ type Work =
       readonly space: Space;
       readonly seeds: TrialSeeds;
       readonly mix?: readonly string[] | undefined;
-      /** What to leave out, because it has ended earlier trials. */
+      /** The faults and actions to leave out, because they have ended earlier trials. */
       readonly avoid?: readonly Part[];
       /** The folder in which to save a snapshot if the trial finds no failure. */
       readonly snapshotTo?: string;
@@ -58,7 +58,7 @@ export interface Request {
   readonly job: Job;
   /** The folder in which to make the run folder. */
   readonly out: string;
-  /** True if the search reads the counts of lines. */
+  /** True if the search collects line coverage. */
   readonly countsLines?: boolean | undefined;
 }
 
@@ -74,7 +74,7 @@ export type Reply =
       readonly isSpent: boolean;
       /** Set if a cluster has taken away the worker or a node. The run says nothing then, and is made again. */
       readonly isLost?: boolean;
-      /** The folder with the counts of lines. The search removes it. */
+      /** The folder with the line coverage data. The search removes it. */
       readonly counts?: string | undefined;
     }
   | { readonly refused: string; readonly problems: readonly Problem[] };

@@ -1,4 +1,4 @@
-/** Reads what a run has left in its folder. */
+/** Reads failures, logs and coverage signals from the folder of a finished run. */
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { nodeFolder } from "../deployers/managed/node-files.ts";
@@ -22,7 +22,7 @@ interface FailedRun {
   readonly plan: Plan;
   readonly events: readonly RunEvent[];
   readonly report: Pick<RunReport, "verdict" | "expectations">;
-  /** Set if the run has failed by not starting. */
+  /** Set if the run failed because its network didn't start. */
   readonly unstarted?: Failure | null;
 }
 
@@ -56,21 +56,21 @@ function logsOf(folder: string, events: readonly RunEvent[], usualErrors: Logs["
   };
 }
 
-/** A node on another machine dates its lines by another clock. */
+/** The tolerance for log timestamps, because a node on another machine has a different clock. */
 const CLOCK_SLACK_MS = 2_000;
 
 function withLogs(trace: Trace, all: readonly Failure[], logs: Logs): Trace {
   const { node, role, atMs = logs.closedAt, story } = trace;
   const others = logs.nodes.filter((name) => name !== node);
   const unblamed = others.filter((name) => !all.some((one) => one.trace?.node === name));
-  // Lateness lasts, and so may the lines that explain it.
+  // A delay can last until the end of the run, so later log lines may explain it too.
   const until = role === "symptom" ? Math.max(atMs, logs.closedAt) : atMs + CLOCK_SLACK_MS;
   const healthy = unblamed.length > 0 ? unblamed : others;
   const clues = logClues(logs, { node, healthy, until, restartedAt: story?.restartedAt });
   const isCrash = role === "crash";
   return {
     ...trace,
-    // A node that has died lacks all later lines.
+    // Don't report missing log lines for a crashed node, because it lacks all later lines anyway.
     clues: isCrash ? { ...clues, missing: [] } : clues,
     ...(node !== undefined && role !== "symptom" && lastWords(logs, node, isCrash ? until : atMs, isCrash)),
   };
@@ -80,18 +80,18 @@ export function loggedSignals(folder: string): readonly string[] {
   return logSignals(logNames(folder).map((name) => logLines(join(folder, "logs", `${name}.log`))));
 }
 
-/** Names the nodes that a run has tested. */
+/** Describes the build of the nodes that a run has tested. */
 export function testedBuild({ nodeKind, nodeProgram, build }: RunReport, events: readonly RunEvent[]): string {
   if (!nodeProgram || nodeKindHas(nodeKind, "isEmbedded"))
     return `${kindName(nodeKind)} nodes, run by nomos-run ${build}`;
-  // Only a running node tells the commit of a build from source.
+  // Prefer the version from the running node, because only that includes the commit of a build from source.
   const { version } = events.find((event) => event.type === "build.found") ?? nodeProgram;
   return `${nodeKind} node ${version}, ${nodeProgram.program}`;
 }
 
 /**
- * Removes the state of the nodes that no failure points at. It stays whole if a failure points at none, and after a
- * disagreement, whose evidence is on both sides.
+ * Deletes the state of the nodes that no failure blames. It keeps all state if a failure blames no node, or if nodes
+ * disagree, because the evidence is then on both sides.
  */
 export function dropIdleState(folder: string, plan: Plan, failures: readonly Failure[]): void {
   const suspects = failures.map(({ trace }) => trace?.node);

@@ -162,7 +162,10 @@ function verdictOf(search: Exploration): { verdict: Verdict; why: string } {
   return { verdict: "passed", why: none + early + open };
 }
 
-/** @param more blocks of text that come just before the verdict */
+/**
+ * Formats the result of a search.
+ * @param more blocks of text that come just before the verdict
+ */
 export function exploreOutput(result: ExploreResult, isJson: boolean, screen: Screen, more: string[] = []): string {
   return isJson ? `${printableJson(result, 2)}\n` : exploreText(result, screen, more);
 }
@@ -253,7 +256,7 @@ export function coverageRows(
     ["operations", outcomesText(result.operations, "kinds succeeded")],
     ["rules", outcomesText(result.rules, "judged something")],
     ["known faults", countsText(result.known)],
-    // The leads say more about the same warnings.
+    // Omit the warnings if there are leads, which describe them in more detail.
     ...(result.leads.length > 0 ? [] : warningRows(result.warnings)),
     ["states", countsText({ ...result.states, ...result.sometimes })],
     [
@@ -336,7 +339,10 @@ function guidanceRows({ varied, aimed, avoided, kept }: ExploreResult["guidance"
 
 const MOST_OPEN_LEADS = 4;
 
-/** @param leads the most urgent first */
+/**
+ * Formats the leads of a search.
+ * @param leads the leads, most urgent first
+ */
 export function leadsText(leads: readonly LeadResult[], screen: Screen): string {
   const { open = [], finding = [], explained = [] } = Object.groupBy(leads, ({ state }) => state);
   const more = open.length - MOST_OPEN_LEADS;

@@ -67,7 +67,10 @@ export function savedRun(path: string, ran: Trial, options: FindingsOptions): Sa
   return trial.marked || failedToStart(trial) ? { ...run, state: "failed as expected" } : run;
 }
 
-/** Returns the record of a saved file. A bug that an earlier version named by its line or its check gets its present name. */
+/**
+ * Returns the stored record of a saved file. It updates a bug name that an earlier version derived from a line or
+ * check.
+ */
 function findingOf(path: string, { failures }: Trial, { saved, memory, session }: FindingsOptions) {
   const name = relative(saved, path);
   const stored = memory?.findingIn(name);

@@ -60,7 +60,7 @@ const schema = v.object({
   verdict: v.picklist(VERDICTS_WORST_FIRST),
   why: v.string(),
   shard: v.object({ index: smallCount, count: smallCount }),
-  /** The digest of the whole search. Shards belong together only if it is equal. Older versions stored none. */
+  /** The digest of the whole search, which is equal for all its shards. Older versions stored none. */
   of: v.optional(v.string()),
   trials: v.number(),
   falseAlarm: v.number(),
@@ -78,12 +78,15 @@ function pathOf(out: string, name: string, shard: Shard): string {
   return join(out, `search-${name}-${shard.index}-of-${shard.count}.json`);
 }
 
-/** Removes an earlier result, which would stand in for a search that is killed. */
+/** Removes an earlier result, so that it isn't mistaken for the result of this search if that is killed. */
 export function forgetShardResult(out: string, name: string, shard: Shard): void {
   removeOwnFile(pathOf(out, name, shard), isRecord);
 }
 
-/** @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */
+/**
+ * Stores the result of one shard.
+ * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE
+ */
 export function writeShardResult(out: string, result: ExploreResult & { readonly of: string }, hide: Hide): void {
   const text = withoutUrlPasswords(JSON.stringify(hide(result), null, 2));
   writeFileAtomicallySync(replaceable(pathOf(out, result.name, result.shard), isRecord), `${text}\n`);
@@ -98,7 +101,7 @@ export function joinSearches(paths: readonly string[], screen: Screen, folder: s
   const all = paths.map(readShardResult).sort((a, b) => a.shard.index - b.shard.index);
   const searches = [...Map.groupBy(all, ({ name }) => name)];
   return searches.map(([name, shards], i) => {
-    // The lines of all scenarios add up, so only the last one shows them.
+    // Line coverage is summed over all scenarios, so it is shown only once, with the last scenario.
     const lines = i === searches.length - 1 ? linesRows(joinLines(all, folder)) : [];
     const totals = totalsOf(shards);
     const [first, ...others] = shards.flatMap(({ comparison }) => comparison ?? []);
@@ -133,7 +136,7 @@ function joinedComparison(
   return { name, verdict, why, failures, text, page: comparisonPage(comparison, totals) };
 }
 
-/** Returns null if all shards have left their results. */
+/** Returns an error verdict if a shard left no result; otherwise null. */
 function absenceAmong(shards: readonly ShardResult[]) {
   const absent = absentShards(shards.map(({ path, shard, name, of = name }) => ({ path, ...shard, of })));
   return absent.length > 0 ? ({ verdict: "error", why: `${names(absent)} left no result` } as const) : null;
@@ -173,7 +176,7 @@ function totalsOf(shards: readonly ShardResult[]) {
   };
 }
 
-/** A lead is open if one shard has left it open. */
+/** Merges the leads of shards. A lead stays open if it is open in any shard. */
 function joinedLeads(all: readonly LeadResult[]): readonly LeadResult[] {
   const openFirst = all.toSorted((a, b) => LEAD_STATES.indexOf(a.state) - LEAD_STATES.indexOf(b.state));
   return [...Map.groupBy(openFirst, ({ id }) => id).values()].map((same) =>

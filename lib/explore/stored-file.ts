@@ -19,14 +19,14 @@ const outline = v.object({
   without: v.array(v.string()),
   setup: v.array(v.unknown()),
 });
-/** The checks of `plan` judge the values, before the scenario is used. */
+/** Checks only the outline of a stored scenario. Its values are validated when it is resolved into a plan. */
 export const DocumentSchema = v.custom<WrittenDocument>((value) => v.is(outline, value));
 
 function jsonIn(path: string): unknown {
   return jsonOrNull(attempt(() => readFileSync(path, "utf8"))?.replace(/^\uFEFF/, "") ?? "");
 }
 
-/** Returns true if a file belongs to another tool. One that isn't JSON may have been ours. */
+/** Returns true if a file belongs to another tool. Invalid JSON counts as our own damaged file. */
 export function isForeign(path: string): boolean {
   const json = jsonIn(path);
   return typeof json === "object" && json !== null && !("nomos-run" in json);
@@ -35,9 +35,9 @@ export function isForeign(path: string): boolean {
 export interface Format<Content> {
   readonly schema: v.GenericSchema<unknown, Content>;
   empty(): Content;
-  /** What follows if the file is damaged. */
+  /** The consequence of a damaged file, for the error message. */
   readonly loss: string;
-  /** True for a large file that nobody reads. */
+  /** True to write the file without indentation, because it is large and not meant for people. */
   readonly isCompact?: true;
 }
 
@@ -50,7 +50,10 @@ export class StoredFile<Content> {
     this.#format = format;
   }
 
-  /** @throws CodedError NR-HOST-WRITE */
+  /**
+   * Reads the file, or returns empty content if it doesn't exist.
+   * @throws CodedError NR-HOST-WRITE
+   */
   read(): Content {
     const { schema, empty, loss } = this.#format;
     if (!isTaken(this.#path)) return empty();
@@ -62,7 +65,10 @@ export class StoredFile<Content> {
     });
   }
 
-  /** @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */
+  /**
+   * Reads, changes and rewrites the file.
+   * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE
+   */
   change(change: (content: Content) => void): void {
     const content = this.read();
     change(content);

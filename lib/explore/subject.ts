@@ -57,7 +57,7 @@ export async function buildMark(
   return [program.version, file?.size, file?.mtimeMs].join(" ");
 }
 
-/** Asks the nodes' program which of the settings that a search varies it refuses. */
+/** Returns the settings that a search would vary, but that this build of the node refuses. */
 export async function settingsRefusedBy(nodeKind: NodeKind, plan: Plan): Promise<string[]> {
   const varied = Object.entries((nodeKind.chain && nodeKind.variedSettings) ?? {});
   const refuses = async (some: typeof varied) => {

@@ -36,7 +36,7 @@ export class Workers implements AsyncDisposable {
   admit: ((signal: AbortSignal) => Promise<Disposable | null>) | undefined;
   /** Is told why a run is made again. */
   onLost: (why: string) => void = () => undefined;
-  /** Set if the runs count their lines. */
+  /** Set if the search collects line coverage. */
   lines: SearchLines | undefined;
   readonly #setting: Setting;
   readonly #launcher: WorkerLauncher;
@@ -70,7 +70,7 @@ export class Workers implements AsyncDisposable {
   }
 
   /**
-   * Makes one run. Its folder is removed, unless it has a failure or a lead, and `keeps` wants it.
+   * Makes one run. Its folder is kept only if the run has a failure or a lead and `keeps` returns true.
    * @throws RefusedPlan
    */
   async run(job: Job, signal: AbortSignal, keeps?: (trial: Trial) => boolean): Promise<Trial> {
@@ -137,7 +137,7 @@ export class Workers implements AsyncDisposable {
     let place = first;
     for (let n = 2; isTaken(join(this.#out, place)); n++) place = `${first}-${n}`;
     renameSync(temporary, join(this.#out, place));
-    // `shrink latest` needs a failure.
+    // Only a failed run becomes `latest`, because `shrink latest` needs a failure.
     if (verdict === "failed") await pointLatest(this.#out, basename(place));
     return join(this.#out, place);
   }

@@ -32,7 +32,9 @@ export interface Act {
   end?(ctx: RunContext): Promise<void>;
   /** True if the effect can only be verified after `end`. For example, a wipe shows only once the node is back. */
   readonly showsAfterEnd?: boolean;
-  /** Returns true if `look` can still tie what it sees to the fault after the drive. For example, a new process stays. */
+  /**
+   * Returns true if `look` can still verify the effect after the drive. For example, a restarted process is still new.
+   */
   outlastsDrive?(): boolean;
   /** Returns the nodes that must recover from the fault. */
   affected(ctx: RunContext): readonly string[];

@@ -46,5 +46,5 @@ export const ChaosOptionsSchema = v.strictObject({
   allowsQuorumLoss: v.optional(v.literal(true)),
 });
 export type ChaosOptions = v.InferOutput<typeof ChaosOptionsSchema>;
-/** How much of the network faults may take down. */
+/** The limits on how much of the network faults may take down. */
 export type OutageLimits = Pick<ChaosOptions, "maxUnavailable" | "allowsQuorumLoss">;

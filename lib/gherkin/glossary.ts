@@ -107,7 +107,7 @@ export class Glossary {
 
   /** Returns true if a line is a known sentence, with or without a keyword. */
   knowsLine(line: string): boolean {
-    // A digit suits a placeholder both as a number and between quotes.
+    // Replace placeholders with a digit, which matches both a number and a quoted string.
     return [line, line.replace(PLACEHOLDER, "1")].flatMap(sentencesIn).some((text) => this.matches(text).length > 0);
   }
 
@@ -193,7 +193,7 @@ function ownPhrase(text: string, written: Phrases[string], home: string): Phrase
   };
 }
 
-/** In cucumber-js, a step returns one of these words if it has tested nothing. */
+/** Rejects the results "pending" and "skipped", which in cucumber-js mean that a step has tested nothing. */
 function checkWritten(text: string, result: unknown, error: typeof wrongUse): void {
   if (result !== "pending" && result !== "skipped") return;
   const hint = "Write its steps, or skip its scenarios with { plan: (scenario) => scenario.skip(REASON) }.";

@@ -29,18 +29,18 @@ export interface FeatureScenario {
   readonly sentences: readonly Sentence[];
 }
 
-/** A line of free text. A step with a mistyped keyword becomes one. */
+/** A line of free text. Gherkin also parses a step with a mistyped keyword as free text. */
 export interface Prose {
   readonly line: number;
   /** The line, and what it becomes with each example of its outline. */
   readonly texts: readonly string[];
-  /** True if it stands where the first steps of a scenario or a background would. */
+  /** True if the line is where the first steps of a scenario or a background would be. */
   readonly isBeforeSteps: boolean;
-  /** True if it begins like `Then:`. */
+  /** True if the line begins with a keyword and a colon, such as `Then:`. */
   readonly hasKeyword: boolean;
 }
 
-/** A part of a feature that Gherkin passes over in silence. */
+/** A part of a feature file that Gherkin silently ignores. */
 export interface Unread {
   readonly line: number;
   readonly message: string;
@@ -52,7 +52,7 @@ export const PLACEHOLDER = /<([^<>]+)>/g;
 export interface Feature {
   readonly scenarios: readonly FeatureScenario[];
   readonly prose: readonly Prose[];
-  /** The cells and columns of tables that no sentence would get. */
+  /** The table cells and columns that would reach no step. */
   readonly lostCells: readonly Unread[];
   /** The lines of outlines that have no example, and so would never run. */
   readonly idleOutlines: readonly number[];
@@ -140,7 +140,7 @@ function lostColumns({ name, steps, examples }: Scenario): Unread[] {
     const twice = columns.find((column, i) => columns.indexOf(column) < i);
     if (tableHeader && twice)
       return { line: tableHeader.location.line, message: `two columns are named ${twice}`, hint: "Rename one." };
-    // Either alone may be meant: a column as a remark, and angle brackets as text.
+    // Report only the combination. An unused column alone may be a remark, and angle brackets alone may be text.
     const unused = columns.find((one) => !name.includes(`<${one}>`) && !uses.some(({ column }) => column === one));
     const unfilled = uses.find(({ column }) => !columns.includes(column));
     if (!unused || !unfilled) return [];

@@ -1,6 +1,6 @@
 import { CodedError } from "../core/errors.ts";
 
-/** The value of a parameter, as the sentence has it. */
+/** The value of a parameter in a step's sentence. */
 export interface Given {
   /** The name in the braces of the expression. */
   readonly type: string;

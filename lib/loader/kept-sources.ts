@@ -25,7 +25,7 @@ export interface KeptSources {
   readonly scenario: string;
   /** File contents by path in the run folder. */
   readonly files: ReadonlyMap<string, string>;
-  /** Those of the paths that are imported only during the run, so that the scenario's digest doesn't cover them. */
+  /** The paths that are imported only during the run. The scenario's digest doesn't cover them. */
   readonly late: readonly string[];
 }
 

@@ -1,4 +1,4 @@
-/** What this process has loaded of the user's files. */
+/** Tracks the user's files that this process has loaded. */
 
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
@@ -23,7 +23,7 @@ export interface Source {
  */
 export const LOADED = new Map<string, Source>();
 export const IMPORTS = new Map<string, Set<string>>();
-/** The paths at which a file would mend the last failed import of a module, by the URL of the module. */
+/** For each module's URL, the paths at which a new file would fix its last failed import. */
 export const MISSING = new Map<string, readonly string[]>();
 
 /** Returns the URL of a module and those of all that it imports, directly or not. */
@@ -33,17 +33,17 @@ export function withImports(url: string): ReadonlySet<string> {
   return reached;
 }
 
-/** The URLs of the files that were imported directly, in that order. */
+/** The URLs of the files that were imported directly, in the order of their import. */
 export const ROOTS: string[] = [];
 
-/** Lists the user's files that these modules have imported so far, even if that failed. */
+/** Lists the user's files that these modules have imported so far, including failed imports. */
 export function importedBy(roots: readonly string[]): readonly string[] {
   const urls = new Set(roots.flatMap((root) => [...withImports(root)]));
   const missing = [...urls].flatMap((url) => MISSING.get(url) ?? []);
   return [...[...urls].map((url) => fileURLToPath(url)), ...missing].filter((path) => !isInPackage(path));
 }
 
-/** Returns the text that runs, although the file may have been edited since. Null if it can't be read. */
+/** Returns a file's text as it was loaded, even if it has been edited since. Null if it can't be read. */
 export function loadedText(path: string): string | null {
   return attempt(() => LOADED.get(moduleUrl(path))?.text ?? readFileSync(path, "utf8"));
 }

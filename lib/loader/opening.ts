@@ -11,6 +11,6 @@ export interface Opening {
   readonly modules: ScenarioModules;
   /** Imports a script, with a deadline and with coded errors. */
   importScript(path: string, modules: ScenarioModules): Promise<Exports>;
-  /** Returns modules whose files don't count as the scenario's. */
+  /** Returns a separate module loader, whose files don't count as part of the scenario. */
   otherModules(): ScenarioModules;
 }

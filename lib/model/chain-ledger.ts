@@ -36,7 +36,7 @@ export type Operation =
   | { readonly type: "move"; readonly inputs: readonly NoteId[]; readonly outputs: readonly NewNote[] }
   /** Gives notes of a channel back to their owners. They keep their ids. */
   | { readonly type: "release"; readonly inputs: readonly NoteId[] }
-  /** Pays new notes out of a channel that has only a balance. */
+  /** Creates new notes from the balance of a channel that holds no notes. */
   | { readonly type: "pay-out"; readonly outputs: readonly NewNote[] }
   /** Creates value, as the genesis and rewards do. */
   | { readonly type: "mint"; readonly outputs: readonly NewNote[] }
@@ -56,7 +56,7 @@ export type Operation =
       readonly type: "declare";
       readonly declaration: string;
       readonly note: NoteId;
-      /** Other ids that a build may give it. */
+      /** Other ids that a build may give this declaration. */
       readonly aliases?: readonly string[];
     }
   | { readonly type: "activity" | "withdraw"; readonly declaration: string; readonly nonce: number }

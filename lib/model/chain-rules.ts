@@ -45,11 +45,12 @@ export const CHAIN_RULE_EVENTS = {
   "node.erred": v.object({ ...ofStart, route: v.string(), status: int, text: v.string() }),
   /** Two neighbours had no connection, so the runner told `node` to dial `peer`. */
   "peer.redialled": v.object({ node: id, peer: id }),
-  /** The node couldn't tell a balance, because its wallet didn't know its tip yet. The runner may ask again. */
+  /** The node couldn't report a balance, because its wallet hadn't processed the tip yet. The runner may ask again. */
   "wallet.behind": v.object({ node: id }),
   /**
-   * What is known of the nodes' protocol. `isPlanned` is false if their consensus settings may differ from the plan's.
-   * A block that a node shows is on its disk after `storesWithinMs`, which is absent if nodes store no chain.
+   * The known properties of the nodes' protocol. `isPlanned` is false if their consensus settings may differ from the
+   * plan's. A node writes a block to disk within `storesWithinMs` of reporting it. That field is absent if nodes store
+   * no chain.
    */
   "chain.protocol": v.object({
     isPlanned: v.boolean(),
@@ -106,7 +107,7 @@ export type ChainLine =
 
 /** The facts about a kind of node that the rules of consensus and API need. */
 export interface ChainProtocol {
-  /** The longest time from showing a block to having it on disk, in ms. Absent if every start is at the genesis. */
+  /** The longest time from reporting a block to having it on disk, in ms. Absent if nodes store no chain. */
   readonly storesWithinMs?: number;
   /** True if the route for headers is known to take both ends of a range. */
   readonly listsRanges: boolean;

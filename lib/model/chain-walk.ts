@@ -1,17 +1,17 @@
 import type { HeaderId } from "../chain/types.ts";
 import { CodedError } from "../core/errors.ts";
 
-/** A healthy node is never this far from the blocks that a run knows. */
+/** A healthy node's tip is never more than this many blocks away from a block that the run knows. */
 const MOST_BLOCKS = 100_000;
 
-/** The parents that a node names lead to no known block. */
+/** Thrown if following a node's parent links never reaches a known block. */
 export class EndlessChain extends CodedError {
   constructor(how: string) {
     super("NR-NODE-ANSWER", `the node's chain has no beginning: ${how}`);
   }
 }
 
-/** Guards a walk from a block to its ancestors, whose end would otherwise be up to the node. */
+/** Limits a walk from a block to its ancestors, so that a faulty node can't make it endless. */
 export class ChainWalk {
   readonly #visited = new Set<HeaderId>();
 

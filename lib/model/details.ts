@@ -8,9 +8,9 @@ export function withFirst(judgement: Judgement, kind: "machine" | "cause", texts
 }
 
 /**
- * Returns the findings of a judgement, each with its kind. One without a detail is `summarised` if the summary quotes it:
- * custom checks and stored runs have no other way to say so.
- * @param added the lines that the run adds today. Records of earlier versions have no details, so these stand in
+ * Returns the findings of a judgement, each with its kind. A finding without a detail counts as `summarised` if the
+ * summary quotes it, because custom checks and stored runs have no other way to mark that.
+ * @param added the lines that the run itself adds. They replace the details that records of earlier versions lack
  */
 export function findingsOf(
   { summary, findings, details }: Pick<Judgement, "summary" | "findings" | "details">,

@@ -61,11 +61,11 @@ export type OptionsSchema = v.GenericSchema & { readonly entries: v.ObjectEntrie
 /** Converts a run duration to the value that the author must write to get it, undoing the profile's scaling. */
 export type AsWritten = (durationMs: number) => number;
 
-/** What sets a check apart, for code that treats some checks in a way of their own. */
+/** A property of a check, for code that treats some checks specially. */
 export type Trait =
-  /** It sees that the network is late or stuck, which a graver failure of another check may explain. */
+  /** The check detects a slow or stuck network, which may be a symptom of another check's failure. */
   | "seesSymptoms"
-  /** It says whether the run reached a state, or with `hasSeveralStates` one for each of its figures. */
+  /** The check reports whether the run reached a state. With `hasSeveralStates`, each of its figures is one state. */
   | "namesStates"
   | "hasSeveralStates"
   | "forbidsExits"
@@ -75,13 +75,13 @@ export type Trait =
   | "limitsRate"
   | "runsQueries"
   | "matchesLogs"
-  /** It demands the least fee of each transaction, by our own figures for gas. */
+  /** The check requires each transaction to pay the minimum fee, computed from our own gas costs. */
   | "judgesFees";
 
-/** A built-in check. Only `judge` is a must: the three optional parts serve the stages before and after it. */
+/** A built-in check. Only `judge` is required. The optional parts serve planning, observing and reporting. */
 export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, Options = v.InferOutput<Schema>> {
   readonly kind: string;
-  /** Completes "It passes if". The manual lists it, and `plan` prints it unless the check can `describe` itself. */
+  /** Text that completes "It passes if". The manual lists it, and `plan` prints it unless the check has `describe`. */
   readonly rule: string;
   /** Schema of its options, with their defaults. Unless their type says otherwise, functions get checked options. */
   readonly options: Schema;
@@ -102,7 +102,7 @@ export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, O
   readonly results?: Results<Options>;
 }
 
-/** What a check says about a plan, before anything runs. */
+/** The parts of a check that describe and validate a plan before the run. */
 interface Planning<Options> {
   /** Returns the lines that `plan` prints for it. */
   describe?(options: Options, plan: Plan, forecast: Forecast): readonly string[];
@@ -129,7 +129,9 @@ interface Planning<Options> {
   whyNotAttached?(means: AttachMeans): string | null;
   /** Returns why an option can't change after the run; null if it can. @param path the option's path */
   whyFixed?(path: readonly string[]): Pick<Objection, "message" | "hint"> | null;
-  /** Returns the highest probability that healthy nodes fail it by chance. Every statistical check must have this. */
+  /**
+   * Returns the highest probability that healthy nodes fail the check by chance. Every statistical check needs this.
+   */
   falseAlarm?(options: Options, plan: Plan): number;
   /** Returns the error probabilities that it guarantees, if it judges how fast the chain grows. */
   pacePromise?(options: Options): { readonly falseAlarm: number; readonly power: number };
@@ -137,7 +139,7 @@ interface Planning<Options> {
   judgesThroughput?(options: Options): boolean;
 }
 
-/** What a check records while the nodes run, and how it makes a run longer or shorter. */
+/** The parts of a check that record evidence while the nodes run, and that lengthen or shorten the run. */
 interface Observing<Options> {
   /** `observe` and `collect` work as in {@link Expectation}. */
   observe?(ctx: RunContext, options: Options): Promise<void>;
@@ -151,7 +153,9 @@ interface Observing<Options> {
    * if it has failed. Only for expectations whose failure no later event can undo.
    */
   alarm?(): (event: RunEvent) => boolean;
-  /** Returns whom it suspects if the window closes now. The run then keeps the window open, and asks again. */
+  /**
+   * Returns the nodes that look faulty but need more evidence. The run then extends the judged window, and asks again.
+   */
   suspects?(evidence: Evidence, options: Options): Suspicion | null;
   /** Set if it judges final blocks, so that the run has to wait until the drive's last blocks are final. */
   readonly awaitsFinality?: true;
@@ -161,7 +165,7 @@ interface Observing<Options> {
   readonly countsSlots?: true;
 }
 
-/** How reports, thresholds and searches read a check's judgement. */
+/** The parts of a check that reports, thresholds and searches use to read its judgement. */
 interface Results<Options> {
   /** Returns the names of its numeric figures, which thresholds can limit. */
   figures?(options: Options): readonly string[];
@@ -169,9 +173,12 @@ interface Results<Options> {
   margins?(judgement: Judgement): readonly Margin[];
   /** Further topics in which to look for the culprits of a failure, besides the topics of its margins. */
   readonly topics?: readonly Topic[];
-  /** Names the ways in which it has failed, if its broken limits don't tell them apart. Shrinking keeps them. */
+  /**
+   * Names the ways in which the check has failed, if its broken limits don't distinguish them. Shrinking preserves
+   * them.
+   */
   kindsOfFinding?(judgement: Judgement, recorded: Pick<Evidence, "plan" | "events">): readonly string[];
-  /** Set if it tells the findings of known faults from new ones, so that a scenario can list one for it. */
+  /** Set if the check distinguishes known faults from new ones, so that a scenario can declare a known fault for it. */
   readonly hasKnownFaults?: true;
   /** Returns true if an inconclusive judgement only means that less was tested than planned. A search counts such a trial. */
   testedLess?(judgement: Judgement): boolean;

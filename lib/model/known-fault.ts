@@ -30,11 +30,11 @@ export const KnownFaultSchema = v.object({
 export interface KnownFault extends v.InferOutput<typeof KnownFaultSchema> {
   /** A node kind's table names the releases and commits in which the fault was confirmed. A user's entry names none. */
   readonly confirmedIn?: readonly string[];
-  /** Further sets of conditions, of which one must hold too. Only the table of a node kind can have them. */
+  /** Alternative sets of conditions, of which at least one must also hold. Only a node kind's table can use this. */
   readonly anyOf?: readonly KnownFault["where"][];
   /** The first release without it. There and later, the same finding is a new fault. */
   readonly fixedIn?: string;
-  /** Set if the sources have long had the fix, so that it is a new fault in any build from source. */
+  /** Set if only old releases have the fault. In a build from source, it counts as a new fault. */
   readonly onlyInReleases?: true;
 }
 

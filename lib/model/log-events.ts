@@ -35,7 +35,7 @@ export const LOG_EVENTS = {
         usual: v.optional(v.string()),
         /** For a usual error, the lines that each node logged in the window while no fault explained them. */
         calmCounts: v.optional(v.record(id, int)),
-        /** Set if each line says that a service ended, and its node ran on. */
+        /** Set if each line reports the end of a service while its node kept running. */
         endsService: v.optional(v.literal(true)),
         /** Set if the nodes' kind lists this error as the proof of a bug. */
         isGrave: v.optional(v.literal(true)),

@@ -41,7 +41,7 @@ export function timeOfLine(text: string): number | null {
   return Number.isNaN(time) ? null : time;
 }
 
-/** Reads the digits of a line. Hundreds of them would give infinity, which JSON, and so an event, can't hold. */
+/** Parses a number from a log line. It caps huge numbers, because events are JSON, which can't hold infinity. */
 export function loggedNumber(digits = ""): number {
   return Math.min(Number(digits), Number.MAX_VALUE);
 }
@@ -54,7 +54,7 @@ const MOST_CHARACTERS = 300;
 const PAYLOAD = /\bpanic[_.]payload(?:=|": ?)"((?:[^"\\]|\\.)*)"/;
 const LOCATION = /\bpanic[_.]location(?:=|": ?)"([^"]*)"/;
 const EVENT = /A panic occurred\b:? ?/g;
-/** Each mention of these words costs a search of its whole line. */
+/** The limit on matches that are examined, because each match costs a scan of its whole line. */
 const MOST_MENTIONS = 20;
 /** What precedes the event's message in a line of text, and in one that names it as a field. */
 const AS_MESSAGE = /^(?:.{0,40}\bERROR\s+(?:\S+: )*)?$|\b(?:msg|message)(?:=|": ?)"$/;

@@ -28,7 +28,7 @@ export interface NodeRequest {
   readonly body?: string | Uint8Array | undefined;
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
-  /** Set if it only asks what the node can read, so that a refusal is as good an answer as any. */
+  /** Set if the request only tests which formats the node can parse, so that a refusal is an expected answer. */
   readonly isProbe?: true;
   /** See {@link CallOptions.watchMs}. */
   readonly watchMs?: number | undefined;

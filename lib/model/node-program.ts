@@ -159,7 +159,7 @@ export interface NodeProgram {
   readonly graveErrors?: readonly RegExp[];
   /** Matches the error with which a service of a node ends. `log-errors` fails on it if the node runs on. */
   readonly serviceEnded?: RegExp;
-  /** Set if `doctor --node-bin` can try its builds. */
+  /** Set if `doctor --node-bin` supports this kind of node. */
   readonly hasDoctor?: true;
   /** Set if its nodes can push metrics by OTLP. */
   readonly pushesMetrics?: true;
@@ -249,7 +249,7 @@ export interface BoundNodes extends NodeAccess {
    * @param isAtGenesis false if transactions may have changed the ledger
    */
   readonly readBack?: (node: RunningNode, isAtGenesis: boolean, call: CallOptions) => Promise<Mismatch | null>;
-  /** Rises from 0 when `readBack` has learned something that changes the files of later starts. */
+  /** Returns a counter that rises whenever `readBack` learns something that changes the files of later starts. */
   revision?(): number;
   /** Returns how a node finds a neighbour. Set if the nodes don't connect again by themselves, so that the run must. */
   contactOf?(node: string, neighbour: string): { readonly id: string; readonly address: string };

@@ -12,13 +12,13 @@ export interface Objection {
   readonly message: string;
   /** How to fix the problem. */
   readonly hint: string;
-  /** Set if it asks for other stakes. A plan that has the stakes of its snapshot keeps them. */
+  /** Set if the fix requires different stakes. A plan that takes its stakes from a snapshot keeps them. */
   readonly needsOtherStakes?: true;
   /** Changes that together remove the problem and keep the meaning of the test. Without them, the plan is refused. */
   readonly fits?: readonly Fit[];
 }
 
-/** A change that fits a plan to its nodes. */
+/** A change that adapts a plan to its nodes. */
 export interface Fit {
   /** Dotted path of the field. It starts where the objection's path does, unless `fromRoot` is set. */
   readonly path: string;

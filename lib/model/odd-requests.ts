@@ -16,7 +16,7 @@ export interface RequestMaterial {
   readonly key: NotePublicKey;
   /** An id that nothing in the chain has. It is a valid key too. */
   readonly unknown: string;
-  /** Set if a node reads only transactions that have this digest. */
+  /** The fork digest that transactions must carry, if the node requires one. */
   readonly forkDigest?: string | undefined;
 }
 

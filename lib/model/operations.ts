@@ -23,7 +23,7 @@ export type Act =
       readonly type: "transfer";
       readonly inputs: readonly OwnedNote[];
       readonly outputs: readonly Output[];
-      /** The wallet that sends it. It signs if there are no inputs. */
+      /** The wallet that sends the transfer. It signs if there are no inputs. */
       readonly author?: NotePublicKey;
     }
   | {
@@ -38,7 +38,7 @@ export type Act =
       readonly type: "configure";
       readonly keys: readonly Hex32[];
       readonly threshold: number;
-      /** Replaces `threshold` for the moves of its notes. */
+      /** The number of signatures needed to move the channel's notes, if it differs from `threshold`. */
       readonly transferThreshold?: number;
       /** The channel's latest configuration, if it has one. */
       readonly after?: Act | undefined;
@@ -61,10 +61,10 @@ export type ChainFeature =
   | "fees"
   /** Channels have configurations, deposits and withdrawals. */
   | "channels"
-  /** A channel keeps the notes that it gets, and not only their sum. */
+  /** A channel holds the deposited notes themselves, rather than just a balance. */
   | "channel-notes"
   | "declarations"
-  /** A node chooses the notes of a client's payment. */
+  /** A node can choose the input notes for a client's payment. */
   | "funding"
   /** A node has a wallet, and claims rewards. */
   | "node-wallet"
@@ -87,9 +87,9 @@ export interface BuiltTx {
   readonly id: TxHash;
   /** The transaction in the form of its node kind. */
   readonly body: unknown;
-  /** The number of proofs that the node made for it. */
+  /** The number of proofs that the node made for this transaction. */
   readonly proofs?: number;
-  /** Returns a note that one of the acts makes or frees. That costs a hash. */
+  /** Returns a note that one of the transaction's operations creates or releases. Each call computes a hash. */
   noteOf(act: number, output: number): OwnedNote;
 }
 
@@ -102,7 +102,7 @@ export type TxAnswer =
    */
   | ({ readonly type: "busy" | "refused" | "unread" | "failed" } & NodeResponse);
 
-/** `early`: the node says that it has no reward yet. `refused`: it gives another reason. `unread`: the form is unknown. */
+/** A node's answer to a reward claim. `early`: no reward yet. `refused`: any other reason. `unread`: unknown format. */
 export type ClaimAnswer =
   | { readonly type: "accepted"; readonly tx: TxHash }
   | { readonly type: "early" | "refused" | "unread"; readonly said: string };
@@ -128,14 +128,14 @@ export interface OperationsClient {
   claim?(signal: AbortSignal): Promise<ClaimAnswer>;
 }
 
-/** What somebody needs to send a transaction with `curl`, and to wait for its block. */
+/** The details needed to send a transaction with `curl`, and to wait for its block. */
 export interface OverHttp {
   /**
-   * Returns the POST request that submits a transaction, and a text that only a block with it has. Null if a new network
-   * of the same plan wouldn't take it.
+   * Returns the POST request that submits a transaction, and a text by which to recognise it in a block. Returns null
+   * if a new network from the same plan wouldn't accept the transaction.
    */
   submission(tx: BuiltTx): { readonly path: string; readonly body: string; readonly mark: string } | null;
-  /** The route that tells a node's tip and height. */
+  /** The route that returns a node's tip and height. */
   readonly infoPath: string;
   /** Returns the request for a block. It is a POST if it has a body. */
   block(id: HeaderId): { readonly path: string; readonly body?: string };

@@ -140,8 +140,8 @@ export const TRAFFIC_EVENTS = {
   /** Like `blob.read`, but during the drive, when faults may make holders unreachable. */
   "blob.sampled": v.object(blobRead),
   /**
-   * The one outcome of action number `n` of a workload. `action` is that action as a scenario's list has it. `isCut` is
-   * set if its stage ended first.
+   * The outcome of a workload's action number `n`. `action` has the form that a scenario's list uses. `isCut` is set if
+   * the stage ended before the action did.
    */
   "action.ended": v.object({
     workload: v.string(),
@@ -154,8 +154,8 @@ export const TRAFFIC_EVENTS = {
   /** The workload `operations` began its operation number `n`. */
   "operation.started": v.object({ n: int, kind: v.string() }),
   /**
-   * Before the drive, a node got the plainest valid transaction with one type of operation. Unless a block has `taken`
-   * it, the run sends no more of that type. `said` quotes the node, or says what else happened.
+   * Before the drive, a node got the simplest valid transaction with one type of operation. The run sends more of that
+   * type only if the outcome is `taken`. `said` quotes the node, or describes what happened.
    */
   "operation.probed": v.object({
     act: v.string(),
@@ -164,7 +164,7 @@ export const TRAFFIC_EVENTS = {
     outcome: v.picklist(["taken", "refused", "left-out", "undecided"]),
     said: v.string(),
   }),
-  /** The build lacks what these kinds of operation and these flaws need, so the run leaves them out. */
+  /** The build doesn't support these kinds of operation and flaws, so the run leaves them out. */
   "operation.unsupported": v.object({ names: v.array(v.string()) }),
   /** No operation could begin at the time of number `n`. */
   "operation.missed": v.object({ n: int, why: v.string() }),
@@ -184,9 +184,9 @@ export const TRAFFIC_EVENTS = {
     in: v.optional(v.string()),
     /** Set if it is wrong in every state of the ledger, so that a node must refuse it. */
     mustRefuse: v.optional(v.literal(true)),
-    /** Set if a wrong one counts as kept out only once the chain has its twin: the same transaction without the flaw. */
+    /** Set if this invalid transaction counts as rejected only once the chain has its twin: a copy without the flaw. */
     hasTwin: v.optional(v.literal(true)),
-    /** The wrong transactions whose twin this is. */
+    /** The invalid transactions of which this one is the valid copy. */
     twinOf: v.optional(v.array(id)),
   }),
   /** A node has just made this many proofs for one transaction of an operation. */
@@ -200,8 +200,8 @@ export const TRAFFIC_EVENTS = {
     said: v.optional(v.string()),
   }),
   /**
-   * A wallet with a list of operations submits a transaction. The first few have this event. `body` is in pieces, each
-   * with its number of repeats. Only a block with the transaction has the text `mark`.
+   * A wallet submitted a transaction for a listed operation. Only the first few are recorded. `body` is run-length
+   * encoded. The text `mark` appears only in a block that has the transaction.
    */
   "operation.sent": v.object({
     tx: id,
@@ -236,7 +236,7 @@ export const TRAFFIC_EVENTS = {
     oddity: v.string(),
     /** The start of the request, to repeat it by hand. */
     request: v.string(),
-    /** The number of its action, and the whole request. Older runs have neither. */
+    /** The number of the action, and the full request. Older runs have neither. */
     n: v.optional(int),
     method: v.optional(v.string()),
     path: v.optional(v.string()),

@@ -3,7 +3,7 @@
  * code asks for a trait and never compares names, so a new part works everywhere once it has its line here.
  */
 
-/** The checks that the planning of faults must allow for. It can't import them. Other traits stand in a check's file. */
+/** The traits that fault planning needs, because it can't import the checks. Other traits are in each check's file. */
 const EXPECTATIONS = {
   agreement: ["forbidsForks"],
   divergence: ["expectsForks"],

@@ -20,7 +20,7 @@ export interface Judgement {
   readonly outcome: Outcome;
   /** One sentence with the findings and their limits. */
   readonly summary: string;
-  /** Why it is inconclusive, if the summary says more than that. A search counts equal doubts together. */
+  /** The reason for an inconclusive outcome, if the summary says more. Searches group judgements by it. */
   readonly doubt?: string | undefined;
   /** The numbers that were judged. Thresholds can limit them. */
   readonly figures: Readonly<Record<string, Figure>>;

@@ -89,7 +89,7 @@ export const exploreCommand: CommandDetail = {
     JSON_OPTION,
     OUT_OPTION,
   ],
-  // With the suite's seed, every search would make the same trials.
+  // The project's seed is left out, because it would make every search run the same trials.
   fromProject: ({ positionals }) => [
     ...NODE_KEYS,
     "backend",
@@ -157,7 +157,7 @@ export const exploreCommand: CommandDetail = {
     const differences = (await look?.differencesOf({ plan, nodeBinary: given.nodeBinary }, world)) ?? {};
 
     await using session = new Session(common, args, world, pace);
-    // The workers of a Job have disks of their own.
+    // The workers of a Kubernetes Job write line counts to their own disks, where this process can't read them.
     if (!job) session.workers.lines = new SearchLines(session);
     const what = carried ? counted(carried.themes.length, "theme") : plan.name;
     const atOnce = `${pace.admit && jobs > 1 ? "up to " : ""}${jobs} at a time`;
@@ -183,7 +183,7 @@ export const exploreCommand: CommandDetail = {
       isUnguided: given.environment?.values.unguided,
     };
     const comparison = old ? new Comparison({ old, new: NEW_BUILD }, options, args.values("accept")) : undefined;
-    // Only a finding that is new ends a comparison.
+    // In a comparison, `--until-failure` stops only at a finding that the old build lacks.
     const search = new Exploration({ ...options, ...(comparison && { companion: comparison, untilFailure: false }) });
     if (space.faults.length === 0)
       session.note("no faults are drawn; .exploreWith({ faultCount: [1, 3] }) asks for some");
@@ -254,7 +254,7 @@ function savedFolder(args: Arguments, { folder }: World): string {
   const [file] = args.positionals;
   const { path, name } = readTarget(file ?? "", folder);
   const beside = `${path.replace(/(\.scenario)?\.\w+$/, "")}${name ? `.${name}` : ""}.failures`;
-  // Findings that are already in the working folder must still run first.
+  // If the working folder already has findings, keep using it, so that they still run first.
   const home = existsSync(absolute(folder, FINDINGS)) ? folder : projectFolder(args, folder);
   const usual = file === undefined ? absolute(home, FINDINGS) : beside;
   const saved = absolute(folder, args.value("to") ?? usual);

@@ -78,7 +78,7 @@ const KEPT_TRIALS = {
   unknown: "it may belong to a search of another machine or version; delete it yourself once that has ended",
 };
 
-/** Deletes what killed searches have left. Returns the number of folders that can't be deleted. */
+/** Deletes the trial folders left by killed searches. Returns the number of folders that can't be deleted. */
 function pruneTrials(out: string, isDry: boolean, output: Output): number {
   let failed = 0;
   for (const { name, search } of trialFoldersIn(out)) {

@@ -141,7 +141,7 @@ async function baselineOf(args: Arguments, world: World): Promise<Baseline | und
   throw optionError("--tolerance needs --baseline", "Name the runs to compare with: --baseline RUN.");
 }
 
-/** Returns the calls that repeat the failed runs, and the world of the folder in which they ran. */
+/** Returns the commands that repeat the failed runs, and the environment of the folder in which they ran. */
 async function failedCalls(
   args: Arguments,
   out: string,

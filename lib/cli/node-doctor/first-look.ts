@@ -1,4 +1,4 @@
-/** What a command learns about a build of the node before it starts any run. */
+/** Checks and times a build of the node before a command starts any run. */
 
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -38,7 +38,7 @@ async function firstBuild({ plan, nodeBinary }: Subject, { env }: World) {
   try {
     return (await findBuilds({ plan, runId: "" }, env, usualPlace(plan, env, nodeBinary)))[0];
   } catch (thrown) {
-    // The run says why the program can't be used.
+    // Ignore the error here. The run will report why the program can't be used.
     if (thrown instanceof CodedError) return undefined;
     throw thrown;
   }
@@ -57,7 +57,7 @@ async function look<T>(
   } finally {
     stop();
     interrupts.release();
-    // The nodes are gone, so the signal may now end the command as it does before any run.
+    // The nodes are removed, so raise the signal again to end the command.
     if (interrupts.signal) process.kill(process.pid, interrupts.signal);
   }
 }
@@ -69,12 +69,12 @@ export async function proofTimeOf(subject: Subject, world: World): Promise<numbe
 }
 
 /**
- * Tries a build as `doctor` does, until it has passed once. Returns how it differs, by assumption.
- * @throws CodedError NR-NODE-FORM if no run could understand it
+ * Checks a build as `doctor` does, unless it has passed before. Returns how it breaks each assumption.
+ * @throws CodedError NR-NODE-FORM if the build is incompatible with every run
  */
 export async function differencesOf(subject: Subject, world: World): Promise<Readonly<Record<string, string>>> {
   const build = await firstBuild(subject, world);
-  // The trials rely on the genesis that nomos-run writes.
+  // The checks need the genesis that nomos-run writes.
   if (!build || build.sample.genesisId === null) return {};
   const cache = cacheFolder(world.env);
   const name = digestOf([BUILD, build.fullVersion, build.sample.deployment, await programDigest(build.path)]);
@@ -95,7 +95,7 @@ export async function differencesOf(subject: Subject, world: World): Promise<Rea
     tryAll({ ...site, signal: AbortSignal.any([site.signal, hopeless.signal]) }, note),
   );
   hopeless.signal.throwIfAborted();
-  // Each trial probes its operations itself, and can tell a known fault among them.
+  // Skip the assumptions about operations. Each trial probes those itself, and recognises known faults among them.
   const differing = assumptions
     .filter((one) => one.outcome === "differs")
     .filter((one) => !OF_OPERATIONS.some((other) => other.name === one.name));

@@ -35,7 +35,10 @@ export function adoptNodeSecrets(args: Arguments, { env }: Pick<World, "env">): 
   forgetOwnSecrets();
 }
 
-/** Does the same for a scenario's variables. Scenarios may differ in a secret, so a name that is taken gets a number. */
+/**
+ * Adds the secrets of a scenario's `nodeEnv` to the command's environment. A name that is already taken gets a number
+ * as a suffix, because scenarios may use different secrets.
+ */
 export function adoptScenarioSecrets(nodeEnv: NodeEnv, { env }: Pick<World, "env">): void {
   for (const [name, value] of Object.entries(secretVariables(nodeEnv))) {
     let free = name;

@@ -128,7 +128,7 @@ async function runsOf(
       return { resolved, again };
     };
     const cellFields = cell.map(({ path, value }) => [path, value] as const);
-    // Shards compare this plan, so it leaves out what depends on their machines.
+    // Shards compare this plan with each other, so it omits the settings that depend on the machine.
     const withDrawnSeed = (drawn: string) =>
       resolve(loaded.plan, { ...settings, seed, sets, drawnSeed: drawn }, registry).plan;
     return {

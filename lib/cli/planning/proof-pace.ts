@@ -1,4 +1,4 @@
-/** Fits the profile `fast` to what the nodes' proofs cost on this machine. */
+/** Lengthens the slots of the profile `fast` if the nodes' proofs are slow on this machine. */
 
 import { getOrMake } from "../../core/get-or-make.ts";
 import { COSTLY_PROOF_MS, slotForProofs } from "../../evidence/folds/proving.ts";
@@ -24,7 +24,7 @@ export function canLookAt(plan: Plan, { nodeKinds }: Registry): boolean {
   );
 }
 
-/** Lets the verdict list slots that are longer than those of the `usual` plan. */
+/** Records that the slots were lengthened from those of the `usual` plan, so that the verdict lists the change. */
 export function withSlotsListed(resolved: ResolvedPlan, usual: Plan): ResolvedPlan {
   const [from, to] = [usual.consensus.slotMs, resolved.plan.consensus.slotMs];
   const reason = "the proof of a block needs that long on this machine";
@@ -46,7 +46,7 @@ export class ProofPace {
 
   /** Returns the time of a wallet's proof in ms. Undefined if it can't be timed before the run. */
   async proofMs(plan: Plan): Promise<number | undefined> {
-    // The parent has timed it, and passes the result on as a flag.
+    // A child process gets the result as a flag from its parent, which has already timed the proof.
     if (this.#world.env[IS_CHILD] !== undefined || !canLookAt(plan, this.#registry)) return undefined;
     // Imported on demand, because the code for real nodes is slow to load.
     const { proofTimeOf } = await import("../node-doctor/first-look.ts");
@@ -54,19 +54,19 @@ export class ProofPace {
     return await getOrMake(this.#times, JSON.stringify([plan.programs, plan.nodeSource]), time);
   }
 
-  /** Returns the setting that gives each block's proof the time of a slot, if the profile `fast` needs one. */
+  /** Returns the slot length that lets a block's proof finish within a slot, if the profile `fast` needs it. */
   async slots(resolveWith: (sets: readonly SetField[]) => ResolvedPlan, usual = resolveWith([])): Promise<SetField[]> {
     const { plan, sources, isStrict } = usual;
     if (plan.profile !== "fast" || plan.snapshot || isStrict || sources.isSet(SLOT)) return [];
     const proofMs = (await this.proofMs(plan)) ?? 0;
     if (proofMs < COSTLY_PROOF_MS) return [];
-    // Even the usual length is set, so that the command which repeats the run doesn't time a proof again.
+    // Set the slot length even if it is unchanged, so that repeating the run doesn't time a proof again.
     const slotMs = Math.max(plan.consensus.slotMs, slotForProofs(proofMs));
     const sets = [{ path: SLOT, value: String(slotMs), at: "the time of a proof" }];
     try {
       resolveWith(sets);
     } catch (thrown) {
-      // The run then keeps its slots, and names the prover if something is late.
+      // Keep the original slots. The run will then blame the prover if something is late.
       if (thrown instanceof RefusedPlan) return [];
       throw thrown;
     }

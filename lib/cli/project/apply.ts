@@ -65,7 +65,7 @@ const ENTRIES: Readonly<Record<Key, Entry>> = {
 
 /** Their values are `name=value`, and each name is decided by itself. Without a name, it is the nodes' program. */
 const PROGRAM_FLAGS = ["node-bin", "node-source", "node-image", "node-release"];
-/** A set-up replaces only those of their values that it names. */
+/** A set-up's entries for these options are merged with the defaults, instead of replacing them all. */
 const MERGED: readonly Key[] = ["set", "nodeEnv"];
 /** The variables that set a field of the plan. */
 const FIELD_VARIABLES = new Map<string | undefined, string>(
@@ -83,6 +83,7 @@ interface Default {
 }
 
 /**
+ * Applies the project file's defaults to a command's arguments.
  * @param flags the long names of the command's flags
  * @param taken the only options that the command takes
  */
@@ -223,7 +224,7 @@ function isBeaten({ key, flag, name, value }: Default, args: Arguments, env: Wor
   const isGiven = (variable: string | undefined) =>
     ENVIRONMENT.some((one) => one.key === variable && valueInForce(one, env) !== null);
   const nameOf = (written: string) => /^([^=/]+)=/.exec(written)?.[1];
-  // A flag adds to these lists. Retiring one more fault must not excuse the others again.
+  // A flag extends these lists instead of replacing them, so that the faults retired by the project stay retired.
   if (key === "retireFault" || key === "accept") return args.values(flag).includes(value);
   if (key === "nodeEnv") return args.values(flag).map(nameOf).includes(name);
   if (key === "set") {
@@ -258,6 +259,6 @@ function checkReporter({ value, at }: Default, world: World): void {
 /** A command line with the defaults of its project file. */
 export interface Configured {
   readonly args: Arguments;
-  /** Gives an error about a flag the line of the project file, if the flag came from there. */
+  /** Adds the project file's line to an error about a flag, if the flag came from that file. */
   placed(thrown: unknown): unknown;
 }

@@ -11,7 +11,7 @@ import type { World } from "../world.ts";
 import type { Configured } from "./apply.ts";
 import { nearestProject } from "./place.ts";
 
-/** The commands with these flags take defaults from the project file: all, or those of their `fromProject`. */
+/** Commands with these flags take defaults from the project file. `fromProject` can limit which ones. */
 export const PROJECT_OPTIONS: readonly OptionSpec[] = [
   { flags: "--setup <name>", summary: "Use this set-up of the project file" },
   { flags: "--config <file>", summary: `The project file; by default ${PROJECT_FILE} in this folder or above` },
@@ -31,7 +31,7 @@ export async function withProject(command: Command, args: Arguments, world: Worl
     command.fromProject ||
     flags.includes("retire-fault") ||
     (flags.includes("out") && !args.has("out"));
-  // The Job of a search gets the project's values as flags.
+  // A search in a Kubernetes Job gets the project's values as flags, so it reads no project file.
   const path = isWanted && world.env[JOB_WORKERS] === undefined ? projectFile(args, world) : undefined;
   if (path === undefined) return { args, placed: (thrown) => thrown };
   // Imported on demand, because the loader is slow to load.

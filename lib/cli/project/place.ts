@@ -11,7 +11,7 @@ export function nearestProject(folder: string): string | undefined {
     .map((place) => join(place, PROJECT_FILE))
     .find((path, i) => {
       const file = attempt(() => statSync(path));
-      // The file is code, and anybody can put one into a shared folder such as /tmp.
+      // The file is executed, so a file in a parent folder such as /tmp must belong to this user or to root.
       return file?.isFile() && (i === 0 || [0, process.getuid?.()].includes(file.uid));
     });
 }

@@ -38,7 +38,10 @@ export function readTolerances(args: Arguments): Tolerances | undefined {
   return { ...(general && forAll(general.percent)), ...Object.fromEntries(own) };
 }
 
-/** @throws CodedError NR-CLI-RUN-UNKNOWN */
+/**
+ * Finds the run, or the folder of runs, that an argument names.
+ * @throws CodedError NR-CLI-RUN-UNKNOWN
+ */
 export function findSide(written: string, args: Arguments, world: World): Side {
   const path = resolve(world.folder, written);
   const isId = written === "" || written === "latest" || existsSync(join(outFolder(args, world), "runs", written));

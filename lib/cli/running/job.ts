@@ -15,7 +15,7 @@ const RESULT = '{"type":"result"';
 const FILES = '{"type":"job"';
 
 interface JobFiles {
-  /** The name of the run's folder. The id doesn't tell it, because simulations of equal plans share one. */
+  /** The name of the run's folder. The run id is not enough, because simulations of equal plans share an id. */
   readonly name: string;
   /** The user's files that the job has loaded. */
   readonly imported: readonly string[];
@@ -62,7 +62,7 @@ export async function runAsJob(
   return { report, folder: join(out, "runs", name), imported };
 }
 
-/** Tells the parent what the report doesn't say, if this process is a job. */
+/** In a child process, sends the parent the run's folder name and imported files, which the report lacks. */
 export function tellParent(folder: string, { env, output }: Call["world"]): void {
   if (env[IS_CHILD] === undefined) return;
   const files: JobFiles = { name: basename(folder), imported: importedBy(ROOTS) };

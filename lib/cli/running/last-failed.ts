@@ -13,7 +13,7 @@ import { noTestsError } from "../planning/select-tests.ts";
 import { projectFolder } from "../project/place.ts";
 import type { World } from "../world.ts";
 
-/** Moves to the folder of the previous command, where the paths in its flags and in its tests' code start. */
+/** Changes to the previous command's folder, because relative paths in its flags and tests start there. */
 export function enterFolderOf([first]: readonly OwedRun[], args: Arguments, world: World): World {
   if (!first?.origin || first.again.includes("--no-config")) return world;
   const folder = resolve(projectFolder(args, world.folder), first.origin.folder);
@@ -32,7 +32,7 @@ export function enterFolderOf([first]: readonly OwedRun[], args: Arguments, worl
 export async function targetsNow(target: string, origin: Origin, world: World): Promise<readonly string[]> {
   const { file } = origin;
   const load = (written: string) => loadTarget(written, true, world, () => undefined);
-  // A file whose default export is no plan can't be listed, but its other tests can be named.
+  // Listing a file fails if its default export isn't a plan. Its other tests can still be loaded by name.
   const loaded = await load(file).catch(() => load(target));
   const tests = loaded.map(({ plan, name }) => ({ file, name, title: candidateOf(plan, file, name, []).test.title }));
   const titled = tests.filter(({ title }) => title === origin.title);

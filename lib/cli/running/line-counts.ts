@@ -9,7 +9,7 @@ import type { Screen } from "../../report/screen.ts";
 import { notesTo } from "../notes.ts";
 import type { World } from "../world.ts";
 
-/** Writes the lcov file of these runs into `out`, and says what never ran. */
+/** Writes the lcov file of these runs into `out`, and prints the lines that never ran. */
 export async function reportLines(runs: readonly string[], out: string, screen: Screen, world: World): Promise<void> {
   const counts = new LineCounts();
   for (const folder of runs) counts.add(join(folder, COUNTS_FOLDER));

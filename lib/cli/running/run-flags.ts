@@ -137,6 +137,6 @@ export interface ReporterRequest {
   readonly name: ReporterName;
   /** Absolute path of the file; null for standard output. */
   readonly file: string | null;
-  /** Set if nobody asked for it, so that `list` replaces it when there are several runs. */
+  /** Set if the user didn't choose this reporter. `list` then replaces it when there are several runs. */
   readonly isDefault?: true;
 }

@@ -4,7 +4,10 @@ import type { Arguments } from "../arguments.ts";
 
 const MOST_SHARDS = 1_000;
 
-/** @throws CodedError NR-CLI-VALUE */
+/**
+ * Reads `--shard i/n`.
+ * @throws CodedError NR-CLI-VALUE
+ */
 export function readShard(args: Arguments): Shard | undefined {
   const written = args.value("shard");
   if (written === undefined) return undefined;

@@ -34,13 +34,16 @@ export const AGAINST_OPTIONS: readonly OptionSpec[] = [
   { flags: "--accept <name>", summary: "Let this change from the old build pass", repeatable: true },
 ];
 
-/** Without a source, a program is the one that the flags and variables name. */
+/** The new build has no source of its own, so it uses the program that the flags and variables name. */
 export const NEW_BUILD: WrittenProgram = { name: "new", nodes: [] };
 const PAGE = "comparison.md";
 
 export type SearchResult = ExploreResult & { readonly comparison?: Outcome };
 
-/** Returns null without `--against`. @throws CodedError NR-CLI-VALUE */
+/**
+ * Reads the old build from `--against`; null without that flag.
+ * @throws CodedError NR-CLI-VALUE
+ */
 export function readOldBuild(args: Arguments, { folder }: World): WrittenProgram | null {
   const written = args.value("against");
   return written === undefined ? null : { name: OLD_NAME, source: oldBuildNamed(written, folder), nodes: [] };
@@ -51,7 +54,10 @@ interface Searched {
   readonly setting: OpenSetting;
 }
 
-/** @throws CodedError NR-CLI-OPTION, RefusedPlan if the search can't run the old build */
+/**
+ * Checks that the search can run the old build.
+ * @throws CodedError NR-CLI-OPTION, RefusedPlan if it can't
+ */
 export function checkOldBuild(
   old: WrittenProgram,
   { plan, document, setting, isInCluster }: Searched & { readonly plan: Plan; readonly isInCluster: boolean },
@@ -68,7 +74,7 @@ export function checkOldBuild(
   if (isInCluster) checkNodes(alone, env);
 }
 
-/** Returns null if the search is simulated, which it is without a new build, and the old build is a real node. */
+/** Resolves the plan for the old build. Returns null if that is a real node but the search is simulated. */
 function planOfOld(old: WrittenProgram, { document, setting }: Searched): Plan | null {
   try {
     return withPrograms(setting, [old]).planner.resolve(document).plan;
@@ -115,7 +121,7 @@ export async function comparedResult(
   return { ...result, ...comparedVerdict(comparison), comparison };
 }
 
-/** The text of a comparison describes only the findings that count. */
+/** Formats the result of a search. For a comparison, the text shows only the new and undecided findings. */
 export function searchOutput(result: SearchResult, isJson: boolean, screen: Screen): string {
   const { comparison } = result;
   if (!comparison || isJson) return exploreOutput(result, isJson, screen);
@@ -126,12 +132,12 @@ export function searchOutput(result: SearchResult, isJson: boolean, screen: Scre
   return exploreOutput(shown, false, screen, [comparisonText(comparison, screen)]);
 }
 
-/** Removes an earlier page, which would stand in for a comparison that ends with an error. */
+/** Removes an earlier comparison's page, so that it isn't mistaken for the result if this one ends with an error. */
 export function forgetComparison(out: string): void {
   removeOwnFile(join(out, PAGE), isUnedited);
 }
 
-/** Writes the page for a pull request. Only a warning follows if that fails, because it changes no verdict. */
+/** Writes the page for a pull request. A failed write is only a warning, because it changes no verdict. */
 export function publishComparison(page: readonly string[], folder: string, world: World): void {
   const text = sealed(hideOwnSecrets(page));
   openJobSummary(world.env["GITHUB_STEP_SUMMARY"], notesTo(world.errors).warn)?.append(text);

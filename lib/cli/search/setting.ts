@@ -73,7 +73,7 @@ function plannerOf(customs: Customs, settings: Settings, registry: Registry, own
 
 /** Returns a setting whose scenarios run these programs. */
 export function withPrograms(setting: OpenSetting, programs: readonly WrittenProgram[]): OpenSetting {
-  // A build that runs alone makes its own files, and not the checkout of another.
+  // If every program has its own source, drop `--node-source`, so that no build uses another build's checkout.
   const settings = { ...setting.settings, ...(programs.every(({ source }) => source) && { nodeSource: undefined }) };
   const load = async (file: string) => {
     const loaded = await setting.load(file);
@@ -109,7 +109,7 @@ export function flagsFor(
     ...(isKindClear ? [] : ["--node-kind", kindName(plan.nodeKind)]),
     ...paths.flatMap(([flag, path]) => (path === undefined ? [] : flagWords(flag, path))),
     ...programFlags(plan, args),
-    // A scenario that an earlier search saved may lack them.
+    // Repeat these flags, because a scenario saved by an earlier search may lack their values.
     ...args.values("node-env").flatMap((variable) => flagWords("node-env", variable)),
     ...(plan.retiredFaults ?? []).flatMap((name) => flagWords("retire-fault", name)),
     ...sets.flatMap((set) => flagWords("set", set)),

@@ -50,7 +50,7 @@ export async function runWorker(): Promise<number> {
   let answered = Promise.resolve();
   const interrupt = () => cancel.abort(new CodedError("NR-CORE-INTERRUPTED", "the search no longer needs this run"));
   const answer = async (request: Request, cancelled: AbortSignal) => {
-    // The search kills a worker that is stuck, so no trial needs a thread for that.
+    // The search kills a stuck worker itself, so a trial needs no watchdog thread.
     const interrupts = listenForSignals(world);
     const signal = AbortSignal.any([cancelled, interrupts.first]);
     setting ??= openSetting(request.setting, world);
@@ -178,7 +178,7 @@ async function runJob(
   };
   const signals = isTrial ? [...stateSignals(run.coverage, events), ...loggedSignals(started.folder)] : [];
   if (isEvidence) dropIdleState(started.folder, plan, mainFailures(failures));
-  // The next run needn't wait for the disk. The search removes whatever is left when it ends.
+  // Delete in the background, so that the next run can start. The search removes any leftovers when it ends.
   else void rm(started.folder, { recursive: true }).catch(() => undefined);
   // A scenario file is evaluated once in a process, so its variables would carry over to the next run.
   const hasCode =

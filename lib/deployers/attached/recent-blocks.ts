@@ -5,7 +5,7 @@ import type { NodeClient } from "../../model/node-client.ts";
 
 /** Number of blocks that are requested at a time. The node may serve other people too. */
 const AT_ONCE = 8;
-/** The rest of a longer list is asked for again, if the chain really leads there. */
+/** At most this many block ids are used from one answer. The rest are requested again if they are needed. */
 const MOST_LISTED = 2_048;
 
 /**

@@ -17,10 +17,10 @@ export interface PodImage {
   readonly pullPolicy: string;
   /** The hint to show if the cluster can't pull the image. */
   readonly hint: string;
-  /** The labels of the machines that can run it, if they are known. */
+  /** The labels of the machines that can run the image, if they are known. */
   readonly machines?: Readonly<Record<string, string>> | undefined;
-  /** Its contents, if they come from this machine. */
+  /** The image's contents, if they come from this machine. */
   readonly local?: LocalImage;
-  /** True if the registry is known to have it. */
+  /** True if the registry is known to have the image. */
   readonly isPublished?: boolean;
 }

@@ -85,7 +85,10 @@ export const MisbehaviourSchema = v.variant("kind", [
   v.strictObject({ kind: v.literal("hide-pending"), fromSlot }),
   /** Counts one more transaction than its mempool has. */
   v.strictObject({ kind: v.literal("miscount-pending"), fromSlot }),
-  /** Tells notes and balances at its tip, whichever block is asked for, or only for those at least `slots` older. */
+  /**
+   * Answers queries for notes and balances from its tip instead of the requested block. With `slots`, it does so only
+   * for blocks that are at least that much older.
+   */
   v.strictObject({ kind: v.literal("ignore-named-block"), slots: v.optional(whole), fromSlot }),
   /** Acknowledges shares but doesn't keep them. */
   v.strictObject({ kind: v.literal("lose-shares"), percent, fromSlot }),

@@ -15,7 +15,9 @@ import type { Step } from "../machine/types.ts";
 import { Disguise } from "./disguise.ts";
 import type { Misbehaviour, MisbehaviourOf } from "./misbehaviour.ts";
 
-/* These nodes make a sound chain and keep up with it, but their ledgers are wrong. Only a model of the ledger can tell. */
+/**
+ * These nodes build a valid chain and keep up with it, but their ledgers are wrong. Only a ledger model detects that.
+ */
 
 /** A node whose answers depend on the blocks since its first misbehaving slot. */
 abstract class ReadsItsChain<M extends Misbehaviour & { readonly fromSlot: number }> extends Disguise<M> {

@@ -1,10 +1,10 @@
 import { smallestPassing } from "../judgement/bisect.ts";
 
-/** The times at which a height rose. It has an entry for each rise and not for each height, which a node can make up. */
+/** The times at which a node's height rose. It stores one entry per rise, because a node can report a huge height. */
 export class Climb {
   readonly rises: { readonly height: number; readonly t: number }[] = [];
 
-  /** Notes a report. Call it in the order of time. */
+  /** Records a reported height. Call it in chronological order. */
   add(height: number, t: number): void {
     if (height > (this.rises.at(-1)?.height ?? -1)) this.rises.push({ height, t });
   }
@@ -16,7 +16,7 @@ export class Climb {
   }
 }
 
-/** Consecutive heights that each node reached all at once, and the time at which the network did. */
+/** A range of heights that each node reached in one step, and the time at which the network reached it. */
 export interface CommonRise {
   readonly lowest: number;
   readonly highest: number;

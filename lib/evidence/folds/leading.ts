@@ -53,9 +53,9 @@ export interface Leading {
   readonly bootstrapping: ReadonlyMap<string, number>;
 }
 
-/** A gap of this chance is worth a longer look. */
+/** A gap that is less likely than this is suspicious. */
 const UNUSUAL = 0.01;
-/** By this chance, a gap is a fault of the node. */
+/** A gap that is less likely than this counts as a fault of the node. */
 export const PROVEN = 1e-6;
 /** A node that is further below a new block is catching up or stalled. Other checks judge that. */
 const FOLLOWS_WITHIN = 4;
@@ -80,7 +80,7 @@ export function foldLeading(evidence: Omit<Evidence, "judgementOf">, window: Win
   for (const node of [...winners.values()].flatMap((nodes) => [...nodes])) {
     if (node !== null) led.set(node, (led.get(node) ?? 0) + 1);
   }
-  // A gap can begin with the run, and after each of a node's blocks.
+  // Count the chances for a gap: one can begin at the start of the run, and after each of a node's blocks.
   const tries = plan.topology.nodes.length + [...led.values()].reduce((sum, count) => sum + count, 0);
   const chanceOf = (share: number, slots: number) => Math.min(1, tries * (1 - share) ** slots);
   // Logs are read a little after the blocks are seen, so the newest blocks have no known leader yet.

@@ -12,10 +12,15 @@ export const MOST_PROVING = 0.5;
 /** The load is fitted to {@link MOST_PROVING} on average, so only a clear excess is trouble. */
 const TOO_BUSY = 0.6;
 
-/** A proof for a block or for Blend takes as long as this many of a wallet, because its circuit is larger. */
+/**
+ * A proof for a block or for Blend takes this many times as long as a wallet's proof, because its circuit is larger.
+ */
 export const BLOCK_PROOFS = 2.5;
 
-/** Returns the shortest slot, in whole seconds as ms, in which a leader proves beside one other prover. */
+/**
+ * Returns the shortest slot in which a leader finishes its proof while one other prover runs. In ms, rounded up to
+ * seconds.
+ */
 export function slotForProofs(proofMs: number): number {
   return 1_000 * Math.ceil((BLOCK_PROOFS * proofMs) / MOST_PROVING / 1_000);
 }

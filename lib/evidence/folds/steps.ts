@@ -56,8 +56,8 @@ export function failedStep(events: readonly RunEvent[]): StepLife | undefined {
 }
 
 /**
- * Names the check that failed. `name` survives edits elsewhere in its file. `byLine` is what earlier versions called
- * it, and all that their runs tell.
+ * Names the check that failed. `name` survives edits elsewhere in its file. `byLine` is the name that earlier versions
+ * used, and the only one available for their runs.
  */
 export function failedCheck(
   events: readonly RunEvent[],
@@ -68,7 +68,7 @@ export function failedCheck(
   const { code, label } = failed.ended?.check ?? {};
   if (code === undefined) return { name: byLine, byLine };
   const groups = foldSteps(events).filter(({ isTitle, ended }) => isTitle && ended?.outcome === "failed");
-  // Heights, ids and nodes differ between the trials that show one bug.
+  // Mask heights, ids and nodes, because they differ between trials that show the same bug.
   const texts = [...groups.map(({ title }) => title), ...(label ? [label] : [])].map((text) =>
     fingerprint(text).toWellFormed(),
   );

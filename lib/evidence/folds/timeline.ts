@@ -4,7 +4,7 @@ import { faultHas } from "../../model/traits.ts";
 import { awayTimes, isUnplannedSilence, type Span } from "./away.ts";
 import { linkFaults } from "./stake-alive.ts";
 
-/** What a fault can cause. No fault makes a node accept what it must refuse, so that has no entry. */
+/** The effects that a fault can have. Accepting invalid input isn't listed, because no fault excuses that. */
 export type Effect =
   /** A node answers late, with an error or not at all. */
   | "failed-request"
@@ -17,12 +17,12 @@ export type Effect =
 export const AFTERMATH_MS = 10_000;
 /** A node refuses requests while it shuts down, which can take this long. */
 const STOPPING_MS = 30_000;
-/** A connection outlives a silence of less than this, so a node that was only busy has lost no message. */
+/** Connections survive a silence shorter than this, so a node that was only busy loses no messages. */
 const CONNECTION_KEPT_MS = 10_000;
 
 interface Disturbance extends Span {
   readonly effects: readonly Effect[];
-  /** Undefined if it can affect every node. */
+  /** The affected nodes; undefined if every node can be affected. */
   readonly nodes?: readonly string[] | undefined;
 }
 
@@ -45,7 +45,7 @@ export class Timeline {
     ];
   }
 
-  /** Returns true if something that can have this effect touches the period. Without a node, every node counts. */
+  /** Returns true if a disturbance with this effect overlaps the period. Without `node`, it may affect any node. */
   explains(effect: Effect, { from, to }: Span, node?: string): boolean {
     const hits = ({ nodes }: Disturbance) => node === undefined || (nodes?.includes(node) ?? true);
     return this.#all.some((one) => one.from <= to && one.to >= from && one.effects.includes(effect) && hits(one));

@@ -4,7 +4,9 @@ import { overlap, type Span } from "./away.ts";
 import { foldStakeAlive, linkFaults, type StakeAlive } from "./stake-alive.ts";
 import type { Window } from "./window.ts";
 
-/** This long before and after a run's events, all further slots are alike. */
+/**
+ * The network's state is assumed constant from this long after the last event, and until this long before the first.
+ */
 const STEADY_MS = 60_000;
 
 /** Returns whether no fault affected a node between two times, in ms on the run's clock. */
@@ -20,7 +22,7 @@ export function foldUndisturbed(
   window: Window,
 ): Undisturbed {
   let folded: { readonly alive: StakeAlive; readonly links: readonly Span[] } | undefined;
-  // A time can come from the slot that a block claims, however far that is from the run.
+  // Clamp the time, because it can come from a block's claimed slot, which may be far outside the run.
   const nearRun = (t: number) => Math.max(-STEADY_MS, Math.min(t, (events.at(-1)?.t ?? 0) + STEADY_MS));
   const slotAt = (t: number) => Math.floor((nearRun(t) - window.chainStart) / window.slotMs);
   return (node, from, to) => {

@@ -31,7 +31,7 @@ export class Auditor {
   readonly #rereads: boolean;
   readonly #recorded = new Set<string>();
   readonly #used = new Set<HeaderId>();
-  /** The events of each block, as a node first told them. */
+  /** The events of each block, as a node first reported them. */
   readonly #told = new Map<HeaderId, string>();
 
   constructor(ctx: RunContext) {
@@ -82,8 +82,8 @@ export class Auditor {
   }
 
   /**
-   * Reads a node's final blocks again, in a drawn order, and compares them with what was first said about them. They can't
-   * change, so a difference counts although the node moves on meanwhile.
+   * Reads a node's final blocks again in random order, and compares them with the first answers. Final blocks can't
+   * change, so any difference counts, even if the node's tip moves meanwhile.
    */
   async reread(node: RunningNode, isLate: () => boolean, signal: AbortSignal): Promise<void> {
     const call = { signal, timeoutMs: REQUEST_TIMEOUT_MS };
@@ -105,7 +105,7 @@ export class Auditor {
 
   /** Remembers the first answer about a block's events, and compares each later one with it. */
   async #changedEvents(node: RunningNode, { id }: SeenBlock, call: Call): Promise<Mismatch[]> {
-    // Programs may write the same events in different forms.
+    // Skip the comparison in a mixed network, because builds may format the same events differently.
     if ((this.#ctx.plan.programs?.length ?? 1) > 1) return [];
     const answer = await this.ask(node, call.signal, () => node.client.blockEvents?.(id, call));
     const seen = this.#told.get(id);
@@ -235,7 +235,7 @@ const MOST_PRICED = 20;
 /** At the end, each node is asked for at most this many of its final blocks. */
 const MOST_REREAD = 256;
 
-/** The order of a block's events means nothing. */
+/** Summarises a block's events by their count and digest, ignoring their order. */
 function summaryOf(events: readonly string[]): string {
   const digest = bytesToHex(blake2b256(new TextEncoder().encode(events.toSorted().join())));
   return `${counted(events.length, "event")} (${short(digest)})`;

@@ -1,6 +1,6 @@
 /**
- * Rules for the proofs with which Blend's providers stay declared. A provider sends its proof for an epoch early in the
- * next one. A healthy one misses some, so only the epochs in which nothing but a lottery can stop it are judged.
+ * Rules for the activity proofs that keep Blend providers active. A provider sends its proof for an epoch early in the
+ * next one. Healthy providers miss some proofs, so an epoch is judged only if losing the lottery is the sole excuse.
  */
 
 import { binomialAtMost } from "../../core/statistics/binomial.ts";
@@ -13,25 +13,25 @@ import type { Finding } from "../../model/verdict.ts";
 import { epochsOf, metBacklog } from "./blend.ts";
 import type { Facts } from "./facts.ts";
 
-/** The numbers of judged epochs without a proof that fail a run: of one provider since its last proof, and of all. */
+/** A run fails after this many judged epochs without a proof: `one` for a single provider, `all` for all together. */
 const FAILS = { one: 3, all: 6 };
-/** One provider gets a warning from this many epochs on, if the lottery explains them with at most this chance. */
+/** A provider gets a warning if it misses at least `epochs` proofs, and bad luck is at most as likely as `chance`. */
 const WARNS = { epochs: 2, chance: 0.01 };
-/** A proof needs a leader that has it, so an epoch with fewer blocks isn't judged. */
+/** An epoch with fewer blocks isn't judged, because the proof may not have reached any of its leaders. */
 const LEAST_BLOCKS = 4;
-/** A calm network delivers at least this share of an epoch's messages. */
+/** A network without faults delivers at least this share of an epoch's messages. */
 const DELIVERED = 0.8;
 
 /** The judged epochs that a provider has served since its last proof. */
 interface Misses {
   readonly node: string;
   readonly epochs: readonly number[];
-  /** The probability that a healthy provider wins the lottery in none of them. */
+  /** The probability that a healthy provider loses the lottery in all of these epochs. */
   readonly chance: number;
   readonly atMs: number;
 }
 
-/** Each provider gets proofs of its activity into the chain. Otherwise it lapses. */
+/** Checks that each provider gets activity proofs into the chain. Without them, its declaration expires. */
 export function* providersStayActive(facts: Facts): Iterable<Finding> {
   const all = missesOf(facts);
   const never = neverActive(facts, all);
@@ -47,7 +47,7 @@ export function* providersSeemActive(facts: Facts): Iterable<Finding> {
 }
 
 function isProven(facts: Facts, { node, epochs, chance }: Misses): boolean {
-  // After a restart, a node may have lost its declaration's id with its disk, or its peers may not hear it.
+  // A restart excuses the node: it may have lost its declaration's id with its disk, or its peers may not hear it.
   const hasRestarted = facts.lives.some((life) => life.node === node && life.start > 1);
   return epochs.length >= FAILS.one && chance <= facts.falseAlarm / facts.plan.topology.nodes.length && !hasRestarted;
 }
@@ -67,7 +67,10 @@ function neverActive(facts: Facts, all: readonly Misses[]): Finding | null {
   return { kind: "providers-never-active", text, atMs: samples.at(-1)?.t ?? 0, fields: { chances } };
 }
 
-/** A withdrawal raises the nonce by one too. Since 0.4, the upper half of a nonce is the epoch of its declaration. */
+/**
+ * Returns true if the nonce shows an activity proof. A withdrawal also raises the nonce by one. Since release 0.4, the
+ * upper half of the nonce holds the epoch of the declaration.
+ */
 function hasProved({ nonce, withdrawn }: EventOf<"blend.seen">["providers"][number]): boolean {
   return nonce % 2 ** 32 > (withdrawn === null ? 0 : 1);
 }
@@ -91,7 +94,7 @@ function missesOf(facts: Facts): readonly Misses[] {
   });
   return facts.plan.topology.nodes.flatMap(({ name: node }) => {
     const own = samples.flatMap(({ providers }) => providers.filter(({ provider }) => provider === node));
-    // A provider's active epoch is the one whose block has its last proof.
+    // `active` is the epoch of the block that contains the provider's last proof.
     const since = own.filter(hasProved).reduce((latest, { active }) => Math.max(latest, active), 0);
     const until = own.reduce((first, { withdrawn }) => Math.min(first, withdrawn ?? Infinity), Infinity);
     const missed = calm.filter(
@@ -106,21 +109,21 @@ function missesOf(facts: Facts): readonly Misses[] {
   });
 }
 
-/** Returns true if nothing stood between a provider's work and a block of the epoch in which its proof is due. */
+/** Returns true if nothing could have kept a provider's proof out of the blocks of the epoch in which it is due. */
 function isCalm(facts: Facts, span: Span, due: number, inChain: ReadonlySet<string>): boolean {
   const { ofTip } = epochsOf(facts);
   const { kept = [], lost = [] } = Object.groupBy(
     [...facts.blocks.values()].filter(({ slot }) => ofTip(slot) === due),
     ({ block }) => (inChain.has(block) ? "kept" : "lost"),
   );
-  // A proof can get lost with its branch.
+  // A proof is lost if it was in a block of an abandoned branch.
   if (kept.length < LEAST_BLOCKS || lost.some(({ txs }) => txs.length > 0)) return false;
   return !facts.timeline.explains("lost-message", span) && !metBacklog(facts, span);
 }
 
 /**
- * A provider sends its proof 1/f slots into the epoch, and pays the least fee at its tip. If that tip is still of the
- * epoch before, and the price of storage rises, leaders drop the proof.
+ * Returns true if a provider knew the storage price when it sent its proof, 1/f slots into the epoch. It pays the
+ * minimum fee at its tip. If that tip is still in the previous epoch and the price rises, leaders drop the proof.
  */
 function knewPrice(facts: Facts, node: string, due: number): boolean {
   const { ofTip, start } = epochsOf(facts);
@@ -139,8 +142,9 @@ function knewPrice(facts: Facts, node: string, due: number): boolean {
 }
 
 /**
- * Each message that a provider unwraps gives it a token. The token wins if its hash differs from that of the next epoch's
- * nonce in few enough bits. Short epochs have few tokens, and a strict limit.
+ * Returns the probability that a provider earns no proof in an epoch. Each message that it unwraps gives it a token. A
+ * token wins if its hash is close enough to that of the next epoch's nonce. Short epochs have few tokens and a strict
+ * limit.
  */
 function chanceOfNoProof({ plan }: Facts, members: number): number {
   const tokens = members * Math.ceil((epochSlots(plan) * (plan.chain?.blend?.layers ?? 1)) / members);

@@ -40,7 +40,10 @@ export async function observeBlend(ctx: RunContext): Promise<void> {
   }
 }
 
-/** @param erred the starts and routes whose server error is already recorded */
+/**
+ * Asks a node for its Blend role and the declarations.
+ * @param erred the starts and routes whose server error is already recorded
+ */
 async function look(ctx: RunContext, { client, planned, start }: RunningNode, erred: Set<string>) {
   const { clock, events, nodeKind, plan, recorded = [], signal } = ctx;
   const askedAt = clock.now();
@@ -175,10 +178,10 @@ export function* requestsTakeEffect(facts: Facts): Iterable<Finding> {
   }
 }
 
-/** A leader fills its block while transactions wait. So the mempools have drained after this many with room in a row. */
+/** The mempools count as drained after this many blocks in a row that weren't full. */
 const DRAINED_BLOCKS = 3;
 
-/** Returns true if the transactions of a burst may have been waiting at some time of a period. */
+/** Returns true if transactions of a burst may have been pending during this period. */
 export function metBacklog(facts: Facts, { from, to }: Span): boolean {
   const bursts = facts.all("operation.started").filter(({ kind, t }) => t <= to && isBurst(kind));
   return bursts.some(({ n, t }) => {

@@ -18,7 +18,9 @@ const MOST_NODES = 8;
 const LOOK_MS = 250;
 /** A stream that broke while its node ran on is opened again after this time. */
 const REOPEN_MS = 5_000;
-/** Each line becomes an event, so a stream is given up after this many that repeat a block or name an unknown one. */
+/**
+ * A stream is closed after this many lines with a repeated or unknown block, because each line is stored as an event.
+ */
 const MOST_ODD_LINES = 1_000;
 
 /** What observing and collecting share. */
@@ -96,7 +98,7 @@ async function followFinals(ctx: RunContext, watch: Watch, name: string): Promis
   }
 }
 
-/** Records one connection to a node's stream, until it breaks or floods. */
+/** Records a node's stream of final blocks, until the connection breaks or sends too many bad lines. */
 async function readFinals({ events, feed, signal: over }: RunContext, { auditor, streamed }: Watch, node: RunningNode) {
   const closing = new AbortController();
   const signal = AbortSignal.any([over, closing.signal]);

@@ -86,7 +86,7 @@ function usesOf({ all, blocks, protocol }: Facts): ReadonlyMap<HeaderId, Use> {
     const parent = blocks.get(seen.parent);
     let use: Use = { ...(uses.get(seen.parent) ?? (seen.height === 1 ? UNUSED : UNKNOWN)), factors: [] };
     const ended = parent || seen.height === 1 ? epochOf(seen) - epochOf(parent) : 0;
-    // Each empty epoch halves the average, so this ends soon even if a block claims an absurd slot.
+    // Each empty epoch halves the average, so the loop ends soon even if a block claims a huge slot.
     for (let i = 0; i < ended && use.bytes[1] + use.averageBytes[1] > 0; i++) use = endEpoch(use);
     const { gas = null, bytes = null } = used.get(seen.block) ?? {};
     const ownGas = gas === null ? ANY_GAS : ([gas, gas] as const);

@@ -1,16 +1,19 @@
-/** The runner helps real nodes in two ways. Each repair is counted, so that it hides no fault. */
+/**
+ * Reports the runner's two workarounds for real nodes: redialling peers and retrying wallets. Otherwise they could hide
+ * bugs.
+ */
 
 import { findWindow } from "../../evidence/folds/window.ts";
 import { atTime } from "../../evidence/text.ts";
 import type { Finding } from "../../model/verdict.ts";
 import { breach, type Facts, moves } from "./facts.ts";
 
-/** Both nodes have dropped a dead connection this long after a fault, in ms. */
+/** Both nodes drop a dead connection within this time after a fault, in ms. */
 const DROPPED_MS = 60_000;
 /** The run sees a node's new tip within this time, in ms. */
 const SEEN_MS = 3_000;
 
-/** Two neighbours stay connected while no fault comes between them. */
+/** Checks that two neighbours stay connected unless a fault separates them. */
 export function* peersStayConnected(facts: Facts): Iterable<Finding> {
   const search = findWindow(facts.events);
   if (!("window" in search)) return;
@@ -23,7 +26,7 @@ export function* peersStayConnected(facts: Facts): Iterable<Finding> {
   }
 }
 
-/** A wallet tells a balance when it is first asked. */
+/** Checks that a wallet reports a balance on the first request. */
 export function* walletsAnswerAtOnce(facts: Facts): Iterable<Finding> {
   for (const late of facts.all("wallet.behind")) {
     const own = facts.lives.filter(({ node }) => node === late.node).flatMap((life) => [...moves(life)]);

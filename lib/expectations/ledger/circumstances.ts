@@ -102,7 +102,7 @@ export class Circumstances {
     return (this.#blocks.get(height) ?? []).filter(({ block }) => block !== id);
   }
 
-  /** Returns true if a node took a block as its tip, and no rival grew a longer branch that it could have changed to. */
+  /** Returns true if a node had this block as its tip, and no competing branch grew longer. */
   stayedOn(node: string, { id, height }: BlockPlace): boolean {
     const above = this.#blocks.get(height + 1) ?? [];
     return this.#tips.get(id)?.has(node) === true && above.every(({ parent }) => parent === id);

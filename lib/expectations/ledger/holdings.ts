@@ -36,18 +36,18 @@ export async function compareHoldings(visit: Visit, account: Account): Promise<C
 }
 
 /**
- * Asks about blocks at which one of these keys had other notes than now: the newest, and one of all whose ledger the node
- * keeps. The node must be right about them at its tip.
+ * Compares a node's answers about older blocks at which one of these keys had different notes. It asks about the newest
+ * such block and a random one. Call it only if the node's answers for its tip are right.
  */
 export async function compareOlderHoldings(visit: Visit, accounts: readonly Account[]): Promise<Finding | null> {
   const { reader, options, state, line, finalHeight } = visit;
-  // A block may become final, and lose its ledger, during the visit.
+  // Skip the blocks that may become final during this check, because the node then drops their ledger state.
   const kept = line.slice(1).filter(({ block }) => finalHeight === 0 || block.height > finalHeight + 2);
   const questions = kept.flatMap((older) => {
     const account = accounts.find(({ key }) => notesOf(older, key) !== notesOf(state, key));
     return account ? { older, account } : [];
   });
-  // The tip's id is as good as a draw.
+  // The tip's id serves as a random number.
   const drawn = Number.parseInt(state.block.id.slice(0, 6), 16) % questions.length;
   for (const { older, account } of questions.filter((_, index) => index === 0 || index === drawn)) {
     const { id } = older.block;

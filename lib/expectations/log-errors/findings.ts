@@ -43,13 +43,13 @@ export function errorFinding(group: Group, active: FaultsAt): Finding {
   };
 }
 
-/** A usual error stands out on a node that logs it at least this often, and this many times as often as any other. */
+/** A usual error is reported if one node logs it at least `count` times, and `factor` times as often as any other. */
 const STANDS_OUT = { count: 20, factor: 10 };
 
 /** Returns a finding if one node logs a usual error far more often than the others, while no fault explains it. */
 export function frequentFinding({ usual, calmCounts = {}, message }: Group, nodes: number): Finding[] {
   const [[node, count] = ["", 0], [, next] = ["", 0]] = Object.entries(calmCounts).sort(([, a], [, b]) => b - a);
-  // Of two nodes, one may simply make most of the blocks.
+  // This needs three nodes, because one of two nodes may simply make most of the blocks.
   if (nodes < 3 || count < STANDS_OUT.count || count < STANDS_OUT.factor * next) return [];
   const others = next === 0 ? "no other node did" : `no other node more than ${counted(next, "time")}`;
   const text = `${node} logged the usual error "${usual}" ${count} times without a fault, and ${others}: ${message}`;

@@ -66,7 +66,7 @@ class Errors {
   readonly #cut: string[] = [];
   /** The lines in which a node lacks a transaction of its own chain. */
   readonly #ofOwnTx = new WeakSet<Complaint>();
-  /** The lines in which a service ended while its node ran on. */
+  /** The log lines that report the end of a service while its node kept running. */
   readonly #ofEndedService = new WeakSet<Complaint>();
   /** The usual errors that no fault explains. */
   readonly #calmGroups = new Map<string, LineGroup>();

@@ -1,8 +1,8 @@
-/** Turns an answer of a node into facts that two builds can share. */
+/** Reduces a node's answer to facts that can be compared between two builds. */
 
 import type { Fact } from "../../search/observed.ts";
 
-/** Ids, addresses and numbers as keys are data, and no fields. */
+/** Matches object keys that are data rather than field names: ids, addresses and numbers. */
 const DATA_KEY = /^\d|^[\da-f]{16}|^.{40}/;
 const MOST_DEPTH = 8;
 const MOST_ITEMS = 20;
@@ -11,7 +11,7 @@ export const FIELD_SEPARATOR = ", ";
 /** Returns the fields of each object in an answer, the type of each value, and the values that may be constants. */
 export function factsOfAnswer(route: string, answer: unknown): Fact[] {
   const walk = (part: unknown, path: readonly string[]): Fact[] => {
-    // A field that may be absent says nothing while it is.
+    // Skip null values, because they don't show the type of an optional field.
     if (part === null || path.length > MOST_DEPTH) return [];
     const subject = `${route} ${path.join(".")}`.trim();
     const type: Fact = { topic: "type", subject, value: Array.isArray(part) ? "list" : typeof part };

@@ -1,4 +1,4 @@
-/** Says which of the lines that differ from the old build no run has reached. */
+/** Reports the lines that have changed since the old build and that no run has executed. */
 
 import * as v from "valibot";
 import { counted } from "../../evidence/text.ts";
@@ -9,13 +9,13 @@ import { unrunText } from "../../report/lines-rows.ts";
 import type { Exploration } from "../exploring.ts";
 import type { Comparison } from "./comparison.ts";
 
-/** Null if the new build counts its lines, but the sources of a build are missing. */
+/** The execution count of each changed line. Null if the sources of either build are missing. */
 export const ChangedCodeSchema = v.nullable(
   v.array(v.object({ file: v.string(), counts: v.array(v.tuple([v.number(), v.number()])) })),
 );
 export type ChangedCode = v.InferOutput<typeof ChangedCodeSchema>;
 
-/** Returns undefined if the new build is none of those that have counted their lines. */
+/** Returns the execution counts of the changed lines; undefined if the new build has no coverage instrumentation. */
 export async function changedCode(
   { builds, identities }: Pick<Comparison, "builds" | "identities">,
   counting: readonly Lcov[],
@@ -43,7 +43,7 @@ function oldSources({ builds, identities }: Pick<Comparison, "builds" | "identit
   return source?.type === "checkout" ? { checkout: source.name } : { revision };
 }
 
-/** Adds up what shards have counted. They have the same builds, and so the same changes. */
+/** Adds up the line counts of shards. All shards use the same builds, so they have the same changed lines. */
 export function joinChangedCode(all: readonly (ChangedCode | undefined)[]): ChangedCode | undefined {
   const known = all.filter((one) => one !== undefined && one !== null);
   const sum = (part: number, i: number) => known.reduce((total, one) => total + (one[part]?.counts[i]?.[1] ?? 0), 0);

@@ -1,4 +1,6 @@
-/** Tries on the old build what a search finds in the new one. Its runs take turns with the trials. */
+/**
+ * Checks whether the old build also shows what a search finds in the new build. These runs alternate with the trials.
+ */
 
 import { digestOf } from "../../core/canonical-json.ts";
 import { CodedError } from "../../core/errors.ts";
@@ -24,33 +26,33 @@ import { Together, WAYS } from "./together.ts";
 
 type Options = Omit<ExploreOptions, "companion">;
 
-/** One run that the comparison wants. Those of a lower rank come first. */
+/** A run that the comparison needs. Lower ranks run first. */
 interface Task {
   readonly experiment: Experiment;
   readonly side: Side;
   readonly rank: number;
 }
 
-/** The verdict depends on the first three. The last ones get only spare turns. */
+/** The priorities of runs. The verdict depends on the first three. The others run only when there is time left. */
 const RANK = { promising: 0, together: 1, stubborn: 2, difference: 3, extra: 4, spare: 5 } as const;
-/** After a trial, its lane makes this many runs beside the promising ones, so that the search goes on. */
+/** After each trial, a worker makes at most this many runs of lower priority than `promising`, and then searches on. */
 const TURNS = 2;
 const WANTED_PAIRS = 8;
 const MIXED_EVERY = 3;
-/** A finding of the calm network has this number of a trial. */
+/** The trial number for findings from the scenario without traffic and faults. */
 const CALM_TRIAL = 0;
-/** This share of the budget is kept for the questions that are still open. */
+/** This share of the time budget is reserved for deciding whether the remaining findings are new. */
 const LAST_SHARE = 0.25;
 
 export class Comparison implements Companion {
   readonly builds: Builds;
   readonly knownFaults: readonly KnownFault[];
-  /** What each side has shown in any scenario. That of the old build begins with earlier searches. */
+  /** The signs that each build has shown in any scenario. The old build's signs include those of earlier searches. */
   readonly shown: Record<Side, Shown> = { new: new Shown(), old: new Shown(), mixed: new Shown() };
   readonly identities: Partial<Record<Side, Observed["build"]>> = {};
   readonly pairs: Pair[] = [];
   readonly runs: Record<Side, number> = { new: 0, old: 0, mixed: 0 };
-  /** Null if another shard mixes the builds, or if they are the same. */
+  /** The test of both builds in one network. Null if another shard runs it, or if the builds are identical. */
   together: Together | null = null;
   readonly #options: Options;
   readonly #accept: readonly string[];
@@ -64,7 +66,11 @@ export class Comparison implements Companion {
   #digest: string | undefined;
   #findings: Findings | undefined;
 
-  /** @param accept the names of the changes that are meant @throws CodedError NR-HOST-WRITE */
+  /**
+   * Prepares a comparison.
+   * @param accept the names of intended changes
+   * @throws CodedError NR-HOST-WRITE
+   */
   constructor(builds: Builds, options: Options, accept: readonly string[] = []) {
     const { space, setting, saved } = options;
     this.builds = builds;
@@ -76,7 +82,10 @@ export class Comparison implements Companion {
     this.#memory = new OldBuilds(saved);
   }
 
-  /** Runs a calm network of each build. @throws CodedError NR-NODE-PROGRAM, RefusedPlan */
+  /**
+   * Runs each build without traffic and faults.
+   * @throws CodedError NR-NODE-PROGRAM, RefusedPlan
+   */
   async begin(): Promise<void> {
     const { session, jobs, shard } = this.#options;
     session.status = () => "trying whether both builds start";
@@ -101,7 +110,7 @@ export class Comparison implements Companion {
     for (const [side, { run }] of trials) this.identities[side] = run?.observed?.build ?? null;
     const { old, new: mine } = this.identities;
     if (old) {
-      // Another nomos-run may give the same bug another name.
+      // The digest includes the version of nomos-run, because another version may name the same bug differently.
       this.#digest = digestOf([BUILD, old.sha256 ?? "", old.version, this.builds.old.embeddedPatch ?? {}]);
       this.shown.old = this.#memory.recall(this.#digest);
     }
@@ -113,7 +122,7 @@ export class Comparison implements Companion {
 
   afterSaved(runs: readonly SavedRun[], findings: Findings): void {
     const options = this.#options;
-    // Only now do the findings know whether a saved file stands for a bug of the calm network.
+    // Add the bugs of the first, fault-free runs only now, when it is known whether a saved file already covers them.
     this.#findings = findings;
     for (const { trial } of this.#calm.looks.new) if (findings.isNew(trial)) findings.add(trial, CALM_TRIAL);
     for (const { path, trial, bugs } of runs) {
@@ -124,7 +133,7 @@ export class Comparison implements Companion {
         (ran) => savedRun(path, ran, options).trial,
       );
       const look = this.#record(experiment, "new", trial);
-      // A bug that the file no longer shows is fixed only if the old build still has it.
+      // If the saved file no longer shows its bug, run it on the old build to confirm that the new build fixed it.
       if (bugs.some((bug) => !look.shown.has(findingNamed(bug))))
         this.#extras.push({ experiment, side: "old", rank: RANK.difference });
     }
@@ -147,7 +156,7 @@ export class Comparison implements Companion {
     }
   }
 
-  /** Returns a trial's scenario with both builds, in a way that is known to work. */
+  /** Returns a trial's scenario as a mixed network or an upgrade, if these builds are known to support that. */
   #mixedFormOf({ document }: NonNullable<Trial["run"]>): Experiment | null {
     const works = (way: (typeof WAYS)[number]) => this.together?.standingOf(way).is === "working";
     if (!works("mixed network") || document.snapshot !== undefined) return null;
@@ -165,7 +174,7 @@ export class Comparison implements Companion {
     if (!this.#options.untilFailure) return false;
     const { questions } = this;
     const accepted = questions.filter(({ sign }) => isAccepted(nameOf(sign), this.#accept));
-    // The outcome may list the other failures of a run under its accepted one.
+    // Ignore the other failures of a run with an accepted failure, because they may be its symptoms.
     const follows = ({ sign, first }: Question) =>
       sign.failure && accepted.some((one) => one.sign.failure && one.first === first);
     return questions.some((one) => one.isNew && !accepted.includes(one) && !follows(one));
@@ -177,7 +186,7 @@ export class Comparison implements Companion {
     return question ? this.#isShared(question) : this.shown.old.has(sign);
   }
 
-  /** Answers the open questions, until the budget ends. */
+  /** Makes runs to decide which findings are new, until the budget ends. */
   async settle(): Promise<void> {
     const { session, jobs, budgetMs } = this.#options;
     const leftMs = budgetMs - 1_000 * session.seconds;
@@ -195,13 +204,13 @@ export class Comparison implements Companion {
     });
   }
 
-  /** Shrinking a new finding is worth more than a difference, if both must share the rest of the budget. */
+  /** The last rank that still gets runs. If shrinking needs the remaining budget, mere differences get none. */
   get #lastRank(): number {
     const mustShare = this.#options.shrinkMs === undefined && (this.#findings?.unshrunk.length ?? 0) > 0;
     return mustShare ? RANK.stubborn : RANK.extra;
   }
 
-  /** The questions whose sign the other build has shown too. */
+  /** The questions about signs that both builds have shown. */
   get shared(): readonly Question[] {
     return [...this.#questions.values()].filter((one) => one.side === "new" && this.#isShared(one));
   }
@@ -211,12 +220,15 @@ export class Comparison implements Companion {
     return this.shown[control].has(sign) && !(control === "old" && hasManyCauses(sign));
   }
 
-  /** A break is said once, without all that follows from it. */
+  /** Returns true if a sign results from an incompatibility between the builds, which is reported only once. */
   #followsBreak({ side, experiment, first }: Question): boolean {
     return side === "mixed" && this.together?.speaksFor(experiment, first) === true;
   }
 
-  /** The questions whose sign only one side has shown so far. The new build alone explains a sign of both together. */
+  /**
+   * The questions about signs that only one side has shown. A mixed network's sign is omitted if the new build has it
+   * too.
+   */
   get questions(): readonly Question[] {
     const isAlone = (one: Question) => !this.#isShared(one) && (one.side !== "mixed" || !this.shown.new.has(one.sign));
     return [...this.#questions.values()].filter((one) => isAlone(one) && !one.isNoise && !this.#followsBreak(one));
@@ -234,7 +246,7 @@ export class Comparison implements Companion {
     });
     const isUseful = ({ rank }: Task) => rank !== RANK.extra || this.pairs.length < WANTED_PAIRS;
     this.#extras = this.#extras.filter((task) => task.experiment.begun(task.side) === 0 && isUseful(task));
-    // A stubborn question must not take all turns from the others.
+    // Lower the priority of a rarely repeating sign with each run, so that it doesn't starve the others.
     const order = ({ rank, experiment, side }: Task) =>
       rank + (rank === RANK.stubborn ? experiment.begun(side) / 2 : 0);
     const tasks = [...asked, ...mixing, ...this.#extras].filter(({ rank }) => rank <= lastRank);
@@ -259,7 +271,9 @@ export class Comparison implements Companion {
     await making.finally(() => this.#underWay.delete(making));
   }
 
-  /** Keeps the folder of the first run that shows a failure of the new build, or of both together. */
+  /**
+   * Returns a predicate that keeps the folder of the first run with each failure of the new build or a mixed network.
+   */
   #keeps(experiment: Experiment, side: Side): (trial: Trial) => boolean {
     return (trial) => {
       if (side === "new") return experiment.number !== undefined && this.#findings?.isNew(trial) === true;
@@ -289,9 +303,10 @@ export class Comparison implements Companion {
     for (const sign of look.signs) this.shown[side].add(nameOf(sign), sign.value);
     if (side === "old" && this.#digest) this.#memory.add(this.#digest, look);
     for (const sign of look.signs) {
-      // A changed value is one question, and the answers of a mixed network may come from either build.
+      // Take values only from the new build: one question covers a change, and a mixed network answers with either
+      // build.
       if (side !== "new" && sign.value !== "") continue;
-      // The new build never runs the control of a mixed scenario.
+      // Skip the control run of a mixed scenario, because the new build never runs it for comparison.
       if (side === "old" && experiment.looks.mixed.length > 0) continue;
       const key = keyOf(side, sign);
       const earlier = this.#questions.get(key);
@@ -317,7 +332,7 @@ function figuresOf(look: Look | undefined): Pair["old"] | undefined {
   return look?.wasJudged && !look.hasEndedEarly ? look.trial.run?.observed?.figures : undefined;
 }
 
-/** Returns true if the scenario of a question doesn't show its sign again, so that another one may do better. */
+/** Returns true if a question's scenario fails to reproduce its sign, so that another scenario should be tried. */
 function isFruitless(question: Question): boolean {
   const { repeats, hits } = question.counts;
   return hits === 0 && (repeats >= 2 || (question.wanted === null && question.experiment.looks.old.length >= 3));

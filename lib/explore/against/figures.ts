@@ -3,7 +3,9 @@
 import { meanOf, squaresOf, studentTail } from "../../core/statistics/student.ts";
 import { NOISE_CHANCE } from "../../report/comparison.ts";
 
-/** `least` is added to both values, so that a step from nothing to very little is no large change. */
+/**
+ * The compared figures. `least` is added to both values, so that a rise from zero to very little gives a small ratio.
+ */
 const FIGURES = {
   "CPU per block": { unit: " ms", least: 1 },
   memory: { unit: " MiB", least: 1 },
@@ -23,7 +25,7 @@ export interface Pair {
 export const FEWEST_PAIRS = 4;
 /** A few runs can agree closely by luck, so the test assumes at least this deviation between pairs. */
 const LEAST_NOISE = 0.05;
-/** Two builds of the same source can differ by less than this factor. */
+/** Changes below this factor are ignored, because two builds of the same source can differ that much. */
 const LEAST_FACTOR = 1.2;
 
 export interface FigureChange {
@@ -37,7 +39,7 @@ export interface FigureChange {
   readonly outcome: "differs" | "within noise" | "too few runs";
 }
 
-/** Applies a two-sided t-test to the logarithms of the ratios. The figures share the probability of a false alarm. */
+/** Applies a two-sided t-test to the log ratios. The false-alarm probability is divided among the figures. */
 export function compareFigures(all: readonly Pair[]): FigureChange[] {
   const figures = Object.entries(FIGURES);
   return figures.flatMap(([name, { unit, least }]) => {

@@ -10,10 +10,13 @@ import type { Source } from "../../plan/written.ts";
 export const OLD_NAME = "old";
 
 const RELEASE = /^v?(\d+\.\d+\.\d+(?:-[\w.]+)?)$/;
-/** An image needs its tag or digest, or a misspelt path would be taken for one. */
+/** An image name must have a tag or digest. Otherwise a misspelt path would be taken for an image. */
 const IMAGE = /^[a-z\d][\w.:/-]*(?::\w[\w.-]*|@sha256:[\da-f]{64})$/;
 
-/** What exists on this machine comes first. @throws CodedError NR-CLI-VALUE */
+/**
+ * Parses the value of `--against`. An existing path wins over a release or an image.
+ * @throws CodedError NR-CLI-VALUE
+ */
 export function oldBuildNamed(written: string, folder: string): Source {
   const path = resolve(folder, written);
   const found = written === "" ? null : attempt(() => statSync(path));

@@ -1,4 +1,4 @@
-/** Remembers what old builds have shown. The base of pull requests changes seldom, so most questions have an answer. */
+/** Caches the results of old builds. The base of pull requests seldom changes, so this saves most of their runs. */
 
 import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -14,7 +14,7 @@ const MOST_BUILDS = 4;
 
 const schema = v.object({
   "nomos-run": v.literal("old builds 1"),
-  /** The values of each sign by its name, for each digest. The build that was used last comes last. */
+  /** Maps each build's digest to its signs and their values. The most recently used build comes last. */
   builds: v.record(v.string(), v.record(v.string(), v.array(v.string()))),
 });
 
@@ -22,7 +22,10 @@ export class OldBuilds {
   readonly #folder: string;
   readonly #path: string;
 
-  /** @throws CodedError NR-HOST-WRITE if another file has its name */
+  /**
+   * Opens the cache in a folder.
+   * @throws CodedError NR-HOST-WRITE if an unrelated file has the cache's name
+   */
   constructor(folder: string) {
     this.#folder = folder;
     this.#path = replaceable(join(folder, OLD_BUILDS_FILE), (text) => v.is(schema, jsonOrNull(text)));
@@ -35,7 +38,7 @@ export class OldBuilds {
     return shown;
   }
 
-  /** Stores what a run has shown, without lateness, which the machine may have caused, and values, which may be noise. */
+  /** Stores the signs of a run. It omits delays, which the machine may have caused, and values, which may be noise. */
   add(digest: string, { signs }: Look): void {
     const shown = this.recall(digest);
     const lasting = signs.filter(({ topic, failure }) => topic !== "value" && failure?.trace?.role !== "symptom");

@@ -1,4 +1,4 @@
-/** Watches a run of a comparison in its worker. It judges nothing, and records no events. */
+/** Measures a run in its worker, for a comparison of builds. It judges nothing and records no events. */
 
 import { ZERO_ID } from "../../chain/types.ts";
 import { CodedError } from "../../core/errors.ts";
@@ -18,13 +18,13 @@ import { factsOfAnswer } from "./answers.ts";
 import type { FigureName } from "./figures.ts";
 
 const ANSWER_MS = 5_000;
-/** Fewer blocks say too little about the cost of one. */
+/** The cost per block is measured only over at least this many blocks. */
 const FEWEST_BLOCKS = 5;
 
 interface Look {
   readonly height: number;
   readonly slot: number;
-  /** By node and start, so that no two processes are compared. */
+  /** The resource usage by node and start, so that samples from different processes are never compared. */
   readonly usage: ReadonlyMap<string, ProcessUsage>;
 }
 
@@ -74,7 +74,7 @@ async function look({ cluster, feed }: RunContext): Promise<Look> {
   return { height, slot, usage };
 }
 
-/** A figure that the backend can't measure is NaN. */
+/** Returns the costs between two samples. A figure that the backend can't measure is NaN. */
 function costsBetween(first: Look, last: Look): Partial<Record<FigureName, number>> {
   const blocks = last.height - first.height;
   if (blocks < FEWEST_BLOCKS) return {};
@@ -92,7 +92,7 @@ function costsBetween(first: Look, last: Look): Partial<Record<FigureName, numbe
   };
 }
 
-/** Sends one node the plain request of each route that only reads. */
+/** Sends one node the unmodified sample request of each GET route. */
 async function askRoutes(ctx: RunContext): Promise<Fact[]> {
   const { cluster, nodeKind, signal } = ctx;
   const [node] = cluster.running();
@@ -112,7 +112,7 @@ async function askRoutes(ctx: RunContext): Promise<Fact[]> {
       if (status < 300) facts.push(...factsOfAnswer(routeName(route), answer));
     } catch (thrown) {
       if (signal.aborted || !(thrown instanceof CodedError)) throw thrown;
-      // The checks judge a node that doesn't answer. Each further route would only wait as long.
+      // Stop here, because each further route would time out too. The checks report a node that doesn't answer.
       if (thrown.code === "NR-NODE-TIMEOUT") break;
     }
   }
@@ -132,7 +132,7 @@ function factsIn(events: readonly RunEvent[]): Fact[] {
       return flaw ? [{ topic: "flaw", subject: operation ? `${flaw} in ${operation}` : flaw, value }] : [];
     }
     if (event.type !== "log.read") return [];
-    // Any other error is a lead.
+    // Only usual errors become facts. Other errors are reported as leads.
     return event.groups.flatMap(({ usual }) => (usual ? { topic: "error", subject: usual, value: "" } : []));
   });
 }

@@ -13,26 +13,28 @@ import type { Question } from "./question.ts";
 import { findingNamed, hasManyCauses, isAccepted, isFault, nameOf } from "./signs.ts";
 import { WAYS, type Way } from "./together.ts";
 
-/** If shards disagree, the earlier state holds. `unconfirmed` is a difference that too few runs have shown. */
+/**
+ * The states of an entry. If shards disagree, the one listed first wins. `unconfirmed` means too few runs showed it.
+ */
 const STATES = ["accepted", "in both", "new", "undecided", "open lead", "fixed", "differs", "unconfirmed"] as const;
 export type State = (typeof STATES)[number];
 
-/** The reason of an inconclusive run can name many checks. */
+/** The reason for an inconclusive run is cut to this length, because it can name many checks. */
 const REASON_CHARACTERS = 200;
 
 const EntrySchema = v.object({
   state: v.picklist(STATES),
-  /** The name by which a project accepts it. */
+  /** The name that `--accept` takes for this entry. */
   name: v.string(),
-  /** What happens, if the name doesn't say that. */
+  /** A description, if the name isn't enough. */
   what: v.optional(v.string()),
-  /** The runs that its state rests on, in words. */
+  /** A sentence about the runs that support the state. */
   evidence: v.optional(v.string()),
-  /** Its page or its run folder. */
+  /** The path of the finding's page or run folder. */
   path: v.optional(v.string()),
-  /** Set if `in both` rests on the table of known faults, or on a sign with many causes. Other shards overrule that. */
+  /** Set if `in both` is only presumed from known faults or a sign with many causes. Other shards can overrule it. */
   isWeak: v.optional(v.boolean()),
-  /** Set if a stranger could do harm with it, or if that is still open. */
+  /** Set if an attacker could exploit the bug, or if that isn't ruled out yet. */
   isPrivate: v.optional(v.boolean()),
 });
 export type Entry = v.InferOutput<typeof EntrySchema>;
@@ -43,20 +45,20 @@ export const OutcomeSchema = v.object({
   against: v.string(),
   builds: v.object({ old: v.string(), new: v.string() }),
   accept: v.array(v.string()),
-  /** All but the figures, which follow from `pairs`. */
+  /** All entries except those for figures, which are computed from `pairs`. */
   entries: v.array(EntrySchema),
   pairs: v.array(v.object({ old: figures, new: figures })),
   /** The ways in which both builds have worked together. */
   together: v.array(v.string()),
-  /** The runs beside the trials. */
+  /** The number of runs in addition to the trials. */
   runs: v.object({ old: v.number(), new: v.number(), mixed: v.number() }),
-  /** The answers of the new build that the old one was never asked for. */
+  /** The number of the new build's answers that weren't compared with the old build. */
   uncompared: v.number(),
   /** How often each changed line has run. Absent unless the new build counts its lines. */
   changed: v.optional(ChangedCodeSchema),
   /** Set if the search was interrupted, or had an error. */
   trouble: v.nullable(v.object({ verdict: v.picklist(VERDICTS_WORST_FIRST), why: v.string() })),
-  /** Why the search says too little, whatever it has found. */
+  /** The reasons why the search is inconclusive, regardless of its findings. */
   doubts: v.array(v.string()),
 });
 export type Outcome = v.InferOutput<typeof OutcomeSchema>;
@@ -64,7 +66,7 @@ export type Outcome = v.InferOutput<typeof OutcomeSchema>;
 interface Surroundings {
   readonly against: string;
   readonly accept: readonly string[];
-  /** How the new build differs from what nomos-run assumes, and the old one doesn't. */
+  /** The assumptions of nomos-run that only the new build breaks, each with the difference. */
   readonly assumptions: Readonly<Record<string, string>>;
   readonly changed?: ChangedCode | undefined;
   readonly isInterrupted: boolean;
@@ -122,7 +124,7 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
   };
 }
 
-/** Returns null if a question isn't worth a line. */
+/** Returns the state to report for a question; null if it isn't worth reporting. */
 function stateOf({ side, sign, isNew, isDecisive, isConfirmed, isPresumedOld, counts }: Question): State | null {
   if (isNew) return "new";
   if (isDecisive) return "undecided";
@@ -136,7 +138,7 @@ function findingOf({ sign }: Question, { failures }: ExploreResult) {
   return sign.failure && failures.find(({ bug }) => findingNamed(bug).subject === sign.subject);
 }
 
-/** Returns true if the page of a new finding lists this failure, so that one line stands for both. */
+/** Returns true if this failure is a symptom on the page of a new finding, so that it needs no entry of its own. */
 function isSymptom(question: Question, all: readonly Question[], search: ExploreResult): boolean {
   const isLead = (other: Question) => other.isNew && other.first === question.first && findingOf(other, search);
   return question.sign.failure !== undefined && !findingOf(question, search) && all.some(isLead);
@@ -177,7 +179,9 @@ function describe(
   };
 }
 
-/** Only shrinking tells whether a stranger's traffic causes a crash or a standstill. */
+/**
+ * Returns true if an attacker might trigger a failure. That is assumed for a crash or standstill until it is shrunk.
+ */
 function mayBeAttack(question: Question, search: ExploreResult): boolean {
   const { failure } = question.sign;
   if (!failure) return false;
@@ -206,7 +210,7 @@ function distinct(entries: readonly Entry[]): Entry[] {
   return sorted.filter((entry, i) => sorted.findIndex(({ name }) => name === entry.name) === i);
 }
 
-/** Returns all entries by their state, with the figures and with what the project accepts. */
+/** Groups all entries by state, including the changed figures and the accepted changes. */
 export function entriesOf({ entries, pairs, accept }: Outcome): Record<State, Entry[]> {
   const changed = compareFigures(pairs)
     .filter(({ outcome }) => outcome === "differs")
@@ -225,7 +229,9 @@ export function entriesOf({ entries, pairs, accept }: Outcome): Record<State, En
   return Object.fromEntries(byState);
 }
 
-/** Joins the outcomes of shards. What one of them saw on the old build is old for all, unless that is weak. */
+/**
+ * Merges the outcomes of shards. A bug counts as old if any shard saw it on the old build, unless its entry `isWeak`.
+ */
 export function joinOutcomes([first, ...others]: readonly [Outcome, ...Outcome[]]): Outcome {
   const all = [first, ...others];
   const sum = (count: (one: Outcome) => number) => all.reduce((total, one) => total + count(one), 0);
@@ -249,7 +255,10 @@ interface Ending {
 
 const MOST_NAMED = 3;
 
-/** @param named gives an entry its words in the verdict's line */
+/**
+ * Returns the verdict of a comparison.
+ * @param named returns the text for an entry in the verdict's line
+ */
 export function comparedVerdict(outcome: Outcome, named = ({ name }: Entry) => name): Ending {
   const { trouble } = outcome;
   const entries = entriesOf(outcome);

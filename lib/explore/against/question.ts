@@ -13,9 +13,9 @@ export class Experiment {
   readonly looks: Readonly<Record<Side, Look[]>> = { new: [], old: [], mixed: [] };
   readonly running: Record<Side, number> = { new: 0, old: 0, mixed: 0 };
   readonly jobFor: (side: Side) => Job;
-  /** The number of the trial that drew it. Absent if a finding can't be saved from its runs. */
+  /** The number of the trial that generated the scenario. Absent if a finding can't be saved from its runs. */
   readonly number: number | undefined;
-  /** Gives the failures of a saved file the names that the search knows them by. */
+  /** Renames the failures of a saved file to the names that the search uses for them. */
   readonly renamed: (trial: Trial) => Trial;
 
   constructor(jobFor: (side: Side) => Job, number?: number, renamed = (trial: Trial) => trial) {
@@ -30,27 +30,29 @@ export class Experiment {
 }
 
 /**
- * A sign belongs to one build if equal builds would give its counts less often than this. After a repeat has missed it,
- * each further run is another try, so the limit is lower. Together they err in less than 1 % of the questions.
+ * The significance levels for blaming one build. `always` applies if every repeat showed the sign. `sometimes` is
+ * stricter, because the test is then repeated after each run. Together they give an error rate below 1 %.
  */
 const MOST_CHANCE = { always: 0.005, sometimes: 0.001 };
-/** A question stays open after this many runs on one side. A fault is worth more of them than a difference. */
+/** A question is left undecided after this many runs of one build. A fault gets more runs than a mere difference. */
 const MOST_RUNS = { fault: 30, difference: 6 };
 /** A build that had no chance to show a sign in this many runs probably can't run the scenario. */
 const MOST_BLIND = { fault: 3, difference: 1 };
-/** A fault is too rare to repeat if this many repeats have all missed it. */
+/** A fault counts as too rare to reproduce after this many repeats without it. */
 const MISSED_REPEATS = 3;
 const RATES = Array.from({ length: 99 }, (_, i) => (i + 1) / 100);
 
 interface Counts {
-  /** The repeats on the side that showed the sign, and those that showed it again. The first run doesn't count. */
+  /**
+   * The number of repeats on the build that showed the sign, and how many showed it again. The first run isn't counted.
+   */
   readonly repeats: number;
   readonly hits: number;
-  /** The runs of the other side that didn't show it. */
+  /** The number of runs of the other build that didn't show the sign. */
   readonly controls: number;
 }
 
-/** Returns true if no rate that both sides share makes these counts likely. */
+/** Returns true if these counts are unlikely for every rate that both builds could have in common. */
 function isBeyondChance({ repeats, hits, controls }: Counts): boolean {
   const most = hits === repeats ? MOST_CHANCE.always : MOST_CHANCE.sometimes;
   return hits > 0 && RATES.every((rate) => binomialAtLeast(repeats, rate, hits) * (1 - rate) ** controls < most);
@@ -58,14 +60,17 @@ function isBeyondChance({ repeats, hits, controls }: Counts): boolean {
 
 export class Question {
   readonly sign: Sign;
-  /** The side that showed the sign, and the one that is asked for it. */
+  /** The build that showed the sign, and the build that it is compared with. */
   readonly side: Side;
   readonly control: Side;
   readonly experiment: Experiment;
   readonly first: Look;
   readonly #mayBeOld: () => boolean;
 
-  /** @param mayBeOld returns true if the table of known faults, or another scenario, says that the old build has it */
+  /**
+   * Opens the question whether only one build shows a sign.
+   * @param mayBeOld returns true if the table of known faults, or another scenario, says that the old build has it
+   */
   constructor(sign: Sign, side: Side, experiment: Experiment, first: Look, mayBeOld = () => false) {
     this.#mayBeOld = mayBeOld;
     this.sign = sign;
@@ -75,7 +80,9 @@ export class Question {
     this.first = first;
   }
 
-  /** True if no search passes without the answer. Healthy nodes give many rare leads, so a lead must repeat first. */
+  /**
+   * True if the verdict depends on this question. A lead must repeat first, because healthy nodes give many rare leads.
+   */
   get isDecisive(): boolean {
     if (!isFault(this.sign) || this.side === "old") return false;
     if (!this.sign.lead) return !this.isPresumedOld;
@@ -83,7 +90,10 @@ export class Question {
     return hits > 0 && controls > 0 && this.isPromising;
   }
 
-  /** True for a fault that is too rare to repeat. A changed build can report the same version, so runs come first. */
+  /**
+   * True if a fault doesn't reproduce and the old build may have it. Repeats come first, because a changed build can
+   * report the same version.
+   */
   get isPresumedOld(): boolean {
     const { repeats, hits } = this.counts;
     return this.side !== "old" && hits === 0 && repeats >= MISSED_REPEATS && this.#mayBeOld();
@@ -108,20 +118,20 @@ export class Question {
     return isFault(this.sign) && this.side !== "old" && this.isConfirmed;
   }
 
-  /** True if the sign is a value that varies on one build, so that it is no constant. */
+  /** True if the sign is a value that varies between runs of the same build. */
   get isNoise(): boolean {
     const varies = (side: Side) =>
       new Set(this.experiment.looks[side].flatMap(({ shown }) => shown.of(this.sign))).size > 1;
     return this.sign.topic === "value" && (varies(this.side) || varies(this.control));
   }
 
-  /** True while at least half of the repeats show the sign. Otherwise an answer takes many runs. */
+  /** True while at least half of the repeats show the sign, so that few runs can decide the question. */
   get isPromising(): boolean {
     const { repeats, hits } = this.counts;
     return 2 * hits >= repeats;
   }
 
-  /** Returns the side of the next run; null if no run can help, or if those under way may be enough. */
+  /** The build to run next; null if no run can help, or if the runs in progress may be enough. */
   get wanted(): Side | null {
     const { experiment, side, control } = this;
     const worth = this.isDecisive ? "fault" : "difference";
@@ -132,7 +142,7 @@ export class Question {
     if (isBlind(control) || (isBlind(side) && this.#answers(side).length >= MOST_BLIND.fault)) return null;
     const counts = this.counts;
     const [own, others] = [experiment.running[side], experiment.running[control]];
-    // One run of the other build answers most questions, and one repeat ends most of the others.
+    // Start with one run of the other build, which decides most questions. One repeat decides most of the rest.
     if (counts.controls === 0) return others === 0 && experiment.begun(control) < MOST_RUNS[worth] ? control : null;
     if (counts.repeats === 0 && own > 0) return null;
     const hoped = { repeats: counts.repeats + own, hits: counts.hits + own, controls: counts.controls + others };

@@ -22,17 +22,17 @@ import { Experiment } from "./question.ts";
 export type Builds = Readonly<Record<"old" | "new", WrittenProgram>>;
 
 const CALM_BLOCKS = 10;
-/** Each build must make a streak of blocks that is long enough for `compatibility`. */
+/** A mixed network runs for this many blocks, so that each build makes enough of them for the check `compatibility`. */
 const MIXED_BLOCKS = 30;
-/** Each build runs for this many blocks after a change of program. */
+/** Each build runs for this many blocks after an upgrade or a rollback. */
 const TURN_BLOCKS = 5;
-/** With a large k, no comparison could wait for final blocks. */
+/** The upgrade starts after at most this many blocks, because waiting for finality takes too long with a large k. */
 const MOST_BLOCKS_BEFORE = 30;
 
 export class Scenarios {
   /** A short run without traffic and faults. */
   readonly calm: WrittenDocument;
-  /** The same with transfers and all checks, for both builds together. */
+  /** A short run with transfers and all checks, for a network with both builds. */
   readonly #busy: WrittenDocument;
   readonly #builds: Builds;
   readonly #planner: Planner;
@@ -48,7 +48,7 @@ export class Scenarios {
     this.#blockMs = Math.max(plan.consensus.slotMs, forecast.blockIntervalMs);
     this.#k = plan.consensus.k;
     const short = { ...withWallets(empty, TRANSFER_WALLETS), durationMs: this.#timeOf(CALM_BLOCKS) };
-    // Waiting for final blocks would take most of the time of a run that is repeated often.
+    // Leave out the checks that wait for finality, because they would take most of this often repeated run.
     const patient = automaticExpectations(short).filter(
       ({ kind }) => BUILT_IN_EXPECTATIONS.get(kind)?.observing?.awaitsFinality,
     );
@@ -57,12 +57,12 @@ export class Scenarios {
     this.#busy = valid(withWorkload(short, "transactions", { rate: 1 }));
   }
 
-  /** Returns the usual time of some blocks, in whole seconds. */
+  /** Returns the mean time for this many blocks, in ms, rounded up to whole seconds. */
   #timeOf(blocks: number): number {
     return 1_000 * Math.ceil((blocks * this.#blockMs) / 1_000);
   }
 
-  /** Runs a scenario on either build alone. */
+  /** Returns an experiment that runs a scenario on each build separately. */
   alone(document: WrittenDocument, number?: number): Experiment {
     return new Experiment((side) => ({ type: "document", document, programs: this.programsOf(side) }), number);
   }
@@ -71,13 +71,13 @@ export class Scenarios {
     return [side === "old" ? this.#builds.old : this.#builds.new];
   }
 
-  /** Gives every second node the new build. Null if the checks refuse that. */
+  /** Gives every second node the new build. Returns null if the resulting plan is invalid. */
   mixed(document = withDrive(this.#busy, this.#timeOf(MIXED_BLOCKS))): Experiment | null {
     const nodes = roster(document.topology).flatMap(({ name }, i) => (i % 2 === 1 ? name : []));
     return nodes.length === 0 ? null : this.#together(document, nodes, document);
   }
 
-  /** Upgrades all nodes at once, so that each has only its own disk. */
+  /** Upgrades all nodes at once, so that each must recover from its own disk instead of from a peer. */
   upgradeOfAll(rollback: boolean): Experiment | null {
     const targets = roster(this.#busy.topology).map(({ name }) => name);
     const atMs = this.#timeOf(Math.min(this.#k + TURN_BLOCKS, MOST_BLOCKS_BEFORE));
@@ -104,14 +104,18 @@ export class Scenarios {
     const driveMs = driveFor([upgrade], plan) + this.#timeOf(TURN_BLOCKS);
     const having = (faults: readonly FixedFault[]) =>
       withDrive(withFaults(plain, [...given, ...faults], mostDown), driveMs);
-    // The old build alone gets restarts, so that a bug of any restart isn't blamed on the upgrade.
+    // The control run restarts the old build instead, so that a general restart bug isn't blamed on the upgrade.
     const restart = (ms: number) => fixedFault({ kind: "restart", targets }, ms);
     const restarts = [restart(atMs), ...(rollback ? [restart(driveFor([restart(atMs)], plan) + pauseMs)] : [])];
     const control = withDrive(having(restarts), driveFor(restarts, plan));
     return this.#together(having([upgrade]), [], control);
   }
 
-  /** @param nodes those that start with the new build @param control the scenario for the old build alone */
+  /**
+   * Returns an experiment with both builds in one network; null if its plan is invalid.
+   * @param nodes the nodes that start with the new build
+   * @param control the scenario for the old build alone
+   */
   #together(document: WrittenDocument, nodes: readonly string[], control: WrittenDocument): Experiment | null {
     const programs = [this.#builds.old, { ...this.#builds.new, nodes }];
     if (!resolvedIfValid({ ...document, programs }, this.#planner)) return null;

@@ -10,7 +10,7 @@ import { APART } from "../findings.ts";
 export interface Sign {
   readonly topic: Fact["topic"] | "finding" | "known fault" | "operation" | "lead";
   readonly subject: string;
-  /** The outcome of what was asked. Empty if the sign only occurs or doesn't. */
+  /** The observed value, such as a status. Empty if the sign is only present or absent. */
   readonly value: string;
   readonly failure?: Failure;
   readonly lead?: Lead;
@@ -19,17 +19,17 @@ export interface Sign {
 export const TAKEN = "taken";
 const SUBJECT_CHARACTERS = 120;
 
-/** Returns the name by which a project accepts a sign. */
+/** Returns the name that `--accept` takes for a sign. */
 export function nameOf({ topic, subject }: Pick<Sign, "topic" | "subject">): string {
   return `${topic} ${wholeWords(subject, SUBJECT_CHARACTERS)}`;
 }
 
-/** Returns true if a sign fails a build that is alone in showing it. */
+/** Returns true if a sign fails the comparison when only the new build shows it. */
 export function isFault({ topic, value }: Sign): boolean {
   return ["finding", "known fault", "lead"].includes(topic) || (topic === "operation" && value !== TAKEN);
 }
 
-/** Returns true for a fault that has many causes, so that a sighting in another scenario says little. */
+/** Returns true for a fault with many possible causes. Seeing it in another scenario doesn't prove the same bug. */
 export function hasManyCauses(sign: Sign): boolean {
   return isFault(sign) && (sign.topic === "operation" || sign.failure?.trace?.role === "symptom");
 }
@@ -38,7 +38,7 @@ export function isAccepted(name: string, accept: readonly string[]): boolean {
   return accept.some((one) => (one.endsWith("*") ? name.startsWith(one.slice(0, -1)) : name === one));
 }
 
-/** Lines move with each change of a file, and folders differ with the machine and the versions of libraries. */
+/** Removes line numbers, library versions and leading folders from a bug's name, because they differ between builds. */
 function portable(bug: string): string {
   return bug.replace(/[\w./@+-]+\.\w+(?::\d+){1,2}/g, (place) =>
     place
@@ -75,14 +75,17 @@ export class Shown {
   }
 }
 
-/** One run, as a comparison sees it. */
+/** The observations from one run that a comparison uses. */
 export class Look {
   readonly trial: Trial;
-  /** The signs that are worth a question. A symptom of another failure isn't. */
+  /** The signs to check on the other build. Symptoms of another failure are left out. */
   readonly signs: readonly Sign[];
   readonly shown = new Shown();
 
-  /** @param isCalm true for the one scenario whose values can be constants */
+  /**
+   * Collects the signs of a run.
+   * @param isCalm true for the scenario without traffic and faults, whose values can be constants
+   */
   constructor(trial: Trial, isCalm: boolean) {
     const { failures, leads = [], run } = trial;
     const { known = [], probed = [], untested = {} } = run?.coverage ?? {};
@@ -101,7 +104,7 @@ export class Look {
     return hasEndedEarly(this.trial);
   }
 
-  /** False if the run says nothing about the nodes. */
+  /** False if the run didn't start, was interrupted or ended with an error. */
   get wasJudged(): boolean {
     return this.trial.run !== undefined && this.trial.verdict !== "error" && this.trial.verdict !== "interrupted";
   }
@@ -115,7 +118,7 @@ export class Look {
     if (sign.value !== "") return this.shown.of(sign).length > 0 ? false : undefined;
     if (!this.wasJudged || this.trial.run?.coverage.undecided.includes(sign.failure?.expectation ?? ""))
       return undefined;
-    // A failure that ends both runs early left them the same chance.
+    // If the same failure ended both runs early, they had the same chance to show the sign.
     const endsAlike = first.hasEndedEarly && this.signs.every((one) => !one.failure || first.shown.has(one));
     return !this.hasEndedEarly || endsAlike ? false : undefined;
   }

@@ -1,4 +1,4 @@
-/** Words the outcome of a comparison, for the terminal and for a pull request. */
+/** Formats the outcome of a comparison for the terminal and for a pull request. */
 
 import { counted } from "../../evidence/text.ts";
 import { printable } from "../../report/printable.ts";
@@ -26,7 +26,7 @@ const IN_ORDER = Object.keys(HEADINGS) as State[];
 const MOST_ROWS = 6;
 const MOST_ITEMS = 30;
 
-/** The most important rows come last, just above the verdict. */
+/** Formats a comparison for the terminal. The most important rows come last, just above the verdict. */
 export function comparisonText(outcome: Outcome, screen: Screen): string {
   const { against, builds, together, runs } = outcome;
   const entries = entriesOf(outcome);
@@ -77,13 +77,13 @@ function uncompared({ pairs, uncompared: answers }: Outcome): string[] {
 
 const PRIVATE = "a finding that may need a private report";
 
-/** Returns the paragraphs of a Markdown page that anyone may read. */
+/** Returns the paragraphs of a Markdown page that is safe to publish. */
 export function comparisonPage(outcome: Outcome, { trials, themes }: Searched): string[] {
   const { against, builds, together, runs, pairs } = outcome;
   const entries = entriesOf(outcome);
   const { verdict, why } = comparedVerdict(outcome, ({ name, isPrivate }) => (isPrivate ? PRIVATE : name));
   const item = ({ name, what, evidence, path, isPrivate }: Entry) => {
-    // Even the evidence can quote a panic.
+    // Hide the whole entry, because even its evidence can quote a panic.
     if (isPrivate) return `- ${PRIVATE}`;
     const title = `${code(name)}${what ? `: ${prose(what)}` : ""}`;
     return `- ${[title, evidence && prose(evidence), path && code(path)].filter(Boolean).join("  \n  ")}`;

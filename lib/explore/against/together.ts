@@ -1,4 +1,4 @@
-/** Finds out whether two builds can share a network and a database. A break needs to be found only once. */
+/** Tests whether two builds can share a network and a database. Each incompatibility is reported only once. */
 
 import { compatibility } from "../../expectations/compatibility.ts";
 import { isExpectationThat } from "../../model/traits.ts";
@@ -18,17 +18,17 @@ interface Run {
 export type Standing =
   | { readonly is: "working" }
   | { readonly is: "broken"; readonly evidence: string; readonly folder: string | null }
-  /** `next` is the run that can tell; null if none can. */
+  /** Not decided yet. `next` is the run that can decide it; null if there is none. */
   | { readonly is: "open"; readonly why: string; readonly next: Run | null }
-  /** Another break, or the plan, rules it out. */
+  /** Not tested, because the plan or another incompatibility rules it out. */
   | { readonly is: "needless" };
 
-/** One run can fail for another reason. */
+/** An incompatibility must show in this many runs, because a single run can fail for another reason. */
 const BREAKING_RUNS = 2;
 const MOST_RUNS = 4;
 const MOST_CONTROLS = 2;
 
-/** Returns the evidence that a run's builds don't work together. Each is known to start alone. */
+/** Returns the evidence that a run's builds are incompatible, if any. Each build is known to start on its own. */
 export function breakIn({ trial }: Look): string | undefined {
   const { failures, run, why } = trial;
   const failure =
@@ -38,13 +38,13 @@ export function breakIn({ trial }: Look): string | undefined {
   return failedToStart(trial) || /^NR-(RUN|NODE|PLAN)-/.test(run?.observed?.error ?? "") ? why : undefined;
 }
 
-/** Returns true if the old build alone has failed in a way that can explain a break. */
+/** Returns true if the old build alone has failed in a way that can explain the failure of the mixed run. */
 function failsAlike(control: Look, broken: Look): boolean {
   const isCause = ({ failure }: Sign) => control.hasEndedEarly || failure?.trace?.role === "crash";
   return !!breakIn(control) || control.signs.some((one) => one.failure && isCause(one) && broken.shown.has(one));
 }
 
-/** Returns the standing of a way whose break has repeated. The old build alone must get through the same scenario. */
+/** Judges a repeated failure of a mixed scenario. It is an incompatibility only if the old build alone gets through. */
 function afterControls(experiment: Experiment, broken: Look, evidence: string): Standing {
   const controls = experiment.looks.old;
   if (controls.some((control) => failsAlike(control, broken)))
@@ -56,7 +56,7 @@ function afterControls(experiment: Experiment, broken: Look, evidence: string): 
 
 export class Together {
   readonly #experiments: Readonly<Record<Way, Experiment | null>>;
-  /** Set if the files of the builds already show that they can't share a chain. */
+  /** Set if the builds' configuration files already show that they can't share a chain. */
   #refusal: string | undefined;
 
   constructor(scenarios: Pick<Scenarios, "mixed" | "upgradeOfAll">) {
@@ -71,7 +71,7 @@ export class Together {
     return WAYS.find((way) => this.#experiments[way] === experiment);
   }
 
-  /** Returns true if the standing of a way says what broke in this run. A single break is left to the questions. */
+  /** Returns true if this run's failure is already reported as an incompatibility. A single failure isn't. */
   speaksFor(experiment: Experiment, look: Look): boolean {
     const way = this.wayOf(experiment);
     if (!way || !breakIn(look)) return false;
@@ -88,7 +88,7 @@ export class Together {
       return way === "mixed network" ? { is: "broken", evidence: this.#refusal, folder: null } : { is: "needless" };
     const own = this.#ownStanding(way);
     if (way === "mixed network") return own;
-    // A rollback begins with an upgrade, so that needs a run of its own only after a rollback has broken.
+    // A rollback includes an upgrade, so the upgrade needs its own run only after a rollback has failed.
     const [upgrade, rollback] = [this.#ownStanding("upgrade"), this.#ownStanding("rollback")];
     const isSuspect = this.#experiments.rollback?.looks.mixed.some(breakIn) ?? true;
     if (rollback.is === "working") return rollback;

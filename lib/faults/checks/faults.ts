@@ -98,7 +98,7 @@ export function stopsAll(fault: FaultOptions | undefined, nodes: readonly Roster
   return (Array.isArray(targets) || targets.pick === "all") && candidates(targets, nodes).length === nodes.length;
 }
 
-/** Returns the nodes that a fault takes down together, if half of the stake or less stays up without them. */
+/** Returns the nodes that a fault takes down together, if that leaves at most half of the stake running. */
 export function quorumLostBy(fault: FaultOptions, nodes: readonly RosterEntry[]): readonly RosterEntry[] | undefined {
   const { takesDown, inTurn } = kindOf(fault);
   if (!takesDown || stopsAll(fault, nodes)) return undefined;
@@ -109,7 +109,7 @@ export function quorumLostBy(fault: FaultOptions, nodes: readonly RosterEntry[])
   );
 }
 
-/** Returns false for a wipe. Nodes with most of the stake and no blocks could finalise a new chain from the genesis. */
+/** Returns false for a wipe, because a majority with empty disks could finalise a new chain from the genesis. */
 export function mayLoseQuorum(fault: Parameters<typeof kindOf>[0]): boolean {
   return !kindOf(fault).needs.includes("disk.wipe");
 }
@@ -120,7 +120,7 @@ function checkQuorum(fault: FaultOptions, nodes: readonly RosterEntry[], limits:
   const gone = mostTargets(fault.targets, nodes);
   const worst = quorumLostBy(fault, nodes);
   const up = nodes.filter((node) => !worst?.includes(node));
-  // The other choices only ever pick nodes that leave a quorum.
+  // Only named targets, `majority` and `all` can lose the quorum. Other choices always pick nodes that leave one.
   const isMeant = Array.isArray(fault.targets) || ["majority", "all"].includes(fault.targets.pick);
   const canBeAllowed = isMeant && up.length > 0 && mayLoseQuorum(fault);
   if (worst && !(allowsQuorumLoss && canBeAllowed)) {

@@ -23,7 +23,7 @@ export function unheardRestarts(schedule: readonly PlannedFault[], plan: Plan, n
   const restarted = new Set(stops.flatMap(({ targets }) => targets));
   const [richest] = nodes.filter(({ name }) => restarted.has(name)).toSorted((a, b) => b.stake - a.stake);
   if (!richest) return [];
-  // Nodes that return together with most of the stake may hear only each other.
+  // A majority that restarts together may be connected only among itself.
   const groups = stops.flatMap(({ options, targets }) => {
     const lost = options && targets.length > 0 && quorumLostBy({ ...options, targets: [...targets] }, nodes);
     return lost ? [nodes.filter((node) => lost.includes(node))] : [];

@@ -172,7 +172,9 @@ export class FaultRun {
     }
   }
 
-  /** Waits until every affected node has recovered. The timeout restarts if other faults hit one of them, or half of the stake. */
+  /**
+   * Waits until all affected nodes have recovered. The timeout restarts if other faults hit one of them or the quorum.
+   */
   async #awaitHealing(ctx: RunContext, recovery: Recovery): Promise<void> {
     const { clock, events, nodeKind, plan, signal } = ctx;
     const { nodes } = plan.topology;

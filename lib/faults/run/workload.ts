@@ -23,7 +23,7 @@ export class ChaosWorkload implements Workload {
   readonly name: string;
   readonly #options: ChaosOptions;
   readonly #runs = new Map<string, FaultRun>();
-  /** Reports that a fault is over. */
+  /** Notifies its listeners when a fault is over. */
   readonly #over = new Changes();
 
   constructor(name: string, options: ChaosOptions) {
@@ -92,13 +92,16 @@ export class ChaosWorkload implements Workload {
     this.#over.notify();
   }
 
-  /** Returns true if the only obstacle to a fault is the recovery from earlier ones. */
+  /** Returns true if a fault is blocked only because the network is still recovering from earlier faults. */
   #lacksOnlyRecovery(ctx: RunContext, planned: ForeseenFault): boolean {
     const inForce = this.#open().filter(({ isRecovering }) => !isRecovering);
     return this.#whyNot(ctx, planned) !== null && this.#whyNot(ctx, planned, inForce) === null;
   }
 
-  /** Recovery needs a new block, so without this wait the lottery would decide whether a fault runs. */
+  /**
+   * Waits for recovery from earlier faults. That needs a new block, so without the wait a fault would be skipped at
+   * random.
+   */
   async #awaitRecovery(ctx: RunContext, planned: ForeseenFault, timeoutMs: number): Promise<void> {
     const done = new AbortController();
     const signal = AbortSignal.any([ctx.signal, done.signal]);
@@ -111,9 +114,9 @@ export class ChaosWorkload implements Workload {
   /** Returns how late a fault may start. It must still fit the drive, and end before the next fault is due. */
   #slackMs({ plan }: RunContext, foreseen: ForeseenFault): number {
     const { at, follows, options, targets } = foreseen;
-    // A fault that repeats gets another turn.
+    // A repeating fault doesn't wait, because it will run again later.
     if (!options || options.everyMs !== null || options.minDelayMs !== null) return 0;
-    // A moment would have passed after a wait, and the leader would be another.
+    // A fault that is tied to an event or to the current leader can't wait, because those would have changed.
     if (follows || awaitedBy(options) || targets.length === 0) return 0;
     const { slotMs } = plan.consensus;
     const ends = at + lastsMs(foreseen);

@@ -14,15 +14,15 @@ export type OldSources = { readonly checkout: string } | { readonly revision: st
 
 /** Neighbouring lines that are new or changed. */
 export interface ChangedPart {
-  /** Its path starts at the folder that has all sources. */
+  /** The file's path, relative to the common root of all sources. */
   readonly file: string;
-  /** The number and the count of each line that has code. */
+  /** The line number and execution count of each line that has code. */
   readonly counts: [line: number, count: number][];
 }
 
 const GIT_MS = 60_000;
 const HUNK = /^@@ -\S+ \+(\d+)(?:,(\d+))? @@/gm;
-/** The user's settings of git must not change what it prints. */
+/** These flags keep the user's git configuration from changing the output. */
 const DIFF = ["diff", "--unified=0", "--inter-hunk-context=0", "--no-color", "--no-ext-diff", "--no-textconv"];
 
 /** Says how often each changed line ran. Returns null if this machine lacks git, or the sources of either build. */
@@ -38,7 +38,7 @@ export async function changedLines(lcov: Lcov, old: OldSources, place: ToolPlace
   if (!changes) return null;
   const parts: ChangedPart[] = [];
   for (const { file, compared } of changes) {
-    // Without an index, git exits with 1 if the files differ.
+    // When git compares files outside a repository, it exits with 1 if they differ.
     const diff = await git([...DIFF, ...compared], [0, 1]);
     if (diff === null) return null;
     for (const [, from, length = 1] of diff.matchAll(HUNK)) {
@@ -50,7 +50,7 @@ export async function changedLines(lcov: Lcov, old: OldSources, place: ToolPlace
   return parts;
 }
 
-/** Resolves with the output of git; null if it ends with another code than these. */
+/** Runs git and returns its output; null if the exit code isn't one of `codes`. */
 type Git = (args: readonly string[], codes?: readonly number[]) => Promise<string | null>;
 
 /** A file that differs, and the arguments with which git compares it. */
@@ -64,7 +64,7 @@ const against = (old: string, file: string): Change => ({ file, compared: ["--no
 function againstFolder(files: readonly string[], checkout: string): readonly Change[] | null {
   const twinOf = (top: string, file: string) => join(checkout, relative(top, file));
   const twinsBelow = (top: string) => files.filter((file) => existsSync(twinOf(top, file))).length;
-  // The top of the new checkout is the folder from which most files have the same path as in the old one.
+  // Find the root of the new checkout: the folder from which most files have the same path as in the old checkout.
   const tops = foldersAbove(files[0] ?? "").map((path) => ({ path, twins: twinsBelow(path) }));
   const [top] = tops.sort((a, b) => b.twins - a.twins);
   if (!top?.twins) return null;
@@ -81,7 +81,7 @@ async function againstRevision(
   { revision }: { readonly revision: string },
   git: Git,
 ): Promise<readonly Change[] | null> {
-  // A program has printed the revision, so git must not take it for an option.
+  // The revision comes from the node's output, so make sure that git can't take it for an option.
   if (!/^\w[\w.-]*$/.test(revision)) return null;
   const listed = async (...args: string[]) => (await git(args))?.split("\0").map((path) => join(root, path));
   const changed = await listed("diff", "--name-only", "--no-renames", "--relative", "-z", revision, "--");

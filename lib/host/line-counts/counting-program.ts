@@ -1,9 +1,9 @@
 import { readSync } from "node:fs";
 import { ifRegular } from "../run-folder/regular-file.ts";
 
-/** The variable that tells such a program where to write its counts. */
+/** The variable that tells a program with coverage instrumentation where to write its counts. */
 export const PROFILE_VARIABLE = "LLVM_PROFILE_FILE";
-/** Without this, each start of such a program leaves a large file in its working folder. */
+/** Discards the counts. Otherwise each start of an instrumented program leaves a large file in its working folder. */
 export const NO_PROFILE = { [PROFILE_VARIABLE]: "/dev/null" } as const;
 
 /** The section in which LLVM maps counters to lines. */
@@ -13,18 +13,18 @@ const HEADER = 64;
 const SECTION_HEADER = 64;
 const MOST_NAME_BYTES = 2 ** 20;
 
-/** Returns true if a file is a Linux program that was built to count its lines. */
+/** Returns true if a file is a Linux program with LLVM's coverage instrumentation. */
 export function countsLines(path: string): boolean {
   return ifRegular(path, (file) => sectionNames(file).includes(SECTION)) ?? false;
 }
 
-/** Returns the variables for a short call of a program, whose counts nobody reads. */
+/** Returns the environment variables that keep a short call of an instrumented program from writing counts. */
 export function withoutProfile(path: string): Readonly<Record<string, string>> {
   return countsLines(path) ? NO_PROFILE : {};
 }
 
 function sectionNames(file: number): string {
-  // What lies beyond the end of a damaged file reads as zeros.
+  // Bytes beyond the end of a truncated file are read as zeros.
   const read = (at: number, bytes: number) => {
     const buffer = Buffer.alloc(bytes);
     if (Number.isSafeInteger(at)) readSync(file, buffer, 0, bytes, at);

@@ -1,29 +1,31 @@
-/** How often each line has run, and the lcov files that store it. */
+/** Reads and writes line coverage in the lcov format. */
 
 import { sep } from "node:path";
 import { getOrMake } from "../../core/get-or-make.ts";
 import { foldersAbove } from "../files/paths.ts";
 
-/** The counts of one build. */
+/** The line coverage of one build. */
 export interface Lcov {
   /** The SHA-256 of the program. */
   readonly build: string;
-  /** By the path of the source file, and then by the line's number. Lines without code are absent. */
+  /** The execution counts by source path and line number. Lines without code are absent. */
   readonly files: ReadonlyMap<string, ReadonlyMap<number, number>>;
 }
 
-/** Lines that never ran, with none between them that did. Both ends belong to them. */
+/** A range of lines that never ran. Both ends are inclusive. */
 export interface Unrun {
   readonly file: string;
   readonly from: number;
   readonly to: number;
-  /** How many of them have code. */
+  /** The number of lines in the range that have code. */
   readonly lines: number;
 }
 
-/** The name of the test proves who wrote a file, and for which build. */
+/** The test name in the lcov header shows that nomos-run wrote the file, and for which build. */
 const OWN_START = /^TN:nomos_run_([\da-f]{64})\n/;
-/** LLVM computes most counts as differences. One below 0 wraps around, if a kill has interrupted its function. */
+/**
+ * Counts from here on are negative numbers that wrapped around. LLVM subtracts counters, which a kill can leave uneven.
+ */
 const WRAPPED = 2 ** 63;
 
 /** Reads a file that `lcovText` wrote; null for any other text. */
@@ -69,7 +71,7 @@ export function runIn(counts: ReadonlyMap<number, number>): number {
   return [...counts.values()].filter((count) => count > 0).length;
 }
 
-/** Returns the folder that has all sources. */
+/** Returns the common root folder of all source files. */
 export function sourceRoot({ files }: Lcov): string {
   const paths = [...files.keys()];
   const hasAll = (folder: string) => paths.every((path) => path.startsWith(`${folder}${sep}`));

@@ -27,7 +27,7 @@ interface Exported {
   readonly lcov: Lcov;
 }
 
-/** The counts of all runs of a command. No failure here ends the command: its report names them. */
+/** The line coverage of all runs of a command. Problems go into its report, and never end the command. */
 export class LineCounts {
   /** The counts that `store` has written, in the order of their files. */
   stored: readonly Lcov[] = [];
@@ -35,7 +35,10 @@ export class LineCounts {
   readonly #problems = new Set<string>();
   readonly #onProblem: (text: string) => void;
 
-  /** @param onProblem is told of each problem once, when it first shows */
+  /**
+   * Starts with no counts.
+   * @param onProblem is called once for each distinct problem
+   */
   constructor(onProblem: (text: string) => void = () => undefined) {
     this.#onProblem = onProblem;
   }
@@ -44,7 +47,7 @@ export class LineCounts {
     return this.#totals.size === 0 && this.#problems.size === 0;
   }
 
-  /** Adds the folder `counts` of a run. Returns a signal for each counter that the run has raised. */
+  /** Adds the folder `counts` of a run. Returns a coverage signal for each counter that the run has raised. */
   add(folder: string): readonly string[] {
     return countedIn(folder).flatMap((counted) => {
       const { program } = counted;
@@ -58,8 +61,8 @@ export class LineCounts {
 
   /**
    * Maps the counters to lines, which is slow, and writes an lcov file for each program.
-   * @param stem the path of the first file, without its ending
-   * @param resumes true to add what such a file already has of the same build
+   * @param stem the path of the first file, without its extension
+   * @param resumes true to add the counts in an existing file of the same build
    */
   async store(stem: string, resumes: boolean, place: ToolPlace): Promise<LinesReport> {
     const builds: Lcov[] = [];

@@ -1,4 +1,4 @@
-/** Stores the counts of lines, and sums them up for people. */
+/** Stores line coverage, and summarises it for the user. */
 
 import { mkdirSync, readFileSync } from "node:fs";
 import { dirname, relative } from "node:path";
@@ -8,24 +8,24 @@ import { replaceable } from "../files/own-files.ts";
 import { ifRegular } from "../run-folder/regular-file.ts";
 import { type Lcov, lcovText, neverRun, readOwnLcov, runIn, sourceRoot, type Unrun } from "./lcov.ts";
 
-/** The name of the lcov file, without its ending. */
+/** The name of the lcov file, without its extension. */
 export const LINES_NAME = "lines";
 const MOST_PARTS = 50;
 
-/** What has run of one build. */
+/** The summary of one build's line coverage. */
 export interface BuildLines {
   /** The lcov file. */
   readonly file: string;
-  /** The number of lines with code, and of those that ran. */
+  /** The number of lines with code, and how many of them ran. */
   readonly lines: number;
   readonly run: number;
-  /** The largest parts. Their paths start at the folder that has all sources. */
+  /** The largest ranges that never ran. Their paths are relative to the common root of the sources. */
   readonly neverRun: readonly Unrun[];
 }
 
 export interface LinesReport {
   readonly builds: readonly BuildLines[];
-  /** Why counts are missing. */
+  /** The reasons why some counts are missing. */
   readonly problems: readonly string[];
 }
 
@@ -33,7 +33,7 @@ export function lcovIn(path: string): Lcov | null {
   return readOwnLcov(ifRegular(path, (file) => readFileSync(file, "utf8")) ?? "");
 }
 
-/** Returns the file of a build. Each has its own, because two builds number the lines of a source differently. */
+/** Returns the path of a build's lcov file. Each build has its own, because line numbers differ between builds. */
 export function lcovPath(stem: string, position: number): string {
   return `${stem}${position === 0 ? "" : `-${position + 1}`}.lcov`;
 }

@@ -1,4 +1,6 @@
-/** Finds and runs LLVM's tools. Each version reads only some formats, and only a try shows which one fits a build. */
+/**
+ * Finds and runs LLVM's tools. Each version reads only some profile formats, so the installed ones are tried in turn.
+ */
 
 import { readdirSync } from "node:fs";
 import { delimiter, join } from "node:path";
@@ -11,11 +13,11 @@ type Tool = "llvm-profdata" | "llvm-cov";
 
 export interface ToolPlace {
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Kills the tool. */
+  /** Kills the tool when it aborts. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** The names that cargo-llvm-cov reads too. */
+/** The environment variables that name the tools. cargo-llvm-cov reads the same ones. */
 const VARIABLES = { "llvm-profdata": "LLVM_PROFDATA", "llvm-cov": "LLVM_COV" } as const;
 const TIMEOUT_MS = 600_000;
 const MOST_CHARACTERS = 2 ** 28;
@@ -38,7 +40,7 @@ export async function runLlvmTool(
   return { problem: `${first ?? `${tool} is missing`}. ${hint}` };
 }
 
-/** Leaves out the names of files, which come before the reason and differ from run to run. */
+/** Extracts the reason from a tool's error output. It drops the file name, which differs from run to run. */
 function reasonIn(stderr: string): string {
   const [line = ""] = stderr.trim().split("\n");
   return line.replace(/^(warning|error): (\S*\/\S*: )?/, "") || "it gave no reason";
@@ -48,7 +50,7 @@ function versionsOf(tool: Tool, env: ToolPlace["env"]): readonly string[] {
   const named = env[VARIABLES[tool]];
   if (named) return [named];
   const below = (folder: string) => (attempt(() => readdirSync(folder)) ?? []).map((name) => join(folder, name));
-  // `rustc --print sysroot` would download a toolchain in a checkout that names one, and show only that.
+  // Search rustup's folder directly. `rustc --print sysroot` shows only one toolchain, and may download it first.
   const ofRustup = below(join(env["RUSTUP_HOME"] || join(env["HOME"] ?? "/", ".rustup"), "toolchains"))
     .flatMap((toolchain) => below(join(toolchain, "lib/rustlib")))
     .map((target) => join(target, "bin", tool));

@@ -9,9 +9,9 @@ interface Counter {
   count: bigint;
 }
 
-/** The sum of a program's counters over many runs. It is kept here, so that a run costs no second call of a tool. */
+/** The sum of a program's counters over many runs. Summing here saves a second call of llvm-profdata for each run. */
 export class Profile {
-  /** By the function's name and hash, with a line for each. */
+  /** The counters of each function. The key is the function's name and hash, on separate lines. */
   readonly #functions = new Map<string, readonly Counter[]>();
 
   /** Adds the profile of a run. Returns a signal for each counter that the run has raised. */
@@ -44,12 +44,12 @@ export class Profile {
   }
 }
 
-/** Returns how the signals of a function begin. The names of Rust's functions have hundreds of characters. */
+/** Returns the prefix of a function's coverage signals. It is a hash, because Rust's mangled names are very long. */
 export function signalStart(name: string): string {
   return `code ${createHash("sha256").update(name).digest("base64url").slice(0, 8)} `;
 }
 
-/** Decodes each record by itself, because a name that is cut from one long string would keep all of it in memory. */
+/** Decodes each record separately, because a substring of one long string would keep that whole string in memory. */
 function* recordsIn(text: Buffer): Generator<string> {
   for (let from = 0; from < text.length; ) {
     const found = text.indexOf("\n\n", from);

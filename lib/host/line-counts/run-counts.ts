@@ -1,4 +1,4 @@
-/** Lets the nodes of one run count their lines, and leaves one profile of each program in the run folder. */
+/** Collects line coverage from the nodes of one run, and leaves one profile for each program in the run folder. */
 
 import { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -22,12 +22,15 @@ const CountedSchema = v.union([
 ]);
 type Counted = v.InferOutput<typeof CountedSchema>;
 
-/** Lists the programs that have counted their lines. @param folder the folder `counts` of a run */
+/**
+ * Lists the programs that produced line coverage.
+ * @param folder the folder `counts` of a run
+ */
 export function countedIn(folder: string): readonly Counted[] {
   return documentIn(join(folder, INDEX), v.array(CountedSchema)) ?? [];
 }
 
-/** Says by its name in the plan whether somebody reads the counts of a program. */
+/** Returns true if line coverage is wanted for the program with this name in the plan. */
 export type WantsCounts = (name: string | undefined) => boolean;
 
 export class RunCounts {
@@ -43,7 +46,7 @@ export class RunCounts {
     this.#wants = wants;
   }
 
-  /** Returns the variables that tell a node where to count. A user who names a place reads the counts too. */
+  /** Returns the variables that tell a node where to write its line counts. A path set by the user is left alone. */
   variablesOf(node: string, { program, build, env }: RenderedNode): NodeEnv {
     if (program === "self" || program.image !== undefined) return {};
     if (PROFILE_VARIABLE in { ...env, ...this.#plan.nodeEnv }) return {};
@@ -52,8 +55,8 @@ export class RunCounts {
     if (!this.#wants(build?.name)) return NO_PROFILE;
     if (!this.#programs.includes(path)) this.#programs.push(path);
     if (!this.#isLocal) return NO_PROFILE;
-    // With %c the counters live in the file, so a kill loses none. With %m a restart adds to that file.
-    // The path starts at the node's folder, because an absolute one might have a % of its own.
+    // %c maps the counters to the file, so a kill loses none. %m makes a restart add to the same file. The path is
+    // relative to the node's folder, because an absolute path might contain a %.
     return { [PROFILE_VARIABLE]: `../../${COUNTS_FOLDER}/${this.#programs.indexOf(path)}/${node}-%m%c.profraw` };
   }
 
@@ -61,7 +64,9 @@ export class RunCounts {
     return runsIn(this.#plan.deployer, "processes");
   }
 
-  /** Replaces the nodes' raw profiles, which are large. A failure is only recorded, because it changes no verdict. */
+  /**
+   * Merges the nodes' large raw profiles, and deletes them. A failure is only recorded, because it changes no verdict.
+   */
   async collect(place: ToolPlace): Promise<void> {
     if (this.#programs.length === 0) return;
     const counted: Counted[] = [];
@@ -77,14 +82,14 @@ export class RunCounts {
     });
   }
 
-  /** Returns what went wrong, if anything did. */
+  /** Merges one program's raw profiles. Returns the problem, or null on success. */
   async #merge(raw: string, profile: string, place: ToolPlace): Promise<string | null> {
     if (!this.#isLocal) return "only the backend local can read them";
     const all = attempt(() => readdirSync(raw).map((name) => join(raw, name))) ?? [];
     const files = all.filter((path) => attempt(() => statSync(path).size));
     if (files.length === 0)
       return "no node wrote any. If one ran, the build lacks LLVM's option -runtime-counter-relocation";
-    // A node that is killed while it starts leaves half a file, which mustn't spoil the others.
+    // A node that is killed during its start leaves a truncated file, which must not fail the whole merge.
     const options = ["--sparse", "--text", "--failure-mode=all", "--num-threads=1", `--output=${profile}`];
     const merged = await runLlvmTool("llvm-profdata", ["merge", ...options, ...files], place);
     return "problem" in merged ? merged.problem : null;

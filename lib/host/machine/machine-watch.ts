@@ -93,7 +93,7 @@ export function watchMachine(options: {
       const outgrown = memory.outgrown(event.node);
       if (!outgrown) return failWith(outOfMemory(event.node));
       killsBefore++;
-      // Other listeners must get the node's end first.
+      // Emit this later, so that other listeners get the node's exit first.
       queueMicrotask(() => events.emit("node.outgrew", outgrown));
     },
     causeOf(thrown) {

@@ -1,10 +1,10 @@
 import type { EventData } from "../../model/events.ts";
 import { readSystemFile } from "./system-file.ts";
 
-/** A node has exhausted the memory by itself if it used this many times as much as any other, and this much more. */
+/** A node is blamed for exhausting the memory if it used `factor` times as much as any other, and `bytes` more. */
 const OUTGROWN = { factor: 4, bytes: 256 * 1024 ** 2 };
 
-/** Remembers the most memory that each node has used, because a killed process no longer tells. */
+/** Records each node's peak memory, because that can't be read from a killed process. */
 export class NodeMemory {
   readonly #peaks = new Map<string, number>();
 
@@ -16,7 +16,7 @@ export class NodeMemory {
     if (bytes > (this.#peaks.get(node) ?? 0)) this.#peaks.set(node, bytes);
   }
 
-  /** Returns the figures of a node that used far more than each of its peers. Null if it didn't, or has none. */
+  /** Returns the memory figures of a node that used far more than each peer. Null otherwise, or if it has no peers. */
   outgrown(node: string): EventData<"node.outgrew"> | null {
     const bytes = this.#peaks.get(node) ?? 0;
     const peerBytes = Math.max(0, ...[...this.#peaks].flatMap(([other, peak]) => (other === node ? [] : peak)));

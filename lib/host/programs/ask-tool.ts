@@ -31,7 +31,7 @@ export async function askTool(
     /** True if the folder was made for this call. It is then removed if this process ends meanwhile. */
     readonly isScratch?: boolean;
     readonly mostCharacters?: number;
-    /** Ends the program as its timeout would. */
+    /** Kills the program when it aborts, as the timeout does. */
     readonly signal?: AbortSignal | undefined;
   },
 ): Promise<ToolAnswer> {
@@ -63,13 +63,16 @@ export async function askTool(
 const WATCH =
   'read -r group; read -r _ || { [ -z "$group" ] || kill -s KILL -- "-$group"; [ -z "$1" ] || rm -rf -- "$1"; }';
 
-/** No guardian runs yet, and no signal reaches the program's own group. So a shell ends it if its pipe from us closes. */
+/**
+ * Starts a shell that kills the program if this process dies. No guardian runs yet, and the program has its own process
+ * group, which our signals don't reach.
+ */
 function startWatch(folder = ""): Disposable & { cover(group: number | undefined): void } {
   const shell = spawn("/bin/sh", ["-c", WATCH, "watch", folder], {
     detached: true,
     stdio: ["pipe", "ignore", "ignore"],
   });
-  // An image may have no shell.
+  // Ignore errors, because a container image may have no shell.
   for (const part of [shell, shell.stdin]) part?.on("error", () => undefined);
   return {
     cover: (group) => void shell.stdin?.write(`${group ?? ""}\n`),

@@ -4,7 +4,7 @@ import { attempt } from "../files/attempt.ts";
 import { ifRegular } from "../run-folder/regular-file.ts";
 import { findTool } from "./find-tool.ts";
 
-/** The kernel reads no more of a script's first line. */
+/** The kernel reads at most this many bytes of a script's `#!` line. */
 const LINE_BYTES = 256;
 /** `env` looks here if it has no PATH. */
 const DEFAULT_PATH = "/bin:/usr/bin";

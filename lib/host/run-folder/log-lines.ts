@@ -3,10 +3,10 @@ import { attempt } from "../files/attempt.ts";
 import { openRegular } from "./regular-file.ts";
 
 const CHUNK_BYTES = 256 * 1024;
-/** In characters. A longer line is read in pieces, so that a node which never ends one costs no more than others. */
+/** A line with more characters is read in pieces, so that a log without newlines can't exhaust the memory. */
 const LONGEST_LINE = 2 ** 20;
 
-/** Splits a text into lines, and those that are too long into pieces. The last one is still open. */
+/** Splits a text into lines, and overlong lines into pieces. The last item is the unfinished line. */
 export function splitLines(text: string, longest = LONGEST_LINE): string[] {
   const lines = text.split("\n");
   if (text.length <= longest) return lines;

@@ -19,7 +19,7 @@ export function filesIn(folder: string): readonly string[] {
   );
 }
 
-/** The files that a user may work on after the run, and that have no other proof of their origin. */
+/** The files that a user may edit after the run. Only a recorded digest can prove that they are unchanged. */
 const EDITABLE = /^(nodes|logs|snapshots)\/|^docker-compose\.yml$/;
 
 /** Each file with its digest, or null if it has none. Earlier versions listed only the names. */
@@ -31,7 +31,7 @@ export async function recordFiles(folder: string): Promise<void> {
   for (const path of attempt(() => filesIn(folder).toSorted()) ?? []) {
     const file = join(folder, path);
     const needsDigest = EDITABLE.test(path) && attempt(() => lstatSync(file).isFile());
-    // Reading is asynchronous, because other runs of this process must keep their pace beside a large state.
+    // Read asynchronously, so that hashing a large state doesn't delay other runs in this process.
     digests.set(path, needsDigest ? await checkedDigest(file).catch(() => null) : null);
   }
   if (digests.size === 0) return;

@@ -1,12 +1,15 @@
 import { Worker } from "node:worker_threads";
 import { checkOpenFiles } from "../machine/open-files.ts";
 
-/** Seconds that the main thread gets to notice a signal, and for each later piece of work, such as a large report. */
+/**
+ * The seconds that the main thread gets to notice a signal, and then for each blocking task, such as a large report.
+ */
 const PATIENCE = { unheard: 5, heard: 30 };
 
 /**
- * Node has no public way to give signals to a thread. If this one stops working, the thread fails, and the main thread
- * still gets them. Seconds are counted and not measured, so that a process that was suspended doesn't seem stuck.
+ * The code of the watchdog thread. It uses an internal module, because Node has no public way to give signals to a
+ * thread. If that breaks, only the thread fails. It counts ticks instead of reading a clock, so that a suspended
+ * process doesn't seem stuck.
  */
 const WATCH = `
 const { parentPort, workerData: { exits, lastWords, patience } } = require("node:worker_threads");
@@ -44,7 +47,7 @@ function end(code) {
 export function exitIfStuck(exits: readonly (readonly [string, number])[], lastWords: string): () => void {
   if (process.versions["deno"] !== undefined) return () => undefined;
   try {
-    // The thread needs files too, and must not take those that a small network needs.
+    // The thread needs file descriptors too, and must leave enough for a small network.
     checkOpenFiles(10);
     const workerData = { exits, lastWords, patience: PATIENCE };
     const thread = new Worker(WATCH, {
@@ -61,7 +64,7 @@ export function exitIfStuck(exits: readonly (readonly [string, number])[], lastW
       .unref();
     return () => void thread.terminate();
   } catch {
-    // A machine that has no thread or file left must still get the run's own error about that.
+    // Do without the watchdog if threads or file descriptors have run out. The run reports that error itself.
     return () => undefined;
   }
 }

@@ -36,7 +36,7 @@ const NIGHTLY = `# Searches a node for bugs each night, once the variable NOMOS_
 # or of a release (.tar.gz).
 # Findings can show how to stop nodes, so switch this on only where logs and artifacts are private.`;
 
-/** An archive is known by its content, because an address can end with a token. */
+/** Returns the script for a search. It detects an archive by content, because a URL can end with a token. */
 const search = (budget: string) => `mkdir -p .nomos/bin
 curl --fail --silent --show-error --location --output .nomos/bin/node-under-test "$NOMOS_NODE_URL"
 if gzip --test <.nomos/bin/node-under-test 2>/dev/null; then
@@ -50,7 +50,10 @@ nomos-run explore --node-bin .nomos/bin/node-under-test --budget "\${NOMOS_SEARC
 const COMPARING = `# Compares the node of each proposed change with that of its base, once the variable NOMOS_NODE_BUILD has a command that
 # builds the node and then prints its path. The log can show how to stop nodes; the summary leaves that out.`;
 
-/** Both builds use one folder, so that the second reuses the work of the first. @param base the base's commit, for a shell */
+/**
+ * Returns the script for a comparison. Both builds use one folder, so that the second is incremental.
+ * @param base a shell expression for the base commit
+ */
 const compare = (base: string, config: string) => `mkdir -p .nomos/bin
 build() {
   git checkout --quiet --force "$2"

@@ -44,7 +44,7 @@ export async function fetchFindings(
 ): Promise<void> {
   const from = join(layout.folder, layout.saved);
   const incoming = join(folder, "incoming");
-  // A search writes only at the top of its folder, and in that of the leads. A hidden file is still being written.
+  // Copy only the files at the top level and in the folder of leads. Skip hidden files, which are still being written.
   const names = (await files.list(from, signal)).filter((name) => /^[^./][^/]*$/.test(name.replace(IN_LEADS, "")));
   for (const name of names) {
     await files.copy(join(from, name), incoming, signal);
