@@ -30,7 +30,7 @@ export interface Forecast {
 export interface Workload {
   /** Its name in the plan. */
   readonly name: string;
-  /** Tries what the nodes can do, while the network is still calm. Only built-in workloads have this. */
+  /** Tests what the nodes support, before any traffic or fault. Only built-in workloads have this. */
   probe?(ctx: RunContext): Promise<void>;
   /** Runs until it is done or `ctx.signal` aborts. If it rejects, the run fails with that error as evidence. */
   start(ctx: RunContext): Promise<void>;
@@ -41,7 +41,7 @@ export interface Workload {
    * there is nothing to wait for.
    */
   settle?(ctx: RunContext): Promise<void>;
-  /** Records what a run that ends early leaves undone. Only built-in workloads have this. */
+  /** Records unfinished work if a run ends early. Only built-in workloads have this. */
   abandon?(ctx: RunContext): void;
 }
 

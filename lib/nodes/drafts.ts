@@ -1,11 +1,14 @@
-/** Turns the transactions of steps into acts, so that the writer of operations encodes and signs them too. */
+/** Converts the transactions of steps into acts, so that they are encoded and signed like those of `operations`. */
 
 import type { NotePublicKey } from "../chain/types.ts";
 import { channelSigner } from "../chain/wallet.ts";
 import type { SealedTx, TxDraft } from "../model/ledger.ts";
 import type { Act, BuiltTx, ChainOperations } from "../model/operations.ts";
 
-/** @param build writes acts through a node of that chain */
+/**
+ * Builds and signs the transaction for a draft.
+ * @param build encodes and signs acts, using a node of that chain
+ */
 export async function seal(
   { inputs, outputs, message, deposit }: TxDraft,
   author: NotePublicKey,
@@ -15,7 +18,7 @@ export async function seal(
   const written = message && ({ type: "message", ...message, signer: channelSigner() } as const);
   const acts: Act[] = written ? [written] : [];
   if (deposit) acts.push({ type: "deposit", channel: deposit.channel, inputs: [deposit.note] });
-  // Only the whole transaction must balance, so the last transfer can have all outputs.
+  // Split the inputs over several transfers. The last one gets all outputs, since only the total must balance.
   const left = [...inputs];
   const most = chain.limits.inputs;
   while (left.length > most) acts.push({ type: "transfer", inputs: left.splice(0, most), outputs: [] });

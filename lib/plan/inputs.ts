@@ -4,7 +4,7 @@ import type { Environment } from "./environment.ts";
 import type { Sources } from "./sources.ts";
 import type { Source, WrittenPlan } from "./written.ts";
 
-/** A source that a flag gives one of the scenario's programs. */
+/** The source of one of the scenario's programs, as given by a flag. */
 export interface FilledProgram {
   readonly name: string;
   readonly source: Source;
@@ -24,7 +24,7 @@ export interface SetField {
 
 /** Settings from outside the scenario file. Flags override the environment, which overrides the file. */
 export interface Settings {
-  /** `--seed` */
+  /** The value of `--seed`. */
   readonly seed?: string | undefined;
   /** A random seed from the caller, for when no other is given. */
   readonly drawnSeed: string;
@@ -46,19 +46,19 @@ export interface Settings {
   readonly nodeSource?: string | undefined;
   /** `--node-files`: path of a folder with the nodes' finished files. */
   readonly nodeFiles?: string | undefined;
-  /** `--node-env` */
+  /** The variables of `--node-env`. */
   readonly nodeEnv?: NodeEnv | undefined;
   /** `--snapshot`: path of the snapshot to start from. */
   readonly snapshot?: string | undefined;
   /** `--duration`, in ms; not scaled by the profile. */
   readonly durationMs?: number | undefined;
-  /** Set if the drive may be lengthened on every kind of node, whoever chose its length. */
+  /** Set if the drive may be lengthened for any kind of node, even if the user chose its length. */
   readonly lengthens?: boolean;
   /** `--strict`: refuse a plan instead of fitting it to its nodes. */
   readonly strict?: boolean | undefined;
-  /** `--fail-on-known-faults` */
+  /** True if `--fail-on-known-faults` is given. */
   readonly failOnKnownFaults?: boolean | undefined;
-  /** `--retire-fault` */
+  /** The names given to `--retire-fault`. */
   readonly retiredFaults?: readonly string[] | undefined;
   readonly sets?: readonly SetField[];
   readonly environment?: Environment;

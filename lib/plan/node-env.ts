@@ -4,12 +4,12 @@ import type { NodeEnv, Plan } from "../model/plan.ts";
 import { isNot, isPlainObject, type Read, refusal } from "./read.ts";
 
 const NAME = /^[A-Za-z_]\w*$/;
-/** A run finds its processes by variables with this prefix, and would lose a node that has other values. */
+/** A run finds its processes by variables with this prefix, so users must not override them. */
 const RESERVED = "NOMOS_RUN_";
 
 /**
- * Reads variables by their names. A name without a value is left out, so that `process.env.NAME` can stand there.
- * @param call how the user wrote them, for messages
+ * Reads an object of environment variables. Undefined values are skipped, so that `process.env.NAME` works as a value.
+ * @param call the call or flag that gave them, for messages
  */
 export function readNodeEnv(call: string, given: unknown): Read<NodeEnv> {
   const hint = 'Write an object such as { RUST_BACKTRACE: "full" }.';
@@ -27,7 +27,7 @@ export function readNodeEnv(call: string, given: unknown): Read<NodeEnv> {
   return { value: Object.fromEntries(entries.map(([name, value]) => [name, String(value)])) };
 }
 
-/** Adds variables to those of a plan. A plan without any lacks the field, so that its digest stays what it was. */
+/** Adds variables to a plan. Without any, the field is omitted, so that older plans keep their digests. */
 export function withNodeEnv(plan: Plan, more: NodeEnv | undefined): Plan {
   const nodeEnv = { ...plan.nodeEnv, ...more };
   return Object.keys(nodeEnv).length === 0 ? plan : { ...plan, nodeEnv };

@@ -52,7 +52,7 @@ export interface ResolvedPlan {
   readonly sources: Sources;
   /** Set if the run may fit nothing either. */
   readonly isStrict?: true;
-  /** The changes that a command made for this machine. They are no part of the plan, because a flag repeats them. */
+  /** The changes made to suit this machine. They are listed outside the plan, because a flag reproduces them. */
   readonly fittedToMachine?: readonly Fitted[];
   /** Set if this system can't measure the nodes' processes. */
   readonly isUnmeasured?: true;

@@ -5,8 +5,8 @@ import type { Problem } from "./problem.ts";
 import { shown } from "./shown.ts";
 
 /**
- * Lets the known faults with these names fail a plan's run. A project retires a fault for all its scenarios, so one of
- * another kind of node is no mistake, and leaves the plan as it is.
+ * Makes the named known faults fail a plan's run. A fault of another node kind is ignored without an error, because a
+ * project retires a fault for all its scenarios.
  */
 export function withRetiredFaults(
   plan: Plan,

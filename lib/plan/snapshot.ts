@@ -89,7 +89,7 @@ function misfitOf(manifest: Manifest, { deployer, nodeKind }: Choice): Reason | 
   return whyNoSnapshots(nodeKind) ?? (manifest.nodeKind === nodeKind.name ? null : { message, hint });
 }
 
-/** Returns a kind of node that doesn't object to the stakes of this snapshot. They are part of its genesis. */
+/** Returns a node kind that accepts this snapshot's stakes, because they are fixed in its genesis. */
 export function withSavedStakes(nodeKind: NodeKind, { manifest }: StoredSnapshot): NodeKind {
   const areSaved = ({ topology }: Plan) =>
     topology.nodes.every(({ stake }, i) => stake === manifest.network.nodes[i]?.stake);

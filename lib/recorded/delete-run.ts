@@ -19,7 +19,7 @@ import { readWithImports } from "../loader/imports.ts";
 import { digestOfSources } from "../loader/loaded-files.ts";
 
 const LOCK = "plan.lock.json";
-/** The locks of all versions have these fields. */
+/** The fields that `plan.lock.json` has in every version. */
 const AnyLock = v.object({
   plan: v.object({
     topology: v.object({ nodes: v.array(v.object({ name: v.string() })) }),
@@ -35,7 +35,7 @@ const AnyLock = v.object({
   }),
 });
 
-/** Returns true if a run has made this folder. The name of a file proves nothing, nor does a copy of one file. */
+/** Returns true if a run made this folder. That needs a valid plan lock, together with events or logs. */
 export function isProvenRun(folder: string): boolean {
   const hasMore = ["events.ndjson", "logs"].some((name) => existsSync(join(folder, name)));
   return hasMore && documentIn(join(folder, LOCK), AnyLock) !== null;
@@ -46,7 +46,7 @@ const DOCUMENTS = [
   ...["kubernetes.json", "kubernetes.log", "engine.json", "docker-compose.yml"],
   ...[".reserved", ".kept.json", ".relay-port"],
 ];
-/** What the built-in kinds of node have in their folders. */
+/** The files that the built-in kinds of node have in their folders. */
 const OF_A_NODE = [
   "node.json",
   "user.yaml",
@@ -62,7 +62,7 @@ const BLOB = /^[\da-f]{64}$/;
 /** The temporary files and folders that a killed run leaves. */
 const TEMPORARY = /^\.[\w.-]+\.\d+\.[\da-f]{8}$|^\.try-[\da-f-]{36}$|(^|\/)\.(restoring|saving|archive)-\w{6}\//;
 
-/** A copy of a run's folder writes its files in any order, so a node's file may be this much newer than the logs. */
+/** A node's file may be this much newer than the logs, because copying a run folder writes its files in any order. */
 export const LAST_WRITES_MS = 2_000;
 
 /** Returns the files in a run's folder that nomos-run or the nodes wrote, and the others, relative to that folder. */
@@ -71,7 +71,8 @@ export function filesOfRun(folder: string): { readonly own: readonly string[]; r
   const { topology, services = [], customNodeKind } = lock?.plan ?? {};
   const digests = lock?.environment.sourceDigests;
   const names = new Set([...(topology?.nodes ?? []), ...services].map(({ name }) => name));
-  // The user's own programs may write any file, so all that their folders had at the end of the run counts as theirs.
+  // The user's own programs may write any file, so everything in their folders at the end of the run belongs to the
+  // run.
   const custom = customNodeKind ? names : new Set(services.map(({ name }) => name));
   const older = lock && !digests ? olderSources(folder, lock.environment) : [];
   const recorded = recordedFiles(folder);
@@ -106,8 +107,8 @@ export function filesOfRun(folder: string): { readonly own: readonly string[]; r
 }
 
 /**
- * Returns a test of whether a file is no newer than the run's last record. That is the only proof for the state of a
- * node if the run has no digest of it. A file that was moved there keeps its `mtime`, but gets a new `ctime`.
+ * Returns a predicate for files that are no newer than the run's last record. Without a digest, that is the only
+ * evidence that a node wrote a file. A file that was moved in keeps its `mtime`, but gets a new `ctime`.
  */
 function writtenInTime(folder: string, nodes: readonly string[]): (path: string) => boolean {
   const statOf = (path: string) => lstatSync(join(folder, path), { throwIfNoEntry: false });
@@ -122,7 +123,9 @@ function writtenInTime(folder: string, nodes: readonly string[]): (path: string)
   };
 }
 
-/** Earlier versions recorded one digest of the scenario and its imports. Returns these files if they still have it. */
+/**
+ * Returns the scenario's files if they still match the single digest that earlier versions recorded for all of them.
+ */
 function olderSources(
   folder: string,
   { sources, scenarioDigest }: v.InferOutput<typeof AnyLock>["environment"],
@@ -138,7 +141,7 @@ function olderSources(
 
 /** Deletes these files of a run, and the folders that are then empty. @throws the system's error */
 export function deleteRun(folder: string, own: readonly string[]): void {
-  // These go last, so that another try still knows the run and its files.
+  // Delete these last, so that a retry can still identify the run and its files.
   const last = ["events.ndjson", FILE_LIST, EXPORT_LIST, LOCK];
   for (const path of own.toSorted((a, b) => last.indexOf(a) - last.indexOf(b)))
     rmSync(join(folder, path), { force: true });

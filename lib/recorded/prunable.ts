@@ -8,7 +8,7 @@ import { type RunReport, readReport } from "../run/run-report.ts";
 import { isProvenRun } from "./delete-run.ts";
 import { madeAt } from "./stored-runs.ts";
 
-/** Lists the run folders, newest first. Links and other folders aren't ours to delete. */
+/** Lists the run folders, newest first. It skips links and other folders, which must not be deleted. */
 export function runFolders(runs: string): readonly { readonly folder: string; readonly at: number }[] {
   return (attempt(() => readdirSync(runs, { withFileTypes: true }), ["ENOENT", "ENOTDIR"]) ?? [])
     .filter((entry) => entry.isDirectory() && isProvenRun(join(runs, entry.name)))
@@ -23,7 +23,9 @@ export function reportOf(folder: string): RunReport | null {
   return report;
 }
 
-/** A simulation has no process that bears its id, so only its events show that it is in progress. */
+/**
+ * A run without a verdict may be in progress until its events are this old. A simulation has no process to look for.
+ */
 const SILENT_MS = 600_000;
 
 export function madeOrWritten(folder: string): number {

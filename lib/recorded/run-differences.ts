@@ -6,7 +6,7 @@ import { tableText } from "../report/screen.ts";
 import type { RunReport } from "../run/run-report.ts";
 import { readRunDocuments } from "./recorded-run.ts";
 
-/** Everything in which two single runs differ. */
+/** The differences between two single runs. */
 interface Details {
   readonly runs: readonly string[];
   readonly plan: readonly Difference[];
@@ -54,7 +54,7 @@ export function detailsText({ runs, plan, figures, reports }: Details, keyRows: 
   return sections.join("\n");
 }
 
-/** Gives a figure, a limit or a stage its name and unit. Anything else keeps its path. */
+/** Formats one difference. Figures, limits and stages get a name and unit; anything else is shown by its path. */
 function foundRow({ path, before, after }: Difference, reports: Details["reports"]): string[] {
   const isNumeric = typeof before === "number" && typeof after === "number" && before !== 0;
   const change = percentText(isNumeric ? (100 * (after - before)) / Math.abs(before) : null);

@@ -1,4 +1,4 @@
-/** The temporary folders in which searches make their trials. A search that is killed leaves its own behind. */
+/** Finds the temporary folders in which searches run their trials. A killed search leaves its folder behind. */
 
 import { readdirSync, writeFileSync } from "node:fs";
 import { hostname } from "node:os";
@@ -19,7 +19,7 @@ export function makeTrialFolder(out: string): ReturnType<typeof temporaryFolder>
   return folder;
 }
 
-/** Lists the folders of trials. `search` is unknown for those of other machines and of earlier versions. */
+/** Lists the trial folders. `search` is "unknown" for folders from other machines or earlier versions. */
 export function trialFoldersIn(out: string): readonly { name: string; search: "running" | "ended" | "unknown" }[] {
   return (attempt(() => readdirSync(out, { withFileTypes: true })) ?? [])
     .filter((entry) => entry.isDirectory() && entry.name.startsWith(TRIALS_PREFIX))

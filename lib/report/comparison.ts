@@ -15,7 +15,7 @@ export interface Sample {
   readonly plan: Plan;
   readonly verdict: Verdict;
   readonly figures: readonly KeyFigure[];
-  /** Absent if the plan has no file. */
+  /** The test that the run belongs to; absent if the plan has no file. */
   readonly test?: RecordedTest | undefined;
 }
 
@@ -117,7 +117,9 @@ export function outcomeOf(comparisons: readonly Comparison[]): "passed" | "faile
   return changes.some(({ tolerance, outcome }) => tolerance !== null && outcome !== "new") ? "passed" : "inconclusive";
 }
 
-/** The runs of one test whose plans differ only in their seeds. A plan alone won't do, because it doesn't show steps. */
+/**
+ * The runs of one test whose plans differ only in their seeds. The plan alone isn't enough, because it omits the steps.
+ */
 interface Group {
   readonly plan: Plan;
   readonly test: RecordedTest;
@@ -141,12 +143,12 @@ function byPlan(samples: readonly Sample[]): readonly Group[] {
   return [...groups.values()].flat();
 }
 
-/** The runs of one side can come from several checkouts of a file, or from before and after an edit. */
+/** Returns true if two runs are of the same test, even in different checkouts or before and after an edit. */
 function isSameTest(a: RecordedTest, b: RecordedTest): boolean {
   return areAlike(a, b) && (a.digest === b.digest ? a.name === b.name : a.file === b.file);
 }
 
-/** Finds the baseline of a plan. Two tests, or two plans of a matrix, belong together only if each is the other's nearest. */
+/** Finds the baseline of a group of runs. Two groups are paired only if each is the other's closest match. */
 function matchOf(group: Group, baselines: readonly Group[], groups: readonly Group[]): Group | undefined {
   const alike = (to: Group, all: readonly Group[]) => {
     const related = all.filter(({ plan, test }) => plan.name === to.plan.name || areAlike(test, to.test));

@@ -7,7 +7,7 @@ import { createTtyReporter } from "./tty.ts";
 import { verdictBlock } from "./verdict-block.ts";
 
 interface ReporterTraits {
-  /** Other text would corrupt a document. Annotations can share an output with text. */
+  /** The kind of output. A document needs an output of its own, while annotations can share one with text. */
   readonly writes: "text" | "document" | "annotations";
   /** Set if it prints the verdict of the whole command, which must come last. */
   readonly endsCommand?: true;

@@ -70,7 +70,7 @@ function reasonOf(judged: JudgedExpectation, trouble: readonly string[], history
   const tallies = talliesOf(judged, () => history);
   const causes = tallies.flatMap((tally) => tallyText(tally, history));
   const own = findingsOf(judged, { machine: trouble, cause: causes })
-    // The title of a near miss has the margins instead of the summary.
+    // For a near miss, keep the findings that the summary quotes, because its title shows margins instead.
     .filter(({ kind }) => kind === "samples" || kind === "own" || (kind === "summarised" && outcome === "passed"))
     .map(({ text }) => text);
   // Lost blocks say why nodes disagree, but not on what. Other counted causes replace the findings.

@@ -2,7 +2,7 @@ import { counted } from "../evidence/text.ts";
 import type { Unrun } from "../host/line-counts/lcov.ts";
 import type { BuildLines, LinesReport } from "../host/line-counts/lines-report.ts";
 
-/** A row that the user may copy stays in one line. */
+/** A label and its text. "whole" keeps the text on one line, so that the user can copy it. */
 type Row = readonly [label: string, text: string, copied?: "whole"];
 
 const MOST_PARTS = 5;
@@ -16,7 +16,7 @@ export function linesRows({ builds, problems }: LinesReport, shown = (path: stri
 }
 
 function buildRows({ file, lines, run, neverRun }: BuildLines, shown: (path: string) => string): readonly Row[] {
-  // Rounded down, so that only all lines are 100 %.
+  // Round down, so that 100 % means that every line ran.
   const percent = Math.floor((100 * run) / Math.max(1, lines));
   return [
     ["lines", `${percent} % ran (${run} of ${lines}): ${shown(file)}`, "whole"],

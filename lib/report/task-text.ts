@@ -1,4 +1,4 @@
-/** What `task --list` and `task --dry-run` print. */
+/** Prints the output of `task --list` and `task --dry-run`. */
 
 import { type KnownTask } from "../tasks/known-tasks.ts";
 import { stepsOf } from "../tasks/prepare.ts";
@@ -21,7 +21,10 @@ export function taskListJson(known: ReadonlyMap<string, KnownTask>) {
   }));
 }
 
-/** @param folder files in it are shown by their relative paths */
+/**
+ * Prints all tasks.
+ * @param folder files in this folder are shown by their relative paths
+ */
 export function writeTaskList(known: ReadonlyMap<string, KnownTask>, folder: string, output: Screen): void {
   for (const { task, file } of known.values()) {
     const where = file === null ? "" : `  (${file.startsWith(`${folder}/`) ? file.slice(folder.length + 1) : file})`;

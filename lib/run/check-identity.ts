@@ -5,10 +5,16 @@ import { LINE_BREAK } from "../host/files/text-file.ts";
 import { loadedText } from "../loader/loaded-files.ts";
 import type { Place } from "../plan/call-site.ts";
 
-/** Begins a test or a helper. Equal calls are counted from here, so that those of other tests don't matter. */
+/**
+ * Matches the first line of a test or helper. Identical calls are numbered from there, so other tests don't affect
+ * them.
+ */
 const OPENING = /^(export|const|function|async)\b|^\s*Scenario( Outline)?:/;
 
-/** @param places the check's own call, and the calls of the helpers that led to it */
+/**
+ * Returns a digest of a check's source code.
+ * @param places the check's own call, and the calls of the helpers that led to it
+ */
 export function digestOfCalls(places: readonly Place[]): string {
   return digestOf(places.map(callAt)).slice(-16);
 }
@@ -26,7 +32,7 @@ function callAt({ file, line, column }: Place) {
   };
 }
 
-/** A line such as `).toBe(1);` says little, so the lines that it continues count too. */
+/** Returns the whole statement that ends at a line, because a line such as `).toBe(1);` isn't distinctive. */
 function statementAt(lines: readonly string[], last: number): string {
   const indentOf = (i: number) => lines[i]?.search(/\S/) ?? 0;
   const continues = (i: number) => /^([).\]}]|$)/.test(bare(lines[i])) || indentOf(i) > indentOf(last);
@@ -38,7 +44,7 @@ function statementAt(lines: readonly string[], last: number): string {
     .join("");
 }
 
-/** Removes comments, and the signs that a formatter may change. */
+/** Removes comments, and the whitespace and punctuation that a formatter may change. */
 function bare(line = ""): string {
   return line.replace(/(^|\s)\/\/.*|\/\*.*?\*\/|[\s"';,]/g, "").toWellFormed();
 }

@@ -54,7 +54,7 @@ async function certainFailure(run: Run, network: Network, signal: AbortSignal): 
     const alarmed = watched.filter(({ rings }) => fresh.filter(rings).length > 0);
     // A person who gives commands by hand wants to look at the broken network.
     if (alarmed.length === 0 || network.commandFiles.size > 0) continue;
-    // A run that only looks for one failure needn't see what follows from it.
+    // A run that only looks for one failure skips the grace period, because it needn't record the consequences.
     await clock.sleep((run.endsAt ? 0 : GRACE_MS) + GRACE_SLOTS * plan.consensus.slotMs, signal);
     const evidence = evidenceSoFar(run, network);
     const excuses = new Excuses(evidence.events);
@@ -66,7 +66,9 @@ async function certainFailure(run: Run, network: Network, signal: AbortSignal): 
   }
 }
 
-/** Resolves with the expectation's name once two looks in a row have seen the failure. One look may come too early. */
+/**
+ * Resolves with the expectation's name once two polls in a row have seen the failure. A single poll may be premature.
+ */
 async function soughtFailure(run: Run, network: Network, sought: SoughtFailure, signal: AbortSignal): Promise<string> {
   const { clock, plan, registry } = run;
   const watched = knownExpectations(plan, registry).find(({ piece }) => piece.name === sought.expectation);

@@ -7,7 +7,7 @@ export interface JudgedExpectation extends Judgement {
   readonly kind: string;
   /** The place in the user's file at which the judgement threw. */
   readonly source?: Place | undefined;
-  /** The summary without that place. */
+  /** The summary without the source location. */
   readonly unplaced?: string | undefined;
 }
 

@@ -11,9 +11,9 @@ const CALL_TIMEOUT_MS = 2_000;
 const DIAL_TIMEOUT_MS = 6_000;
 
 /**
- * Connects neighbours again after a cut, a pause or a restart, for nodes that don't do that themselves. It waits until
- * both have dropped the old connection: a node greets only a peer's first connection, so a second one would leave the
- * peer without a way to send its blocks. Each dial is recorded as a repair.
+ * Reconnects neighbours after a partition, pause or restart, for nodes that don't do that themselves. It first waits
+ * until both have dropped the old connection, because a node does its handshake only on a peer's first connection. Each
+ * dial is recorded as a repair.
  */
 export async function keepConnected(
   cluster: Cluster,

@@ -10,11 +10,11 @@ export interface PausedNetwork {
   readonly nodes: readonly { readonly name: string; readonly state: string }[];
   /** Aborts when the run must end. */
   readonly signal: AbortSignal;
-  /** Waits for the real world. In a simulation, no time passes meanwhile. */
+  /** Runs work that takes real time. In a simulation, virtual time stands still meanwhile. */
   outside<T>(work: () => Promise<T>): Promise<T>;
   /**
-   * Runs a person's command with the names of `byHand`. If it fails, the next one can still run.
-   * @param onWait is told what a wait of the command sees
+   * Runs a command that the user typed, with the names of `byHand` in scope. A failure doesn't block later commands.
+   * @param onWait receives the current observation while the command waits
    */
   command<T>(run: (scope: Record<string, unknown>) => Promise<T>, onWait: (seen: string) => void): Promise<T>;
 }

@@ -80,7 +80,7 @@ export function fittedLoads(events: readonly RunEvent[]): Fitted[] {
 interface Demand {
   readonly proofMs: number;
   readonly txsPerMs: number;
-  /** The work for blocks, counted in a wallet's proofs. */
+  /** The proving work for blocks per ms, in units of one wallet proof. */
   readonly blocksPerMs: number;
   readonly nodes: number;
   /** Undefined if the nodes run on other machines. */
@@ -129,7 +129,7 @@ async function timeProof(run: Run, { cluster }: Network) {
   return least;
 }
 
-/** Two proofs at once take this much longer than one if the prover has a thread for each core. */
+/** Two simultaneous proofs compete for cores if one takes more than this many times as long as a proof alone. */
 const COMPETING = 1.4;
 
 /** Returns true if the proofs of two nodes slow each other down, in two attempts. */
@@ -138,7 +138,7 @@ async function proofsCompete(run: Run, { cluster }: Network, aloneMs: number): P
   const pair = cluster.running().slice(0, 2);
   if (!kept || pair.length < 2) return false;
   const areSlow = async () => {
-    // The run goes on to judge a node that fails now.
+    // Ignore errors here. The run's checks judge a node that fails.
     const times = await Promise.allSettled(
       pair.map(({ client, planned }) => proofTime(run, client, kept.payerOf(planned.name), false)),
     );

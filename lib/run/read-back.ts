@@ -1,4 +1,6 @@
-/** Ends a run whose nodes have read something else in their files than it wrote, before it can blame them for that. */
+/**
+ * Ends a run with an error if its nodes have misread their configuration files, so that this isn't reported as a bug.
+ */
 
 import { CodedError, errorText } from "../core/errors.ts";
 import { pause } from "../core/wait.ts";
@@ -7,12 +9,12 @@ import { programOf } from "../model/programs.ts";
 import type { Network, Run } from "./run.ts";
 
 const RETRY_MS = 250;
-/** A node that has a block is asked this often. The checks of the run judge one that still doesn't answer. */
+/** The number of attempts once a node has a block. If it still doesn't answer, the run's checks judge it. */
 const LAST_ATTEMPTS = 3;
-/** A node that changes its program has blocks before it answers again, so it gets a minute. */
+/** The attempts after a change of program, about a minute's worth. Such a node has blocks before it answers again. */
 const ATTEMPTS_AFTER_CHANGE = 240;
 
-/** Asks the nodes while the network forms, because it may never do so if they have another time or no stake. */
+/** Verifies the nodes' settings while the network forms, because a misread time or stake can keep it from forming. */
 export async function withReadBack(
   run: Run,
   network: Network,
@@ -34,8 +36,8 @@ export async function withReadBack(
 }
 
 /**
- * Asks each node when steps first start it, and the first node of each program that starts later. Their ledger may have
- * changed by then, so it isn't compared. If a program that has read its files once goes wrong later, that is its fault.
+ * Verifies the settings of each node that steps start, and of the first node of each program that starts later. The
+ * ledger isn't compared, because it may have changed by then. Later starts are left to the run's checks.
  */
 export function readBackOnceStarted(run: Run, network: Network): void {
   const { access, cluster } = network;
@@ -67,7 +69,10 @@ export function readBackOnceStarted(run: Run, network: Network): void {
   });
 }
 
-/** @throws CodedError NR-RUN-READ-BACK */
+/**
+ * Verifies that one node has read its settings correctly.
+ * @throws CodedError NR-RUN-READ-BACK
+ */
 async function readBack(
   run: Run,
   network: Network,

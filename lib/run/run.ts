@@ -92,11 +92,11 @@ export interface RunOptions
   readonly onPause?: ((paused: PausedNetwork) => Promise<void>) | undefined;
   /** The folder for a snapshot of all nodes, if the run finds no failure and has stopped them. */
   readonly snapshotTo?: string | undefined;
-  /** Tells the nodes where to count their lines, if their program does that. */
+  /** Collects line coverage from nodes whose program is instrumented. */
   readonly counts?: RunCounts;
   /** The run ends as soon as it has shown this failure. */
   readonly endsAt?: SoughtFailure | undefined;
-  /** Looks at the nodes as an expectation does, but judges nothing. */
+  /** An extra observer that watches the nodes like an expectation, but judges nothing. */
   readonly onlooker?: Omit<Expectation, "judge"> | undefined;
   /** Replaces the stages before the teardown. By default they all run, up to the judgement. */
   readonly act?: ((run: Run) => Promise<Conducted>) | undefined;
@@ -203,7 +203,7 @@ export function currentSlot({ clock, plan }: Run, { chainStart }: Network): numb
 
 export type LastLook = (node: RunningNode, stop: StopKind, signal: AbortSignal) => Promise<void>;
 
-/** An expectation by its name, and a kind of its findings. */
+/** A failure to look for: the name of an expectation, and the kind of its finding. */
 export interface SoughtFailure {
   readonly expectation: string;
   readonly finding: string;

@@ -92,7 +92,7 @@ export interface StartOptions
   readonly page?: boolean | undefined;
   /** True if nobody reads the folder before the run has ended. */
   readonly isUnwatched?: boolean;
-  /** Chooses the programs whose counts of lines the run keeps; none by default. */
+  /** Chooses the programs whose line coverage the run keeps; none by default. */
   readonly wantsCounts?: WantsCounts;
   /** Absolute path of the folder that run folders are made in. */
   readonly out: string;

@@ -12,7 +12,7 @@ export interface Window {
   readonly driveEnds: number;
   readonly workloads: readonly Workload[];
   readonly expectations: readonly PlannedExpectation[];
-  /** The expectations, and the run's onlooker. */
+  /** The expectations, and the run's extra observer if it has one. */
   readonly observers: readonly Omit<Expectation, "judge">[];
   /** Returns the context of a workload or expectation. */
   context(piece: string, signal: AbortSignal): RunContext;

@@ -200,7 +200,7 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
     return this.set(this.maxUnavailable, "maxUnavailable", ChaosOptionsSchema.entries.maxUnavailable, count);
   }
 
-  /** Lets faults other than `wipe` take down half of the stake or more. The chain must go on at the pace of the rest. */
+  /** Lets faults other than `wipe` take down half of the stake or more. The remaining nodes must keep making blocks. */
   allowQuorumLoss(): this {
     return this.turnOn(this.allowQuorumLoss, "allowsQuorumLoss");
   }

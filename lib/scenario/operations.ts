@@ -30,7 +30,7 @@ function readNames(method: string, given: unknown, known?: readonly string[]): R
   return refusal(`${call}: there is no ${shown(unknown)}`, available(unknown, known), "NR-PLAN-UNKNOWN");
 }
 
-/** When an action begins, and at which node. */
+/** The start time and node of an action. */
 interface ActionOptions {
   /** Its time, counted from the start of the drive. Without it, the action begins when all earlier ones are over. */
   readonly at?: Duration;
@@ -56,7 +56,7 @@ export interface OperationOptions extends ActionOptions {
   readonly amount?: number;
   /** One of the workload's wallets, from 0 to 7; 0 by default. A wallet carries one operation at a time. */
   readonly wallet?: number;
-  /** Draws what the other options leave open, such as the keys of a channel. Without it, each choice is the plainest. */
+  /** Randomises unspecified choices, such as the keys of a channel. Without it, each choice is the simplest. */
   readonly seed?: number;
 }
 
@@ -64,7 +64,7 @@ export interface OperationOptions extends ActionOptions {
 export interface OddRequestOptions extends ActionOptions {
   /** The field to change, such as `deposit.inputs`; by default the whole request. */
   readonly field?: string;
-  /** What it becomes, such as `empty` or `all ones`. Without it, the route's sample is sent as it is. */
+  /** The change to make, such as `empty` or `all ones`. Without it, the route's sample is sent unchanged. */
   readonly oddity?: string;
 }
 
@@ -173,7 +173,7 @@ export class OperationsBuilder extends WorkloadBuilder {
     return this.set(this.maxBytes, "maxBytes", maxBytes, bytes);
   }
 
-  /** Lets the seed give kinds, nodes and ages very uneven weights, and begin several operations at once. */
+  /** Gives kinds, nodes and ages very uneven random weights, and begins several operations at once. */
   uneven(): this {
     return this.turnOn(this.uneven, "uneven");
   }

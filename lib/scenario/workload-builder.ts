@@ -36,7 +36,7 @@ export class WorkloadBuilder {
     return this;
   }
 
-  /** @internal Sets an option that a method without arguments stands for. */
+  /** @internal Sets a boolean option, for builder methods without arguments. */
   protected turnOn(method: () => unknown, key: string): this {
     this.optionsPart(callSite(method)).set(this.piece.options, key, { value: true });
     return this;

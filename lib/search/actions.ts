@@ -1,4 +1,4 @@
-/** Reads and replaces the lists of actions of a document. */
+/** Reads and replaces the action lists of a scenario's workloads. */
 
 import { type Action, listedActions } from "../model/actions.ts";
 import type { RunEvent } from "../model/events.ts";
@@ -13,7 +13,7 @@ export interface Listed {
   readonly action: Action;
 }
 
-/** The options that keep their meaning beside a list. The others only serve to draw actions. */
+/** The options that still apply to a workload with a list of actions. The others only control random generation. */
 const BESIDE_LISTS = ["maxBytes"];
 
 /** Returns the actions of all lists, one list after the other. */
@@ -23,7 +23,7 @@ export function actionsOf({ workloads }: WrittenDocument): readonly Listed[] {
   );
 }
 
-/** Replaces the lists of a document. A workload whose list becomes empty is removed. */
+/** Replaces the action lists of a scenario. A workload whose list becomes empty is removed. */
 export function withActions(document: WrittenDocument, all: readonly Listed[]): WrittenDocument {
   const names = new Set([...actionsOf(document), ...all].map(({ workload }) => workload));
   return [...names].reduce((sofar, name) => {
@@ -38,8 +38,8 @@ export function withActions(document: WrittenDocument, all: readonly Listed[]): 
 }
 
 /**
- * Turns each rate into the actions that a run began, each with its time, wallet and node. Removing one then leaves the
- * others as they are. A list stays as it was written.
+ * Replaces each workload's rate with the list of actions that a run began, each with its time, wallet and node.
+ * Shrinking can then remove one without changing the others. Existing lists are unchanged.
  */
 export function withRecordedActions(document: WrittenDocument, events: readonly RunEvent[]): WrittenDocument {
   const written = actionsOf(document);
@@ -52,13 +52,13 @@ export function withRecordedActions(document: WrittenDocument, events: readonly 
   return withActions(document, [...written, ...recorded]);
 }
 
-/** What a failed run says about its actions. */
+/** Hints from a failed run about which actions caused the failure. */
 export interface ActionClues {
   /** The action that the violation names, and the operation in it that has the flaw. */
   readonly named?: (Listed & { readonly in?: string }) | undefined;
   /** The actions that other violations of the same bug name. */
   readonly alike?: readonly Listed[] | undefined;
-  /** The actions that made a transaction shortly before the trouble, the latest first. */
+  /** The actions that made a transaction shortly before the failure, latest first. */
   readonly busy?: readonly Listed[] | undefined;
   /** The actions of a list that never started. */
   readonly unstarted?: readonly Listed[] | undefined;
@@ -66,7 +66,7 @@ export interface ActionClues {
 
 const MOST_BUSY = 12;
 
-/** An operation can prepare for many blocks, so its start says little about when it did harm. */
+/** Returns the operations that last made a transaction before a time. Their start may lie many blocks earlier. */
 export function busyBefore(atMs: number, events: readonly RunEvent[]): Listed[] {
   const ended = events.filter((event) => event.type === "action.ended").filter(({ action }) => "kind" in action);
   const operations = new Map(ended.map(({ n, workload, action }) => [n, { workload, action }]));
@@ -75,13 +75,16 @@ export function busyBefore(atMs: number, events: readonly RunEvent[]): Listed[] 
     .filter(({ t }) => t <= atMs)
     .flatMap(({ n, role }) => {
       const one = operations.get(n);
-      // The valid transactions of a flaw only prepare it.
+      // For an operation with a flaw, count only the invalid transaction. The valid ones are just preparation.
       return one && (role === "wrong" || !("flaw" in one.action)) ? one : [];
     });
   return [...new Set(busy.toReversed())].slice(0, MOST_BUSY);
 }
 
-/** Returns undefined if there are none. @param workload an expectation of actions has the name of their workload */
+/**
+ * Returns a failure's hints about actions, if any.
+ * @param workload the workload, whose name its expectation shares
+ */
 export function cluesOf(
   workload: string,
   violation: Finding | undefined,

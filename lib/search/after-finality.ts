@@ -1,6 +1,6 @@
 /**
- * Many faults of a node need a final block, but nothing older. Blocks come at random, so a fault that waits for one
- * fails more reliably than a fault with a time, and it says why it waits.
+ * Makes a fault wait for the first final block. Many bugs need just one final block, and blocks come at random, so
+ * waiting reproduces them more reliably than a fixed time.
  */
 
 import { kindOf } from "../faults/kinds.ts";
@@ -21,13 +21,13 @@ function firstFinalBlock({ plan, forecast }: ResolvedPlan) {
   return { usualMs: blocks * forecast.blockIntervalMs, latestMs: 1_000 * Math.ceil(latestMs / 1_000) };
 }
 
-/** Returns a fault with the time that the drive must leave room for. */
+/** Returns a fault with its latest likely start time, so that the drive can leave room for it. */
 export function atLatest(fault: FixedFault, resolved: ResolvedPlan): FixedFault {
   if (fault.when !== "finalized") return fault;
   return { ...fault, atMs: Math.max(fault.atMs, firstFinalBlock(resolved).latestMs) };
 }
 
-/** Lets a lone fault wait for the first final block instead of a time. What followed the fault keeps its length. */
+/** Makes a scenario's only fault wait for the first final block instead of a time. The time after the fault is kept. */
 export function* afterFinality(document: WrittenDocument, resolved: ResolvedPlan): Generator<Candidate> {
   const [fault, second] = faultsOf(document);
   if (!fault || second || fault.when || kindOf(fault).joins || hasSteps(document)) return;

@@ -16,7 +16,7 @@ export function* partsOf<T>(items: readonly T[]): Generator<readonly T[]> {
   }
 }
 
-/** Returns the smallest time that a person would write for this chain, in ms. */
+/** Returns the unit to which times are rounded for this chain, in ms. */
 export function unitOf({ consensus }: Plan): number {
   return consensus.slotMs < 1_000 ? 200 : 1_000;
 }

@@ -33,7 +33,7 @@ const UNUSUAL = 3;
 const NEAR_MS = 20_000;
 /** A panic that lies further back than this didn't end the node. */
 const DYING_MS = 30_000;
-/** The rest of a message often prints values whose shape varies. */
+/** A bug's name uses only this many characters of a message, because the rest often has values that vary. */
 const NAME_CHARACTERS = 42;
 const MOST_SIGNS = 20;
 const MOST_DETAILS = 5;
@@ -60,7 +60,7 @@ export function traced(failures: readonly Failure[], remains: Remains): readonly
     const details = texts?.filter((text) => !failure.summary.includes(text)).slice(0, MOST_DETAILS) ?? [];
     const began = remains.events.find((event) => event.type === "run.started")?.wallTime ?? undefined;
     const driveAtMs = remains.events.find((event) => event.type === "window.opened")?.t;
-    // The summary of a check without violations only counts what it found.
+    // Use the first finding as the symptom, because the summary of a check without violations only has counts.
     const found = judged?.findings.find((line) => !judged.details?.some(({ text }) => text === line));
     return traces.map((trace) => {
       const alike = violations.filter(
@@ -71,7 +71,7 @@ export function traced(failures: readonly Failure[], remains: Remains): readonly
       const isNamed = trace.role === "proof" && trace.node !== undefined && found?.startsWith(trace.node);
       const symptom = trace.symptom ?? violation?.text ?? (isNamed ? found : undefined);
       const story = storyOf(trace, violation, remains.events, remains.history);
-      // The failure itself describes only the first variant.
+      // `failure.actions` describes only the first variant, so later variants need their own hints.
       const isLater = violation !== undefined && !alike.includes(violations[0] ?? violation);
       const actions = isLater ? cluesOf(failure.expectation, violation, remains) : failure.actions;
       const siblings = (judged?.violations ?? []).filter(
@@ -143,18 +143,20 @@ function tracesOf(
       }),
     );
   }
-  // Some checks have no violations as values, but their causes are counted by node.
+  // Some checks report no structured violations, so take the node from the diagnosis of causes.
   const culprit = culpritOf(judged, remains);
   return [{ bug, role: "proof", node: culprit?.node ?? undefined, atMs: culprit?.firstAt }];
 }
 
-/** The identity of a custom check comes from its figures, so all of its rules may share one. */
+/**
+ * Distinguishes bugs that share an identity: by the node's error for a built-in check, and by rule for a custom one.
+ */
 function variantOf(violation: Finding, failure: Failure, judged: JudgedExpectation | undefined): string | undefined {
   if (!judged || BUILT_IN_EXPECTATIONS.has(judged.kind)) return answerOf(violation);
   return violation.kind === failure.finding ? undefined : `${identityOf(failure)}: ${violation.kind}`;
 }
 
-/** Like a panic, the words of an error name a place in the node's code, whichever request got there. */
+/** Names a bug by the node's error message, which points to one place in its code, whichever request triggered it. */
 function answerOf({ fields: { status, said } }: Finding): string | undefined {
   if (typeof status !== "number" || status < 400 || typeof said !== "string") return undefined;
   // A quoted body may be cut off, so it needn't be valid JSON.

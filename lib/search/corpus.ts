@@ -1,13 +1,13 @@
-/** Keeps the trials that have reached something new, so that later trials can vary them. */
+/** The fuzzing corpus: trials that reached new coverage, kept so that later trials can mutate them. */
 import type { Random } from "../core/random.ts";
 import type { WrittenDocument } from "../plan/written.ts";
 
 export interface KeptTrial {
   readonly document: WrittenDocument;
   readonly themes: readonly string[];
-  /** The signals that no trial had before it. */
+  /** The coverage signals that this trial was the first to reach. */
   readonly signals: readonly string[];
-  /** How many trials have varied it. */
+  /** The number of times that this trial was mutated. */
   varied: number;
 }
 
@@ -18,7 +18,7 @@ export interface CorpusContent {
 
 const MOST_TRIALS = 100;
 
-/** The first trials have the most new signals, whatever they do, so that number counts only a little. */
+/** A trial's weight. New signals count only logarithmically, because early trials have many regardless of merit. */
 const promiseOf = ({ signals, varied }: KeptTrial) => Math.log2(1 + signals.length) / (1 + varied);
 
 export class Corpus {
@@ -34,7 +34,7 @@ export class Corpus {
     return { seen: [...this.#seen], trials: this.#trials };
   }
 
-  /** Keeps a trial and returns true, if it has a new signal. The least promising one makes room for it. */
+  /** Adds a trial and returns true if it has a new signal. A full corpus drops the trial with the lowest weight. */
   add(trial: Pick<KeptTrial, "document" | "themes" | "signals">): boolean {
     const signals = trial.signals.filter((signal) => !this.#seen.has(signal));
     if (signals.length === 0) return false;
@@ -54,10 +54,10 @@ export class Corpus {
       .map(({ trial }) => trial);
   }
 
-  /** Draws a trial to vary. Each becomes less likely with its variations. */
+  /** Picks a trial to mutate. A trial becomes less likely each time it is picked. */
   take(random: Random): KeptTrial | undefined {
     const all = this.#trials.reduce((sum, trial) => sum + promiseOf(trial), 0);
-    // Once variations have stopped paying off, fresh draws get their trials.
+    // Once the weights sum to less than 1, sometimes pick nothing, so that a fresh trial is generated instead.
     let left = random.float() * Math.max(1, all);
     const taken = this.#trials.find((trial) => (left -= promiseOf(trial)) < 0);
     if (taken) taken.varied++;

@@ -18,15 +18,15 @@ export interface Coverage {
   readonly themes: readonly string[];
   /** The known faults that it met. */
   readonly known: readonly string[];
-  /** Its warnings, without numbers and names. */
+  /** The trial's warnings, without numbers and names. */
   readonly warnings: readonly string[];
-  /** The types of operation that the build didn't take in their plainest form, each with what happened. */
+  /** The types of operation that the build didn't accept even in their simplest form, each with what happened. */
   readonly untested?: Readonly<Record<string, string>>;
-  /** The types of operation that it probed. */
+  /** The types of operation that the trial probed. */
   readonly probed?: readonly string[];
-  /** The kinds of operation that it began, and whether one of each kind succeeded. */
+  /** For each kind of operation that the trial began, whether one succeeded. */
   readonly operations: Readonly<Record<string, boolean>>;
-  /** Its checks and their rules, and whether each has judged something. */
+  /** For each check and rule, whether it had anything to judge. */
   readonly rules: Readonly<Record<string, boolean>>;
   /** True if a failure ended it early, or one of its workloads. */
   readonly isCut: boolean;
@@ -106,7 +106,9 @@ export function coverageOf(
   };
 }
 
-/** An operation has succeeded if it came to its end, and a block has one of its transactions or one was wrong. */
+/**
+ * Tells which kinds of operation succeeded. An operation must finish, and have an included or an invalid transaction.
+ */
 function operationsIn(events: readonly RunEvent[], included: ReadonlySet<string>): Record<string, boolean> {
   const effective = new Set(
     events.flatMap((event) => {
@@ -178,7 +180,7 @@ export class CoverageTotals {
   readonly pairs = new Map<string, number>();
   readonly states = new Map<string, number>();
   readonly sometimes = new Map<string, number>();
-  /** The trials in which a kind of operation has succeeded, and those in which a rule has judged something. */
+  /** The number of trials in which each kind of operation succeeded, and in which each rule had something to judge. */
   readonly operations = new Map<string, number>();
   readonly rules = new Map<string, number>();
   readonly undecided = new Map<string, number>();

@@ -60,7 +60,7 @@ export function drawScenario(space: Space, seeds: TrialSeeds, planner: Planner, 
     const start: Themed = { document: withFaults(plain, []), resolved: calm, themes: [] };
     const seed = `${seeds.trial} ${left}`;
     const { resolved, themes, ...drawn } = mix ? withThemes(start, mix, { space, seed, planner, accept }) : start;
-    // Real trials are few, and a theme may only need another network, such as one with another layout.
+    // Real trials are scarce, so try another network if a theme didn't fit this one, for example because of its layout.
     const lacksTheme = mix && !space.isSimulated && themes.length < mix.length;
     if (lacksTheme && left > MOST_NETWORKS - SPARE_NETWORKS) continue;
     const network = mix ? drawn.document : plain;
@@ -124,7 +124,7 @@ function withThemes(
   return THEMES.filter(({ name }) => mix.includes(name)).reduce(withTheme, start);
 }
 
-/** A story that lacks one of its faults doesn't test what its theme is about. */
+/** Returns true if the plan would skip a fault, so that the trial wouldn't test what its theme is about. */
 function skipsFault(plan: Plan): boolean {
   return chaosIn(plan, chaosOf(plan)).foreseen.some(({ skipped }) => skipped !== undefined);
 }

@@ -43,7 +43,10 @@ export class Episodes {
   readonly #returnMs: number;
   readonly #isWide: boolean;
 
-  /** @param isWide true if faults may also take down a majority or all nodes, which a user's own checks may not expect */
+  /**
+   * Prepares to draw faults.
+   * @param isWide true if faults may also take down a majority or all nodes, which a user's own checks may not expect
+   */
   constructor(
     kinds: readonly FaultName[],
     { plan, forecast }: ResolvedPlan,
@@ -114,13 +117,13 @@ export class Episodes {
     return Math.round(calmFrom + (earlier.length === 0 ? 1 : CALM_BLOCKS) * blockMs + this.#random.float() * spreadMs);
   }
 
-  /** Returns the targets of every fourth episode that may be wide. The others mostly hit the victim. */
+  /** Returns a minority, a majority or all nodes for one in four eligible episodes. Otherwise returns undefined. */
   #wideTargets(kind: FaultName): string[] | undefined {
     const { takesDown, joins } = FAULT_KINDS[kind];
     if (!this.#isWide || joins || !mayLoseQuorum({ kind }) || this.#random.int(1, 4) > 1) return undefined;
-    // Nobody sends shares again, so a blob is lost if all disks lose it.
+    // Don't erase several disks at once, because shares aren't sent again and a blob could be lost.
     if (faultHas(kind, "erasesState") && this.#plan.workloads.some(isWorkloadThat("sendsBlobs"))) return undefined;
-    // With a bootstrap period, each node would wait for the others.
+    // Don't stop all nodes if they have a bootstrap period, because each would then wait for the others.
     const canHitAll = takesDown === "stopped" && bootstrapMs(this.#plan) === 0;
     return drawTargets(this.#random, this.#plan, { minority: 1, majority: 2, all: Number(canHitAll) });
   }

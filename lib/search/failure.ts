@@ -18,7 +18,7 @@ export interface Failure {
   readonly expectation: string;
   /** The kind of finding, such as the figure that broke its limit. Empty if the expectation has only one. */
   readonly finding: string;
-  /** What earlier versions called the finding. Their runs and saved scenarios have that name. */
+  /** The finding's name in earlier versions, which their runs and saved scenarios still use. */
   readonly formerly?: string | undefined;
   readonly summary: string;
   /** Tells `shrink` which actions to try first. Absent if the run says nothing about them. */
@@ -41,26 +41,26 @@ export interface Trace {
   /** The unusual warning that the node logged then, and all that it logged in the run, without numbers and ids. */
   readonly warning?: string | undefined;
   readonly signs?: readonly string[];
-  /** Tells it from other bugs with its identity: the words of a node's refusal, or the rule of a custom check. */
+  /** Distinguishes bugs with the same identity: the node's error message, or the rule of a custom check. */
   readonly variant?: string | undefined;
-  /** The flaw of the wrong transaction that it names. */
+  /** The flaw of the invalid transaction that caused the failure. */
   readonly flaw?: string | undefined;
-  /** The kind of its first violation, and the most exact sentence about it. */
+  /** The kind of the first violation, and the most specific description of it. */
   readonly rule?: string | undefined;
   readonly symptom?: string | undefined;
   readonly story?: Story;
   /** The known faults that the run has met, in words. They explain some lines of its logs. */
   readonly knownFaults?: readonly string[];
   readonly clues?: LogClues;
-  /** The node's last lines before the trouble. */
+  /** The node's last log lines before the failure. */
   readonly logLines?: readonly string[];
-  /** The node's own frames. Absent unless it panicked. */
+  /** The stack frames of the node's own code. Absent unless the node panicked. */
   readonly backtrace?: readonly string[];
   /** The further findings of this kind. */
   readonly details?: readonly string[];
   /** The time of day from which the run's times count, as the logs write it. */
   readonly began?: string | undefined;
-  /** The time of the run at which its drive began. The times of a scenario count from there. */
+  /** The start of the drive on the run's clock. A scenario's times are relative to it. */
   readonly driveAtMs?: number | undefined;
 }
 
@@ -68,7 +68,7 @@ export function bugOf(failure: Failure): string {
   return failure.trace?.bug ?? identityOf(failure);
 }
 
-/** Returns a failure as it is, and as earlier versions named it. */
+/** Returns a failure under its current name and, if it had one, under its name in earlier versions. */
 export function withFormerName(failure: Failure): readonly Failure[] {
   const { finding, formerly, trace } = failure;
   if (formerly === undefined) return [failure];
@@ -78,10 +78,10 @@ export function withFormerName(failure: Failure): readonly Failure[] {
   ];
 }
 
-/** Returns true if a failure is the wanted one again. Another crash or variant, or a node without the telling warning, is not. */
+/** Returns true if a failure reproduces the wanted one. The crash, the variant and the typical warning must match. */
 export function isSame(failure: Failure, wanted: Failure): boolean {
   if (wanted.trace && failure.trace?.variant !== wanted.trace.variant) return false;
-  // One request meets a wrong answer only by luck, and another always does.
+  // The same error message means the same bug, even if another request triggered it.
   if (wanted.trace?.variant !== undefined) return failure.expectation === wanted.expectation;
   if (!withFormerName(failure).map(identityOf).includes(identityOf(wanted))) return false;
   if (wanted.trace?.role === "crash") return bugOf(failure) === bugOf(wanted);

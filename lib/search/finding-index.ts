@@ -13,11 +13,11 @@ export interface IndexEntry {
   readonly title: string;
   /** Absent if an earlier version saved the finding, and no run has shown it since. */
   readonly harm: Harm | undefined;
-  /** Its page, or else its scenario, relative to the index. */
+  /** The path of the finding's page, or else of its scenario, relative to the index. */
   readonly path: string;
 }
 
-/** `path` leads from the index to its scenario. */
+/** A lead, with the path of its scenario relative to the index. */
 type LeadEntry = LeadResult & { readonly path: string };
 
 const STATE_WORDS = { new: "**new**", known: "known", marked: "known, marked", undecided: "undecided", gone: "gone" };

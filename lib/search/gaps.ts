@@ -1,4 +1,4 @@
-/** Finds what no trial has reached yet, and the themes that can reach it. */
+/** Finds coverage gaps, and the themes that can close them. */
 import type { RuleName } from "../expectations/chain-rules/rules.ts";
 import type { OperationKind } from "../traffic/operations/kinds.ts";
 import { type Coverage, count } from "./coverage.ts";
@@ -42,7 +42,7 @@ const FOR_RULE: Readonly<Partial<Record<RuleName, readonly Theme[]>>> = {
   "abandoned-transactions-return": [transfers, partitions],
 };
 
-/** Returns the names of all that a trial has reached and that can be a gap. */
+/** Returns the names of the operations, rules and faults that a trial has covered. */
 export function reachedBy({ operations, rules, faults }: Pick<Coverage, "operations" | "rules" | "faults">): string[] {
   const reached = (all: Coverage["rules"]) => Object.keys(all).filter((name) => all[name]);
   return [
@@ -52,10 +52,10 @@ export function reachedBy({ operations, rules, faults }: Pick<Coverage, "operati
   ];
 }
 
-/** A gap that this many trials have aimed at is probably out of reach. */
+/** The search gives up on a coverage gap after this many trials have aimed at it. */
 const MOST_TRIES = 4;
 
-/** What the nodes and the backend of a search can carry. */
+/** The themes, operations and faults that a search's nodes and backend support. */
 export interface Reach {
   readonly themes: readonly Theme[];
   readonly operations: readonly OperationKind[];
@@ -66,7 +66,10 @@ export class Gaps {
   readonly #open: Map<string, readonly Theme[]>;
   readonly #tries = new Map<string, number>();
 
-  /** @param reached what earlier searches have reached on this build */
+  /**
+   * Lists the open gaps.
+   * @param reached the names that earlier searches have covered on this build
+   */
   constructor({ themes, operations, faults }: Reach, reached: readonly string[]) {
     const drawing = (kind: string) => themes.filter((theme) => theme.faults?.some((one) => one === kind)).slice(-1);
     const all: (readonly [string, readonly Theme[]])[] = [
@@ -83,7 +86,7 @@ export class Gaps {
     for (const name of reached) this.#open.delete(name);
   }
 
-  /** Returns the themes for the gap that has had the fewest tries. Undefined if none is worth another. */
+  /** Returns the themes for the gap with the fewest attempts; undefined if no gap has attempts left. */
   aim(): readonly string[] | undefined {
     const tries = (name: string) => this.#tries.get(name) ?? 0;
     const [next] = [...this.#open].filter(([name]) => tries(name) < MOST_TRIES).sort(([a], [b]) => tries(a) - tries(b));

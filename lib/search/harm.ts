@@ -1,11 +1,11 @@
-/** Judges how bad a finding is. It claims only what the evidence shows. */
+/** Rates the severity of a finding, using only what the evidence shows. */
 
 import { isExpectationThat } from "../model/traits.ts";
 import type { Flaw } from "../traffic/operations/flaws.ts";
 import type { Need } from "./experiments.ts";
 import type { Failure } from "./failure.ts";
 
-/** The kinds of harm in words, the worst first. */
+/** The severity classes with their descriptions, worst first. */
 export const HARMS = {
   money: "a stranger could make money",
   attack: "a stranger could stop nodes",
@@ -18,7 +18,7 @@ export const HARMS = {
 export type Harm = keyof typeof HARMS;
 export const WORST_FIRST = Object.keys(HARMS) as Harm[];
 
-/** With these violations, the chain has taken a transaction that spends what isn't the sender's. */
+/** These violations mean that the chain has accepted a transaction that spends money the sender doesn't own. */
 const MONEY = [
   "value-created",
   "fee-too-low",
@@ -31,7 +31,7 @@ const MONEY = [
   "both-rivals-included",
   "wrong-included",
 ];
-/** A transaction with one of these flaws spends only what is the sender's. */
+/** These flaws only make a transaction malformed. It spends no money that the sender doesn't own. */
 const FLAWS_OF_FORM: readonly string[] = [
   "no-inputs",
   "zero-output",
@@ -49,7 +49,11 @@ const FLAWS_OF_FORM: readonly string[] = [
 const FATAL_REQUEST = ["exit-on-request", "silent-after-request"];
 const STANDSTILL = ["chain-stalled", "chain-stood-still", "gap-too-long"];
 
-/** @param needs what shrinking has shown to be necessary @param hasFaults true if the scenario still has faults */
+/**
+ * Returns the worst severity among a finding's failures.
+ * @param needs the parts that shrinking has shown to be necessary
+ * @param hasFaults true if the scenario still has faults
+ */
 export function harmOf(symptoms: readonly Failure[], needs: readonly Need[], hasFaults: boolean): Harm {
   const isSent = !hasFaults && needs.some(({ type }) => type === "traffic");
   const harms = symptoms.map(({ expectation: kind, trace }): Harm => {

@@ -1,4 +1,4 @@
-/** Decides from the repeats of a lead what it is, and which repeat comes next. */
+/** Uses the reruns of a lead to decide whether it is a bug, and which rerun comes next. */
 import { counted } from "../evidence/text.ts";
 import { hasSteps } from "../model/steps.ts";
 import type { WrittenDocument } from "../plan/written.ts";
@@ -7,29 +7,29 @@ import { faultsOf, withFaults } from "./document.ts";
 import type { Lead } from "./lead.ts";
 
 /**
- * `alone`: the same scenario, while no other run competes for the machine. `more`: with more of what came just before.
- * `calm`: without faults and wrong input. `strict`: with a check that fails on the error.
+ * The kinds of rerun. `alone`: the same scenario, with the machine to itself. `more`: with more of what preceded the
+ * lead. `calm`: without faults and invalid input. `strict`: with a check that fails on the error.
  */
 export const STEPS = ["alone", "more", "calm", "strict"] as const;
 export type Step = (typeof STEPS)[number];
 
 export interface Repeat {
   readonly step: Step;
-  /** How often it showed the lead. Null if it didn't, but may have ended before it could. */
+  /** How often the rerun showed the lead. Null if it didn't, but may have ended too early to tell. */
   readonly count: number | null;
-  /** True if it left a check undecided or needed a tolerance, although the machine had no trouble. */
+  /** True if the rerun left a check undecided or needed a tolerance, although the machine had no trouble. */
   readonly hasHarm: boolean;
 }
 
-/** What is known about a lead. */
+/** The state of a lead's investigation. */
 export interface Inquiry {
-  /** As the trial of its scenario has shown it. */
+  /** The lead as it appeared in the original trial. */
   readonly lead: Lead;
   readonly hasHarm: boolean;
-  /** What its scenario does that a node may rightly complain about. */
+  /** The part of the scenario that could give a healthy node a reason to log errors. */
   readonly provocation: "faults" | "wrong input" | "own code" | null;
   readonly repeats: readonly Repeat[];
-  /** The bug of the finding that it belongs to. */
+  /** The name of the bug that the lead belongs to, once that is known. */
   readonly bug?: string | undefined;
 }
 
@@ -41,18 +41,18 @@ export interface Standing {
   readonly next?: Step;
 }
 
-/** A lead as the results of a search show it. Its paths are as the user would type them. */
+/** A lead in the results of a search. Its paths are for display. */
 export interface LeadResult extends Pick<Lead, "id" | "kind" | "text">, Pick<Standing, "state" | "why"> {
-  /** The trials of this search that have shown it. */
+  /** The number of this search's trials that showed the lead. */
   readonly trials: number;
   readonly file: string;
   readonly command: string;
   readonly folder: string | null;
 }
 
-/** An error repeats if each of its nodes logs it this often. One stopped peer makes a healthy node log a few. */
+/** An error counts as repeating if nodes log it this often on average. A healthy node logs a few when a peer stops. */
 export const REPEATING = 10;
-/** A lead is gone after this many repeats without it. Each search makes one of them. */
+/** A lead is closed after this many reruns without it. Each search makes one such rerun. */
 const MOST_MISSES = 3;
 
 const open = (why: string, next?: Step): Standing => ({ state: "open", why, ...(next && { next }) });
@@ -90,7 +90,7 @@ function afterMiss({ lead, repeats }: Inquiry): Standing {
   return misses >= MOST_MISSES ? explained(why) : open(why);
 }
 
-/** An error that repeats is a finding if it comes with harm, or if nothing provokes it. */
+/** Judges a logged error. A repeating one becomes a finding if it comes with harm, or if nothing provokes it. */
 function ofError(
   { lead, provocation, hasHarm }: Inquiry,
   more: Repeat & { readonly count: number },
@@ -111,7 +111,7 @@ function ofError(
   return isPassing ? explained(why) : open(why);
 }
 
-/** Puts the likeliest bugs first: errors that repeat, then harm, and then the rest by how often it came. */
+/** Sorts leads by how likely they are bugs: repeating errors, then signs of harm, then the rest by frequency. */
 export function byUrgency<T extends Inquiry>(all: readonly T[]): T[] {
   const repeats = ({ lead }: T) => Number(lead.kind === "error" && lead.count >= REPEATING);
   const harms = ({ lead }: T) => Number(isHarm(lead));
@@ -128,16 +128,16 @@ export function isHarm({ kind }: Lead): boolean {
   return kind === "undecided" || kind === "tolerance";
 }
 
-/** Returns true if these leads of one run show that something went badly, which the machine doesn't explain. */
+/** Returns true if a run's leads show harm that a busy machine doesn't explain. */
 export function showHarm(leads: readonly Lead[]): boolean {
   return leads.some((lead) => isHarm(lead) && !lead.wasBusy);
 }
 
-/** Of rivals, one must be refused. */
+/** Returns true for an action with invalid input. That includes `rivals`, of which a node must refuse one. */
 const isWrong = ({ action: { route, kind } }: Listed) => route !== undefined || kind === "wrong" || kind === "rivals";
 
 export function provocationIn(document: WrittenDocument): Inquiry["provocation"] {
-  // No repeat can leave out what such code does to the nodes.
+  // A rerun can't remove the effects of the user's own steps or workloads.
   if (hasSteps(document) || document.workloads.some(({ custom }) => custom)) return "own code";
   if (faultsOf(document).length > 0) return "faults";
   return actionsOf(document).some(isWrong) ? "wrong input" : null;
@@ -148,7 +148,7 @@ export function unprovoked(document: WrittenDocument): WrittenDocument {
   return withActions(withFaults(document, []), valid);
 }
 
-/** Returns the end of a verdict's line. */
+/** Returns the count of open leads as a suffix for the verdict's line. */
 export function openLeadsText(leads: readonly Pick<LeadResult, "state">[]): string {
   const { length } = leads.filter(({ state }) => state === "open");
   return length === 0 ? "" : `; ${counted(length, "open lead")}`;

@@ -1,4 +1,4 @@
-/** Finds what looks odd in a run, but fails none of its checks. */
+/** Finds leads: suspicious behaviour in a run that fails none of its checks. */
 
 import { foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
 import { foldSilences } from "../evidence/folds/silence.ts";
@@ -15,21 +15,22 @@ import type { JudgedExpectation } from "../run/judged.ts";
 import { cutsShort, isExcused, reasonOf } from "./coverage.ts";
 
 /**
- * `error`: a line that healthy nodes don't log. `undecided`: a check couldn't decide. `tolerance`: a check passed only
- * because it is patient. `repair`: the runner helped a node. `chance`: the lottery may explain it. `warning`: any other.
+ * The kinds of lead. `error`: a line that healthy nodes don't log. `undecided`: a check couldn't decide. `tolerance`: a
+ * check passed only because of its generous limit. `repair`: the runner helped a node. `chance`: bad luck in the
+ * lottery may explain it. `warning`: any other.
  */
 export const LEAD_KINDS = ["error", "undecided", "tolerance", "repair", "chance", "warning"] as const;
 
-/** Something odd that a run has shown. */
+/** Suspicious behaviour in a run that fails no check. */
 export interface Lead {
-  /** Its identity, in words. It has no numbers, ids or names of nodes, so it is equal in other runs and builds. */
+  /** A description without numbers, ids or node names, which identifies the lead across runs and builds. */
   readonly id: string;
   readonly kind: (typeof LEAD_KINDS)[number];
-  /** What this run has shown. */
+  /** The full description from this run. */
   readonly text: string;
-  /** How often this run has shown it. For an error, that is the average of the nodes that log it. */
+  /** How often the lead occurred in this run. For an error, it is the average over the nodes that log it. */
   readonly count: number;
-  /** When it first showed, counted from the start of the drive. */
+  /** The time of the first occurrence, from the start of the drive. */
   readonly atMs?: number | undefined;
   /** The start of an error's message, as the option `failOn` of `log-errors` takes it. */
   readonly stem?: string | undefined;
@@ -41,7 +42,7 @@ export interface Lead {
 
 type Recorded = Pick<Evidence, "plan" | "events">;
 
-/** The kind of lead that each kind of warning is. Null if it says nothing about the nodes, or if the verdict has it. */
+/** Maps each kind of warning to a kind of lead. Null if it isn't about the nodes, or is already in the verdict. */
 const OF_WARNING: Readonly<Record<string, Lead["kind"] | null>> = {
   "log-error": "error",
   "connection-lost": "repair",
@@ -56,14 +57,14 @@ const OF_WARNING: Readonly<Record<string, Lead["kind"] | null>> = {
   unsupported: null,
   untested: null,
 };
-/** These fields tell the warnings of one kind apart. */
+/** The fields that distinguish warnings of the same kind. */
 const TELLING = ["route", "status", "usualError", "operation"];
-/** A silence or a lag of this length is odd, however much its check allows. In ms. */
+/** A silence or lag of this many ms becomes a lead, even if its check allows more. */
 const LONG = { silenceMs: 15_000, lagMs: 30_000 };
 
 type Doubt = Pick<JudgedExpectation, "expectation" | "summary" | "doubt" | "details">;
 
-/** Returns what a run has left undecided. One failure must not hide that, unless it has ended the run early. */
+/** Returns a run's undecided checks. They are reported even if the run failed, unless the failure ended it early. */
 export function doubtsOf(
   { verdict, why }: { readonly verdict: Verdict; readonly why: string },
   judged: readonly JudgedExpectation[],
@@ -106,7 +107,7 @@ export function leadsIn(
   });
 }
 
-/** A node must report a write that fails because the run has filled its disk. */
+/** Returns true for a write error that is expected, because a fault has filled the node's disk. */
 function isOfFullDisk({ node, atMs = 0, fields }: Finding, events: Recorded["events"]): boolean {
   if (!FAILED_WRITE.test(String(fields["message"] ?? ""))) return false;
   const disks = events.filter((event) => event.type === "node.disk").filter(({ t }) => t <= atMs + CLOCK_SLACK_MS);
@@ -129,7 +130,7 @@ function ofWarning(expectation: string, { kind: warning, text, atMs, count = 1, 
   return [{ id, kind: kind ?? "warning", text, count, atMs }];
 }
 
-/** A summary has facts that differ from run to run, so it is no part of the identity. */
+/** Turns an undecided check into a lead. Its id omits the summary, whose figures differ from run to run. */
 function ofDoubt(one: Doubt): Lead {
   const doubt = isExcused(one) ? "it fails, but the machine had trouble" : (one.doubt ?? "it can't decide");
   return { id: reasonOf({ ...one, doubt }), kind: "undecided", text: one.summary, count: 1 };
@@ -154,7 +155,7 @@ function longSilences({ events, plan }: Recorded): Lead[] {
     }));
 }
 
-/** A fault may keep a node's transactions from the leaders, so only those count that none has met. */
+/** Returns a lead for each transaction that had to be resent to another node, although no fault explains that. */
 function handOvers(recorded: Recorded): Lead[] {
   const offers = recorded.events.filter((event) => event.type === "operation.offered");
   const handed = offers.filter(({ handedOver }) => handedOver);

@@ -1,4 +1,6 @@
-/** Compares the log of a node at fault with those of its peers. A cause can lie long before its symptom, at any level. */
+/**
+ * Compares a failing node's log with those of its peers. A cause can be logged long before its symptom, at any level.
+ */
 
 import { getOrMake } from "../core/get-or-make.ts";
 import { shortIds } from "../diagnosis/words.ts";
@@ -16,11 +18,11 @@ export interface Quote {
 }
 
 export interface LogClues {
-  /** What the node logs and its healthy peers don't, or far less often. */
+  /** The lines that the node logs far more often than its healthy peers. */
   readonly own: readonly Quote[];
-  /** What all these peers log, but the node hasn't since its last start. */
+  /** The lines that all healthy peers log, but the node hasn't logged since its last start. */
   readonly missing: readonly Quote[];
-  /** The lines of its restart that have other numbers than those of a first start. */
+  /** The lines whose numbers after the node's restart differ from those at a first start. */
   readonly changed: readonly Quote[];
   /** The other unusual warnings and errors, of any node. */
   readonly others: readonly Quote[];
@@ -28,7 +30,7 @@ export interface LogClues {
 
 interface Line {
   readonly t: number;
-  /** From the level on. */
+  /** The line's text, starting at its log level. */
   readonly text: string;
   readonly numbers: string;
 }
@@ -39,7 +41,7 @@ interface Kind {
   readonly isUsual: boolean;
   readonly first: Line;
   last: Line;
-  /** The time of the last line but one. */
+  /** The time of the second-to-last line. */
   earlierAt: number;
   count: number;
 }
@@ -49,7 +51,7 @@ export interface Logs {
   linesOf(node: string): Iterable<string>;
   /** The time of day at which the run began, in ms since 1970. */
   readonly startedAt: number;
-  /** The judged time. Before it nodes look for each other, and after it they stop. */
+  /** The start and end of the judged window. Before it, nodes are still connecting, and after it they stop. */
   readonly openedAt: number;
   readonly closedAt: number;
   readonly usualErrors: readonly UsualError[];
@@ -59,20 +61,20 @@ interface Suspect {
   readonly node: string | undefined;
   /** The other nodes that no failure blames. */
   readonly healthy: readonly string[];
-  /** Later lines can't be a cause. */
+  /** Lines after this time are ignored, because they can't be a cause. */
   readonly until: number;
   readonly restartedAt: number | undefined;
 }
 
 /** A node's warning is unusual if it logs it this many times as often as its peers do. */
 const UNUSUAL = 3;
-/** An error that healthy nodes log too stands out only in this number. */
+/** An error that healthy nodes log too must occur this often to be reported. */
 const MANY = 10;
 const MOST_QUOTES = 6;
 const MOST_MISSING = 10;
 const MOST_CHARACTERS = 500;
 const KEY_CHARACTERS = 300;
-/** Logs in which every line differs must not fill the memory. */
+/** The limit on distinct kinds of line, so that a log in which every line differs can't fill the memory. */
 const MOST_KINDS = 5_000;
 
 export function logClues(logs: Logs, { node, healthy, until, restartedAt }: Suspect): LogClues {
@@ -87,7 +89,7 @@ export function logClues(logs: Logs, { node, healthy, until, restartedAt }: Susp
   const quote = ({ t, text }: Line, count = 1, by = node ?? ""): Quote => ({ t, text, nodes: [by], count });
   const since = restartedAt ?? -Infinity;
   const [firstOfPeer] = peers[0]?.values() ?? [];
-  // A node that has just started hasn't had the time for the later lines.
+  // Expect only the lines that a peer logged within the time that this node has been running.
   const isMissing = ([key, { level, first }]: [string, Kind]) =>
     level === "other" &&
     first.t - (firstOfPeer?.first.t ?? 0) <= until - since &&
@@ -100,7 +102,7 @@ export function logClues(logs: Logs, { node, healthy, until, restartedAt }: Susp
     peers.every((peer) => (peer.get(key)?.count ?? 0) <= 2 && peer.get(key)?.first.numbers !== last.numbers);
   return {
     own: gravest([...own.values()]).map(({ first, count }) => quote(first, count)),
-    // The first lines that a peer logs belong to its genesis, which a later start skips.
+    // Keep the last ones, because a peer's first lines are about the genesis, which a restarted node skips.
     missing: [...(peers[0] ?? [])]
       .filter(isMissing)
       .slice(-MOST_MISSING)
@@ -120,7 +122,7 @@ export function logClues(logs: Logs, { node, healthy, until, restartedAt }: Susp
   };
 }
 
-/** Keeps the errors rather than the warnings, and those rather than other lines. The result is in the order of time. */
+/** Selects the most severe lines: errors, then warnings, then others. Returns them in chronological order. */
 function gravest<T extends Pick<Kind, "level" | "first">>(kinds: readonly T[]): T[] {
   const rank = ({ level }: T) => ["error", "warning", "other"].indexOf(level);
   const byTime = (a: T, b: T) => a.first.t - b.first.t;
@@ -147,7 +149,7 @@ function sharedComplaints(
     nodes: same.map(({ node }) => node),
     count: same.reduce((sum, { count }) => sum + count, 0),
   }));
-  // Nodes repeat some warnings from their first second on, whatever happens to them.
+  // Skip warnings that began before the judged window, because nodes repeat those regardless of what happens.
   const telling = joined.filter(({ level, first }) => level === "error" || first.t >= openedAt);
   return gravest(telling).map(({ first: { t, text }, nodes, count }) => ({ t, text, nodes, count }));
 }
@@ -177,7 +179,7 @@ function cut(text: string): string {
   return short.length > MOST_CHARACTERS ? `${short.slice(0, MOST_CHARACTERS)}...` : short;
 }
 
-/** A line without a time has that of the line before it. */
+/** Yields a node's log lines with their times. A line without a timestamp gets that of the previous line. */
 function* timedLines({ linesOf, startedAt }: Logs, node: string): Generator<{ t: number; text: string }> {
   let t = 0;
   for (const line of linesOf(node)) {
@@ -188,7 +190,7 @@ function* timedLines({ linesOf, startedAt }: Logs, node: string): Generator<{ t:
 }
 
 const MOST_LAST_LINES = 8;
-/** Rust prints two lines for a frame. */
+/** The limit on the lines of a panic report. Rust prints two lines for each stack frame. */
 const MOST_REPORT_LINES = 400;
 
 /** Returns a node's last lines up to a time. With `toPanic`, they end at its last panic, and come with the backtrace. */
@@ -207,7 +209,7 @@ export function lastWords(logs: Logs, node: string, until: number, toPanic: bool
   return { logLines: panic?.lines ?? recent, ...(panic && { backtrace: backtraceIn(panic.report) }) };
 }
 
-/** The frames of the language and of its runtime say nothing about the node. */
+/** Matches the stack frames of Rust's standard library and common frameworks, which say nothing about the node. */
 const FOREIGN_FRAME =
   /^(?:<?&?(?:mut )?(?:std|core|alloc|tokio|futures\w*|tracing\w*|tower\w*|hyper\w*|axum\w*)::|<\w as |_|rust_|<unknown>|start_thread|clone3?$|main$)|_hook\b/;
 const MOST_FRAMES = 14;

@@ -1,7 +1,7 @@
-/** Writes the Markdown of findings. A node's words stay text, and a seal shows whether the user has edited a page. */
+/** Writes the Markdown of findings. It escapes text from nodes, and adds a checksum that reveals edits by the user. */
 import { digestOf } from "../core/canonical-json.ts";
 
-/** Joins the parts of a page, and seals it. */
+/** Joins the parts of a page, and appends its checksum. */
 export function sealed(parts: readonly string[]): string {
   const text = `${parts.join("\n\n")}\n\n`;
   return text + sealOf(text);
@@ -22,7 +22,7 @@ function oneLine(text: string): string {
   return text.replace(/[\p{Cc}\u2028\u2029]+/gu, " ");
 }
 
-/** Returns words for a heading, a list or a table. Trackers also make links and mentions of plain text. */
+/** Escapes text for a heading, list or table. It also keeps issue trackers from turning it into links or mentions. */
 export function prose(text: string): string {
   return oneLine(text).replace(
     /(\S*(?:@|:\/\/|www\.|#\d)\S*)|[\\`*[\]<>|~&$#]|(?<![a-z\d])_|_(?![a-z\d])/gi,

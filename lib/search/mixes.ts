@@ -63,8 +63,8 @@ export class Mixes {
   }
 
   /**
-   * Returns the themes of a trial. Numbers must rise, but a shard may skip some.
-   * @param running the themes of the trials that are under way, which may still test them
+   * Returns the themes of a trial. Trial numbers must increase, but a shard may skip some.
+   * @param running the themes of the trials in progress, which may still cover them
    * @param wanted the themes that the mix must have, unless a theme still waits for its first trial
    */
   of(number: number, running: readonly string[] = [], wanted?: readonly string[]): readonly string[] {

@@ -1,9 +1,9 @@
-/** What a run shows of its build beyond the rules. Only a search that compares two builds asks for it. */
+/** The observations of a build that no check judges. They are collected only to compare two builds. */
 
-/** Something that a build did when it was asked, such as the status of one request. */
+/** One observed behaviour of a build, such as the status of one request. */
 export interface Fact {
   readonly topic: "flaw" | "status" | "fields" | "type" | "value" | "depth" | "error";
-  /** What was asked, without numbers and ids of the run. */
+  /** The request or property that was observed, without numbers and ids specific to the run. */
   readonly subject: string;
   readonly value: string;
 }

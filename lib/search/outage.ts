@@ -1,4 +1,4 @@
-/** Draws whom a fault hits and for how long, for both the stories of themes and the episodes after them. */
+/** Draws the targets and the duration of a fault, for both scripted and random faults. */
 import type { Random } from "../core/random.ts";
 import { quorumLostBy } from "../faults/checks/faults.ts";
 import { kindOf } from "../faults/kinds.ts";
@@ -12,8 +12,8 @@ import { byWeight, type Weights } from "../traffic/draws.ts";
 import { chaosOf, type FixedFault, withFaults } from "./document.ts";
 
 /**
- * `spare` is a node without which a quorum stays, and `leaf` one without which the others also stay connected. `any` can
- * be the node with most of the stake.
+ * The choices of target. `spare` is a node whose loss leaves a quorum, and `leaf` one whose loss also leaves the others
+ * connected. `any` can be the node with most of the stake.
  */
 export type Scope = "leaf" | "spare" | "any" | "minority" | "majority" | "all";
 
@@ -39,7 +39,7 @@ export function drawTargets(random: Random, plan: Plan, weights: Weights<Scope>)
   return [...([chosen, choose("one")].find(({ length }) => length > 0) ?? choose("one", true))];
 }
 
-/** Most of the stake can only return safely with a large k, and short epochs need a small one. */
+/** Returns true if a majority may go down. Its safe return needs a large k, which short epochs rule out. */
 export function canLoseQuorum({ chain }: Plan): boolean {
   return chain?.epoch === undefined;
 }
@@ -50,19 +50,19 @@ export function losesQuorum(fault: FixedFault, { topology }: Plan): boolean {
 }
 
 /**
- * Draws the length of an absence, from a slot on. Half of them are long, because a short one misses little.
- * @param longMs the longest, unless the chain has short epochs. Up to three of those can pass then
+ * Draws how long a node stays down, at least one slot. Half of the draws are long, because short outages test little.
+ * @param longMs the maximum. With short epochs, an outage can instead last up to three epochs
  */
 export function drawAbsence(random: Random, plan: Plan, longMs: number): number {
   const { slotMs } = plan.consensus;
-  // A provider of Blend that misses whole epochs lapses for good.
+  // With Blend, don't stay down for whole epochs, because a provider's declaration would expire permanently.
   const epochsMs = plan.chain?.epoch && !plan.chain.blend ? Math.min(3 * epochSlots(plan) * slotMs, 4 * longMs) : 0;
   const mostMs = Math.max(slotMs, longMs, epochsMs);
   const ms = random.int(0, 1) === 0 ? slotMs * (mostMs / slotMs) ** random.float() : mostMs * random.float();
   return slotMs * Math.max(1, Math.round(ms / slotMs));
 }
 
-/** Replaces the faults of a document, and raises its limits on outages as far as they need. */
+/** Replaces the faults of a scenario, and raises its limits on outages as far as these faults need. */
 export function withOutages(
   document: WrittenDocument,
   faults: readonly FixedFault[],

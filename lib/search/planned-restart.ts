@@ -6,8 +6,8 @@ import type { Failure } from "./failure.ts";
 import { checked, type Planner, resolvedIfValid } from "./planner.ts";
 
 /**
- * Adds a kill to a scenario whose node restarted only because of a known panic. Otherwise the fix of that panic would
- * disarm the scenario. Shrinking removes the requests that cause the panic first, and so keeps the kill.
+ * Adds a kill to a scenario whose node restarted only because of a known panic. Otherwise the scenario would stop
+ * failing once that panic is fixed. Shrinking removes the requests that cause the panic first, and so keeps the kill.
  */
 export function withPlannedRestart(document: WrittenDocument, { trace }: Failure, planner: Planner): WrittenDocument {
   const revived = trace?.story?.revived;

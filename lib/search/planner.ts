@@ -26,7 +26,10 @@ export function checked(resolve: () => ResolvedPlan, before: ResolvedPlan): Reso
   }
 }
 
-/** The checks can refuse the schedule that a run had, once its targets are fixed. That must not lose its finding. */
+/**
+ * Resolves a scenario, or returns null if it is refused. Even a schedule that ran can be refused once its targets are
+ * fixed.
+ */
 export function resolvedIfValid(document: WrittenDocument, planner: Planner): ResolvedPlan | null {
   try {
     return planner.resolve(document);

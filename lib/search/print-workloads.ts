@@ -57,7 +57,10 @@ export function requestCalls({ rate, actions, ...others }: JsonObject): string[]
   ];
 }
 
-/** @param first the field that is the call's first argument */
+/**
+ * Returns a `send` call for each listed action.
+ * @param first the field that is the call's first argument
+ */
 function sendCalls(options: object, first: string): string[] {
   return (listedActions(options) ?? []).map(({ [first]: name = "", ...others }) => {
     const written = withDurations(others as JsonObject);

@@ -9,11 +9,11 @@ export interface Request {
   readonly method: string;
   readonly path: string;
   readonly body?: PackedText | undefined;
-  /** Present for a transaction: what it is, and how the node answered in the run. */
+  /** For a transaction: a description, and the node's answer in the original run. */
   readonly about?: string;
 }
 
-/** One step of somebody who repeats a run with requests alone. */
+/** One step in reproducing a run by hand with HTTP requests. */
 export type Move =
   | Request
   /** Waits until the node's chain has a block with the text `mark`. */
@@ -26,12 +26,12 @@ type Asked = EventOf<"request.answered">;
 const MOST_REQUESTS = 24;
 const LONGEST_PATH = 4_000;
 const LONGEST_BODY = 2 ** 19;
-/** A transaction may do its harm only when a node builds a block, so the last move waits for some. */
+/** The last step waits for this many blocks, because a transaction may cause harm only when a node builds a block. */
 const LAST_BLOCKS = 3;
 
 /**
- * Returns the moves that repeat a run up to the time `until`. There are none if they are many, or if the events lack one.
- * @param culprit the odd request that the node mishandled. It stands alone if the others can't be told
+ * Returns the steps that reproduce a run up to the time `until`; none if there are too many or one wasn't recorded.
+ * @param culprit the odd request that the node mishandled. It is used alone if the others can't be listed
  */
 export function movesOf(events: readonly RunEvent[], until: number, culprit: Asked | undefined): readonly Move[] {
   const asked = events
@@ -54,7 +54,7 @@ function isQuotable(move: Move): boolean {
   return path !== "" && path.length <= LONGEST_PATH && packedLength(body) <= LONGEST_BODY;
 }
 
-/** Returns the transactions of the drive, after the probes whose change they spend. Null if one wasn't recorded. */
+/** Returns the drive's transactions, preceded by the probes whose change they spend. Null if one wasn't recorded. */
 function transactionsOf(events: readonly RunEvent[], until: number): Sent[] | null {
   const made = events.filter((one) => one.type === "operation.made").filter(({ t }) => t <= until);
   const sent = events.filter((one) => one.type === "operation.sent");
@@ -80,7 +80,7 @@ function requestOf(one: Sent | Asked, events: readonly RunEvent[]): Request {
   return { type: "request", node, method: "POST", path, body: one.body, about };
 }
 
-/** Puts before each request the inclusions and the further blocks that the run had seen since the one before. */
+/** Inserts waits between the requests, for the inclusions and blocks that the original run saw between them. */
 function withWaits(requests: readonly (Sent | Asked)[], events: readonly RunEvent[]): Move[] {
   const blocks = events.filter((one) => one.type === "block.seen");
   const heightAt = (at: number) => blocks.reduce((most, { t, height }) => (t <= at ? Math.max(most, height) : most), 0);
@@ -98,7 +98,7 @@ function withWaits(requests: readonly (Sent | Asked)[], events: readonly RunEven
     const [{ node }, at] = [request, timeOf(request)];
     const included = open.filter((one) => includedAt(one) <= at);
     awaited(node, included);
-    // A single block may have come by chance.
+    // Wait only for two or more blocks, because a single block may have arrived by coincidence.
     const count = heightAt(at) - heightAt(Math.max(since, ...included.map(includedAt)));
     if (count > 1) moves.push({ type: "blocks", node, count });
     moves.push(requestOf(request, events));

@@ -1,6 +1,6 @@
 /**
- * A signal names something that a trial has reached, such as a message in a log. A search only compares signals: it
- * keeps a trial that has one which no earlier trial had. Each begins with its source, so that sources can't collide.
+ * A signal is a coverage feature that a trial has reached, such as a kind of log message. A search keeps each trial
+ * with a signal that no earlier trial had. Each signal begins with its source, so that sources can't collide.
  */
 
 import { entryIn, stemOf } from "../evidence/log-groups.ts";
@@ -10,7 +10,7 @@ import { plainLine } from "../model/log-text.ts";
 import type { Coverage } from "./coverage.ts";
 import { reachedBy } from "./gaps.ts";
 
-/** A log in which every line differs must not make every trial new. */
+/** The limit on signals per log module, so that ever-changing lines don't make every trial look new. */
 const MOST_OF_MODULE = 50;
 const STEM_CHARACTERS = 60;
 

@@ -27,7 +27,7 @@ export interface Space extends Required<Omit<SearchBounds, "stakes" | "faults">>
   readonly refusedSettings?: readonly string[];
 }
 
-/** Returns a kind of node with only those settings that the searched build takes. */
+/** Returns a node kind with only the settings that the build under test accepts. */
 export function asBuilt(nodeKind: NodeKind, { refusedSettings = [] }: Space): NodeKind {
   if (!nodeKind.chain || refusedSettings.length === 0) return nodeKind;
   const taken = Object.entries(nodeKind.variedSettings ?? {}).filter(([name]) => !refusedSettings.includes(name));

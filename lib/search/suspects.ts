@@ -1,4 +1,4 @@
-/** Most bugs need one sort of action, and follow soon after it. A long list has only a few sorts. */
+/** Picks the actions that probably caused a failure. Most bugs need one type of action, and occur soon after it. */
 
 import type { WrittenDocument } from "../plan/written.ts";
 import { without } from "./action-cuts.ts";
@@ -6,11 +6,11 @@ import { actionsOf, type Listed } from "./actions.ts";
 import { isEqual } from "./document.ts";
 import type { Failure } from "./failure.ts";
 
-/** With one fault, this many actions make five steps. */
+/** The limit on suspected actions. Together with one fault, they give a scenario of five steps. */
 const MOST_SUSPECTS = 4;
 const APART_MS = 1_000;
 
-/** The texts of an action say what it does, apart from its node. Its numbers are times, sizes and seeds. */
+/** Returns an action's type: its string fields except the node. Its numbers are only times, sizes and seeds. */
 function sortOf({ workload, action }: Listed): string {
   return JSON.stringify([
     workload,
@@ -20,20 +20,20 @@ function sortOf({ workload, action }: Listed): string {
 
 const sizeOf = ({ action }: Listed) => Number(action["bytes"] ?? 0) + Number(action["count"] ?? 0);
 
-/** Returns the actions that began before a failure, from the one that was busy last to the oldest. */
+/** Returns the actions that began before a failure, the most recently active first. */
 export function latestActions(document: WrittenDocument, { actions }: Failure, atMs: number): readonly Listed[] {
   const begun = actionsOf(document).filter(({ action }) => (action.atMs ?? 0) <= atMs);
   const busy = actions?.busy?.flatMap((one) => begun.find((other) => isEqual(one, other)) ?? []) ?? [];
   return [...new Set([...busy, ...begun.toReversed()])];
 }
 
-/** Returns the largest action of each of the latest sorts. */
+/** Returns the largest action of each of the most recent types. */
 export function suspectsAmong(latest: readonly Listed[]): readonly Listed[] {
   const sorts = [...Map.groupBy(latest, sortOf).values()].slice(0, MOST_SUSPECTS);
   return sorts.map((all) => all.reduce((most, one) => (sizeOf(one) > sizeOf(most) ? one : most))).toReversed();
 }
 
-/** Returns the latest sorts of one node's actions in the order in which they first came, each after the one before it. */
+/** Returns one node's most recent types of action as a sequence, in the order in which they first occurred. */
 export function inTurnAt(node: string | undefined, latest: readonly Listed[]): readonly Listed[] {
   const own = latest.filter(({ action }) => action.node === node);
   const firstMs = (one: Listed) =>
@@ -43,7 +43,9 @@ export function inTurnAt(node: string | undefined, latest: readonly Listed[]): r
     .map(({ workload, action }) => ({ workload, action: without(action, "atMs") }));
 }
 
-/** Returns several copies of an action, for a failure that needs luck. Each has its own wallet, if it names one. */
+/**
+ * Returns several copies of an action, for a failure that occurs only sometimes. Each copy gets its own wallet, if any.
+ */
 export function copiesOf({ workload, action }: Listed): readonly Listed[] {
   return Array.from({ length: MOST_SUSPECTS }, (_, i) => ({
     workload,

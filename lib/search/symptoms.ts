@@ -1,4 +1,4 @@
-/** One bug often fails several checks. This file puts the failures of a run together that share a cause. */
+/** Groups the failures of a run by their cause, because one bug often fails several checks. */
 
 import { hasTrait } from "../expectations/built-in.ts";
 import { bugOf, type Failure, mainFailures } from "./failure.ts";
@@ -10,11 +10,11 @@ export interface Bundle {
   readonly symptoms: Failure[];
 }
 
-/** Checks look at a node this often, so they notice one wrong state at different times. */
+/** Checks poll a node at this interval, so they can notice the same problem this far apart. */
 const LOOK_MS = 15_000;
 const EXIT_MS = 5_000;
 
-/** Returns a lower number for a failure that is nearer to its cause. A panic or a logged error names a place in the code. */
+/** Ranks a failure by how directly it shows its cause. Panics and logged errors rank first, as they point to code. */
 export function distanceOf(failure: Failure): number {
   const role = failure.trace?.role ?? "proof";
   return role === "crash" ? 0 : isLogged(failure) ? 1 : role === "proof" ? 2 : 3;
@@ -24,24 +24,24 @@ function isLogged({ expectation: kind }: Failure): boolean {
   return hasTrait("readsPanics")({ kind });
 }
 
-/** Returns true if one run is enough to tell that a failure has the cause of a more direct one. */
+/** Returns true if a single run shows that a failure has the same cause as the more direct failure `lead`. */
 export function beginsWith(failure: Failure, lead: Failure): boolean {
   const [own, other] = [failure.trace, lead.trace];
   if (own?.atMs === undefined || other?.atMs === undefined || own.role === "crash") return false;
   const apartMs = Math.abs(own.atMs - other.atMs);
-  // The node that logs an error needn't be the one that suffers from it.
+  // The nodes may differ here, because one node can log an error that delays another.
   if (isLogged(lead) && other.role === "proof" && own.role === "symptom") return apartMs <= NOTICE_MS;
   if (other.role === "crash") return (own.node ?? other.node) === other.node && apartMs <= EXIT_MS;
   if (own.node === undefined || own.node !== other.node) return false;
-  // Two bugs that need nothing both show at the start, so the failures must follow the same event.
+  // Require a common trigger, because two unrelated bugs can both show at the start of a run.
   const hits = (one: typeof own) =>
     one.story?.triggers.filter(({ of, isCommon }) => of === "node" && !isCommon).map(({ name }) => name) ?? [];
   return apartMs <= LOOK_MS && hits(own).some((name) => hits(other).includes(name));
 }
 
 /**
- * Returns a bundle for each bug of a run.
- * @param isOwn returns true for a failure that leads before all others, because it is a finding already
+ * Groups a run's failures by bug.
+ * @param isOwn returns true for a failure that is already a finding, and so must head its group
  */
 export function bundlesOf(
   failures: readonly Failure[],

@@ -11,9 +11,9 @@ export interface Trial {
   readonly verdict: Verdict;
   readonly why: string;
   readonly failures: readonly Failure[];
-  /** What looks odd, but fails no check. Absent if no run began. */
+  /** Suspicious behaviour that fails no check. Absent if no run began. */
   readonly leads?: readonly Lead[];
-  /** What the run has reached. Only a trial of a search has them. */
+  /** The coverage signals that the run has reached. Only the trials of a search have them. */
   readonly signals?: readonly string[];
   /** Set for a test that is expected to fail. */
   readonly expectedFailure?: ExpectedFailure | undefined;

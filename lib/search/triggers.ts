@@ -1,4 +1,4 @@
-/** Finds what keeps ending trials early, so that later trials can do without it and show the bugs behind it. */
+/** Finds the parts that keep ending trials early, so that later trials can omit them and reach other bugs. */
 import * as v from "valibot";
 import { isWorkloadThat } from "../model/traits.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
@@ -10,7 +10,7 @@ import { faultsOf, isChaos, withFaults, withoutWorkload } from "./document.ts";
 import { type Planner, resolvedIfValid } from "./planner.ts";
 import { firstValid } from "./variations.ts";
 
-/** Something that a trial can do without: a kind of fault, a kind of operation, a route, or a whole workload. */
+/** A part that a trial can omit: a kind of fault, a kind of operation, a route, or a whole workload. */
 export interface Part {
   readonly type: "fault" | "operation" | "route" | "workload";
   readonly name: string;
@@ -21,13 +21,16 @@ export const partText = ({ type, name }: Part) => `${type} ${name}`;
 /** Only this many recent trials count. */
 const MOST_TRIALS = 200;
 const MOST_TRIGGERS = 4;
-/** A trigger has ended at least this many trials, and this share of those that had it. */
+/** A part counts as a trigger if at least this many of its trials, and this share of them, ended early. */
 const LEAST = { ended: 2, share: 0.5 };
 
 export class Triggers {
   #trials: readonly { readonly parts: ReadonlyMap<string, Part>; readonly isCut: boolean }[] = [];
 
-  /** @param document has only the faults and actions that began */
+  /**
+   * Records whether a trial ended early.
+   * @param document the scenario, with only the faults and actions that began
+   */
   add(document: WrittenDocument, isCut: boolean): void {
     const parts = new Map(partsOf(document).map((part) => [partText(part), part]));
     this.#trials = [...this.#trials.slice(1 - MOST_TRIALS), { parts, isCut }];
@@ -58,7 +61,7 @@ export class Triggers {
   }
 }
 
-/** The likeliest cause of an early end comes first: the faults and then the actions, each from the last one back. */
+/** Lists a scenario's parts, the likeliest cause of an early end first: faults and then actions, each latest first. */
 function partsOf(document: WrittenDocument): readonly Part[] {
   const faults = faultsOf(document).map(({ kind }): Part => ({ type: "fault", name: kind }));
   const workloads = document.workloads.filter((one) => !one.custom && !isChaos(one));
@@ -73,7 +76,7 @@ function partOf({ action: { kind, route } }: Listed): Part {
   return kind === undefined ? { type: "route", name: String(route) } : { type: "operation", name: String(kind) };
 }
 
-/** Leaves these parts out of a scenario. One stays if the checks refuse that, or if too few faults would be left. */
+/** Removes these parts from a scenario. A part stays if its removal makes the plan invalid or leaves too few faults. */
 export function avoiding(
   document: WrittenDocument,
   parts: readonly Part[],
@@ -115,7 +118,7 @@ function without(document: WrittenDocument, part: Part, resolved: ResolvedPlan, 
   );
 }
 
-/** Takes a name out of the list from which a workload draws. */
+/** Removes a name from the list of choices in a workload's option. */
 function narrowed(
   document: WrittenDocument,
   workload: WrittenPiece,

@@ -1,4 +1,4 @@
-/** Changes the scenario of an earlier trial. Every change must pass the checks of `plan`, as a drawn one does. */
+/** Mutates the scenario of an earlier trial. Every mutation must give a valid plan. */
 import type { Random } from "../core/random.ts";
 import { kindOf } from "../faults/kinds.ts";
 import { hasSteps } from "../model/steps.ts";
@@ -9,10 +9,10 @@ import { type FixedFault, faultsOf, withFaults } from "./document.ts";
 import { driveFor } from "./episodes.ts";
 import { checked, type Planner, resolvedIfValid } from "./planner.ts";
 
-/** What came at most this long before a moment may have caused it, in ms. */
+/** Actions and faults within this many ms before a lead are treated as its possible causes. */
 const JUST_BEFORE_MS = 30_000;
 
-/** Returns the first candidate that the checks take without a new warning. */
+/** Returns the first candidate that resolves to a valid plan without a new warning. */
 export function firstValid(
   candidates: Iterable<WrittenDocument>,
   before: ResolvedPlan,
@@ -23,14 +23,14 @@ export function firstValid(
   return undefined;
 }
 
-/** The keys of a snapshot derive from its seed, so that one stays. */
+/** Gives a scenario a new seed, unless it starts from a snapshot, whose keys derive from the old seed. */
 export function withSeed(document: WrittenDocument, seed: string): WrittenDocument {
   return document.snapshot === undefined ? { ...document, seed } : document;
 }
 
 /**
- * Returns a scenario that goes on with more of what came just before these times of its drive. An undefined time stands
- * for the whole drive. The scenario stays as it is if the checks refuse all that.
+ * Extends a scenario by repeating the actions and faults just before these times. An undefined time means the whole
+ * drive. Returns the scenario unchanged if no extension is valid.
  */
 export function withMoreBefore(
   document: WrittenDocument,
@@ -82,7 +82,7 @@ type Change = (document: WrittenDocument, random: Random, resolved: ResolvedPlan
 const moreOfOnePart: Change = (document, random, resolved) =>
   longer(document, [random.int(0, resolved.plan.durationMs)], resolved);
 
-/** The faults keep their distances, but meet other blocks and actions. */
+/** Delays all faults by the same time, so that they coincide with different blocks and actions. */
 const laterFaults: Change = function* (document, random, { plan }) {
   const ms = plan.consensus.slotMs * random.int(1, 10);
   const faults = faultsOf(document).map((fault) => later(fault, ms));
@@ -94,7 +94,7 @@ const oneFaultLess: Change = function* (document, random) {
   if (faults.length > 1) yield withFaults(document, faults.toSpliced(random.int(0, faults.length - 1), 1));
 };
 
-/** A seed draws the sizes and choices that an action leaves open. */
+/** Gives actions new seeds, which changes their unspecified sizes and choices. */
 const otherChoices: Change = function* (document, random) {
   const actions = actionsOf(document);
   const drawn = actions.map(({ workload, action }) => ({
@@ -104,7 +104,7 @@ const otherChoices: Change = function* (document, random) {
   if (actions.some(({ action }) => action["seed"] !== undefined)) yield withActions(document, drawn);
 };
 
-/** The operations keep their times, but follow each other in another order. */
+/** Shuffles the operations among their existing start times. */
 const otherOrder: Change = function* (document, random) {
   const actions = actionsOf(document);
   const isMovable = ({ action }: Listed) => action.atMs !== undefined && action["seed"] !== undefined;
@@ -119,7 +119,7 @@ const otherOrder: Change = function* (document, random) {
 const CHANGES = [moreOfOnePart, laterFaults, oneFaultLess, otherChoices, otherOrder];
 
 /**
- * Returns a scenario with another lottery and one other change. Undefined if no draw passes the checks.
+ * Returns a scenario with a new seed and one mutation; undefined if no mutation gives a valid plan.
  * @param fits returns true for a scenario within the bounds of the search
  */
 export function varied(

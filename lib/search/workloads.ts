@@ -13,25 +13,25 @@ import { changed, defaultsOf } from "./document.ts";
 import { chaosCalls, operationCalls, rateName, requestCalls, setters, transactionCalls } from "./print-workloads.ts";
 import { closureCall } from "./source-text.ts";
 
-/** What a search must be able to do with the actions of a workload. */
+/** The functions that a search needs to describe and shrink a workload's actions. */
 interface SearchedList {
-  /** Says what an action does, as an order in lower case. */
+  /** Describes an action as a lower-case imperative. */
   inWords(action: Action): string;
-  /** The fields without which an action is still the same, only plainer. */
+  /** The optional fields that shrinking may remove to simplify an action. */
   readonly details: readonly string[];
-  /** Returns simpler values of single fields, boldest first. */
+  /** Returns variants with one field simplified, the largest simplification first. */
   simpler?(action: Action): readonly Action[];
-  /** Returns the time that most actions take, and the further time that the last one gets. */
+  /** Returns the usual duration of an action, and the extra time to allow after the last one. */
   lasts(blockMs: number): { readonly usualMs: number; readonly spareMs: number };
-  /** An action that every node handles all the time. */
+  /** A harmless action that every node handles routinely. */
   readonly ordinary: Action;
 }
 
 /** What a search must be able to do with a built-in workload. */
 export interface SearchedWorkload {
-  /** Says what it does during the whole drive, as an order in lower case. */
+  /** Describes what the workload does during the drive, as a lower-case imperative. */
   readonly about: string;
-  /** Absent if it takes no list of actions. */
+  /** Absent if the workload takes no list of actions. */
   readonly list?: SearchedList;
   /** Returns the options of a trial whose load is `factor` times the scenario's. */
   draw(options: JsonObject, factor: number): JsonObject;
@@ -87,7 +87,7 @@ const SEARCHED: Readonly<Record<WorkloadName, SearchedWorkload>> = {
     draw: scaling("rate"),
     print: (options) => closureCall("operationsWith", "ops", operationCalls(options)),
     *cut(options) {
-      // Actions have their own cuts.
+      // Listed actions are shrunk separately, so only `maxBytes` is left to simplify here.
       if (listedActions(options)) return yield* resetting("maxBytes")(options);
       yield* narrowing(
         options,
@@ -123,7 +123,7 @@ export function ownOptions({ kind, options }: WrittenPiece): JsonObject {
   return changed(options, defaultsOf(must(BUILT_IN_WORKLOADS.get(kind), `the workload ${kind}`).options));
 }
 
-/** Returns a draw that multiplies the numbers with these keys, at any depth. A list of actions has no rate. */
+/** Returns a function that scales the numbers with these keys, at any depth. It leaves a list of actions unchanged. */
 function scaling(...keys: readonly string[]): SearchedWorkload["draw"] {
   return (options, factor) =>
     listedActions(options)

@@ -24,7 +24,7 @@ export interface Condition {
   /** With `verb`, it makes `expect validator-1 to reach height 5`. */
   readonly subject: string;
   readonly verb: string;
-  /** Set if the user has put it into words. */
+  /** The user's own description of the check, if there is one. */
   readonly label?: string;
   /** The nodes that it watches; none if it concerns the whole network. */
   readonly nodes: readonly string[];

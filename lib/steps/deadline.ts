@@ -14,7 +14,7 @@ const BUSY_MS = 15_000;
 const REAL_PACE = 0.5;
 /** The time for the proofs of work and of quota that a node makes before it sends a transaction through Blend. */
 const BLEND_WORK_MS = 120_000;
-/** A wait can aim at a height that a node reported. Beyond this, twice the mean time will do, and needs no search. */
+/** Beyond this many blocks, the deadline is simply twice the mean time. A node may report such a huge height. */
 const MANY_BLOCKS = 1_000_000;
 
 /** Returns the smallest number of slots that all but surely have this many blocks. */

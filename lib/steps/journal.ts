@@ -8,7 +8,7 @@ interface OpenStep extends StepTitle {
   readonly step: number;
   readonly parent: OpenStep | undefined;
   readonly source: Source | undefined;
-  /** The user's calls that led to it, innermost first. */
+  /** The user's calls that led to this step, innermost first. */
   readonly calls: readonly Source[];
   readonly startedAt: number;
 }

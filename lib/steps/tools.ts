@@ -12,7 +12,7 @@ export type Source = NonNullable<EventData<"step.started">["source"]>;
 export interface StepTitle {
   /** An order in lower case, such as `start validator-1`. */
   readonly title: string;
-  /** The user's own words for what it checks. */
+  /** The user's own description of what the step checks. */
   readonly label?: string | undefined;
   readonly nodes: readonly string[];
   readonly withinMs?: number;
@@ -91,9 +91,9 @@ export interface StepTools extends StepHost {
 
 /** A file to which a person appends commands. */
 export interface CommandFile {
-  /** Absolute. */
+  /** The absolute path of the file. */
   readonly path: string;
-  /** Returns its lines that have ended. */
+  /** Returns the file's complete lines. */
   lines(): Promise<readonly string[]>;
   /** Runs a line as JavaScript, and keeps what it declares in `scope`. Returns its value as text, if it has one. */
   run(text: string, line: number, scope: Record<string, unknown>): Promise<string | undefined>;

@@ -10,7 +10,7 @@ export interface TestIdentity {
 
 /** Returns the part of an export's name that doesn't depend on the tests before it. */
 function lastingName({ file, name }: TestIdentity): string {
-  // Scenarios of a feature whose titles give the same name are numbered.
+  // A feature file has no stable names, because scenarios with similar titles are numbered.
   return file.endsWith(".feature") ? "" : name.replace(/\[\d+\]/g, "[]");
 }
 
@@ -38,7 +38,7 @@ export function mostAlike<T>(test: TestIdentity, items: readonly T[], testOf: (i
   return items.filter((_, i) => likeness[i] === best);
 }
 
-/** Counts the names at the end of two paths that are equal. Their beginnings differ from checkout to checkout. */
+/** Counts the trailing path segments that two paths share. The leading ones differ from checkout to checkout. */
 export function sharedLevels(a: string, b: string): number {
   const [own, other] = [a.split("/").reverse(), b.split("/").reverse()];
   const differs = own.findIndex((name, i) => name !== other[i]);

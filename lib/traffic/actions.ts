@@ -1,4 +1,4 @@
-/** What the workloads with actions share: the order of a list, its checks, and the record of outcomes. */
+/** Shared code for workloads with actions: it validates a list, runs it in order, and records the outcomes. */
 
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
@@ -18,16 +18,19 @@ import { shown } from "../plan/shown.ts";
 /** The fields of {@link Placed}. */
 export const PLACE = { atMs: v.optional(positive), node: v.optional(v.string()) };
 
-/** The option is absent by default, so that a plan without a list keeps its digest. */
+/** The schema of a list of actions. It has no default, so that a plan without a list keeps its digest. */
 export const listOf = <Schema extends v.GenericSchema>(action: Schema) =>
   v.optional(v.pipe(v.array(action), v.minLength(1)));
 
 export const nodeOf = ({ node }: Placed, { topology }: Plan) => node ?? must(topology.nodes[0], "a node").name;
 
-/** Returns the time of an action that begins this many ms into the drive. Rounding up could put it beyond the drive. */
+/** Returns the `atMs` field for an action at this time. It rounds down, so that the action stays within the drive. */
 export const timeOf = (ms: number): Placed => (ms >= 1 ? { atMs: Math.floor(ms) } : {});
 
-/** @param drawing tells for each option that only serves to draw actions whether it is set */
+/**
+ * Validates a list of actions.
+ * @param drawing for each option that only controls random actions, whether it is set
+ */
 export function checkList(
   actions: readonly Placed[] | undefined,
   drawing: Readonly<Record<string, boolean>>,
@@ -57,7 +60,7 @@ export function checkList(
   return objections;
 }
 
-/** Objects if the drive ends before the last time of a list. */
+/** Returns an objection if an action is due after the drive has ended. */
 export function checkTimes(actions: readonly Placed[], { durationMs }: Plan): Objection[] {
   const i = actions.findLastIndex(({ atMs = 0 }) => atMs >= durationMs);
   const atMs = actions[i]?.atMs;
@@ -80,8 +83,9 @@ export function describeList<A extends Placed>(actions: readonly A[], inWords: (
 }
 
 /**
- * Begins actions in the order of their list, and waits for all.
- * @param queueOf names what an action needs for itself, such as a wallet. Actions that share it run one at a time
+ * Starts actions in list order, and waits for all of them.
+ * @param queueOf returns the resource that an action needs exclusively, such as a wallet. Actions that share it run one
+ * at a time
  */
 export async function inOrder<A extends Placed>(
   { clock, signal }: RunContext,
@@ -128,7 +132,10 @@ export class Outcomes {
     events.emit("action.ended", { workload: this.#workload, n, action, outcome, ...(why && { why }), ...more });
   }
 
-  /** Ends the actions that are still open, because their stage is over. @param kept those that wait for a later stage */
+  /**
+   * Ends the unfinished actions when their stage is over.
+   * @param kept the actions that wait for a later stage
+   */
   cut(ctx: RunContext, kept: readonly number[] = []): void {
     for (const [n, { hasBegun }] of this.#open) {
       if (kept.includes(n)) continue;

@@ -32,12 +32,12 @@ export function unknownId(random: Random): string {
 /** How likely each name is, relative to the others. */
 export type Weights<Name extends string> = Readonly<Partial<Record<Name, number>>>;
 
-/** Returns each name as often as its weight says, so that an even draw from the list follows the weights. */
+/** Repeats each name as often as its weight, so that a uniform pick from the list follows the weights. */
 export function byWeight<Name extends string>(weights: Weights<Name>): Name[] {
   return (Object.keys(weights) as Name[]).flatMap((name) => Array<Name>(weights[name] ?? 0).fill(name));
 }
 
-/** Gives the items very uneven weights, as `byWeight` does. Many bugs need much of one thing, and little of the rest. */
+/** Repeats each item a random, very uneven number of times. Many bugs need much of one thing and little of the rest. */
 export function unevenly<T>(items: readonly T[], random: Random): T[] {
   return items.flatMap((item) => Array<T>(random.pick([1, 1, 3, 9])).fill(item));
 }

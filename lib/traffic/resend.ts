@@ -1,4 +1,4 @@
-/** When workloads send a transaction again, and how they record each attempt. */
+/** Decides when workloads resend a transaction, and records each attempt. */
 
 import type { TxHash } from "../chain/types.ts";
 import type { RunningNode } from "../model/cluster.ts";
@@ -8,17 +8,17 @@ import type { WorkloadStage } from "./stage.ts";
 
 /** A transaction is sent again if this many blocks pass without including it. */
 const PATIENCE_BLOCKS = {
-  /** The same bytes do no harm, and all later messages of the channel wait for this one. */
+  /** Resend early: a duplicate is harmless, and all later messages of the channel wait for this one. */
   "signed message": 2,
   "signed transfer": 3,
   operation: 4,
-  /** A node builds a new one for each attempt. */
+  /** Wait longer, because the node builds a new transaction for each attempt. */
   "built transaction": 5,
-  /** Its inclusion normally takes about three blocks, and each attempt has new bytes. */
+  /** Wait longest, because inclusion normally takes about three blocks, and each attempt makes a new message. */
   "built message": 8,
 } as const;
 
-/** Returns true if the node that got a transaction at the height `since` has probably lost it. */
+/** Returns true if a transaction sent at the height `since` has waited so long that it is probably lost. */
 export function isOverdue(what: keyof typeof PATIENCE_BLOCKS, since: number, height: number): boolean {
   return height - since >= PATIENCE_BLOCKS[what];
 }
@@ -31,7 +31,7 @@ export interface Offered {
   offeredAt: number;
   /** The last node that accepted the transaction; undefined if none has. */
   node: string | undefined;
-  /** When it did, in ms on the run's clock. */
+  /** The time of that acceptance, in ms on the run's clock. */
   acceptedAt?: number;
 }
 

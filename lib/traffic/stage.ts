@@ -80,7 +80,7 @@ export function allIncluded(
   });
 }
 
-/** Returns the share of a workload's rate that the nodes' provers carry. */
+/** Returns the share of a workload's rate that the nodes can generate proofs for. */
 export function fittedShare({ recorded }: RunContext, workload: string): number {
   const fits = recorded?.filter((event) => event.type === "load.fitted");
   return fits?.find((fit) => fit.workload === workload)?.share ?? 1;

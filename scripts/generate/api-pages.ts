@@ -1,7 +1,7 @@
 /**
- * Writes the reference of all that `nomos-run` exports, so that each declaration stands in one place. A page of the
- * reference takes declarations with `<!-- api: StartOptions node.Lifecycle -->` and `<!-- /api -->`. With a prefix such
- * as `node.`, the members are shown as those of that value. Two generated pages take the rest.
+ * Generates the reference for all exports of `nomos-run`, with each declaration in exactly one place. A page includes
+ * declarations between `<!-- api: StartOptions node.Lifecycle -->` and `<!-- /api -->`. A prefix such as `node.` shows
+ * the members on that value. The remaining declarations go to two generated pages.
  */
 import { globSync } from "node:fs";
 import { basename, resolve } from "node:path";
@@ -14,7 +14,7 @@ import { publicDeclarations, typeNames } from "./public-api.ts";
 const FOLDER = "docs/reference";
 const MARKED = /(<!-- api: (.+?) -->\n)[^]*?(<!-- \/api -->)/g;
 
-/** A declaration that no page takes goes to the first of these whose pattern matches its file. */
+/** The fallback pages. A declaration that no other page includes goes to the first whose pattern matches its file. */
 const PAGES = [
   {
     file: "api-builder.md",
@@ -53,8 +53,8 @@ export function apiPages(made: ReadonlyMap<string, string>): (readonly [path: st
 }
 
 /**
- * Returns the link to each declaration that a page takes or explains.
- * @throws Error if a name isn't that of exactly one declaration, or if it has two places
+ * Returns the link to each declaration that a page includes or explains.
+ * @throws Error if a name doesn't match exactly one declaration, or appears in two places
  */
 export function placesOf(pages: ReadonlyMap<string, string>, all: readonly Declaration[]): Map<string, string> {
   const explained = Object.entries(EXPLAINED).flatMap(([link, names]) => names.map((name) => ({ name, link })));
@@ -90,7 +90,7 @@ function without(declaration: Declaration, isLeftOut: (member: string) => boolea
   return { ...declaration, bases, members: declaration.members.filter(({ name }) => !isLeftOut(name)) };
 }
 
-/** Returns the part of a declaration that no page has, if there is one. */
+/** Returns the part of a declaration that no page documents, if there is one. */
 function unexplained(one: Declaration, place: string | undefined, pages: ReadonlyMap<string, string>): Declaration[] {
   if (place === undefined) return [one];
   if (!EXPLAINED[place]?.includes(one.name)) return [];
@@ -127,7 +127,7 @@ function restPage(page: (typeof PAGES)[number], rest: readonly Declaration[], pl
   return `${[`${head}\n# ${page.title}`, page.about, ...sections].join("\n\n")}\n`;
 }
 
-/** Returns a paragraph with the types of a declaration that stand on other pages, if there are any. */
+/** Returns a paragraph with links to the types that a declaration uses from other pages, if there are any. */
 function linksOf({ file, signatures, members }: Declaration, page: string, places: ReadonlyMap<string, string>) {
   const links = typeNames([...signatures, ...members.flatMap((member) => member.signatures)].join(" "))
     .flatMap((name) => lookUp(file, name)?.name ?? [])

@@ -1,8 +1,8 @@
 /** The declarations that the generated lists leave out. Editors still show their comments. */
 
 /**
- * Sections that explain these declarations in their own words. A member that its page doesn't name is still
- * listed, so a new method or option can't go missing.
+ * The declarations that each page explains in prose. A member that the page doesn't mention is still listed, so a new
+ * method or option can't go missing.
  */
 export const EXPLAINED: Readonly<Record<string, readonly string[]>> = {
   "faults.md": [
@@ -68,7 +68,7 @@ export const INTERNAL_TYPES: readonly string[] = [
   ...["Capability", "EventType", "Json", "Plan", "Query", "Task", "TargetChoice", "WrittenPlan"],
 ];
 
-/** Members by which the runner's own parts talk to backends and kinds of node. */
+/** The members that only the runner uses, to talk to backends and kinds of node. */
 export const INTERNAL_MEMBERS: Readonly<Record<string, readonly string[]>> = {
   CallOptions: ["watchMs"],
   Cluster: [

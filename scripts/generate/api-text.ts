@@ -26,7 +26,7 @@ export function listOf(members: readonly Member[], receiver?: string): string {
   const form = (signature: string) => {
     const text = brief(signature);
     if (receiver === undefined) return text;
-    // Every wait has these options and this result, and its page says so once.
+    // Omit the options and the result that all waits share, because their page states them once.
     const short = receiver.startsWith("expect(")
       ? text.replace(/(?:, )?options\?: WaitOptions|: Promise<void>$/g, "")
       : text;
@@ -55,7 +55,7 @@ function brief(signature: string): string {
     .replaceAll("<Loose>", "");
 }
 
-/** Puts a doc comment on one line, and its tags into words. */
+/** Joins a doc comment into one line, and turns its tags into sentences. */
 function prose(comment: string): string {
   return comment
     .replaceAll(/\{@link ([^}]+)\}/g, "`$1`")
@@ -63,7 +63,7 @@ function prose(comment: string): string {
     .map((part) => {
       const [, tag, rest = ""] = /^(?:@(\w+) ?)?(.*)$/.exec(part.replaceAll(/\s+/g, " ")) ?? [];
       if (tag === undefined) return rest;
-      // The page of each subject has examples of its own.
+      // Drop examples, because each topic's page has its own.
       if (tag === "example") return "";
       const text = rest.replace(/\.?$/, ".").replace(/^CodedError /, "");
       const isParameter = tag === "param" || tag === "typeParam";

@@ -15,7 +15,7 @@ const FORMER_VALUES = [
 /** Flags used by at least this many commands are listed once, among the shared flags. */
 const SHARED_FROM = 3;
 
-/** Flags that the same commands take. */
+/** A set of flags that the same commands share. */
 interface Group {
   readonly commands: readonly string[];
   readonly options: readonly OptionSpec[];
@@ -98,7 +98,7 @@ function usage({ name, parameters }: Command): string {
   return `${name} ${parameters}`.trimEnd();
 }
 
-/** A command that has no flags of its own gets no section. */
+/** Returns a command's section, or nothing if it has no flags of its own. */
 function sectionOf({ name, options }: Command, groups: readonly Group[]) {
   const mine = groups.filter(({ commands }) => commands.includes(name)).flatMap((group) => group.options);
   const own = options.filter((option) => !mine.some((other) => keyOf(other) === keyOf(option)));

@@ -3,7 +3,10 @@ import { ENVIRONMENT } from "../../lib/plan/environment.ts";
 import { ORIGINAL_VARIABLES } from "../../lib/plan/original-variables.ts";
 import { table } from "./marked-tables.ts";
 
-/** Forms of a value that its variable's meaning, or the page's first paragraph, already tells. */
+/**
+ * Matches value formats that aren't worth printing, because the variable's description or the page already implies
+ * them.
+ */
 const EVIDENT =
   /^(?:text|anything;.*|a (?:path|version|revision|toolchain|file name)|the name of an? \w+|an http or https URL|a whole number of at least 0)$/;
 

@@ -8,7 +8,7 @@ function sentencesOf(code: ErrorCode): readonly string[] {
   return ERROR_PAGES[code]?.split(/(?<=\.) /) ?? [];
 }
 
-/** The sentences that three or more errors have, each with their codes. */
+/** The sentences shared by three or more errors, each with the codes of those errors. */
 const SHARED = new Map(
   [...new Set(CODES.flatMap(sentencesOf))]
     .map((text) => [text, CODES.filter((code) => sentencesOf(code).includes(text))] as const)

@@ -4,7 +4,10 @@ import { readPage } from "./marked-tables.ts";
 const PAGE = "docs/reference/events.md";
 const SCHEMAS = new Map(Object.entries(EVENT_SCHEMAS));
 
-/** Returns the page of events with each row's fields taken from its schemas. Types and meanings are written in the page. */
+/**
+ * Returns the page of events, with each row's fields filled in from its schemas. The rest of the page is written by
+ * hand.
+ */
 export function eventsPage(): readonly [page: string, text: string] {
   const text = readPage(PAGE).replaceAll(/^\| (`[^|]+`) \|[^|\n]*\|(?=.+\|$)/gm, (_, types: string) => {
     const fields = types.split(", ").flatMap((type) => {

@@ -10,7 +10,7 @@ const PAGE = "docs/reference/expectations.md";
 /** Expectations whose options have their own methods in scenarios. */
 const WITH_METHODS = ["logs", "promql", "sometimes", "thresholds"];
 
-/** In the order of the table. */
+/** Says what adds a check to a plan. The table lists the checks in this order. */
 const ADDED_BY: Readonly<Record<ExpectationKind["comes"], string>> = {
   always: "every plan",
   "with-wallets": "every plan with wallets",

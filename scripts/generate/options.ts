@@ -4,7 +4,7 @@ import * as v from "valibot";
 import { formatDuration } from "../../lib/core/duration.ts";
 import { table } from "./marked-tables.ts";
 
-/** A comment may end with a default that the schema doesn't have. That belongs in the column of defaults. */
+/** Splits an option's comment into its meaning and an optional default, which goes into the column of defaults. */
 const MEANING = /^(.*?)(?:; null means (.*)|; (\S+) if it is left out)?$/;
 
 /**

@@ -2,7 +2,7 @@ import { type Declaration, exportsOf, lookUp } from "./declarations.ts";
 
 const ENTRY = "lib/index.ts";
 
-/** Types in these files are public if a public signature names them. Others must be exported, or be extended. */
+/** Types in these files are public if a public signature uses them. Other types must be exported or extended. */
 const FOLLOWED = /^lib\/(?:scenario|faults|steps|run\/library)\//;
 
 /** Returns what the module `nomos-run` exports, and the types that its signatures name. */

@@ -348,7 +348,7 @@ test("each built-in expectation has a row here, or a test file of its own", () =
   );
   for (const [kind, { tighter }] of Object.entries(ROWS)) {
     const limits = Object.keys(BUILT_IN_EXPECTATIONS.get(kind)?.options.entries ?? {});
-    // No probability of false alarms makes a healthy run fail a check that only looks at rare events.
+    // `falseAlarm` doesn't count as a limit, because no value of it makes a healthy run fail these checks.
     const hasLimit = limits.some((option) => option !== "falseAlarm");
     assert.ok(
       tighter === "it has no limit" ? !hasLimit : limits.length > 0,

@@ -68,7 +68,7 @@ test("the scenario of a finding keeps the variables of its search", async (t) =>
   assert.equal(logIn(cwd), "has kind scenario scenario 1 mood=bad token=[secret:API_TOKEN]\n");
 });
 
-test("a variable that can't work is refused, and the simulation says that it gives none", async (t) => {
+test("an invalid node variable is refused, and a simulation warns that its nodes get no variables", async (t) => {
   const cwd = scratch(t);
   const plain =
     'import { scenario } from "nomos-run"; export default scenario("p").topologyWith((t) => t.validators(3))';

@@ -108,7 +108,7 @@ test("a folder for findings below a file is refused before any trial", async (t)
   assert.deepEqual([code, /file is not a folder/.test(stderr)], [64, true]);
 });
 
-test("a bug that a request shows gets its step in words, and curl lines for a network that stays up", async (t) => {
+test("the page of a bug that a request triggers describes the step, and has curl commands that reproduce it", async (t) => {
   const cwd = scratch(t);
   const send = '.oddRequestsWith((r) => r.send("POST /mantle/status")).withRunDuration("20s").seed("1")';
   await nomosRun(t, [writeBuggy(cwd, { kind: "fail-statuses" }, 1, send), "--backend", "sim"], { cwd });

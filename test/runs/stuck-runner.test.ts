@@ -33,7 +33,7 @@ const CASES = [
 
 describe("a stuck runner", { concurrency: true }, () => {
   for (const [name, sent, end, backend, call] of CASES) {
-    test(`${sent} ends ${name}, and nothing is left`, { timeout: 120_000 }, async (t) => {
+    test(`${sent} ends ${name}, and leaves nothing behind`, { timeout: 120_000 }, async (t) => {
       const cwd = scratch(t);
       const source = `import { execSync } from "node:child_process";
 import { writeFileSync } from "node:fs";

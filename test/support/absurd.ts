@@ -5,7 +5,7 @@ import { type Random, randomStream } from "../../lib/core/random.ts";
 const SEED = process.env["NOMOS_RUN_TEST_SEED"] ?? "absurd";
 const FACTOR = Number(process.env["NOMOS_RUN_TEST_FUZZ"] ?? 1);
 
-/** Numbers that a client accepts. */
+/** Huge numbers that still pass the client's validation. */
 export const HUGE = [835_550_149, 2 ** 32, 10 ** 12, 2 ** 52];
 
 /** Yields the name and the random values of each round. */
@@ -13,7 +13,9 @@ export function* rounds(name: string, count: number): Generator<readonly [string
   for (let n = 1; n <= count * FACTOR; n++) yield [`${name}, seed ${SEED}, round ${n}`, randomStream(SEED, name, n)];
 }
 
-/** Names the input of synchronous code that throws or never ends. The time limit of a test can't stop such code. */
+/**
+ * Runs synchronous code with a time limit, which a test's own timeout can't enforce. An error names the input `what`.
+ */
 export function ends<T>(what: string, work: () => T): T {
   try {
     return runInNewContext("work()", { work }, { timeout: 30_000 });

@@ -34,7 +34,7 @@ interface Options extends SimulationOptions {
   readonly snapshot?: string;
   /** Folder for logs; by default a temporary one, which is removed. */
   readonly folder?: string;
-  /** The embedded kind, changed. */
+  /** A modified version of the embedded node kind. */
   readonly nodeKind?: NodeKind;
   readonly endsAt?: SoughtFailure;
   readonly interrupt?: AbortSignal;

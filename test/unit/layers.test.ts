@@ -96,7 +96,7 @@ test("a layer imports only from itself, earlier layers and its own packages", ()
   assert.deepEqual(violations, []);
 });
 
-/** The only imports that may close a circle. They may import only types. */
+/** The only imports that may form a cycle. They may import only types. */
 const BACK_REFERENCES = [
   // The public API is recursive: a scenario's builder returns these builders, and their `apply()` returns it.
   { from: /^lib\/scenario\/(topology|workload-builder)\.ts$/, to: "./scenario.ts" },
@@ -107,7 +107,7 @@ function isBackReference({ file, specifier, typeOnly }: Import): boolean {
 }
 
 test("there are no circular imports, even of types or through import()", () => {
-  // Nothing imports a test file, so none is part of a circle.
+  // Nothing imports a test file, so none can be part of a cycle.
   const modules = globSync("{lib,test,scripts,bench}/**/*.{ts,mjs}").filter((file) => !file.endsWith(".test.ts"));
   const imported = new Map(
     modules.map((file) => [

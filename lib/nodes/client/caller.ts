@@ -23,7 +23,10 @@ export class Caller {
     this.transport = transport;
   }
 
-  /** @throws CodedError NR-NODE-UNREACHABLE, NR-NODE-TIMEOUT, NR-NODE-STATUS or NR-NODE-ANSWER */
+  /**
+   * Sends a request and returns its validated answer.
+   * @throws CodedError NR-NODE-UNREACHABLE, NR-NODE-TIMEOUT, NR-NODE-STATUS or NR-NODE-ANSWER
+   */
   async call<Q, A>(route: Route<Q, A>, request: Q, options: CallOptions = {}): Promise<A> {
     const answer = await this.tryCall(route, request, options);
     if ("value" in answer) return answer.value;
@@ -75,7 +78,7 @@ export class Caller {
       return { value: readAnswer(route, response.text) };
     } catch (error) {
       const difference = this.tellForm(route, response.text);
-      // Of a route with several forms, the schema's own error names no field.
+      // If a route has several formats, the schema's error names no field, so report the difference instead.
       const problem =
         route.answer.type === "json" && route.answer.codec.schema.type === "union" && difference
           ? difference
@@ -84,7 +87,7 @@ export class Caller {
     }
   }
 
-  /** Tells the transport if an answer, or a line of a stream, has an unknown form. Returns how it differs. */
+  /** Reports an answer or a stream's line in an unknown format to the transport. Returns the difference, if any. */
   tellForm(route: AnswerForm, text: string): string | null {
     const difference = unknownForm(route, text);
     if (difference) this.transport.onUnknownForm?.(`${route.method} ${route.path}`, difference);

@@ -25,23 +25,23 @@ export interface EncodedAct extends Signing {
   readonly bytes: Uint8Array;
   /** The notes that it makes. */
   readonly outputs?: readonly Output[];
-  /** The notes that it frees. They keep their ids. */
+  /** The notes that the operation releases from a channel. They keep their ids. */
   readonly released?: readonly OwnedNote[];
 }
 
 /** The ways in which builds differ in their operations. */
 export interface ActForms {
-  /** A configuration names the one before it. */
+  /** True if a channel's configuration refers to the previous one. */
   readonly chainsConfigurations: boolean;
-  /** A channel has a balance instead of notes, so a withdrawal names its outputs. */
+  /** True if a channel has a balance instead of notes, so that a withdrawal lists its outputs. */
   readonly hasChannelBalances: boolean;
-  /** The withdrawal of a declaration names the locked note. */
+  /** True if the withdrawal of a declaration names the locked note. */
   readonly retiresWithNote: boolean;
 }
 
 export const USUAL_FORMS: ActForms = { chainsConfigurations: false, hasChannelBalances: false, retiresWithNote: true };
 
-/** What a node lists of a declaration. Builds derive both values in different ways. */
+/** A declaration's id and nonce as a node lists them. Builds derive both in different ways. */
 export type Listed = Pick<Declaration, "id" | "nonce">;
 
 const idsOf = (notes: readonly OwnedNote[]) => notes.map(({ id }) => id);
@@ -101,7 +101,7 @@ export function encodeAct(act: Act, forms = USUAL_FORMS, listed?: Listed): Encod
       const { channel, inputs, signatures } = act;
       const signed = { opcode: 19, signatures };
       if (forms.hasChannelBalances) {
-        // No channel gets more than one withdrawal.
+        // The nonce is always 0, because the workload withdraws from each channel at most once.
         const paid = { channel_id: channel, outputs: plain(inputs), withdraw_nonce: 0 };
         return { ...signed, payload: () => paid, bytes: encodePayOut(paid), outputs: paid.outputs };
       }

@@ -52,7 +52,7 @@ export function logosOperations({ chain }: Pick<Plan, "chain">): ChainOperations
     },
     tipAfter: (act) => idOfAct(act),
     overHttp: {
-      // The digest of a fork may cover the genesis, which has the time at which its network started.
+      // A transaction with a fork digest can't be replayed, because the digest may cover its network's start time.
       submission: ({ id, body }) =>
         v.is(boundSchema, body) ? null : { path: LOGOS_ROUTES.submit.path, body: JSON.stringify(body), mark: id },
       infoPath: LOGOS_ROUTES.info.path,
@@ -99,7 +99,7 @@ export function operationsClient(
     }
     if (!owners) return { Ed25519Sig: by(must(signer, "the signer of a message")) };
     if (owners.length === 0) {
-      // Only the nodes whose keys the run wrote have this one.
+      // A node has the padding key only if the run wrote its keys, so a refusal is tolerated.
       const answer = await tolerant.tryCall(LOGOS_ROUTES.sign, { tx_hash: id, pks: [PADDING_KEY] }, slowly(signal));
       return { ZkSig: "value" in answer ? answer.value.sig : NO_PROOF };
     }
@@ -117,7 +117,7 @@ export function operationsClient(
 
     async prices(signal) {
       const forms = await probeForms(caller, signal);
-      // The reserve alone covers the first prices of a build that doesn't tell them.
+      // If a build doesn't report its prices, the fee reserve alone covers the initial ones.
       const prices = await caller.find(LOGOS_ROUTES.prices, {}, slowly(signal));
       const execution = reserved(prices?.execution_base_gas_price ?? 0);
       const storage = reserved(prices?.storage_gas_price ?? 0);
@@ -184,7 +184,7 @@ export function operationsClient(
     },
 
     async claim(signal) {
-      // An unknown form only leaves claims untested, so the run goes on.
+      // An answer in an unknown format only leaves claims untested, so it doesn't end the run.
       const claimer = new Caller(node, overlaid(client.transport, { onUnknownForm: () => undefined }));
       try {
         const reply = await servicesOf(claimer, signal).claimReward();

@@ -65,7 +65,7 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
     (chainLedger ??= logosLedger({ plan, dialect: first.build.dialect, chain: first.chain, onFunded }));
 
   const readBack: BoundNodes["readBack"] = async (node, isAtGenesis, call) => {
-    // One route that fails must not hide what the others show.
+    // If the time can't be read, check the ledger first, so that this error doesn't hide a mismatch there.
     const time = timeMismatch(node, plan, { ...timed, isAtGenesis }, call);
     return (await time.catch(() => null)) ?? (await readLedger(node, isAtGenesis, call)) ?? (await time);
   };
@@ -84,7 +84,7 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
       (await readFee(node, call))
     );
   };
-  /** The node that quotes a fee for each build. A quote costs a proof, so one is enough. */
+  /** For each build, the one node that is asked for a fee. Asking costs a proof, so other nodes aren't asked. */
   const quoting = new Map<Build | undefined, string>();
   const readFee = async (node: RunningNode, call: CallOptions) => {
     const { name } = node.planned;
@@ -158,7 +158,7 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
         const build = running.get(name) ?? first.build;
         const { dialect } = build;
         const { hasUncles = false, hasRetention } = "layout" in dialect ? dialect.layout : { hasUncles: true };
-        // That came with 0.2.1, so an untried build of that form may not do it yet.
+        // Nodes explain a 404 since release 0.2.1. An untested build with that release's file format may not do so yet.
         return { label: labelOf(build), explains404: hasUncles || (!hasRetention && build.treatedAs === undefined) };
       };
       const counted = watchingWallet(transport, () => context.events?.emit("wallet.behind", { node: name }));

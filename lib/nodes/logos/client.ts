@@ -24,7 +24,7 @@ import { transactionHash } from "./transaction.ts";
 const PRIORITY_PERCENT = 12;
 /** Releases 0.2 take that reserve in units. One for each byte covers a rise by one; this is for all but the message. */
 const PRIORITY_UNITS = 500;
-/** These are only compared with each other, so any form will do. */
+/** Accepts block events in any format, because they are only compared with each other. */
 const RAW_EVENTS = get(BLOCK_EVENTS.path, v.unknown());
 
 /**
@@ -35,7 +35,7 @@ const RAW_EVENTS = get(BLOCK_EVENTS.path, v.unknown());
  */
 export function createLogosClient(node: string, transport: Transport, peer?: string): NodeClient {
   const caller = new Caller(node, transport);
-  // A build without the route for events only leaves them uncompared, so the run goes on.
+  // A build without the route for block events doesn't end the run. Its events just aren't compared.
   const tolerant = new Caller(node, overlaid(transport, { onRefusal: () => undefined }));
   return {
     ...baseClient(caller, "logos"),
@@ -132,7 +132,7 @@ function walletOf(caller: Caller): NodeWallet {
         ops_proofs: [{ Ed25519Sig: signature }, ...(transfer_proof ? [transfer_proof] : [])],
       };
       const answer = await caller.tryCall(LOGOS_ROUTES.submit, signed, options);
-      // Another hash of transactions would make the node refuse every message, and the run would blame it for that.
+      // A build that hashes transactions differently refuses every message. Report that as a format, not as a bug.
       hasInscribed ||= "value" in answer;
       if ("refused" in answer && answer.refused.status === 422 && !hasInscribed) {
         const how = `it refuses our first inscription: ${reasonOf(answer.refused).slice(0, 200)}`;

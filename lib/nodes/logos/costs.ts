@@ -1,4 +1,4 @@
-/** The gas and the bytes that `logos-blockchain-node` charges for. Wallets pay by them, and the checks count by them. */
+/** The gas and bytes that `logos-blockchain-node` charges for. Wallets and checks both compute fees from them. */
 
 import * as v from "valibot";
 import type { TxDraft } from "../../model/ledger.ts";
@@ -20,7 +20,7 @@ const GAS_BY_OPCODE: Readonly<Record<number, number>> = {
   48: GAS.leader_claim,
   64: GAS.claim_pow_reward,
 };
-/** A channel's keys sign these together, and each signature costs the operation's gas. */
+/** The opcodes that a channel's keys sign together. Their gas is charged once for each signature. */
 const PER_SIGNATURE = new Set([16, 19, 20]);
 
 /** Returns the execution gas of an operation. Null if it is unknown. */
@@ -30,7 +30,7 @@ export function gasOf(opcode: number, signatures?: readonly unknown[]): number |
   return signatures ? gas * signatures.length : null;
 }
 
-/** The size of each operation with its opcode and proof but without its lists, and that of an entry of those. */
+/** The fixed size of each operation, including its opcode and proof, and the size of each input and output. */
 const BYTES = { transfer: 131, message: 165, deposit: 166, input: 32, output: 40 };
 
 const list = v.array(v.unknown());
@@ -48,7 +48,7 @@ export function bytesOf({ opcode, payload }: { readonly opcode: number; readonly
   return null;
 }
 
-/** It only counts, because a wallet asks again for each note that it adds. */
+/** Computes a draft's cost without encoding it, because a wallet calls this again for each note that it adds. */
 export function costOf({ inputs, outputs, message, deposit }: TxDraft, fork: Pick<MantleTx, "fork_digest">) {
   const transfers = Math.max(1, Math.ceil(inputs.length / INPUTS_PER_TRANSFER));
   const notes = transfers * BYTES.transfer + inputs.length * BYTES.input + outputs.length * BYTES.output;

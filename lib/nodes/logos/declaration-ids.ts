@@ -45,7 +45,7 @@ export function withOwnIds(reader: LedgerReader, caller: Caller, aliases: Map<st
   };
 }
 
-/** A node doesn't list the declarations of other branches, or those that have ended. So their likely ids are kept too. */
+/** Records the likely ids of declarations, because a node doesn't list ended ones or those of other branches. */
 export function noteAliases(operations: readonly Operation[], aliases: Map<string, string>): void {
   for (const { declaration, aliases: ids = [] } of operations.filter((one) => one.type === "declare")) {
     for (const id of ids) aliases.set(id, declaration);

@@ -43,25 +43,29 @@ export function encodeDeclaration(declared: Declared): Uint8Array {
 /** The settings that tell a node its declaration, which it needs to prove its activity. Older nodes take the id. */
 export type ProviderSetting = "declaration" | "declaration_id";
 
-/** The id is a guess from the form of the files. A run corrects it once the node has listed its declaration. */
+/** Returns a provider's settings. The declaration's id is a guess, which the run corrects once the node lists it. */
 export function providerConfig(setting: ProviderSetting, node: KeyedNode, dialect: Dialect | NodeDialect): Json {
   const declaration = declarationOf(node);
   const idOf = "layout" in dialect && !dialect.layout.hasUncles ? earlyId : idOfDeclaration;
   return { sdp: { [setting]: setting === "declaration" ? declaration : idOf(declaration) } };
 }
 
-/** Returns the id by which the model of the ledger knows a declaration. Builds of August 2026 have the same. */
+/** Returns a declaration's id in the ledger model. Builds of August 2026 use the same id. */
 export function idOfDeclaration(provider: Provider): Hex32 {
   return domainHash(BLEND, hexToBytes(provider.provider_id), hexToBytes(provider.zk_id), encodeLocators(provider));
 }
 
-/** Releases 0.2 hash the key in its Montgomery form, and the locator without a length. */
+/**
+ * Returns a declaration's id in releases 0.2. They hash the key in Montgomery form, and the locator without a length.
+ */
 export function earlyId(provider: Provider): Hex32 {
   const key = elementHex((elementFromHex(provider.zk_id) << 256n) % FIELD);
   return domainHash(BLEND, hexToBytes(provider.provider_id), hexToBytes(key), encodeLocator(provider));
 }
 
-/** Returns the ids that known builds give a declaration. Since October 2026, only its service and its key count. */
+/**
+ * Returns each id that a known build gives a declaration. Since October 2026, it depends only on the service and key.
+ */
 export function knownIdsOf(provider: Provider): Hex32[] {
   const latest = domainHash("", Uint8Array.of(BLEND_BYTE), hexToBytes(provider.zk_id));
   return [earlyId(provider), idOfDeclaration(provider), latest];

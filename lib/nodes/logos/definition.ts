@@ -11,7 +11,7 @@ export interface ChainFiles {
   readonly genesisId: HeaderId | null;
   /** The time of slot 0, if the files don't take it from the binding. */
   readonly startMs?: number;
-  /** Set if the files of providers name the ids of their declarations. */
+  /** Set if a provider's configuration contains the id of its declaration. */
   readonly namesDeclarationIds?: true;
   /** The content of the deployment file. */
   readonly deployment: string;

@@ -21,7 +21,9 @@ interface Layout {
   /** Services have a retention period. */
   readonly hasRetention?: true;
   readonly hasUncles?: true;
-  /** Set if it has uncles, but not yet all their settings: only this name for their window, or none. */
+  /**
+   * Set for early builds with uncle blocks: the name of their setting for the uncle window, or null if they have none.
+   */
   readonly earlyWindow?: "uncle_reference_window_in_block" | "window_absorption_parameter" | null;
   /** Work can be rewarded. Other settings of Blend came with that. */
   readonly hasRewards?: true;
@@ -79,7 +81,7 @@ const changed = (base: Dialect, layout: Partial<Layout>, rest: Partial<Dialect> 
 const FIRST = changed(PLAIN, { hasRetention: true }, { genesis: V0_2_0, choosesProtocol: false });
 /** No release has this form: it is that of the sources in August 2026. */
 const UNCLES = changed(PLAIN, { hasUncles: true }, { genesis: V0_3_0 });
-/** The sources came to that form in these steps, the latest first. */
+/** The intermediate formats that led to `UNCLES`, latest first. */
 const BEFORE_UNCLES = (["uncle_reference_window_in_block", "window_absorption_parameter", null] as const).map(
   (earlyWindow) => changed(UNCLES, { earlyWindow }),
 );
@@ -111,11 +113,11 @@ const RELEASES = new Map<string, readonly Dialect[]>([
 ]);
 
 /**
- * Returns a dialect with each width of the genesis's numbers, the narrowest first. A node refuses an inscription that is
- * too short, but takes one that is too long and reads a wrong time from it. So the first that it accepts is its own.
+ * Returns a variant of a dialect for each integer width in the genesis, narrowest first. A node refuses a too short
+ * inscription, but accepts a too long one and misreads its time. So the first variant that it accepts is the right one.
  */
 export function withAllWidths(dialect: Dialect): Dialect[] {
-  // The widths had settled before blocks got uncles.
+  // All builds with uncle blocks use the same widths.
   if (dialect.layout.hasUncles) return [dialect];
   return ([1, 8] as const).flatMap((lengthBytes) =>
     ([4, 8] as const).map((timeBytes) => ({ ...dialect, genesis: { ...dialect.genesis, lengthBytes, timeBytes } })),

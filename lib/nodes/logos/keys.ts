@@ -8,8 +8,8 @@ const KDF = elementOf("KDF");
 const NULLIFIER_KDF = elementOf("NF_KDF_V1");
 
 /**
- * The secret zero, and the name under which a node stores it. Proofs pad their list of keys with it. No wallet proves for
- * an empty list, but a proof for this key alone is the same.
+ * The all-zero secret key, which is also its name in a node's key store. Proofs pad their key list with it. A wallet
+ * refuses to prove for an empty list, but a proof for only this key is equivalent.
  */
 export const PADDING_KEY = "00".repeat(32);
 

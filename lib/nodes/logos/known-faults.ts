@@ -3,7 +3,7 @@ import { RELEASE_FAULTS } from "./release-faults.ts";
 
 /** The commit whose source was read for each row, and which was run. */
 const AUGUST_2026 = ["3ae4ba9f4"];
-/** The first release that is known to be later than the fixes of October 2026. Some releases of 0.3 may have them too. */
+/** The first release known to include the fixes of October 2026. Some releases of 0.3 may have them too. */
 const AFTER_OCTOBER_2026 = "0.4.0-rc.2";
 const ISSUES = "logos-blockchain/logos-blockchain";
 
@@ -14,7 +14,7 @@ const said = (...reasons: readonly string[]) => ({ pattern: reasons.join("|") })
 
 /** The reasons with which the node refuses a client's mistake. Its handlers turn every error into status 500. */
 const MISTAKES: readonly BuildFault["where"][] = [
-  // These depend on the node's state, or the sample request names something that no node has.
+  // These refusals depend on the node's state, or occur because the sample request names something unknown.
   {
     route: OF_WALLET,
     said: said(

@@ -8,7 +8,7 @@ function isBehind({ method }: NodeRequest, { status, text }: NodeResponse): bool
   return method === "GET" && status === 500 && text.includes("wallet state for unknown block");
 }
 
-/** Returns a transport that tells each time that the wallet doesn't know a block which the node itself has chosen. */
+/** Wraps a transport, and calls `tell` whenever the node's wallet doesn't know a block that the node itself chose. */
 export function watchingWallet(transport: Transport, tell: () => void): Transport {
   return overlaid(transport, {
     async request(sent) {

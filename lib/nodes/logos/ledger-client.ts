@@ -14,8 +14,8 @@ import { LOGOS_ROUTES } from "./routes.ts";
 const STORAGE_RISE = 9 / 8;
 
 /**
- * Builds transactions here and lets the node only sign them. Its own funding would choose and reserve notes where no
- * other node and no step can see it.
+ * Builds transactions locally and uses the node only to sign them. If the node funded them, it would reserve notes
+ * without other nodes or steps knowing.
  */
 export function ledgerOf(caller: Caller): LedgerClient {
   const writer = operationsClient(caller.node, caller);

@@ -20,7 +20,7 @@ export function inscribeOp({ channel, parent, inscription }: NonNullable<TxDraft
   return { opcode: 17, payload };
 }
 
-/** Returns the id of a channel's last message, or null if it has none. Releases 0.2 say that with status 500. */
+/** Returns the id of a channel's last message, or null if it has none. Releases 0.2 then answer with status 500. */
 export async function channelTip(caller: Caller, id: ChannelId, options?: CallOptions): Promise<MessageId | null> {
   const answer = await caller.tryCall(LOGOS_ROUTES.channel, { id }, options);
   if ("value" in answer) return answer.value.tip_message;
@@ -34,7 +34,7 @@ interface Unfunded {
   readonly ops: readonly LogosOp[];
   readonly outputs: readonly Output[];
   readonly reservePercent: number;
-  /** Notes that the node spends before any of its wallet. */
+  /** Notes that the node spends before those in its own wallet. */
   readonly supplied?: readonly OwnedNote[];
 }
 

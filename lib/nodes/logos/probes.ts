@@ -1,4 +1,4 @@
-/** Asks a running node which forms it reads and which routes it has. No probe can change the node's state. */
+/** Asks a running node which request formats and routes it supports. No probe changes the node's state. */
 
 import { ZERO_ID } from "../../chain/types.ts";
 import { channelSigner } from "../../chain/wallet.ts";
@@ -12,7 +12,9 @@ const timeoutMs = 15_000;
 
 type Probe<T> = (caller: Caller, signal: AbortSignal | undefined) => Promise<T>;
 
-/** Keeps a probe's answer for each connection. A node gets a new one when it starts, perhaps as another build. */
+/**
+ * Caches a probe's answer per connection. A restarted node gets a new connection, because its build may have changed.
+ */
 function once<T extends object>(probe: Probe<T>): Probe<T> {
   const answers = new WeakMap<Transport, T>();
   return async (caller, signal) => {
@@ -22,7 +24,7 @@ function once<T extends object>(probe: Probe<T>): Probe<T> {
   };
 }
 
-/** Goes past the caller, which would take the expected refusal for an unknown form. */
+/** Sends a probe directly, because `Caller` would report the expected refusal as an unknown format. */
 export async function postProbe(
   caller: Caller,
   path: string,
@@ -31,18 +33,18 @@ export async function postProbe(
 ): Promise<NodeResponse> {
   const request = { server: "api", method: "POST", path, isProbe: true } as const;
   const answer = await caller.transport.request({ ...request, body: JSON.stringify(sent), timeoutMs, signal });
-  // The answer of a busy server says nothing about the build.
+  // A timeout or rate limit says nothing about the build.
   if (answer.status === 408 || answer.status === 429) throw caller.refusal(request, answer);
   return answer;
 }
 
-/** Tells whether a node's chain is free of fees, as that of 0.2.0 is. Such a node funds no transaction either. */
+/** Tells whether a node's chain has no fees, as in release 0.2.0. Such a node doesn't fund transactions either. */
 export const probeFees = once(async (caller, signal) => {
   const lacks = async (path: string) => {
     const { status, text } = await postProbe(caller, path, {}, signal);
     return status === 404 && text === "";
   };
-  // All three routes are later than 0.2.0. A build with any of them has at most moved the others.
+  // All three routes were added after 0.2.0. A build with any of them has fees, even if it has moved the others.
   return {
     isFree:
       (await lacks(LOGOS_ROUTES.prices.path)) && (await lacks(LOGOS_ROUTES.fund.path)) && (await lacks("/version")),
@@ -51,7 +53,9 @@ export const probeFees = once(async (caller, signal) => {
 
 const forkless = new WeakSet<Transport>();
 
-/** Returns what a transaction must have before its operations. Only the node knows the digest, and each era changes it. */
+/**
+ * Returns the fork digest that a transaction must carry, if any. Only the node knows it, and it changes with each era.
+ */
 export async function forkOf(caller: Caller, signal: AbortSignal | undefined): Promise<{ fork_digest?: string }> {
   if (forkless.has(caller.transport)) return {};
   const answer = await caller.find(LOGOS_ROUTES.fork, {}, { timeoutMs, ...(signal && { signal }) });
@@ -60,14 +64,15 @@ export async function forkOf(caller: Caller, signal: AbortSignal | undefined): P
 }
 
 /**
- * Submits operations without proofs. A node that can read one refuses it in the same words as a transfer without a
- * proof. Nodes ignore unknown fields, so the form with fewer fields is tried first.
+ * Detects a build's formats by submitting operations without proofs. If the node can parse one, it refuses it in the
+ * same words as a transfer without a proof. Nodes ignore unknown fields, so the format with fewer fields is tried
+ * first.
  */
 export const probeForms = once(async (caller, signal): Promise<ActForms> => {
   const fork = await forkOf(caller, signal);
   const answerTo = async (opcode: number, payload: object) => {
     const sent = { mantle_tx: { ...fork, ops: [{ opcode, payload }] }, ops_proofs: [] };
-    // A refusal can name the column at which the request ends.
+    // Remove digits, because a refusal can include the column at which the request ends.
     return (await postProbe(caller, LOGOS_ROUTES.submit.path, sent, signal)).text.replace(/\d+/g, "");
   };
   const note = { id: ZERO_ID, value: 1, pk: ZERO_ID };

@@ -14,7 +14,7 @@ const WORTH_READING =
   /blocks to replay|Error processing block: |recovery finished|epoch transition|skipped epochs|UnresolvedReference/;
 /** The reason is the last name before the details of an error. */
 const REFUSED = /Error processing block: (?:.*\breason: )?(\w+)/;
-// Without a bound on their gaps, a long line that repeats their first words would take minutes.
+// The gaps in these patterns are bounded. Otherwise matching a long, repetitive line would take minutes.
 const LACKS = /UnresolvedReference .{0,1000} TxHashPrefix\(\[([\d, ]+)\]\)/;
 const LOADED = /Chain recovery finished.{0,1000} tip_height=(\d+)/;
 const ESTIMATE =

@@ -1,4 +1,4 @@
-/** Asks a node what a transaction costs, to compare its gas with the figures by which wallets pay and the ledger is judged. */
+/** Asks a node for a transaction's fee, to verify the gas costs that our wallets and ledger checks use. */
 
 import * as v from "valibot";
 import { u64Schema } from "../../chain/json.ts";
@@ -20,8 +20,9 @@ const quoteSchema = v.pipe(
 );
 
 /**
- * Returns the node's fee for a transfer with an inscription, and ours. A wallet reserves the notes that it pays with,
- * so this one gets a note that doesn't exist. Null if the node has no fees, takes no such note, or changes its prices meanwhile.
+ * Returns the node's fee and ours for a transfer with an inscription. The transfer spends a made-up note, because a
+ * wallet reserves the notes that it pays with. Null if the node has no fees, refuses that note, or changes its prices
+ * meanwhile.
  */
 export async function quoteOf(
   caller: Caller,

@@ -1,4 +1,4 @@
-/** Compares what a node reports with what the run wrote. A build can accept our files, and read something else in them. */
+/** Compares what a node reports with the files that the run wrote, because a build can accept them but misread them. */
 
 import * as v from "valibot";
 import type { NotePublicKey } from "../../chain/types.ts";
@@ -17,7 +17,7 @@ import { post } from "../real/client.ts";
 import { nodeKeys } from "./keys.ts";
 import { quoteOf } from "./quote.ts";
 
-/** The clock of another machine may be this far off. The checks of the run judge smaller errors. */
+/** The tolerance for another machine's clock. Smaller errors are left to the run's checks. */
 const CLOCK_SLACK_MS = 300_000;
 const SET_DECLARATION = post("/sdp/set-declaration-id", v.unknown());
 
@@ -34,7 +34,7 @@ export async function timeMismatch(
   const [said, slot] = [await client.slots?.(call), await client.currentSlot?.(call)];
   if (!said || slot === undefined) return null;
   const due = Math.max(0, Math.floor((wallNow() - chainStartMs) / slotMs));
-  // Later on, a fault may have moved the node's clock.
+  // Compare the current slot only at the start, because a fault may shift the node's clock later.
   const isNear = !isAtGenesis || Math.abs(slot - due) * slotMs <= CLOCK_SLACK_MS;
   return (
     unequal("the chain's start time", dateOf(said.chainStartMs), dateOf(chainStartMs)) ??
@@ -44,8 +44,8 @@ export async function timeMismatch(
 }
 
 /**
- * Compares the notes of the node's own keys and of its share of the wallets, and the message of the genesis.
- * @param knowsIds false if the judge can do without its own ids, because another tool made the genesis
+ * Compares the genesis message, and the notes of the node's keys and of its share of the wallets, with the plan.
+ * @param knowsIds false if another tool made the genesis, so that the checks don't need our own ids
  */
 export async function ledgerMismatch(
   node: RunningNode,
@@ -78,8 +78,8 @@ export async function ledgerMismatch(
 }
 
 /**
- * Compares the node's gas with ours, if a difference would be blamed on it: named wallets pay by our figures, and the
- * ledger's model demands them of every transaction.
+ * Compares the node's gas costs with ours, if the run relies on ours. Named wallets pay by them, and the ledger model
+ * requires them of every transaction.
  */
 export async function feeMismatch(
   { planned, client }: RunningNode,
@@ -111,8 +111,8 @@ export async function providersMismatch(
 }
 
 /**
- * Returns the ids of the declarations that the providers' files have guessed wrongly, and tells the node its own.
- * @param fileOf returns the content of a node's own file
+ * Returns the real ids of the declarations whose guessed ids were wrong, and sends the node its own id.
+ * @param fileOf returns the content of a node's configuration file
  */
 export async function correctedIds(
   { planned, client }: RunningNode,

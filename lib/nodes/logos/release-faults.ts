@@ -1,9 +1,9 @@
 import type { BuildFault } from "../../model/known-fault.ts";
 
-/** The main line had these fixes before 0.3 branched off. */
+/** These faults were fixed on the main branch before release 0.3 branched off. */
 const UNTIL_0_3 = { fixedIn: "0.3.0-rc.1", onlyInReleases: true } as const;
 
-/** The faults of the releases 0.2 that later sources have fixed. Each was seen on a build, and read in its source. */
+/** The faults of releases 0.2 that were fixed later. Each was observed in a build and confirmed in its source. */
 export const RELEASE_FAULTS: readonly BuildFault[] = [
   {
     id: "refused-only-by-leaders",

@@ -9,7 +9,10 @@ export function lacksRoute({ status, text }: NodeResponse): boolean {
   return status === 405 || (status === 404 && text === "");
 }
 
-/** The words of the node's parser for a request of another shape. A number past its bound reads as a floating point. */
+/**
+ * Matches the node's parse errors for a wrong request format. It excludes "floating point", which means a too large
+ * number.
+ */
 const OTHER_FORM =
   /(?:(?:missing|unknown) field|unknown variant) `[^`]{1,80}`|invalid type: (?!floating).{1,120}|Invalid character '.'/;
 

@@ -23,7 +23,10 @@ const MAX_FUNDS = 3e15 / UNITS_PER_TOKEN;
 
 /** Every node holds the keys of named wallets, so all nodes propose at once when one of their notes wins a slot. */
 const MAX_NAMED_SHARE = 0.01;
-/** The same holds for numbered wallets. With more than this share, such ties can keep healthy nodes on their own branches. */
+/**
+ * The limit on numbered wallets' share of the stake. Above it, lottery ties can keep healthy nodes on separate
+ * branches.
+ */
 const MAX_FUNDS_SHARE = 0.1;
 
 /** Finds the parts of a plan that `logos-blockchain-node` doesn't support. */
@@ -113,7 +116,9 @@ function* genesisObjections(plan: Plan): Iterable<Objection> {
   }
 }
 
-/** Only the ratio of the stakes matters to a test, so all of them can rise until they outweigh the wallets. */
+/**
+ * Objects if the wallets weigh too much in the lottery. All stakes may be raised, since a test only needs their ratio.
+ */
 function* fundsObjections(tokens: number, stake: number): Iterable<Objection> {
   const weight = (tokens * UNITS_PER_TOKEN) / UNITS_PER_STAKE;
   if (weight <= stake * MAX_FUNDS_SHARE) return;

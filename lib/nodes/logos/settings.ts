@@ -1,4 +1,4 @@
-/** The settings in which these nodes may differ from run to run. `docs/reference/steps-chain.md` has the reasons. */
+/** The node settings that a search may vary between runs. `docs/reference/steps-chain.md` gives the reasons. */
 
 import { epochSlots } from "../../model/chain-definition.ts";
 import type { NodeSettings, SafeRange, VariedSettings } from "../../model/node-settings.ts";

@@ -64,8 +64,8 @@ export function tracingOf(
     tracesProtocol,
     hasPlainNames: values.plainMetricNames === true,
     metricsUrl: read("metricsUrl", httpUrl, url) ?? observability?.metricsOtlpIngestUrl,
-    // Nodes write colour codes even to a file, where they get in the way of every search. A panic's place is often
-    // in a library, so only its backtrace names the node's own function.
+    // Turn off colour codes, which nodes write even to files and which hinder searching. Turn on backtraces, because a
+    // panic's location is often in a library.
     env: { OTEL_METRIC_EXPORT_INTERVAL: interval ?? INTERVAL_MS, NO_COLOR: "1", RUST_BACKTRACE: "1" },
   };
 }

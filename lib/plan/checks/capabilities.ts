@@ -117,7 +117,7 @@ export function limitsWithoutEffect({ plan, deployer, registry }: CheckContext):
   return [{ code: "NR-PLAN-LIMITS", path: "topology.limits", message, hint }];
 }
 
-/** Warns of variables for nodes that get no process from the run. */
+/** Warns if the plan has `nodeEnv`, but the backend starts no processes for the nodes. */
 export function variablesWithoutEffect({ plan, deployer }: CheckContext): Objection[] {
   if (!plan.nodeEnv || !(runsIn(deployer.name, "virtual time") || deployer.attaches)) return [];
   const names = Object.keys(plan.nodeEnv).join(", ");

@@ -9,7 +9,9 @@ import { shown } from "../shown.ts";
 import type { WrittenDocument, WrittenPiece } from "../written.ts";
 import type { CheckContext } from "./context.ts";
 
-/** A custom check replaces any other built-in one of its name. This list never grows, since scenarios may use any name. */
+/**
+ * The names that a custom check can't use. Never extend this list, because existing scenarios may use any other name.
+ */
 const RESERVED = [
   ...["agreement", "conservation", "convergence", "data-availability", "divergence", "fair-share", "fault-recovery"],
   ...[

@@ -248,8 +248,8 @@ export class ClusterFeed implements BlockFeed {
   }
 
   /**
-   * Records that a node's chain lacks a block, or a beginning. Later polls fail the same way, so only the first is
-   * recorded.
+   * Records that a node's chain misses a block or never reaches a known one. Later polls fail the same way, so only the
+   * first is recorded.
    */
   #noteGap(node: RunningNode, tip: HeaderId, thrown: CodedError): void {
     const name = node.planned.name;

@@ -106,12 +106,12 @@ export class Children {
   }
 }
 
-/** These signals are meant for the node behind a wrapper too. */
+/** These signals also go to a node that a wrapper has put into another process group. */
 const FOR_ALL: readonly ProcessSignal[] = ["SIGINT", "SIGKILL", "SIGSTOP", "SIGCONT"];
 
 /** Returns the other process groups below a child. A wrapper such as `timeout` puts the node into one. */
 function otherGroups(pid: number): ReadonlySet<number> {
-  // Most nodes have no children, and this is far cheaper than a look at all processes.
+  // Most nodes have no child processes, and this test is far cheaper than listing all processes.
   if (!readSystemFile(`/proc/${pid}/task/${pid}/children`)) return new Set();
   return new Set(descendantsOf(pid).flatMap(({ group }) => (group > 1 && group !== pid ? group : [])));
 }

@@ -1,4 +1,4 @@
-/** The themes that give a small network the traits of a large one. */
+/** Themes that make a small network behave like a large one. */
 import { DEFAULT_STAKE } from "../../plan/bounds.ts";
 import { roster } from "../../plan/topology.ts";
 import { byIndex, faultsOf } from "../document.ts";
@@ -6,14 +6,14 @@ import { lacksSetting, withSettings } from "./settings.ts";
 import { FEW, Story } from "./story.ts";
 import type { Theme } from "./theme.ts";
 
-/** A note can't be worth less. Beside the usual stake, its node leads about once in a few thousand blocks. */
+/** The smallest possible stake. Next to default stakes, such a node leads about once in a few thousand blocks. */
 const NO_STAKE = 1;
 
 export const unevenStakes: Theme = {
   name: "uneven-stakes",
   about: "one node has most of the stake, or some have next to none",
   lacks: ({ bounds, nodeKind }) => (bounds.stakes && nodeKind.chain ? null : "the stakes are fixed"),
-  // These need their own stakes.
+  // These themes set their own stakes.
   excludes: ["short-epochs", "blend"],
   add(document, { random }) {
     const [, ...others] = roster(document.topology);
@@ -28,7 +28,7 @@ export const crowd: Theme = {
   about: "many new nodes join at once",
   needs: ["node.join"],
   lacks: ({ bounds: { nodes } }) => (nodes[0] < nodes[1] ? null : "the number of nodes is fixed"),
-  // Executors come after the validators, so more of those would take their places.
+  // Executors are numbered after the validators, so extra validators would shift their indexes.
   excludes: ["blobs"],
   add(document, draw) {
     const { isSimulated, random } = draw;
@@ -58,7 +58,7 @@ export const lowLimits: Theme = {
     const { random } = draw;
     const taken = LIMITS.filter((name) => !lacksSetting(draw, name));
     const set = withSettings(document, draw, random.shuffle(taken).slice(0, random.int(1, taken.length)));
-    // Another theme's nodes already have a chain to download.
+    // If another theme has added faults, its nodes already have a chain to download.
     if (faultsOf(set).length > 0) return set;
     const story = new Story(set, draw, FEW);
     return story

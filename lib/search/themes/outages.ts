@@ -12,7 +12,7 @@ import type { Theme } from "./theme.ts";
 /** A node with a third of the stake that makes none of this many blocks is suspect, and the run then watches it. */
 const LEADING_BLOCKS = 35;
 
-/** Programs give up waiting after anything from seconds to minutes. A long wait also outlasts all shorter limits. */
+/** The range of times that a node is left alone. Nodes' timeouts range from seconds to minutes. */
 const ALONE_MS = [5_000, 130_000] as const;
 
 const DOWN = { stop: 3, kill: 3, "power-cut": 1 } as const;
@@ -106,7 +106,7 @@ export const troubledDownload: Theme = {
   add(document, draw) {
     const isInitial = !lacksSetting(draw, "initialDownload") && draw.random.int(0, 1) === 0;
     const set = isInitial ? withSettings(document, draw, ["initialDownload"]) : document;
-    // The run skips a fault that would split a network which is still split.
+    // Target a leaf node, because the run skips a fault that would split an already split network.
     const story = new Story(set, draw, { leaf: 1 });
     const { blockMs } = story;
     const kind = draw.random.pick(possible(draw, ["kill", "stop", "pause", "bandwidth", "delay", "loss"]));

@@ -24,18 +24,20 @@ interface Chosen {
   readonly oneWay?: false;
 }
 
-/** How a theme weighs the choices of an outage. */
+/** The weights with which a theme draws an outage. */
 interface Outage {
-  /** The ways to go down. */
+  /** The faults that take the nodes down. */
   readonly by: Weights<FaultName>;
-  /** The faults of the same nodes that may have begun before. */
+  /** The faults that may already affect the same nodes when the outage begins. */
   readonly inside: Weights<FaultName | "nothing">;
   readonly forMs: number;
-  /** For how long that outer fault goes on after the return. Without it, it may also end before. */
+  /** How long the enclosing fault continues after the nodes return. Without this, it may also end earlier. */
   readonly outlastedMs?: number;
 }
 
-/** Lays fixed faults on the same nodes after those that the trial has, and makes the drive long enough for them. */
+/**
+ * Builds a sequence of faults on the same nodes, after the trial's existing faults, and extends the drive to fit them.
+ */
 export class Story {
   readonly targets: string[];
   readonly blockMs: number;
@@ -44,7 +46,10 @@ export class Story {
   readonly #faults: FixedFault[];
   #now: number;
 
-  /** @param targets their names, or the weights by which they are drawn */
+  /**
+   * Starts a sequence.
+   * @param targets the names of the nodes, or the weights by which they are drawn
+   */
   constructor(document: WrittenDocument, draw: ThemeDraw, targets: Weights<Scope> | string[]) {
     const { plan, forecast } = draw.resolved;
     this.#draw = draw;
@@ -55,7 +60,7 @@ export class Story {
     this.#now = this.#faults.length === 0 ? 0 : this.#recovered();
   }
 
-  /** Returns the way in which the nodes start with an empty disk. Only those that no fault has hit yet can join. */
+  /** The fault that makes the nodes start with an empty disk. A late join is possible only if no fault came before. */
   get arrival(): "join" | "wipe" {
     return this.#faults.length === 0 && this.#draw.random.int(0, 1) === 0 ? "join" : "wipe";
   }
@@ -66,7 +71,7 @@ export class Story {
     return this.blockMs * (this.#draw.isSimulated ? k + 3 : Math.min(k + SPARE_BLOCKS, 30));
   }
 
-  /** Draws the length of an absence. Most of the stake must be back before the rest can finalise blocks without it. */
+  /** Draws how long the nodes stay down. A majority must return before the others can finalise blocks without it. */
   absenceMs(longMs: number): number {
     const { random, resolved } = this.#draw;
     const { nodes } = resolved.plan.topology;
@@ -96,7 +101,7 @@ export class Story {
     return this;
   }
 
-  /** Takes the nodes down in a drawn way, alone or inside another fault. */
+  /** Takes the nodes down with a random fault, alone or during another fault. */
   outage({ by, inside, forMs, outlastedMs }: Outage): this {
     const draw = this.#draw;
     const { random } = draw;
@@ -104,7 +109,7 @@ export class Story {
     const outers = byWeight(inside).filter((one) => one === "nothing" || possible(draw, [one]).length > 0);
     const outer = random.pick(outers);
     if (outer === "nothing") return this.hit(kind, forMs);
-    // In this time, the run sees the effect of the outer fault, and nodes behind a cut make blocks of their own.
+    // This delay lets the enclosing fault take effect, and lets partitioned nodes make blocks of their own.
     const beforeMs = this.blockMs * random.int(5, 10);
     const afterMs = outlastedMs === undefined ? random.float() * (forMs + 5 * this.blockMs) : forMs + outlastedMs;
     const bothWays = outer === "partition" && outlastedMs !== undefined && ({ oneWay: false } as const);

@@ -23,7 +23,7 @@ export interface Subject {
   /** The plan of a calm network of these nodes, with its forecast. */
   readonly resolved: ResolvedPlan;
   readonly isSimulated: boolean;
-  /** Flags and snapshots can fix the number of nodes, or their stakes. */
+  /** The allowed number of nodes and their stakes. Flags and snapshots can fix either. */
   readonly bounds: Pick<Space, "nodes" | "stakes">;
 }
 

@@ -17,9 +17,9 @@ import { type Subject, type Theme, type ThemeDraw, withDrive, withExpectation, w
 /** In this many blocks, each of a theme's kinds has some turns. */
 const DRIVE_BLOCKS = 40;
 /**
- * A limit on the way of a block, in gossip, download or storage, shows only with a block beyond it. So the longest message
- * of a trial lies just beyond one of these powers of two, or at the chain's own limit. Megabytes keep a debug build busy
- * for many slots, and take most of the CPU time of a simulated trial.
+ * The size of a trial's longest message, as a power of two; null means the chain's limit. A size limit in gossip,
+ * download or storage shows only with a block just above it. Large sizes are rare, because they keep a debug build busy
+ * for many slots and dominate a simulation's CPU time.
  */
 const POWERS = { real: [16, 16, 17, 17, 18, 18, 19, 20, null, null], simulated: [16, 16, 16, 17, 17, 18, 19] };
 const LEAST_SLOW_POWER = 19;
@@ -163,7 +163,7 @@ export const wrongTransactions: Theme = {
   about: "transactions with one flaw each, such as a wrong signature or a size beyond a limit",
   lacks: lacking(),
   add(document, draw) {
-    // The wallets try about one flaw in a block.
+    // The wallets try about one flaw per block.
     const blocks = 1.5 * carried(FLAW_KINDS, featuresOf(draw) ?? []).length;
     return withKinds(withDrive(document, blocks * draw.resolved.forecast.blockIntervalMs), draw, ["wrong"], {
       rate: 2,

@@ -15,7 +15,7 @@ import { nodesText } from "./views.ts";
 export interface Miner {
   /** Makes the node search for proofs of work. */
   startMining(): Promise<void>;
-  /** Ends the search. The node keeps the rewards that it has mined. */
+  /** Stops mining. The node keeps the rewards that it has mined. */
   stopMining(): Promise<void>;
   /** Returns the state of the node's miner. This call is no step, so `expect(() => ...)` can repeat it. */
   mining(): Promise<MiningState>;

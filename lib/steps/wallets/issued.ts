@@ -10,10 +10,10 @@ export interface Issued extends Funded {
   readonly via: string;
   /** True if it was built so that no chain may include it. */
   readonly isInvalid?: boolean;
-  /** Set once a node has accepted it: the start that each running node was in then. */
+  /** Set once a node has accepted the transaction: each running node's start number at that time. */
   sentDuring?: ReadonlyMap<string, number>;
   /** True if a node has refused it. */
   wasRefused?: boolean;
-  /** True if a node has taken it to send it through Blend. */
+  /** True if a node has accepted the transaction for sending through Blend. */
   wasBlended?: boolean;
 }

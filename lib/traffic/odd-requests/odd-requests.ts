@@ -74,7 +74,7 @@ export const oddRequests: WorkloadKind<OddRequestsOptions> = {
   create: ({ name, options }) => new OddRequestsWorkload(name, v.parse(OddRequestsOptionsSchema, options)),
 };
 
-/** Enough to learn the fields of a route. No request is made from it. */
+/** Dummy values for listing the fields of a route. They are never sent. */
 const PLACEHOLDERS: RequestMaterial = {
   node: { bound: { host: "127.0.0.1", testingPort: 0 } },
   tip: ZERO_ID,
@@ -85,7 +85,7 @@ const PLACEHOLDERS: RequestMaterial = {
   forkDigest: ZERO_ID,
 };
 
-/** Shrinking checks a long list very often, and some samples must be signed. */
+/** Caches each route's requests, because shrinking validates long lists often and some samples must be signed. */
 const REQUESTS = new WeakMap<RouteSample, ReturnType<typeof oddRequestsTo>>();
 
 function unknownOddity(route: RouteSample, action: RequestAction, path: string): Objection[] {

@@ -93,10 +93,10 @@ function targetOf(path: string, url: Value | undefined): string {
   return fields.size === 0 ? filled : `${filled}?${[...fields].map((field) => field.join("=")).join("&")}`;
 }
 
-/** An odd request that is written only on demand, because some are long. */
+/** An odd request that is built lazily, because some are large. */
 type Unwritten = (() => OddRequest) & Pick<OddRequest, "field" | "oddity">;
 
-/** Returns the odd requests to a route. Their fields and oddities don't depend on the ids of the material. */
+/** Returns the odd requests for a route. Their fields and oddities are the same whichever ids `material` has. */
 export function oddRequestsTo(route: RouteSample, material: RequestMaterial): Unwritten[] {
   const sample = route.sample?.(material) ?? {};
   const { url, body } = sample;

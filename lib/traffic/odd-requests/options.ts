@@ -6,12 +6,12 @@ import { listOf, PLACE } from "../actions.ts";
 /** The oddity of a request that is sent unchanged. */
 export const UNCHANGED = "as it is";
 
-/** One odd request as a value. The run fills in the ids of its own chain. */
+/** One odd request, described as data. The run fills in the ids of its own chain. */
 export const RequestSchema = v.strictObject({
   route: v.string(),
   /** The changed field. Absent if the change concerns the whole request. */
   field: v.optional(v.string()),
-  /** What the field or the request becomes. Absent if the sample is sent as it is. */
+  /** The change to the field or request. Absent if the sample is sent unchanged. */
   oddity: v.optional(v.string()),
   ...PLACE,
 });
@@ -30,7 +30,7 @@ export const OddRequestsOptionsSchema = v.strictObject({
   rate: v.optional(v.pipe(positive, v.maxValue(1_000)), USUAL_RATE),
   /** The routes to ask, such as `POST /mantle/status`. null means all. */
   routes: v.optional(v.nullable(v.pipe(v.array(v.string()), v.minLength(1))), null),
-  /** The requests to send. With them, the workload draws none. */
+  /** The requests to send. If they are given, the workload generates none of its own. */
   actions: listOf(RequestSchema),
 });
 export type OddRequestsOptions = v.InferOutput<typeof OddRequestsOptionsSchema>;

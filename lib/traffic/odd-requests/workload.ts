@@ -33,14 +33,14 @@ interface Numbered {
 }
 
 /**
- * Sends a list of odd requests, or each odd request once before it repeats any. A node gets one at a time, between two
- * plain requests, so that an exit or a silence can be tied to it.
+ * Sends a list of odd requests, or else all odd requests before it repeats any. A node gets one at a time, between two
+ * valid requests, so that a crash or hang can be attributed to it.
  */
 export class OddRequestsWorkload implements Workload {
   readonly name: string;
   readonly #options: OddRequestsOptions;
   readonly #outcomes: Outcomes;
-  /** The requests of the list that are known to end a node. They wait for `settle`. */
+  /** The listed requests that are known to crash a node. They are sent in `settle`. */
   readonly #held: Numbered[] = [];
   #forkDigest: string | undefined;
   #drawn = 0;
@@ -81,7 +81,7 @@ export class OddRequestsWorkload implements Workload {
     const requests = new Set(actions.map(({ route, field, oddity }) => `${route} ${field} ${oddity}`)).size;
     ctx.events.emit("requests.planned", { routes: this.#routes(ctx).length, requests });
     const material = materialFor(ctx, must(ctx.cluster.nodes()[0], "a node"));
-    // These don't wait for their turn, which may not come before the drive ends.
+    // Set the fatal requests aside now, because the drive may end before their turn comes.
     for (const [n, action] of actions.entries()) {
       const route = this.#routeOf(ctx, action);
       if (route.isFatal && findRequest(oddRequestsTo(route, material), action)?.().isFatal)
@@ -139,12 +139,12 @@ export class OddRequestsWorkload implements Workload {
     await tasks.within(loop());
   }
 
-  /** Sends the requests that are known to end a node, after all others. Each time, it starts the node again. */
+  /** Sends the requests that are known to crash a node, after all others. It restarts the node after each crash. */
   async settle(ctx: RunContext): Promise<void> {
     try {
       let isRevived = false;
       for (const one of this.#options.actions ? this.#held : await this.#drawFatal(ctx)) {
-        // The answers of a node that has just started aren't judged.
+        // Wait after a restart, because the answers of a node that has just started aren't judged.
         if (isRevived) await ctx.clock.sleep(AFTERMATH_MS, ctx.signal);
         const ready = await this.#prepare(ctx, one.action);
         if (!ready) this.#outcomes.end(ctx, one.n, "not-started", "its node isn't at work");
@@ -159,7 +159,7 @@ export class OddRequestsWorkload implements Workload {
     this.#outcomes.cut(ctx);
   }
 
-  /** Draws one such request of each route, for the last node. */
+  /** Picks one fatal request for each route that has any, addressed to the last node. */
   async #drawFatal(ctx: RunContext): Promise<Numbered[]> {
     const random = ctx.random("fatal");
     const routes = this.#routes(ctx).filter(({ isFatal }) => isFatal);
@@ -175,7 +175,7 @@ export class OddRequestsWorkload implements Workload {
     });
   }
 
-  /** Writes a request that refers to its node's own tip. Returns null if the node isn't at work. */
+  /** Builds a request that refers to its node's own tip. Returns null if the node is down or doesn't answer. */
   async #prepare(ctx: RunContext, action: RequestAction): Promise<Prepared | null> {
     const node = ctx.cluster.running().find(({ planned }) => planned.name === nodeOf(action, ctx.plan));
     const tip = node && (await tipOf(node, ctx.signal));
@@ -215,7 +215,7 @@ export class OddRequestsWorkload implements Workload {
 interface Prepared {
   readonly node: RunningNode;
   readonly route: RouteSample;
-  /** Undefined if this build's form of the route lacks the action's field. */
+  /** Undefined if the route lacks the action's field in this build. */
   readonly request: OddRequest | undefined;
 }
 
@@ -259,7 +259,7 @@ export function materialFor(
   return { node, tip: head.id, slot: head.slot, tx: block?.txs[0] ?? unknown, key, unknown };
 }
 
-/** Asks the first node that answers. */
+/** Returns the fork digest from the first node that answers. */
 async function forkDigestOf({ cluster, signal }: RunContext): Promise<string | undefined> {
   for (const { client } of cluster.running()) {
     try {

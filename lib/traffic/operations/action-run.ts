@@ -15,11 +15,11 @@ import { ACT_NAMES } from "./plainest.ts";
 export interface OwnWallet {
   readonly key: NotePublicKey;
   readonly outbox: Outbox;
-  /** Undefined until a node has listed it. */
+  /** The wallet's note; undefined until a node has listed it. */
   note?: OwnedNote | undefined;
-  /** A key can have only one declaration. */
+  /** Set once the wallet has declared a provider, which a key can do only once. */
   hasDeclared?: true;
-  /** Set if a probe or a wrong transaction may have spent its note. The wallet then rests for good. */
+  /** Set if a probe or an invalid transaction may have spent the wallet's note. The wallet is then no longer used. */
   isSpoilt?: boolean;
 }
 
@@ -27,7 +27,7 @@ export interface OwnWallet {
 export const AGES = ["pending", "included", "final", "restarted"] as const;
 export type Age = (typeof AGES)[number];
 
-/** Ends an operation that can't go on. Whatever it has sent is still judged. */
+/** Thrown to end an operation that can't go on. The transactions that it has sent are still judged. */
 export class Abandoned extends Error {
   readonly outcome: Outcome;
 
@@ -37,19 +37,19 @@ export class Abandoned extends Error {
   }
 }
 
-/** What a transaction does besides paying its fee from the wallet. */
+/** The content of a transaction, apart from the transfer that pays its fee. */
 export interface Order {
   readonly acts?: readonly Act[];
   readonly inputs?: readonly OwnedNote[];
   readonly outputs?: readonly Output[];
 }
 
-/** The number of requests of a burst that are under way together. */
+/** A burst has this many requests in flight at once. */
 const AT_ONCE = 16;
 
 type Made = Omit<EventData<"operation.made">, "n" | "tx">;
 
-/** The means of one operation: a wallet, a node, and its own random values. */
+/** The context in which one operation runs: a wallet, a node, and its own random stream. */
 export class ActionRun {
   readonly ctx: RunContext;
   readonly chain: ChainOperations;
@@ -58,10 +58,10 @@ export class ActionRun {
   readonly wallet: OwnWallet;
   /** The keys of the workload's other wallets. */
   readonly others: readonly NotePublicKey[];
-  /** Both change when the operation has waited for a restart of its node. */
+  /** The node and its client. Both are replaced after the operation has waited for the node's restart. */
   node: RunningNode;
   client: OperationsClient;
-  /** Returns false for a type of operation that this build didn't take in its plainest form. */
+  /** Returns false for a type of operation that this build didn't accept even in its simplest form. */
   readonly canSend: (type: Act["type"] | "fund") => boolean;
   readonly random: Random;
   readonly n: number;
@@ -70,7 +70,7 @@ export class ActionRun {
   #hasSent = false;
   #prices: Promise<(acts: readonly Act[]) => number> | undefined;
 
-  /** Without a seed, each choice is the plainest. */
+  /** An action without a seed makes the simplest choice everywhere. */
   constructor(
     n: number,
     { seed, age }: { readonly seed?: number | undefined; readonly age?: Age | undefined },
@@ -96,7 +96,7 @@ export class ActionRun {
     throw new Abandoned("the wallet has no note");
   }
 
-  /** Draws a size that the action doesn't name. */
+  /** Draws a size that the action leaves unspecified. Without a seed, it returns the minimum. */
   size(least: number, most: number): number {
     return this.#isPlain ? least : drawSize(this.random, least, most);
   }
@@ -118,7 +118,7 @@ export class ActionRun {
   opening(bytes: number, signer = this.newSigner()): Extract<Act, { type: "message" }> {
     const pattern = this.random.bytes(32);
     const inscription = new Uint8Array(bytes).map((_, index) => pattern[index % 32] ?? 0);
-    // A run that starts from a snapshot has the same seed, but another note.
+    // Include the note's id to keep the channel unique, because a run from a snapshot repeats the same seed.
     const channel = this.unknownId().slice(0, 32) + this.note.id.slice(0, 32);
     return { type: "message", channel, parent: ZERO_ID, inscription, signer };
   }
@@ -127,7 +127,7 @@ export class ActionRun {
     return (await (this.#prices ??= this.client.prices(this.ctx.signal)))(acts);
   }
 
-  /** Adds the transfer that pays. It is the last act, and the change is its last output. */
+  /** Appends the transfer that pays the fee. The change is that transfer's last output. */
   async paid({ acts = [], inputs = [], outputs = [] }: Order, from = this.note, changeTo = from.pk): Promise<Act[]> {
     const withChange = (value: number): Act[] => [
       ...acts,
@@ -156,20 +156,26 @@ export class ActionRun {
     this.ctx.events.emit("operation.made", { n: this.n, tx, ...made });
   }
 
-  /** Sends a valid transaction that the wallet pays. @param what completes "the transaction with ..." */
+  /**
+   * Sends a valid transaction, paid by the wallet.
+   * @param what text that completes "the transaction with ..."
+   */
   async send(what: string, order: Order, more: Pick<Made, "twinOf"> = {}): Promise<Posted> {
     const tx = await this.build(await this.paid(order));
     return await this.post(what, tx, tx.noteOf(order.acts?.length ?? 0, order.outputs?.length ?? 0), more);
   }
 
-  /** Offers a valid transaction, and keeps it until it is final. @param change becomes the wallet's note */
+  /**
+   * Submits a valid transaction, and tracks it until it is final.
+   * @param change the note that becomes the wallet's note
+   */
   async post(what: string, tx: BuiltTx, change?: OwnedNote, more: Pick<Made, "twinOf"> = {}): Promise<Posted> {
     const posted = { tx, node: this.node.planned.name, takers: new Set<string>() };
     const entry = [posted];
     const { wallet } = this;
     const { note } = wallet;
     this.record(tx.id, { role: "valid", what, ...more });
-    // The drive may end during the request, and the node may have got it all the same.
+    // Track the transaction first, because the node may receive it even if the drive ends during the request.
     wallet.outbox.add(entry);
     if (change) wallet.note = change;
     const answer = await this.offer(posted, this.node);
@@ -181,7 +187,7 @@ export class ActionRun {
     throw new Abandoned(`${posted.node} didn't accept a transaction`, answer === "none" ? "unknown" : "refused");
   }
 
-  /** Offers independent transactions, several at a time. A failure ends the operation once its group is answered. */
+  /** Submits independent transactions in batches. A failure ends the operation once its batch is answered. */
   async postAll(what: string, txs: readonly BuiltTx[]): Promise<void> {
     for (let from = 0; from < txs.length; from += AT_ONCE) {
       const results = await Promise.allSettled(txs.slice(from, from + AT_ONCE).map((tx) => this.post(what, tx)));
@@ -208,17 +214,19 @@ export class ActionRun {
     return block !== undefined;
   }
 
-  /** Lets the next transaction follow in the same block or in a later one, unless the operation names an age. */
+  /** Waits for the operation's age if it has one. Otherwise it chooses at random whether to wait for inclusion. */
   async perhapsIncluded(): Promise<void> {
     if (this.#age) await this.aged();
     else if (this.perhaps()) await this.included();
   }
 
-  /** Waits until all that the wallet has sent has the operation's age. The end of the drive limits this wait. */
+  /**
+   * Waits until the wallet's transactions have reached the operation's `age`. The end of the drive limits this wait.
+   */
   async aged(): Promise<void> {
     const age = this.#age;
     if (age === undefined || age === "pending") return;
-    // One long wait is enough, and a second restart may never come.
+    // Wait for the full age only once, because a second restart may never come.
     this.#age = "included";
     await this.included();
     if (age === "included") return;

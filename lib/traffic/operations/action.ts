@@ -1,4 +1,4 @@
-/** One operation as a value: how it is drawn, checked and put into words. */
+/** Generates, validates and describes a single operation. */
 
 import * as v from "valibot";
 import type { Random } from "../../core/random.ts";
@@ -28,7 +28,7 @@ export const OperationSchema = v.strictObject({
   ...PLACE,
   /** The number of one of the workload's wallets; 0 by default. */
   wallet: v.optional(v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(WALLET_COUNT - 1))),
-  /** Draws what the other fields leave open. Without it, each such choice is the plainest. */
+  /** Randomises the choices that the other fields leave open. Without it, each choice is the simplest. */
   seed: v.optional(whole),
 });
 export type Operation = Readonly<v.InferOutput<typeof OperationSchema>>;
@@ -39,7 +39,7 @@ export function detailsOf(action: Operation): Details {
   return { count: size("count"), bytes: size("bytes"), amount: size("amount"), flaw, in: action.in, order };
 }
 
-/** Returns the sizes of a new operation, except those that are the least. */
+/** Draws the sizes of a new operation. It omits those that equal their minimum. */
 export function drawSizes(
   kind: OperationKind,
   limits: ChainLimits,
@@ -78,7 +78,7 @@ export function operationInWords(action: Operation): string {
 }
 
 interface Mistake {
-  /** Completes "action 2 ...". */
+  /** Text that completes "action 2 ...". */
   readonly message: string;
   readonly hint: string;
 }
@@ -108,7 +108,7 @@ export function misfits(action: Operation): Mistake[] {
   ];
 }
 
-/** Finds the sizes that a chain can't carry. */
+/** Finds the sizes that exceed the chain's limits. */
 export function beyondLimits(action: Operation, limits: ChainLimits): Mistake[] {
   const details = detailsOf(action);
   return SIZES.flatMap((name) => {

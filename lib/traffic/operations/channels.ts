@@ -22,13 +22,13 @@ const LEAST_BURST_BYTES = 2 ** 17;
 export interface Channel {
   readonly channel: ChannelId;
   readonly signers: readonly Signer[];
-  /** The signatures that a configuration needs, and those that its notes need. */
+  /** The number of signatures needed to reconfigure the channel, and to move its notes. */
   readonly threshold: number;
   readonly transferThreshold: number;
   readonly configured?: Act;
 }
 
-/** Returns the size of each of this many messages that are short together. */
+/** Returns a message size at which `count` messages together are still small. */
 export function shortBytes({ messageBytes }: ChainLimits, count: number): number {
   return Math.min(messageBytes, Math.ceil(SMALL_BYTES / count));
 }

@@ -6,15 +6,15 @@ import type { Age } from "./action-run.ts";
 import type { Flaw } from "./flaws.ts";
 import { KINDS, type OperationKind } from "./kinds.ts";
 
-/** There are many flaws, so `wrong` has this many turns for each turn of another kind. */
+/** `wrong` is drawn this many times as often as any other kind, because there are many flaws to cover. */
 const WRONG_TURNS = 4;
 
-/** The weights of the ages before they are made uneven. The last two keep a wallet busy for long. */
+/** The base weights of the ages. `final` and `restarted` keep a wallet busy for a long time. */
 const USUAL_AGES: Weights<Age> = { pending: 2, included: 2, final: 1, restarted: 2 };
 
 /**
- * Returns a function that draws the operations of a rate, one after the other. They follow from the seed alone. The run
- * only adds when each begins, with which free wallet, and at which node that answers.
+ * Returns a generator of random operations, which depend only on the seed. The run adds each one's start time, a free
+ * wallet and a responsive node.
  */
 export function drawOperations(
   { random }: Pick<RunContext, "random">,
@@ -27,7 +27,7 @@ export function drawOperations(
   const turns = weighted.flatMap((kind) => Array<OperationKind>(kind === "wrong" ? WRONG_TURNS : 1).fill(kind));
   const ages = unevenly(byWeight(USUAL_AGES), chance);
   const nextKind = deckOf(turns, random("kinds"));
-  // The flaws keep equal turns, because a run is too short for each to get many.
+  // All flaws get equal weights, because a run is too short to try any of them often.
   const nextFlaw = deckOf(flaws, random("flaws"));
   const sizes = random("sizes");
   const oneIn = (count: number) => isUneven && chance.int(1, count) === 1;

@@ -1,16 +1,22 @@
 import type { ChainFeature } from "../../model/operations.ts";
 
-/** The operations on a channel, in an order in which the twins of one flaw all stay valid. */
+/** The operations on a channel, ordered so that the valid copies (twins) for one flaw don't invalidate each other. */
 export const CHANNEL_ACTS = ["deposit", "withdraw", "move", "configure"] as const;
 export type ChannelAct = (typeof CHANNEL_ACTS)[number];
 
 interface KindOfFlaw {
   readonly needs: ChainFeature | null;
-  /** Completes "a transaction that ...". */
+  /** Text that completes "a transaction that ...". */
   readonly words: string;
-  /** Set if a node needs no ledger to see it. A node may accept the others, which only a block's maker must notice. */
+  /**
+   * Set if the flaw is visible without the ledger, so a node must refuse it. Other flaws only have to stay out of
+   * blocks.
+   */
   readonly mustRefuse?: true;
-  /** The operations that can have it. Each gets a transaction, because a node checks each in code of its own. */
+  /**
+   * The operations that can have this flaw. Each is tested separately, because a node validates each with different
+   * code.
+   */
   readonly in?: readonly ChannelAct[];
 }
 

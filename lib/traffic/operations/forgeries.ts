@@ -1,4 +1,4 @@
-/** Writes transactions that no block may have. Each has one flaw, and is right in all else. */
+/** Builds invalid transactions that no block may include. Each has exactly one flaw. */
 
 import { signerOf } from "../../chain/keys.ts";
 import { hexToBytes } from "../../core/bytes.ts";
@@ -13,16 +13,22 @@ import { gift, ownNotes } from "./payments.ts";
 /** The operations of a wrong transaction. */
 export interface Forgery {
   readonly acts: readonly Act[];
-  /** Prepares the same transaction without the flaw. Null if there can be none. */
+  /** Prepares the same transaction without the flaw. Null if no valid version exists. */
   readonly twin: (() => Promise<Order>) | null;
   /** The operation on a channel that has the flaw. */
   readonly in?: ChannelAct;
 }
 
-/** @param types the operations on a channel that get the flaw */
+/**
+ * Builds the invalid transactions for one flaw.
+ * @param types the channel operations that get the flaw
+ */
 type Forge = (action: ActionRun, types: readonly ChannelAct[]) => Promise<Forgery | readonly Forgery[]>;
 
-/** The change goes to a stranger. Proofs are no part of an id, so it might otherwise equal that of the twin. */
+/**
+ * Builds an invalid transaction. Its change goes to a random key, so that its id differs from its twin's even if only
+ * the proof is wrong.
+ */
 async function forgery(action: ActionRun, wrong: Order, twin: Order | Forgery["twin"], from = action.note) {
   const acts = await action.paid(wrong, from, action.unknownId());
   return { acts, twin: twin === null || typeof twin === "function" ? twin : async () => twin };
@@ -45,7 +51,9 @@ const configuring =
     return forgery(action, { acts: [{ ...right, ...flaw }] }, { acts: [right] });
   };
 
-/** The twin is short, because a valid message of megabytes keeps a slow node busy for longer than checks allow. */
+/**
+ * Builds oversized messages. The valid twin is small, because megabytes would stall a slow node and fail other checks.
+ */
 function tooLong(action: ActionRun, count: number, bytes: number): Promise<Forgery> {
   const twin = { acts: thread(action, count, shortBytes(action.limits, count)) };
   return forgery(action, { acts: thread(action, count, bytes) }, twin);
@@ -54,7 +62,7 @@ function tooLong(action: ActionRun, count: number, bytes: number): Promise<Forge
 type InChannel = Extract<Act, { type: ChannelAct }>;
 type WithNotes = Extract<InChannel, { inputs: unknown }>;
 
-/** Returns a valid operation on a channel, and sends the notes that it needs. */
+/** Returns a valid operation on a channel, after creating the notes that it needs. */
 async function rightIn(action: ActionRun, opened: Channel, type: ChannelAct): Promise<InChannel> {
   const { channel, configured: after } = opened;
   if (type === "deposit") return { type, channel, inputs: await ownNotes(action, 1, 2) };
@@ -76,7 +84,7 @@ async function inEach(
     const right = await rightIn(action, opened, type);
     pairs.push({ right, wrongs: await spoil(right) });
   }
-  // All spend the note that the wallet has after these preparations.
+  // Build the forgeries only now, because they all spend the note that the preparations left in the wallet.
   const forgeries = [];
   for (const { right, wrongs } of pairs) {
     const twin = async () => ({ acts: [right] });
@@ -120,20 +128,20 @@ const withOutputs =
 /** Opens a channel in which a signature can be added or repeated without a second flaw. */
 const twoOfThree = async (action: ActionRun) => configure(action, await openChannel(action, false), 3, 2);
 
-/** Returns a valid declaration. A key can have only one, so a wrong one would otherwise have two flaws. */
+/** Returns a valid declaration. The wallet must not have declared before, or a forgery would have a second flaw. */
 async function declaring(action: ActionRun) {
   if (action.wallet.hasDeclared) throw new Abandoned("the wallet has already declared a provider", "not-started");
   const note = must((await ownNotes(action, 1, 2))[0], "a note");
   return { type: "declare", note, provider: signerOf(hexToBytes(note.id)), at: action.node.bound } as const;
 }
 
-/** A twin would use up the wallet's declaration. */
+/** Builds an invalid declaration. It has no valid twin, which would use up the wallet's only declaration. */
 const misdeclared =
   (spoil: (right: Awaited<ReturnType<typeof declaring>>, action: ActionRun) => Promise<Act>): Forge =>
   async (action) =>
     forgery(action, { acts: [await spoil(await declaring(action), action)] }, null);
 
-/** Two values whose sum is 2^64 and `rest`. A number holds each of them exactly, and JSON prints all their digits. */
+/** Two values that add up to 2^64 + `rest`. Each is exact as a JavaScript number, and JSON prints all its digits. */
 const OVERFLOW = { values: [1e19, 8_446_744_073_709_568_000], rest: 16_384 };
 
 const lastOf = (signatures: readonly ChannelSignature[]) => must(signatures.at(-1), "a signature");
@@ -147,7 +155,7 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
     return bareTransfer(action, [note], action.random.pick([note.value + 1, 2 * note.value, Number.MAX_SAFE_INTEGER]));
   },
   "input-twice": (action) => forgery(action, { inputs: [action.note] }, ownInput(action)),
-  // With an input that only its spender makes, it is wrong on every branch.
+  // This transaction depends on the payment that spent its input, so it is invalid on every branch.
   async "spent-input"(action) {
     const spent = action.note;
     await action.send("a payment", { outputs: [gift(action)] });
@@ -155,7 +163,7 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
     return await forgery(action, { inputs: [spent] }, ownInput(action));
   },
   "unknown-input": (action) => forgery(action, {}, {}, { ...action.note, id: action.unknownId() }),
-  // A chain with fees takes several transfers in a transaction, so another one can pay.
+  // With fees, a transaction can have several transfers, so a second transfer pays for the one without inputs.
   async "no-inputs"(action) {
     if (!action.chain.features.includes("fees")) return bareTransfer(action, [], 1);
     const alone = (inputs: readonly OwnedNote[]) => ({ acts: [{ type: "transfer", inputs, outputs: [] } as const] });
@@ -195,7 +203,7 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
     return { acts: acts.map((act) => ("outputs" in act ? { ...act, outputs: act.outputs.map(huge) } : act)), twin };
   },
   "no-fee": async (action) => bareTransfer(action, [action.note], action.note.value),
-  // With the change, the twin has as many outputs as a transfer can have.
+  // The change adds one output, so the forgery is one above the limit and its twin exactly at it.
   "too-many-outputs"(action) {
     const output = { value: 1, pk: action.unknownId() };
     const outputs = times(action.chain.limits.outputs, () => output);

@@ -2,7 +2,7 @@ import type { ChainFeature, ChainLimits } from "../../model/operations.ts";
 import type { ActionRun } from "./action-run.ts";
 import type { ChannelAct, Flaw } from "./flaws.ts";
 
-/** The numbers that an operation can have. Each kind says what they count. The limit of `bytes` can depend on `count`. */
+/** The size parameters of an operation. Each kind defines their meaning. The limit of `bytes` can depend on `count`. */
 export const SIZES = ["count", "bytes", "amount"] as const;
 export type SizeName = (typeof SIZES)[number];
 
@@ -17,9 +17,12 @@ export type Details = Readonly<Record<SizeName, number>> & {
 };
 
 export interface Size {
-  /** Also the size of an action that names none. */
+  /** The minimum, which is also the default. */
   readonly least: number;
-  /** @param limits those of the chain, with the workload's own limit on messages */
+  /**
+   * Returns the maximum.
+   * @param limits the chain's limits, with the workload's own limit on messages
+   */
   most(limits: ChainLimits, count: number): number;
 }
 
@@ -27,10 +30,10 @@ export interface Size {
 export interface KindOfOperation {
   readonly needs: ChainFeature | null;
   readonly sizes: Readonly<Partial<Record<SizeName, Size>>>;
-  /** Set if it fills whole blocks, which delays all other traffic. A scenario must then ask for it. */
+  /** Set if the operation fills whole blocks and so delays other traffic. It is sent only if a scenario asks for it. */
   readonly isBurst?: true;
-  /** Says what it does, as an order in lower case: "pay 5 tokens to another wallet". */
+  /** Describes the operation as a lower-case imperative: "pay 5 tokens to another wallet". */
   words(details: Details): string;
-  /** Sends it, and first all that it needs. It relies on no other action. */
+  /** Sends the operation, after any transactions that it needs. It depends on no other action. */
   run(action: ActionRun, details: Details): Promise<void>;
 }

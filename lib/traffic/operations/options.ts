@@ -22,9 +22,9 @@ export const OperationsOptionsSchema = v.strictObject({
   maxBytes: v.optional(v.nullable(wholeFromOne), null),
   /** Times in which no operation begins, counted from the start of the drive. */
   idle: v.optional(v.array(v.strictObject({ atMs: notNegative, forMs: positive })), []),
-  /** Set if the seed gives kinds, nodes and ages very uneven weights, and lets several operations begin at once. */
+  /** Set to give kinds, nodes and ages very uneven random weights, and to start several operations at once. */
   uneven: v.optional(v.literal(true)),
-  /** The operations to send. With them, the workload draws none. */
+  /** The operations to send. If they are given, the workload generates none of its own. */
   actions: listOf(OperationSchema),
 });
 export type OperationsOptions = v.InferOutput<typeof OperationsOptionsSchema>;
@@ -48,7 +48,7 @@ export function kindsOf(
   return kinds ?? carried(KINDS, features).filter((kind) => !KINDS[kind].isBurst);
 }
 
-/** Returns the kinds and flaws of these options that a chain with these features can carry. */
+/** Returns the kinds and flaws in these options that a chain with these features supports. */
 export function sendable(options: OperationsOptions, features: readonly ChainFeature[]) {
   const [allKinds, allFlaws] = [carried(KINDS, features), carried(FLAW_KINDS, features)];
   const kinds = kindsOf(options, features).filter((kind) => allKinds.includes(kind));

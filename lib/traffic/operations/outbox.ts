@@ -6,7 +6,7 @@ import type { BuiltTx, ChainOperations } from "../../model/operations.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { isOverdue } from "../resend.ts";
 
-/** Like a client with one node, a wallet sends again this often to the same node before it tries others. */
+/** A wallet resends to the same node this many times before it tries others, like a client that has only one node. */
 const OWN_ROUNDS = 2;
 /** A transaction is stuck if nodes have accepted it in this many rounds in a row. */
 const STUCK_ROUNDS = 5;
@@ -52,8 +52,8 @@ export async function offer(
 }
 
 /**
- * Returns the node that gets a transaction in a later round. Gossip may not pass on bytes that it has seen, so they
- * may reach no other node. The first of these rounds therefore goes to the node that leads most often.
+ * Chooses the node for a later resend. Gossip may not forward a transaction that it has seen before, so the first such
+ * resend goes to the node with the most stake.
  */
 export function nodeOfRound<Node extends { planned: { stake: number } }>(
   running: readonly Node[],
@@ -94,7 +94,10 @@ export class Outbox {
     this.#wrong.push(tx);
   }
 
-  /** A wrong transaction in the chain has spent the wallet's note. The later ones are lost, and would look like a second bug. */
+  /**
+   * Returns true if the chain has one of the wallet's invalid transactions. That spends the wallet's note, so its later
+   * transactions are lost and must not be reported as a second bug.
+   */
   isSpoilt({ feed }: RunContext): boolean {
     return this.#wrong.some((tx) => feed.txDepth(tx) !== undefined);
   }

@@ -99,7 +99,7 @@ export const rivals: KindOfOperation = {
     const source = await action.send("the note for two rivals", { outputs });
     await action.aged();
     const far = farNode(action);
-    // Beyond a cut, the other node wouldn't learn of the note.
+    // Send the source to the other node too, which wouldn't learn of the note across a partition.
     if (far !== action.node) await action.offer(source, far);
     const pair = [];
     for (const node of [action.node, far]) {
@@ -112,7 +112,7 @@ export const rivals: KindOfOperation = {
   },
 };
 
-/** Chooses a node that a cut separates from the action's node, or else any other. */
+/** Chooses a node that is partitioned from the action's node, or else any other node. */
 function farNode({ ctx: { cluster }, node, random }: ActionRun): RunningNode {
   const others = cluster.running().filter(({ planned }) => planned.name !== node.planned.name);
   const cuts = (cluster.links?.() ?? []).filter(({ from, loss }) => from === node.planned.name && loss === 1);
@@ -130,7 +130,7 @@ export const funded: KindOfOperation = {
     if (!action.canSend("fund")) throw new Abandoned("this build funds no payment", "not-started");
     await action.aged();
     const { client, wallet, ctx } = action;
-    // Two clients may ask at once, and each must get other notes.
+    // Send the requests at once, as separate clients might. Each must get different notes.
     const asked = times(count, async () => client.fund?.(wallet.key, gift(action), ctx.signal));
     const replies = (await Promise.all(asked)).flatMap((reply) => reply ?? []);
     const answers = replies.filter((reply) => "tx" in reply);
@@ -139,7 +139,7 @@ export const funded: KindOfOperation = {
       throw new Abandoned(`the node refused to fund a payment: ${refusal?.slice(0, 200)}`, "refused");
     const notes = answers.map(({ inputs }) => inputs.map(({ id }) => id));
     if (notes.length > 1) ctx.events.emit("operation.funded", { n: action.n, node: action.node.planned.name, notes });
-    // A node that lags chooses notes that the wallet has spent since.
+    // Use only an answer that spends the current note, because a lagging node chooses notes that are already spent.
     const made = answers.find(({ inputs }) => inputs.length === 1 && inputs[0]?.id === action.note.id);
     if (!made) throw new Abandoned("the node chose other notes than the newest");
     await action.post("a payment that the node funded", made.tx, made.change);
@@ -175,12 +175,12 @@ export const declaration: KindOfOperation = {
     if (wallet.hasDeclared) throw new Abandoned("the wallet has already declared a provider", "not-started");
     wallet.hasDeclared = true;
     const [note = action.note] = await ownNotes(action, 1, Math.ceil((action.note.value * action.size(30, 80)) / 100));
-    // Two wallets may have actions with the same seed, but their providers must differ.
+    // Derive the provider from the note, because actions of two wallets may share a seed.
     const declared = { note, provider: signerOf(hexToBytes(note.id)), at: node.bound };
     const { tx } = await action.send("a declaration", { acts: [{ type: "declare", ...declared }] });
     if (!action.perhaps()) return;
     await action.aged();
-    // Only the node knows the id of the declaration. The end of the drive limits this wait.
+    // Wait until the node has the declaration, since only it knows the id. The end of the drive limits this wait.
     while (!action.isAtNode(tx)) await ctx.clock.sleep(ctx.plan.consensus.slotMs / 2, ctx.signal);
     await action.send("the withdrawal of a declaration", { acts: [{ type: "retire", ...declared }] });
   },

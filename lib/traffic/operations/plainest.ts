@@ -1,6 +1,6 @@
 /**
- * The plainest valid use of each type of operation. If a build doesn't take it, nomos-run may be writing that type in
- * another form. Both a run and `doctor` send these.
+ * The simplest valid transaction for each type of operation. If a build doesn't accept one, nomos-run may be encoding
+ * that type wrongly. Both runs and `doctor` send these.
  */
 
 import type { Signer } from "../../chain/keys.ts";
@@ -9,7 +9,7 @@ import type { BoundNode } from "../../model/binding.ts";
 import type { Output } from "../../model/ledger.ts";
 import type { Act, BuiltTx, ChainFeature } from "../../model/operations.ts";
 
-/** A wallet at one node. */
+/** A wallet and the node through which it sends. */
 export interface PlainSender {
   readonly pk: string;
   readonly at: BoundNode;
@@ -19,7 +19,7 @@ export interface PlainSender {
   send(act: Act | null, outputs?: readonly Output[]): Promise<BuiltTx>;
 }
 
-/** What messages call each type of operation. */
+/** The name of each type of operation in messages. */
 export const ACT_NAMES: Readonly<Record<Act["type"] | "fund", string>> = {
   transfer: "a transfer",
   message: "a message",
@@ -35,7 +35,7 @@ export const ACT_NAMES: Readonly<Record<Act["type"] | "fund", string>> = {
 /** Names a type of operation from a stored event. */
 export const actName = (act: string): string => ALL_NAMES[act] ?? act;
 
-/** A claim has no plainest form, because a node has a reward only after an epoch. */
+/** Also names reward claims. They aren't probed, because a node has a reward only after an epoch. */
 const ALL_NAMES: Readonly<Record<string, string>> = { ...ACT_NAMES, claim: "a claim of a reward" };
 
 const VALUE = 100;
@@ -55,7 +55,7 @@ async function deposited(sender: PlainSender) {
 }
 
 interface Plainest {
-  /** The last operation that it sends. */
+  /** The type of the last operation that this probe sends. */
   readonly act: Act["type"];
   readonly needs: ChainFeature | null;
   send(sender: PlainSender): Promise<unknown>;

@@ -1,4 +1,4 @@
-/** Sends the plainest operations before the drive, so that a form which we get wrong isn't taken for a fault. */
+/** Sends the simplest operations before the drive, so that our own encoding mistakes aren't reported as node bugs. */
 
 import { signerOf } from "../../chain/keys.ts";
 import { hexToBytes } from "../../core/bytes.ts";
@@ -11,9 +11,9 @@ import { blockIntervalMs } from "../../plan/forecast.ts";
 import { Abandoned, type ActionRun } from "./action-run.ts";
 import { ACT_NAMES, type PlainSender } from "./plainest.ts";
 
-/** By then, the transaction was sent three more times, once to another node. */
+/** A probe waits this many blocks. By then its transaction was resent three times, once to another node. */
 const PATIENCE_BLOCKS = 16;
-/** A wallet refuses to fund while it takes in a block. */
+/** Funding is tried this many times, because a wallet refuses while it processes a block. */
 const FUNDING_ATTEMPTS = 3;
 const QUOTED = 200;
 
@@ -21,12 +21,15 @@ export type Probed = keyof typeof ACT_NAMES;
 type Result = Pick<EventData<"operation.probed">, "outcome" | "said">;
 type Built = { readonly tx: BuiltTx; readonly change: OwnedNote } | { readonly refusal: string };
 
-/** One wallet's probes. Each throws `Abandoned` unless a block takes its transaction. */
+/** The probes of one wallet. Each throws `Abandoned` unless a block includes its transaction. */
 export class Probe {
   readonly #action: ActionRun;
   readonly #taken: Map<Probed, boolean>;
 
-  /** @param taken tells for each type of operation whether blocks took all its probes */
+  /**
+   * Prepares a wallet's probes.
+   * @param taken records for each type of operation whether blocks included all its probes
+   */
   constructor(action: ActionRun, taken: Map<Probed, boolean>) {
     this.#action = action;
     this.#taken = taken;
@@ -37,7 +40,7 @@ export class Probe {
     return {
       pk: action.wallet.key,
       at: action.node.bound,
-      // A run that starts from a snapshot has the same seed, but another note.
+      // Derive the key from the note, because a run from a snapshot repeats the same seed.
       signer: signerOf(hexToBytes(action.note.id)),
       send: (act, outputs = []) =>
         this.#try(act?.type ?? "transfer", async () => {

@@ -2,16 +2,16 @@ import { packed, packedLength } from "../../core/packed-text.ts";
 import type { ChainOperations } from "../../model/operations.ts";
 import type { RunContext } from "../../model/run-context.ts";
 
-/** Nobody repeats more by hand, and a burst would swell the events. */
+/** The limit on recorded requests. Nobody repeats more by hand, and a burst would bloat the event file. */
 const MOST_REQUESTS = 64;
 const MOST_CHARACTERS = 2 ** 19;
 
-/** Records the first transactions of a list as whole requests, so that a finding's page can repeat them. */
+/** Records the HTTP requests for a list's first transactions, so that a finding's page can reproduce them. */
 export class SentLog {
   #requests = 0;
   #characters = 0;
 
-  /** Returns operations that record what the wallet with this number submits. */
+  /** Wraps `chain` so that it records what the wallet with this number submits. */
   through(chain: ChainOperations, wallet: number, { events }: RunContext): ChainOperations {
     return {
       ...chain,

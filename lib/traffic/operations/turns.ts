@@ -1,4 +1,4 @@
-/** Decides when and where the operations of an uneven rate begin. */
+/** Decides when and at which node operations begin if the option `uneven` is set. */
 
 import type { Random } from "../../core/random.ts";
 import type { RunningNode } from "../../model/cluster.ts";
@@ -12,7 +12,7 @@ import type { Operation } from "./action.ts";
 const MOST_WAITING = 3;
 /** An operation needs about this many blocks to prepare what it uses. */
 const PREPARING_BLOCKS = 4;
-/** Operations that begin together leave a gap of at most this many blocks. */
+/** The pause after a group of simultaneous operations is at most this many blocks. */
 const LONGEST_GAP_BLOCKS = 8;
 
 const waitsLong = ({ age }: Operation) => age === "final" || age === "restarted";
@@ -36,9 +36,9 @@ export class UnevenTurns {
   }
 
   /**
-   * Chooses the node of an operation, and lowers its age if that is out of reach.
-   * @param nodes those that answer
-   * @param running the operations that are under way
+   * Chooses the node of an operation, and lowers its `age` if the run can't reach it.
+   * @param nodes the nodes that answer
+   * @param running the operations in progress
    */
   place(drawn: Operation, nodes: readonly RunningNode[], running: readonly Operation[]) {
     const among = (names: readonly string[]) =>

@@ -23,7 +23,7 @@ export class OperationWallets {
   readonly #sent = new SentLog();
   readonly all: readonly OwnWallet[];
   #features: readonly ChainFeature[];
-  /** The types of operation that blocks took before the drive. Undefined if there was no probe. */
+  /** The types of operation that blocks included before the drive. Undefined if nothing was probed. */
   #taken: ReadonlySet<Probed> | undefined;
 
   constructor({ nodeKind, plan }: RunContext, options: OperationsOptions) {
@@ -49,7 +49,9 @@ export class OperationWallets {
     return sendable(this.#options, this.#features);
   }
 
-  /** Asks the nodes which features their builds lack. Returns false if nodes of this kind can't differ in that. */
+  /**
+   * Asks the nodes which features their builds lack. Returns false if all builds of this kind have the same features.
+   */
   async ask({ cluster, events, signal }: RunContext): Promise<boolean> {
     const names = () => [...this.sendable.kinds, ...this.sendable.flaws];
     const wanted = names();
@@ -62,7 +64,7 @@ export class OperationWallets {
         const declared = (await node.client.declarations?.({ signal }))?.map(({ zkId }) => zkId);
         for (const wallet of this.all) if (declared?.includes(wallet.key)) wallet.hasDeclared = true;
       } catch (thrown) {
-        // The expectations judge a node that doesn't answer.
+        // Ignore a node that doesn't answer. The expectations report it.
         if (signal.aborted || !(thrown instanceof CodedError)) throw thrown;
       }
     }
@@ -71,7 +73,7 @@ export class OperationWallets {
     return nodes.length > 0;
   }
 
-  /** Sends the plainest form of all that the drive will need, each with a wallet of its own. */
+  /** Sends the simplest form of each operation that the drive will need, each from its own wallet. */
   async probe(ctx: RunContext): Promise<void> {
     const { kinds, flaws } = this.sendable;
     const needed: (ChainFeature | null)[] = [
@@ -79,7 +81,7 @@ export class OperationWallets {
       ...kinds.map((kind) => KINDS[kind].needs),
       ...flaws.map((flaw) => FLAW_KINDS[flaw].needs),
     ];
-    // The operations on channels use each other.
+    // Probe all channel operations if one is needed, because they depend on each other.
     if (needed.some(isOfChannels)) needed.push(...this.#features.filter(isOfChannels));
     const nodes = ctx.cluster.running();
     const taken = new Map<Probed, boolean>();
@@ -93,7 +95,7 @@ export class OperationWallets {
       const { why: said } = await this.attempt(ctx, { n: -1, seed: -1, wallet, node }, (action) =>
         work(new Probe(action, taken)),
       );
-      // A probe records its own end, unless it can't begin.
+      // A probe records its own outcome, unless it couldn't start because the wallet has no note.
       if (said !== undefined && !wallet.note)
         ctx.events.emit("operation.probed", { act, node: node.planned.name, outcome: "undecided", said });
     };
@@ -124,7 +126,7 @@ export class OperationWallets {
       await work(action);
       return { outcome: "done" };
     } catch (thrown) {
-      // Faults take nodes away in the middle of an operation, and other expectations judge a node that fails.
+      // A node's error only ends this operation. A fault may have caused it, and other expectations judge the node.
       if (ctx.signal.aborted || !(thrown instanceof Abandoned || thrown instanceof CodedError)) throw thrown;
       return { outcome: thrown instanceof Abandoned ? thrown.outcome : "unknown", why: thrown.message };
     }

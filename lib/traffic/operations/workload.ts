@@ -17,7 +17,7 @@ import { OperationWallets } from "./wallets.ts";
 /** A burst begins at most once in this many blocks, so that the chain can catch up. */
 const BURST_BLOCKS = 50;
 
-/** Sends a list of operations, or begins drawn ones at a steady rate. */
+/** Sends a list of operations, or starts random ones at a steady rate. */
 export class OperationsWorkload implements Workload {
   readonly name: string;
   readonly #options: OperationsOptions;
@@ -59,7 +59,7 @@ export class OperationsWorkload implements Workload {
     }
   }
 
-  /** Each operation waits until its node answers, and is over when the chain has its transactions. */
+  /** Sends a list. Each operation waits until its node answers, and ends when the chain has its transactions. */
   #sendList(ctx: RunContext, wallets: OperationWallets, actions: readonly Operation[]): Promise<void> {
     const { kinds, flaws } = wallets.sendable;
     const walletOf = (action: Operation) => must(wallets.all[action.wallet ?? 0], "a wallet");
@@ -100,7 +100,7 @@ export class OperationsWorkload implements Workload {
       if (idle.some(({ atMs, forMs }) => ms >= atMs && ms < atMs + forMs)) continue;
       const free = wallets.usable.filter((wallet) => !busy.has(wallet) && wallet.outbox.missing(ctx).length === 0);
       const nodes = answering(ctx);
-      // An operation keeps its turn until it can begin.
+      // Don't draw the next operation until it can start, so that none is skipped.
       if (free.length === 0 || nodes.length === 0) {
         events.emit("operation.missed", { n, why: free.length === 0 ? "no wallet is free" : "no node answers" });
         continue;

@@ -7,7 +7,7 @@ import { FORGES, type Forgery } from "./forgeries.ts";
 import type { Details, KindOfOperation } from "./kind.ts";
 import { ACT_NAMES } from "./plainest.ts";
 
-/** A wrong transaction that a node has accepted gets this many blocks, before its twin spends the same note. */
+/** If a node accepts an invalid transaction, wait this many blocks before its valid twin spends the same note. */
 const CHANCE_BLOCKS = 3;
 
 function flawOf(details: Details) {
@@ -24,7 +24,10 @@ async function sendTwins(action: ActionRun, flaw: Flaw, built: readonly Built[])
   }
 }
 
-/** Sends the transactions with a flaw, and their twins. Only a twin in the chain shows that the flaw kept one out. */
+/**
+ * Sends invalid transactions and their valid copies (twins). An included twin proves that the flaw caused the
+ * rejection.
+ */
 export const wrong: KindOfOperation = {
   needs: null,
   sizes: {},

@@ -68,7 +68,7 @@ function countIn(file: string, mark: string): number | undefined {
 
 const SEARCH = ["explore", "a.scenario.ts", "--jobs", "1"];
 
-test("a run counts the lines of all starts, also of a killed node, and names what never ran", async (t) => {
+test("a run collects line coverage across restarts and kills, and lists the lines that never ran", async (t) => {
   const cwd = folderWithNode(t);
   const lcov = join(cwd, ".nomos-run/lines.lcov");
   const said = await passes(t, cwd, ["run", "a.scenario.ts#killed"]);
@@ -85,7 +85,7 @@ test("a run counts the lines of all starts, also of a killed node, and names wha
   assert.equal(signalsOfLatest().filter((signal) => !usual.includes(signal)).length, 2);
 });
 
-test("a search keeps the trials that reach new code, and adds to earlier counts of the same build", async (t) => {
+test("a search keeps the trials that reach new code, and adds to the earlier line coverage of the same build", async (t) => {
   const cwd = folderWithNode(t);
   const lcov = join(cwd, "a.failures/lines.lcov");
   assert.ok((await passes(t, cwd, [...SEARCH, "--trials", "1"])).includes(CLAIM));
@@ -113,7 +113,7 @@ test("the signals of a changed function are among those of the runs that called 
   assert.deepEqual([others, reaches(usual), reaches(await signalsOf("--node-env", "CLAIM=1"))], [[], false, true]);
 });
 
-test("summary adds up the counts of shards", async (t) => {
+test("summary adds up the line coverage of shards", async (t) => {
   const cwd = folderWithNode(t);
   const shard = (i: number) => [...SEARCH, "--trials", "2", "--seed", "1", "--shard", `${i}/2`, "--out", `all/${i}`];
   await Promise.all([1, 2].map((i) => nomosRun(t, shard(i), { cwd })));
@@ -121,7 +121,7 @@ test("summary adds up the counts of shards", async (t) => {
   assert.equal(countIn(join(cwd, "all/lines.lcov"), "each start"), 4);
 });
 
-test("counts that can't be read or stored give a warning, and lose no run", async (t) => {
+test("line coverage that can't be read or stored gives a warning, and doesn't fail the run", async (t) => {
   const cwd = folderWithNode(t);
   const [run, lcov] = [["run", "a.scenario.ts"], join(cwd, ".nomos-run/lines.lcov")];
   const bare = { PATH: join(process.execPath, ".."), HOME: cwd };
@@ -135,7 +135,7 @@ test("counts that can't be read or stored give a warning, and lose no run", asyn
   assert.match(await passes(t, cwd, run), /lacks LLVM's option -runtime-counter-relocation/);
 });
 
-test("asking such a program for its kind leaves no profile in the user's folder", async (t) => {
+test("detecting the kind of an instrumented program leaves no coverage file in the user's folder", async (t) => {
   const cwd = folderWithNode(t);
   const plain =
     'import { scenario } from "nomos-run"; export default scenario("p").topologyWith((t) => t.validators(3))';

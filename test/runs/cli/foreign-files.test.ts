@@ -144,7 +144,7 @@ test("prune keeps added and edited files in a run that was killed, and in one of
   assert.deepEqual(filesIn(killed).toSorted(), [...added, "sources/a.scenario.ts", "sources/mine.ts"].toSorted());
 });
 
-test("prune keeps a node's files that are newer than a run without digests of its files", async (t) => {
+test("without recorded digests, prune keeps a node's files that are newer than the run", async (t) => {
   const { cwd, older, newer } = await recorded(t);
   // Earlier versions listed only the names of the files.
   const listed = join(cwd, ".nomos-run/runs", newer);
@@ -157,7 +157,7 @@ test("prune keeps a node's files that are newer than a run without digests of it
   rmSync(join(folder, ".files.json"));
   mkdirSync(state, { recursive: true });
   for (const path of [join(state, "db"), join(folder, "guardian.log")]) writeFileSync(path, "text");
-  // No call can set the time of a file's last change, so real time has to pass.
+  // A file's ctime can't be set, so real time has to pass.
   await setTimeout(LAST_WRITES_MS + 100);
   for (const name of ["moved.txt", "new.txt"]) writeFileSync(join(state, name), "mine");
   utimesSync(join(state, "moved.txt"), 0, 0);
@@ -175,7 +175,7 @@ test("prune keeps the files that were edited after a finished run, also in a cop
   const { cwd, older, newer } = await recorded(t);
   const folder = join(cwd, ".nomos-run/runs", older);
   const edited = ["docker-compose.yml", "nodes/validator-0/node.json", "nodes/validator-0/state/db"];
-  // A simulation writes none of these, so the end of the run is recorded again with them.
+  // A simulation writes none of these files, so create them and record the run's files again.
   for (const path of [...edited, "nodes/validator-1/node.json"]) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
     writeFileSync(join(folder, path), "ours");
@@ -225,7 +225,7 @@ test("diff isn't green if the second side lacks a shard, or runs that a shard ha
   assert.deepEqual(await diff("main/1", "branch/1"), green, "one shard can be compared with the same shard");
 });
 
-test("prune keeps a file that joined a node during the run, and scripts among the sources of an older version", async (t) => {
+test("prune keeps a file that the user added to a node's folder during the run, or to an older version's sources", async (t) => {
   const { cwd, older, newer } = await recorded(t);
   const [added, edited] = [join(cwd, ".nomos-run/runs", older), join(cwd, ".nomos-run/runs", newer)];
   const mine = ["nodes/validator-0/notes.txt", "sources/mine.ts"];
@@ -242,7 +242,7 @@ test("prune keeps a file that joined a node during the run, and scripts among th
   assert.deepEqual([filesIn(added).toSorted(), filesIn(edited)], [mine, ["sources/a.scenario.ts"]]);
 });
 
-test("prune deletes the trials of a search once it was killed, and no folder that only has such a name", async (t) => {
+test("prune deletes the trial folders of a killed search, but not a user's folder with a similar name", async (t) => {
   const cwd = scratch(t);
   writeFileSync(join(cwd, "a.scenario.ts"), SCENARIO);
   mkdirSync(join(cwd, ".nomos-run/.trials-mine"), { recursive: true });

@@ -6,7 +6,7 @@ import { HEAD, projectFolder } from "../../support/project-folder.ts";
 
 const FILE = "a.scenario.ts";
 
-test("--last-failed follows a test that moves in its list, and refuses if it is gone", async (t) => {
+test("--last-failed finds a test that has moved in its list, and reports an error if the test is gone", async (t) => {
   const list =
     'export const all = ["good", "bad"].map((word) => stepped(word, ({ expect }) => expect(word).not.toBe("bad")));';
   const { say, edit } = projectFolder(t, { [FILE]: HEAD + list });
@@ -27,7 +27,7 @@ test("--last-failed runs all scenarios of an edited feature that have the title 
   assert.match(await say("run --last-failed"), /^exit 1.*height 99/s);
 });
 
-test("tests with one title are each compared with their own runs, also in another checkout and with jobs", async (t) => {
+test("tests with the same title are each compared with their own baseline, also in another checkout and with --jobs", async (t) => {
   const sleeping = (name: string, time: string) =>
     `export const ${name} = stepped("twin", ({ sleep }) => sleep("${time}"));\n`;
   const { cwd, say, edit } = projectFolder(t, {
@@ -62,7 +62,7 @@ async function withMarked(t: TestContext, bug: string) {
   return { ...project, explore };
 }
 
-test("a mark that was stored by line survives edits, and covers no other call of the same helper", async (t) => {
+test("a .fail mark that was stored by line number survives edits, and covers no other call of the same helper", async (t) => {
   const { explore, edit } = await withMarked(t, "first");
   edit(MEMORY, /"bug": ".*"/, '"bug": "steps (line 5)"');
   assert.match(await explore("first"), /^exit [02].*failed as expected/s);
@@ -72,7 +72,7 @@ test("a mark that was stored by line survives edits, and covers no other call of
   assert.match(await explore("second"), /^exit 1/);
 });
 
-test("a damaged or lost coverage.json lets no mark cover another check", async (t) => {
+test("a .fail mark doesn't hide another check's failure if coverage.json is damaged or lost", async (t) => {
   const { cwd, explore, read, write } = await withMarked(t, "fees");
   for (const text of [read(MEMORY).slice(0, -9), "", '{ "nomos-run": "coverage 2" }']) {
     write(MEMORY, text);

@@ -18,14 +18,14 @@ test("all folders of a project share its results, and --last-failed works from e
   assert.match(read("again.xml"), /<failure/);
 });
 
-test("runs that a subfolder already has still open, and list points to them", async (t) => {
+test("existing runs in a project's subfolder still open, and list says how to reach them", async (t) => {
   const { say } = projectFolder(t, { "sub/a.scenario.ts": failing });
   await say("run a.scenario.ts --out .nomos-run", below);
   for (const name of ["latest", "sim-"]) assert.match(await say(`recheck ${name}`, below), /^exit 1/);
   assert.match(await say("list", below), /add --out \.nomos-run/);
 });
 
-test("every command that starts new nodes asks for those of the project", async (t) => {
+test("every command that starts new nodes uses the node settings of the project file", async (t) => {
   const config =
     'export default { seed: "1", defaultSetup: "real", setups: { real: { nodeBin: "not-built" }, sim: { backend: "sim", profile: "fast" } } };';
   const { say } = projectFolder(t, { "a.scenario.ts": failing, "nomos.config.ts": config });
@@ -38,7 +38,7 @@ test("every command that starts new nodes asks for those of the project", async 
   );
 });
 
-test("a replay has the project's variables, and the files that the steps imported as they were", async (t) => {
+test("a replay uses the project's variables, and the original text of the files that the steps imported", async (t) => {
   const steps = 'async ({ expect }) => expect((await import("./late.ts")).word).toBe(process.env.WORD)';
   const { say, write } = projectFolder(t, {
     "nomos.config.ts": 'export default { backend: "sim", env: { WORD: "old" } };',
@@ -51,7 +51,7 @@ test("a replay has the project's variables, and the files that the steps importe
   assert.match(await say("replay latest"), /^exit 0.*saved copy/s);
 });
 
-test("a damaged record of times is named", async (t) => {
+test("a damaged times.json gives a warning that names the file", async (t) => {
   const { say } = projectFolder(t, { "a.scenario.ts": failing, ".nomos-run/times.json": "{" });
   assert.match(await say("run --repeat 2"), /aren't recorded: \S+times\.json/);
 });

@@ -5,7 +5,7 @@ import { describe, it, type TestContext } from "node:test";
 import { writeStandIn } from "../../support/planted-builds.ts";
 import { nomosRun, scratch } from "../../support/program.ts";
 
-/** One node makes all blocks. A task keeps the first check of the build from taking most of the test's time. */
+/** One node makes all blocks. The empty task makes the search skip its slow first check of the build. */
 const scenarioWith = (calls = "") => `import { scenario, task } from "nomos-run";
 export default scenario("one")
   .topologyWith((t) => t.validators(1).activeSlotCoeff(0.9).securityParam(6))
@@ -32,10 +32,10 @@ describe("explore --against", { concurrency: 2 }, () => {
     assert.match(stderr, /--against needs a new build.*--node-bin/s);
   });
 
-  it("names a field that is gone, and shards, summary and the project file agree about it", async (t) => {
+  it("reports a removed field, with the same result from a shard and from summary, and uses the project's accept list", async (t) => {
     const { cwd, explore } = project(t, { STAND_IN_CHANGE: "field /network/info n_discovered_peers" });
     writeFileSync(join(cwd, "nomos.config.ts"), 'export default { accept: "rollback" };');
-    // This shard has no trial, and leaves the mixed networks to the first.
+    // This shard has no trials, and only the first shard runs mixed networks.
     const flags = ["--against", "./old", "--shard", "2/2", "--jobs", "6", "--accept", "upgrade", "--json"];
     const { code, stdout, stderr } = await explore([...flags, "--out", "results"]);
     assert.equal(code, 0, stdout + stderr);

@@ -31,7 +31,7 @@ describe("doctor --node-bin", { concurrency: 3 }, () => {
     );
   });
 
-  it("an operation that ends a node is named, and the trials go on", async (t) => {
+  it("reports an operation that crashes a node, and continues with the other checks", async (t) => {
     const { differing, saved } = await doctor(t, { STAND_IN_CHANGE: "exits-on-opcode 20" });
     assert.deepEqual(
       differing.map(({ name }) => name),
@@ -43,7 +43,7 @@ describe("doctor --node-bin", { concurrency: 3 }, () => {
     ]);
   });
 
-  it("a build that takes any proof is named", async (t) => {
+  it("reports a build that accepts any proof", async (t) => {
     const { differing } = await doctor(t, { STAND_IN_CHANGE: "accepts-any-proof" });
     assert.deepEqual(
       differing.map(({ name }) => name),

@@ -35,7 +35,7 @@ describe("a build that reads our files in another way", { concurrency: 3 }, () =
     ["note-id", scenarioWith(ADVANCE), /reports the id of a note of the stake of validator-0 as /],
     ["no-genesis-providers", blend, /the declarations of the genesis as 0 providers, but the run expects 2 providers/],
   ] as const) {
-    it(`ends the run before its drive, and isn't blamed: ${change}`, async (t) => {
+    it(`a build that misreads its files ends the run with an error before the drive: ${change}`, async (t) => {
       const { code, output, report, events } = await run(t, { STAND_IN_CHANGE: change }, source);
       assert.deepEqual([code, report.errors[0]?.code], [3, "NR-RUN-READ-BACK"], output);
       assert.match(report.errors[0]?.message ?? "", message);
@@ -43,7 +43,7 @@ describe("a build that reads our files in another way", { concurrency: 3 }, () =
     });
   }
 
-  it("is noticed if steps start it", async (t) => {
+  it("a build that misreads its files is detected if steps start the node", async (t) => {
     const steps = ".steps(async ({ nodes: [a], expect }) => { await a.start(); await expect(a).toAdvance(20); })";
     const { report, output } = await run(
       t,
@@ -53,9 +53,9 @@ describe("a build that reads our files in another way", { concurrency: 3 }, () =
     assert.deepEqual([report.verdict, report.errors[0]?.code], ["error", "NR-RUN-READ-BACK"], output);
   });
 
-  it("is noticed if a node changes to it during the run", async (t) => {
+  it("a build that misreads its files is detected if a node switches to it during the run", async (t) => {
     const other = writeStandIn(join(scratch(t), "other"), { STAND_IN_CHANGE: "genesis-time" });
-    // It starts slowly, so that the first questions find no server.
+    // The other build starts slowly, so that the first requests find no server.
     writeFileSync(
       other,
       readFileSync(other, "utf8").replace(
@@ -78,7 +78,7 @@ describe("a build that reads our files in another way", { concurrency: 3 }, () =
     ["dearer-transfer", ".wallets(1)", false],
     ["cheaper-inscription", '.wallets(1).without("ledger")', false],
   ] as const) {
-    it(`${isRefused ? "ends" : "doesn't end"} a run with ${wallets} for its gas: ${change}`, async (t) => {
+    it(`a build with other gas costs ${isRefused ? "ends" : "doesn't end"} a run with ${wallets}: ${change}`, async (t) => {
       const source = scenarioWith(`${wallets}.steps(async () => {})`);
       const { report, output } = await run(t, { STAND_IN_CHANGE: change }, source);
       const error = /reports the fee of a transfer with an inscription as \d+, but the run expects \d+/;
@@ -90,7 +90,7 @@ describe("a build that reads our files in another way", { concurrency: 3 }, () =
     });
   }
 
-  it("gets its own id of its declaration when it starts again", async (t) => {
+  it("a restarted provider is configured with the declaration id that its build derives", async (t) => {
     const steps = `.chainWith({ blend: {} }).expect("ledger").steps(async ({ nodes: [, b] }) => {
       console.log("listed", Object.keys(await b.get("/mantle/sdp/declarations")).join(" "));
       await b.restart();
@@ -109,7 +109,7 @@ describe("operations on other builds", { concurrency: 3 }, () => {
     ["0.2.0", "configure declare deposit message retire transfer withdraw"],
     ["0.4.0-rc.2", "configure declare deposit fund message move retire transfer withdraw"],
   ] as const) {
-    it(`each type is written in the form of ${version}`, async (t) => {
+    it(`each type of operation is encoded in the format of ${version}`, async (t) => {
       const kinds = 'kinds(["configuration", "withdrawal", "declaration", "funded"])';
       const { operations, events, output, report } = await run(t, { STAND_IN_VERSION: version }, sending(kinds));
       const probes = events.filter((event) => event.type === "operation.probed");
@@ -131,8 +131,8 @@ describe("operations on other builds", { concurrency: 3 }, () => {
     ["refuses-opcode 16", /refused the plainest one with 422: /],
     ["drops-opcode 16", /accepted the plainest one, but 16 blocks left it out/],
   ] as const) {
-    it(`a type that the build doesn't take is untested, and so are its flaws: ${change}`, async (t) => {
-      // One turn in five is a payment, so the drive must have time for more than five.
+    it(`a type of operation that the build doesn't accept is reported as untested, and so are its flaws: ${change}`, async (t) => {
+      // Only one operation in five is a payment, so the drive must have time for more than five.
       const kinds = 'kinds(["payment", "wrong"]).flaws(["zero-threshold"]).rate(3)';
       const { operations, output, report } = await run(t, { STAND_IN_CHANGE: change }, sending(kinds));
       assert.deepEqual([report.verdict, operations?.figures["wrong"]], ["inconclusive", 0], output);
@@ -143,8 +143,8 @@ describe("operations on other builds", { concurrency: 3 }, () => {
     });
   }
 
-  it("each flaw is kept out, and the chain takes its twin", async (t) => {
-    // A wallet declares only once. Wallet 7 does so before the drive, and another one for the last flaw.
+  it("the chain rejects each flawed transaction, and includes its valid twin", async (t) => {
+    // A wallet can declare only once. Wallet 7 does so before the drive, and another wallet for the last flaw.
     const walletOf = (flaw: Flaw, i: number) => (FLAW_KINDS[flaw].needs === "declarations" ? 1 + (i % 6) : i % 8);
     const calls = FLAWS.map((flaw, i) => `send("wrong", { flaw: "${flaw}", wallet: ${walletOf(flaw, i)}, at: "1s" })`);
     // The last declaration waits for all flaws, so it shows when the list is over.
@@ -159,7 +159,7 @@ describe("operations on other builds", { concurrency: 3 }, () => {
     assert.equal(new Set(wrong.map(({ flaw }) => flaw)).size, FLAWS.length);
   });
 
-  it("claims are untested if the build answers them in another form, but not if no reward is due", async (t) => {
+  it("reward claims are reported as untested if the answer has an unknown format, but not if no reward is due", async (t) => {
     const source = sending('kinds(["payment", "claim"]).rate(2)');
     const [changed, early] = await Promise.all([run(t, { STAND_IN_CHANGE: "claim-form" }, source), run(t, {}, source)]);
     assert.equal(changed.report.verdict, "inconclusive", changed.output);
@@ -168,7 +168,7 @@ describe("operations on other builds", { concurrency: 3 }, () => {
     assert.ok(early.events.some((event) => event.type === "operation.claimed" && event.answer === "early"));
   });
 
-  it("another hash of transactions is an error, and no lost inscription", async (t) => {
+  it("a build that hashes transactions differently gives an error, instead of a failure for lost inscriptions", async (t) => {
     const source = scenarioWith(`.inscriptionsWith((texts) => texts.rate(1))${ADVANCE}`);
     const { report, output } = await run(t, { STAND_IN_CHANGE: "transaction-id" }, source);
     assert.deepEqual([report.verdict, report.errors[0]?.code], ["error", "NR-NODE-FORM"], output);
@@ -180,7 +180,7 @@ describe("operations on other builds", { concurrency: 3 }, () => {
     assert.deepEqual([report.verdict, report.errors[0]?.code], ["error", "NR-NODE-FORM"], output);
   });
 
-  it("the profile fast gives slow proofs longer slots", async (t) => {
+  it("the profile fast lengthens the slots if proofs are slow", async (t) => {
     const source = scenarioWith(".steps(async () => {})");
     const { events, output, report } = await run(t, { STAND_IN_PROOF_MS: "250" }, source, ["--profile", "fast"]);
     assert.match(output, /a proof takes \S+ here, so the profile fast has slots of/);
@@ -188,7 +188,7 @@ describe("operations on other builds", { concurrency: 3 }, () => {
     assert.equal(report.fitted?.find(({ path }) => path === "consensus.slotMs")?.from, 1_000);
   });
 
-  it("a search refuses a build that no run could understand, and writes no finding", async (t) => {
+  it("a search refuses a build that is incompatible with every run, and writes no finding", async (t) => {
     const cwd = scratch(t);
     const node = writeStandIn(join(cwd, "node"), { STAND_IN_CHANGE: "field /cryptarchia/info height" });
     const { code, stdout, stderr } = await nomosRun(t, ["explore", "--node-bin", node, "--trials", "1"], { cwd });

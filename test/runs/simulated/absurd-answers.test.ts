@@ -1,4 +1,4 @@
-/** Whole runs in which one node's answers are changed on their way. */
+/** Tests whole runs in which one node's answers are altered in transit. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as v from "valibot";
@@ -75,7 +75,7 @@ for (const [name, length] of [
   });
 }
 
-test("a flood of final blocks is cut off, and fails the run", async () => {
+test("a node that floods its stream of final blocks is disconnected, and fails the run", async () => {
   async function* flood() {
     for (let height = 1; height < 20_000; height++) yield `${JSON.stringify({ height, header_id: idOf(1) })}\n`;
   }

@@ -1,4 +1,7 @@
-/** The judge, the diagnosis and the report need time and memory by the number of events, whatever numbers these have. */
+/**
+ * Judging, diagnosis and reporting must cost time and memory only per event, however large the numbers in the events
+ * are.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { builtIn } from "../../../lib/cli/registry.ts";
@@ -23,12 +26,14 @@ import {
 } from "../recorded-runs.ts";
 
 const { registry } = builtIn();
-/** The events with numbers from nodes. Their other numbers, and the slots of the window, are the runner's own. */
+/**
+ * The events that contain numbers from nodes. The fields in `OWN` and the window's slots come from the runner instead.
+ */
 const REPORTED =
   /^(?:block|finals|blend|peers|window)\.|^chain\.(?:view|logged)|^node\.(?:ready|mempool|metrics|restored)/;
 const OWN = ["v", "seq", "t", "start", "askedAt"];
 
-/** Adds what only real nodes report. */
+/** Returns a recorded run with the epoch data that only real nodes report. */
 async function withEpochs(): Promise<Recorded> {
   const { plan, events } = await operated();
   const more = events.flatMap((event): RunEvent[] => {

@@ -50,7 +50,7 @@ test("listed actions go to their nodes in order, and each waits until the chain 
   assert.deepEqual([last?.method, last?.path, last?.body], ["POST", "/storage/block", `"${"zz".repeat(32)}"`]);
 });
 
-test("a list that doesn't fit into the drive is inconclusive, and each action still has one outcome", async () => {
+test("a list of actions that doesn't fit into the drive is inconclusive, and each action still has one outcome", async () => {
   const many = (ops: OperationsBuilder) => {
     for (let i = 0; i < 30; i++) ops.send("payment");
   };
@@ -64,7 +64,7 @@ test("a list that doesn't fit into the drive is inconclusive, and each action st
   assert.deepEqual([endsOf(run)[0]?.outcome, endsOf(run)[29]?.outcome], ["done", "not-started"]);
 });
 
-test("the list that a rate becomes sends the same, and so does the rest of it without one wallet's actions", async () => {
+test("replaying the recorded actions of a rate sends the same traffic, even with one wallet's actions removed", async () => {
   const written = twoNodes()
     .operationsWith((ops) => ops.maxBytes(5_000))
     .oddRequestsWith((requests) => requests.ratePerSecond(1))
@@ -89,7 +89,7 @@ test("the list that a rate becomes sends the same, and so does the rest of it wi
   assert.deepEqual(sent(fewer).sort(), others.map(({ tx }) => tx).sort());
 });
 
-test("a rate shrinks to the one action that the violation names", async () => {
+test("shrinking reduces random operations to the one action that the violation names", async () => {
   const misbehave = { kind: "accept-double-spends" };
   const written = scenario("rivals")
     .topologyWith((t) => t.validators(2).nodeConfigPatch(0, { misbehave }).nodeConfigPatch(1, { misbehave }))

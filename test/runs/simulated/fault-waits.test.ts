@@ -24,7 +24,7 @@ async function partitionsAt(...times: readonly number[]) {
   };
 }
 
-test("a fault that is due just before the network has recovered waits for that", async () => {
+test("a fault that is due just before the network has recovered waits for the recovery", async () => {
   const [recovered = 0] = (await partitionsAt(5_000)).healed;
   const { started, healed, skipped } = await partitionsAt(5_000, recovered - 10);
   assert.deepEqual(skipped, []);

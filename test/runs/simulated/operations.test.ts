@@ -48,7 +48,7 @@ test("healthy nodes pass every kind and flaw through a partition, and nothing be
   assert.deepEqual(idle, []);
 });
 
-test("a wrong transaction counts as kept out only if the chain takes its twin", async () => {
+test("an invalid transaction counts as rejected only if the chain includes its valid twin", async () => {
   const sending = (written: ReturnType<typeof scenario>) =>
     written.operationsWith((ops) => ops.kinds(["wrong"]).flaws(["forged-message"])).withRunDuration("10s");
   const healthy = scenario("twins").topologyWith((t) => t.validators(2));
@@ -61,7 +61,7 @@ test("a wrong transaction counts as kept out only if the chain takes its twin", 
   assert.equal(judged(dropped, "operations").figures["wrong"], 0);
 });
 
-test("claims are untested if none succeeds although rewards are due", async () => {
+test("reward claims are reported as untested if none succeeds although rewards are due", async () => {
   const written = scenario("claims")
     .topologyWith((t) => t.validators(1))
     .operationsWith((ops) => ops.kinds(["payment"]));
@@ -69,7 +69,7 @@ test("claims are untested if none succeeds although rewards are due", async () =
   const blocks = run.events.filter((event) => event.type === "block.seen");
   const epoch = { stakeStabilization: 1, nonceBuffer: 1, nonceStabilization: 1 };
   const short = { ...run.plan, consensus: { ...run.plan.consensus, k: 1 }, chain: { epoch } };
-  /** Judges claims that follow the newest blocks, except for the last `before` of them. */
+  /** Judges one claim after each of the latest blocks, leaving out the last `before` blocks. */
   const outcome = (plan: Plan, before: number, answers: readonly object[]) => {
     const claims = answers.map((answer, n) => {
       const { node, t, seq } = must(blocks.at(n - before - answers.length), "a block");

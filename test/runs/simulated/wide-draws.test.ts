@@ -81,13 +81,13 @@ test("an operation waits until its notes are final, or until its node has restar
   );
 });
 
-test("at the end, the few old blocks that a node has lost are missed", async () => {
+test("the final audit finds a few old blocks that a node has lost", async () => {
   const written = three({ kind: "lose-old-blocks", percent: 5, fromSlot: 52 }).topologyWith((t) => t.securityParam(12));
   const run = await simulate(written.withRunDuration("100s").build(), { seed: "lost" });
   assert.deepEqual(violationsOf(run), ["validator-2 block-vanished"]);
 });
 
-test("a node that is wrong only about the notes of its older blocks fails", async () => {
+test("a node fails if it reports wrong notes only for older blocks", async () => {
   const written = three({ kind: "ignore-named-block", slots: 12 })
     .topologyWith((t) => t.securityParam(30))
     .wallets(20)

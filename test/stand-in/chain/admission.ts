@@ -3,7 +3,7 @@ import { isSince, RECORDED } from "../command/version.ts";
 import { isSignedBy, KINDS } from "./proofs.ts";
 import type { Operation, Proof, Transaction } from "./types.ts";
 
-/** Returns a flaw that shows without the ledger. In releases 0.2, only the leader looks for these. */
+/** Returns a flaw that is visible without the ledger. In releases 0.2, only the leader checks for these. */
 export function flawOf({ opcode, payload }: Operation, proof: Proof, hash: string): string | null {
   if (opcode === 32 && !isSignedBy(hash, proof, payload.provider_id)) {
     return "SDP verification error: Invalid SDP declare EDDSA signature";

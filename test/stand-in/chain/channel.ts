@@ -9,13 +9,13 @@ export interface Channel {
   transferThreshold: number;
   /** The message that the next inscription must use as its parent. */
   message: string;
-  /** Since 0.3.0, configurations form a chain of their own. */
+  /** The id of the channel's last configuration. Since 0.3.0, configurations are chained separately from messages. */
   configuration: string;
   slot: number;
   /** The index of the key whose turn it is, and the first slot of that turn. */
   writer: number;
   startingSlot: number;
-  /** A turn ends after so many slots, or after so many without a message. 0 means never. */
+  /** A writer's turn ends after `timeframe` slots, or after `timeout` slots without a message. 0 means never. */
   timeframe: number;
   timeout: number;
   /** In 0.2.0, a channel holds a sum instead of notes, and counts its withdrawals. */

@@ -28,7 +28,7 @@ const idsOf = new WeakMap<Operation, string[]>();
 
 /** The changes of one transaction. Each operation sees those before it, but the ledger sees none until `commit`. */
 export class Draft {
-  /** What the transfers leave for the fee. */
+  /** The amount that the transfers leave for the fee. */
   paid = 0;
   private readonly notes = new Map<string, Note | undefined>();
   private readonly channels = new Map<string, Channel>();
@@ -141,7 +141,7 @@ export class Draft {
     else this.channels.set(channel_id, { ...channel, balance: channel.balance + sum(notes) });
   }
 
-  /** Returns a channel whose keys have agreed to move its money. */
+  /** Returns a channel, after checking that enough of its keys have signed to move its money. */
   private agreeing(id: string, proof: Proof): Channel {
     const channel = this.channel(id);
     need(channel, "ChannelNotFound");

@@ -15,10 +15,10 @@ const COSTS: Record<Operation["opcode"], { gas: number; proof: number }> = {
   32: { gas: 646, proof: 192 },
   33: { gas: 590, proof: 128 },
 };
-/** What each signature of a channel's keys adds. */
+/** The gas and proof bytes that each signature by a channel's key adds. */
 const SIGNATURE = { gas: 56, proof: 66 };
 
-/** In 0.2.0, both prices start at 0. A price only changes by a factor, so they stay there. */
+/** Release 0.2.0 charges no fees: both prices start at 0, and they only ever change by a factor. */
 export const chargesFees = (): boolean => isSince("0.2.1");
 
 /** Returns the minimum fee of a transaction. The price of execution gas is fixed at 1. */

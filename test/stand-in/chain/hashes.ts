@@ -97,7 +97,7 @@ export function bodyRoot(transactions: { hash: string }[]): string {
 export function declarationId({ payload: { provider_id, zk_id, locators } }: Declaration): string {
   if (isChanged("declaration-id")) return hash(text("OTHER"), fromHex(provider_id + zk_id));
   if (isSince("0.4.0")) return hash(u8(0), fromHex(zk_id));
-  // The sources don't show how 0.3.1 to 0.3.6 derive this id. So it differs there, and no client can rely on it.
+  // The derivation of this id in 0.3.1 to 0.3.6 is unknown. Use a different id there, so that no client relies on it.
   const service = text(isSince("0.3.1") ? "unknown" : "BN");
   if (isSince(RECORDED)) return hash(service, fromHex(provider_id + zk_id), locatorBytes(locators));
   // Releases 0.2 hash the key as it lies in memory, in Montgomery form.

@@ -15,7 +15,9 @@ export const KINDS: Record<Operation["opcode"], { name: string; proof: string }>
   33: { name: "SDPWithdraw", proof: "ZkSig" },
 };
 
-/** Anyone could forge this signature. But like a real one, it suits only one transaction and one list of keys. */
+/**
+ * Returns a fake signature. Anyone could forge it, but like a real one it fits only one transaction and list of keys.
+ */
 export function zkSign(transaction: string, keys: string[]): ZkSignature {
   const digest = hash(text("ZK_SIGNATURE"), fromHex(transaction + keys.join("")));
   return { pi_a: digest, pi_b: digest + digest, pi_c: digest };
@@ -36,7 +38,7 @@ export function isSignedBy(transaction: string, proof: Proof, key: string): bool
 export const signaturesIn = (proof: Proof | undefined) =>
   proof && "ChannelMultiSigProof" in proof ? proof.ChannelMultiSigProof.signatures : [];
 
-/** A signature too many is as wrong as one too few. */
+/** Returns true if a proof has exactly `threshold` valid signatures. Extra signatures make it invalid too. */
 export function meetsThreshold(transaction: string, proof: Proof, keys: string[], threshold: number): boolean {
   const signatures = signaturesIn(proof);
   return (

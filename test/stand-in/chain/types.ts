@@ -31,7 +31,7 @@ interface Deposit {
 
 interface ChannelWithdrawal {
   opcode: 19;
-  /** The second form is that of 0.2.0. */
+  /** Release 0.2.0 uses the second form. */
   payload: { channel_id: string; inputs: string[] } | { channel_id: string; outputs: Output[]; withdraw_nonce: number };
 }
 
@@ -63,7 +63,7 @@ export interface Output {
 }
 
 export interface Note extends Output {
-  /** Set while a channel holds the note. Its keys then decide about it, instead of the owner. */
+  /** Set while a channel holds the note. The channel's keys then control it instead of the owner. */
   channel?: string;
 }
 

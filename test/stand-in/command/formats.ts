@@ -6,9 +6,9 @@ export const STATE_FORMAT = process.env["STAND_IN_STATE_FORMAT"] || "0";
 export const BLOCK_FORMAT = process.env["STAND_IN_BLOCK_FORMAT"] || "0";
 
 /**
- * One way in which this stand-in differs from its release: `field PATH NAME` renames a field in the answers of a route,
- * `route PATH` removes a route, and `refuses-opcode N`, `drops-opcode N` and `exits-on-opcode N` break one kind of
- * operation. Other words are asked for where they apply.
+ * Makes the stand-in differ from its release in one way. `field PATH NAME` renames a field in a route's answers, and
+ * `route PATH` removes a route. `refuses-opcode N`, `drops-opcode N` and `exits-on-opcode N` break one kind of
+ * operation. Other values are tested with `isChanged` where they apply.
  */
 const CHANGE = process.env["STAND_IN_CHANGE"] ?? "";
 

@@ -7,7 +7,7 @@ export const version = (): string => process.env["STAND_IN_VERSION"] || FROM_SOU
 /** The place of the recorded build among the releases: after all of 0.2, and before 0.3.0. */
 export const RECORDED = "0.2.99";
 
-/** The ledger compares versions for every operation, and `localeCompare` would build a collator each time. */
+/** One shared collator, because the ledger compares versions for every operation and `localeCompare` is slow. */
 const ORDER = new Intl.Collator("en", { numeric: true });
 
 /** Returns true if the stand-in imitates this release or a later one. */

@@ -75,7 +75,7 @@ const namedOperation: Decoder<Operation> = (value, place) => {
   return { opcode, payload: decode(payload, inside(place, "payload")) } as Operation;
 };
 
-/** The recorded builds try each form in turn, so they can't say which field is wrong. */
+/** Decodes an operation. Builds before 0.3.0 try each format in turn, so their errors name no field. */
 const operation: Decoder<Operation> = (value, place) => {
   try {
     return namedOperation(value, place);

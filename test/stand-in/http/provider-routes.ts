@@ -77,7 +77,7 @@ function adopt({ chain }: Node, request: Request) {
 export const providerRoutes: Routes = {
   "POST /blend/join": join,
   "POST /sdp/set-declaration-id": adopt,
-  // The stand-in can read no proof of activity.
+  // The stand-in doesn't support activity proofs, so it refuses all of them.
   "POST /sdp/activity": (_, request) => {
     readBody(request, any);
     return text(400, "Failed to parse the request body as JSON: expected value at line 1 column 2");

@@ -118,7 +118,7 @@ function balance(node: Node, request: Request) {
   }
   const at = stateAt(node, wanted, `Requested wallet state for unknown block: 0x${wanted}`);
   const notes = node.wallet.notes(key, at).map(([id, { value }]) => [id, value] as const);
-  // The real wallet looks a key up among its notes, so it doesn't know one of its own that has none.
+  // The real wallet finds keys through their notes, so it answers 404 for one of its own keys that has none.
   if (!node.wallet.keys.has(key) || ![...at.ledger.notes.values()].some(({ pk }) => pk === key))
     throw failure(404, "The requested address could not be found in the wallet");
   const sum = notes.reduce((total, [, value]) => total + value, 0);
@@ -142,7 +142,7 @@ export const walletRoutes: Routes = {
     const reason = `Failed to get multiple signature: NotRegisteredKeyId("${missing}")`;
     if (missing) throw failure(500, `KMS API error: ${reason}`);
     await prove();
-    // The real proof pads its keys with the secret zero, so that one changes nothing.
+    // Ignore the all-zero key, because the real proof pads its keys with it anyway.
     const proved = pks.filter((pk) => !/^0+$/.test(String(user.kms.backend.keys[pk]?.secret)));
     return json({ sig: zkSign(tx_hash, proved) });
   },

@@ -14,7 +14,7 @@ export class WalletError extends Error {}
 interface Payment {
   ops: Operation[];
   outputs: Output[];
-  /** Notes that the caller brings, by their ids. The real wallet doesn't look them up. */
+  /** Notes that the caller supplies, by id. The real wallet doesn't verify them. */
   supplied?: [string, Output][];
   change: string;
   from: string[];

@@ -104,7 +104,7 @@ test("a node isn't accused of the turns that began while it made a proof", () =>
   assert.deepEqual([outcomeWith(1_900), outcomeWith(20)], ["passed", "failed"]);
 });
 
-test("the proofs of operations keep their node busy for as long as they take, however late the answer came", () => {
+test("a node counts as busy for the duration of an operation's proofs, however late its answer came", () => {
   const run = new Recording(planOf({ validators: 2, executors: 0 })).boot();
   run.at(200, "proof.timed", { ms: 500, cores: 8 }).opened(1, 0);
   run.at(9_000, "operation.proved", { node: "validator-1", proofs: 2 });

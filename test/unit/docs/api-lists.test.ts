@@ -23,7 +23,7 @@ test("a method that its page doesn't mention is listed among the builder's metho
   assert.match(builder(readPage(faults).replaceAll("powerCut", "")) ?? "", /`powerCut\(options: PowerCut\)`: Kills/);
 });
 
-test("the types and members that the reference leaves out exist", () => {
+test("every type and member on the reference's exclusion lists exists", () => {
   const known = all.flatMap(({ name, members }) => [name, ...members.map((member) => `${name}.${member.name}`)]);
   const members = Object.entries(INTERNAL_MEMBERS).flatMap(([type, names]) => names.map((name) => `${type}.${name}`));
   assert.deepEqual(

@@ -43,7 +43,7 @@ function call(receiver: unknown, example: string): unknown {
   });
 }
 
-/** A check without options needs only its row, which is generated. */
+/** The checks that need a section. One without options needs only its generated row in the table. */
 const WITH_SECTIONS = new Map(
   [...BUILT_IN_EXPECTATIONS].filter(
     ([kind, { options }]) =>

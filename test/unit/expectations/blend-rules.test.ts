@@ -141,19 +141,19 @@ const allStop = (epoch: number) => ledger(epoch, 1).map((one) => ({ ...one, acti
 const untilEpoch = (last: number) => (node: string, epoch: number) => isProvider(node) && epoch <= last;
 const ofProofs = (found: readonly string[]) => found.filter((kind) => kind.startsWith("provider"));
 
-test("a provider that never proves its activity is named, although another does", () => {
+test("a provider that never proves its activity is reported, even if another provider does", () => {
   const oneNever = (epoch: number) => [...ledger(epoch).slice(0, 1), ...ledger(epoch, 0).slice(1)];
   assert.deepEqual(kinds(oneNever, untilEpoch(4), false, SURE), ["provider-inactive validator-1"]);
 });
 
-test("providers that stop after their first proof fail, or get a warning after only two epochs", () => {
+test("providers that stop after their first proof get a warning after two epochs, and fail after three", () => {
   const both = ["provider-inactive validator-0", "provider-inactive validator-1"];
   assert.deepEqual(ofProofs(kinds(allStop, untilEpoch(3), false, SURE)), both);
   assert.deepEqual(ofProofs(kinds(allStop, untilEpoch(2), false, SURE)), []);
   assert.deepEqual(kinds(allStop, untilEpoch(2), false, { ...SURE, ofWarnings: true }), both);
 });
 
-test("missing proofs don't fail if short epochs make the lottery hard to win", () => {
+test("missing activity proofs don't fail the run if short epochs make the lottery hard to win", () => {
   assert.deepEqual(ofProofs(kinds(allStop, untilEpoch(3))), []);
 });
 
@@ -174,7 +174,7 @@ test("a proof may be missing if the price of storage rose before the provider ha
   assert.deepEqual([found(() => 1), found((epoch) => epoch + 1)], [["providers-never-active"], []]);
 });
 
-test("a burst excuses a lost request only until the mempools have drained", () => {
+test("a burst of transactions excuses a lost Blend request only until the mempools have drained", () => {
   const found = (fullUntil: number) => {
     const inSlot = (run: Recording, slot: number) => {
       if (slot === 20) run.at(slot * 2_000, "operation.started", { n: 1, kind: "count-burst" });
@@ -215,7 +215,7 @@ test("a server error of Blend's route is recorded once, if the node has long bee
   assert.deepEqual([await erredWith(100), await erredWith(59_000)], [["GET /blend/info"], []]);
 });
 
-test("a node that is silent for a moment without a fault excuses no missing proof, but a long silence does", () => {
+test("a node's brief silence doesn't excuse a missing activity proof, but a long silence does", () => {
   const found = (silentSlots: number) => {
     const inSlot = (run: Recording, slot: number) => {
       if (slot % EPOCH_SLOTS !== 10 && slot % EPOCH_SLOTS !== 10 + silentSlots) return;

@@ -6,7 +6,7 @@ import { BUILT_IN_EXPECTATIONS } from "../../../lib/expectations/built-in.ts";
 
 test("every built-in check is registered under its kind", async () => {
   for (const [name, { kind }] of BUILT_IN_EXPECTATIONS) assert.equal(kind, name);
-  // Functions create these, so no file exports them.
+  // These checks are created by functions, so no file exports them.
   const exported = new Set<unknown>(["promptness", "thresholds"]);
   for (const file of globSync("lib/expectations/*.ts")) {
     for (const value of Object.values((await import(pathToFileURL(file).href)) as object)) {

@@ -290,7 +290,7 @@ test("a node that bootstraps may take a short branch once a block that the run d
   assert.deepEqual([movesToWorse(5), movesToWorse(6)], [true, false]);
 });
 
-test("the runner's dials are counted, and one that no fault explains is a warning", () => {
+test("the runner's reconnections are counted, and one that no fault explains is a warning", () => {
   const dialled = (t: number) => {
     const run = grown(begun().opened(1, 1), [1]).at(t, "peer.redialled", { node, peer: "validator-1" });
     return judge(run.closed(60, 1));
@@ -299,7 +299,7 @@ test("the runner's dials are counted, and one that no fault explains is a warnin
   assert.deepEqual([dialled(5_000).warnings, dialled(90_000).warnings?.[0]?.kind], [undefined, "connection-lost"]);
 });
 
-test("a wallet that doesn't know its tip is a known fault while the tip moves, and else a warning", () => {
+test("a wallet that lags behind its node is a known fault while the tip moves, and a warning otherwise", () => {
   const behind = (t: number) => {
     const run = grown(begun(), [1, 2]).at(t, "wallet.behind", { node }).at(t, "wallet.behind", { node });
     const { known = [], warnings = [] } = chainRules.judge({ ...run.evidence(), knownFaults: LOGOS_KNOWN_FAULTS }, {});

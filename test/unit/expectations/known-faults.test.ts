@@ -154,14 +154,14 @@ test("each row of a node kind's table has a condition, a build and an expectatio
   }
 });
 
-test("a fault that a candidate fixes is also fixed in its release", () => {
+test("a fault that is fixed in a release candidate also counts as fixed in the final release", () => {
   const fault = { ...FAULT, fixedIn: "0.4.0-rc.2" };
   const on = (version: string) => judged([fall()], fault, recorded().at(0, "build.found", { version })).outcome;
   for (const version of ["0.3.6", "0.4.0-rc.1"]) assert.equal(on(version), "passed", version);
   for (const version of ["0.4.0-rc.2", "0.4.0-rc.10", "0.4.0", "0.4.1"]) assert.equal(on(version), "failed", version);
 });
 
-test("a retired fault fails on every build, even as a warning, and other faults stay known", () => {
+test("a retired fault fails the run on every build, even if it is only a warning, and other faults stay known", () => {
   for (const version of ["0.0.0", "0.3.4"]) {
     const retired = recorded({ retiredFaults: [id] }).at(0, "build.found", { version });
     const { outcome, summary, known } = judged([], { ...FAULT, fixedIn: "0.3.4" }, retired, [fall()]);
@@ -170,13 +170,13 @@ test("a retired fault fails on every build, even as a warning, and other faults 
   assert.equal(judged([fall()], FAULT, recorded({ retiredFaults: ["other"] })).outcome, "passed");
 });
 
-test("a retired fault of real nodes changes only their plans", () => {
+test("retiring a fault of real nodes doesn't change the plans of embedded nodes", () => {
   const on = (nodeKind: string) =>
     resolve(mesh().build(), { drawnSeed: "1", nodeKind, retiredFaults: ["rival-blocks"] }, builtIn().registry).plan;
   assert.deepEqual([on("logos").retiredFaults, on("embedded").retiredFaults], [["rival-blocks"], undefined]);
 });
 
-test("a fault of old releases is new in a build from source", () => {
+test("a known fault of old releases counts as new in a build from source", () => {
   const fault = { ...FAULT, fixedIn: "0.3.0-rc.1", onlyInReleases: true } as const;
   const on = (version: string) => judged([fall()], fault, recorded().at(0, "build.found", { version })).outcome;
   assert.deepEqual(["0.2.2+abcdef0", "0.0.0+abcdef0", "0.3.0"].map(on), ["passed", "failed", "failed"]);

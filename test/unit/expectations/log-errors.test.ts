@@ -111,7 +111,7 @@ test("an error that proves a bug fails the run without the option", () => {
   assert.deepEqual([outcome, summary, warnings?.length], ["failed", `1 error of validator-0, at 5s: ${invalid}`, 1]);
 });
 
-test("failOn fails only the errors that begin with its texts", () => {
+test("failOn fails the run only for errors that begin with one of its texts", () => {
   const logs = [[line(5, "block 7 is too large: Size { bytes: 9 }"), line(6, "disk full")]];
   const { outcome, violations = [], warnings = [] } = judge(logs, { failOn: ["block # is too large"] });
   assert.deepEqual([outcome, violations.length, warnings.length], ["failed", 1, 1]);
@@ -287,13 +287,13 @@ test("a log that can't be read is named, and doesn't hide the panic in another",
 const ended = (second: number) =>
   line(second, "Error while waiting for Service's task to be completed: channel closed");
 
-test("a service that ends while its node runs on fails the run", () => {
+test("the run fails if a service ends while its node keeps running", () => {
   const { outcome, summary } = judge([[ended(30)]]);
   assert.equal(outcome, "failed");
   assert.match(summary, /^a service ended while its node ran on: 1 error of validator-0, at 30s: .* channel closed$/);
 });
 
-test("a service may end while its node stops or has a full disk, but not in the start after that", () => {
+test("a service may end while its node stops or has a full disk, but not after the node has restarted", () => {
   const node = "validator-0";
   const restarted = (recording: Recording) =>
     recording

@@ -17,7 +17,10 @@ const PLAIN = {
   isUpAfter: true,
 };
 
-/** @param fault the kind of a fault that hits the node during the request */
+/**
+ * Judges one answer to an odd request.
+ * @param fault the kind of a fault that hits the node during the request
+ */
 function judge(answer: Partial<EventData<"request.answered">>, fault?: string) {
   const recording = new Recording(planOf({ validators: 1, executors: 0 }))
     .boot()
@@ -62,13 +65,13 @@ test("no fault excuses a node that accepts a malformed request", () => {
     assert.deepEqual(judge({ isMalformed: true }, fault).found, ["malformed-accepted"]);
 });
 
-test("a fault of a node's process or disk excuses a failed request, but one of its links or clock doesn't", () => {
+test("a process or disk fault excuses a failed request, but a link or clock fault doesn't", () => {
   const found = (fault: string) => judge({ status: 500, said: "oops" }, fault).found;
   for (const fault of ["restart", "pause", "disk-full"]) assert.deepEqual(found(fault), [], fault);
   for (const fault of ["partition", "delay", "clock-offset"]) assert.deepEqual(found(fault), ["status-5xx"], fault);
 });
 
-test("a refusal with status 500 is the known fault only on a route and for a request that can cause it", () => {
+test("status 500 counts as the known fault only for the routes and requests that can cause that fault", () => {
   const found = (route: string, oddity: string, said: string) => judge({ route, oddity, said, status: 500 }).found[0];
   const [noParent, noFunds] = ["Parent header ID not found for child=00", "Wallet does not have enough funds"];
   assert.equal(found("GET /cryptarchia/headers", "unknown", noParent), "refusals-are-500");

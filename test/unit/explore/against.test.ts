@@ -29,7 +29,7 @@ function runWith(bugs: readonly string[], coverage = {}, expectation = "ledger")
   );
 }
 
-/** Makes the runs that a question wants, until the old build shows its bug. */
+/** Makes the runs that a question needs, until it is decided or the old build shows the bug. */
 function asked(make: (side: Side) => Look): { isNew: boolean; runs: number } {
   const first = runWith(["bug"]);
   const [sign] = first.signs;
@@ -49,7 +49,7 @@ function asked(make: (side: Side) => Look): { isNew: boolean; runs: number } {
 const atRate = (random: Random, rate: number) => runWith(random.float() < rate ? ["bug"] : []);
 const shareOf = (rounds: number, holds: () => boolean) => Array.from({ length: rounds }).filter(holds).length / rounds;
 
-test("a bug that both builds have at one rate is hardly ever called new, although each run is looked at", () => {
+test("a bug that is equally frequent in both builds is rarely called new, even when tested after every run", () => {
   const random = randomStream("equal builds");
   for (const rate of [0.2, 0.3, 0.5]) {
     const share = shareOf(1_000, () => asked(() => atRate(random, rate)).isNew);
@@ -57,7 +57,7 @@ test("a bug that both builds have at one rate is hardly ever called new, althoug
   }
 });
 
-test("a bug of the new build alone takes eight runs, and more if it is rare", () => {
+test("confirming a bug that only the new build has takes eight runs, and more if it is rare", () => {
   assert.deepEqual(
     asked((side) => runWith(side === "new" ? ["bug"] : [])),
     { isNew: true, runs: 8 },
@@ -75,7 +75,7 @@ test("a run of the old build that had no chance to show a bug doesn't count agai
   }
 });
 
-test("the table of known faults answers for the old build only after three repeats have all missed the fault", () => {
+test("a known fault is presumed to be in the old build only after three repeats have all missed it", () => {
   const first = runWith([], { known: ["rare"] });
   const [sign] = first.signs;
   assert.ok(sign);
@@ -90,7 +90,7 @@ test("the table of known faults answers for the old build only after three repea
   assert.equal(listed?.isDecisive, true);
 });
 
-test("a lead that most repeats show, and the old build doesn't, is undecided until it is new", () => {
+test("a lead that only the new build shows in most repeats is undecided until enough runs confirm it as new", () => {
   const withLead = () =>
     new Look({ ...runWith([]).trial, leads: [{ id: "odd", kind: "error", text: "", count: 1 }] }, false);
   const first = withLead();
@@ -107,7 +107,7 @@ test("a lead that most repeats show, and the old build doesn't, is undecided unt
   assert.equal(question.isNew, true);
 });
 
-test("a break speaks for its run's failures only if it repeats, and is new only if the old build alone is clean", () => {
+test("an incompatibility explains its run's failures only if it repeats, and is new only if the old build alone passes", () => {
   const crash = () => runWith(["exit"], { isCut: true }, "compatibility");
   const after = (mixed: readonly Look[], old: readonly Look[]) => {
     const experiment = new Experiment(() => assert.fail("no job is needed"));
@@ -126,7 +126,7 @@ test("a break speaks for its run's failures only if it repeats, and is new only 
   assert.equal(rare.together.speaksFor(rare.experiment, first), false);
 });
 
-test("a break needs two runs and a control, and a broken upgrade isn't said again as a broken rollback", () => {
+test("an incompatibility needs two runs and a control run, and a broken upgrade isn't also reported as a broken rollback", () => {
   const standings = (broken: readonly string[]) => {
     const experiments = new Map(WAYS.map((way) => [new Experiment(() => assert.fail("no job is needed")), way]));
     const [mixed = null, upgrade = null, rollback = null] = experiments.keys();
@@ -155,7 +155,7 @@ test("a panic keeps its name when its line moves or its library is updated", () 
   assert.notEqual(nameOf("ledger/src/lib.rs:10:5"), nameOf("wallet/src/lib.rs:10:5"));
 });
 
-test("the facts of an answer have its fields and constants, but not its ids or the length of its lists", () => {
+test("an answer is compared by its fields and constants, but not by its ids or the length of its lists", () => {
   const answer = (id: string, items: number) => ({
     limit: 5,
     notes: { [id.repeat(64)]: { value: items } },
@@ -173,7 +173,7 @@ test("the facts of an answer have its fields and constants, but not its ids or t
     assert.ok(facts("a", 1).has(fact), fact);
 });
 
-test("twice the CPU for each block differs, and noise doesn't", () => {
+test("doubled CPU time per block is reported as a difference, but noise isn't", () => {
   const random = randomStream("figures");
   const noisy = (cost: number) => ({ "CPU per block": cost * (0.85 + 0.3 * random.float()) });
   const differs = (factor: number, count: number) => {
@@ -204,7 +204,7 @@ function outcomeWith(entries: Entry[], more: Partial<Outcome> = {}): Outcome {
   };
 }
 
-test("what one shard saw on the old build is old for all", () => {
+test("a bug that one shard saw on the old build counts as old in all shards", () => {
   const shards = [
     outcomeWith([
       { state: "new", name: "finding a" },
@@ -224,7 +224,7 @@ test("a shard that only presumes a fault to be old doesn't overrule another shar
   assert.equal(comparedVerdict(joinOutcomes([presumed, proven])).why, "1 new: known fault a");
 });
 
-test("the page for a pull request hides a private finding, keeps a node's words as text, and names what wasn't reached", () => {
+test("the page for a pull request hides private findings, escapes text from nodes, and lists what wasn't covered", () => {
   const outcome = outcomeWith([
     { state: "new", name: "finding secret", what: "secret", path: "secret.md", isPrivate: true },
     { state: "differs", name: "status GET /x", what: "<b>@all</b> [x](y)" },

@@ -242,12 +242,12 @@ for (const [what, text, line, message] of [
   ["a cell without its closing bar", outline("", "| n |\n| 1 | 2"), 8, "after the last"],
   ["a column whose placeholder is mistyped", outline('Given I start node "<m>"'), 3, "no column for <m>"],
 ] as const) {
-  test(`nothing is dropped: ${what}`, () => {
+  test(`text that Gherkin would silently drop is refused: ${what}`, () => {
     assert.throws(() => plansOf(text), new RegExp(`a\\.feature:${line}.*\\n.*${message}`));
   });
 }
 
-test("a description may have placeholders, and a row a comment", () => {
+test("a description may contain placeholders, and a table row may end with a comment", () => {
   assert.equal(plansOf(outline("Note: it starts <n> nodes", "| n |\n| 1 | # the least")).length, 1);
 });
 
@@ -265,7 +265,7 @@ test("nothing is rounded: a number reaches a phrase as it was written, or is ref
   }
 });
 
-test("nothing is dropped: a phrase's plan that is pending or waits, and a table's second column of one name", () => {
+test("a phrase's plan that is pending or uses await is refused, and so is a table with two columns of the same name", () => {
   const refusal = (plan: (scenario: unknown, ...values: never[]) => unknown, ...table: string[]) =>
     refusalOf(planOf([...ONE_NODE, "it rains", ...table], { "it rains": { plan } }))?.message ?? "";
   assert.match(

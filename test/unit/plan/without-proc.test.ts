@@ -19,13 +19,13 @@ function planned(lacksProc: boolean) {
   return resolve(written, { drawnSeed: "1", nodeKind: "logos" }, { ...registry, deployers });
 }
 
-test("without /proc, a plan warns that edge nodes of Blend evade faults of links", () => {
+test("without /proc, a plan warns that link faults can miss Blend's edge nodes", () => {
   const warns = (lacksProc: boolean) =>
     planned(lacksProc).warnings.some(({ message }) => /which edge node/.test(message));
   assert.deepEqual([warns(true), warns(false)], [true, false]);
 });
 
-test("without /proc, a search grows no long chain", () => {
+test("without /proc, a search doesn't use the theme that grows a long chain", () => {
   const nodeKind = must(registry.nodeKinds.get("logos"), "the node kind");
   const why = (lacksProc: boolean) =>
     longChain.lacks?.({

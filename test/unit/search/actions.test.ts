@@ -15,7 +15,7 @@ import { plannerOf, registry } from "./support.ts";
 const failure = { expectation: "operations", finding: "valid-refused", summary: "" };
 const listIn = (document: WrittenDocument) => actionsOf(document).map(({ action }) => action);
 
-/** Forty actions, of which a join and a split stand out. */
+/** A scenario with forty actions, including one join and one split. */
 const forty = scenario("forty")
   .topologyWith((t) => t.networkFull().validators(5))
   .operationsWith((ops) => {
@@ -55,7 +55,7 @@ const needsBoth = (actions: readonly Action[]) =>
   actions.some(({ kind }) => kind === "join") &&
   actions.some(({ kind, count }) => kind === "split" && Number(count) >= 100);
 
-test("shrinking leaves the needed actions without times, and lowers a size to near its threshold", async () => {
+test("shrinking keeps only the needed actions, removes their times, and lowers a size to near its threshold", async () => {
   const { best } = await shrunk(needsBoth);
   const [join, split, ...others] = listIn(best);
   assert.deepEqual([join, Object.keys(split ?? {}), others], [{ kind: "join" }, ["kind", "count"], []]);
@@ -63,7 +63,7 @@ test("shrinking leaves the needed actions without times, and lowers a size to ne
   assert.equal(best.topology.validators, 1);
 });
 
-test("shrinking first tries the named action alone, and then the list without what never started", async () => {
+test("shrinking first tries the blamed action alone, and then the list without the actions that never started", async () => {
   const all = actionsOf(forty.document);
   const { tried } = await shrunk(needsBoth, { ...failure, actions: { named: all[28], unstarted: all.slice(30) } });
   assert.deepEqual(tried.slice(0, 2), [[all[28]?.action], listIn(forty.document).slice(0, 30)]);
@@ -80,7 +80,7 @@ function guessed(written: WrittenPlan, wanted: Failure, nodeKind?: string) {
   return guesses(written.document, wanted, accept).map(([, document]) => document);
 }
 
-test("in real time, the first guess has only the named operation, in its plainest form and in a short run", () => {
+test("on real nodes, shrinking first tries only the blamed operation, in its simplest form and in a short run", () => {
   const written = scenario("flaw")
     .topologyWith((t) => t.validators(4))
     .operationsWith((ops) =>
@@ -102,7 +102,7 @@ test("in real time, the first guess has only the named operation, in its plaines
   assert.ok(Number(first?.durationMs) < 90_000, String(first?.durationMs));
 });
 
-test("in real time, a guess for a crash has the actions just before it", () => {
+test("on real nodes, shrinking a crash tries the actions that came just before it", () => {
   const trace = { bug: "", role: "crash", node: "validator-1", atMs: 68_000 } as const;
   const [, , third] = guessed(forty, { ...failure, expectation: "no-unexpected-exit", trace });
   const actions = third ? listIn(third) : [];
@@ -112,7 +112,7 @@ test("in real time, a guess for a crash has the actions just before it", () => {
   );
 });
 
-test("in real time, the first guess for a crash has one action of each sort, and the last to be busy comes last", () => {
+test("on real nodes, shrinking a crash first tries one action of each type, ending with the most recently active", () => {
   const trace = { bug: "", role: "crash", node: "validator-1", atMs: 68_000 } as const;
   const actions = { busy: actionsOf(forty.document).slice(11, 12) };
   const [first] = guessed(forty, { ...failure, expectation: "no-unexpected-exit", trace, actions });
@@ -124,7 +124,7 @@ test("in real time, the first guess for a crash has one action of each sort, and
   assert.ok(Number(first?.durationMs) < 40_000, String(first?.durationMs));
 });
 
-test("in real time, a guess has the sorts of action that the failing node got, one after the other", () => {
+test("on real nodes, shrinking tries the types of action that the failing node got, one after the other", () => {
   const trace = { bug: "", role: "crash", node: "validator-1", atMs: 68_000 } as const;
   const [, second] = guessed(forty, { ...failure, expectation: "no-unexpected-exit", trace });
   assert.deepEqual(second && listIn(second).map(({ kind, atMs }) => [kind, atMs]), [
@@ -133,7 +133,7 @@ test("in real time, a guess has the sorts of action that the failing node got, o
   ]);
 });
 
-test("the steps name the time of the genesis, and tell a long list of actions in one sentence", () => {
+test("a scenario's description gives the genesis time, and sums up a long list of actions in one sentence", () => {
   assert.deepEqual(stepsInWords({ ...forty.document, chain: { genesisInMs: 70_000 } }), [
     "Start 5 validators, with a genesis that is 70s away",
     "During the first 89s, send the 40 operations that the scenario lists",
@@ -151,7 +151,7 @@ test("a scenario that is repeated to fail more often has its actions in each rou
   assert.deepEqual(times, [undefined, undefined, 9_000, 20_000, undefined, 29_000]);
 });
 
-test("the steps of a scenario are told in their order, with faults between the actions", () => {
+test("a scenario's description lists its actions and faults in chronological order", () => {
   const { document } = scenario("words")
     .topologyWith((t) => t.networkFull().validators(4))
     .wallets(20)
@@ -187,7 +187,7 @@ test("the steps of a scenario are told in their order, with faults between the a
   ]);
 });
 
-test("a list that can't be sent is refused before the run", () => {
+test("an invalid list of actions is refused before the run", () => {
   const refused = (add: (written: ReturnType<typeof scenario>) => unknown, message: RegExp) =>
     assert.throws(() => {
       const written = scenario("bad").topologyWith((t) => t.validators(2));

@@ -141,7 +141,7 @@ test("a trial whose workload sent nothing is undecided, and a trial that passes 
   assert.deepEqual([...totals.warnings], [["log-errors: block # is lost", 1]]);
 });
 
-test("a node's words for an error name its bug, whichever check meets them", () => {
+test("a node's error message identifies its bug, whichever check sees it", () => {
   const answered = (kind: string, said: string, atMs: number) =>
     ({ kind, text: said, node, atMs, fields: { route: "POST /x", status: 500, said } }) as const;
   const expectations = [

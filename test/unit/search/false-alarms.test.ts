@@ -10,7 +10,7 @@ function boundOf(kind: string, options = {}): number {
   return falseAlarmOf({ plan, forecast: { naturalConflict: 0 } } as ResolvedPlan, 0);
 }
 
-test("the bound on false alarms includes the standing checks that are statistical", () => {
+test("the bound on false alarms includes the statistical checks that every plan gets", () => {
   assert.deepEqual(
     ["leadership", "chain-rules", "keep-up", "clean-stop"].map((kind) => boundOf(kind)),
     [2e-6, 1e-6, 1e-9, 0],

@@ -34,7 +34,7 @@ function pageOf(more: Partial<FindingFacts>): string {
   return findingPage({ ...lists, ...texts, shrunk, harm: "rule", failure: failure("ledger"), ...more });
 }
 
-test("a page keeps a node's words as text, and shows whether the user has edited it", () => {
+test("a finding's page escapes text from nodes, and shows whether the user has edited it", () => {
   const page = pageOf({
     title: "`x` <b> [a](b) @all\n# more",
     failure: failure("ledger", { logLines: ["```", "# no heading"] }),
@@ -69,7 +69,7 @@ test("a page asks for a private report only if the evidence shows that a strange
   assert.match(pageOf({ harm: "crash", shrunk: null }), /Shrink it before you publish it/);
 });
 
-test("a title has the trigger and the symptom, without the names, ids and times of one run", () => {
+test("a finding's title has the trigger and the symptom, without the names, ids and times of one run", () => {
   const said = `validator-1 reported the height of its tip ${"ab".repeat(32)} as 6 at 1m20.5s, but its blocks show 24; and more`;
   const triggers = ["a pause", "a restart"].map((name) => ({ name, of: "node" }) as const);
   const title = (isShrunk: boolean) => titleOf(failure("x", {}, said), triggers, written.document, isShrunk);
@@ -80,7 +80,7 @@ test("a title has the trigger and the symptom, without the names, ids and times 
   );
 });
 
-test("a title says when one node is named twice, and keeps a subject for a transaction's id", () => {
+test("a finding's title replaces a repeated node name and a transaction's id with words", () => {
   const said = `${node} accepted what ${node} made, which ${"ab".repeat(32)} had spent`;
   assert.equal(
     titleOf(failure("x", {}, said), [], written.document, true),
@@ -88,7 +88,7 @@ test("a title says when one node is named twice, and keeps a subject for a trans
   );
 });
 
-test("the title of a logged error has its words, without their count and the ids of peers", () => {
+test("the title of a logged error has its message, without the count and the ids of peers", () => {
   const said = `79 errors of validator-0 and ${node}, first at 59.1s: Can't send to peer 12D3KooW${"x".repeat(44)}: too large`;
   assert.equal(
     titleOf(failure("x", {}, said), [], written.document, true),
@@ -98,7 +98,7 @@ test("the title of a logged error has its words, without their count and the ids
   assert.equal(titleOf(counted, [], written.document, true), "In a calm network, several nodes logged: too large");
 });
 
-test("a title doesn't name its trigger twice", () => {
+test("a finding's title doesn't name its trigger twice", () => {
   const name = "the flaw no-notes in a deposit";
   const included = failure("x", {}, `a block has the wrong transaction (wrong: ${name})`);
   assert.equal(
@@ -111,7 +111,7 @@ function storyAt(atMs: number, { events }: Recording, violation?: Finding) {
   return storyOf({ role: "proof", node, atMs }, violation, events, foldHistory({ plan, events, occupancy: () => 0.9 }));
 }
 
-test("a restart that a known panic caused is a trigger, and the saved scenario gets a fault for it", () => {
+test("a restart caused by a known panic counts as a trigger, and the saved scenario gets a kill in its place", () => {
   const asked = { route: "POST /a", field: "", oddity: "zero", request: "POST /a", status: null, said: "" };
   const end = { start: 1, expected: true, allowed: true, why: "exit code 1", panics: [{ message: "zero" }] };
   const story = storyAt(
@@ -131,7 +131,10 @@ test("a restart that a known panic caused is a trigger, and the saved scenario g
   );
 });
 
-/** @param lines for each node, the second and the rest of each line */
+/**
+ * Returns the logs of some nodes.
+ * @param lines for each node, the time in seconds and the text of each line
+ */
 function logsOf(...lines: (readonly (readonly [number, string])[])[]): Logs {
   const nodes = lines.map((_, i) => `validator-${i}`);
   return {
@@ -145,7 +148,7 @@ function logsOf(...lines: (readonly (readonly [number, string])[])[]): Logs {
   };
 }
 
-test("the clues are the lines in which a node differs from its healthy peers, however early, and not the routine ones", () => {
+test("log clues are the lines in which a node differs from its healthy peers, however early, but not routine lines", () => {
   const routine = [
     [1, "INFO chain: recovered height=0"],
     [2, "INFO leader: starting proposals"],
@@ -191,7 +194,7 @@ test("a backtrace has the node's own frames, from a field of the panic's line or
   }
 });
 
-test("a wrong transaction in a block is about money unless its flaw is one of form", () => {
+test("an invalid transaction in a block is rated as a way to make money, unless it is only malformed", () => {
   const harms = ["overspend", "zero-output"].map((flaw) =>
     harmOf([failure("operations", { rule: "wrong-included", flaw })], [], false),
   );

@@ -31,12 +31,12 @@ function having(...kinds: readonly string[]) {
   return withFaults(withActions(drawing, listed), faults);
 }
 
-test("log lines that differ only in numbers, ids and structures are one signal", () => {
+test("log lines that differ only in numbers, ids and structures give one coverage signal", () => {
   const logs = [["INFO chain: block 0xab1 at height 7 { a: 1 }"], ["INFO chain: block 0xcd2 at height 8 { b }", "odd"]];
   assert.deepEqual(logSignals(logs), ["log chain block # at height #"]);
 });
 
-test("an operation counts only if a block has its transaction, and a rule only if it has judged a case", () => {
+test("an operation counts as covered only if a block has its transaction, and a rule only if it has judged a case", () => {
   const ended = (n: number, kind: string, outcome: string) => ({ type: "action.ended", n, action: { kind }, outcome });
   const events = [
     { type: "block.seen", block: "b", parent: "g", height: 1, slot: 1, txs: ["in"] },
@@ -59,7 +59,7 @@ test("an operation counts only if a block has its transaction, and a rule only i
   assert.deepEqual(rules, { "chain-rules": true, "slots-rise": true, "bootstraps-last": false, ledger: false });
 });
 
-test("the search aims at a gap until a trial closes it, and gives up one that is out of reach", () => {
+test("the search aims at a coverage gap until a trial closes it, and gives up on one that is out of reach", () => {
   const themes = THEMES.filter(({ name }) => ["node-wallets", "short-epochs"].includes(name));
   const reached = ["rule estimates-carry-over", "rule estimates-follow-blocks"];
   const open = () => new Gaps({ themes, operations: ["claim", "payment"], faults: [] }, reached);
@@ -71,7 +71,7 @@ test("the search aims at a gap until a trial closes it, and gives up one that is
   assert.equal(Array.from({ length: 20 }, () => stuck.aim()).filter(Boolean).length, 4);
 });
 
-test("the corpus keeps only a trial with a new signal, and varies each less and less", () => {
+test("the corpus keeps only trials with new coverage, and picks a trial less often each time it is mutated", () => {
   const corpus = new Corpus();
   const add = (...signals: string[]) => corpus.add({ document: drawing, themes: [], signals });
   assert.deepEqual([add("a", "b"), add("b"), add("b", "c")], [true, false, true]);
@@ -81,7 +81,7 @@ test("the corpus keeps only a trial with a new signal, and varies each less and 
   assert.ok(taken > 10 && taken < 100, `${taken}`);
 });
 
-test("a longer repeat has more of what came just before the lead, and nothing more of the rest", () => {
+test("a longer rerun repeats only the faults and actions that came just before the lead", () => {
   const more = withMoreBefore(having("restart", "pause"), [100_000], planner);
   assert.deepEqual(
     faultsOf(more).map(({ kind }) => kind),
@@ -93,7 +93,7 @@ test("a longer repeat has more of what came just before the lead, and nothing mo
   );
 });
 
-test("a variation has another lottery and another schedule, within the bounds", () => {
+test("a mutated scenario has a new seed and a different schedule, and stays within the search's bounds", () => {
   const parent = having("restart", "pause");
   const all = ["1", "2", "3", "4", "5", "6"].map((seed) =>
     varied(
@@ -109,7 +109,7 @@ test("a variation has another lottery and another schedule, within the bounds", 
   assert.ok(new Set(all.map((one) => JSON.stringify(one?.workloads))).size > 2);
 });
 
-test("the parts that keep ending trials are suspects, and a wrong guess corrects itself", () => {
+test("parts that keep ending trials early become suspects, and later trials correct a wrong suspicion", () => {
   const triggers = new Triggers();
   const suspects = () => triggers.suspects.map(partText);
   triggers.add(having("kill", "pause"), true);
@@ -123,7 +123,7 @@ test("the parts that keep ending trials are suspects, and a wrong guess corrects
   assert.deepEqual(suspects(), ["fault kill", "fault wipe"]);
 });
 
-test("a trial does without a suspect, but keeps the faults that its bounds demand", () => {
+test("a trial omits a suspected fault, unless the search's bounds require that many faults", () => {
   const kill = [{ type: "fault", name: "kill" }] as const;
   const kindsLeft = (least: number) =>
     faultsOf(avoiding(having("kill", "pause"), kill, planner, least)).map(({ kind }) => kind);

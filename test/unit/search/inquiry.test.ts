@@ -17,7 +17,7 @@ function leadsOfWarnings(expectation: string, warnings: readonly Finding[], figu
   return leadsIn([{ ...judged, figures, warnings }], [], { plan, events });
 }
 
-test("an error keeps its identity whatever structure follows it, and counts by node", () => {
+test("a logged error keeps its id whatever data follows its message, and is counted per node", () => {
   const error = (template: string) => ({ kind: "log-error", text: "", count: 6, fields: { template, nodes: 3 } });
   const leads = leadsOfWarnings("log-errors", [
     error("no block #: Info { lib: # }"),
@@ -29,7 +29,7 @@ test("an error keeps its identity whatever structure follows it, and counts by n
   );
 });
 
-test("repairs, long lags and unknown warnings are leads, but a remark about the scenario is none", () => {
+test("repairs, long lags and unknown warnings are leads, but a warning about the scenario itself isn't", () => {
   const kindsOf = (kind: string) =>
     leadsOfWarnings("chain-rules", [{ kind, text: "", fields: {} }]).map((one) => one.kind);
   assert.deepEqual(["connection-lost", "brand-new", "unsupported"].map(kindsOf), [["repair"], ["warning"], []]);
@@ -37,7 +37,7 @@ test("repairs, long lags and unknown warnings are leads, but a remark about the 
   assert.deepEqual([4_000, 90_000].map(ofLag), [[], ["tolerance"]]);
 });
 
-test("a failed write is no lead while the run has filled that node's disk", () => {
+test("a write error isn't a lead while a fault has filled that node's disk", () => {
   const disks = (["full", "sound"] as const).map(
     (condition, seq): RunEvent => ({
       v: 1,
@@ -57,7 +57,7 @@ test("a failed write is no lead while the run has filled that node's disk", () =
   );
 });
 
-test("a failure hides no undecided check of its run, unless it has ended the run early", () => {
+test("a failed run still reports its undecided checks, unless the failure ended it early", () => {
   const open = { expectation: "agreement", kind: "agreement", summary: "", figures: {}, limits: {}, findings: [] };
   const cut = { type: "window.cut" } as RunEvent;
   const doubts = (events: RunEvent[]) =>
@@ -90,7 +90,7 @@ test("an error that repeats becomes a finding if it comes with harm, or if nothi
   assert.equal(followed({ count: 1 }, { more: 1 }), "more open");
 });
 
-test("an error is explained only if wrong input causes it, or if it passes with its fault", () => {
+test("an error counts as explained only if invalid input causes it, or if it stops when its fault ends", () => {
   const gone = { more: 2, calm: 0 };
   assert.equal(followed({}, gone, { provocation: "wrong input" }), "more calm explained");
   assert.equal(followed({ isDuringFault: true }, gone, { provocation: "faults" }), "more calm explained");
@@ -108,14 +108,14 @@ test("an error stays an open lead if the scenario's own code may have provoked i
   assert.equal(followed({}, { more: 30, calm: 30, strict: 30 }, { provocation }), "more open");
 });
 
-test("a busy machine explains a lead only if a repeat alone is without it", () => {
+test("a busy machine explains a lead only if the lead disappears in a rerun with the machine to itself", () => {
   const busy = { kind: "undecided", wasBusy: true } as const;
   assert.equal(followed(busy, { alone: 0 }), "alone explained");
   assert.equal(followed(busy, { alone: 1, more: 1 }), "alone more open");
   assert.equal(followed(busy, { alone: null, more: null }), "alone more open");
 });
 
-test("a lead that doesn't come again stays open until three repeats have missed it, unless chance explains it", () => {
+test("a lead that doesn't recur stays open until three reruns have missed it, unless chance explains it", () => {
   const miss = { step: "more", count: 0, hasHarm: false } as const;
   assert.equal(followed({ kind: "repair" }, { more: 0 }), "more open");
   assert.equal(followed({ kind: "repair" }, {}, { repeats: [miss, miss, miss] }), "more more more explained");

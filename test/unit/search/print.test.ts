@@ -90,7 +90,7 @@ test("rare options and the values of --set survive printing", () => {
   assertSurvives(written, { deployer: "compose", sets: [{ path: "consensus.k", value: "12", at: "--set" }] });
 });
 
-test("lists of actions survive printing", () => {
+test("lists of actions are unchanged after a scenario is printed and loaded again", () => {
   const written = scenario("lists")
     .topologyWith((t) => t.validators(2))
     .operationsWith((ops) =>

@@ -3,7 +3,7 @@ import test from "node:test";
 import { conclude, summarise } from "../../../lib/expectations/findings.ts";
 import { reasonOf } from "../../../lib/search/coverage.ts";
 
-test("a search groups inconclusive checks by their doubt, whatever else the summary says", () => {
+test("a search groups inconclusive checks by their reason, whatever else the summary says", () => {
   for (const judged of [
     conclude(false, "validator-0 and validator-1 missed 3 blocks", "the chain grew"),
     summarise("inconclusive", ["validator-2, executor-0 missed 4 blocks", "the chain stalled"]),

@@ -72,7 +72,7 @@ test("a failure that shows every second time shrinks, even among inconclusive ru
   assert.deepEqual((await shrunk(outcome, { isExact: false })).kinds, ["wipe", "pause"]);
 });
 
-test("shrinking notices a failure that needs luck, even if its first runs all fail", async (t) => {
+test("shrinking notices an intermittent failure, even if its first runs all fail", async (t) => {
   const [steady, lucky] = [t.mock.fn(), t.mock.fn()];
   await shrunk((hasBoth) => (hasBoth ? FAILED : PASSED), { isExact: false, onLuck: steady });
   let runs = 0;
@@ -87,13 +87,13 @@ test("a rarer failure needs more passes to be ruled out", () => {
   );
 });
 
-test("a failure that always shows is repeated four times, however many workers are free", async () => {
+test("a failure that always occurs is repeated only four times, however many workers are free", async () => {
   const options = { failure, isExact: false, jobs: 16, signal: new AbortController().signal };
   assert.deepEqual(await measureRate(async () => FAILED, options), { failed: 4, runs: 4 });
   assert.deepEqual(await measureRate(async () => PASSED, options), { failed: 0, runs: 20 });
 });
 
-test("in real time, the last fault of the named node is tried before the original is repeated", async () => {
+test("on real nodes, shrinking tries the blamed node's last fault before it repeats the original scenario", async () => {
   const written = scenario("three")
     .topologyWith((t) => t.networkFull().validators(6))
     .enableNodeControl()
@@ -130,7 +130,7 @@ test("in real time, the last fault of the named node is tried before the origina
   ]);
 });
 
-test("a guess takes the last fault before the failure by the drive's time, and tries it after the first final blocks", async () => {
+test("shrinking picks the last fault before the failure by drive time, and tries it after the first final blocks", async () => {
   const written = scenario("late")
     .topologyWith((t) => t.networkFull().validators(3).securityParam(10))
     .enableNodeControl()
@@ -174,7 +174,9 @@ test("a fault that needs a final block waits for one, and the drive keeps room f
   assert.ok(Number(best.durationMs) > 1.5 * finalMs, `the drive has ${best.durationMs} ms`);
 });
 
-/** Makes a shrinker in real time for a wipe among much that isn't needed. Each run takes one turn of the event loop. */
+/**
+ * Returns a real-time shrinker for a scenario in which only a wipe matters. Each run takes one turn of the event loop.
+ */
 function ofWipe(jobs: number, onSmaller: (document: WrittenDocument) => void) {
   const written = scenario("much")
     .topologyWith((t) => t.networkFull().validators(8).stake(0, 3_000))
@@ -199,7 +201,7 @@ function ofWipe(jobs: number, onSmaller: (document: WrittenDocument) => void) {
   });
 }
 
-test("in real time, the changes that kept the failure side by side are made in one step", async () => {
+test("on real nodes, shrinking combines the parallel changes that each kept the failure into one step", async () => {
   const steps: WrittenDocument[] = [];
   await ofWipe(12, (smaller) => steps.push(smaller)).shrink({ failed: 4, runs: 4 });
   const second = steps[1];
@@ -209,7 +211,7 @@ test("in real time, the changes that kept the failure side by side are made in o
   );
 });
 
-test("a rare failure gets its faults several times in one run, but a node joins only once", () => {
+test("a rare failure's faults are repeated several times in one run, but a node joins only once", () => {
   const likelier = ofWipe(1, () => undefined).likelier({ failed: 4, runs: 12 });
   assert.deepEqual(likelier && faultsOf(likelier).map(({ kind, atMs }) => `${kind} ${atMs / 1_000}`), [
     "join 20",
@@ -221,7 +223,7 @@ test("a rare failure gets its faults several times in one run, but a node joins 
   ]);
 });
 
-test("a network that doesn't form shrinks first to one without traffic and faults", async () => {
+test("if a network doesn't form, shrinking first removes its traffic and faults", async () => {
   const written = scenario("stuck")
     .topologyWith((t) => t.networkFull().validators(6).stake(0, 3_000))
     .operationsWith((ops) => ops.rate(1))

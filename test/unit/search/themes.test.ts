@@ -68,7 +68,7 @@ test("a theme that the nodes can't carry is left out with the reason, and so is 
 const drawsOf = (length: number, ...mix: string[]) =>
   Array.from({ length }, (_, i) => drawScenario(space, { family: `${i}`, trial: `${i}` }, planner, mix));
 
-test("an absence hits any node or a majority, for a moment or past finality, alone or inside another fault", () => {
+test("the theme long-absence stops any node or a majority, briefly or past finality, alone or during another fault", () => {
   const all = drawsOf(20, "long-absence");
   assert.ok(all.every(({ refused }) => !refused.includes("NR-PLAN-QUORUM")));
   const stories = all.map(({ document }) => faultsOf(document));
@@ -80,7 +80,7 @@ test("an absence hits any node or a majority, for a moment or past finality, alo
   assert.deepEqual(new Set(stories.map(({ length }) => length)), new Set([1, 2]));
 });
 
-test("a crowd adds nodes that all join at once", () => {
+test("the theme crowd adds nodes that all join at once", () => {
   const { plan } = planner.resolve(draw("crowd"));
   const late = plan.topology.nodes.filter(({ joinsLate }) => joinsLate).map(({ name }) => name);
   assert.ok(late.length >= 3);
@@ -131,7 +131,7 @@ test("every first trial can be drawn for logos nodes, and drawn faults leave the
   // The first network of this seed gives one node most of the stake.
   const lopsided = drawScenario(inRealTime, { family: "u1-4", trial: "u1-4" }, logos, ["long-absence"]);
   assert.deepEqual(lopsided.themes, ["long-absence"]);
-  // Programs often give up after a minute, so lone starts must fall on both sides of that.
+  // Nodes often time out after a minute, so the time alone must be sometimes shorter and sometimes longer than that.
   const aloneMs = Array.from({ length: 8 }, (_, i) => {
     const { document } = drawScenario(inRealTime, { family: `s${i}`, trial: `s${i}` }, logos, ["lone-start"]);
     const [cutEnds = 0, startsAt = 0] = faultsOf(document).map((fault) => endOf(fault, first.plan));

@@ -32,13 +32,13 @@ function untestedAfter(...trials: (readonly [outcome: string | null, warnings: r
 
 const refused = ["refused", [{ kind: "untested", text: "", fields: { act: "configure" } }]] as const;
 
-test("a refused type of operation counts as tested only once a trial has seen it taken", () => {
+test("a refused type of operation counts as tested only once a trial has seen it accepted", () => {
   // A trial that ends early loses its warnings.
   assert.deepEqual(untestedAfter(refused, ["refused", []]), ["configure"]);
   assert.deepEqual(untestedAfter(refused, ["taken", []]), []);
 });
 
-test("an operation that a node can't read stays untested in a search without probes", () => {
+test("an operation that a node can't parse stays untested in a search without probes", () => {
   const unread = { kind: "unknown-form", text: "", fields: { operation: "configuration" } };
   assert.deepEqual(untestedAfter([null, [unread]]), ["configuration"]);
 });

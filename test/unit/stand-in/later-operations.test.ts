@@ -1,4 +1,4 @@
-/** No program of these releases could be recorded, so these rules come from their sources alone. */
+/** These releases couldn't be recorded, so the rules tested here come from their source code alone. */
 import assert from "node:assert/strict";
 import test, { type TestContext } from "node:test";
 import { Draft } from "../../stand-in/chain/draft.ts";
@@ -27,7 +27,7 @@ function release(t: TestContext, version: string) {
   return { ledger, apply };
 }
 
-test("since 0.3.0, a configuration follows the last configuration, and isn't a message", (t) => {
+test("since 0.3.0, a channel's configuration has the previous configuration as its parent, and not a message", (t) => {
   const { ledger, apply } = release(t, "0.3.0");
   const rules = { posting_timeframe: 0, posting_timeout: 0, configuration_threshold: 1, transfer_threshold: 1 };
   const proof = { ChannelMultiSigProof: { signatures: [{ signature, channel_key_index: 0 }] } };
@@ -39,7 +39,7 @@ test("since 0.3.0, a configuration follows the last configuration, and isn't a m
   assert.equal(ledger.channels.get(ID)?.message, ZERO);
 });
 
-test("since 0.4.0, a declaration is named by its key, and withdrawn without a note but with its epoch", (t) => {
+test("since 0.4.0, a declaration's id comes from its key, and its withdrawal needs its epoch but no note", (t) => {
   const { ledger, apply } = release(t, "0.4.0-rc.2");
   const zk_sig = zkSign(ID, [blend.public, blend.public]);
   const declared = { service_type: "BN", locators: [], provider_id: signing.public, zk_id: blend.public };

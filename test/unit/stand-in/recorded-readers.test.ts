@@ -8,7 +8,7 @@ import { LOGOS_GRAVE_ERRORS, LOGOS_USUAL_ERRORS } from "../../../lib/nodes/logos
 import { evictedIn, proposalIn } from "../../../lib/nodes/real/proposals.ts";
 import { RECORDINGS } from "./support/recordings.ts";
 
-/** Words of the errors that healthy nodes log, and the runner's names for them. */
+/** Maps text from the errors that healthy nodes log to the runner's names for those errors. */
 const USUAL = {
   "Failed to add address": "address not added",
   "failed to broadcast": "no peers",

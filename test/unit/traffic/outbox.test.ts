@@ -4,7 +4,7 @@ import type { ChainOperations } from "../../../lib/model/operations.ts";
 import type { RunContext } from "../../../lib/model/run-context.ts";
 import { nodeOfRound, Outbox } from "../../../lib/traffic/operations/outbox.ts";
 
-test("the main leader gets a missing transaction before it counts as left out", () => {
+test("a missing transaction is resent to the node with the most stake before it counts as left out", () => {
   for (let leader = 0; leader < 7; leader++) {
     const nodes = Array.from({ length: 7 }, (_, index) => ({ planned: { stake: index === leader ? 100 : 1 } }));
     assert.ok(
@@ -14,7 +14,7 @@ test("the main leader gets a missing transaction before it counts as left out", 
   }
 });
 
-test("a wallet misses nothing once a wrong transaction has got in, however late", () => {
+test("a wallet reports no missing transactions once the chain has one of its invalid ones, however late", () => {
   const chain = new Map<string, number>();
   const ctx = { feed: { txDepth: (tx: string) => chain.get(tx) } } as RunContext;
   const outbox = new Outbox({} as ChainOperations);

@@ -1,4 +1,6 @@
-/** A node that ends in the middle of the trials is one difference. It starts again, so that the others can be tried. */
+/**
+ * Reports a node's exit during the checks as one difference, and restarts the node so that the other checks can run.
+ */
 
 import { CodedError } from "../../../core/errors.ts";
 import { type Assumption, assume, type Bench, differs, EVERY_RUN, type Site, until } from "./bench.ts";
@@ -6,7 +8,7 @@ import { answers, endOf, starts } from "./chain.ts";
 
 /** A request can fail this long before the exit of its node is known. */
 export const EXIT_NEWS_MS = 1_000;
-/** A node that ends more often stays down. */
+/** After this many exits, nodes are no longer restarted. */
 const MOST_EXITS = 6;
 
 export const keepsRunning: Assumption = {
@@ -20,7 +22,7 @@ export const keepsRunning: Assumption = {
 /** Counts the nodes' exits, and starts them again. */
 export class Restarts {
   readonly exits: string[] = [];
-  /** False once a node stays down. */
+  /** False once a node is no longer restarted. */
   areAllUp = true;
   readonly #site: Site;
   #last: Promise<unknown> = Promise.resolve();
@@ -29,14 +31,17 @@ export class Restarts {
     this.#site = site;
   }
 
-  /** Returns a function that tells whether a node has ended since now. */
+  /** Returns a function that tells whether a node has exited since this call. */
   watch(): () => boolean {
     const { leader, follower } = this.#site;
     const before = this.exits.length;
     return () => this.exits.length > before || (leader.exit() ?? follower.exit()) !== null;
   }
 
-  /** Starts the nodes that have ended, and then does the work. One runs at a time, so that an exit has one suspect. */
+  /**
+   * Restarts exited nodes, and then does the work. Calls run one at a time, so that an exit has only one possible
+   * cause.
+   */
   inTurn<T>(bench: Bench, work: () => Promise<T>): Promise<T> {
     const done = this.#last.then(() => this.startEnded(bench)).then(work);
     this.#last = done;

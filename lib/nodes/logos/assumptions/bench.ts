@@ -64,7 +64,7 @@ export function layoutOf({ program: { dialect } }: Pick<Site, "program">): Parti
   return "layout" in dialect ? dialect.layout : {};
 }
 
-/** Marks an assumption about something that came after release 0.2.0, such as fees. */
+/** Marks an assumption that applies only to builds after release 0.2.0, such as one about fees. */
 export function after020(assumption: Assumption): Assumption {
   return { ...assumption, appliesTo: (site) => !layoutOf(site).hasRetention };
 }
@@ -115,7 +115,7 @@ export interface Site<Node = BenchProcess> {
 export interface Bench extends Site<BenchNode> {
   /** The blocks that any trial has read. */
   readonly blocks: Map<HeaderId, v.InferOutput<typeof blockSchema>>;
-  /** How nodes have ended by themselves. */
+  /** A description of each unexpected exit of a node. */
   readonly exits: readonly string[];
   /** Returns true if a node has ended by itself during this trial, so that waiting is useless. */
   readonly hasLostNode: () => boolean;
@@ -189,8 +189,8 @@ export function patient(transport: Transport): Transport {
 }
 
 /**
- * Waits until `look` returns something. A node makes few blocks while its wallet works through the proofs of other
- * trials, so the wait begins again as long as those go on. Their number is fixed.
+ * Waits until `look` returns a value. The deadline restarts while other checks make proofs, because proving slows a
+ * node's blocks. The number of those proofs is fixed, so the wait still ends.
  */
 export async function until<T>(
   bench: Bench,
@@ -208,7 +208,7 @@ export async function until<T>(
   }
 }
 
-/** A node that is slow or still starting is asked again. */
+/** Polls `look` until the deadline. It retries if a node is slow or still starting. */
 function untilDeadline<T>(
   { clock, signal, hasLostNode }: Bench,
   what: string,

@@ -26,7 +26,7 @@ import {
   until,
 } from "./bench.ts";
 
-/** The longest line of a stream. The blocks of this trial are far smaller. */
+/** The limit on the length of a stream's line. The blocks in this check are far smaller. */
 const MOST_CHARACTERS = 8 * 2 ** 20;
 
 /** A backtrace or a note follows a panic, so the last lines alone wouldn't show it. */

@@ -38,7 +38,7 @@ export async function included(
   const tx = await until(bench, what, () => naming(bench, named));
   const unknown = tx.operations.find((one) => one.type === "unknown");
   if (unknown) throw differs(`the model of the ledger doesn't know ${unknown.name}`);
-  // A node adds no transfer if there is no fee to pay.
+  // Ignore transfers, because a node adds one only if there is a fee to pay.
   const besideFee = (all: readonly string[]) => all.filter((type) => type !== "transfer").toSorted();
   same("the list of its operations", besideFee(tx.operations.map(({ type }) => type)), besideFee(types));
   return tx;

@@ -1,4 +1,4 @@
-/** The operations that only the workload `operations` sends, each in its plainest form. */
+/** Assumptions about the operations that only the workload `operations` sends. Each is tried in its simplest form. */
 
 import { signerOf } from "../../../chain/keys.ts";
 import { hexToBytes } from "../../../core/bytes.ts";

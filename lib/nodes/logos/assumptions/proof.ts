@@ -4,12 +4,14 @@ import { createLogosClient } from "../client.ts";
 import { nodeKeys } from "../keys.ts";
 import { FOLLOWER, PLAN, type Site } from "./bench.ts";
 
-/** The first proof also loads the keys, and whatever else the machine does can only slow one down. */
+/** The number of proofs to time. The fastest counts, because loading the keys and other processes only add delay. */
 const PROOFS = 4;
 const WITHIN_MS = 20_000;
 const RETRY_MS = 100;
 
-/** Returns the time of a wallet's proof in ms, or undefined if the node makes none. This node has too little stake to lead. */
+/**
+ * Returns the time of a wallet's proof in ms; undefined if the node makes none. It uses a node that makes no blocks.
+ */
 export async function timeOfProof({ follower, program, clock, signal }: Site): Promise<number | undefined> {
   const { wallet } = createLogosClient(FOLLOWER, follower.transport);
   const key = nodeKeys(PLAN.seed, FOLLOWER, program.dialect.keyRule).fees.public;
@@ -23,7 +25,7 @@ export async function timeOfProof({ follower, program, clock, signal }: Site): P
       times.push(Math.round(clock.now() - from));
     } catch (thrown) {
       signal.throwIfAborted();
-      // The run says what is wrong with a node that doesn't start, or that refuses.
+      // Give up on other errors. The run itself reports a node that doesn't start or refuses the request.
       if (!(thrown instanceof CodedError) || thrown.code !== "NR-NODE-UNREACHABLE") break;
       await clock.sleep(RETRY_MS, signal);
     }

@@ -111,13 +111,13 @@ const transferFee = fee("a transfer", [transfer], async () => ({}));
 const [forger, witness] = [newWallet(), newWallet()];
 const proofsSchema = v.looseObject({ ops_proofs: v.array(v.unknown()) });
 
-/** A build with a mock verifier would take the flawed transactions of a search, and be blamed for each. */
+/** Detects a build with a mock verifier, which would accept all of a search's invalid transactions. */
 const changedProof = assume("a changed proof is refused", "wrong transactions", [transfer], async (bench) => {
   const [forged, other] = [await signed(bench, forger()), await signed(bench, forger(), messageTo("66"))];
   const ops_proofs = v.parse(proofsSchema, other.sealed.body).ops_proofs.slice(-1);
   const body = { ...v.parse(proofsSchema, forged.sealed.body), ops_proofs };
   await bench.leader.client.ledger?.submit({ ...forged.sealed, body }, bench.signal);
-  // A block that has the later transaction has had the chance to take this one.
+  // Wait for a later transaction. Once a block has that, the forged one has had its chance too.
   await include(bench, witness());
   if (await naming(bench, forged.note)) throw differs("a block took a transfer with the proof of another one");
 });

@@ -24,7 +24,7 @@ const ASSUMPTIONS = [
   ...OF_PROCESS,
 ];
 
-/** Without these forms, no run can be judged. Any other difference may be the very bug that a search should find. */
+/** The assumptions that every run needs. Any other difference may be the very bug that a search should find. */
 export const ESSENTIAL: readonly string[] = [info, readsBlocks, genesis, slots, noteIds].map(({ name }) => name);
 
 const UNANSWERED = ["NR-NODE-UNREACHABLE", "NR-NODE-TIMEOUT", "NR-CORE-DEADLINE"];
@@ -77,7 +77,7 @@ export async function tryAll(site: Site, onTried: (total: number, tried: Tried) 
       const key = `${exchange.method} ${exchange.path} ${exchange.body}`;
       if (asksForProof(exchange)) lastProofAt = site.clock.now();
       const found = differenceIn(exchange);
-      // A route that this release is known to lack is no difference.
+      // Don't report a route that this release is known to lack.
       if (found && absent.has(found.route)) return;
       const earlier = exchanges.get(key);
       if (!earlier || !ofRoutes.size || !differenceIn(earlier)) exchanges.set(key, exchange);
@@ -121,13 +121,13 @@ export async function tryAll(site: Site, onTried: (total: number, tried: Tried) 
     const again = async (): Promise<Tried> => {
       if (!restarts.areAllUp) return untried(keepsRunning.name);
       const result = await attempt();
-      // The first attempt may have left something in the chain that spoils the second.
+      // A failed second attempt proves nothing, because the first may have changed the chain.
       if (result) return result.outcome === "holds" ? result : untried(keepsRunning.name);
       await restarts.startEnded(bench);
       return { name, usedBy, outcome: "differs", how: `a node ended in both attempts: ${restarts.exits.at(-1)}` };
     };
     if (assumption === keepsRunning) await restarts.startEnded(bench);
-    // While nodes start again, no other trial begins.
+    // After a node has exited, run the checks one at a time, so that none starts during a restart.
     const first = restarts.exits.length > 0 && !disturbs ? restarts.inTurn(bench, attempt) : attempt();
     return (await first) ?? (await restarts.inTurn(bench, again));
   };

@@ -13,7 +13,7 @@ export interface BackendUnderTest {
   readonly sharedPorts?: {
     /** Makes another program use the port of a stopped node. */
     take(cluster: Cluster, node: string): Promise<AsyncDisposable>;
-    /** Returns the error that the backend must report for that. */
+    /** Returns the error that the backend must report for a taken port. */
     taken(node: Node): { readonly code: string; readonly text: RegExp };
   };
 }

@@ -19,7 +19,7 @@ export default scenario("fragment")
   .withRunDuration("30m").build();
 `;
 
-/** The recipe of a check imports its neighbours. */
+/** Resolves the relative imports in the recipe for a new check. */
 const amongChecks = (code: string) =>
   code.replace(/"\.\/(kind|violations)\.ts"/g, `"${join(import.meta.dirname, "../../../../lib/expectations")}/$1.ts"`);
 

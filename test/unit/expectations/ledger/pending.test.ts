@@ -7,7 +7,7 @@ import { planOf, Recording } from "../../../support/recording.ts";
 
 const [NODE, OTHER] = ["validator-0", "validator-1"];
 
-/** Says how a node came to keep a transaction of block b1 in its mempool, after these blocks. */
+/** Returns the explanations for why a transaction of block b1 is still in a node's mempool after these blocks. */
 async function pendingAfter(blocks: (run: Recording) => unknown) {
   const run = new Recording(planOf({ validators: 2, executors: 0 })).boot();
   blocks(run.at(1_000, "tx.accepted", { tx: "tx", node: NODE } as never));
@@ -20,7 +20,7 @@ async function pendingAfter(blocks: (run: Recording) => unknown) {
   return doubts.map(({ finding }) => finding.fields["after"]);
 }
 
-test("a fork explains a pending transaction of the chain only if the node may have changed its branch", async () => {
+test("a fork excuses an included transaction that is still pending only if the node may have switched branches", async () => {
   const rivals = (own: string, rival: string) => (run: Recording) =>
     run.block(1, { txs: ["tx"], on: [own] }).block(1, { branch: "r", on: [rival] });
   assert.deepEqual(await pendingAfter(rivals(OTHER, NODE)), ["fork"]);

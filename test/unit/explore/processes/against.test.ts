@@ -19,7 +19,7 @@ const SMALL = scenario("small")
   .exploreWith({ nodes: 3, faultCount: 0 })
   .build();
 const HEALTHY = {};
-/** Differs from a healthy build in nothing that a run can see. */
+/** A setting that makes the builds differ, without any effect that a run can see. */
 const HARMLESS = { mempoolCapacity: 5_000 };
 const buggy = (kind: string, more = {}) => ({ misbehave: { kind }, ...more });
 const PANIC = "finding panic in metrics/src/lib.rs: the queue of metrics is closed";
@@ -57,14 +57,14 @@ function namesIn(outcome: Outcome): Record<string, string[]> {
   return Object.fromEntries(states.map(([state, entries]) => [state, entries.map(({ name }) => name)]));
 }
 
-test("builds that behave alike have nothing new, and work together", async (t) => {
+test("builds that behave alike have no new findings, and work together in one network", async (t) => {
   const { outcome, verdict, why, names } = await (await comparing(t))(HARMLESS, HEALTHY, { trials: 6 });
   assert.deepEqual([verdict, why, names], ["passed", "nothing new", {}]);
   assert.deepEqual(outcome.together, ["mixed network", "upgrade", "rollback"]);
   assert.equal(outcome.runs.mixed, 4, "two runs try the ways, and every third trial is mixed");
 });
 
-test("a bug is undecided without its repeats, then new, and fixed once the builds are swapped", async (t) => {
+test("a bug is undecided before its repeats, new after them, and fixed if the builds are swapped", async (t) => {
   const compare = await comparing(t);
   const hurried = await compare(buggy("panic-in-task"), HEALTHY, { settles: false });
   assert.equal(hurried.verdict, "inconclusive");
@@ -81,7 +81,7 @@ test("a bug is undecided without its repeats, then new, and fixed once the build
   assert.deepEqual([swapped.verdict, swapped.names], ["passed", { fixed: [PANIC] }]);
 });
 
-test("a bug of both builds passes, and isn't shrunk", async (t) => {
+test("a bug that both builds have doesn't fail the comparison, and isn't shrunk", async (t) => {
   const { verdict, names, search } = await (await comparing(t))(
     buggy("panic-in-task", HARMLESS),
     buggy("panic-in-task"),
@@ -90,7 +90,7 @@ test("a bug of both builds passes, and isn't shrunk", async (t) => {
   assert.deepEqual([search.findings.groups.size, search.findings.unshrunk.length], [1, 0]);
 });
 
-test("what an earlier search saw on an old build counts for that build alone", async (t) => {
+test("the cached results of an old build are used only for that same build", async (t) => {
   const compare = await comparing(t);
   const { search } = await compare(HARMLESS, HEALTHY, { settles: false });
   const path = join(search.options.saved, "old-builds.json");
@@ -130,7 +130,7 @@ async function withMissedDeposit(t: TestContext, accept: readonly string[] = [])
   return { comparison, repeat, missed, taken };
 }
 
-test("a probe that the old build has missed in another scenario excuses only a miss that doesn't repeat", async (t) => {
+test("an operation that the old build missed in another scenario excuses the new build only if its miss doesn't repeat", async (t) => {
   const after = async (mine: "missed" | "taken", old: "missed" | "taken") => {
     const { comparison, repeat, ...trials } = await withMissedDeposit(t);
     comparison.shown.old.add("operation deposit", "not taken");

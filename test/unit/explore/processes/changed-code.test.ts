@@ -8,7 +8,7 @@ import { changedLines } from "../../../../lib/host/line-counts/changed-lines.ts"
 import { readLcov } from "../../../../lib/host/line-counts/lcov.ts";
 import { scratch } from "../../../support/program.ts";
 
-test("the changed lines that never ran are the same against a checkout and against a tag, and shards add up", async (t) => {
+test("uncovered changed lines are the same against a checkout and against a tag, and shards add up their counts", async (t) => {
   const [mine, old] = [scratch(t), scratch(t)];
   const path = (name: string) => join(mine, "src", name);
   const write = (name: string, lines: string) => writeFileSync(path(name), `${lines.split("").join("\n")}\n`);

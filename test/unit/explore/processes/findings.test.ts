@@ -54,7 +54,7 @@ async function secondSearch(t: TestContext) {
   return { ...options, findings, addSaved, files };
 }
 
-test("a trial is saved although a file that no longer fails was saved for a bug of that name", async (t) => {
+test("a failing trial gets a new file if the file saved earlier for the same bug no longer fails", async (t) => {
   const { saved, findings } = await secondSearch(t);
   findings.add(failing("new"), 1);
   assert.equal(findings.groups.get("ledger")?.file.shown, "found/ledger-2.scenario.ts");
@@ -62,7 +62,7 @@ test("a trial is saved although a file that no longer fails was saved for a bug 
   assert.match(readFileSync(join(saved, "ledger.scenario.ts"), "utf8"), /seed\("old"\)/);
 });
 
-test("the first trial of a bug stands for it, whichever ends first, and the first three are kept", async (t) => {
+test("the lowest-numbered trial represents its bug, whichever ends first, and the first three trials are kept", async (t) => {
   const { saved, findings } = await secondSearch(t);
   const wanted = [6, 3, 5, 4, 7].map((number) => {
     const trial = failing(`trial-${number}`);
@@ -106,7 +106,7 @@ test("a run keeps the state of the node at fault, and of all nodes if they disag
   assert.deepEqual(keptAfter("agreement"), [true, true, true]);
 });
 
-test("a bug that a saved file shows beside its own stays with its own file, unless that one has passed", async (t) => {
+test("a second bug in a saved scenario gets a new file only if the bug's existing file has passed", async (t) => {
   const filesAfter = async (own: string[]) => {
     const { memory, addSaved, files } = await secondSearch(t);
     memory.addFinding("a.scenario.ts", "logs", true);
@@ -117,14 +117,14 @@ test("a bug that a saved file shows beside its own stays with its own file, unle
   assert.deepEqual(await filesAfter([]), ["ledger in found/ledger-2.scenario.ts"]);
 });
 
-test("a bug keeps its name if its shrunk file gives it another", async (t) => {
+test("a bug keeps its name even if its shrunk scenario fails under another name", async (t) => {
   const { memory, addSaved, files } = await secondSearch(t);
   memory.addFinding("ledger.scenario.ts", "ledger", true, "smaller");
   addSaved({ "ledger.scenario.ts": failing("old", ["smaller"]) });
   assert.deepEqual(files(), ["ledger in found/ledger.scenario.ts"]);
 });
 
-test("a bug that comes and goes is not new when a trial shows it after its saved file has passed", async (t) => {
+test("an intermittent bug isn't new if a trial shows it after its saved scenario has passed", async (t) => {
   const { findings, addSaved } = await secondSearch(t);
   addSaved({ "ledger.scenario.ts": { ...failing("old", []), verdict: "passed" } });
   findings.add(failing("new", ["ledger", "logs"]), 1);
@@ -134,7 +134,7 @@ test("a bug that comes and goes is not new when a trial shows it after its saved
   );
 });
 
-test("a mark covers only the file's own bug, and is reported if the file shows only another", async (t) => {
+test("a .fail mark covers only the file's own bug, and is reported as unneeded if the file shows only another bug", async (t) => {
   const search = await secondSearch(t);
   const trial = { ...failing("old", ["logs"]), expectedFailure: { reason: "tracked" } };
   const { known, state } = savedRun(join(search.saved, "ledger.scenario.ts"), trial, search);
@@ -165,13 +165,13 @@ async function searches(t: TestContext) {
   return { ...opened, begin, read: (name: string) => readFileSync(join(opened.saved, name), "utf8") };
 }
 
-/** Adds experiments in which the scenario shows these failures twice, and those others without its restart. */
+/** Adds two experiments that show the failures `shown`, and one without the restart that shows `without`. */
 function experiment(findings: Findings, bug: string, shown: readonly Failure[], without: readonly Failure[] = []) {
   const trials = [failing("a", shown, RESTARTING), failing("b", shown, RESTARTING), failing("c", without)];
   for (const trial of trials) findings.groups.get(bug)?.file.experiments.add(trial);
 }
 
-test("failures that begin together after a restart share a page, and a mark hides only those that it lists", async (t) => {
+test("failures that begin together after a restart share a page, and a .fail mark hides only those on that page", async (t) => {
   const { begin, read } = await searches(t);
   const [lead, follower, later] = [
     afterRestart("ledger", 6_000),
@@ -192,7 +192,7 @@ test("failures that begin together after a restart share a page, and a mark hide
   );
 });
 
-test("findings that come and go together in experiments become one, unless the user has edited a page", async (t) => {
+test("findings that always occur together in experiments are merged, unless the user has edited a page", async (t) => {
   const { begin, read, saved } = await searches(t);
   const all = ["ledger", "logs", "growth", "resources"].map((name, i) => afterRestart(name, 6_000 + 20_000 * i));
   const findings = begin();
@@ -210,7 +210,7 @@ test("findings that come and go together in experiments become one, unless the u
   assert.equal(read("resources.md"), "my notes");
 });
 
-test("a failure without the restart that its bug needs is a second finding, which no mark of the first hides", async (t) => {
+test("the same failure without a restart is a second finding, which the first finding's .fail mark doesn't hide", async (t) => {
   const { begin } = await searches(t);
   const restarted = afterRestart("ledger", 6_000);
   const first = begin();
@@ -268,7 +268,7 @@ test("a scenario that the user edits during a search is neither replaced nor shr
   assert.equal(read("ledger.scenario.ts"), "// mine");
 });
 
-test("an earlier finding takes no new failure for its symptom, and its mark hides no bug with a file of its own", async (t) => {
+test("an earlier finding doesn't absorb a new failure as a symptom, and its mark doesn't hide a bug with its own file", async (t) => {
   const { begin } = await searches(t);
   const [lead, follower] = [afterRestart("ledger", 6_000), afterRestart("logs", 9_000)];
   const first = begin();
@@ -285,7 +285,7 @@ test("an earlier finding takes no new failure for its symptom, and its mark hide
   assert.deepEqual(bugsOf(begin({ ledger: marked, logs: failing("2", [lead, follower]) }), follower), ["logs"]);
 });
 
-test("a marked bug isn't gone if a trial shows it after its scenario has passed", async (t) => {
+test("a bug marked with .fail isn't listed as gone if a trial shows it after its scenario has passed", async (t) => {
   const { begin, read } = await searches(t);
   begin().add(failing("1"), 1);
   const second = begin({ ledger: { ...failing("1", []), verdict: "passed", expectedFailure: { reason: "tracked" } } });
@@ -312,7 +312,7 @@ test("two bugs that fail the same check stay two findings after their experiment
   assert.deepEqual([...findings.groups.keys()], ["after a restart", "after a pause"]);
 });
 
-test("a failure that one experiment shows alone stays a finding of its own", async (t) => {
+test("a failure that occurs alone in one experiment stays a separate finding", async (t) => {
   const findings = (await searches(t)).begin();
   const low = afterRestart("ledger", 6_000);
   const both = failing("1", [CRASH, low], withFaults(written.document, [...faultsOf(RESTARTING), PAUSE]));
@@ -327,7 +327,7 @@ test("a failure that one experiment shows alone stays a finding of its own", asy
   assert.deepEqual([...findings.groups.keys()], ["no-unexpected-exit", "ledger"]);
 });
 
-test("a mark doesn't hide a listed symptom that shows on another node, much later", async (t) => {
+test("a .fail mark doesn't hide a listed symptom that occurs much later on another node", async (t) => {
   const { begin } = await searches(t);
   const lead = afterRestart("ledger", 6_000);
   begin().add(failing("1", [lead, afterRestart("logs", 9_000)]), 1);
@@ -336,7 +336,7 @@ test("a mark doesn't hide a listed symptom that shows on another node, much late
   assert.deepEqual(second.mainFailures(failing("2", [lead, other])), [other]);
 });
 
-test("a later search keeps a joined finding joined, and its scenario on the page", async (t) => {
+test("a later search keeps merged findings merged, and keeps the merged scenario on the page", async (t) => {
   const { begin, read } = await searches(t);
   const all = [CRASH, afterRestart("ledger", 6_000)];
   const first = begin();
@@ -363,14 +363,14 @@ test("no experiment removes the files of an earlier search", async (t) => {
   assert.match(read("ledger.scenario.ts"), /\.restart\(/);
 });
 
-test("a run that another failure has ended early shows nothing to be necessary", () => {
+test("a run that another failure ended early doesn't prove that a removed part is necessary", () => {
   const experiments = new Experiments(afterRestart("ledger", 6_000));
   const { run, ...cut } = failing("calm", ["agreement"]);
   experiments.add({ ...cut, ...(run && { run: { ...run, coverage: { ...run.coverage, isCut: true } } }) });
   assert.deepEqual(experiments.needs(RESTARTING), []);
 });
 
-test("a crash by traffic alone stays private when its scenario is repeated to fail more often", async (t) => {
+test("a crash caused by traffic alone stays private when its scenario is repeated to fail more often", async (t) => {
   const { setting, session, saved } = await searches(t);
   const { document } = scenario("one")
     .topologyWith((t) => t.validators(3))
@@ -384,7 +384,7 @@ test("a crash by traffic alone stays private when its scenario is repeated to fa
   assert.equal(file.describe(longer, { symptoms: [] }).harm, "attack");
 });
 
-test("only a record of an earlier version takes the name of the answer that its scenario gets", async (t) => {
+test("a saved bug is renamed after the node's error message only if an earlier version recorded it", async (t) => {
   const { saved, memory, ...search } = await secondSearch(t);
   const answered = failing("old", [failure("ledger", { bug: "closed", variant: "closed" })]);
   const bugs = () => savedRun(join(saved, "ledger.scenario.ts"), answered, { ...search, saved, memory }).bugs;

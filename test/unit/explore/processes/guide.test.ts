@@ -23,7 +23,9 @@ const written = scenario("three")
 const { plan, customs } = plannerOf(written).resolve(written.document);
 const SHARD = { index: 1, count: 1 };
 
-/** Every third trial has a kill, which ends it. Each other one reaches something new. */
+/**
+ * Returns a trial's result. Every third trial ends early because of a kill, and each other one reaches new coverage.
+ */
 function outcomeOf(number: number): Trial {
   const isCut = number % 3 === 0;
   const fault = fixedFault({ kind: isCut ? "kill" : "pause", targets: ["validator-1"] }, 10_000 + 100 * number);
@@ -44,7 +46,7 @@ async function optionsFor(t: TestContext): Promise<GuideOptions> {
   return { ...opened, seed: "s", shard: SHARD, carried, memory: new Memory(opened.saved, "nodes", "one") };
 }
 
-/** Returns the jobs of 64 trials. With several lanes, later trials end before earlier ones. */
+/** Returns the jobs of 64 trials. With several workers, later trials end before earlier ones. */
 async function jobsOf(guide: Guide, lanes: number): Promise<TrialJob[]> {
   const waiting = families(64, true, SHARD);
   const jobs: TrialJob[] = [];
@@ -61,7 +63,7 @@ async function jobsOf(guide: Guide, lanes: number): Promise<TrialJob[]> {
   return jobs;
 }
 
-test("simulated trials vary kept ones and leave a trigger out, equally with any number of workers", async (t) => {
+test("simulated trials mutate the corpus and avoid a trigger, in the same way with any number of workers", async (t) => {
   const guide = new Guide(await optionsFor(t));
   const jobs = await jobsOf(guide, 1);
   assert.ok(jobs.some(({ type }) => type === "document"));
@@ -69,7 +71,7 @@ test("simulated trials vary kept ones and leave a trigger out, equally with any 
   assert.deepEqual(await jobsOf(new Guide(await optionsFor(t)), 6), jobs);
 });
 
-test("without guidance, and in a shard, every trial is a fresh draw", async (t) => {
+test("without guidance, and in a shard, every trial is generated from scratch", async (t) => {
   for (const more of [{ isUnguided: true }, { shard: { index: 1, count: 2 } }]) {
     const jobs = await jobsOf(new Guide({ ...(await optionsFor(t)), ...more }), 1);
     assert.ok(jobs.every((job) => job.type === "draw" && !job.avoid));
@@ -88,7 +90,7 @@ test("a search begins with the kept trials that have the wanted signals, unchang
   assert.equal(two?.type, "draw");
 });
 
-test("the next search has the kept trials, a new build must reach their signals again, and damage is refused", async (t) => {
+test("the next search loads the corpus, a new build resets its coverage, and a damaged corpus file is refused", async (t) => {
   const options = await optionsFor(t);
   const first = new Guide(options);
   first.add(outcomeOf(1), 1);

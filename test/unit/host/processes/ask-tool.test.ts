@@ -28,7 +28,7 @@ describe("a program that is asked a question", () => {
     await childEnded;
   });
 
-  it("ends with the process that asked, and so does its folder", async (t) => {
+  it("the program is killed and its folder removed when the calling process dies", async (t) => {
     const pipe = join(scratch(t), "pipe");
     execFileSync("mkfifo", [pipe]);
     const output = createReadStream(pipe, "utf8");

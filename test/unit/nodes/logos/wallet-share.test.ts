@@ -20,11 +20,11 @@ test("the stakes of logos nodes rise, in the same ratio, until wallets rarely wi
   assert.ok(planned(1e8).fitted?.some(({ path }) => path === "topology.stake"));
 });
 
-test("wallets that no stake can outweigh are refused", () => {
+test("a plan is refused if its wallets outweigh even the largest allowed stakes", () => {
   assert.throws(() => planned(2e10), /weigh over 10 % of the stake/);
 });
 
-test("a snapshot of such wallets opens with the stakes that it has, raised or not", () => {
+test("a snapshot with rich wallets keeps its saved stakes, whether or not they were raised", () => {
   const { wallets } = planned(1e8);
   for (const saved of [planned(1e6), planned(1e8)]) {
     const manifest = { nodeKind: "logos", version: "0.3.6", network: networkOfPlan({ ...saved, wallets }) } as Manifest;

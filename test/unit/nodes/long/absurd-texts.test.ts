@@ -18,7 +18,7 @@ import { scratch } from "../../../support/program.ts";
 const MIB = 2 ** 20;
 const NUMBERS = [0, -1, 0.5, "1e999", "9".repeat(400), 2n ** 64n, ...HUGE].map(String);
 
-test("the readers of a real node's answers accept or refuse absurd values, and don't throw", () => {
+test("the parsers of a real node's answers accept or refuse absurd values, and don't throw", () => {
   const folder = join(import.meta.dirname, "../logos/recorded/trials");
   const exchanges = readdirSync(folder).flatMap(
     (name): Exchange[] => JSON.parse(readFileSync(join(folder, name), "utf8")).exchanges,
@@ -67,11 +67,11 @@ function readLine(what: string, line: string): void {
   });
 }
 
-test("the readers of logs return only numbers that an event can hold", () => {
+test("the log parsers return only numbers that an event can hold", () => {
   for (const line of LINES) for (const number of NUMBERS) readLine(line, line.replace(/\d+/g, number));
 });
 
-test("the readers of logs get through the longest lines", () => {
+test("the log parsers finish in time on the longest lines", () => {
   for (const part of ["said A panic occurred ", "\u009d", "UnresolvedReference "]) readLine(part, "".padEnd(MIB, part));
   for (const [what, random] of rounds("lines", 40)) {
     const line = random.pick(LINES);
@@ -81,7 +81,7 @@ test("the readers of logs get through the longest lines", () => {
   }
 });
 
-test("an endless line of a log is read in pieces, and nothing of it is lost", (t) => {
+test("a very long log line is read in pieces, and nothing of it is lost", (t) => {
   const folder = scratch(t);
   const [path, long] = [join(folder, "logs/a.log"), `${"x".repeat(5.5 * MIB)}panic`];
   mkdirSync(join(folder, "logs"));

@@ -29,39 +29,39 @@ async function hasSpent(node: RunningNode): Promise<boolean> {
 }
 
 describe("a changed stand-in", { concurrency: 3, skip: REAL_NODE && "a real node can't be changed" }, () => {
-  it("accepts any proof", async (t) => {
+  it("with accepts-any-proof, it includes a transfer with an invalid proof", async (t) => {
     const node = await changed(t, "accepts-any-proof");
     await submit(node);
     assert.equal(await hasSpent(node), true);
   });
 
-  it("refuses an opcode after it has counted the proofs", async (t) => {
+  it("with refuses-opcode, it checks the number of proofs first, and then refuses the operation", async (t) => {
     const node = await changed(t, "refuses-opcode 0");
     await assert.rejects(submit(node, []), /422: .*The number of proofs/);
     await assert.rejects(submit(node), /422: .*Incorrect proof type for Transfer/);
   });
 
-  it("drops an opcode", async (t) => {
+  it("with drops-opcode, it accepts the operation but never includes it", async (t) => {
     const node = await changed(t, "drops-opcode 0");
     const keys = { change_public_key: FEE, funding_public_keys: [FEE], recipient_public_key: FEE };
     await node.post("/wallet/transactions/transfer-funds", { ...keys, amount: 1 });
     assert.equal(await hasSpent(node), false);
   });
 
-  it("exits on an opcode that comes with a proof", async (t) => {
+  it("with exits-on-opcode, it exits when the operation comes with a proof", async (t) => {
     const node = await changed(t, "exits-on-opcode 0");
     await assert.rejects(submit(node, []), /422: .*The number of proofs/);
     await assert.rejects(submit(node));
     assert.match((await node.started.finished).stdout, /A panic occurred/);
   });
 
-  it("misreads the time of the genesis, and still makes blocks", async (t) => {
+  it("with genesis-time, it misreads the start time and still makes blocks", async (t) => {
     const node = await changed(t, "genesis-time");
     await until("two blocks", async () => (await node.info()).height > 1);
     assert.ok((await node.get("/time/info")).current_slot > 800_000_000);
   });
 
-  it("gives the provider of the genesis another id, or forgets it", async (t) => {
+  it("it can give the genesis provider a different declaration id, or omit the declaration", async (t) => {
     const idsWith = async (change: string) =>
       Object.keys(await (await changed(t, change)).get("/mantle/sdp/declarations"));
     const other = await idsWith("declaration-id");

@@ -35,7 +35,7 @@ const named = (facts: Fact[]) =>
 
 describe("the stand-in gives the recorded answers", { concurrency: true }, () => {
   for (const { build, version, facts } of RECORDINGS) {
-    it(`of ${build}`, async (t) => {
+    it(`the stand-in's answers match the recording of ${build}`, async (t) => {
       const options = { cwd: scratch(t), program: [process.execPath], env: { STAND_IN_VERSION: version } } as const;
       const { code, stdout, stderr } = await start(t, [RECORDER, "--no-log", STAND_IN], options).finished;
       assert.equal(code, 0, stderr);

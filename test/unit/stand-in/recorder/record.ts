@@ -55,7 +55,7 @@ async function askAll(setting: Setting): Promise<{ facts: Fact[]; log: string }>
   await useWallet(node);
   await peer.reach(0);
   await node.ask("dial", "/network/dial_peer", { addr: `/ip4/127.0.0.1/udp/${peer.ports.peer}/quic-v1` });
-  // The peer gets blocks whose parents it lacks, and complains of that.
+  // Wait for more blocks, so that the peer logs errors about their missing parents.
   if (recordsLog) await node.settle();
   await mixUpProofs(peer);
   await payNothing(node);
@@ -104,7 +104,7 @@ if (!path) throw new Error("Usage: record.ts [--no-log] PROGRAM");
 const recordsLog = !values["no-log"];
 const program = resolve(path);
 const version = execFileSync(program, ["--version"], { encoding: "utf8" }).split(/\s+/)[1] ?? "";
-// The stand-in's code writes the files and transactions. A real node that takes them confirms that code.
+// The stand-in's code writes the files and transactions, so a real node that accepts them also validates that code.
 process.env["STAND_IN_VERSION"] = version;
 
 const ending = new AbortController();

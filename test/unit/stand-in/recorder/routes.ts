@@ -20,7 +20,10 @@ const POSTED = `/mempool/add/tx /blend/transactions/disperse /mantle/status /net
 const payer = (key: string) => ({ tip: null, change_public_key: key, funding_public_keys: [key] });
 const payment = (amount: number) => ({ ...payer(KEYS.payer.public), recipient_public_key: FOREIGN, amount });
 
-/** @param block one with a single transaction */
+/**
+ * Requests the routes that read the chain.
+ * @param block a block with a single transaction
+ */
 export async function readChain(node: Subject, { header, transactions }: FileValue): Promise<void> {
   // These wait for two more blocks, after which the given one is final.
   await node.ask("stream of final blocks", "/cryptarchia/lib-stream");
@@ -92,7 +95,7 @@ export async function useWallet(node: Subject): Promise<void> {
   await node.ask("withdrawing a declaration", "/sdp/withdrawal", declaration);
 }
 
-/** Each of these ends some builds, so it must be a node's last request. */
+/** Each of these requests crashes some builds, so it must be a node's last one. */
 export const payNothing = (node: Subject) => node.ask("payment of 0", PAY, payment(0));
 export const mixUpProofs = (node: Subject) =>
   node.ask("transfer with the proof of a message", "/mempool/add/tx", {

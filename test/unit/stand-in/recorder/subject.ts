@@ -19,7 +19,7 @@ import {
 import { send, until } from "../support/running.ts";
 
 const CHAIN = "recorded-chain";
-/** Each key serves one group of questions, so that no answer depends on the timing of another group. */
+/** Each group of requests has its own key, so that no answer depends on the timing of another group. */
 export const KEYS = {
   ...keysOf("a"),
   payer: zkKey("payer"),
@@ -44,7 +44,7 @@ interface ChainOptions {
   k: number;
   /** The length of each of an epoch's three phases, in units of k / f slots. */
   phase: number;
-  /** The bytes for the length of the chain's name and for its time. By default, those of the release. */
+  /** The widths in bytes of the chain name's length and of the genesis time. By default, those of the release. */
   widths?: readonly [number, number];
 }
 
@@ -78,14 +78,14 @@ export interface Exchange {
   /** 0 if the node closed the connection without an answer. */
   status: number;
   type?: string;
-  /** Of a stream, the first line. */
+  /** The body of the response. For a stream, only its first line. */
   answer: string;
 }
 
 export interface Setting {
   program: string;
   folder: string;
-  /** Ends all processes. */
+  /** Kills all processes when it aborts. */
   signal: AbortSignal;
 }
 
@@ -120,7 +120,7 @@ export class Subject {
 
   run(...flags: string[]) {
     const { program, folder: cwd, signal } = this.setting;
-    // The node reads many settings from variables, so it gets only these.
+    // The node reads many settings from environment variables, so pass only these.
     const env = {
       PATH: process.env["PATH"],
       STAND_IN_VERSION: process.env["STAND_IN_VERSION"],
@@ -168,7 +168,7 @@ export class Subject {
 
   /** Waits until the leader has seen all that was submitted, and returns the blocks, newest first. */
   async settle(): Promise<FileValue[]> {
-    // The next block may already be in the making.
+    // Wait for two blocks, because the next one may already be under construction.
     const { tip, height } = await this.reach((await this.reach(0)).height + 2);
     const blocks: FileValue[] = [];
     while (blocks.length < height) {

@@ -10,7 +10,7 @@ export const factsIn = (text: string): Fact[] =>
     .split("\n")
     .map((line) => JSON.parse(line));
 
-/** What real nodes answered and logged. They were built from source, with a simulated prover. */
+/** The recorded answers and logs of real nodes, which were built from source with a simulated prover. */
 export const RECORDINGS = readdirSync(FOLDER).map((file) => {
   const facts = factsIn(readFileSync(join(FOLDER, file), "utf8"));
   return { build: basename(file, ".ndjson"), version: facts.find((fact) => "version" in fact)?.version ?? "", facts };

@@ -81,7 +81,7 @@ describe("older releases", { concurrency: 2 }, () => {
   });
 });
 
-it("a build from source gets the widths that it reads in the genesis", async (t) => {
+it("a build from source gets a genesis with the integer widths that it expects", async (t) => {
   for (const [release, widths] of [
     ["0.2.0", [8, 8]],
     ["0.2.2", [1, 4]],
@@ -96,7 +96,7 @@ it("a build from source gets the widths that it reads in the genesis", async (t)
   }
 });
 
-it("a build from between two known forms gets the files that it accepts", async (t) => {
+it("a build between two known file formats gets the files that it accepts", async (t) => {
   const path = join(scratch(t), "node");
   const version = '[ "$1" = --version ] && exec echo logos-blockchain-node 0.0.0';
   const check = "grep -q window_absorption_parameter deployment.yaml && ! grep -q pow_config deployment.yaml";
