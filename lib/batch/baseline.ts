@@ -108,7 +108,10 @@ export function baselineOf(
       if (isShared) elsewhere = new Set(names);
       if (names.some((name) => known.has(name))) return;
       const message = `the baseline has runs of ${[...known].join(", ")}, but none of ${[...new Set(names)].join(", ")}`;
-      throw valueError(printable(message), "Name runs of the same scenario. nomos-run diff compares any two runs.");
+      throw valueError(
+        printable(message),
+        "Give --baseline runs of the same scenario. To compare any two runs, use nomos-run diff.",
+      );
     },
     compare(ended) {
       const runs = samplesOf({ folders: ended.map(({ folder }) => folder), isRun: false }, warn);

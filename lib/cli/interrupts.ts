@@ -40,9 +40,13 @@ export function heedNohup(): void {
 /** Like {@link listenForSignals}, but a signal also ends a program that is stuck. Its guardians then remove its runs. */
 export function listenForInterrupts(world: World, onFirst?: (signal: EndSignal) => void): Interrupts {
   const interrupts = listenForSignals(world, onFirst);
-  const stuck = new CodedError("NR-CLI-STUCK", "the program was too busy to stop, so it ends without a verdict", {
-    hint: "Its nodes are removed. Look for an endless loop or a blocking call in your workloads, steps and expectations.",
-  });
+  const stuck = new CodedError(
+    "NR-CLI-STUCK",
+    "nomos-run was stuck and could not stop cleanly, so it exits without a verdict",
+    {
+      hint: "Its nodes are removed. Look for an endless loop or a blocking call in your workloads, steps and expectations.",
+    },
+  );
   // Show the cursor again, because the live panel hides it.
   const lastWords = (world.errors.isTerminal ? "\u001b[?25h\n" : "") + renderError(stuck, { debug: false });
   const endWatch = exitIfStuck(

@@ -244,7 +244,7 @@ export const ERROR_CODES = {
   "NR-RUN-NODE-DIED": { class: "error", title: "A node exited before the network was ready" },
   "NR-RUN-OWN-CODE": { class: "error", title: "The scenario's own code has an error" },
   "NR-RUN-PROMETHEUS": { class: "error", title: "Prometheus doesn't answer a query" },
-  "NR-RUN-READ-BACK": { class: "error", title: "A node reports another value than the run wrote into its files" },
+  "NR-RUN-READ-BACK": { class: "error", title: "A node reports a value that differs from its configuration files" },
   "NR-RUN-READY": { class: "error", title: "The network didn't become ready in time" },
   "NR-RUN-RECORD": { class: "error", title: "The event stream can't be written" },
   "NR-RUN-STAGE": { class: "error", title: "A stage of the run failed or timed out" },

@@ -72,7 +72,9 @@ export const growth: BuiltInExpectation<typeof schema> = {
     object({ minBlocks }, plan, { blockIntervalMs }) {
       if (runsIn(plan.deployer, "virtual time")) {
         const message = "growth measures processes, but simulated nodes have none";
-        return [{ code: "NR-PLAN-CAPABILITY", path: "", message, hint: "Use another backend, or remove it." }];
+        return [
+          { code: "NR-PLAN-CAPABILITY", path: "", message, hint: "Use another backend, or remove the expectation." },
+        ];
       }
       const neededS = Math.ceil((minBlocks * blockIntervalMs) / 1_000);
       if (plan.durationMs >= 1_000 * neededS) return [];

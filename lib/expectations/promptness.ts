@@ -37,7 +37,7 @@ export const createPromptness = (
     object(_options, { deployer }) {
       if (runsIn(deployer, "virtual time")) return [];
       const message = "promptness allows no delay, so it can only judge simulated nodes";
-      return [{ code: "NR-PLAN-CAPABILITY", path: "", message, hint: "Use --backend sim, or remove it." }];
+      return [{ code: "NR-PLAN-CAPABILITY", path: "", message, hint: "Use --backend sim, or remove the expectation." }];
     },
   },
 

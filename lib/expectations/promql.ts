@@ -73,7 +73,10 @@ export const promql: BuiltInExpectation<typeof schema> = {
     isMachineTime: () => true,
     whyFixed: ([option]) =>
       option === "olderSamples"
-        ? { message: "older samples were left out during the run", hint: "Set it for a new run." }
+        ? {
+            message: "older samples were left out during the run",
+            hint: "Set olderSamples in the scenario, and run it again.",
+          }
         : null,
   },
 

@@ -61,7 +61,7 @@ export class StoredFile<Content> {
     if (stored.success) return stored.output;
     if (isForeign(this.#path)) throw foreignError(this.#path);
     throw new CodedError("NR-HOST-WRITE", `${this.#path} is damaged or from a later version, so ${loss}`, {
-      hint: "Restore it, or resolve its merge conflict. To do without it, move it away.",
+      hint: "Restore the file, or resolve its merge conflict. To start afresh, move it away.",
     });
   }
 

@@ -179,7 +179,7 @@ function ownPhrase(text: string, written: Phrases[string], home: string): Phrase
           const result = plan(scenario, ...values);
           checkWritten(text, result, wrongSentence);
           if (result instanceof Promise && /\bawait\b/.test(String(plan))) {
-            const message = "a phrase's plan can't use await, because the scenario is built before it would go on";
+            const message = "a phrase's plan can't use await, because the scenario is built without waiting for it";
             throw wrongSentence(message, "Await the value at the top of the project file.");
           }
         });

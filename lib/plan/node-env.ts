@@ -17,7 +17,7 @@ export function readNodeEnv(call: string, given: unknown): Read<NodeEnv> {
   const entries = Object.entries(given as Record<string, unknown>).filter(([, value]) => value !== undefined);
   for (const [name, value] of entries) {
     if (!NAME.test(name) || name === "__proto__")
-      return isNot(call, name, "the name of a variable", "Use letters, digits and _, and begin with no digit.");
+      return isNot(call, name, "the name of a variable", "Use letters, digits and _, and don't begin with a digit.");
     if (name.startsWith(RESERVED))
       return refusal(`${call} can't set ${name}`, `Choose another name: ${RESERVED}* belongs to nomos-run.`);
     // The message leaves the value out, because it may be a secret.

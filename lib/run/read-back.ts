@@ -96,7 +96,7 @@ async function readBack(
         "NR-RUN-READ-BACK",
         `${name} reports ${found.what} as ${found.reported}, but the run expects ${found.written}`,
         {
-          hint: "This build probably reads our files in another form, which says nothing against it. nomos-run doctor --node-bin FILE shows all that differs.",
+          hint: "This build probably expects its files in another format, which is not a bug of the node. nomos-run doctor --node-bin FILE lists all differences.",
         },
       );
     }

@@ -50,7 +50,7 @@ function leadParts(leads: readonly LeadEntry[]): readonly string[] {
   });
   return [
     "## Leads",
-    "A lead looks odd, but fails no check. Each links to the scenario that first showed it.",
+    "A lead is suspicious behaviour that fails no check. Each links to the scenario that first showed it.",
     ["| State | Lead | Why | Trials | First seen | Logs |", "|---|---|---|--:|---|---|", ...rows].join("\n"),
   ];
 }

@@ -40,7 +40,7 @@ export function checkList(
   const objections: Objection[] = [];
   for (const option of Object.keys(drawing).filter((name) => drawing[name])) {
     const message = `the option ${option} has no effect, because the workload sends only its list of actions`;
-    const hint = "Remove that option, or the calls to send.";
+    const hint = "Remove that option, or remove the send() calls.";
     objections.push({ code: "NR-PLAN-OPTION", path: `options.${option}`, message, hint });
   }
   const known = nodes.map(({ name }) => name);

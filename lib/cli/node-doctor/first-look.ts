@@ -87,8 +87,9 @@ export async function differencesOf(subject: Subject, world: World): Promise<Rea
   const note = (total: number, one: Tried) => {
     [tried, all] = [tried + 1, total];
     if (one.outcome !== "differs" || !ESSENTIAL.includes(one.name)) return;
-    const message = `${labelOf(build)} differs in what every run needs, ${one.name}: ${one.how}`;
-    const hint = "This says nothing about the node. nomos-run doctor --node-bin FILE shows all that differs.";
+    const message = `${labelOf(build)} breaks an assumption that every run needs, ${one.name}: ${one.how}`;
+    const hint =
+      "This is an incompatibility, and not a bug of the node. nomos-run doctor --node-bin FILE lists all differences.";
     hopeless.abort(new CodedError("NR-NODE-FORM", message, { hint }));
   };
   const { assumptions } = await look(build, world, status, (site) =>

@@ -27,7 +27,7 @@ export function nodeEnvOf(args: Arguments): NodeEnv {
 export function adoptNodeSecrets(args: Arguments, { env }: Pick<World, "env">): void {
   for (const [name, value] of Object.entries(secretVariables(nodeEnvOf(args)))) {
     if (env[name] && env[name] !== value) {
-      const hint = `A run records a secret by the name of its variable. Unset ${name}, or give it the same value.`;
+      const hint = `A run stores only the name of a secret's variable, so both values must match. Unset ${name}, or give it the same value.`;
       throw valueError(`--node-env gives ${name} another secret than the environment does`, hint);
     }
     Object.assign(env, { [name]: value });

@@ -45,7 +45,7 @@ function strayOut(out: string, folder: string): string | undefined {
 
 export function warnOfStrayRuns(out: string, { folder, errors }: World): void {
   if (strayOut(out, folder) === undefined) return;
-  notesTo(errors).warn(`this folder has runs beside those of its project; to use them, add --out ${DEFAULT_OUT}`);
+  notesTo(errors).warn(`this folder has its own runs, apart from the project's; to use them, add --out ${DEFAULT_OUT}`);
 }
 
 /** Returns true if an argument that may name a run names a scenario file instead. */

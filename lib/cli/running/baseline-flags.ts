@@ -26,7 +26,7 @@ export function readTolerances(args: Arguments): Tolerances | undefined {
   const given = args.values("tolerance").map((written) => {
     const [, name, percent] = /^(?:([^=]+)=)?(\d+(?:\.\d+)?) ?%?$/.exec(written) ?? [];
     if (percent === undefined) {
-      throw invalidFlag("--tolerance", written, "Write per cent, for all figures or for one: 10%, or p99=30%.");
+      throw invalidFlag("--tolerance", written, "Write a percentage, for all figures or for one: 10%, or p99=30%.");
     }
     const id = FIGURES.find((each) => each === name);
     if (name !== undefined && !id) throw valueError(`--tolerance has no figure ${name}`, nearestOrAll(name, FIGURES));

@@ -69,7 +69,7 @@ export function checkOldBuild(
   if (alone?.nodeKind !== plan.nodeKind)
     throw optionError(
       "--against needs a new build of the same node",
-      "Name that one with --node-bin or --node-source.",
+      "Name the new build with --node-bin or --node-source.",
     );
   if (isInCluster) checkNodes(alone, env);
 }

@@ -56,7 +56,11 @@ export function joinChangedCode(all: readonly (ChangedCode | undefined)[]): Chan
 
 /** Returns a sentence about all changed lines, and the places of those that never ran, the largest first. */
 export function changedCodeText(changed: ChangedCode): { readonly summary: string; readonly places: string[] } {
-  if (!changed) return { summary: "unknown: give --against a checkout, or a build of a commit in yours", places: [] };
+  if (!changed)
+    return {
+      summary: "unknown: --against must name a checkout, or a build of a commit in the new build's repository",
+      places: [],
+    };
   const parts = changed.flatMap(({ file, counts }) => neverRun({ files: new Map([[file, new Map(counts)]]) }));
   const all = changed.flatMap(({ counts }) => counts);
   const unrun = all.filter(([, count]) => count === 0).length;

@@ -35,9 +35,13 @@ export function ledgerOf(caller: Caller): LedgerClient {
       const prices = await caller.find(LOGOS_ROUTES.prices, {}, { signal });
       if (!prices && (await probeFees(caller, signal)).isFree) return () => ({ least: 0, safe: 0 });
       if (!prices) {
-        throw new CodedError("NR-NODE-KIND", `${caller.node} doesn't tell its gas prices, so wallets can't pay fees`, {
-          hint: "Use a release.",
-        });
+        throw new CodedError(
+          "NR-NODE-KIND",
+          `${caller.node} doesn't report its gas prices, so wallets can't pay fees`,
+          {
+            hint: "Use a released version of the node.",
+          },
+        );
       }
       const head = await forkOf(caller, signal);
       return (draft) => {

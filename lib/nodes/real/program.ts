@@ -65,7 +65,7 @@ export async function refusalOf(
   if (answer === null) {
     const message = `the node's program didn't check a configuration within ${ANSWER_MS / 1_000} s`;
     throw new CodedError("NR-NODE-PROGRAM", message, {
-      hint: "If the machine is busy, try again later. Otherwise see whether the program ends with --check-config.",
+      hint: "If the machine is busy, try again later. Otherwise check that the program exits when it is run with --check-config.",
     });
   }
   const complaint = complaintOf(answer);

@@ -103,7 +103,12 @@ export function misfits(action: Operation): Mistake[] {
       ? [{ message: "is wrong, but names no flaw", hint: `Choose from: ${FLAWS.join(", ")}.` }]
       : []),
     ...(action.in && !places.includes(action.in)
-      ? [{ message: `puts ${flaw} into ${action.in}, which can't have it`, hint: `It fits into ${names(places)}.` }]
+      ? [
+          {
+            message: `puts the flaw ${flaw} into ${action.in}, which can't have it`,
+            hint: `This flaw applies only to ${names(places)}.`,
+          },
+        ]
       : []),
   ];
 }

@@ -29,7 +29,7 @@ describe("the commands on a finding's page get a wrong transaction into the chai
   skip,
   concurrency: 2,
 }, () => {
-  it("they reproduce a failure that depends on an earlier probe and a large message", async (t) => {
+  it("the curl commands reproduce a failure that depends on an earlier probe and a large message", async (t) => {
     const cwd = scratch(t);
     const source = `import { scenario } from "nomos-run";
 export default scenario("proofs")
@@ -49,7 +49,7 @@ export default scenario("proofs")
     );
   });
 
-  it("they reproduce a failure that a simulation has found", async (t) => {
+  it("the curl commands reproduce a failure that a simulation has found", async (t) => {
     const cwd = scratch(t);
     const send = '.operationsWith((o) => o.send("wrong", { flaw: "spent-input" })).withRunDuration("40s").seed("1")';
     const file = writeBuggy(cwd, { kind: "accept-double-spends" }, 1, send);

@@ -200,7 +200,7 @@ test("an invalid list of actions is refused before the run", () => {
     [(ops) => ops.send("payment", { wallet: 8 }), /8 is not a whole number from 0 to 7/],
     [(ops) => ops.send("payment", { count: 2 }), /action 1 has the option count, which payment doesn't take/],
     [(ops) => ops.send("wrong"), /action 1 is wrong, but names no flaw/],
-    [(ops) => ops.send("wrong", { flaw: "no-notes", in: "configure" }), /puts no-notes into configure/],
+    [(ops) => ops.send("wrong", { flaw: "no-notes", in: "configure" }), /puts the flaw no-notes into configure/],
     [
       (ops) => ops.send("payment").send("split", { count: 999 }),
       /action 2 has count: 999, but split takes from 2 to 255/,
