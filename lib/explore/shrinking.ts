@@ -1,4 +1,5 @@
 import { counted } from "../evidence/text.ts";
+import { hasTrait } from "../expectations/built-in.ts";
 import type { WrittenDocument } from "../plan/written.ts";
 import { RefusedPlan } from "../plan/written.ts";
 import { type Failure, isSame } from "../search/failure.ts";
@@ -70,10 +71,11 @@ export async function shrinkInto(
     if (!isDecided(trial) && trial.verdict !== "interrupted") undecided = trial.why;
     return trial;
   };
-  // A symptom, such as a late node, may still pass. The written file runs to its end in any case.
+  // A symptom, such as a late transaction, may still pass. The written file runs to its end in any case.
   const { expectation, finding, trace } = failure;
+  const isCertain = trace?.role !== "symptom" || hasTrait("limitsLag")({ kind: expectation });
   // A run can't tell the variants of a failure apart, so it might end at another one.
-  const mayEndEarly = !isExact && trace && trace.role !== "symptom" && trace.variant === undefined;
+  const mayEndEarly = !isExact && trace && isCertain && trace.variant === undefined;
   const endsAt = mayEndEarly ? { expectation, finding } : undefined;
   const write = (next: WrittenDocument, smallest = next) => {
     if (file.isEdited) {

@@ -80,9 +80,12 @@ async function soughtFailure(run: Run, network: Network, sought: SoughtFailure, 
       outcome === "failed" && kind.results?.kindsOfFinding?.(judgement, evidence).includes(sought.finding) === true
     );
   };
+  // A later event can take back neither a broken rule nor a lag that has passed its limit.
+  const isFinal = ({ kind }: NonNullable<typeof watched>) =>
+    (kind.results?.hasKnownFaults === true || kind.traits?.includes("limitsLag") === true) && !kind.dependsOnPace;
   for (let looks = 0; looks < 2; ) {
     await clock.sleep(GRACE_SLOTS * plan.consensus.slotMs, signal);
-    looks = watched?.kind.results?.hasKnownFaults && !watched.kind.dependsOnPace && isShown(watched) ? looks + 1 : 0;
+    looks = watched && isFinal(watched) && isShown(watched) ? looks + 1 : 0;
   }
   return sought.expectation;
 }

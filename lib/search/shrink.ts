@@ -250,7 +250,9 @@ export class Shrinker {
     };
     if (!(await failsOnce())) return false;
     this.#promising.add(change);
-    return await failsOnce();
+    const isFirst = this.#options.planner.resolve(this.#best).digest === this.#original.digest;
+    // The original may have failed only once too, so it needn't stay if there is no time for a second run.
+    return (await failsOnce()) || (isFirst && this.#options.signal.aborted);
   }
 }
 

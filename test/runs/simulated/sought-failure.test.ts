@@ -21,3 +21,13 @@ test("a shrinking run ends early once it shows the wanted failure, but not for a
   assert.ok(failuresOf(short.report, short).some(({ finding }) => finding === sought.finding));
   assert.ok(Number(short.events.at(-1)?.t) < 120_000, `it took ${short.events.at(-1)?.t} ms`);
 });
+
+test("a shrinking run ends once a node has been behind for too long, and not sooner", async () => {
+  const stalling = scenario("stalling")
+    .topologyWith((t) => t.validators(3).nodeConfigPatch(2, { misbehave: { kind: "stall", fromSlot: 3 } }))
+    .withRunDuration("4m")
+    .build();
+  const run = await simulate(stalling, { seed: "1", endsAt: { expectation: "keep-up", finding: "node behind" } });
+  assert.ok(failuresOf(run.report, run).some(({ finding }) => finding === "node behind"));
+  assert.ok(Number(run.events.at(-1)?.t) < 120_000, `it took ${run.events.at(-1)?.t} ms`);
+});

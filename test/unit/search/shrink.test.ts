@@ -211,6 +211,32 @@ test("on real nodes, shrinking combines the parallel changes that each kept the 
   );
 });
 
+test("a guess that has failed once stays, if the budget ends before its second run", async () => {
+  const written = scenario("slow")
+    .topologyWith((t) => t.networkFull().validators(6))
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.kill({ at: "30s", targets: "validator-1" }))
+    .withRunDuration("8m")
+    .build();
+  const late = { ...failure, trace: { bug: "late", role: "symptom", node: "validator-1", atMs: 60_000 } } as const;
+  const budget = new AbortController();
+  const trials: Trial[] = [{ ...FAILED, failures: [late] }];
+  const nodes: number[] = [];
+  await new Shrinker(written.document, {
+    failure: late,
+    isExact: false,
+    jobs: 1,
+    planner: plannerOf(written),
+    signal: budget.signal,
+    async run() {
+      if (trials.length === 0) budget.abort();
+      return trials.pop() ?? { ...PASSED, verdict: "interrupted" };
+    },
+    onSmaller: ({ topology }) => nodes.push(topology.validators),
+  }).reproduce();
+  assert.deepEqual(nodes, [3]);
+});
+
 test("a rare failure's faults are repeated several times in one run, but a node joins only once", () => {
   const likelier = ofWipe(1, () => undefined).likelier({ failed: 4, runs: 12 });
   assert.deepEqual(likelier && faultsOf(likelier).map(({ kind, atMs }) => `${kind} ${atMs / 1_000}`), [
