@@ -58,7 +58,7 @@ const MOST_UNKNOWN = 512;
 /** A mutated trial lasts at most this many times the median duration in the corpus. */
 const MOST_GROWTH = 2;
 
-/** A large change is reached by most kept trials, and must leave time for the themes. */
+/** At most this many corpus trials run first. A large change matches most of them, and the themes need time too. */
 const MOST_FIRST = 6;
 
 export class Guide {
@@ -117,7 +117,7 @@ export class Guide {
     return this.#corpus.content;
   }
 
-  /** Puts the kept trials first that have signals with these starts. Returns their number. */
+  /** Schedules first the corpus trials that have a signal with one of these prefixes. Returns their number. */
   beginWith(starts: readonly string[]): number {
     this.#first = this.#corpus.reaching(starts).slice(0, MOST_FIRST);
     return this.#first.length;

@@ -44,7 +44,7 @@ export class Corpus {
     return true;
   }
 
-  /** Returns the kept trials that have signals with these starts. Those with most come first. */
+  /** Returns the trials that have signals with these prefixes, those with the most matches first. */
   reaching(starts: readonly string[]): readonly KeptTrial[] {
     const reached = ({ signals }: KeptTrial) => signals.filter((one) => starts.some((start) => one.startsWith(start)));
     return this.#trials

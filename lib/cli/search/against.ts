@@ -1,4 +1,4 @@
-/** The command line's side of `explore --against`: its flags, its checks and its output. */
+/** Handles the flags, validation and output of `explore --against`. */
 
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-/** Rules for Blend: its members are those of the ledger, they find each other, and their requests take effect. */
+/** Rules for Blend: its members match the ledger, they connect to each other, and their requests take effect. */
 
 import { CodedError } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";

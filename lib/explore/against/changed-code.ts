@@ -25,7 +25,7 @@ export async function changedCode(
   return lcov && (await changedLines(lcov, oldSources({ builds, identities }), place));
 }
 
-/** Lets a search begin with the kept trials that have run the changed functions. */
+/** Makes a search start with the corpus trials that have executed the changed functions. */
 export async function beginWithChanges(compared: Comparison, search: Exploration, place: ToolPlace): Promise<void> {
   const { session } = search.options;
   const { lines } = session.workers;

@@ -5,7 +5,7 @@ import type { Trial } from "../../search/trial.ts";
 import type { Job } from "../protocol.ts";
 import { isFault, type Look, type Sign } from "./signs.ts";
 
-/** The nodes of a run have the new build, the old one, or both. */
+/** The builds in a run: only the new one, only the old one, or both. */
 export type Side = "new" | "old" | "mixed";
 
 /** A scenario, and its runs on each side. */

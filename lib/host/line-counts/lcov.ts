@@ -45,7 +45,9 @@ export function readLcov(text: string, build: string): Lcov {
   return { build, files };
 }
 
-/** Returns the functions that begin last at or before each of these lines. A generic function has several names. */
+/**
+ * Returns the names of the functions that contain these lines, judged by where each starts. A generic one has several.
+ */
 export function functionsAt(text: string, lines: ReadonlyMap<string, readonly number[]>): ReadonlySet<string> {
   const found = new Set<string>();
   for (const record of text.split(/^SF:/m)) {

@@ -21,7 +21,7 @@ interface Total {
   readonly build: Promise<string | null>;
 }
 
-/** The output of llvm-cov, and the counts of lines in it. */
+/** The output of llvm-cov, and the line counts parsed from it. */
 interface Exported {
   readonly text: string;
   readonly lcov: Lcov;
@@ -75,7 +75,7 @@ export class LineCounts {
     return { ...report, problems: [...this.#problems, ...report.problems] };
   }
 
-  /** Returns how the signals begin of each function that a build has changed. That build must have run once. */
+  /** Returns the signal prefix of each function that a build has changed. That build must have run once. */
   async changedFunctions(build: string, old: OldSources, place: ToolPlace): Promise<readonly string[]> {
     for (const [program, total] of this.#totals) {
       const exported = (await total.build) === build && (await this.#export(program, total, [], place));

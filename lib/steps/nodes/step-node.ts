@@ -23,7 +23,7 @@ export interface StartOptions {
   readonly downloadFrom?: StepNode | readonly StepNode[];
   /** Further arguments for its program. */
   readonly args?: readonly string[];
-  /** Merged into its configuration, after that of `nodeConfigPatch`. */
+  /** Merged into the node's configuration, after `nodeConfigPatch`. */
   readonly patch?: Readonly<Record<string, unknown>>;
   /** One of the programs that the scenario names. */
   readonly program?: string;

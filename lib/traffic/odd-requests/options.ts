@@ -3,7 +3,7 @@ import type { RouteSample } from "../../model/odd-requests.ts";
 import { positive } from "../../plan/bounds.ts";
 import { listOf, PLACE } from "../actions.ts";
 
-/** The oddity of a request that is sent unchanged. */
+/** The value of `oddity` for a request that is sent unchanged. */
 export const UNCHANGED = "as it is";
 
 /** One odd request, described as data. The run fills in the ids of its own chain. */

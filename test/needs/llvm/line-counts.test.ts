@@ -97,7 +97,7 @@ test("a search keeps the trials that reach new code, and adds to the earlier lin
   assert.equal(countIn(lcov, "each start"), 2);
 });
 
-test("the signals of a changed function are among those of the runs that called it", async (t) => {
+test("a changed function's coverage signals appear in the runs that called it", async (t) => {
   const [cwd, old] = [folderWithNode(t), scratch(t)];
   const lines = readFileSync(SOURCE, "utf8").split("\n");
   writeFileSync(join(old, "node.c"), lines.with(lineOf("claim begins"), "// older").join("\n"));

@@ -80,7 +80,7 @@ function guessed(written: WrittenPlan, wanted: Failure, nodeKind?: string) {
   return guesses(written.document, wanted, accept).map(([, document]) => document);
 }
 
-test("on real nodes, shrinking first tries only the blamed operation, in its simplest form and in a short run", () => {
+test("outside the simulation, shrinking first tries only the blamed operation, in its simplest form and in a short run", () => {
   const written = scenario("flaw")
     .topologyWith((t) => t.validators(4))
     .operationsWith((ops) =>
@@ -102,7 +102,7 @@ test("on real nodes, shrinking first tries only the blamed operation, in its sim
   assert.ok(Number(first?.durationMs) < 90_000, String(first?.durationMs));
 });
 
-test("on real nodes, shrinking a crash tries the actions that came just before it", () => {
+test("outside the simulation, shrinking a crash tries the actions that came just before it", () => {
   const trace = { bug: "", role: "crash", node: "validator-1", atMs: 68_000 } as const;
   const [, , third] = guessed(forty, { ...failure, expectation: "no-unexpected-exit", trace });
   const actions = third ? listIn(third) : [];
@@ -112,7 +112,7 @@ test("on real nodes, shrinking a crash tries the actions that came just before i
   );
 });
 
-test("on real nodes, shrinking a crash first tries one action of each type, ending with the most recently active", () => {
+test("outside the simulation, shrinking a crash first tries one action of each type, ending with the most recently active", () => {
   const trace = { bug: "", role: "crash", node: "validator-1", atMs: 68_000 } as const;
   const actions = { busy: actionsOf(forty.document).slice(11, 12) };
   const [first] = guessed(forty, { ...failure, expectation: "no-unexpected-exit", trace, actions });
@@ -124,7 +124,7 @@ test("on real nodes, shrinking a crash first tries one action of each type, endi
   assert.ok(Number(first?.durationMs) < 40_000, String(first?.durationMs));
 });
 
-test("on real nodes, shrinking tries the types of action that the failing node got, one after the other", () => {
+test("outside the simulation, shrinking tries the types of action that the failing node got, one after the other", () => {
   const trace = { bug: "", role: "crash", node: "validator-1", atMs: 68_000 } as const;
   const [, second] = guessed(forty, { ...failure, expectation: "no-unexpected-exit", trace });
   assert.deepEqual(second && listIn(second).map(({ kind, atMs }) => [kind, atMs]), [

@@ -64,7 +64,7 @@ test("builds that behave alike have no new findings, and work together in one ne
   assert.equal(outcome.runs.mixed, 4, "two runs try the ways, and every third trial is mixed");
 });
 
-test("a bug is undecided before its repeats, new after them, and fixed if the builds are swapped", async (t) => {
+test("a bug is undecided before it is repeated, new afterwards, and fixed if the builds are swapped", async (t) => {
   const compare = await comparing(t);
   const hurried = await compare(buggy("panic-in-task"), HEALTHY, { settles: false });
   assert.equal(hurried.verdict, "inconclusive");

@@ -78,7 +78,7 @@ test("without guidance, and in a shard, every trial is generated from scratch", 
   }
 });
 
-test("a search begins with the kept trials that have the wanted signals, unchanged", async (t) => {
+test("a search first reruns the corpus trials that have the wanted coverage signals, unchanged", async (t) => {
   const options = await optionsFor(t);
   const first = new Guide(options);
   for (const number of [1, 2, 4]) first.add(outcomeOf(number), number);
