@@ -158,7 +158,7 @@ export class FailureFile {
     return isTaken(pageOf(this.path)) ? pageOf(this.shown) : null;
   }
 
-  /** Returns the title and the severity of the finding, based on the experiments so far. */
+  /** Returns the title and the harm of the finding, based on the experiments so far. */
   describe(document: WrittenDocument, { symptoms, shrunk }: Pick<PageFacts, "symptoms" | "shrunk">) {
     const { finding, summary, trace } = { ...this.failure, ...shrunk?.shownBy };
     const failure = { ...this.failure, finding, summary, trace };

@@ -199,7 +199,7 @@ export class Findings {
     memory?.addFinding(relative(saved, path), bugOf(failure), isShrunk, alias);
   }
 
-  /** Returns the title and the severity of a finding. If an earlier search shrank it, the stored ones are used. */
+  /** Returns the title and the harm of a finding. If an earlier search shrank it, the stored ones are used. */
   summaryOf(group: Group): { readonly title: string; readonly harm: Harm } {
     const { memory, saved } = this.#options;
     const { file, document } = group;

@@ -48,14 +48,14 @@ interface Stored {
 }
 
 /**
- * The shares of later trials that mutate a corpus entry, aim at a coverage gap, and avoid triggers of known failures.
+ * The shares of later trials that vary a corpus entry, aim at a coverage gap, and avoid triggers of known failures.
  */
 const SHARES = { varying: 1 / 3, aiming: 1 / 3, avoiding: 3 / 4 };
-/** A search with a scenario file generates this many trials from scratch before it mutates any. */
+/** A search with a scenario file generates this many trials from scratch before it varies any. */
 const FIRST_DRAWS = { simulated: 32, real: 8 };
 /** A simulated trial is guided by the first half of the earlier trials, or by all but the last this many. */
 const MOST_UNKNOWN = 512;
-/** A mutated trial lasts at most this many times the median duration in the corpus. */
+/** A varied trial lasts at most this many times the median duration in the corpus. */
 const MOST_GROWTH = 2;
 
 /** At most this many corpus trials run first. A large change matches most of them, and the themes need time too. */
@@ -65,7 +65,7 @@ export class Guide {
   readonly mixes: Mixes | undefined;
   /** The kinds of operation that a search without a file can send. */
   readonly operations: Reach["operations"] = [];
-  /** The number of trials that mutated a corpus entry, that aimed at a coverage gap, and that avoided each trigger. */
+  /** The number of trials that varied a corpus entry, that aimed at a coverage gap, and that avoided each trigger. */
   readonly counts = { varied: 0, aimed: 0, avoided: new Map<string, number>() };
   readonly #options: GuideOptions;
   readonly #corpus: Corpus;
@@ -173,7 +173,7 @@ export class Guide {
     const { document, coverage } = run;
     this.#gaps?.close(reachedBy(coverage));
     this.#triggers.add(document, hasEndedEarly(trial));
-    // Keep only passed trials, because mutations of a failed one would fail again. Skip those on a temporary snapshot.
+    // Keep only passed trials, because variations of a failed one would fail again. Skip those on a temporary snapshot.
     if (verdict !== "passed" || document.snapshot !== this.#options.space.base.snapshot) return;
     if (this.#corpus.add({ document, themes: coverage.themes, signals })) this.#store();
   }

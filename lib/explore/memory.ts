@@ -110,7 +110,7 @@ export class Memory {
     });
   }
 
-  /** Stores the title, severity and symptoms from a finding's page. */
+  /** Stores the title, harm and symptoms from a finding's page. */
   describeFinding(name: string, facts: Omit<StoredFinding, "bug" | "knowsVariants" | "alias" | "unshrunk">): void {
     this.#file.change(({ findings }) => {
       const stored = findings[name];

@@ -1,4 +1,4 @@
-/** The fuzzing corpus: trials that reached new coverage, kept so that later trials can mutate them. */
+/** The fuzzing corpus: trials that reached new coverage, kept so that later trials can vary them. */
 import type { Random } from "../core/random.ts";
 import type { WrittenDocument } from "../plan/written.ts";
 
@@ -7,7 +7,7 @@ export interface KeptTrial {
   readonly themes: readonly string[];
   /** The coverage signals that this trial was the first to reach. */
   readonly signals: readonly string[];
-  /** The number of times that this trial was mutated. */
+  /** The number of times that this trial was varied. */
   varied: number;
 }
 
@@ -54,7 +54,7 @@ export class Corpus {
       .map(({ trial }) => trial);
   }
 
-  /** Picks a trial to mutate. A trial becomes less likely each time it is picked. */
+  /** Picks a trial to vary. A trial becomes less likely each time it is picked. */
   take(random: Random): KeptTrial | undefined {
     const all = this.#trials.reduce((sum, trial) => sum + promiseOf(trial), 0);
     // Once the weights sum to less than 1, sometimes pick nothing, so that a fresh trial is generated instead.

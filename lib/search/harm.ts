@@ -1,11 +1,11 @@
-/** Rates the severity of a finding, using only what the evidence shows. */
+/** Rates the harm of a finding, using only what the evidence shows. */
 
 import { isExpectationThat } from "../model/traits.ts";
 import type { Flaw } from "../traffic/operations/flaws.ts";
 import type { Need } from "./experiments.ts";
 import type { Failure } from "./failure.ts";
 
-/** The severity classes with their descriptions, worst first. */
+/** The kinds of harm with their descriptions, worst first. */
 export const HARMS = {
   money: "a stranger could make money",
   attack: "a stranger could stop nodes",
@@ -50,7 +50,7 @@ const FATAL_REQUEST = ["exit-on-request", "silent-after-request"];
 const STANDSTILL = ["chain-stalled", "chain-stood-still", "gap-too-long"];
 
 /**
- * Returns the worst severity among a finding's failures.
+ * Returns the worst harm among a finding's failures.
  * @param needs the parts that shrinking has shown to be necessary
  * @param hasFaults true if the scenario still has faults
  */

@@ -1,4 +1,4 @@
-/** Mutates the scenario of an earlier trial. Every mutation must give a valid plan. */
+/** Varies the scenario of an earlier trial. Every variation must give a valid plan. */
 import type { Random } from "../core/random.ts";
 import { kindOf } from "../faults/kinds.ts";
 import { hasSteps } from "../model/steps.ts";
@@ -119,7 +119,7 @@ const otherOrder: Change = function* (document, random) {
 const CHANGES = [moreOfOnePart, laterFaults, oneFaultLess, otherChoices, otherOrder];
 
 /**
- * Returns a scenario with a new seed and one mutation; undefined if no mutation gives a valid plan.
+ * Returns a scenario with a new seed and one variation; undefined if no variation gives a valid plan.
  * @param fits returns true for a scenario within the bounds of the search
  */
 export function varied(

@@ -71,7 +71,7 @@ test("the search aims at a coverage gap until a trial closes it, and gives up on
   assert.equal(Array.from({ length: 20 }, () => stuck.aim()).filter(Boolean).length, 4);
 });
 
-test("the corpus keeps only trials with new coverage, and picks a trial less often each time it is mutated", () => {
+test("the corpus keeps only trials with new coverage, and picks a trial less often each time it is varied", () => {
   const corpus = new Corpus();
   const add = (...signals: string[]) => corpus.add({ document: drawing, themes: [], signals });
   assert.deepEqual([add("a", "b"), add("b"), add("b", "c")], [true, false, true]);
@@ -93,7 +93,7 @@ test("a longer rerun repeats only the faults and actions that came just before t
   );
 });
 
-test("a mutated scenario has a new seed and a different schedule, and stays within the search's bounds", () => {
+test("a varied scenario has a new seed and a different schedule, and stays within the search's bounds", () => {
   const parent = having("restart", "pause");
   const all = ["1", "2", "3", "4", "5", "6"].map((seed) =>
     varied(

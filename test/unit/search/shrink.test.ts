@@ -93,7 +93,7 @@ test("a failure that always occurs is repeated only four times, however many wor
   assert.deepEqual(await measureRate(async () => PASSED, options), { failed: 0, runs: 20 });
 });
 
-test("on real nodes, shrinking tries the blamed node's last fault before it repeats the original scenario", async () => {
+test("outside the simulation, shrinking tries the blamed node's last fault before it repeats the original scenario", async () => {
   const written = scenario("three")
     .topologyWith((t) => t.networkFull().validators(6))
     .enableNodeControl()
@@ -201,7 +201,7 @@ function ofWipe(jobs: number, onSmaller: (document: WrittenDocument) => void) {
   });
 }
 
-test("on real nodes, shrinking combines the parallel changes that each kept the failure into one step", async () => {
+test("outside the simulation, shrinking combines the parallel changes that each kept the failure into one step", async () => {
   const steps: WrittenDocument[] = [];
   await ofWipe(12, (smaller) => steps.push(smaller)).shrink({ failed: 4, runs: 4 });
   const second = steps[1];

@@ -63,7 +63,7 @@ async function jobsOf(guide: Guide, lanes: number): Promise<TrialJob[]> {
   return jobs;
 }
 
-test("simulated trials mutate the corpus and avoid a trigger, in the same way with any number of workers", async (t) => {
+test("simulated trials vary the corpus and avoid a trigger, in the same way with any number of workers", async (t) => {
   const guide = new Guide(await optionsFor(t));
   const jobs = await jobsOf(guide, 1);
   assert.ok(jobs.some(({ type }) => type === "document"));
