@@ -8,14 +8,8 @@ import { blend, shortEpochs } from "./themes/settings.ts";
 import type { Theme } from "./themes/theme.ts";
 import { bursts, channels, largeMessages, nodeWallets, payments, wrongTransactions } from "./themes/traffic.ts";
 
-/** The themes of a trial in which a kind of operation can succeed. */
-const FOR_OPERATION: Readonly<Record<OperationKind, readonly Theme[]>> = {
-  payment: [payments],
-  split: [payments],
-  join: [payments],
-  chain: [payments],
-  rivals: [payments],
-  repeat: [payments],
+/** The themes of a trial in which a kind of operation can succeed. For the other kinds, that is `payments`. */
+const FOR_OPERATION: Readonly<Partial<Record<OperationKind, readonly Theme[]>>> = {
   message: [channels],
   configuration: [channels],
   deposit: [channels],
@@ -73,7 +67,7 @@ export class Gaps {
   constructor({ themes, operations, faults }: Reach, reached: readonly string[]) {
     const drawing = (kind: string) => themes.filter((theme) => theme.faults?.some((one) => one === kind)).slice(-1);
     const all: (readonly [string, readonly Theme[]])[] = [
-      ...operations.map((kind) => [`operation ${kind}`, FOR_OPERATION[kind]] as const),
+      ...operations.map((kind) => [`operation ${kind}`, FOR_OPERATION[kind] ?? [payments]] as const),
       ...Object.entries(FOR_RULE).map(([rule, needed]) => [`rule ${rule}`, needed] as const),
       ...faults.map((kind) => [`fault ${kind}`, drawing(kind)] as const),
     ];

@@ -5,6 +5,7 @@ import { MAX_BLOCK_BYTES } from "../../chain/ledger.ts";
 import { ledgerHash, messageId, noteId, txHash } from "../../chain/suite.ts";
 import type { Op, SignedTx } from "../../chain/types.ts";
 import { channelSigner, signTx, type Wallet } from "../../chain/wallet.ts";
+import { hexToBytes } from "../../core/bytes.ts";
 import { must } from "../../core/errors.ts";
 import type { Act, BuiltTx, ChainOperations } from "../../model/operations.ts";
 import type { Plan } from "../../model/plan.ts";
@@ -72,13 +73,19 @@ export function build(acts: readonly Act[], owners: ReadonlyMap<string, Wallet>)
     inputs: inputs.map(({ id }) => id),
     outputs: outputs.map(({ value, pk }) => ({ value: BigInt(value), pk })),
   };
-  const author = acts.find((act) => act.type === "message")?.signer ?? channelSigner();
+  const signers = acts.flatMap((act) => (act.type === "message" ? act.signer : []));
+  const [author = channelSigner()] = signers;
   const owner = owners.get(sender ?? inputs[0]?.pk ?? "")?.signer ?? author;
-  const body = signTx(acts.flatMap(opsOf), author, ledger, owner);
+  const signed = signTx(acts.flatMap(opsOf), author, ledger, owner);
+  const id = txHash(signed.tx);
+  const opProofs = signed.opProofs.map((proof, i) => {
+    const signer = signers[i] ?? author;
+    return signer === author ? proof : { ...proof, signature: signer.sign(hexToBytes(id)) };
+  });
   let hash: string | undefined;
   return {
-    id: txHash(body.tx),
-    body,
+    id,
+    body: { ...signed, opProofs },
     noteOf(_act, index) {
       const { value, pk } = must(outputs[index], `output ${index}`);
       return { id: noteId((hash ??= ledgerHash(ledger)), index, BigInt(value), pk), value, pk };

@@ -8,7 +8,7 @@ import { isWorkloadThat } from "../../model/traits.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
 import { REQUEST_WALLET, routeName } from "../../traffic/odd-requests/options.ts";
 import { FLAW_KINDS } from "../../traffic/operations/flaws.ts";
-import { KINDS, type OperationKind } from "../../traffic/operations/kinds.ts";
+import { KINDS, OPERATION_KINDS, type OperationKind } from "../../traffic/operations/kinds.ts";
 import { carried, OPERATION_WALLETS, OperationsOptionsSchema } from "../../traffic/operations/options.ts";
 import { withOwnWallets } from "../../traffic/own-wallets.ts";
 import { FEW, possible, Story } from "./story.ts";
@@ -71,12 +71,27 @@ function someOf(random: Random, kinds: readonly OperationKind[]): readonly Opera
   return random.int(0, 1) === 0 ? kinds : random.shuffle(kinds).slice(0, random.int(2, kinds.length));
 }
 
+/** The theme `payments` sends every other kind, so a new kind needs no theme of its own. */
+const OF_OTHER_THEMES: readonly OperationKind[] = [
+  "message",
+  "configuration",
+  "deposit",
+  "withdrawal",
+  "large-message",
+  "declaration",
+  "funded",
+  "claim",
+  "wrong",
+  "byte-burst",
+  "count-burst",
+];
+const PLAIN_KINDS = OPERATION_KINDS.filter((kind) => !OF_OTHER_THEMES.includes(kind));
+
 export const payments: Theme = {
   name: "payments",
   about: "splits, joins, chains of payments, rivals for one note, and transactions that are sent twice",
   lacks: lacking(),
-  add: (document, draw) =>
-    withKinds(document, draw, someOf(draw.random, ["payment", "split", "join", "chain", "rivals", "repeat"])),
+  add: (document, draw) => withKinds(document, draw, someOf(draw.random, PLAIN_KINDS)),
 };
 
 export const rivalsAcrossCuts: Theme = {

@@ -7,6 +7,8 @@ import { minority, scenario } from "../../../lib/index.ts";
 import type { RunEvent } from "../../../lib/model/events.ts";
 import type { Json, Plan } from "../../../lib/model/plan.ts";
 import { LOGOS_KNOWN_FAULTS } from "../../../lib/nodes/logos/known-faults.ts";
+import type { KindOfOperation } from "../../../lib/traffic/operations/kind.ts";
+import { KINDS } from "../../../lib/traffic/operations/kinds.ts";
 import { type SimulatedRun, simulate } from "../../support/simulate.ts";
 
 function judged({ report }: SimulatedRun, kind: string) {
@@ -35,7 +37,8 @@ test("healthy nodes pass every kind and flaw through a partition, and nothing be
     .build();
   const run = await simulate(plan, { seed: "operations" });
   assert.equal(run.report.verdict, "passed", run.report.why);
-  assert.equal(judged(run, "operations").figures["kinds"], 9);
+  const steady = Object.values<KindOfOperation>(KINDS).filter(({ needs, isBurst }) => needs === null && !isBurst);
+  assert.equal(judged(run, "operations").figures["kinds"], steady.length);
   const flaws = run.events.flatMap((event) => (event.type === "operation.made" && event.flaw) || []);
   assert.equal(new Set(flaws).size, 11);
   const opened = must(

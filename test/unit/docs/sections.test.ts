@@ -8,6 +8,7 @@ import * as api from "../../../lib/index.ts";
 import { ChaosBuilder } from "../../../lib/scenario/chaos.ts";
 import { BUILT_IN_WORKLOADS } from "../../../lib/scenario/workloads.ts";
 import { DataAvailabilityOptionsSchema } from "../../../lib/traffic/data-availability/capacity.ts";
+import { OPERATION_KINDS } from "../../../lib/traffic/operations/kinds.ts";
 import { LimitOptionsSchema, TransactionsOptionsSchema } from "../../../lib/traffic/transactions/options.ts";
 import { defaultText } from "../../../scripts/generate/options.ts";
 
@@ -78,6 +79,16 @@ test("docs/reference/faults.md has a section with an example for every kind of f
       .build();
     assert.ok(written.document.workloads.some(({ kind }) => kind === "chaos"));
   }
+});
+
+test("docs/reference/workloads.md has a row for every kind of operation", () => {
+  const rows = (sections("reference/workloads.md", "##").get("operations") ?? "").split("\n");
+  const hasRow = (kind: string) =>
+    rows.some((row) => row.startsWith("| ") && row.split(" | ")[0]?.includes(`\`${kind}\``));
+  assert.deepEqual(
+    OPERATION_KINDS.filter((kind) => !hasRow(kind)),
+    [],
+  );
 });
 
 test("docs/reference/workloads.md lists every traffic option with its default", () => {
