@@ -131,6 +131,7 @@ export class FailureFile {
     const lender = original && lenderOf(original, realpathSync(folder));
     const source = scenarioSource(hide(document), hide(heading), hide(lender));
     writeFileAtomicallySync(this.path, source);
+    this.#session.workers.forget(this.shown);
     this.#written = { document, smallest, source };
     this.#first ??= document;
   }

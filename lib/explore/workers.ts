@@ -91,6 +91,11 @@ export class Workers implements AsyncDisposable {
     }
   }
 
+  /** Retires the workers that have loaded a file which has changed, because a process imports each file only once. */
+  forget(file: string): void {
+    for (const worker of this.#all) worker.isOutdated ||= worker.files.has(file);
+  }
+
   async #attempt(job: Job, signal: AbortSignal, keeps?: (trial: Trial) => boolean): Promise<Attempt> {
     const wanted = AbortSignal.any([signal, this.#closed.signal]);
     let worker: Worker;
@@ -99,6 +104,7 @@ export class Workers implements AsyncDisposable {
     } catch (thrown) {
       return { trial: wanted.aborted ? ENDED : errorTrial(errorText(thrown)), isSpent: false };
     }
+    if (job.type === "file") worker.files.add(job.file);
     const countsLines = this.lines?.isCounting;
     const reply = await worker.ask({ setting: this.#setting, job, out: this.#scratch.path, countsLines }, signal);
     try {
@@ -156,7 +162,8 @@ export class Workers implements AsyncDisposable {
   }
 
   #take(): Worker | null {
-    this.#idle = this.#idle.filter((worker) => this.#all.has(worker));
+    for (const worker of this.#idle) if (worker.isOutdated) worker.end();
+    this.#idle = this.#idle.filter((worker) => this.#all.has(worker) && !worker.isOutdated);
     // The worker that became idle last has the caches for its caller's next run.
     const idle = this.#idle.pop();
     if (idle) return idle;
@@ -184,6 +191,10 @@ function errorTrial(why: string): Trial {
 class Worker {
   readonly process: WorkerProcess;
   readonly ended: Promise<void>;
+  /** The scenario files that it has loaded. */
+  readonly files = new Set<string>();
+  /** True if one of those files has changed since. */
+  isOutdated = false;
   #onReply: (reply: Reply) => void = () => undefined;
   /** The reply to every request once the process has ended. */
   #last: Reply | undefined;

@@ -393,3 +393,14 @@ test("a saved bug is renamed after the node's error message only if an earlier v
   writeFileSync(join(saved, "coverage.json"), JSON.stringify(earlier));
   assert.deepEqual(bugs(), ["closed"]);
 });
+
+test("a scenario file that was written again runs in its new form, although a worker has loaded the old one", async (t) => {
+  const { session, setting, saved } = await openSearch(t, written);
+  const file = new FailureFile(join(saved, "a.scenario.ts"), failure("ledger"), setting, session);
+  const driveOfRun = async (durationMs: number) => {
+    file.write({ ...written.document, durationMs });
+    const trial = await session.workers.run({ type: "file", file: file.shown, round: 1 }, session.interrupted);
+    return trial.run?.document.durationMs;
+  };
+  assert.deepEqual([await driveOfRun(20_000), await driveOfRun(30_000)], [20_000, 30_000]);
+});
