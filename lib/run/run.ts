@@ -97,7 +97,7 @@ export interface RunOptions
   /** The run ends as soon as it has shown this failure. */
   readonly endsAt?: SoughtFailure | undefined;
   /** An extra observer that watches the nodes like an expectation, but judges nothing. */
-  readonly onlooker?: Omit<Expectation, "judge"> | undefined;
+  readonly observer?: Omit<Expectation, "judge"> | undefined;
   /** Replaces the stages before the teardown. By default they all run, up to the judgement. */
   readonly act?: ((run: Run) => Promise<Conducted>) | undefined;
 }

@@ -48,7 +48,7 @@ export function openWindow(
   const driveEnds = clock.now() + driveMs;
   const context = (piece: string, signal: AbortSignal) => contextFor(run, network, driveEnds, piece, signal);
   const expectations = makeExpectations(plan, registry, customs);
-  const observers = [...expectations.map(({ expectation }) => expectation), ...(run.onlooker ? [run.onlooker] : [])];
+  const observers = [...expectations.map(({ expectation }) => expectation), ...(run.observer ? [run.observer] : [])];
   teardown.background("the observers", async (over) => {
     const signal = AbortSignal.any([over, run.signal]);
     await Promise.all(observers.map((observer) => observe(observer, context(observer.name, signal))));

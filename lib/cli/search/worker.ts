@@ -4,8 +4,8 @@ import { rm } from "node:fs/promises";
 import { createInterface } from "node:readline";
 import type { ErrorCode } from "../../core/error-codes.ts";
 import { CodedError, errorText, must } from "../../core/errors.ts";
+import { ComparisonObserver } from "../../explore/against/observer.ts";
 import { OLD_NAME } from "../../explore/against/old-build.ts";
-import { Onlooker } from "../../explore/against/onlooker.ts";
 import { setCountsAside } from "../../explore/lines.ts";
 import { asLine, CANCEL, END, type Job, REPLY_MARK, type Reply, type Request } from "../../explore/protocol.ts";
 import { dropIdleState, loggedSignals, testedBuild, tracedFailures } from "../../explore/remains.ts";
@@ -126,7 +126,7 @@ async function runJob(
   const { resolved, loaded, command, themes, refused = [] } = prepared;
   const { plan, customs, forecast } = resolved;
   const events: RunEvent[] = [];
-  const onlooker = isCompared ? new Onlooker() : undefined;
+  const observer = isCompared ? new ComparisonObserver() : undefined;
   const started = await startRun({
     parts,
     resolved,
@@ -135,7 +135,7 @@ async function runJob(
     command,
     keep: "never",
     isUnwatched: true,
-    onlooker,
+    observer,
     wantsCounts: (program) => countsLines && !(isCompared && program === OLD_NAME),
     snapshotTo: job.type === "draw" ? job.snapshotTo : undefined,
     endsAt: job.type === "document" ? job.endsAt : undefined,
@@ -173,7 +173,7 @@ async function runJob(
     },
     naturalConflict: forecast.naturalConflict,
     build: testedBuild(report, events),
-    observed: onlooker?.observed(plan, report, events),
+    observed: observer?.observed(plan, report, events),
     folder: isEvidence ? started.folder : null,
   };
   const signals = isTrial ? [...stateSignals(run.coverage, events), ...loggedSignals(started.folder)] : [];

@@ -18,10 +18,18 @@ import type { Findings } from "../findings.ts";
 import { type SavedRun, savedRun } from "../saved-scenarios.ts";
 import { asError } from "../shrinking.ts";
 import type { Pair } from "./figures.ts";
+import { Experiment, Hypothesis, type Side } from "./hypothesis.ts";
+import {
+  findingNamed,
+  hasManyCauses,
+  isAccepted,
+  nameOf,
+  type Observation,
+  RunSummary,
+  Shown,
+} from "./observations.ts";
 import { OldBuilds } from "./old-builds.ts";
-import { Experiment, Question, type Side } from "./question.ts";
 import { type Builds, Scenarios } from "./scenarios.ts";
-import { findingNamed, hasManyCauses, isAccepted, Look, nameOf, Shown, type Sign } from "./signs.ts";
 import { Together, WAYS } from "./together.ts";
 
 type Options = Omit<ExploreOptions, "companion">;
@@ -47,7 +55,7 @@ const LAST_SHARE = 0.25;
 export class Comparison implements Companion {
   readonly builds: Builds;
   readonly knownFaults: readonly KnownFault[];
-  /** The signs that each build has shown in any scenario. The old build's signs include those of earlier searches. */
+  /** What each build has shown in any scenario. For the old build, that includes earlier searches. */
   readonly shown: Record<Side, Shown> = { new: new Shown(), old: new Shown(), mixed: new Shown() };
   readonly identities: Partial<Record<Side, Observed["build"]>> = {};
   readonly pairs: Pair[] = [];
@@ -59,7 +67,7 @@ export class Comparison implements Companion {
   readonly #scenarios: Scenarios;
   readonly #calm: Experiment;
   readonly #memory: OldBuilds;
-  readonly #questions = new Map<string, Question>();
+  readonly #hypotheses = new Map<string, Hypothesis>();
   readonly #underWay = new Set<Promise<unknown>>();
   #extras: Task[] = [];
   #trials = 0;
@@ -124,7 +132,7 @@ export class Comparison implements Companion {
     const options = this.#options;
     // Add the bugs of the first, fault-free runs only now, when it is known whether a saved file already covers them.
     this.#findings = findings;
-    for (const { trial } of this.#calm.looks.new) if (findings.isNew(trial)) findings.add(trial, CALM_TRIAL);
+    for (const { trial } of this.#calm.summaries.new) if (findings.isNew(trial)) findings.add(trial, CALM_TRIAL);
     for (const { path, trial, bugs } of runs) {
       const file = options.session.shown(path);
       const experiment = new Experiment(
@@ -132,9 +140,9 @@ export class Comparison implements Companion {
         undefined,
         (ran) => savedRun(path, ran, options).trial,
       );
-      const look = this.#record(experiment, "new", trial);
+      const summary = this.#record(experiment, "new", trial);
       // If the saved file no longer shows its bug, run it on the old build to confirm that the new build fixed it.
-      if (bugs.some((bug) => !look.shown.has(findingNamed(bug))))
+      if (bugs.some((bug) => !summary.shown.has(findingNamed(bug))))
         this.#extras.push({ experiment, side: "old", rank: RANK.difference });
     }
   }
@@ -143,8 +151,8 @@ export class Comparison implements Companion {
     if (trial.run) {
       const { document } = trial.run;
       const experiment = this.#scenarios.alone(document, number);
-      const look = this.#record(experiment, "new", trial);
-      const isWanted = this.pairs.length < WANTED_PAIRS && look.wasJudged && !look.hasEndedEarly;
+      const summary = this.#record(experiment, "new", trial);
+      const isWanted = this.pairs.length < WANTED_PAIRS && summary.wasJudged && !summary.hasEndedEarly;
       const mixed = ++this.#trials % MIXED_EVERY === 0 && this.#mixedFormOf(trial.run);
       if (mixed) this.#extras.push({ experiment: mixed, side: "mixed", rank: RANK.difference });
       if (isWanted) this.#extras.push({ experiment, side: "old", rank: RANK.extra });
@@ -172,18 +180,18 @@ export class Comparison implements Companion {
 
   get #hasFound(): boolean {
     if (!this.#options.untilFailure) return false;
-    const { questions } = this;
-    const accepted = questions.filter(({ sign }) => isAccepted(nameOf(sign), this.#accept));
+    const { hypotheses } = this;
+    const accepted = hypotheses.filter(({ observation }) => isAccepted(nameOf(observation), this.#accept));
     // Ignore the other failures of a run with an accepted failure, because they may be its symptoms.
-    const follows = ({ sign, first }: Question) =>
-      sign.failure && accepted.some((one) => one.sign.failure && one.first === first);
-    return questions.some((one) => one.isNew && !accepted.includes(one) && !follows(one));
+    const follows = ({ observation, first }: Hypothesis) =>
+      observation.failure && accepted.some((one) => one.observation.failure && one.first === first);
+    return hypotheses.some((one) => one.isNew && !accepted.includes(one) && !follows(one));
   }
 
   isOld(bug: string): boolean {
-    const sign = findingNamed(bug);
-    const question = this.#questions.get(keyOf("new", sign));
-    return question ? this.#isShared(question) : this.shown.old.has(sign);
+    const observation = findingNamed(bug);
+    const hypothesis = this.#hypotheses.get(keyOf("new", observation));
+    return hypothesis ? this.#isShared(hypothesis) : this.shown.old.has(observation);
   }
 
   /** Makes runs to decide which findings are new, until the budget ends. */
@@ -192,7 +200,7 @@ export class Comparison implements Companion {
     const leftMs = budgetMs - 1_000 * session.seconds;
     if (leftMs <= 0) return;
     const signal = session.within(leftMs);
-    const open = () => this.questions.filter((one) => one.isDecisive && !one.isConfirmed).length;
+    const open = () => this.hypotheses.filter((one) => one.isDecisive && !one.isConfirmed).length;
     session.status = () => `comparing the builds: ${counted(open(), "finding")} undecided`;
     await inParallel(jobs, async () => {
       while (!signal.aborted && !this.#hasFound) {
@@ -210,34 +218,35 @@ export class Comparison implements Companion {
     return mustShare ? RANK.stubborn : RANK.extra;
   }
 
-  /** The questions about signs that both builds have shown. */
-  get shared(): readonly Question[] {
-    return [...this.#questions.values()].filter((one) => one.side === "new" && this.#isShared(one));
+  /** The refuted hypotheses: both builds have shown their observations. */
+  get shared(): readonly Hypothesis[] {
+    return [...this.#hypotheses.values()].filter((one) => one.side === "new" && this.#isShared(one));
   }
 
-  #isShared({ sign, control, experiment }: Question): boolean {
-    if (experiment.looks[control].some(({ shown }) => shown.has(sign))) return true;
-    return this.shown[control].has(sign) && !(control === "old" && hasManyCauses(sign));
+  #isShared({ observation, control, experiment }: Hypothesis): boolean {
+    if (experiment.summaries[control].some(({ shown }) => shown.has(observation))) return true;
+    return this.shown[control].has(observation) && !(control === "old" && hasManyCauses(observation));
   }
 
-  /** Returns true if a sign results from an incompatibility between the builds, which is reported only once. */
-  #followsBreak({ side, experiment, first }: Question): boolean {
+  /** Returns true if an observation results from an incompatibility between the builds, which is reported only once. */
+  #followsBreak({ side, experiment, first }: Hypothesis): boolean {
     return side === "mixed" && this.together?.speaksFor(experiment, first) === true;
   }
 
   /**
-   * The questions about signs that only one side has shown. A mixed network's sign is omitted if the new build has it
-   * too.
+   * The hypotheses about observations that only one side has shown. An observation from a mixed network is omitted if
+   * the new build alone shows it too.
    */
-  get questions(): readonly Question[] {
-    const isAlone = (one: Question) => !this.#isShared(one) && (one.side !== "mixed" || !this.shown.new.has(one.sign));
-    return [...this.#questions.values()].filter((one) => isAlone(one) && !one.isNoise && !this.#followsBreak(one));
+  get hypotheses(): readonly Hypothesis[] {
+    const isAlone = (one: Hypothesis) =>
+      !this.#isShared(one) && (one.side !== "mixed" || !this.shown.new.has(one.observation));
+    return [...this.#hypotheses.values()].filter((one) => isAlone(one) && !one.isNoise && !this.#followsBreak(one));
   }
 
   #next(lastRank: number = RANK.spare): Task | undefined {
-    const asked = this.questions.flatMap((question): Task[] => {
-      const side = question.wanted;
-      return side ? [{ experiment: question.experiment, side, rank: rankOf(question) }] : [];
+    const testing = this.hypotheses.flatMap((hypothesis): Task[] => {
+      const side = hypothesis.wanted;
+      return side ? [{ experiment: hypothesis.experiment, side, rank: rankOf(hypothesis) }] : [];
     });
     const mixing = WAYS.flatMap((way): Task[] => {
       const standing = this.together?.standingOf(way);
@@ -246,10 +255,10 @@ export class Comparison implements Companion {
     });
     const isUseful = ({ rank }: Task) => rank !== RANK.extra || this.pairs.length < WANTED_PAIRS;
     this.#extras = this.#extras.filter((task) => task.experiment.begun(task.side) === 0 && isUseful(task));
-    // Lower the priority of a rarely repeating sign with each run, so that it doesn't starve the others.
+    // Lower the priority of a rarely repeating observation with each run, so that it doesn't starve the others.
     const order = ({ rank, experiment, side }: Task) =>
       rank + (rank === RANK.stubborn ? experiment.begun(side) / 2 : 0);
-    const tasks = [...asked, ...mixing, ...this.#extras].filter(({ rank }) => rank <= lastRank);
+    const tasks = [...testing, ...mixing, ...this.#extras].filter(({ rank }) => rank <= lastRank);
     return tasks.sort((a, b) => order(a) - order(b))[0];
   }
 
@@ -277,8 +286,9 @@ export class Comparison implements Companion {
   #keeps(experiment: Experiment, side: Side): (trial: Trial) => boolean {
     return (trial) => {
       if (side === "new") return experiment.number !== undefined && this.#findings?.isNew(trial) === true;
-      const isUnseen = (sign: Sign) => sign.failure && !Object.values(this.shown).some((shown) => shown.has(sign));
-      return side === "mixed" && new Look(trial, false).signs.some(isUnseen);
+      const isUnseen = (observation: Observation) =>
+        observation.failure && !Object.values(this.shown).some((shown) => shown.has(observation));
+      return side === "mixed" && new RunSummary(trial, false).observations.some(isUnseen);
     };
   }
 
@@ -295,54 +305,57 @@ export class Comparison implements Companion {
     this.#record(experiment, side, trial);
   }
 
-  #record(experiment: Experiment, side: Side, trial: Trial): Look {
-    const look = new Look(trial, experiment === this.#calm);
-    const index = experiment.looks[side].push(look) - 1;
-    const [old, mine] = [experiment.looks.old[index], experiment.looks.new[index]].map(figuresOf);
+  #record(experiment: Experiment, side: Side, trial: Trial): RunSummary {
+    const summary = new RunSummary(trial, experiment === this.#calm);
+    const index = experiment.summaries[side].push(summary) - 1;
+    const [old, mine] = [experiment.summaries.old[index], experiment.summaries.new[index]].map(figuresOf);
     if (side !== "mixed" && old && mine) this.pairs.push({ old, new: mine });
-    for (const sign of look.signs) this.shown[side].add(nameOf(sign), sign.value);
-    if (side === "old" && this.#digest) this.#memory.add(this.#digest, look);
-    for (const sign of look.signs) {
-      // Take values only from the new build: one question covers a change, and a mixed network answers with either
+    for (const observation of summary.observations) this.shown[side].add(nameOf(observation), observation.value);
+    if (side === "old" && this.#digest) this.#memory.add(this.#digest, summary);
+    for (const observation of summary.observations) {
+      // Take values only from the new build: one hypothesis covers a change, and a mixed network answers with either
       // build.
-      if (side !== "new" && sign.value !== "") continue;
+      if (side !== "new" && observation.value !== "") continue;
       // Skip the control run of a mixed scenario, because the new build never runs it for comparison.
-      if (side === "old" && experiment.looks.mixed.length > 0) continue;
-      const key = keyOf(side, sign);
-      const earlier = this.#questions.get(key);
+      if (side === "old" && experiment.summaries.mixed.length > 0) continue;
+      const key = keyOf(side, observation);
+      const earlier = this.#hypotheses.get(key);
       const isBetter =
         earlier && earlier.experiment !== experiment && (isFruitless(earlier) || this.#followsBreak(earlier));
-      const mayBeOld = () => this.#isListed(sign) || this.shown.old.has(sign);
-      if (!earlier || isBetter) this.#questions.set(key, new Question(sign, side, experiment, look, mayBeOld));
+      const mayBeOld = () => this.#isListed(observation) || this.shown.old.has(observation);
+      if (!earlier || isBetter)
+        this.#hypotheses.set(key, new Hypothesis(observation, side, experiment, summary, mayBeOld));
     }
-    return look;
+    return summary;
   }
 
-  #isListed({ topic, subject }: Sign): boolean {
+  #isListed({ topic, subject }: Observation): boolean {
     const fault = topic === "known fault" && this.knownFaults.find(({ id }) => id === subject);
     return !!fault && isConfirmedIn(fault, this.identities.old?.version ?? "");
   }
 }
 
-function keyOf(side: Side, sign: Sign): string {
-  return JSON.stringify([side, nameOf(sign), sign.value]);
+function keyOf(side: Side, observation: Observation): string {
+  return JSON.stringify([side, nameOf(observation), observation.value]);
 }
 
-function figuresOf(look: Look | undefined): Pair["old"] | undefined {
-  return look?.wasJudged && !look.hasEndedEarly ? look.trial.run?.observed?.figures : undefined;
+function figuresOf(summary: RunSummary | undefined): Pair["old"] | undefined {
+  return summary?.wasJudged && !summary.hasEndedEarly ? summary.trial.run?.observed?.figures : undefined;
 }
 
-/** Returns true if a question's scenario fails to reproduce its sign, so that another scenario should be tried. */
-function isFruitless(question: Question): boolean {
-  const { repeats, hits } = question.counts;
-  return hits === 0 && (repeats >= 2 || (question.wanted === null && question.experiment.looks.old.length >= 3));
+/** Returns true if no repeat of the scenario shows the observation, so that another scenario should be tried. */
+function isFruitless(hypothesis: Hypothesis): boolean {
+  const { repeats, hits } = hypothesis.counts;
+  return (
+    hits === 0 && (repeats >= 2 || (hypothesis.wanted === null && hypothesis.experiment.summaries.old.length >= 3))
+  );
 }
 
-function rankOf(question: Question): number {
-  const { isDecisive, isPromising, side, sign } = question;
+function rankOf(hypothesis: Hypothesis): number {
+  const { isDecisive, isPromising, side, observation } = hypothesis;
   if (isDecisive) return isPromising ? RANK.promising : RANK.stubborn;
   // Healthy nodes show usual errors and other leads now and then, so one sighting seldom means a difference.
-  const isTelling = side === "old" ? sign.failure !== undefined : sign.lead?.kind === "error";
-  const isLikely = sign.value !== "" || question.counts.hits > 0 || isTelling;
+  const isTelling = side === "old" ? observation.failure !== undefined : observation.lead?.kind === "error";
+  const isLikely = observation.value !== "" || hypothesis.counts.hits > 0 || isTelling;
   return isPromising && isLikely ? RANK.difference : RANK.spare;
 }

@@ -7,14 +7,14 @@ import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
 import { attempt, jsonOrNull } from "../../host/files/attempt.ts";
 import { writeError } from "../../host/files/disk-errors.ts";
 import { replaceable } from "../../host/files/own-files.ts";
-import { type Look, nameOf, Shown } from "./signs.ts";
+import { nameOf, type RunSummary, Shown } from "./observations.ts";
 
 export const OLD_BUILDS_FILE = "old-builds.json";
 const MOST_BUILDS = 4;
 
 const schema = v.object({
   "nomos-run": v.literal("old builds 1"),
-  /** Maps each build's digest to its signs and their values. The most recently used build comes last. */
+  /** Maps each build's digest to its observations and their values. The most recently used build comes last. */
   builds: v.record(v.string(), v.record(v.string(), v.array(v.string()))),
 });
 
@@ -38,12 +38,14 @@ export class OldBuilds {
     return shown;
   }
 
-  /** Stores the signs of a run. It omits delays, which the machine may have caused, and values, which may be noise. */
-  add(digest: string, { signs }: Look): void {
+  /** Stores a run's observations, except delays (the machine may have caused them) and values (they may be noise). */
+  add(digest: string, { observations }: RunSummary): void {
     const shown = this.recall(digest);
-    const lasting = signs.filter(({ topic, failure }) => topic !== "value" && failure?.trace?.role !== "symptom");
-    if (lasting.every((sign) => shown.has(sign))) return;
-    for (const sign of lasting) shown.add(nameOf(sign), sign.value);
+    const lasting = observations.filter(
+      ({ topic, failure }) => topic !== "value" && failure?.trace?.role !== "symptom",
+    );
+    if (lasting.every((observation) => shown.has(observation))) return;
+    for (const observation of lasting) shown.add(nameOf(observation), observation.value);
     const others = Object.entries(this.#read()).filter(([other]) => other !== digest);
     const own = Object.fromEntries([...shown.values].map(([name, values]) => [name, [...values]]));
     const builds = Object.fromEntries([...others.slice(1 - MOST_BUILDS), [digest, own]]);

@@ -9,8 +9,8 @@ import { FIELD_SEPARATOR } from "./answers.ts";
 import { type ChangedCode, ChangedCodeSchema, joinChangedCode } from "./changed-code.ts";
 import type { Comparison } from "./comparison.ts";
 import { compareFigures } from "./figures.ts";
-import type { Question } from "./question.ts";
-import { findingNamed, hasManyCauses, isAccepted, isFault, nameOf } from "./signs.ts";
+import type { Hypothesis } from "./hypothesis.ts";
+import { findingNamed, hasManyCauses, isAccepted, isFault, nameOf } from "./observations.ts";
 import { WAYS, type Way } from "./together.ts";
 
 /**
@@ -32,7 +32,7 @@ const EntrySchema = v.object({
   evidence: v.optional(v.string()),
   /** The path of the finding's page or run folder. */
   path: v.optional(v.string()),
-  /** Set if `in both` is only presumed from known faults or a sign with many causes. Other shards can overrule it. */
+  /** Set if `in both` rests only on known faults or an observation with many causes. Other shards can overrule it. */
   isWeak: v.optional(v.boolean()),
   /** Set if an attacker could exploit the bug, or if that isn't ruled out yet. */
   isPrivate: v.optional(v.boolean()),
@@ -74,17 +74,17 @@ interface Surroundings {
 }
 
 export function outcomeOf(comparison: Comparison, search: ExploreResult, given: Surroundings): Outcome {
-  const { questions, shared, together, identities, pairs, runs } = comparison;
+  const { hypotheses, shared, together, identities, pairs, runs } = comparison;
   const { against, accept, assumptions, shown } = given;
-  const entryOf = (question: Question, state: State) => describe(question, state, comparison, search, given);
+  const entryOf = (hypothesis: Hypothesis, state: State) => describe(hypothesis, state, comparison, search, given);
   const standings = WAYS.map((name) => ({ name, standing: together?.standingOf(name) }));
   const isDoubted = (way: Way) =>
-    questions.some((one) => together?.wayOf(one.experiment) === way && (one.isNew || one.isDecisive));
+    hypotheses.some((one) => together?.wayOf(one.experiment) === way && (one.isNew || one.isDecisive));
   const entries = [
-    ...shared.filter(({ sign }) => isFault(sign)).map((one) => entryOf(one, "in both")),
-    ...questions.flatMap((one) => {
+    ...shared.filter(({ observation }) => isFault(observation)).map((one) => entryOf(one, "in both")),
+    ...hypotheses.flatMap((one) => {
       const state = stateOf(one);
-      return state && !isSymptom(one, questions, search) ? entryOf(one, state) : [];
+      return state && !isSymptom(one, hypotheses, search) ? entryOf(one, state) : [];
     }),
     ...standings.flatMap(({ name, standing }): Entry[] => {
       if (standing?.is === "open")
@@ -111,7 +111,7 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
     pairs: [...pairs],
     together: standings.flatMap(({ name, standing }) => (standing?.is === "working" && !isDoubted(name) ? name : [])),
     runs,
-    uncompared: questions.filter((one) => !isFault(one.sign) && one.side === "new" && !stateOf(one)).length,
+    uncompared: hypotheses.filter((one) => !isFault(one.observation) && one.side === "new" && !stateOf(one)).length,
     changed: given.changed,
     trouble: given.isInterrupted
       ? { verdict: "interrupted", why: "the search was interrupted" }
@@ -124,40 +124,48 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
   };
 }
 
-/** Returns the state to report for a question; null if it isn't worth reporting. */
-function stateOf({ side, sign, isNew, isDecisive, isConfirmed, isPresumedOld, counts }: Question): State | null {
+/** Returns the state to report for a hypothesis; null if it isn't worth reporting. */
+function stateOf({
+  side,
+  observation,
+  isNew,
+  isDecisive,
+  isConfirmed,
+  isPresumedOld,
+  counts,
+}: Hypothesis): State | null {
   if (isNew) return "new";
   if (isDecisive) return "undecided";
   if (isPresumedOld) return "in both";
-  if (sign.lead && side !== "old") return "open lead";
-  if (isConfirmed) return side === "old" && isFault(sign) ? "fixed" : "differs";
+  if (observation.lead && side !== "old") return "open lead";
+  if (isConfirmed) return side === "old" && isFault(observation) ? "fixed" : "differs";
   return counts.controls > 0 && counts.hits > 0 && counts.hits === counts.repeats ? "unconfirmed" : null;
 }
 
-function findingOf({ sign }: Question, { failures }: ExploreResult) {
-  return sign.failure && failures.find(({ bug }) => findingNamed(bug).subject === sign.subject);
+function findingOf({ observation }: Hypothesis, { failures }: ExploreResult) {
+  return observation.failure && failures.find(({ bug }) => findingNamed(bug).subject === observation.subject);
 }
 
 /** Returns true if this failure is a symptom on the page of a new finding, so that it needs no entry of its own. */
-function isSymptom(question: Question, all: readonly Question[], search: ExploreResult): boolean {
-  const isLead = (other: Question) => other.isNew && other.first === question.first && findingOf(other, search);
-  return question.sign.failure !== undefined && !findingOf(question, search) && all.some(isLead);
+function isSymptom(hypothesis: Hypothesis, all: readonly Hypothesis[], search: ExploreResult): boolean {
+  const isLead = (other: Hypothesis) => other.isNew && other.first === hypothesis.first && findingOf(other, search);
+  return hypothesis.observation.failure !== undefined && !findingOf(hypothesis, search) && all.some(isLead);
 }
 
 function describe(
-  question: Question,
+  hypothesis: Hypothesis,
   state: State,
   comparison: Comparison,
   search: ExploreResult,
   { shown }: Surroundings,
 ): Entry {
-  const { sign, side, control, first, experiment } = question;
-  const { topic, subject, value, failure } = sign;
-  const { hits, repeats, controls } = question.counts;
-  const finding = findingOf(question, search);
+  const { observation, side, control, first, experiment } = hypothesis;
+  const { topic, subject, value, failure } = observation;
+  const { hits, repeats, controls } = hypothesis.counts;
+  const finding = findingOf(hypothesis, search);
   const folder = side === "mixed" ? first.trial.run?.folder : null;
   const where = side === "new" ? "" : side === "old" ? " of the old build" : " with both builds";
-  const blind = controls === 0 && experiment.looks[control].at(-1)?.trial.why;
+  const blind = controls === 0 && experiment.summaries[control].at(-1)?.trial.why;
   const own = repeats === 0 ? "seen once" : `in ${hits} of ${counted(repeats, "repeat")}`;
   const other = blind
     ? `the ${control} build couldn't be asked: ${wholeWords(blind, REASON_CHARACTERS)}`
@@ -166,32 +174,34 @@ function describe(
       : `in 0 of ${counted(controls, "run")} of the ${control} build`;
   const evidence = `${own}${where}, and ${other}`;
   const known = topic === "known fault" ? comparison.knownFaults.find(({ id }) => id === subject)?.title : undefined;
-  const logged = topic === "error" ? `only in the logs${where || " of the new build"}` : sign.lead?.text;
-  const change = value === "" || state === "in both" ? value : changeOf(question, comparison.shown.old.of(sign));
+  const logged = topic === "error" ? `only in the logs${where || " of the new build"}` : observation.lead?.text;
+  const change =
+    value === "" || state === "in both" ? value : changeOf(hypothesis, comparison.shown.old.of(observation));
   return {
     state,
-    name: nameOf(sign),
+    name: nameOf(observation),
     what: change || (known ?? (state === "in both" ? undefined : (logged ?? failure?.summary))),
     evidence: state === "in both" ? undefined : evidence,
     path: finding?.page ?? finding?.file ?? (folder ? shown(folder) : undefined),
-    isWeak: (state === "in both" && (hasManyCauses(sign) || !comparison.shared.includes(question))) || undefined,
-    isPrivate: mayBeAttack(question, search) || undefined,
+    isWeak:
+      (state === "in both" && (hasManyCauses(observation) || !comparison.shared.includes(hypothesis))) || undefined,
+    isPrivate: mayBeAttack(hypothesis, search) || undefined,
   };
 }
 
 /**
  * Returns true if an attacker might trigger a failure. That is assumed for a crash or standstill until it is shrunk.
  */
-function mayBeAttack(question: Question, search: ExploreResult): boolean {
-  const { failure } = question.sign;
+function mayBeAttack(hypothesis: Hypothesis, search: ExploreResult): boolean {
+  const { failure } = hypothesis.observation;
   if (!failure) return false;
-  const finding = findingOf(question, search);
+  const finding = findingOf(hypothesis, search);
   if (finding?.shrunk?.end === "smallest") return isPrivate(finding.harm);
   const harms = [harmOf([failure], [], true), ...(finding ? [finding.harm] : [])];
   return harms.some((harm) => isPrivate(harm) || harm === "crash" || harm === "standstill");
 }
 
-function changeOf({ sign: { topic, value } }: Question, seen: readonly string[]): string {
+function changeOf({ observation: { topic, value } }: Hypothesis, seen: readonly string[]): string {
   const old = seen.filter((one) => one !== value);
   if (old.length === 0) return value;
   const [mine, theirs] = [value.split(FIELD_SEPARATOR), old.flatMap((one) => one.split(FIELD_SEPARATOR))];

@@ -16,7 +16,7 @@ import { type Planner, resolvedIfValid } from "../../search/planner.ts";
 import { TRANSFER_WALLETS } from "../../search/themes/basic.ts";
 import { withDrive, withWallets, withWorkload } from "../../search/themes/theme.ts";
 import type { Job } from "../protocol.ts";
-import { Experiment } from "./question.ts";
+import { Experiment } from "./hypothesis.ts";
 
 /** The two builds, as named programs. */
 export type Builds = Readonly<Record<"old" | "new", WrittenProgram>>;

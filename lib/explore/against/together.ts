@@ -3,9 +3,9 @@
 import { compatibility } from "../../expectations/compatibility.ts";
 import { isExpectationThat } from "../../model/traits.ts";
 import { failedToStart } from "../../search/start-failure.ts";
-import type { Experiment, Side } from "./question.ts";
+import type { Experiment, Side } from "./hypothesis.ts";
+import type { Observation, RunSummary } from "./observations.ts";
 import type { Scenarios } from "./scenarios.ts";
-import type { Look, Sign } from "./signs.ts";
 
 export const WAYS = ["mixed network", "upgrade", "rollback"] as const;
 export type Way = (typeof WAYS)[number];
@@ -29,7 +29,7 @@ const MOST_RUNS = 4;
 const MOST_CONTROLS = 2;
 
 /** Returns the evidence that a run's builds are incompatible, if any. Each build is known to start on its own. */
-export function breakIn({ trial }: Look): string | undefined {
+export function breakIn({ trial }: RunSummary): string | undefined {
   const { failures, run, why } = trial;
   const failure =
     failures.find(({ expectation }) => expectation === compatibility.kind) ??
@@ -39,14 +39,14 @@ export function breakIn({ trial }: Look): string | undefined {
 }
 
 /** Returns true if the old build alone has failed in a way that can explain the failure of the mixed run. */
-function failsAlike(control: Look, broken: Look): boolean {
-  const isCause = ({ failure }: Sign) => control.hasEndedEarly || failure?.trace?.role === "crash";
-  return !!breakIn(control) || control.signs.some((one) => one.failure && isCause(one) && broken.shown.has(one));
+function failsAlike(control: RunSummary, broken: RunSummary): boolean {
+  const isCause = ({ failure }: Observation) => control.hasEndedEarly || failure?.trace?.role === "crash";
+  return !!breakIn(control) || control.observations.some((one) => one.failure && isCause(one) && broken.shown.has(one));
 }
 
 /** Judges a repeated failure of a mixed scenario. It is an incompatibility only if the old build alone gets through. */
-function afterControls(experiment: Experiment, broken: Look, evidence: string): Standing {
-  const controls = experiment.looks.old;
+function afterControls(experiment: Experiment, broken: RunSummary, evidence: string): Standing {
+  const controls = experiment.summaries.old;
   if (controls.some((control) => failsAlike(control, broken)))
     return { is: "open", why: "the old build alone fails in this scenario too", next: null };
   if (controls.some((control) => control.wasJudged && !control.hasEndedEarly))
@@ -72,11 +72,13 @@ export class Together {
   }
 
   /** Returns true if this run's failure is already reported as an incompatibility. A single failure isn't. */
-  speaksFor(experiment: Experiment, look: Look): boolean {
+  speaksFor(experiment: Experiment, summary: RunSummary): boolean {
     const way = this.wayOf(experiment);
-    if (!way || !breakIn(look)) return false;
+    if (!way || !breakIn(summary)) return false;
     const { is } = this.standingOf(way);
-    return is === "needless" || (is !== "working" && experiment.looks.mixed.filter(breakIn).length >= BREAKING_RUNS);
+    return (
+      is === "needless" || (is !== "working" && experiment.summaries.mixed.filter(breakIn).length >= BREAKING_RUNS)
+    );
   }
 
   refuse(why: string): void {
@@ -90,7 +92,7 @@ export class Together {
     if (way === "mixed network") return own;
     // A rollback includes an upgrade, so the upgrade needs its own run only after a rollback has failed.
     const [upgrade, rollback] = [this.#ownStanding("upgrade"), this.#ownStanding("rollback")];
-    const isSuspect = this.#experiments.rollback?.looks.mixed.some(breakIn) ?? true;
+    const isSuspect = this.#experiments.rollback?.summaries.mixed.some(breakIn) ?? true;
     if (rollback.is === "working") return rollback;
     if (way === "upgrade") return isSuspect ? upgrade : rollback;
     if (upgrade.is === "broken") return { is: "needless" };
@@ -100,13 +102,18 @@ export class Together {
   #ownStanding(way: Way): Standing {
     const experiment = this.#experiments[way];
     if (!experiment) return { is: "open", why: "the checks refuse such a plan for these nodes", next: null };
-    const looks = experiment.looks.mixed;
-    const works = (look: Look) => look.trial.run?.coverage.sometimes[compatibility.kind] === true && !breakIn(look);
-    if (looks.some(works)) return { is: "working" };
-    const [first, ...more] = looks.filter(breakIn);
+    const summaries = experiment.summaries.mixed;
+    const works = (summary: RunSummary) =>
+      summary.trial.run?.coverage.sometimes[compatibility.kind] === true && !breakIn(summary);
+    if (summaries.some(works)) return { is: "working" };
+    const [first, ...more] = summaries.filter(breakIn);
     const evidence = first && breakIn(first);
     if (evidence && more.length + 1 >= BREAKING_RUNS) return afterControls(experiment, first, evidence);
-    const last = looks.at(-1)?.trial.why ?? "the budget ended before it was tried";
-    return { is: "open", why: evidence ?? last, next: looks.length < MOST_RUNS ? { experiment, side: "mixed" } : null };
+    const last = summaries.at(-1)?.trial.why ?? "the budget ended before it was tried";
+    return {
+      is: "open",
+      why: evidence ?? last,
+      next: summaries.length < MOST_RUNS ? { experiment, side: "mixed" } : null,
+    };
   }
 }

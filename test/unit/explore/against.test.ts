@@ -5,17 +5,17 @@ import test from "node:test";
 import { type Random, randomStream } from "../../../lib/core/random.ts";
 import { factsOfAnswer } from "../../../lib/explore/against/answers.ts";
 import { compareFigures } from "../../../lib/explore/against/figures.ts";
+import { Experiment, Hypothesis, type Side } from "../../../lib/explore/against/hypothesis.ts";
+import { findingNamed, RunSummary } from "../../../lib/explore/against/observations.ts";
 import { oldBuildNamed } from "../../../lib/explore/against/old-build.ts";
 import { comparedVerdict, type Entry, joinOutcomes, type Outcome } from "../../../lib/explore/against/outcome.ts";
-import { Experiment, Question, type Side } from "../../../lib/explore/against/question.ts";
-import { findingNamed, Look } from "../../../lib/explore/against/signs.ts";
 import { comparisonPage } from "../../../lib/explore/against/text.ts";
 import { Together, WAYS } from "../../../lib/explore/against/together.ts";
 import type { Trial } from "../../../lib/search/trial.ts";
 import { scratch } from "../../support/program.ts";
 
 /** Returns a run with these bugs. Only the fields that a comparison reads are set. */
-function runWith(bugs: readonly string[], coverage = {}, expectation = "ledger"): Look {
+function runWith(bugs: readonly string[], coverage = {}, expectation = "ledger"): RunSummary {
   const failures = bugs.map((bug) => ({
     expectation,
     finding: "",
@@ -23,27 +23,27 @@ function runWith(bugs: readonly string[], coverage = {}, expectation = "ledger")
     trace: { bug, role: "proof" },
   }));
   const run = { coverage: { isCut: false, undecided: [], sometimes: {}, ...coverage } };
-  return new Look(
+  return new RunSummary(
     { verdict: bugs.length > 0 ? "failed" : "passed", why: "", failures, run } as unknown as Trial,
     false,
   );
 }
 
-/** Makes the runs that a question needs, until it is decided or the old build shows the bug. */
-function asked(make: (side: Side) => Look): { isNew: boolean; runs: number } {
+/** Makes the runs that a hypothesis needs, until it is decided or the old build shows the bug. */
+function tested(make: (side: Side) => RunSummary): { isNew: boolean; runs: number } {
   const first = runWith(["bug"]);
-  const [sign] = first.signs;
-  assert.ok(sign);
+  const [observation] = first.observations;
+  assert.ok(observation);
   const experiment = new Experiment(() => assert.fail("no job is needed"));
-  const question = new Question(sign, "new", experiment, first);
+  const hypothesis = new Hypothesis(observation, "new", experiment, first);
   let runs = 0;
-  for (let side = question.wanted; side; side = question.wanted) {
-    const look = make(side);
-    experiment.looks[side].push(look);
+  for (let side = hypothesis.wanted; side; side = hypothesis.wanted) {
+    const summary = make(side);
+    experiment.summaries[side].push(summary);
     runs++;
-    if (side === "old" && look.shown.has(sign)) return { isNew: false, runs };
+    if (side === "old" && summary.shown.has(observation)) return { isNew: false, runs };
   }
-  return { isNew: question.isNew, runs };
+  return { isNew: hypothesis.isNew, runs };
 }
 
 const atRate = (random: Random, rate: number) => runWith(random.float() < rate ? ["bug"] : []);
@@ -52,24 +52,24 @@ const shareOf = (rounds: number, holds: () => boolean) => Array.from({ length: r
 test("a bug that is equally frequent in both builds is rarely called new, even when tested after every run", () => {
   const random = randomStream("equal builds");
   for (const rate of [0.2, 0.3, 0.5]) {
-    const share = shareOf(1_000, () => asked(() => atRate(random, rate)).isNew);
+    const share = shareOf(1_000, () => tested(() => atRate(random, rate)).isNew);
     assert.ok(share < 0.01, `${share} at the rate ${rate}`);
   }
 });
 
 test("confirming a bug that only the new build has takes eight runs, and more if it is rare", () => {
   assert.deepEqual(
-    asked((side) => runWith(side === "new" ? ["bug"] : [])),
+    tested((side) => runWith(side === "new" ? ["bug"] : [])),
     { isNew: true, runs: 8 },
   );
   const random = randomStream("rare bug");
-  assert.ok(shareOf(50, () => asked((side) => atRate(random, side === "new" ? 0.5 : 0)).isNew) > 0.9);
+  assert.ok(shareOf(50, () => tested((side) => atRate(random, side === "new" ? 0.5 : 0)).isNew) > 0.9);
 });
 
 test("a run of the old build that had no chance to show a bug doesn't count against the new one", () => {
   for (const blind of [runWith(["other"], { isCut: true }), runWith([], { undecided: ["ledger"] })]) {
     assert.deepEqual(
-      asked((side) => (side === "new" ? runWith(["bug"]) : blind)),
+      tested((side) => (side === "new" ? runWith(["bug"]) : blind)),
       { isNew: false, runs: 3 },
     );
   }
@@ -77,43 +77,43 @@ test("a run of the old build that had no chance to show a bug doesn't count agai
 
 test("a known fault is presumed to be in the old build only after three repeats have all missed it", () => {
   const first = runWith([], { known: ["rare"] });
-  const [sign] = first.signs;
-  assert.ok(sign);
+  const [observation] = first.observations;
+  assert.ok(observation);
   const experiment = new Experiment(() => assert.fail("no job is needed"));
-  const [listed, unlisted] = [true, false].map((is) => new Question(sign, "new", experiment, first, () => is));
+  const [listed, unlisted] = [true, false].map((is) => new Hypothesis(observation, "new", experiment, first, () => is));
   for (let repeats = 0; repeats < 3; repeats++) {
     assert.equal(listed?.isDecisive, true);
-    experiment.looks.new.push(runWith([]));
+    experiment.summaries.new.push(runWith([]));
   }
   assert.deepEqual([listed?.isDecisive, unlisted?.isDecisive], [false, true]);
-  experiment.looks.new.push(runWith([], { known: ["rare"] }));
+  experiment.summaries.new.push(runWith([], { known: ["rare"] }));
   assert.equal(listed?.isDecisive, true);
 });
 
 test("a lead that only the new build shows in most repeats is undecided until enough runs confirm it as new", () => {
   const withLead = () =>
-    new Look({ ...runWith([]).trial, leads: [{ id: "odd", kind: "error", text: "", count: 1 }] }, false);
+    new RunSummary({ ...runWith([]).trial, leads: [{ id: "odd", kind: "error", text: "", count: 1 }] }, false);
   const first = withLead();
-  const [sign] = first.signs;
-  assert.ok(sign);
+  const [observation] = first.observations;
+  assert.ok(observation);
   const experiment = new Experiment(() => assert.fail("no job is needed"));
-  const question = new Question(sign, "new", experiment, first);
-  assert.equal(question.isDecisive, false);
-  for (let side = question.wanted; side; side = question.wanted) {
-    const looks = experiment.looks[side];
-    looks.push(side === "new" && looks.length % 5 !== 3 ? withLead() : runWith([]));
-    assert.equal(question.isDecisive, experiment.looks.new.length > 0);
+  const hypothesis = new Hypothesis(observation, "new", experiment, first);
+  assert.equal(hypothesis.isDecisive, false);
+  for (let side = hypothesis.wanted; side; side = hypothesis.wanted) {
+    const summaries = experiment.summaries[side];
+    summaries.push(side === "new" && summaries.length % 5 !== 3 ? withLead() : runWith([]));
+    assert.equal(hypothesis.isDecisive, experiment.summaries.new.length > 0);
   }
-  assert.equal(question.isNew, true);
+  assert.equal(hypothesis.isNew, true);
 });
 
 test("an incompatibility explains its run's failures only if it repeats, and is new only if the old build alone passes", () => {
   const crash = () => runWith(["exit"], { isCut: true }, "compatibility");
-  const after = (mixed: readonly Look[], old: readonly Look[]) => {
+  const after = (mixed: readonly RunSummary[], old: readonly RunSummary[]) => {
     const experiment = new Experiment(() => assert.fail("no job is needed"));
     const together = new Together({ mixed: () => experiment, upgradeOfAll: () => null });
-    experiment.looks.mixed.push(...mixed);
-    experiment.looks.old.push(...old);
+    experiment.summaries.mixed.push(...mixed);
+    experiment.summaries.old.push(...old);
     const standing = together.standingOf("mixed network");
     return { together, experiment, is: standing.is === "open" && standing.next ? standing.next.side : standing.is };
   };
@@ -136,7 +136,7 @@ test("an incompatibility needs two runs and a control run, and a broken upgrade 
     let runs = 0;
     for (let [one] = next(); one; [one] = next()) {
       const fails = one.side === "mixed" && broken.includes(experiments.get(one.experiment) ?? "");
-      one.experiment.looks[one.side].push(
+      one.experiment.summaries[one.side].push(
         fails ? runWith(["exit"], {}, "compatibility") : runWith([], { sometimes: { compatibility: true } }),
       );
       runs++;

@@ -3,8 +3,8 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { Comparison } from "../../../../lib/explore/against/comparison.ts";
+import { RunSummary } from "../../../../lib/explore/against/observations.ts";
 import { comparedVerdict, entriesOf, type Outcome, outcomeOf } from "../../../../lib/explore/against/outcome.ts";
-import { Look } from "../../../../lib/explore/against/signs.ts";
 import { Exploration } from "../../../../lib/explore/exploring.ts";
 import { Memory } from "../../../../lib/explore/memory.ts";
 import { exploreResult } from "../../../../lib/explore/results.ts";
@@ -119,12 +119,12 @@ async function withMissedDeposit(t: TestContext, accept: readonly string[] = [])
   };
   const [missed, taken] = [trialWith({ deposit: 1 }), trialWith({})];
   await comparison.afterTrial(missed, 1, AbortSignal.abort());
-  const looks = comparison.questions[0]?.experiment.looks;
-  assert.ok(looks);
+  const summaries = comparison.hypotheses[0]?.experiment.summaries;
+  assert.ok(summaries);
   const repeat = (mine: Trial, old: Trial) => {
     for (let i = 0; i < 4; i++) {
-      looks.new.push(new Look(mine, false));
-      looks.old.push(new Look(old, false));
+      summaries.new.push(new RunSummary(mine, false));
+      summaries.old.push(new RunSummary(old, false));
     }
   };
   return { comparison, repeat, missed, taken };
@@ -135,7 +135,7 @@ test("an operation that the old build missed in another scenario excuses the new
     const { comparison, repeat, ...trials } = await withMissedDeposit(t);
     comparison.shown.old.add("operation deposit", "not taken");
     repeat(trials[mine], trials[old]);
-    return comparison.questions.map(({ isNew, isDecisive }) => ({ isNew, isDecisive }));
+    return comparison.hypotheses.map(({ isNew, isDecisive }) => ({ isNew, isDecisive }));
   };
   assert.deepEqual(await after("missed", "taken"), [{ isNew: true, isDecisive: true }]);
   assert.deepEqual(await after("taken", "taken"), [{ isNew: false, isDecisive: false }]);

@@ -1,4 +1,4 @@
-/** A sign is anything that a run shows and another build may lack: a bug, a known fault, a lead, or a fact. */
+/** An observation is a bug, known fault, lead or fact that one build shows and another may lack. */
 
 import { wholeWords } from "../../evidence/text.ts";
 import { bugOf, type Failure, mainFailures } from "../../search/failure.ts";
@@ -7,10 +7,10 @@ import type { Fact } from "../../search/observed.ts";
 import { hasEndedEarly, type Trial } from "../../search/trial.ts";
 import { APART } from "../findings.ts";
 
-export interface Sign {
+export interface Observation {
   readonly topic: Fact["topic"] | "finding" | "known fault" | "operation" | "lead";
   readonly subject: string;
-  /** The observed value, such as a status. Empty if the sign is only present or absent. */
+  /** The observed value, such as a status. Empty if the observation is only present or absent. */
   readonly value: string;
   readonly failure?: Failure;
   readonly lead?: Lead;
@@ -19,19 +19,19 @@ export interface Sign {
 export const TAKEN = "taken";
 const SUBJECT_CHARACTERS = 120;
 
-/** Returns the name that `--accept` takes for a sign. */
-export function nameOf({ topic, subject }: Pick<Sign, "topic" | "subject">): string {
+/** Returns the name that `--accept` takes for an observation. */
+export function nameOf({ topic, subject }: Pick<Observation, "topic" | "subject">): string {
   return `${topic} ${wholeWords(subject, SUBJECT_CHARACTERS)}`;
 }
 
-/** Returns true if a sign fails the comparison when only the new build shows it. */
-export function isFault({ topic, value }: Sign): boolean {
+/** Returns true if an observation fails the comparison when only the new build shows it. */
+export function isFault({ topic, value }: Observation): boolean {
   return ["finding", "known fault", "lead"].includes(topic) || (topic === "operation" && value !== TAKEN);
 }
 
 /** Returns true for a fault with many possible causes. Seeing it in another scenario doesn't prove the same bug. */
-export function hasManyCauses(sign: Sign): boolean {
-  return isFault(sign) && (sign.topic === "operation" || sign.failure?.trace?.role === "symptom");
+export function hasManyCauses(observation: Observation): boolean {
+  return isFault(observation) && (observation.topic === "operation" || observation.failure?.trace?.role === "symptom");
 }
 
 export function isAccepted(name: string, accept: readonly string[]): boolean {
@@ -50,15 +50,15 @@ function portable(bug: string): string {
   );
 }
 
-export function findingNamed(bug: string): Sign {
+export function findingNamed(bug: string): Observation {
   return { topic: "finding", subject: portable(bug.replace(APART, "")), value: "" };
 }
 
-function findingOf(failure: Failure): Sign {
+function findingOf(failure: Failure): Observation {
   return { ...findingNamed(bugOf(failure)), failure };
 }
 
-/** The values that runs have shown, by the name of their sign. */
+/** The values that runs have shown, by the name of their observation. */
 export class Shown {
   readonly values = new Map<string, Set<string>>();
 
@@ -66,38 +66,41 @@ export class Shown {
     this.values.set(name, (this.values.get(name) ?? new Set<string>()).add(value));
   }
 
-  has(sign: Sign): boolean {
-    return this.values.get(nameOf(sign))?.has(sign.value) === true;
+  has(observation: Observation): boolean {
+    return this.values.get(nameOf(observation))?.has(observation.value) === true;
   }
 
-  of(sign: Sign): readonly string[] {
-    return [...(this.values.get(nameOf(sign)) ?? [])].sort();
+  of(observation: Observation): readonly string[] {
+    return [...(this.values.get(nameOf(observation)) ?? [])].sort();
   }
 }
 
 /** The observations from one run that a comparison uses. */
-export class Look {
+export class RunSummary {
   readonly trial: Trial;
-  /** The signs to check on the other build. Symptoms of another failure are left out. */
-  readonly signs: readonly Sign[];
+  /** The observations to check on the other build. Symptoms of another failure are left out. */
+  readonly observations: readonly Observation[];
   readonly shown = new Shown();
 
   /**
-   * Collects the signs of a run.
+   * Collects the observations of a run.
    * @param isCalm true for the scenario without traffic and faults, whose values can be constants
    */
   constructor(trial: Trial, isCalm: boolean) {
     const { failures, leads = [], run } = trial;
     const { known = [], probed = [], untested = {} } = run?.coverage ?? {};
     this.trial = trial;
-    this.signs = [
+    this.observations = [
       ...mainFailures(failures).map(findingOf),
-      ...known.map((subject): Sign => ({ topic: "known fault", subject, value: "" })),
-      ...probed.map((act): Sign => ({ topic: "operation", subject: act, value: untested[act] ? "not taken" : TAKEN })),
-      ...leads.map((lead): Sign => ({ topic: "lead", subject: portable(lead.id), value: "", lead })),
+      ...known.map((subject): Observation => ({ topic: "known fault", subject, value: "" })),
+      ...probed.map(
+        (act): Observation => ({ topic: "operation", subject: act, value: untested[act] ? "not taken" : TAKEN }),
+      ),
+      ...leads.map((lead): Observation => ({ topic: "lead", subject: portable(lead.id), value: "", lead })),
       ...(run?.observed?.facts.filter(({ topic }) => isCalm || topic !== "value") ?? []),
     ];
-    for (const sign of [...this.signs, ...failures.map(findingOf)]) this.shown.add(nameOf(sign), sign.value);
+    for (const observation of [...this.observations, ...failures.map(findingOf)])
+      this.shown.add(nameOf(observation), observation.value);
   }
 
   get hasEndedEarly(): boolean {
@@ -110,16 +113,16 @@ export class Look {
   }
 
   /**
-   * Returns whether the run shows a sign; undefined if it had no chance to.
-   * @param first the run that showed the sign first
+   * Returns whether the run shows an observation; undefined if it had no chance to.
+   * @param first the run that showed the observation first
    */
-  shows(sign: Sign, first: Look): boolean | undefined {
-    if (this.shown.has(sign)) return true;
-    if (sign.value !== "") return this.shown.of(sign).length > 0 ? false : undefined;
-    if (!this.wasJudged || this.trial.run?.coverage.undecided.includes(sign.failure?.expectation ?? ""))
+  shows(observation: Observation, first: RunSummary): boolean | undefined {
+    if (this.shown.has(observation)) return true;
+    if (observation.value !== "") return this.shown.of(observation).length > 0 ? false : undefined;
+    if (!this.wasJudged || this.trial.run?.coverage.undecided.includes(observation.failure?.expectation ?? ""))
       return undefined;
-    // If the same failure ended both runs early, they had the same chance to show the sign.
-    const endsAlike = first.hasEndedEarly && this.signs.every((one) => !one.failure || first.shown.has(one));
+    // If the same failure ended both runs early, they had the same chance to show the observation.
+    const endsAlike = first.hasEndedEarly && this.observations.every((one) => !one.failure || first.shown.has(one));
     return !this.hasEndedEarly || endsAlike ? false : undefined;
   }
 }

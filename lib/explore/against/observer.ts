@@ -21,25 +21,25 @@ const ANSWER_MS = 5_000;
 /** The cost per block is measured only over at least this many blocks. */
 const FEWEST_BLOCKS = 5;
 
-interface Look {
+interface Sample {
   readonly height: number;
   readonly slot: number;
   /** The resource usage by node and start, so that samples from different processes are never compared. */
   readonly usage: ReadonlyMap<string, ProcessUsage>;
 }
 
-export class Onlooker {
+export class ComparisonObserver {
   readonly name = "comparison";
   readonly #answers: Fact[] = [];
-  #first: Look | undefined;
-  #last: Look | undefined;
+  #first: Sample | undefined;
+  #last: Sample | undefined;
 
   async observe(ctx: RunContext): Promise<void> {
-    this.#first = await look(ctx);
+    this.#first = await takeSample(ctx);
   }
 
   async collect(ctx: RunContext): Promise<void> {
-    this.#last = await look(ctx);
+    this.#last = await takeSample(ctx);
     this.#answers.push(...(await askRoutes(ctx)));
   }
 
@@ -64,7 +64,7 @@ export class Onlooker {
   }
 }
 
-async function look({ cluster, feed }: RunContext): Promise<Look> {
+async function takeSample({ cluster, feed }: RunContext): Promise<Sample> {
   const usage = new Map<string, ProcessUsage>();
   for (const { planned, start } of cluster.running()) {
     const used = await cluster.usage?.(planned.name);
@@ -75,7 +75,7 @@ async function look({ cluster, feed }: RunContext): Promise<Look> {
 }
 
 /** Returns the costs between two samples. A figure that the backend can't measure is NaN. */
-function costsBetween(first: Look, last: Look): Partial<Record<FigureName, number>> {
+function costsBetween(first: Sample, last: Sample): Partial<Record<FigureName, number>> {
   const blocks = last.height - first.height;
   if (blocks < FEWEST_BLOCKS) return {};
   const lived = [...last.usage].flatMap(([life, after]) => {

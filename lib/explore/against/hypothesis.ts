@@ -1,16 +1,16 @@
-/** Decides whether only one build shows a sign, by running the same scenario on both. */
+/** Tests the hypothesis that only one build shows an observation, by running the same scenario on both. */
 
 import { binomialAtLeast } from "../../core/statistics/binomial.ts";
 import type { Trial } from "../../search/trial.ts";
 import type { Job } from "../protocol.ts";
-import { isFault, type Look, type Sign } from "./signs.ts";
+import { isFault, type Observation, type RunSummary } from "./observations.ts";
 
 /** The builds in a run: only the new one, only the old one, or both. */
 export type Side = "new" | "old" | "mixed";
 
 /** A scenario, and its runs on each side. */
 export class Experiment {
-  readonly looks: Readonly<Record<Side, Look[]>> = { new: [], old: [], mixed: [] };
+  readonly summaries: Readonly<Record<Side, RunSummary[]>> = { new: [], old: [], mixed: [] };
   readonly running: Record<Side, number> = { new: 0, old: 0, mixed: 0 };
   readonly jobFor: (side: Side) => Job;
   /** The number of the trial that generated the scenario. Absent if a finding can't be saved from its runs. */
@@ -25,18 +25,18 @@ export class Experiment {
   }
 
   begun(side: Side): number {
-    return this.looks[side].length + this.running[side];
+    return this.summaries[side].length + this.running[side];
   }
 }
 
 /**
- * The significance levels for blaming one build. `always` applies if every repeat showed the sign. `sometimes` is
- * stricter, because the test is then repeated after each run. Together they give an error rate below 1 %.
+ * The significance levels for blaming one build. `always` applies if every repeat showed the observation. `sometimes`
+ * is stricter, because the test is then repeated after each run. Together they give an error rate below 1 %.
  */
 const MOST_CHANCE = { always: 0.005, sometimes: 0.001 };
-/** A question is left undecided after this many runs of one build. A fault gets more runs than a mere difference. */
+/** A hypothesis is left undecided after this many runs of one build. A fault gets more runs than a mere difference. */
 const MOST_RUNS = { fault: 30, difference: 6 };
-/** A build that had no chance to show a sign in this many runs probably can't run the scenario. */
+/** A build that had no chance to show an observation in this many runs probably can't run the scenario. */
 const MOST_BLIND = { fault: 3, difference: 1 };
 /** A fault counts as too rare to reproduce after this many repeats without it. */
 const MISSED_REPEATS = 3;
@@ -44,11 +44,12 @@ const RATES = Array.from({ length: 99 }, (_, i) => (i + 1) / 100);
 
 interface Counts {
   /**
-   * The number of repeats on the build that showed the sign, and how many showed it again. The first run isn't counted.
+   * The number of repeats on the build that showed the observation, and how many showed it again. The first run
+   * isn't counted.
    */
   readonly repeats: number;
   readonly hits: number;
-  /** The number of runs of the other build that didn't show the sign. */
+  /** The number of runs of the other build that didn't show the observation. */
   readonly controls: number;
 }
 
@@ -58,22 +59,22 @@ function isBeyondChance({ repeats, hits, controls }: Counts): boolean {
   return hits > 0 && RATES.every((rate) => binomialAtLeast(repeats, rate, hits) * (1 - rate) ** controls < most);
 }
 
-export class Question {
-  readonly sign: Sign;
-  /** The build that showed the sign, and the build that it is compared with. */
+export class Hypothesis {
+  readonly observation: Observation;
+  /** The build that showed the observation, and the build that it is compared with. */
   readonly side: Side;
   readonly control: Side;
   readonly experiment: Experiment;
-  readonly first: Look;
+  readonly first: RunSummary;
   readonly #mayBeOld: () => boolean;
 
   /**
-   * Opens the question whether only one build shows a sign.
+   * Creates the hypothesis that only one build shows an observation.
    * @param mayBeOld returns true if the table of known faults, or another scenario, says that the old build has it
    */
-  constructor(sign: Sign, side: Side, experiment: Experiment, first: Look, mayBeOld = () => false) {
+  constructor(observation: Observation, side: Side, experiment: Experiment, first: RunSummary, mayBeOld = () => false) {
     this.#mayBeOld = mayBeOld;
-    this.sign = sign;
+    this.observation = observation;
     this.side = side;
     this.control = side === "old" ? "new" : "old";
     this.experiment = experiment;
@@ -81,11 +82,12 @@ export class Question {
   }
 
   /**
-   * True if the verdict depends on this question. A lead must repeat first, because healthy nodes give many rare leads.
+   * True if the verdict depends on this hypothesis. A lead must repeat first, because healthy nodes give many
+   * rare leads.
    */
   get isDecisive(): boolean {
-    if (!isFault(this.sign) || this.side === "old") return false;
-    if (!this.sign.lead) return !this.isPresumedOld;
+    if (!isFault(this.observation) || this.side === "old") return false;
+    if (!this.observation.lead) return !this.isPresumedOld;
     const { hits, controls } = this.counts;
     return hits > 0 && controls > 0 && this.isPromising;
   }
@@ -100,8 +102,8 @@ export class Question {
   }
 
   #answers(side: Side): readonly (boolean | undefined)[] {
-    const looks = this.experiment.looks[side].filter((look) => look !== this.first);
-    return looks.map((look) => look.shows(this.sign, this.first));
+    const summaries = this.experiment.summaries[side].filter((summary) => summary !== this.first);
+    return summaries.map((summary) => summary.shows(this.observation, this.first));
   }
 
   get counts(): Counts {
@@ -115,17 +117,17 @@ export class Question {
   }
 
   get isNew(): boolean {
-    return isFault(this.sign) && this.side !== "old" && this.isConfirmed;
+    return isFault(this.observation) && this.side !== "old" && this.isConfirmed;
   }
 
-  /** True if the sign is a value that varies between runs of the same build. */
+  /** True if the observation is a value that varies between runs of the same build. */
   get isNoise(): boolean {
     const varies = (side: Side) =>
-      new Set(this.experiment.looks[side].flatMap(({ shown }) => shown.of(this.sign))).size > 1;
-    return this.sign.topic === "value" && (varies(this.side) || varies(this.control));
+      new Set(this.experiment.summaries[side].flatMap(({ shown }) => shown.of(this.observation))).size > 1;
+    return this.observation.topic === "value" && (varies(this.side) || varies(this.control));
   }
 
-  /** True while at least half of the repeats show the sign, so that few runs can decide the question. */
+  /** True while at least half of the repeats show the observation, so that few runs can test the hypothesis. */
   get isPromising(): boolean {
     const { repeats, hits } = this.counts;
     return 2 * hits >= repeats;
@@ -142,7 +144,7 @@ export class Question {
     if (isBlind(control) || (isBlind(side) && this.#answers(side).length >= MOST_BLIND.fault)) return null;
     const counts = this.counts;
     const [own, others] = [experiment.running[side], experiment.running[control]];
-    // Start with one run of the other build, which decides most questions. One repeat decides most of the rest.
+    // Start with one run of the other build, which decides most hypotheses. One repeat decides most of the rest.
     if (counts.controls === 0) return others === 0 && experiment.begun(control) < MOST_RUNS[worth] ? control : null;
     if (counts.repeats === 0 && own > 0) return null;
     const hoped = { repeats: counts.repeats + own, hits: counts.hits + own, controls: counts.controls + others };
