@@ -66,7 +66,7 @@ function warnOfTwins(samples: readonly Sample[], warn: Warn): void {
       runs.flatMap(({ test }) => (test && !hasLastingName(test) ? `${basename(test.file)}#${test.name}` : [])),
     );
     if (tests.size < 2) continue;
-    const fact = `${few([...tests].sort())} have the same title, so they are compared by their positions`;
+    const fact = `${few([...tests].sort())} have the same title, so they are matched with the baseline by position`;
     warn(printable(`${fact}, which can hide a regression; give each its own title`));
   }
 }

@@ -178,7 +178,8 @@ export class FailureFile {
   writePage(given: PageFacts): void {
     const { build, folder, symptoms, joined = {}, otherRuns, shrunk } = given;
     if (!this.mayWritePage) {
-      if (shrunk) this.#session.note(`${pageOf(this.shown)} has your own text, so it isn't updated`);
+      if (shrunk)
+        this.#session.note(`${pageOf(this.shown)} contains your own text, so the search doesn't update the page`);
       return;
     }
     const { document, source } = must(this.#written, "the written scenario");

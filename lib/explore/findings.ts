@@ -21,7 +21,7 @@ type Origin = { readonly number: number } | { readonly path: string; readonly is
 type Run = Sighting["run"];
 
 const INDEX = "index.md";
-/** The suffix that distinguishes a bug from one that fails the same check, but only after a restart. */
+/** The suffix for a bug that needs no restart, if another bug with the same name does need one. */
 export const APART = ", without a restart";
 
 /** The bugs that a search has found, each with its scenario file and its page. */
@@ -290,7 +290,10 @@ export class Findings {
     });
   }
 
-  /** Opens a second finding if a bug needs a restart, but one of its trials had none. Crashes are never split. */
+  /**
+   * If shrinking shows that a bug needs a restart, then trials that failed without one show a different bug. This
+   * moves them to a second finding. Crashes are never split.
+   */
   #split(group: Group): void {
     const { failure, experiments, written } = group.file;
     if (!written || failure.trace?.role === "crash" || !experiments.needsRestart(written.smallest)) return;
@@ -334,7 +337,9 @@ export class Findings {
       for (const [name, symptom] of [[bug, follower] as const, ...group.symptoms]) lead.symptoms.set(name, symptom);
       for (const [name, source] of [[bug, written.source] as const, ...group.joined]) lead.joined.set(name, source);
       this.#writePage(lead);
-      this.#options.session.note(`${bug} comes and goes with ${bugOf(lead.file.failure)}, so they are one finding`);
+      this.#options.session.note(
+        `${bug} occurs only together with ${bugOf(lead.file.failure)}, so they are one finding`,
+      );
     }
   }
 }

@@ -1,4 +1,4 @@
-/** Reruns the scenarios that showed suspicious behaviour (leads), within a share of the search's time. */
+/** Repeats the scenarios that showed suspicious behaviour (leads), within a share of the search's time. */
 import { Changes } from "../core/changes.ts";
 import { logErrors } from "../expectations/log-errors.ts";
 import type { WrittenDocument } from "../plan/written.ts";
@@ -18,12 +18,12 @@ const SHARE = 0.25;
 const LENGTH: Readonly<Record<Step, number>> = { alone: 1, more: 1.5, calm: 1, strict: 1 };
 const STEP_WORDS: Readonly<Record<Step, string>> = {
   alone: "alone",
-  more: "with more of what came before",
+  more: "with more of what preceded the suspicious behaviour",
   calm: "without faults and wrong input",
-  strict: "to fail on its error",
+  strict: "with a check that fails on its logged error",
 };
 
-/** One rerun of a scenario. It serves all of the scenario's leads that need the same step. */
+/** One repeat of a scenario. It serves all of the scenario's leads that need the same step. */
 interface Work {
   readonly step: Step;
   readonly leads: readonly [KeptLead, ...KeptLead[]];
@@ -46,7 +46,7 @@ export class FollowUps {
   readonly #parts: Parts;
   /** The scenarios that are being repeated. */
   readonly #busy = new Set<string>();
-  /** The open leads of earlier searches that have been through all steps. Each search repeats them once more. */
+  /** The ids of leads that earlier searches left open with no step left to try. Each gets one more repeat. */
   readonly #again: Set<string>;
   readonly #changes = new Changes();
   #running = 0;
@@ -188,7 +188,7 @@ function repeatOf({ lead }: KeptLead, step: Step, trial: Trial): Repeat {
   return { step, count, hasHarm: showHarm(leads) };
 }
 
-/** Updates a lead whose error was more frequent in a run alone. That happens because a busy machine slows the nodes. */
+/** Raises a lead's count if the repeat logged its error more often. A busy machine may have slowed the first run. */
 function grownIn(kept: KeptLead, { leads = [] }: Trial): KeptLead[] {
   const again = leads.find(({ id, kind }) => kind === "error" && id === kept.lead.id);
   if (!again || again.count <= kept.lead.count) return [];
@@ -200,13 +200,13 @@ type Bugs = Readonly<Record<"fresh" | "cause", string | undefined>>;
 
 function after(kept: KeptLead, step: Step, trial: Trial, { fresh, cause }: Bugs): KeptLead {
   const { lead, repeats } = kept;
-  // A lead disappears from a run in which it fails its check. Only a logged error must still be there.
+  // If the behaviour now fails a check, the run no longer lists it as a lead. Only a logged error is still listed.
   const ofLead = lead.kind !== "error" || showsLead(trial, lead) ? fresh : undefined;
   const bug = ofLead ?? (isHarm(lead) && !hasEndedEarly(trial) ? cause : undefined);
   return { ...kept, repeats: [...repeats, repeatOf(kept, step, trial)], bug };
 }
 
-/** Attributes the leads that recur together with the first one to its finding, because one bug often causes several. */
+/** Attributes the first lead, and those that recur with it, to the repeat's finding. One bug often causes several. */
 function afterStrict([first, ...others]: Work["leads"], trial: Trial): readonly KeptLead[] {
   const failure = trial.failures.find(({ finding }) => finding.includes(first.lead.stem ?? first.lead.id));
   const bug = failure && bugOf(failure);

@@ -53,7 +53,7 @@ interface Stored {
 const SHARES = { varying: 1 / 3, aiming: 1 / 3, avoiding: 3 / 4 };
 /** A search with a scenario file generates this many trials from scratch before it varies any. */
 const FIRST_DRAWS = { simulated: 32, real: 8 };
-/** A simulated trial is guided by the first half of the earlier trials, or by all but the last this many. */
+/** A simulated trial ignores the results of the later half of the trials before it, but of at most this many. */
 const MOST_UNKNOWN = 512;
 /** A varied trial lasts at most this many times the median duration in the corpus. */
 const MOST_GROWTH = 2;

@@ -146,7 +146,7 @@ export class Leads {
     return this.#leadsOf(trial).some((lead) => this.#opens(lead, trial));
   }
 
-  /** Returns a repeat with only those leads that no run has shown before. */
+  /** Removes from a repeat's result the leads that are already known. */
   onlyNew(repeat: Trial): Trial {
     return { ...repeat, leads: repeat.leads?.filter(({ id }) => !this.#leads.has(id)) ?? [] };
   }

@@ -32,11 +32,13 @@ const FindingSchema = v.object({
   unshrunk: v.optional(v.string()),
   title: v.optional(v.string()),
   harm: v.fallback(v.optional(v.picklist(WORST_FIRST)), undefined),
-  /** The bugs that its page lists as symptoms. They aren't reported separately in a run that shows this bug. */
+  /**
+   * The bugs that the finding's page lists as symptoms. They aren't reported separately in a run that shows this bug.
+   */
   symptoms: v.optional(v.array(v.string())),
   /** The bugs that were merged into this finding, each with the text of its former scenario. */
   joined: v.optional(v.record(v.string(), v.string())),
-  /** Set if experiments have shown that it needs a restart. The same failure without one is another bug. */
+  /** Set if experiments have shown that the bug needs a restart. The same failure without a restart is another bug. */
   needsRestart: v.optional(v.literal(true)),
 });
 export type StoredFinding = v.InferOutput<typeof FindingSchema>;

@@ -145,7 +145,7 @@ function verdictOf(search: Exploration): { verdict: Verdict; why: string } {
   const fresh = [...groups.values()].filter(({ isNew }) => isNew).length;
   const news = saved.size > 0 ? `, ${fresh || "none"} new` : "";
   const differing = Object.keys(options.differences ?? {});
-  const doubt = differing.length > 0 ? `; the build also differs in this: ${names(differing)}` : "";
+  const doubt = differing.length > 0 ? `; the build also breaks assumptions of nomos-run: ${names(differing)}` : "";
   if (groups.size > 0) return { verdict: "failed", why: counted(groups.size, "finding") + news + doubt };
   if (options.session.interrupted.aborted) return { verdict: "interrupted", why: none };
   if (firstError !== null) return { verdict: "error", why: "not every run could be completed" };
@@ -156,7 +156,8 @@ function verdictOf(search: Exploration): { verdict: Verdict; why: string } {
   if (unsure) return inconclusive(`${unsure} couldn't be judged`);
   const untested = [...coverage.untested.keys()].map(actName);
   if (untested.length > 0) return inconclusive(`${none}, but this stays untested: ${names(untested)}`);
-  if (differing.length > 0) return inconclusive(`${none}, but the build differs in this: ${names(differing)}`);
+  if (differing.length > 0)
+    return inconclusive(`${none}, but the build breaks assumptions of nomos-run: ${names(differing)}`);
   const early = search.isOutOfChance ? "; it ended early, because more would make a false alarm too likely" : "";
   const open = never.length > 0 ? `; nomos-run summary judges whether another shard reached ${names(never)}` : "";
   return { verdict: "passed", why: none + early + open };
@@ -327,8 +328,8 @@ function outcomesText(counts: Counts, did: string): string {
 
 function guidanceRows({ varied, aimed, avoided, kept }: ExploreResult["guidance"]): Row[] {
   const parts = [
-    ...(varied > 0 ? [`${counted(varied, "trial")} varied one of the ${kept} that reached something new`] : []),
-    ...(aimed > 0 ? [`${counted(aimed, "trial")} aimed at what none had reached`] : []),
+    ...(varied > 0 ? [`${counted(varied, "trial")} varied one of the ${kept} that reached new coverage`] : []),
+    ...(aimed > 0 ? [`${counted(aimed, "trial")} aimed at gaps in the coverage`] : []),
   ];
   const spared = Object.entries(avoided).sort(([, a], [, b]) => b - a);
   return [

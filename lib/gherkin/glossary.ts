@@ -179,7 +179,7 @@ function ownPhrase(text: string, written: Phrases[string], home: string): Phrase
           const result = plan(scenario, ...values);
           checkWritten(text, result, wrongSentence);
           if (result instanceof Promise && /\bawait\b/.test(String(plan))) {
-            const message = "a phrase's plan can't use await, because the scenario is built without waiting for it";
+            const message = "a phrase's plan function can't use await, because the scenario is built synchronously";
             throw wrongSentence(message, "Await the value at the top of the project file.");
           }
         });
@@ -196,7 +196,8 @@ function ownPhrase(text: string, written: Phrases[string], home: string): Phrase
 /** Rejects the results "pending" and "skipped", which in cucumber-js mean that a step has tested nothing. */
 function checkWritten(text: string, result: unknown, error: typeof wrongUse): void {
   if (result !== "pending" && result !== "skipped") return;
-  const hint = "Write its steps, or skip its scenarios with { plan: (scenario) => scenario.skip(REASON) }.";
+  const hint =
+    "Implement the phrase, or skip the scenarios that use it with { plan: (scenario) => scenario.skip(REASON) }.";
   throw error(`the phrase ${JSON.stringify(text)} returned "${result}", so its scenario can't pass`, hint);
 }
 

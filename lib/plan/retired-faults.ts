@@ -20,7 +20,7 @@ export function withRetiredFaults(
     .filter((name) => !all.includes(name))
     .map((name): Problem => {
       const message = `there is no known fault ${shown(name)} to retire`;
-      const hint = `${available(name, all)} To retire a fault that only some scenarios list, delete its knownFault there.`;
+      const hint = `${available(name, all)} To retire a fault that only some scenarios list, delete the knownFault() call in those scenarios.`;
       return { code: "NR-PLAN-KNOWN-FAULT", message, hint, at: `--retire-fault ${name}` };
     });
   const retiredFaults = own.filter((id) => names.includes(id) || plan.retiredFaults?.includes(id));

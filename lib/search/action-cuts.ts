@@ -22,7 +22,10 @@ export function plainest({ workload, action }: Listed): Listed {
   return { workload, action: without(action, "node", ...(searched({ kind: workload }).list?.details ?? [])) };
 }
 
-/** Returns the action that the violation names, if the document still has it. A flaw goes only into the named operation. */
+/**
+ * Returns the action that the violation names, if the document still has it. If the violation also names the operation
+ * with the flaw, the action is narrowed to that operation.
+ */
 export function namedAction(document: WrittenDocument, { actions }: Failure): Listed | undefined {
   const { in: type, ...named } = actions?.named ?? {};
   const found = actionsOf(document).find((one) => isEqual(one, named));
@@ -54,7 +57,7 @@ export function* fewerActions(document: WrittenDocument): Generator<Candidate> {
   }
 }
 
-/** Lets actions wait for each other instead of a time, and gives them their defaults and smaller sizes. */
+/** Simplifies actions: runs them in sequence instead of at fixed times, and tries default options and smaller sizes. */
 export function* simplerActions(document: WrittenDocument, { plan }: ResolvedPlan): Generator<Candidate> {
   const all = actionsOf(document);
   if (all.length === 0 || all.length > FEW_ACTIONS) return;
@@ -63,13 +66,14 @@ export function* simplerActions(document: WrittenDocument, { plan }: ResolvedPla
       document,
       all.map((one) => ({ ...one, action: change(one) })),
     );
-  // Some checks leave with the last action of their workload. Only another action can show that this one is necessary.
+  // Removing a workload's last action also removes the workload's checks. So replace the action with a harmless one to
+  // learn whether it is necessary.
   if (all.length === 1)
     yield ["ordinary", each((one) => searched({ kind: one.workload }).list?.ordinary ?? one.action)];
   yield ["plainest, in turn", each((one) => without(plainest(one).action, "atMs"))];
   yield ["plainest", each((one) => plainest(one).action)];
   yield ["in turn", each(({ action }) => without(action, "atMs"))];
-  // These are the defaults, which a reader needn't see.
+  // Omit the first node and wallet 0, because they are the defaults.
   const first = roster(document.topology)[0]?.name;
   yield [
     "no defaults",
@@ -105,7 +109,7 @@ export function drivesFor(all: readonly Listed[], { forecast }: ResolvedPlan): n
   });
 }
 
-/** Takes the time from `fromMs` to `untilMs` out of the lists, with the actions that begin in it. */
+/** Cuts the period from `fromMs` to `untilMs` out of the action lists: drops its actions, and moves later ones up. */
 export function withoutPeriod(document: WrittenDocument, fromMs: number, untilMs: number): WrittenDocument {
   const moved = actionsOf(document).flatMap((one): Listed | [] => {
     const { atMs } = one.action;

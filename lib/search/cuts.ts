@@ -126,13 +126,13 @@ function* fewerFaults(document: WrittenDocument): Generator<Candidate> {
   }
 }
 
-/** Shortens the calm before each fault and action, and after the last. Those that were apart stay apart. */
+/** Shortens the idle time before each fault and action, and after the last one, without making any of them overlap. */
 export function* lessWaiting(document: WrittenDocument, resolved: ResolvedPlan): Generator<Candidate> {
   const { plan, forecast } = resolved;
   const faults = faultsOf(document);
   const step = 5 * unitOf(plan);
   const blocksMs = CALM_BLOCKS * Math.max(forecast.blockIntervalMs, plan.consensus.slotMs);
-  // Like a rate, a long list fills all the time, and loses the actions in the time that goes.
+  // Treat a long list like steady traffic: keep no time for its actions, and drop those in the period that is cut.
   const actions = actionsOf(document).length > FEW_ACTIONS ? [] : actionsOf(document);
   for (const [change, shorter] of earlierEnd(document, resolved)) {
     if (faultsOf(shorter).length === faults.length && actionsOf(shorter).length >= actions.length)

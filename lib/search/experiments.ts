@@ -15,7 +15,7 @@ import { searched } from "./workloads.ts";
 interface Part {
   readonly type: "fault" | "traffic" | "node";
   readonly name: string;
-  /** Set for an action. Its name is no text for people. */
+  /** A readable description. Set only for an action, whose `name` isn't meant for people. */
   readonly words?: string | undefined;
 }
 
@@ -30,13 +30,13 @@ interface Experiment {
   readonly parts: readonly Part[];
   readonly durationMs: number;
   readonly failures: readonly Failure[];
-  /** True if it ended at a failure, so that later ones couldn't show. */
+  /** True if the run ended at a failure, so that later failures couldn't show. */
   readonly isCut: boolean;
   /** The failure as this run showed it. */
   readonly shown: Failure | undefined;
 }
 
-/** What happens by chance too counts as a trigger only if it came before this many failures. */
+/** An event that also happens by chance counts as a trigger only if it preceded this many failures. */
 const ENOUGH_RUNS = 4;
 
 export class Experiments {
@@ -78,7 +78,9 @@ export class Experiments {
     });
   }
 
-  /** Returns true if a node had started again before every failure, and no run failed without a fault that does that. */
+  /**
+   * Returns true if every failure followed a restart, and no run failed once the fault that stops a node was removed.
+   */
   needsRestart(smallest: WrittenDocument): boolean {
     const all = [this.#failure, ...this.#all.flatMap(({ shown }) => shown ?? [])];
     const stopping: string[] = faultsOf(smallest).flatMap((fault) =>

@@ -35,7 +35,7 @@ export function findingIndex(entries: readonly IndexEntry[], leads: readonly Lea
       return `| ${STATE_WORDS[state]} | ${words} | [${prose(title)}](${linkTo(path)}) |`;
     });
   const findings = [
-    `The worst come first. A finding is *new* if the last search was the first to see it, *known* if it has shown again, and *gone* if neither its scenario nor a trial has shown it. It is *undecided* if its scenario had no verdict. A *marked* one has ${code(".fail")} in its scenario.`,
+    `The worst come first. A finding is *new* if the last search was the first to see it, *known* if it has shown again, and *gone* if neither its scenario nor a trial has shown it. It is *undecided* if its scenario had no verdict. A *marked* finding has ${code(".fail")} in its scenario.`,
     ["| State | Harm | Finding |", "|---|---|---|", ...rows].join("\n"),
   ];
   return sealed(["# Findings", ...(rows.length > 0 ? findings : ["No check has failed."]), ...leadParts(leads)]);
@@ -50,7 +50,7 @@ function leadParts(leads: readonly LeadEntry[]): readonly string[] {
   });
   return [
     "## Leads",
-    "A lead is suspicious behaviour that fails no check. Each links to the scenario that first showed it.",
+    "A lead is suspicious behaviour that fails no check. Each lead links to the scenario that first showed it.",
     ["| State | Lead | Why | Trials | First seen | Logs |", "|---|---|---|--:|---|---|", ...rows].join("\n"),
   ];
 }

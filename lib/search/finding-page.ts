@@ -38,7 +38,7 @@ export interface FindingFacts {
   readonly source: string;
   readonly file: string;
   readonly command: string;
-  /** The shell commands that show the bug without a scenario's run, if requests alone do. */
+  /** The shell commands that reproduce the bug with HTTP requests. Empty if requests alone aren't enough. */
   readonly requests: readonly string[];
   readonly folder: string | null;
   readonly otherRuns: readonly OtherRun[];
@@ -85,7 +85,11 @@ function warning({ harm, shrunk }: FindingFacts): string[] {
     return [`> **This belongs in a private report:** the evidence shows that ${HARMS[harm]}. ${send}`];
   }
   const isOpen = (harm === "crash" || harm === "standstill") && !shrunk?.isSmallest;
-  return isOpen ? ["> It isn't known yet whether traffic alone causes this. Shrink it before you publish it."] : [];
+  return isOpen
+    ? [
+        "> It isn't known yet whether an attacker could cause this with traffic alone. Shrink the scenario before you publish this page.",
+      ]
+    : [];
 }
 
 function rateText(shrunk: FindingFacts["shrunk"]): string {
@@ -107,7 +111,7 @@ function needLines(shrunk: FindingFacts["shrunk"]): string[] {
 
 function backtrace({ backtrace: frames }: Trace): string[] {
   if (!frames) return [];
-  const none = "The log names no frame of the node. A build with symbols would.";
+  const none = "The log has no stack frame of the node's own code. Use a build with debug symbols to get them.";
   return ["## Backtrace", frames.length > 0 ? block(frames.join("\n")) : none];
 }
 
@@ -138,8 +142,11 @@ function logs({ node, knownFaults = [], clues, logLines = [], atMs, role }: Trac
   const when = role === "crash" || atMs === undefined ? "" : ` before ${seconds(Math.max(0, atMs))}`;
   const lists = [
     [`Where ${name} differs from its healthy peers, with the first line of each kind:`, quoted(clues?.own)],
-    [`Its healthy peers log these lines, but it hasn't since its last start:`, quoted(clues?.missing, true)],
-    ["The lines of its restart that have other numbers than a first start:", quoted(clues?.changed)],
+    [
+      `Lines that healthy peers log, but that ${name} hasn't logged since its last start:`,
+      quoted(clues?.missing, true),
+    ],
+    ["Lines whose numbers after the node's restart differ from those at a first start:", quoted(clues?.changed)],
     [`${clues?.own.length ? "Other unusual" : "Unusual"} warnings and errors:`, quoted(clues?.others, true)],
     [`The last lines of ${name}${when}:`, logLines],
   ] as const;
@@ -163,7 +170,7 @@ function symptoms(facts: FindingFacts): string[] {
   if (lines.length + scenarios.length === 0) return [];
   return [
     "## Other symptoms",
-    "These came with it, in this run or in others. One that shows alone becomes a finding of its own.",
+    "These failures came with this bug, in this run or in others. One that occurs alone becomes a finding of its own.",
     ...(lines.length > 0 ? [block(shortIds(lines.join("\n")))] : []),
     ...scenarios,
   ];
@@ -179,7 +186,7 @@ function repeating({ requests, file, snapshot, source, command }: FindingFacts):
     ...(requests.length === 0
       ? []
       : [
-          "Or start its network, and send the requests yourself. Where one names a block, put in one of the new chain.",
+          "Or start the network, and send the requests yourself. If a request names a block, use the id of a block in the new chain.",
           block(requests.join("\n"), "sh"),
         ]),
   ];
@@ -187,7 +194,7 @@ function repeating({ requests, file, snapshot, source, command }: FindingFacts):
 
 function runs({ folder, otherRuns }: FindingFacts): string[] {
   const lines = [
-    ...(folder === null ? [] : [`- ${code(folder)} is the run of this page`]),
+    ...(folder === null ? [] : [`- ${code(folder)} is the run that this page describes`]),
     ...otherRuns.map((run) => `- ${code(run.folder)}: ${code(shortIds(run.summary))}`),
   ];
   return lines.length > 0 ? ["## Runs", lines.join("\n")] : [];

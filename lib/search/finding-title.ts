@@ -44,7 +44,7 @@ function symptomOf({ summary, trace }: Failure): string {
     return "a node";
   };
   const sentence = (trace?.symptom ?? summary).replace(/(?:; |\n|\\n ).*|, and \d+ more$/s, "");
-  // A list of ids says nothing without them.
+  // Drop a trailing list of ids together with its colon, because the ids differ from run to run.
   const general = (trace?.role === "crash" ? sentence : sentence.replace(/: (?:0x)?[\da-f]{8,}\b.*/, ""))
     .replace(/(?:(?:validator|executor)-\d+(?:, | and ))+(?:validator|executor)-\d+/g, "several nodes")
     .replace(/(?:validator|executor)-\d+/g, anonymous)

@@ -8,7 +8,7 @@ import { blend, shortEpochs } from "./themes/settings.ts";
 import type { Theme } from "./themes/theme.ts";
 import { bursts, channels, largeMessages, nodeWallets, payments, wrongTransactions } from "./themes/traffic.ts";
 
-/** The themes of a trial in which a kind of operation can succeed. For the other kinds, that is `payments`. */
+/** The themes that a trial needs for each kind of operation to succeed. Kinds that aren't listed need `payments`. */
 const FOR_OPERATION: Readonly<Partial<Record<OperationKind, readonly Theme[]>>> = {
   message: [channels],
   configuration: [channels],
@@ -23,7 +23,7 @@ const FOR_OPERATION: Readonly<Partial<Record<OperationKind, readonly Theme[]>>> 
   "count-burst": [bursts],
 };
 
-/** The themes of a trial in which a rule can apply. The other rules need no theme, or no theme helps them. */
+/** The themes that a trial needs for each rule to apply. The other rules need no theme, or no theme helps them. */
 const FOR_RULE: Readonly<Partial<Record<RuleName, readonly Theme[]>>> = {
   "restarts-keep-blocks": [restarts],
   "estimates-carry-over": [shortEpochs],

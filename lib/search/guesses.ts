@@ -1,4 +1,4 @@
-/** A candidate on real nodes costs minutes. So shrinking begins with whole scenarios that the evidence suggests. */
+/** A run on real nodes takes minutes, so shrinking first tries guesses: small scenarios that the evidence suggests. */
 
 import { hasSteps } from "../model/steps.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
@@ -17,7 +17,7 @@ import { copiesOf, inQuickSuccession, inTurnAt, latestActions, suspectsAmong } f
 /** Returns the plan of a candidate, or null if it can't run or can't show the failure. */
 export type Accept = (document: WrittenDocument) => ResolvedPlan | null;
 
-/** Most checks compare a node with others, so a guess keeps this many. */
+/** Most checks compare a node with others, so a guess keeps this many nodes. */
 const LEAST_NODES = 3;
 
 const MOST_ALIKE = 2;
@@ -30,7 +30,7 @@ const otherTraffic: Cut = (document) =>
 
 const byTime = (a: Listed, b: Listed) => (a.action.atMs ?? 0) - (b.action.atMs ?? 0);
 
-/** Returns the guesses, the boldest first. There are none for a failure in the drive that has no time. */
+/** Returns the guesses, the boldest first. There are none if the failure occurred at an unknown time of the drive. */
 export function guesses(document: WrittenDocument, failure: Failure, accept: Accept): Candidate[] {
   const { node, atMs: seenMs, driveAtMs = 0, role } = failure.trace ?? {};
   const original = accept(document);
@@ -52,7 +52,7 @@ export function guesses(document: WrittenDocument, failure: Failure, accept: Acc
     const plain = cutAll(withFaults(base, faults), [fewerExpectations], failure, accept);
     const actions = actionsOf(plain);
     const ofFew = actions.length > FEW_ACTIONS ? [] : drivesFor(actions, original);
-    // A symptom begins at its time, but a check may need the rest of the run to be sure of it.
+    // Keep the whole drive for a symptom, because its check may need the rest of the run to be sure of it.
     const endMs = role === "symptom" ? Infinity : Math.max(leastMs, driveFor(faults, original.plan), ...ofFew);
     const durationMs = Math.min(1_000 * Math.ceil(endMs / 1_000), original.plan.durationMs);
     const short = withoutPeriod({ ...plain, durationMs }, durationMs - 1, Infinity);
@@ -91,7 +91,7 @@ export function guesses(document: WrittenDocument, failure: Failure, accept: Acc
   ].map((one, i) => [`guess ${i}`, one]);
 }
 
-/** Makes every change of these cuts that the checks accept, without a run. */
+/** Applies these cuts for as long as the plan stays valid. It doesn't run the results. */
 function cutAll(document: WrittenDocument, cuts: readonly Cut[], failure: Failure, accept: Accept): WrittenDocument {
   const now = accept(document);
   if (!now) return document;

@@ -1,4 +1,4 @@
-/** Uses the reruns of a lead to decide whether it is a bug, and which rerun comes next. */
+/** Decides whether a lead (suspicious behaviour that fails no check) is a bug, and how to repeat its scenario next. */
 import { counted } from "../evidence/text.ts";
 import { hasSteps } from "../model/steps.ts";
 import type { WrittenDocument } from "../plan/written.ts";
@@ -7,7 +7,7 @@ import { faultsOf, withFaults } from "./document.ts";
 import type { Lead } from "./lead.ts";
 
 /**
- * The kinds of rerun. `alone`: the same scenario, with the machine to itself. `more`: with more of what preceded the
+ * The kinds of repeat. `alone`: the same scenario, with the machine to itself. `more`: with more of what preceded the
  * lead. `calm`: without faults and invalid input. `strict`: with a check that fails on the error.
  */
 export const STEPS = ["alone", "more", "calm", "strict"] as const;
@@ -15,9 +15,9 @@ export type Step = (typeof STEPS)[number];
 
 export interface Repeat {
   readonly step: Step;
-  /** How often the rerun showed the lead. Null if it didn't, but may have ended too early to tell. */
+  /** How often the repeat showed the lead. Null if it didn't, but may have ended too early to tell. */
   readonly count: number | null;
-  /** True if the rerun left a check undecided or needed a tolerance, although the machine had no trouble. */
+  /** True if the repeat left a check undecided or needed a tolerance, although the machine had no trouble. */
   readonly hasHarm: boolean;
 }
 
@@ -52,14 +52,14 @@ export interface LeadResult extends Pick<Lead, "id" | "kind" | "text">, Pick<Sta
 
 /** An error counts as repeating if nodes log it this often on average. A healthy node logs a few when a peer stops. */
 export const REPEATING = 10;
-/** A lead is closed after this many reruns without it. Each search makes one such rerun. */
+/** A lead is closed after this many repeats without it. Each search makes one such repeat. */
 const MOST_MISSES = 3;
 
 const open = (why: string, next?: Step): Standing => ({ state: "open", why, ...(next && { next }) });
 const explained = (why: string): Standing => ({ state: "explained", why });
 const WAITING = "its scenario hasn't run again yet";
-const WITH_HARM = "it keeps coming, and with harm";
-const UNPROVOKED = "it keeps coming without faults and wrong input";
+const WITH_HARM = "it keeps coming, together with a delay or an undecided check";
+const UNPROVOKED = "it keeps coming, even without faults or wrong input";
 
 export function standingOf(inquiry: Inquiry): Standing {
   const { lead, bug, hasHarm, provocation, repeats } = inquiry;
@@ -69,7 +69,8 @@ export function standingOf(inquiry: Inquiry): Standing {
   if (lead.wasBusy && !isError) {
     const alone = last("alone");
     if (!alone) return open(`the machine was busy, and ${WAITING}`, "alone");
-    if (alone.count === 0) return explained("the machine was busy, and a repeat alone didn't show it");
+    if (alone.count === 0)
+      return explained("the machine was busy, and a repeat with the machine to itself didn't show it");
   }
   if (isError && lead.count >= REPEATING && (hasHarm || provocation === null) && !last("strict"))
     return open(`${hasHarm ? WITH_HARM : UNPROVOKED}; ${WAITING}`, "strict");
@@ -90,7 +91,10 @@ function afterMiss({ lead, repeats }: Inquiry): Standing {
   return misses >= MOST_MISSES ? explained(why) : open(why);
 }
 
-/** Judges a logged error. A repeating one becomes a finding if it comes with harm, or if nothing provokes it. */
+/**
+ * Judges a logged error. A frequent one becomes a finding if it comes with a delay or an undecided check, or if nothing
+ * provokes it.
+ */
 function ofError(
   { lead, provocation, hasHarm }: Inquiry,
   more: Repeat & { readonly count: number },
@@ -103,15 +107,15 @@ function ofError(
   if (!calm) return open("it came again in a longer repeat", "calm");
   if (calm.count === null) return open(`it came again, and the repeat without ${provocation} couldn't be judged`);
   if (calm.count >= REPEATING) return strict(UNPROVOKED);
-  if (calm.count > 0) return open("it comes now and then without faults and wrong input");
-  if (hasHarm || more.hasHarm) return open(`it needs ${provocation}, and has come with harm`);
+  if (calm.count > 0) return open("it comes now and then, even without faults or wrong input");
+  if (hasHarm || more.hasHarm) return open(`it needs ${provocation}, and has come with a delay or an undecided check`);
   // An error that outlasts its fault may show damage that no check sees.
   const isPassing = provocation === "wrong input" || (lead.isDuringFault && more.count < REPEATING);
   const why = `it needs ${provocation}, and more of that did no harm`;
   return isPassing ? explained(why) : open(why);
 }
 
-/** Sorts leads by how likely they are bugs: repeating errors, then signs of harm, then the rest by frequency. */
+/** Sorts leads, the likeliest bugs first: frequent errors, then delays and undecided checks, then the rest by count. */
 export function byUrgency<T extends Inquiry>(all: readonly T[]): T[] {
   const repeats = ({ lead }: T) => Number(lead.kind === "error" && lead.count >= REPEATING);
   const harms = ({ lead }: T) => Number(isHarm(lead));
@@ -128,16 +132,16 @@ export function isHarm({ kind }: Lead): boolean {
   return kind === "undecided" || kind === "tolerance";
 }
 
-/** Returns true if a run's leads show harm that a busy machine doesn't explain. */
+/** Returns true if a run's leads include a delay or an undecided check that a busy machine doesn't explain. */
 export function showHarm(leads: readonly Lead[]): boolean {
   return leads.some((lead) => isHarm(lead) && !lead.wasBusy);
 }
 
-/** Returns true for an action with invalid input. That includes `rivals`, of which a node must refuse one. */
+/** Returns true for an action with invalid input. That includes the kind `rivals`, which spends one note twice. */
 const isWrong = ({ action: { route, kind } }: Listed) => route !== undefined || kind === "wrong" || kind === "rivals";
 
 export function provocationIn(document: WrittenDocument): Inquiry["provocation"] {
-  // A rerun can't remove the effects of the user's own steps or workloads.
+  // A repeat can't remove the effects of the user's own steps or workloads.
   if (hasSteps(document) || document.workloads.some(({ custom }) => custom)) return "own code";
   if (faultsOf(document).length > 0) return "faults";
   return actionsOf(document).some(isWrong) ? "wrong input" : null;

@@ -39,7 +39,7 @@ export function drawTargets(random: Random, plan: Plan, weights: Weights<Scope>)
   return [...([chosen, choose("one")].find(({ length }) => length > 0) ?? choose("one", true))];
 }
 
-/** Returns true if a majority may go down. Its safe return needs a large k, which short epochs rule out. */
+/** Returns true if a majority may go down. The nodes rejoin safely only with a large k, which short epochs rule out. */
 export function canLoseQuorum({ chain }: Plan): boolean {
   return chain?.epoch === undefined;
 }

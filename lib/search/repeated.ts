@@ -5,7 +5,10 @@ import type { WrittenDocument } from "../plan/written.ts";
 import { actionsOf, withActions } from "./actions.ts";
 import { faultsOf, withFaults } from "./document.ts";
 
-/** Gives a failure several chances in one run: the drive with its faults and actions comes that many times. Null if it has steps. */
+/**
+ * Repeats the drive with its faults and actions, so that a failure has several chances in one run. Returns null if the
+ * scenario has steps.
+ */
 export function repeated(document: WrittenDocument, plan: Plan, times: number): WrittenDocument | null {
   if (hasSteps(plan)) return null;
   const faults = faultsOf(document);

@@ -27,13 +27,13 @@ export interface Story {
   readonly timeline: readonly Moment[];
   /** True if any node had started again, or late. */
   readonly isAfterRestart: boolean;
-  /** The start of the node's life in which the trouble showed. Absent for its first life. */
+  /** When the node last restarted before the failure. Absent if it never did. */
   readonly restartedAt?: number | undefined;
   /** Set if the run had started this node again, because a request for a known panic had ended it. */
   readonly revived?: { readonly node: string; readonly downMs: number } | undefined;
   /** True if the node mishandled an odd request. */
   readonly isAfterRequest?: boolean;
-  /** Repeats the run with requests alone. Empty if the run had a restart, or too many requests. */
+  /** The requests and waits that reproduce the run. Empty if the run had a restart, or too many requests. */
   readonly moves?: readonly Move[];
 }
 
@@ -47,7 +47,7 @@ interface Happening extends Moment {
   readonly trigger?: Trigger | undefined;
 }
 
-/** Lateness is dated from the last good sign, which can lie this long before its cause. */
+/** A delay is dated from the last time that all was well, which can be this long before the delay's cause. */
 export const NOTICE_MS = 30_000;
 /** The run notices an exit, or the result of a reorganisation, within this time. */
 const SOON_MS = 5_000;
@@ -97,7 +97,7 @@ const TRIGGERS: Readonly<Partial<Record<FaultHistory["harm"]["effect"], string>>
   bandwidth: "narrow links",
 };
 
-/** A fault that stops a node triggers through the start that follows it. */
+/** Describes a fault. If it stops a node, the trigger is the node's next start, and not the fault itself. */
 function ofFault({ kind, target, targets, inForce, harm }: FaultHistory, node: string | undefined, until: number) {
   if (!inForce || inForce.from > until) return [];
   const isOwn = node === undefined || targets.includes(node) || harm.effect === "cut";
@@ -147,7 +147,10 @@ function isLastOf({ sentAt, t, isUpAfter }: EventOf<"request.answered">, endedAt
   return !isUpAfter && sentAt <= endedAt && endedAt <= t + 2 * SOON_MS;
 }
 
-/** Ties switch a healthy node's branch all the time. So a switch is a trigger only if it is near, and such times are rare. */
+/**
+ * Healthy nodes often switch branches after a tie. So a switch counts as a trigger only if it came shortly before the
+ * failure, and switches of that depth are rare in the run.
+ */
 function reorganisations(node: string | undefined, atMs: number, { nodes, end }: History): Happening[] {
   const all = nodes.find(({ name }) => name === node)?.reorganisations ?? [];
   const isRare = (depth: number) => all.filter(([, other]) => other >= depth).length * SOON_MS <= end / 4;
@@ -163,7 +166,7 @@ function reorganisations(node: string | undefined, atMs: number, { nodes, end }:
 
 const REORGANISATION: Trigger = { name: "a reorganisation", of: "node" };
 
-/** Tells the lives of the transactions that a violation names, or else the last transactions before the trouble. */
+/** Returns the history of the transactions that a violation names, or else of the last ones before the failure. */
 function traffic(role: Trouble["role"], violation: Finding | undefined, past: readonly RunEvent[], history: History) {
   const ids = new Set(Object.values(violation?.fields ?? {}));
   const blocks = past.filter((one) => one.type === "block.seen");

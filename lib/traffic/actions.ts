@@ -52,7 +52,7 @@ export function checkList(
       objections.push({ code: "NR-PLAN-UNKNOWN", path, message, hint: available(node, known) });
     }
     if (atMs < latest) {
-      const message = `action ${i + 1} is due at ${formatDuration(atMs)}, but an earlier one only at ${formatDuration(latest)}`;
+      const message = `action ${i + 1} is due at ${formatDuration(atMs)}, but follows an action that is due at ${formatDuration(latest)}`;
       objections.push({ code: "NR-PLAN-VALUE", path, message, hint: "Write the actions in the order of their times." });
     }
     latest = atMs;

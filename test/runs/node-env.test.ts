@@ -80,7 +80,10 @@ test("an invalid node variable is refused, and a simulation warns that its nodes
   assert.match(await plan(64, "A"), /has no equals sign/);
   assert.match(await plan(64, "A B=1"), /not the name of a variable/);
   assert.match(await plan(64, "NOMOS_RUN_ID=1"), /can't set NOMOS_RUN_ID/);
-  assert.match(await plan(64, `API_TOKEN=${SECRET}`, { API_TOKEN: `${SECRET}x` }), /another secret/);
+  assert.match(
+    await plan(64, `API_TOKEN=${SECRET}`, { API_TOKEN: `${SECRET}x` }),
+    /the secret API_TOKEN has different values/,
+  );
   assert.match(await ends(t, cwd, 64, ["plan", "wrong.scenario.ts"]), /wrong\.scenario\.ts:2.*the value of A/s);
 });
 

@@ -105,7 +105,7 @@ test("bisect repeats a good commit, and skips whatever neither passes nor fails"
   assert.equal(unbuilt.code, 125, unbuilt.stderr);
 });
 
-test("bisect stops git at a mistake that no commit can cure", async (t) => {
+test("bisect stops git at a mistake that affects every commit", async (t) => {
   const cwd = scratch(t);
   const file = writeHealthy(cwd, "");
   const rows: readonly [RegExp, ...string[]][] = [

@@ -73,7 +73,7 @@ export const bisectCommand: CommandDetail = {
     if (session.interrupts.first.aborted) return verdictExit("interrupted", session.interrupts.signal);
     const mistake = trials.find((trial) => trial.mistake)?.mistake;
     if (mistake !== undefined) {
-      session.finish("STOP  no commit can cure this mistake\n");
+      session.finish("STOP  this error would occur at every commit\n");
       world.errors.write(mistake);
       return BISECT_STOP;
     }

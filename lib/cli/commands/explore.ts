@@ -100,7 +100,7 @@ export const exploreCommand: CommandDetail = {
   ],
   examples: [
     ["explore --node-bin ./node --budget 8h", "search a real node overnight, with all that it can carry"],
-    ["explore --node-bin ./mine --against ./main --budget 20m", "fail only on what the old build doesn't have"],
+    ["explore --node-bin ./mine --against ./main --budget 20m", "fail only on bugs that the old build doesn't have"],
     ["explore chaos.scenario.ts", "search for five minutes; exits with 1 if a trial fails"],
     ["explore chaos.scenario.ts --trials 4000 --seed 7 --shard 2/4", "make a quarter of 4,000 trials"],
     ["explore --backend k8s --in-cluster --jobs 20", "search in a cluster, with 20 networks at a time"],

@@ -82,12 +82,12 @@ export async function differencesOf(subject: Subject, world: World): Promise<Rea
   if (file && existsSync(file)) return {};
 
   let [tried, all] = [0, 0];
-  const status = () => `checking ${labelOf(build)}, which is new here: ${tried} of ${all} assumptions tried`;
+  const status = () => `checking ${labelOf(build)} before its first use: ${tried} of ${all} assumptions tried`;
   const hopeless = new AbortController();
   const note = (total: number, one: Tried) => {
     [tried, all] = [tried + 1, total];
     if (one.outcome !== "differs" || !ESSENTIAL.includes(one.name)) return;
-    const message = `${labelOf(build)} breaks an assumption that every run needs, ${one.name}: ${one.how}`;
+    const message = `${labelOf(build)} breaks the assumption "${one.name}", which every run needs: ${one.how}`;
     const hint =
       "This is an incompatibility, and not a bug of the node. nomos-run doctor --node-bin FILE lists all differences.";
     hopeless.abort(new CodedError("NR-NODE-FORM", message, { hint }));

@@ -28,7 +28,7 @@ export function adoptNodeSecrets(args: Arguments, { env }: Pick<World, "env">): 
   for (const [name, value] of Object.entries(secretVariables(nodeEnvOf(args)))) {
     if (env[name] && env[name] !== value) {
       const hint = `A run stores only the name of a secret's variable, so both values must match. Unset ${name}, or give it the same value.`;
-      throw valueError(`--node-env gives ${name} another secret than the environment does`, hint);
+      throw valueError(`the secret ${name} has different values in --node-env and in the environment`, hint);
     }
     Object.assign(env, { [name]: value });
   }

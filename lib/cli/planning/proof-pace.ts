@@ -70,7 +70,7 @@ export class ProofPace {
       if (thrown instanceof RefusedPlan) return [];
       throw thrown;
     }
-    const text = `a proof takes ${duration(proofMs)} here, so the profile fast has slots of ${duration(slotMs)}`;
+    const text = `a proof takes ${duration(proofMs)} here, so the profile "fast" has slots of ${duration(slotMs)}`;
     if (!this.#hasTold) notesTo(this.#world.errors).info(text);
     this.#hasTold = true;
     return sets;

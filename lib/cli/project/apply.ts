@@ -122,7 +122,9 @@ export function applyProject(
   const defaults = offered.filter(isTaken);
   const left = offered.filter((one) => !isTaken(one) && ENTRIES[one.key].about === "plan").map(({ key }) => key);
   if (taken?.length && left.length > 0)
-    notesTo(world.errors).warn(`this command ignores ${[...new Set(left)].join(", ")} of the project file`);
+    notesTo(world.errors).warn(
+      `this command ignores these settings of the project file: ${[...new Set(left)].join(", ")}`,
+    );
   for (const one of defaults.filter(({ key }) => key === "reporter")) checkReporter(one, world);
 
   const places = new Map(

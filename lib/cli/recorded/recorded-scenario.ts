@@ -105,7 +105,10 @@ async function loadOriginal(
       (path) => existsSync(join(folder, path)) && readRegular(join(folder, path)) !== files.get(path),
     );
     if (changed === undefined) return loaded;
-    throw refused("a file that it imports has changed since the run", `Restore it from ${join(folder, changed)}.`);
+    throw refused(
+      "a file that it imports has changed since the run",
+      `Restore that file from ${join(folder, changed)}.`,
+    );
   }
   const other = allowsChanges ? ", or judge with the changed one: --scenario FILE" : "";
   throw refused(

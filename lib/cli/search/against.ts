@@ -30,8 +30,8 @@ import type { World } from "../world.ts";
 import { isUnnamed, type OpenSetting, withPrograms } from "./setting.ts";
 
 export const AGAINST_OPTIONS: readonly OptionSpec[] = [
-  { flags: "--against <build>", summary: "Fail only on what this old build lacks: a file, checkout, release or image" },
-  { flags: "--accept <name>", summary: "Let this change from the old build pass", repeatable: true },
+  { flags: "--against <build>", summary: "Fail only on bugs that are new since this file, checkout, release or image" },
+  { flags: "--accept <name>", summary: "Accept this difference from the old build", repeatable: true },
 ];
 
 /** The new build has no source of its own, so it uses the program that the flags and variables name. */
@@ -64,11 +64,14 @@ export function checkOldBuild(
   { env }: World,
 ): void {
   if (plan.programs && !isUnnamed(plan))
-    throw optionError("--against can't be used with a scenario that names programs", "Remove program() from it.");
+    throw optionError(
+      "--against can't be used with a scenario that names programs",
+      "Remove program() from the scenario.",
+    );
   const alone = planOfOld(old, { document, setting });
   if (alone?.nodeKind !== plan.nodeKind)
     throw optionError(
-      "--against needs a new build of the same node",
+      "--against needs a new build of the same node kind as the old build",
       "Name the new build with --node-bin or --node-source.",
     );
   if (isInCluster) checkNodes(alone, env);

@@ -38,7 +38,7 @@ export async function beginWithChanges(compared: Comparison, search: Exploration
 
 function oldSources({ builds, identities }: Pick<Comparison, "builds" | "identities">): OldSources {
   const { source } = builds.old;
-  // A development build names its commit after its version, and a release has a tag.
+  // The version of a development build ends in `+COMMIT`. The version of a release is its tag.
   const revision = identities.old?.version.split("+").at(-1) ?? "";
   return source?.type === "checkout" ? { checkout: source.name } : { revision };
 }

@@ -96,7 +96,7 @@ export class Comparison implements Companion {
    */
   async begin(): Promise<void> {
     const { session, jobs, shard } = this.#options;
-    session.status = () => "trying whether both builds start";
+    session.status = () => "checking that both builds start";
     const sides = (["old", "new"] as const).values();
     const trials = new Map<Side, Trial>();
     const failed = new AbortController();
@@ -123,7 +123,7 @@ export class Comparison implements Companion {
       this.shown.old = this.#memory.recall(this.#digest);
     }
     const isSame = old?.sha256 !== undefined && old.sha256 === mine?.sha256;
-    if (isSame) session.note("both builds have the same bytes, so they aren't mixed");
+    if (isSame) session.note("both builds are identical, so they aren't tested together in one network");
     else if (shard.index === 1) this.together = new Together(this.#scenarios);
     for (const [side, trial] of trials) if (trial.verdict !== "interrupted") this.#take(this.#calm, side, trial);
   }
@@ -164,7 +164,7 @@ export class Comparison implements Companion {
     }
   }
 
-  /** Returns a trial's scenario as a mixed network or an upgrade, if these builds are known to support that. */
+  /** Turns a trial's scenario into a mixed network or an upgrade, if earlier runs show that these builds support it. */
   #mixedFormOf({ document }: NonNullable<Trial["run"]>): Experiment | null {
     const works = (way: (typeof WAYS)[number]) => this.together?.standingOf(way).is === "working";
     if (!works("mixed network") || document.snapshot !== undefined) return null;

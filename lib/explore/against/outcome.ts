@@ -119,7 +119,7 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
     doubts: [
       ...(search.trials === 0 && search.verdict !== "passed" ? ["no trial ended in time"] : []),
       ...(2 * decided < search.trials ? ["most trials couldn't be judged"] : []),
-      ...(blinding.length > 0 ? [`the new build differs in this: ${names(blinding)}`] : []),
+      ...(blinding.length > 0 ? [`the new build breaks assumptions of nomos-run: ${names(blinding)}`] : []),
     ],
   };
 }
@@ -168,7 +168,7 @@ function describe(
   const blind = controls === 0 && experiment.summaries[control].at(-1)?.trial.why;
   const own = repeats === 0 ? "seen once" : `in ${hits} of ${counted(repeats, "repeat")}`;
   const other = blind
-    ? `the ${control} build couldn't be asked: ${wholeWords(blind, REASON_CHARACTERS)}`
+    ? `the ${control} build's run couldn't decide it: ${wholeWords(blind, REASON_CHARACTERS)}`
     : controls === 0
       ? `not tried on the ${control} build`
       : `in 0 of ${counted(controls, "run")} of the ${control} build`;

@@ -70,8 +70,8 @@ function uncompared({ pairs, uncompared: answers }: Outcome): string[] {
   const few = compareFigures(pairs).filter(({ outcome }) => outcome === "too few runs");
   const figures = pairs.length === 0 ? "all figures" : few.map(({ name }) => name).join(", ");
   return [
-    ...(figures ? [`${figures}, for want of runs`] : []),
-    ...(answers > 0 ? [`${counted(answers, "answer")} of the new build, for want of repeats`] : []),
+    ...(figures ? [`${figures} (too few runs)`] : []),
+    ...(answers > 0 ? [`${counted(answers, "answer")} of the new build (too few repeats)`] : []),
   ];
 }
 
@@ -102,8 +102,8 @@ export function comparisonPage(outcome: Outcome, { trials, themes }: Searched): 
   return [
     `## ${verdict.toUpperCase()}: ${prose(why)}`,
     `The new build ${code(builds.new)} was compared with ${code(against)}, which is ${code(builds.old)}. ` +
-      `It had ${counted(trials, "trial")} and ${counted(runs.new, "other run")}, the old one ${counted(runs.old, "run")}, ` +
-      `and both together ${runs.mixed}.${together.length > 0 ? ` This works: ${together.join(", ")}.` : ""}`,
+      `The new build had ${counted(trials, "trial")} and ${counted(runs.new, "other run")}, the old one ${counted(runs.old, "run")}, ` +
+      `and both together ${runs.mixed}.${together.length > 0 ? ` These tests of both builds passed: ${together.join(", ")}.` : ""}`,
     ...sections,
     ...(table.length > 0
       ? [

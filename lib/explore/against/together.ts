@@ -71,7 +71,9 @@ export class Together {
     return WAYS.find((way) => this.#experiments[way] === experiment);
   }
 
-  /** Returns true if this run's failure is already reported as an incompatibility. A single failure isn't. */
+  /**
+   * Returns true if this run's failure is already reported as an incompatibility, which takes more than one such run.
+   */
   speaksFor(experiment: Experiment, summary: RunSummary): boolean {
     const way = this.wayOf(experiment);
     if (!way || !breakIn(summary)) return false;
@@ -101,7 +103,7 @@ export class Together {
 
   #ownStanding(way: Way): Standing {
     const experiment = this.#experiments[way];
-    if (!experiment) return { is: "open", why: "the checks refuse such a plan for these nodes", next: null };
+    if (!experiment) return { is: "open", why: "the plan for this test is invalid for these nodes", next: null };
     const summaries = experiment.summaries.mixed;
     const works = (summary: RunSummary) =>
       summary.trial.run?.coverage.sometimes[compatibility.kind] === true && !breakIn(summary);

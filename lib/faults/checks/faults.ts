@@ -120,7 +120,8 @@ function checkQuorum(fault: FaultOptions, nodes: readonly RosterEntry[], limits:
   const gone = mostTargets(fault.targets, nodes);
   const worst = quorumLostBy(fault, nodes);
   const up = nodes.filter((node) => !worst?.includes(node));
-  // Only named targets, `majority` and `all` can lose the quorum. Other choices always pick nodes that leave one.
+  // A fault can break the quorum on purpose only if it lists its targets by name, or picks `majority` or `all`.
+  // Every other pick chooses its nodes so that a quorum stays up.
   const isMeant = Array.isArray(fault.targets) || ["majority", "all"].includes(fault.targets.pick);
   const canBeAllowed = isMeant && up.length > 0 && mayLoseQuorum(fault);
   if (worst && !(allowsQuorumLoss && canBeAllowed)) {

@@ -115,7 +115,8 @@ async function linesOf(
   place: ToolPlace,
 ): Promise<Exported | { readonly problem: string }> {
   const build = await total.build;
-  if (build === null || build !== (await digestOf(program))) return { problem: "it has changed since its first run" };
+  if (build === null || build !== (await digestOf(program)))
+    return { problem: "the program has changed since its first run" };
   using folder = temporaryFolder("nomos-run-lines-");
   const [text, indexed] = [join(folder.path, "all.proftext"), join(folder.path, "all.profdata")];
   writeFileSync(text, total.profile.text());

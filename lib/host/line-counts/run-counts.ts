@@ -84,7 +84,7 @@ export class RunCounts {
 
   /** Merges one program's raw profiles. Returns the problem, or null on success. */
   async #merge(raw: string, profile: string, place: ToolPlace): Promise<string | null> {
-    if (!this.#isLocal) return "only the backend local can read them";
+    if (!this.#isLocal) return "only --backend local can read them";
     const all = attempt(() => readdirSync(raw).map((name) => join(raw, name))) ?? [];
     const files = all.filter((path) => attempt(() => statSync(path).size));
     if (files.length === 0)

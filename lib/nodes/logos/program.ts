@@ -96,7 +96,7 @@ export async function findProgram(
   throw new CodedError("NR-NODE-VERSION", message, {
     hint: source
       ? "Use files that were made for this build. A named program can have its own --node-source NAME=FOLDER."
-      : `nomos-run knows the files of ${KNOWN_RELEASES}. ${OTHER_BUILDS}`,
+      : `nomos-run knows the configuration files of ${KNOWN_RELEASES}. ${OTHER_BUILDS}`,
   });
 }
 

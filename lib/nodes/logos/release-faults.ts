@@ -30,7 +30,7 @@ export const RELEASE_FAULTS: readonly BuildFault[] = [
   },
   {
     id: "channel-transfer-refused",
-    title: "the node refuses every transfer inside a channel, because it knows no type of proof for it",
+    title: "the node refuses every transfer inside a channel, because it accepts no proof type for that operation",
     expectation: "operations",
     kind: "untested",
     where: { act: "move", said: { pattern: "Incorrect proof type for ChannelTransfer" } },

@@ -109,7 +109,7 @@ export function blendAroundRelays({ plan, deployer }: CheckContext, rows: readon
   if (!plan.chain?.blend || !rows.some(isRelayed)) return [];
   if (deployer.lacksProc) {
     const message =
-      "on this system, relays can't tell which edge node of Blend sends a packet, so its blocks can cross a cut or slow link";
+      "this system has no /proc, so link faults can't identify the packets of Blend's edge nodes, and blocks from those nodes can bypass a partition or delay";
     const hint = "Remove blend from chainWith, use --backend compose, or run on Linux.";
     return [{ code: "NR-PLAN-CAPABILITY", path: "chain.blend", message, hint }];
   }

@@ -12,7 +12,7 @@ import type { Theme } from "./theme.ts";
 /** A node with a third of the stake that makes none of this many blocks is suspect, and the run then watches it. */
 const LEADING_BLOCKS = 35;
 
-/** The range of times that a node is left alone. Nodes' timeouts range from seconds to minutes. */
+/** The range for how long a node stays cut off. It is wide, because nodes' timeouts range from seconds to minutes. */
 const ALONE_MS = [5_000, 130_000] as const;
 
 const DOWN = { stop: 3, kill: 3, "power-cut": 1 } as const;

@@ -99,6 +99,7 @@ function unknownOddity(route: RouteSample, action: RequestAction, path: string):
     const hint = fields.length > 0 ? available(field, fields) : "Leave the field out.";
     return [{ code: "NR-PLAN-UNKNOWN", path, message: `${action.route} has no field ${shown(field)}`, hint }];
   }
-  const message = `${field === "" ? "" : `the field ${field} of `}${action.route} can't be sent with the oddity ${shown(oddity)}`;
+  const changed = field === "" ? action.route : `the field ${field} of ${action.route}`;
+  const message = `the option oddity is ${shown(oddity)}, which is not a known way to change ${changed}`;
   return [{ code: "NR-PLAN-UNKNOWN", path, message, hint: available(oddity, oddities) }];
 }

@@ -23,7 +23,10 @@ export interface OwnWallet {
   isSpoilt?: boolean;
 }
 
-/** How old the notes or the channel are when an operation uses them. `restarted`: its node has started again since. */
+/**
+ * How old the notes or the channel are when an operation uses them. `restarted` means that the operation's node has
+ * restarted since they were created.
+ */
 export const AGES = ["pending", "included", "final", "restarted"] as const;
 export type Age = (typeof AGES)[number];
 
@@ -214,7 +217,7 @@ export class ActionRun {
     return block !== undefined;
   }
 
-  /** Waits for the operation's age if it has one. Otherwise it chooses at random whether to wait for inclusion. */
+  /** Waits until the inputs have the operation's `age`. Without an `age`, it may wait for inclusion, at random. */
   async perhapsIncluded(): Promise<void> {
     if (this.#age) await this.aged();
     else if (this.perhaps()) await this.included();

@@ -100,12 +100,18 @@ export function misfits(action: Operation): Mistake[] {
         hint,
       })),
     ...(kind === "wrong" && !flaw
-      ? [{ message: "is wrong, but names no flaw", hint: `Choose from: ${FLAWS.join(", ")}.` }]
+      ? [
+          {
+            message:
+              'has the kind "wrong" (an invalid transaction), but lacks the option flaw, which says what is invalid',
+            hint: `Choose from: ${FLAWS.join(", ")}.`,
+          },
+        ]
       : []),
     ...(action.in && !places.includes(action.in)
       ? [
           {
-            message: `puts the flaw ${flaw} into ${action.in}, which can't have it`,
+            message: `puts the flaw ${flaw} into ${action.in}, but that type of operation can't have this flaw`,
             hint: `This flaw applies only to ${names(places)}.`,
           },
         ]

@@ -76,6 +76,6 @@ const TABLE = {
 } as const satisfies Record<string, KindOfFlaw>;
 
 export type Flaw = keyof typeof TABLE;
-/** The ways in which a transaction can be wrong. */
+/** The flaws: the ways in which a workload makes a transaction invalid on purpose. */
 export const FLAW_KINDS: Readonly<Record<Flaw, KindOfFlaw>> = TABLE;
 export const FLAWS = Object.keys(TABLE) as Flaw[];

@@ -10,7 +10,7 @@ import { type Channel, configure, depositInto, openChannel, shortBytes, signatur
 import type { ChannelAct, Flaw } from "./flaws.ts";
 import { gift, ownNotes } from "./payments.ts";
 
-/** The operations of a wrong transaction. */
+/** The operations of a deliberately invalid transaction. */
 export interface Forgery {
   readonly acts: readonly Act[];
   /** Prepares the same transaction without the flaw. Null if no valid version exists. */

@@ -6,7 +6,7 @@ import type { ChannelAct, Flaw } from "./flaws.ts";
 export const SIZES = ["count", "bytes", "amount"] as const;
 export type SizeName = (typeof SIZES)[number];
 
-/** Whether a wrong transaction is sent before its valid twin, or while that is pending. */
+/** Whether an invalid transaction is sent before its valid copy (its twin), or while that copy is pending. */
 export const ORDERS = ["before", "after"] as const;
 
 /** The sizes of one operation. Those that its kind doesn't have are 0. */

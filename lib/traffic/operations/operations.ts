@@ -61,7 +61,7 @@ export const operations: WorkloadKind<OperationsOptions> = {
       if (actions) {
         return actions.flatMap((action, i) => {
           const name = option === "kinds" ? action.kind : action.flaw;
-          const message = `is ${name}, which this chain of ${kindName(plan.nodeKind)} nodes can't carry`;
+          const message = `has the ${option === "kinds" ? "kind" : "flaw"} ${name}, which this chain of ${kindName(plan.nodeKind)} nodes can't carry`;
           return name && !possible.includes(name) ? objectionTo(i, "NR-PLAN-NODE-KIND", { message, hint }) : [];
         });
       }
@@ -100,7 +100,9 @@ export const operations: WorkloadKind<OperationsOptions> = {
     return [
       `${figure(rate)} ${rate === 1 ? "operation" : "operations"} per block: ${kinds.join(", ")}`,
       ...(flaws && kinds.includes("wrong") ? [`wrong transactions have the flaws ${flaws.join(", ")}`] : []),
-      ...(options.uneven ? ["the seed gives kinds, nodes and ages uneven weights"] : []),
+      ...(options.uneven
+        ? ["the seed makes some kinds of operation, nodes and ages of inputs much likelier than others"]
+        : []),
       ...(maxBytes === null ? [] : [`valid messages have at most ${figure(maxBytes)} bytes`]),
       ...idle.map(({ atMs, forMs }) => `idle at ${formatDuration(atMs)} for ${formatDuration(forMs)}`),
     ];

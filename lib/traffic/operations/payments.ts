@@ -99,7 +99,7 @@ export const rivals: KindOfOperation = {
     const source = await action.send("the note for two rivals", { outputs });
     await action.aged();
     const far = farNode(action);
-    // Send the source to the other node too, which wouldn't learn of the note across a partition.
+    // Send the transaction that creates the note to the other node too, because gossip can't cross a partition.
     if (far !== action.node) await action.offer(source, far);
     const pair = [];
     for (const node of [action.node, far]) {
@@ -165,7 +165,7 @@ export const claim: KindOfOperation = {
   },
 };
 
-/** Locks a part of the wallet's money for a provider. Half of the declarations with a seed are withdrawn again. */
+/** Locks a part of the wallet's money for a provider. Half of the actions with a seed then withdraw the declaration. */
 export const declaration: KindOfOperation = {
   needs: "declarations",
   sizes: {},
@@ -180,7 +180,7 @@ export const declaration: KindOfOperation = {
     const { tx } = await action.send("a declaration", { acts: [{ type: "declare", ...declared }] });
     if (!action.perhaps()) return;
     await action.aged();
-    // Wait until the node has the declaration, since only it knows the id. The end of the drive limits this wait.
+    // Wait until the node has the declaration, because only the node knows its id. The drive's end limits this wait.
     while (!action.isAtNode(tx)) await ctx.clock.sleep(ctx.plan.consensus.slotMs / 2, ctx.signal);
     await action.send("the withdrawal of a declaration", { acts: [{ type: "retire", ...declared }] });
   },

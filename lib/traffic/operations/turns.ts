@@ -36,7 +36,7 @@ export class UnevenTurns {
   }
 
   /**
-   * Chooses the node of an operation, and lowers its `age` if the run can't reach it.
+   * Chooses the node of an operation. Lowers the operation's `age` if the run can't reach that age.
    * @param nodes the nodes that answer
    * @param running the operations in progress
    */
@@ -53,7 +53,9 @@ export class UnevenTurns {
     return { drawn: { ...drawn, age: "included" as const }, node };
   }
 
-  /** Returns the nodes that a fault will stop once an operation that begins now has prepared its state. */
+  /**
+   * Returns the nodes that a fault will stop, but late enough for an operation that begins now to prepare its inputs.
+   */
   #restarting(): string[] {
     const { clock, nodeKind, plan, recorded = [] } = this.#ctx;
     const blockMs = blockIntervalMs(plan, nodeKind);

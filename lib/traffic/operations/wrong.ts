@@ -33,7 +33,7 @@ export const wrong: KindOfOperation = {
   sizes: {},
   words: (details) => {
     const { types, words } = flawOf(details);
-    const when = details.order === "after" ? ", just after the same without that flaw" : "";
+    const when = details.order === "after" ? ", just after a valid copy of it" : "";
     if (types.length === 0) return `send a transaction that ${words}${when}`;
     return `open a channel, and send ${names(types.map((type) => ACT_NAMES[type]))}${types.length > 1 ? ", each of which" : " that"} ${words}${when}`;
   },

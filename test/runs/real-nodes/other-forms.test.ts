@@ -183,7 +183,7 @@ describe("operations on other builds", { concurrency: 3 }, () => {
   it("the profile fast lengthens the slots if proofs are slow", async (t) => {
     const source = scenarioWith(".steps(async () => {})");
     const { events, output, report } = await run(t, { STAND_IN_PROOF_MS: "250" }, source, ["--profile", "fast"]);
-    assert.match(output, /a proof takes \S+ here, so the profile fast has slots of/);
+    assert.match(output, /a proof takes \S+ here, so the profile "fast" has slots of/);
     assert.ok(Number(events.find((event) => event.type === "chain.scheduled")?.slotMs) >= 2_000);
     assert.equal(report.fitted?.find(({ path }) => path === "consensus.slotMs")?.from, 1_000);
   });

@@ -21,7 +21,7 @@ function planned(lacksProc: boolean) {
 
 test("without /proc, a plan warns that link faults can miss Blend's edge nodes", () => {
   const warns = (lacksProc: boolean) =>
-    planned(lacksProc).warnings.some(({ message }) => /which edge node/.test(message));
+    planned(lacksProc).warnings.some(({ message }) => /Blend's edge nodes/.test(message));
   assert.deepEqual([warns(true), warns(false)], [true, false]);
 });
 

@@ -199,17 +199,17 @@ test("an invalid list of actions is refused before the run", () => {
     [(ops) => ops.send("payment", { amont: 1 } as never), /has no option "amont"/],
     [(ops) => ops.send("payment", { wallet: 8 }), /8 is not a whole number from 0 to 7/],
     [(ops) => ops.send("payment", { count: 2 }), /action 1 has the option count, which payment doesn't take/],
-    [(ops) => ops.send("wrong"), /action 1 is wrong, but names no flaw/],
+    [(ops) => ops.send("wrong"), /action 1 has the kind "wrong" \(an invalid transaction\), but lacks the option flaw/],
     [(ops) => ops.send("wrong", { flaw: "no-notes", in: "configure" }), /puts the flaw no-notes into configure/],
     [
       (ops) => ops.send("payment").send("split", { count: 999 }),
       /action 2 has count: 999, but split takes from 2 to 255/,
     ],
-    [(ops) => ops.send("deposit"), /action 1 is deposit, which this chain of embedded nodes can't carry/],
+    [(ops) => ops.send("deposit"), /action 1 has the kind deposit, which this chain of embedded nodes can't carry/],
     [(ops) => ops.send("payment", { node: "validator-2" }), /goes to "validator-2", but there is no such node/],
     [
       (ops) => ops.send("payment", { at: "9s" }).send("join", { at: "5s" }),
-      /action 2 is due at 5s, but an earlier one only at 9s/,
+      /action 2 is due at 5s, but follows an action that is due at 9s/,
     ],
     [(ops) => ops.send("payment", { at: "2m" }), /is due at 2m, but the run duration is only 60s/],
     [(ops) => ops.rate(2).send("payment"), /the option rate has no effect/],
@@ -220,7 +220,7 @@ test("an invalid list of actions is refused before the run", () => {
     [(all) => all.send("GET /cryptarchia/headers", { field: "form", oddity: "empty" }), /has no field "form"/],
     [
       (all) => all.send("GET /cryptarchia/headers", { field: "from", oddity: "odd" }),
-      /can't be sent with the oddity "odd"/,
+      /the option oddity is "odd", which is not a known way to change the field from of GET/,
     ],
   ];
   for (const [add, message] of requests) refused((written) => written.oddRequestsWith(add), message);

@@ -66,7 +66,7 @@ test("a page asks for a private report only if the evidence shows that a strange
     harms.map((harm) => pageOf({ harm }).includes("private report")),
     [true, true, true, false, false, false],
   );
-  assert.match(pageOf({ harm: "crash", shrunk: null }), /Shrink it before you publish it/);
+  assert.match(pageOf({ harm: "crash", shrunk: null }), /Shrink the scenario before you publish this page/);
 });
 
 test("a finding's title has the trigger and the symptom, without the names, ids and times of one run", () => {

@@ -80,7 +80,7 @@ test("the theme long-absence stops any node or a majority, briefly or past final
   assert.deepEqual(new Set(stories.map(({ length }) => length)), new Set([1, 2]));
 });
 
-test("the theme crowd adds nodes that all join at once", () => {
+test('the search theme "crowd" adds nodes that all join at once', () => {
   const { plan } = planner.resolve(draw("crowd"));
   const late = plan.topology.nodes.filter(({ joinsLate }) => joinsLate).map(({ name }) => name);
   assert.ok(late.length >= 3);

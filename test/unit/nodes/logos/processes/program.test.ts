@@ -235,7 +235,7 @@ describe("findProgram", { concurrency: 2 }, () => {
     );
     await refuses(
       find(path),
-      `NR-NODE-VERSION ${path} (1.0.0) rejects the files of all known releases, and says of those of 0.4.0-rc.2: no | nomos-run knows the files of 0.2.0 to 0.4.0-rc.2. ${OTHER_BUILDS}`,
+      `NR-NODE-VERSION ${path} (1.0.0) rejects the files of all known releases, and says of those of 0.4.0-rc.2: no | nomos-run knows the configuration files of 0.2.0 to 0.4.0-rc.2. ${OTHER_BUILDS}`,
     );
     await refuses(
       find(path, { version: "0.5" }),
@@ -274,7 +274,7 @@ describe("findProgram", { concurrency: 2 }, () => {
     const path = program(t, reporting("0.3.6"));
     await refuses(
       find(path, { version: "0.2.2" }),
-      `NR-NODE-VERSION ${path} (0.3.6) rejects the generated configuration: Error: missing field \`eras\` | nomos-run knows the files of 0.2.0 to 0.4.0-rc.2. ${OTHER_BUILDS}`,
+      `NR-NODE-VERSION ${path} (0.3.6) rejects the generated configuration: Error: missing field \`eras\` | nomos-run knows the configuration files of 0.2.0 to 0.4.0-rc.2. ${OTHER_BUILDS}`,
     );
   });
 });
