@@ -321,7 +321,7 @@ export class Findings {
       .sort((a, b) => distanceOf(a.file.failure) - distanceOf(b.file.failure));
     for (const [i, group] of own.entries()) {
       const { failure: follower, written } = group.file;
-      // Never merge away an earlier search's finding, or a crash, which points to its own place in the code.
+      // A finding of an earlier search keeps its own page. So does a crash, because it names its place in the code.
       if (!written || !group.isNew || follower.trace?.role === "crash") continue;
       const bug = bugOf(follower);
       // A failure that has also occurred alone may have a second cause. Only its own experiments can rule that out.

@@ -35,7 +35,7 @@ export function findingIndex(entries: readonly IndexEntry[], leads: readonly Lea
       return `| ${STATE_WORDS[state]} | ${words} | [${prose(title)}](${linkTo(path)}) |`;
     });
   const findings = [
-    `The worst come first. A finding is *new* if the last search was the first to see it, *known* if it has shown again, and *gone* if neither its scenario nor a trial has shown it. It is *undecided* if its scenario had no verdict. A *marked* finding has ${code(".fail")} in its scenario.`,
+    `The worst come first. A finding is *new* if the last search was the first to see it, *known* if it has shown again, and *gone* if the last search didn't see it, not even with its saved scenario. It is *undecided* if its scenario had no verdict. A *marked* finding has ${code(".fail")} in its scenario.`,
     ["| State | Harm | Finding |", "|---|---|---|", ...rows].join("\n"),
   ];
   return sealed(["# Findings", ...(rows.length > 0 ? findings : ["No check has failed."]), ...leadParts(leads)]);

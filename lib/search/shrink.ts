@@ -41,6 +41,8 @@ const LEAST_RATE = 0.1;
 const MOST_REPEATS = 5;
 /** The repeats aim at this rate. */
 const REPEATED_RATE = 0.95;
+/** An idle network can also fail before and after its drive, and makes about this many blocks then. */
+const BLOCKS_AROUND_DRIVE = 15;
 
 /** Most cuts have fewer candidates than there are workers. Together they keep all busy. */
 const ALL_CUTS: Cut = (...now) =>
@@ -121,7 +123,10 @@ export class Shrinker {
   /** Returns the smallest scenario with its faults and its drive repeated, so that it fails more often. Null if it can't run. */
   likelier(rate: Rate): WrittenDocument | null {
     const times = Math.min(MOST_REPEATS, runsToRuleOut(rate.failed / rate.runs, REPEATED_RATE));
-    const document = repeated(this.#best, this.#options.planner.resolve(this.#best).plan, times);
+    const { plan, forecast } = this.#options.planner.resolve(this.#best);
+    const leastMs = this.#best.workloads.length === 0 ? BLOCKS_AROUND_DRIVE * forecast.blockIntervalMs : 0;
+    const durationMs = Math.max(plan.durationMs, 1_000 * Math.ceil(leastMs / 1_000));
+    const document = repeated(this.#best, { ...plan, durationMs }, times);
     return document && this.#accept(document) && document;
   }
 

@@ -23,7 +23,7 @@ export interface Space extends Required<Omit<SearchBounds, "stakes" | "faults">>
   readonly isSimulated: boolean;
   /** Set if the base starts from a long chain that the search has grown. */
   readonly isGrown?: true;
-  /** The settings of the nodes' kind that this build refuses. */
+  /** The node settings that this build refuses, although other builds take them. */
   readonly refusedSettings?: readonly string[];
 }
 

@@ -161,7 +161,7 @@ test("a fault that is fixed in a release candidate also counts as fixed in the f
   for (const version of ["0.4.0-rc.2", "0.4.0-rc.10", "0.4.0", "0.4.1"]) assert.equal(on(version), "failed", version);
 });
 
-test("a retired fault fails the run on every build, even if it is only a warning, and other faults stay known", () => {
+test("--retire-fault makes that known fault fail every build, also as a warning, and leaves the others excused", () => {
   for (const version of ["0.0.0", "0.3.4"]) {
     const retired = recorded({ retiredFaults: [id] }).at(0, "build.found", { version });
     const { outcome, summary, known } = judged([], { ...FAULT, fixedIn: "0.3.4" }, retired, [fall()]);

@@ -270,3 +270,16 @@ test("if a network doesn't form, shrinking first removes its traffic and faults"
   }).reproduce();
   assert.deepEqual(steps.map(stepsInWords), [["Start 3 validators"]]);
 });
+
+test("a rare failure of an idle network gets several times the blocks of a whole run, however short its drive", () => {
+  const written = scenario("idle")
+    .topologyWith((t) => t.validators(3))
+    .withRunDuration("5s")
+    .build();
+  const planner = plannerOf(written);
+  const { signal } = new AbortController();
+  const options = { failure, isExact: false, jobs: 1, planner, signal, run: async () => PASSED, onSmaller() {} };
+  const likelier = new Shrinker(written.document, options).likelier({ failed: 1, runs: 2 });
+  const blocks = Number(likelier?.durationMs) / planner.resolve(written.document).forecast.blockIntervalMs;
+  assert.ok(blocks >= 75, `the drive has ${blocks} blocks`);
+});
