@@ -69,6 +69,8 @@ export class Comparison implements Companion {
   readonly #memory: OldBuilds;
   readonly #hypotheses = new Map<string, Hypothesis>();
   readonly #underWay = new Set<Promise<unknown>>();
+  /** The first trials, which the old build runs too, whatever they have shown. */
+  readonly #sample: Experiment[] = [];
   #extras: Task[] = [];
   #trials = 0;
   #digest: string | undefined;
@@ -155,7 +157,10 @@ export class Comparison implements Companion {
       const isWanted = this.pairs.length < WANTED_PAIRS && summary.wasJudged && !summary.hasEndedEarly;
       const mixed = ++this.#trials % MIXED_EVERY === 0 && this.#mixedFormOf(trial.run);
       if (mixed) this.#extras.push({ experiment: mixed, side: "mixed", rank: RANK.difference });
-      if (isWanted) this.#extras.push({ experiment, side: "old", rank: RANK.extra });
+      if (isWanted) {
+        this.#sample.push(experiment);
+        this.#extras.push({ experiment, side: "old", rank: RANK.extra });
+      }
     }
     for (let turns = 0; !signal.aborted && !this.#hasFound; ) {
       const task = this.#next();
@@ -324,7 +329,10 @@ export class Comparison implements Companion {
         earlier && earlier.experiment !== experiment && (isFruitless(earlier) || this.#followsBreak(earlier));
       const mayBeOld = () => this.#isListed(observation) || this.shown.old.has(observation);
       if (!earlier || isBetter)
-        this.#hypotheses.set(key, new Hypothesis(observation, side, experiment, summary, mayBeOld));
+        this.#hypotheses.set(
+          key,
+          new Hypothesis(observation, side, experiment, summary, { mayBeOld, sample: this.#sample }),
+        );
     }
     return summary;
   }

@@ -54,9 +54,19 @@ interface Counts {
 }
 
 /** Returns true if these counts are unlikely for every rate that both builds could have in common. */
-function isBeyondChance({ repeats, hits, controls }: Counts): boolean {
-  const most = hits === repeats ? MOST_CHANCE.always : MOST_CHANCE.sometimes;
+function isBeyondChance(
+  { repeats, hits, controls }: Counts,
+  most = hits === repeats ? MOST_CHANCE.always : MOST_CHANCE.sometimes,
+): boolean {
   return hits > 0 && RATES.every((rate) => binomialAtLeast(repeats, rate, hits) * (1 - rate) ** controls < most);
+}
+
+/** What the rest of a comparison knows about a hypothesis. */
+interface Background {
+  /** Returns true if the table of known faults, or another scenario, says that the old build has it. */
+  readonly mayBeOld?: () => boolean;
+  /** The trials that were chosen for both builds before anyone looked at their observations. The list can grow. */
+  readonly sample?: readonly Experiment[];
 }
 
 export class Hypothesis {
@@ -66,14 +76,17 @@ export class Hypothesis {
   readonly control: Side;
   readonly experiment: Experiment;
   readonly first: RunSummary;
-  readonly #mayBeOld: () => boolean;
+  readonly #background: Background;
 
-  /**
-   * Creates the hypothesis that only one build shows an observation.
-   * @param mayBeOld returns true if the table of known faults, or another scenario, says that the old build has it
-   */
-  constructor(observation: Observation, side: Side, experiment: Experiment, first: RunSummary, mayBeOld = () => false) {
-    this.#mayBeOld = mayBeOld;
+  /** Creates the hypothesis that only one build shows an observation. */
+  constructor(
+    observation: Observation,
+    side: Side,
+    experiment: Experiment,
+    first: RunSummary,
+    background: Background = {},
+  ) {
+    this.#background = background;
     this.observation = observation;
     this.side = side;
     this.control = side === "old" ? "new" : "old";
@@ -93,12 +106,12 @@ export class Hypothesis {
   }
 
   /**
-   * True if a fault doesn't reproduce and the old build may have it. Repeats come first, because a changed build can
-   * report the same version.
+   * True if a fault doesn't reproduce and the old build may have it. The table of known faults isn't enough by itself,
+   * because it goes by the version, which a changed build can share with the old one.
    */
   get isPresumedOld(): boolean {
     const { repeats, hits } = this.counts;
-    return this.side !== "old" && hits === 0 && repeats >= MISSED_REPEATS && this.#mayBeOld();
+    return this.side !== "old" && hits === 0 && repeats >= MISSED_REPEATS && this.#background.mayBeOld?.() === true;
   }
 
   #answers(side: Side): readonly (boolean | undefined)[] {
@@ -112,8 +125,35 @@ export class Hypothesis {
     return { repeats: own.length, hits: own.filter(Boolean).length, controls };
   }
 
+  /**
+   * The counts of the other trials of the sample, if they prove the hypothesis. A frequent fault then needs no runs of
+   * its own. A trial is a hit only if the old build has run it too, because some scenarios can't show the fault at all.
+   */
+  get provingTrials(): Counts | undefined {
+    const { observation, side, experiment } = this;
+    const others = side === "new" ? (this.#background.sample ?? []).filter((one) => one !== experiment) : [];
+    const answers = others.map(
+      ({
+        summaries: {
+          new: [mine],
+          old: [old],
+        },
+      }) => ({
+        mine: mine?.shown.has(observation),
+        old: mine && old?.shows(observation, mine),
+      }),
+    );
+    const controls = answers.filter(({ old }) => old === false);
+    const counts = {
+      repeats: others.length,
+      hits: controls.filter(({ mine }) => mine).length,
+      controls: controls.length,
+    };
+    return !answers.some(({ old }) => old) && isBeyondChance(counts, MOST_CHANCE.sometimes) ? counts : undefined;
+  }
+
   get isConfirmed(): boolean {
-    return isBeyondChance(this.counts);
+    return isBeyondChance(this.counts) || this.provingTrials !== undefined;
   }
 
   get isNew(): boolean {
@@ -136,6 +176,7 @@ export class Hypothesis {
   /** The build to run next; null if no run can help, or if the runs in progress may be enough. */
   get wanted(): Side | null {
     const { experiment, side, control } = this;
+    if (this.provingTrials) return null;
     const worth = this.isDecisive ? "fault" : "difference";
     const isBlind = (one: Side) => {
       const answers = this.#answers(one);

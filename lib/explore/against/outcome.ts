@@ -161,12 +161,14 @@ function describe(
 ): Entry {
   const { observation, side, control, first, experiment } = hypothesis;
   const { topic, subject, value, failure } = observation;
-  const { hits, repeats, controls } = hypothesis.counts;
+  const { provingTrials } = hypothesis;
+  const { hits, repeats, controls } = provingTrials ?? hypothesis.counts;
   const finding = findingOf(hypothesis, search);
   const folder = side === "mixed" ? first.trial.run?.folder : null;
   const where = side === "new" ? "" : side === "old" ? " of the old build" : " with both builds";
   const blind = controls === 0 && experiment.summaries[control].at(-1)?.trial.why;
-  const own = repeats === 0 ? "seen once" : `in ${hits} of ${counted(repeats, "repeat")}`;
+  const own =
+    repeats === 0 ? "seen once" : `in ${hits} of ${counted(repeats, provingTrials ? "other trial" : "repeat")}`;
   const other = blind
     ? `the ${control} build's run couldn't decide it: ${wholeWords(blind, REASON_CHARACTERS)}`
     : controls === 0

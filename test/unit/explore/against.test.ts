@@ -66,6 +66,38 @@ test("confirming a bug that only the new build has takes eight runs, and more if
   assert.ok(shareOf(50, () => tested((side) => atRate(random, side === "new" ? 0.5 : 0)).isNew) > 0.9);
 });
 
+/** Returns the hypothesis about a bug of one trial, given what both builds showed in other trials. Null is no run. */
+function amongTrials(pairs: readonly (readonly [mine: boolean, old: boolean | null])[]): Hypothesis {
+  const first = runWith(["bug"]);
+  const [observation] = first.observations;
+  assert.ok(observation);
+  const empty = () => new Experiment(() => assert.fail("no job is needed"));
+  const sample = pairs.map(([mine, old]) => {
+    const experiment = empty();
+    experiment.summaries.new.push(runWith(mine ? ["bug"] : []));
+    if (old !== null) experiment.summaries.old.push(runWith(old ? ["bug"] : []));
+    return experiment;
+  });
+  return new Hypothesis(observation, "new", empty(), first, { sample });
+}
+
+test("a bug that most trials show only on the new build is new without a repeat, if the old build ran those trials", () => {
+  const times = (count: number, mine: boolean, old: boolean | null) => Array(count).fill([mine, old] as const);
+  const frequent = amongTrials([...times(7, true, false), ...times(2, false, false)]);
+  assert.deepEqual([frequent.isNew, frequent.wanted], [true, null]);
+  assert.equal(amongTrials([...times(7, true, null), ...times(9, false, false)]).isNew, false);
+  assert.equal(amongTrials([...times(9, true, false), ...times(1, false, true)]).isNew, false);
+});
+
+test("other trials rarely prove a bug that both builds have, even if the old one runs only those that showed it", () => {
+  const random = randomStream("equal trials");
+  for (const rate of [0.1, 0.3, 0.5]) {
+    const pair = () => (random.float() < rate ? ([true, random.float() < rate] as const) : ([false, null] as const));
+    const share = shareOf(1_000, () => amongTrials(Array.from({ length: 12 }, pair)).isNew);
+    assert.ok(share < 0.005, `${share} at the rate ${rate}`);
+  }
+});
+
 test("a run of the old build that had no chance to show a bug doesn't count against the new one", () => {
   for (const blind of [runWith(["other"], { isCut: true }), runWith([], { undecided: ["ledger"] })]) {
     assert.deepEqual(
@@ -80,7 +112,9 @@ test("a known fault is presumed to be in the old build only after three repeats 
   const [observation] = first.observations;
   assert.ok(observation);
   const experiment = new Experiment(() => assert.fail("no job is needed"));
-  const [listed, unlisted] = [true, false].map((is) => new Hypothesis(observation, "new", experiment, first, () => is));
+  const [listed, unlisted] = [true, false].map(
+    (is) => new Hypothesis(observation, "new", experiment, first, { mayBeOld: () => is }),
+  );
   for (let repeats = 0; repeats < 3; repeats++) {
     assert.equal(listed?.isDecisive, true);
     experiment.summaries.new.push(runWith([]));
