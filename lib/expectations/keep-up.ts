@@ -41,6 +41,9 @@ const SUSPECT_GAP = 1e-3;
 /** Findings name all nodes, but the summary only this many. */
 const MOST_NAMED = 5;
 
+/** The finding of a lag that has passed its limit. Unlike a standstill, it stays when the chain goes on. */
+export const NODE_BEHIND = "node behind";
+
 const OFF = switchedOffBy("keep-up");
 
 /**
@@ -94,7 +97,7 @@ export const keepUp: BuiltInExpectation<typeof schema> = {
   results: {
     figures: () => ["nodes", "behind", "longestLagMs"],
     topics: ["stalls"],
-    kindsOfFinding: ({ figures: { behind } }) => (behind === undefined ? [] : [behind ? "node behind" : "standstill"]),
+    kindsOfFinding: ({ figures: { behind } }) => (behind === undefined ? [] : [behind ? NODE_BEHIND : "standstill"]),
   },
 };
 

@@ -34,7 +34,7 @@ export const logErrors: BuiltInExpectation<typeof schema> = {
     describe: ({ failOnUnusual, failOn = [] }) => [
       failOnUnusual
         ? "no node panics or logs an unusual error"
-        : "no node panics, or logs an error that shows a broken rule",
+        : "no node panics or logs an error that shows a broken rule",
       ...failOn.map((stem) => `no node logs the error "${stem}"`),
     ],
   },

@@ -1,5 +1,5 @@
 import { counted } from "../evidence/text.ts";
-import { hasTrait } from "../expectations/built-in.ts";
+import { keepUp, NODE_BEHIND } from "../expectations/keep-up.ts";
 import type { WrittenDocument } from "../plan/written.ts";
 import { RefusedPlan } from "../plan/written.ts";
 import { type Failure, isSame } from "../search/failure.ts";
@@ -39,6 +39,8 @@ const MEASURING_SHARE = 0.2;
 const LUCK_SHARE = 0.5;
 /** A test of a fix should fail at least this often. */
 const RELIABLE = 0.8;
+/** A single pass or failure says too little about a rate. */
+const TELLING_RUNS = 2;
 const isUnreliable = ({ failed, runs }: Rate) => failed > 0 && failed < RELIABLE * runs;
 /** A simulation tries other seeds for that share of its budget, and this much longer. */
 const MEASURING_MS = 10_000;
@@ -73,7 +75,7 @@ export async function shrinkInto(
   };
   // A symptom, such as a late transaction, may still pass. The written file runs to its end in any case.
   const { expectation, finding, trace } = failure;
-  const isCertain = trace?.role !== "symptom" || hasTrait("limitsLag")({ kind: expectation });
+  const isCertain = trace?.role !== "symptom" || (expectation === keepUp.kind && finding === NODE_BEHIND);
   // A run can't tell the variants of a failure apart, so it might end at another one.
   const mayEndEarly = !isExact && trace && isCertain && trace.variant === undefined;
   const endsAt = mayEndEarly ? { expectation, finding } : undefined;
@@ -107,17 +109,19 @@ export async function shrinkInto(
   const end = signal.aborted ? early : rateBefore.failed > 0 ? "smallest" : "lost";
   doing("running the written file");
   const likelierFor = (rate: Rate) => (!isExact && isUnreliable(rate) ? shrinker.likelier(rate) : null);
+  const isHopeless = (rate: Rate) => rate.runs - rate.failed >= TELLING_RUNS && likelierFor(rate) !== null;
   const measure = (isEnough?: (rate: Rate) => boolean) => measureFile(file, session, measuring, noted, isEnough);
   // The rate of an edited file says nothing about the scenario on the page.
   const unmeasured = { rate: end === "lost" ? rateBefore : { failed: 0, runs: 0 }, shownBy: null };
-  let result = end === "lost" || file.isEdited ? unmeasured : await measure((rate) => likelierFor(rate) !== null);
+  let result = end === "lost" || file.isEdited ? unmeasured : await measure(isHopeless);
   const likelier = !measuring.signal.aborted && !file.isEdited && likelierFor(result.rate);
   if (likelier) {
     doing("making the failure likelier");
     const smallest = best;
     write(likelier, smallest);
     const longer = await measure();
-    if (longer.rate.failed / longer.rate.runs > result.rate.failed / result.rate.runs) result = longer;
+    const isBetter = longer.rate.failed / longer.rate.runs > result.rate.failed / result.rate.runs;
+    if (isBetter && longer.rate.failed >= TELLING_RUNS) result = longer;
     else write(smallest);
   }
   doing("trying other seeds");

@@ -80,7 +80,7 @@ async function soughtFailure(run: Run, network: Network, sought: SoughtFailure, 
       outcome === "failed" && kind.results?.kindsOfFinding?.(judgement, evidence).includes(sought.finding) === true
     );
   };
-  // A later event can take back neither a broken rule nor a lag that has passed its limit.
+  // A broken rule stays broken, and a node that was behind for too long stays late even if it catches up.
   const isFinal = ({ kind }: NonNullable<typeof watched>) =>
     (kind.results?.hasKnownFaults === true || kind.traits?.includes("limitsLag") === true) && !kind.dependsOnPace;
   for (let looks = 0; looks < 2; ) {

@@ -255,9 +255,12 @@ export class Shrinker {
     };
     if (!(await failsOnce())) return false;
     this.#promising.add(change);
-    const isFirst = this.#options.planner.resolve(this.#best).digest === this.#original.digest;
-    // The original may have failed only once too, so it needn't stay if there is no time for a second run.
-    return (await failsOnce()) || (isFirst && this.#options.signal.aborted);
+    if (await failsOnce()) return true;
+    const digestOf = (one: WrittenDocument) => this.#options.planner.resolve(one).digest;
+    const { digest } = this.#original;
+    // If the original has failed only once too, it needn't stay when there is no time for a second run.
+    const isAsGood = digestOf(this.#best) === digest && !this.#outcomes.has(digest);
+    return isAsGood && this.#options.signal.aborted && this.#outcomes.get(digestOf(document)) === true;
   }
 }
 

@@ -46,6 +46,8 @@ const RANK = { promising: 0, together: 1, stubborn: 2, difference: 3, extra: 4, 
 /** After each trial, a worker makes at most this many runs of lower priority than `promising`, and then searches on. */
 const TURNS = 2;
 const WANTED_PAIRS = 8;
+/** A larger sample would mostly have trials that the old build never runs, which prove nothing. */
+const MOST_SAMPLED = 11;
 const MIXED_EVERY = 3;
 /** The trial number for findings from the scenario without traffic and faults. */
 const CALM_TRIAL = 0;
@@ -69,7 +71,7 @@ export class Comparison implements Companion {
   readonly #memory: OldBuilds;
   readonly #hypotheses = new Map<string, Hypothesis>();
   readonly #underWay = new Set<Promise<unknown>>();
-  /** The first trials, which the old build runs too, whatever they have shown. */
+  /** The first trials that ran to their end. The old build runs them too, even if they have passed. */
   readonly #sample: Experiment[] = [];
   #extras: Task[] = [];
   #trials = 0;
@@ -158,7 +160,7 @@ export class Comparison implements Companion {
       const mixed = ++this.#trials % MIXED_EVERY === 0 && this.#mixedFormOf(trial.run);
       if (mixed) this.#extras.push({ experiment: mixed, side: "mixed", rank: RANK.difference });
       if (isWanted) {
-        this.#sample.push(experiment);
+        if (this.#sample.length < MOST_SAMPLED) this.#sample.push(experiment);
         this.#extras.push({ experiment, side: "old", rank: RANK.extra });
       }
     }

@@ -65,7 +65,7 @@ function isBeyondChance(
 interface Background {
   /** Returns true if the table of known faults, or another scenario, says that the old build has it. */
   readonly mayBeOld?: () => boolean;
-  /** The trials that were chosen for both builds before anyone looked at their observations. The list can grow. */
+  /** The first trials that ran to their end. The old build runs them too. The list can grow. */
   readonly sample?: readonly Experiment[];
 }
 
@@ -77,6 +77,7 @@ export class Hypothesis {
   readonly experiment: Experiment;
   readonly first: RunSummary;
   readonly #background: Background;
+  #proof: Counts | undefined;
 
   /** Creates the hypothesis that only one build shows an observation. */
   constructor(
@@ -132,24 +133,16 @@ export class Hypothesis {
   get provingTrials(): Counts | undefined {
     const { observation, side, experiment } = this;
     const others = side === "new" ? (this.#background.sample ?? []).filter((one) => one !== experiment) : [];
-    const answers = others.map(
-      ({
-        summaries: {
-          new: [mine],
-          old: [old],
-        },
-      }) => ({
-        mine: mine?.shown.has(observation),
-        old: mine && old?.shows(observation, mine),
-      }),
-    );
-    const controls = answers.filter(({ old }) => old === false);
-    const counts = {
-      repeats: others.length,
-      hits: controls.filter(({ mine }) => mine).length,
-      controls: controls.length,
-    };
-    return !answers.some(({ old }) => old) && isBeyondChance(counts, MOST_CHANCE.sometimes) ? counts : undefined;
+    if (others.some(({ summaries }) => summaries.old.some(({ shown }) => shown.has(observation)))) return undefined;
+    const paired = others.flatMap(({ summaries }) => {
+      const [mine] = summaries.new;
+      return mine && summaries.old[0]?.shows(observation, mine) === false ? mine : [];
+    });
+    const hits = paired.filter(({ shown }) => shown.has(observation)).length;
+    const counts = { repeats: others.length, hits, controls: paired.length };
+    // A later trial counts as a miss until the old build has run it, which must not undo a proof.
+    if (isBeyondChance(counts, MOST_CHANCE.sometimes)) this.#proof = counts;
+    return this.#proof;
   }
 
   get isConfirmed(): boolean {

@@ -167,8 +167,8 @@ function describe(
   const folder = side === "mixed" ? first.trial.run?.folder : null;
   const where = side === "new" ? "" : side === "old" ? " of the old build" : " with both builds";
   const blind = controls === 0 && experiment.summaries[control].at(-1)?.trial.why;
-  const own =
-    repeats === 0 ? "seen once" : `in ${hits} of ${counted(repeats, provingTrials ? "other trial" : "repeat")}`;
+  const tries = provingTrials ? counted(controls, "other trial") : counted(repeats, "repeat");
+  const own = repeats === 0 ? "seen once" : `in ${hits} of ${tries}`;
   const other = blind
     ? `the ${control} build's run couldn't decide it: ${wholeWords(blind, REASON_CHARACTERS)}`
     : controls === 0

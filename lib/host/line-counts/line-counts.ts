@@ -67,8 +67,9 @@ export class LineCounts {
   async store(stem: string, resumes: boolean, place: ToolPlace): Promise<LinesReport> {
     const builds: Lcov[] = [];
     for (const [program, total] of this.#totals) {
-      const exported = await this.#export(program, total, ["--skip-functions"], place);
-      if (exported) builds.push(sumOf(exported.lcov, resumes ? lcovIn(lcovPath(stem, builds.length)) : null));
+      const exported = await linesOf(program, total, ["--skip-functions"], place).catch(asProblem);
+      if ("problem" in exported) this.#lose(program, exported.problem);
+      else builds.push(sumOf(exported.lcov, resumes ? lcovIn(lcovPath(stem, builds.length)) : null));
     }
     this.stored = builds;
     const report = storeLines(builds, stem);
@@ -78,8 +79,9 @@ export class LineCounts {
   /** Returns the signal prefix of each function that a build has changed. That build must have run once. */
   async changedFunctions(build: string, old: OldSources, place: ToolPlace): Promise<readonly string[]> {
     for (const [program, total] of this.#totals) {
-      const exported = (await total.build) === build && (await this.#export(program, total, [], place));
-      if (!exported) continue;
+      const exported = (await total.build) === build && (await linesOf(program, total, [], place).catch(asProblem));
+      // The search works without this. If the tools are at fault, `store` says so.
+      if (!exported || "problem" in exported) continue;
       const root = sourceRoot(exported.lcov);
       const lines = new Map<string, number[]>();
       for (const { file, counts } of (await changedLines(exported.lcov, old, place)) ?? [])
@@ -89,19 +91,16 @@ export class LineCounts {
     return [];
   }
 
-  async #export(program: string, total: Total, options: readonly string[], place: ToolPlace): Promise<Exported | null> {
-    const result = await linesOf(program, total, options, place).catch((thrown) => ({ problem: errorText(thrown) }));
-    if (!("problem" in result)) return result;
-    this.#lose(program, result.problem);
-    return null;
-  }
-
   #lose(program: string, why: string): readonly [] {
     const text = `the line counts of ${program} are missing: ${why}`;
     if (!this.#problems.has(text)) this.#onProblem(text);
     this.#problems.add(text);
     return [];
   }
+}
+
+function asProblem(thrown: unknown): { readonly problem: string } {
+  return { problem: errorText(thrown) };
 }
 
 function digestOf(program: string): Promise<string | null> {

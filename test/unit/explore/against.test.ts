@@ -67,7 +67,7 @@ test("confirming a bug that only the new build has takes eight runs, and more if
 });
 
 /** Returns the hypothesis about a bug of one trial, given what both builds showed in other trials. Null is no run. */
-function amongTrials(pairs: readonly (readonly [mine: boolean, old: boolean | null])[]): Hypothesis {
+function amongTrials(pairs: readonly (readonly [mine: boolean, old: boolean | null])[]) {
   const first = runWith(["bug"]);
   const [observation] = first.observations;
   assert.ok(observation);
@@ -78,7 +78,7 @@ function amongTrials(pairs: readonly (readonly [mine: boolean, old: boolean | nu
     if (old !== null) experiment.summaries.old.push(runWith(old ? ["bug"] : []));
     return experiment;
   });
-  return new Hypothesis(observation, "new", empty(), first, { sample });
+  return Object.assign(new Hypothesis(observation, "new", empty(), first, { sample }), { sample });
 }
 
 test("a bug that most trials show only on the new build is new without a repeat, if the old build ran those trials", () => {
@@ -87,6 +87,15 @@ test("a bug that most trials show only on the new build is new without a repeat,
   assert.deepEqual([frequent.isNew, frequent.wanted], [true, null]);
   assert.equal(amongTrials([...times(7, true, null), ...times(9, false, false)]).isNew, false);
   assert.equal(amongTrials([...times(9, true, false), ...times(1, false, true)]).isNew, false);
+});
+
+test("a proof by other trials outlasts later trials, but not a run of the old build that shows the bug", () => {
+  const proven = amongTrials(Array(5).fill([true, false]));
+  assert.equal(proven.isNew, true);
+  proven.sample.push(...amongTrials([[true, null]]).sample);
+  assert.equal(proven.isNew, true);
+  proven.sample[0]?.summaries.old.push(runWith(["bug"]));
+  assert.equal(proven.isNew, false);
 });
 
 test("other trials rarely prove a bug that both builds have, even if the old one runs only those that showed it", () => {

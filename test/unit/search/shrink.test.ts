@@ -211,7 +211,8 @@ test("outside the simulation, shrinking combines the parallel changes that each 
   );
 });
 
-test("a guess that has failed once stays, if the budget ends before its second run", async () => {
+/** Returns the sizes of the accepted guesses, if the first one fails and the budget ends with its second run. */
+async function guessedAtEnd(verdict: Trial["verdict"]): Promise<number[]> {
   const written = scenario("slow")
     .topologyWith((t) => t.networkFull().validators(6))
     .enableNodeControl()
@@ -230,11 +231,15 @@ test("a guess that has failed once stays, if the budget ends before its second r
     signal: budget.signal,
     async run() {
       if (trials.length === 0) budget.abort();
-      return trials.pop() ?? { ...PASSED, verdict: "interrupted" };
+      return trials.pop() ?? { ...PASSED, verdict };
     },
     onSmaller: ({ topology }) => nodes.push(topology.validators),
   }).reproduce();
-  assert.deepEqual(nodes, [3]);
+  return nodes;
+}
+
+test("a guess that has failed once stays if the budget ends its second run, but not if that run has passed", async () => {
+  assert.deepEqual([await guessedAtEnd("interrupted"), await guessedAtEnd("passed")], [[3], []]);
 });
 
 test("a rare failure's faults are repeated several times in one run, but a node joins only once", () => {
