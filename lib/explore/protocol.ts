@@ -20,8 +20,12 @@ export interface Setting {
   readonly isCompared?: boolean;
 }
 
-/** `programs` replaces the builds that the flags and the scenario name. */
-export type Job = Work & { readonly programs?: readonly WrittenProgram[] };
+export type Job = Work & {
+  /** Replaces the builds that the flags and the scenario name. */
+  readonly programs?: readonly WrittenProgram[];
+  /** True if the run goes before the trials that wait for room on the machine. */
+  readonly isUrgent?: boolean;
+};
 
 type Work =
   | {

@@ -33,7 +33,7 @@ export class Workers implements AsyncDisposable {
   /** The number of runs that have ended by themselves. */
   runs = 0;
   /** Waits until the machine has room for a run. It resolves with null if the signal aborts. */
-  admit: ((signal: AbortSignal) => Promise<Disposable | null>) | undefined;
+  admit: ((signal: AbortSignal, isUrgent?: boolean) => Promise<Disposable | null>) | undefined;
   /** Is told why a run is made again. */
   onLost: (why: string) => void = () => undefined;
   /** Set if the search collects line coverage. */
@@ -74,7 +74,7 @@ export class Workers implements AsyncDisposable {
    * @throws RefusedPlan
    */
   async run(job: Job, signal: AbortSignal, keeps?: (trial: Trial) => boolean): Promise<Trial> {
-    using _room = await this.admit?.(signal);
+    using _room = await this.admit?.(signal, job.isUrgent);
     let unfetched: Trial | undefined;
     for (let losses = 1; ; losses++) {
       const reply = await this.#attempt(job, signal, keeps);

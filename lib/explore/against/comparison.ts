@@ -277,7 +277,8 @@ export class Comparison implements Companion {
     };
     experiment.running[side]++;
     const making = this.#options.session.workers
-      .run(experiment.jobFor(side), signal, this.#keeps(experiment, side))
+      // A busy machine has a long queue of trials, which would keep the first answers waiting for most of the budget.
+      .run({ ...experiment.jobFor(side), isUrgent: true }, signal, this.#keeps(experiment, side))
       .catch(refused)
       .then((trial) => {
         experiment.running[side]--;
