@@ -60,6 +60,7 @@ export async function shrinkInto(
     session.within(isExact ? budgetMs : budgetMs * (1 - MEASURING_SHARE)),
     sooner.signal,
   ]);
+  const endSooner = () => sooner.abort();
   const ifLucky = session.within(budgetMs * (1 - LUCK_SHARE));
   const measuring = { failure, isExact, jobs, signal: session.within(isExact ? Infinity : budgetMs) };
   const before = session.workers.runs;
@@ -96,8 +97,8 @@ export async function shrinkInto(
       session.workers.run({ type: "document", document: candidate, endsAt }, cancel).catch(asError).then(noted),
     onSmaller: write,
     onLuck() {
-      if (ifLucky.aborted) sooner.abort();
-      else ifLucky.onabort = () => sooner.abort();
+      if (ifLucky.aborted) endSooner();
+      else ifLucky.addEventListener("abort", endSooner);
     },
   });
   write(best);

@@ -66,6 +66,9 @@ test("confirming a bug that only the new build has takes eight runs, and more if
   assert.ok(shareOf(50, () => tested((side) => atRate(random, side === "new" ? 0.5 : 0)).isNew) > 0.9);
 });
 
+const times = (length: number, mine: boolean, old: boolean | null) =>
+  Array.from({ length }, () => [mine, old] as const);
+
 /** Returns the hypothesis about a bug of one trial, given what both builds showed in other trials. Null is no run. */
 function amongTrials(pairs: readonly (readonly [mine: boolean, old: boolean | null])[]) {
   const first = runWith(["bug"]);
@@ -82,7 +85,6 @@ function amongTrials(pairs: readonly (readonly [mine: boolean, old: boolean | nu
 }
 
 test("a bug that most trials show only on the new build is new without a repeat, if the old build ran those trials", () => {
-  const times = (count: number, mine: boolean, old: boolean | null) => Array(count).fill([mine, old] as const);
   const frequent = amongTrials([...times(7, true, false), ...times(2, false, false)]);
   assert.deepEqual([frequent.isNew, frequent.wanted], [true, null]);
   assert.equal(amongTrials([...times(7, true, null), ...times(9, false, false)]).isNew, false);
@@ -90,7 +92,7 @@ test("a bug that most trials show only on the new build is new without a repeat,
 });
 
 test("a proof by other trials outlasts later trials, but not a run of the old build that shows the bug", () => {
-  const proven = amongTrials(Array(5).fill([true, false]));
+  const proven = amongTrials(times(5, true, false));
   assert.equal(proven.isNew, true);
   proven.sample.push(...amongTrials([[true, null]]).sample);
   assert.equal(proven.isNew, true);
