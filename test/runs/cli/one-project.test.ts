@@ -34,7 +34,7 @@ test("every command that starts new nodes uses the node settings of the project 
     assert.match(await say(line), /^exit (3|64|125)\n.*not-built/s, line);
   assert.match(
     await say(`${search} --setup sim`),
-    /^exit 1.*ignores seed.*--setup sim --backend sim --profile default/s,
+    /^exit 1.*ignores these settings of the project file: seed\n.*--setup sim --backend sim --profile default/s,
   );
 });
 
