@@ -193,6 +193,6 @@ describe("operations on other builds", { concurrency: 3 }, () => {
     const node = writeStandIn(join(cwd, "node"), { STAND_IN_CHANGE: "field /cryptarchia/info height" });
     const { code, stdout, stderr } = await nomosRun(t, ["explore", "--node-bin", node, "--trials", "1"], { cwd });
     assert.deepEqual([code, stdout], [3, ""], stderr);
-    assert.match(stderr, /differs\s+in\s+what\s+every\s+run\s+needs,\s+GET\s+\/cryptarchia\/info/);
+    assert.match(stderr, /breaks\s+the\s+assumption\s+"GET\s+\/cryptarchia\/info",\s+which\s+every\s+run\s+needs/);
   });
 });
