@@ -61,7 +61,7 @@ function isBeyondChance(
   return hits > 0 && RATES.every((rate) => binomialAtLeast(repeats, rate, hits) * (1 - rate) ** controls < most);
 }
 
-/** What the rest of a comparison knows about a hypothesis. */
+/** The evidence for a hypothesis that comes from outside its own scenario. */
 interface Background {
   /** Returns true if the table of known faults, or another scenario, says that the old build has it. */
   readonly mayBeOld?: () => boolean;
