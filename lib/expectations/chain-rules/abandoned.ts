@@ -12,7 +12,7 @@ const STALE_MS = 2_000;
 /** A block below both of these sizes had room for more. */
 const ROOMY = { txs: 100, bytes: 50_000 };
 
-/** A leader's next block has the transactions of its abandoned blocks, unless it logs that it has removed some. */
+/** A leader's next block has the transactions of its abandoned blocks, except for as many as it logs as removed. */
 export function* abandonedTransactionsReturn(facts: Facts): Iterable<Finding> {
   if (!facts.protocol.isPlanned) return;
   const proposals = Map.groupBy(facts.all("block.proposed"), ({ node }) => node);
@@ -27,14 +27,16 @@ export function* abandonedTransactionsReturn(facts: Facts): Iterable<Finding> {
       const made = next && facts.blocks.get(next.block);
       if (!made || !hadRoom(facts, made)) continue;
       const since = own.filter(({ at, block }) => block !== before.tip && at >= before.t - STALE_MS && at <= next.at);
-      if (since.some(({ evicted }) => evicted !== 0)) continue;
+      // The log gives only the number of removed transactions, so any of the abandoned ones may be among them.
+      const removed = since.reduce((sum, { evicted = Infinity }) => sum + evicted, 0);
+      if (abandoned.length <= removed) continue;
       // Another change of branch may have taken them out again, and only just given them back.
       const settled = life.views.findLast(({ t }) => t <= next.at - RETURN_MS) ?? after;
       if (onlyBelow(facts, settled.tip, made.block).length > 0) continue;
       facts.tally();
       const lost = onlyBelow(facts, before.tip, made.block).filter((tx) => abandoned.includes(tx));
-      if (lost.length === 0) continue;
-      const did = `left a branch ${atTime(after.t)}, but its next block ${short(made.block)} lacks ${counted(lost.length, "transaction")} that only that branch had, such as ${lost[0]}`;
+      if (lost.length <= removed) continue;
+      const did = `left a branch ${atTime(after.t)}, but its next block ${short(made.block)} lacks ${counted(lost.length, "transaction")} that only that branch had, such as ${lost[0]}${removed > 0 ? `, and it has removed only ${removed}` : ""}`;
       const found = breach("abandoned-transaction-lost", { node: life.node, t: next.at }, did, { block: made.block });
       yield { ...found, lateSinceMs: after.t };
     }

@@ -6,8 +6,8 @@ import { planOf, Recording } from "../../support/recording.ts";
 
 const node = "validator-0";
 
-/** The node leaves a block with the transaction `t` for a longer branch, and then leads. */
-function isLost({ inBranch = [] as string[], inNext = [] as string[], logged = "(0 removed)" }) {
+/** The node leaves a block with the `abandoned` transactions for a longer branch, and then leads. */
+function isLost({ abandoned = ["t"], inBranch = [] as string[], inNext = [] as string[], logged = "(0 removed)" }) {
   const evicted = evictedIn(`proposed block HeaderId(b4) with 0 transactions ${logged}`);
   const run = new Recording(planOf({ validators: 2, executors: 0 }))
     .boot()
@@ -15,11 +15,12 @@ function isLost({ inBranch = [] as string[], inNext = [] as string[], logged = "
     .at(100, "node.online", { node, start: 1 })
     .block(1)
     .at(4_000, "block.proposed", { node, block: "x2", evicted: 1 })
-    .block(2, { branch: "x", parent: "b1", on: [node], txs: ["t"] })
+    .block(2, { branch: "x", parent: "b1", on: [node], txs: abandoned })
     .block(2, { on: ["validator-1"], txs: inBranch })
     .block(3)
     .at(10_000, "block.proposed", { node, block: "b4", ...(evicted !== undefined && { evicted }) })
-    .block(4, { slot: 5, txs: inNext });
+    .block(4, { slot: 5, txs: inNext })
+    .at(10_500, "block.used", { block: "b4", gas: 0, bytes: 100 * inNext.length, uncleSlots: [] });
   const { violations = [] } = chainRules.judge(run.evidence(), {});
   return violations.some(({ kind }) => kind === "abandoned-transaction-lost");
 }
@@ -31,4 +32,13 @@ test("a leader fails if its next block lacks a transaction of the branch that it
 test("a leader that may have removed that transaction, or had no room for it, passes", () => {
   const full = Array.from({ length: 1_024 }, (_, n) => `other${n}`);
   assert.deepEqual([{ logged: "(1 removed)" }, { logged: "" }, { inNext: full }].map(isLost), [false, false, false]);
+});
+
+test("a leader fails if it has lost more transactions than it logs as removed", () => {
+  const busy = { abandoned: ["t", "u", "v"], logged: "(1 removed)" };
+  assert.deepEqual([busy, { ...busy, inNext: ["t"] }, { ...busy, inNext: ["t", "u"] }].map(isLost), [
+    true,
+    true,
+    false,
+  ]);
 });
