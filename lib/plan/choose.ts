@@ -164,8 +164,9 @@ export function resolveConsensus(inputs: Inputs, { nodeKind, profile }: Choice):
   if (profile === "default") return { consensus, timeScale: 1, warnings: [] };
   const { fast } = nodeKind.program;
   const replaced: FastProfile["consensus"] = fast?.consensus ?? FAST_CONSENSUS;
+  const isSet = (key: string) => inputs.settings.sets?.some(({ path }) => path === `consensus.${key}`) === true;
   const warnings = (["slotMs", "k", "f"] as const)
-    .filter((key) => asked.has(key) && (replaced[key] ?? consensus[key]) !== consensus[key])
+    .filter((key) => asked.has(key) && !isSet(key) && (replaced[key] ?? consensus[key]) !== consensus[key])
     .map((key): Objection => {
       const unit = key === "slotMs" ? " ms" : "";
       const message = `the profile fast replaces the ${PARAMETERS[key]} of ${consensus[key]}${unit} with ${replaced[key]}${unit}`;

@@ -212,6 +212,7 @@ test("the fast profile scales custom durations, so they cover the same number of
     warnings.map(({ code, message }) => `${code} ${message}`),
     ["NR-PLAN-PROFILE the profile fast replaces the slot length of 1000 ms with 250 ms"],
   );
+  assert.deepEqual(resolved(written, { profile: "fast", sets: [set("consensus.slotMs", "250ms")] }).warnings, []);
 });
 
 test("the fast profile doesn't scale wall-clock durations such as HTTP timeouts", () => {
