@@ -131,8 +131,8 @@ export class Hypothesis {
    * its own. A trial is a hit only if the old build has run it too, because some scenarios can't show the fault at all.
    */
   get provingTrials(): Counts | undefined {
-    const { observation, side, experiment } = this;
-    const others = side === "new" ? (this.#background.sample ?? []).filter((one) => one !== experiment) : [];
+    const { observation } = this;
+    const others = this.#others;
     if (others.some(({ summaries }) => summaries.old.some(({ shown }) => shown.has(observation)))) return undefined;
     const paired = others.flatMap(({ summaries }) => {
       const [mine] = summaries.new;
@@ -143,6 +143,16 @@ export class Hypothesis {
     // A later trial counts as a miss until the old build has run it, which must not undo a proof.
     if (isBeyondChance(counts, MOST_CHANCE.sometimes)) this.#proof = counts;
     return this.#proof;
+  }
+
+  /** True if at least half of the sample's other trials showed it too, so that repeats will probably show it. */
+  get #isFrequent(): boolean {
+    const hits = this.#others.filter(({ summaries }) => summaries.new[0]?.shown.has(this.observation)).length;
+    return hits > 1 && 2 * hits >= this.#others.length;
+  }
+
+  get #others(): readonly Experiment[] {
+    return this.side === "new" ? (this.#background.sample ?? []).filter((one) => one !== this.experiment) : [];
   }
 
   get isConfirmed(): boolean {
@@ -180,7 +190,7 @@ export class Hypothesis {
     const [own, others] = [experiment.running[side], experiment.running[control]];
     // Start with one run of the other build, which decides most hypotheses. One repeat decides most of the rest.
     if (counts.controls === 0) return others === 0 && experiment.begun(control) < MOST_RUNS[worth] ? control : null;
-    if (counts.repeats === 0 && own > 0) return null;
+    if (counts.repeats === 0 && own > 0 && !(worth === "fault" && this.#isFrequent)) return null;
     const hoped = { repeats: counts.repeats + own, hits: counts.hits + own, controls: counts.controls + others };
     if (isBeyondChance(hoped)) return null;
     const next = hoped.controls <= hoped.repeats ? control : side;

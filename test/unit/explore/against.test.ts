@@ -91,6 +91,17 @@ test("a bug that most trials show only on the new build is new without a repeat,
   assert.equal(amongTrials([...times(9, true, false), ...times(1, false, true)]).isNew, false);
 });
 
+test("the repeats of a bug start together after one run of the old build, if other trials have shown the bug too", () => {
+  const startedAtOnce = (hypothesis: Hypothesis) => {
+    const { running, summaries } = hypothesis.experiment;
+    summaries.old.push(runWith([]));
+    for (let side = hypothesis.wanted; side; side = hypothesis.wanted) running[side]++;
+    return [running.new, running.old];
+  };
+  assert.deepEqual(startedAtOnce(amongTrials(times(3, false, null))), [1, 0]);
+  assert.deepEqual(startedAtOnce(amongTrials(times(3, true, null))), [4, 3]);
+});
+
 test("a proof by other trials outlasts later trials, but not a run of the old build that shows the bug", () => {
   const proven = amongTrials(times(5, true, false));
   assert.equal(proven.isNew, true);
