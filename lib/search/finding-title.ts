@@ -46,14 +46,19 @@ function symptomOf({ summary, trace }: Failure): string {
   const sentence = (trace?.symptom ?? summary).replace(/(?:; |\n|\\n ).*|, and \d+ more$/s, "");
   // Drop a trailing list of ids together with its colon, because the ids differ from run to run.
   const general = (trace?.role === "crash" ? sentence : sentence.replace(/: (?:0x)?[\da-f]{8,}\b.*/, ""))
+    .replace(/: \d+ errors? of [^:]*:/, ":")
     .replace(/(?:(?:validator|executor)-\d+(?:, | and ))+(?:validator|executor)-\d+/g, "several nodes")
+    .replace("the members several nodes", "other members")
     .replace(/(?:validator|executor)-\d+/g, anonymous)
     .replace(/(?<=\b(?:which|that) )(?:0x)?[\da-f]{8,}\b/g, "another")
+    .replace(/(?<=\breported )[\da-f]{8,}\b/g, "a block")
+    .replace(/\bno (block|transaction|note) (?:0x)?[\da-f]{8,}\b/g, "no such $1")
+    .replace(/, such as (?:0x)?[\da-f]{8,}\b/g, "")
     .replace(/(?<=^\d+ errors of )\d+ nodes/, "several nodes")
     .replace(/^\d+ errors? of (several nodes|a node)\b[^:]*:/, "$1 logged:")
     // The ids of peers.
     .replace(/ [1-9A-Za-z]{40,}\b/g, "")
-    .replace(/\b(?<!(?:the|a|its|final|valid|wrong) )(block|transaction|note) (?:0x)?[\da-f]{8,}\b/g, "a $1")
+    .replace(/\b(?<!(?:the|a|its|next|final|valid|wrong) )(block|transaction|note) (?:0x)?[\da-f]{8,}\b/g, "a $1")
     .replace(/ (?:0x)?(?=\d*[a-f])[\da-f]{8,}\b|,? (?:first )?at (?:\d[\d.]*(?:ms|s|m|h))+\b/g, "");
   if (general.length <= MOST_CHARACTERS || trace?.role === "crash") return wholeWords(general, MOST_CHARACTERS);
   return /^.{40,}(?=[,:] )/.exec(general.slice(0, MOST_CHARACTERS))?.[0] ?? wholeWords(general, MOST_CHARACTERS);

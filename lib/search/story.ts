@@ -101,7 +101,8 @@ const TRIGGERS: Readonly<Partial<Record<FaultHistory["harm"]["effect"], string>>
 function ofFault({ kind, target, targets, inForce, harm }: FaultHistory, node: string | undefined, until: number) {
   if (!inForce || inForce.from > until) return [];
   const isOwn = node === undefined || targets.includes(node) || harm.effect === "cut";
-  const name = TRIGGERS[harm.effect];
+  // A node may run on with a full disk, so no later start stands for that fault.
+  const name = kind === "disk-full" ? "a full disk" : TRIGGERS[harm.effect];
   const own: Trigger | undefined = name === undefined ? undefined : { name, of: "node" };
   const ofPeer: Trigger = { name: name ? `${name} at another node` : "another node's absence", of: "peer" };
   const begun: Happening = { t: inForce.from, text: `fault: ${kind} of ${target}`, trigger: isOwn ? own : ofPeer };

@@ -107,9 +107,36 @@ test("a finding's title doesn't name its trigger twice", () => {
   );
 });
 
+test("a finding's title stays a whole sentence without its ids and lists of nodes", () => {
+  const id = "ab".repeat(16);
+  const titles = [
+    `its next block ${id} lacks 1 transaction, such as ${id}`,
+    `${node} reported ${id} as its tip at 23.8s, but the node has no block ${id}`,
+    "its ledger has the members validator-2, validator-0 and validator-3",
+    `a service ended: 2 errors of ${node}, first at 9s during kill of ${node}: no parent`,
+  ].map((said) => titleOf(failure("x", {}, said), [], written.document, true).replace("In a calm network, ", ""));
+  assert.deepEqual(titles, [
+    "its next block lacks 1 transaction",
+    "a node reported a block as its tip, but the node has no such block",
+    "its ledger has other members",
+    "a service ended: no parent",
+  ]);
+});
+
 function storyAt(atMs: number, { events }: Recording, violation?: Finding) {
   return storyOf({ role: "proof", node, atMs }, violation, events, foldHistory({ plan, events, occupancy: () => 0.9 }));
 }
+
+test("a full disk counts as a trigger, although its node doesn't restart", () => {
+  const run = new Recording(plan)
+    .boot()
+    .opened(1, 0)
+    .at(3_000, "fault.planned", { fault: "chaos 1", kind: "disk-full", target: node, at: 19_000 })
+    .at(19_000, "fault.started", { fault: "chaos 1", kind: "disk-full", target: node, targets: [node] })
+    .at(19_100, "fault.effective", { fault: "chaos 1", seen: "" })
+    .at(42_000, "fault.ended", { fault: "chaos 1" });
+  assert.deepEqual(storyAt(24_000, run).triggers, [{ name: "a full disk", of: "node" }]);
+});
 
 test("a restart caused by a known panic counts as a trigger, and the saved scenario gets a kill in its place", () => {
   const asked = { route: "POST /a", field: "", oddity: "zero", request: "POST /a", status: null, said: "" };
