@@ -86,6 +86,7 @@ export function traced(failures: readonly Failure[], remains: Remains): readonly
         trace: {
           ...trace,
           ...(typeof flaw === "string" && { flaw }),
+          ...(violation?.fields["endsService"] === true && { endsService: true as const }),
           rule: violation?.kind,
           symptom,
           story,

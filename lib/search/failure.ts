@@ -45,6 +45,8 @@ export interface Trace {
   readonly variant?: string | undefined;
   /** The flaw of the invalid transaction that caused the failure. */
   readonly flaw?: string | undefined;
+  /** Set if the failure is a service that ended while its node ran on. */
+  readonly endsService?: true;
   /** The kind of the first violation, and the most specific description of it. */
   readonly rule?: string | undefined;
   readonly symptom?: string | undefined;

@@ -33,6 +33,9 @@ export function beginsWith(failure: Failure, lead: Failure): boolean {
   if (isLogged(lead) && other.role === "proof" && own.role === "symptom") return apartMs <= NOTICE_MS;
   if (other.role === "crash") return (own.node ?? other.node) === other.node && apartMs <= EXIT_MS;
   if (own.node === undefined || own.node !== other.node) return false;
+  // Requests wait for an ended service until the node restarts.
+  const isSameStart = own.story?.restartedAt === other.story?.restartedAt;
+  if (other.endsService && own.rule === "no-answer" && isSameStart && own.atMs >= other.atMs) return true;
   // Require a common trigger, because two unrelated bugs can both show at the start of a run.
   const hits = (one: typeof own) =>
     one.story?.triggers.filter(({ of, isCommon }) => of === "node" && !isCommon).map(({ name }) => name) ?? [];
