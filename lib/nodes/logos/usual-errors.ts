@@ -24,6 +24,12 @@ export const LOGOS_USUAL_ERRORS: readonly UsualError[] = [
   },
   { name: "broken stream", pattern: /^Failed to receive message from inbound stream .*ConnectionLost/ },
   { name: "repeated message", pattern: /^Failed to forward message to blend network: DuplicateMessage$/ },
+  // The edge service ends like this on purpose. `chain-rules` checks that the core service takes over.
+  {
+    name: "change to core node",
+    pattern:
+      /^Error when handling new (?:public|secret) epoch: LocalIsCoreNode,|^Edge blend service is being terminated with error: LocalIsCoreNode$|^Error while waiting for Service's task to be completed: Local node is a core node$/,
+  },
   { name: "failed dial", pattern: /^Failed to connect to peer\b/ },
   { name: "address not added", pattern: /^Failed to add address \S+ to peer\b/ },
   {

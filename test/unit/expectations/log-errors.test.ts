@@ -293,6 +293,20 @@ test("the run fails if a service ends while its node keeps running", () => {
   assert.match(summary, /^a service ended while its node ran on: 1 error of validator-0, at 30s: .* channel closed$/);
 });
 
+test("the edge service of Blend may end when its node becomes a core node, but for no other reason", () => {
+  const edgeEnds = (error: string, text: string) =>
+    judge([
+      [
+        line(30, `Error when handling new public epoch: ${error}, edge service shutting down.`),
+        line(30, `Edge blend service is being terminated with error: ${error}`),
+        line(30, `Error while waiting for Service's task to be completed: ${text}`),
+      ],
+    ]);
+  const { outcome, warnings = [] } = edgeEnds("LocalIsCoreNode", "Local node is a core node");
+  assert.deepEqual([outcome, warnings], ["passed", []]);
+  assert.equal(edgeEnds("NetworkIsTooSmall(1)", "Network is too small: 1").outcome, "failed");
+});
+
 test("a service may end while its node stops or has a full disk, but not after the node has restarted", () => {
   const node = "validator-0";
   const restarted = (recording: Recording) =>
