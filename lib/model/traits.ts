@@ -35,6 +35,7 @@ const FAULTS = {
   pause: ["hitsProcesses", "freezes"],
   wipe: ["hitsProcesses", "erasesState"],
   "power-cut": ["erasesState"],
+  "disk-full": ["fillsDisk"],
   declare: ["asksProvider"],
   withdraw: ["asksProvider"],
   // These leave a node's process and disk alone, so it still answers requests.

@@ -4,6 +4,7 @@ import type { FaultHistory, History } from "../diagnosis/history.ts";
 import { findWindow } from "../evidence/folds/window.ts";
 import { counted } from "../evidence/text.ts";
 import type { EventOf, RunEvent } from "../model/events.ts";
+import { faultHas } from "../model/traits.ts";
 import type { Finding } from "../model/verdict.ts";
 import { type Move, movesOf } from "./requests.ts";
 
@@ -102,7 +103,7 @@ function ofFault({ kind, target, targets, inForce, harm }: FaultHistory, node: s
   if (!inForce || inForce.from > until) return [];
   const isOwn = node === undefined || targets.includes(node) || harm.effect === "cut";
   // A node may run on with a full disk, so no later start stands for that fault.
-  const name = kind === "disk-full" ? "a full disk" : TRIGGERS[harm.effect];
+  const name = faultHas(kind, "fillsDisk") ? "a full disk" : TRIGGERS[harm.effect];
   const own: Trigger | undefined = name === undefined ? undefined : { name, of: "node" };
   const ofPeer: Trigger = { name: name ? `${name} at another node` : "another node's absence", of: "peer" };
   const begun: Happening = { t: inForce.from, text: `fault: ${kind} of ${target}`, trigger: isOwn ? own : ofPeer };
