@@ -41,9 +41,11 @@ export class Findings {
   #savedRuns: readonly SavedRun[] = [];
   #leads: readonly LeadResult[] = [];
   readonly #options: FindingsOptions;
+  readonly #storedAtStart: ReadonlySet<string>;
 
   constructor(options: FindingsOptions) {
     this.#options = options;
+    this.#storedAtStart = new Set(Object.keys(options.memory?.findings ?? {}));
   }
 
   /** The findings that still need shrinking. Likely root causes come first, because they may explain the others. */
@@ -252,10 +254,19 @@ export class Findings {
       const state = isShown ? (known.length > 0 ? "marked" : "known") : isWhole ? "gone" : "undecided";
       return [{ state, title, harm, path: linked(path) }];
     });
+    // Another search may have saved findings in this folder since this one began.
+    const own = [...groups.map(({ file }) => file.path), ...this.#savedRuns.map(({ path }) => path)];
+    const others = Object.entries(memory?.findings ?? {}).flatMap(
+      ([name, { bug, title = bug, harm }]): IndexEntry[] => {
+        const path = join(saved, name);
+        const isOther = isTaken(path) && !own.includes(path) && !this.#storedAtStart.has(name);
+        return isOther ? [{ state: "new", title, harm, path: linked(path) }] : [];
+      },
+    );
     const leads = this.#leads.map((one) => ({ ...one, path: relative(saved, resolve(session.folder, one.file)) }));
     const path = join(saved, INDEX);
     if (isTaken(path) ? !isOwnFile(path, isUnedited) : shown.length + earlier.length + leads.length === 0) return;
-    writeFileAtomicallySync(path, findingIndex([...shown, ...earlier], leads));
+    writeFileAtomicallySync(path, findingIndex([...shown, ...earlier, ...others], leads));
     this.index = session.shown(path);
   }
 

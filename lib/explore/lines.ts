@@ -17,7 +17,11 @@ export function setCountsAside(runFolder: string, scratch: string): string | und
   return existsSync(from) && attempt(() => renameSync(from, to)) !== null ? to : undefined;
 }
 
+/** A search writes its counts this often, so that it loses few of them if it is killed. In seconds. */
+const STORE_EVERY = 600;
+
 interface Teller {
+  readonly seconds: number;
   status: () => string;
   note(text: string): void;
   shown(path: string): string;
@@ -38,9 +42,15 @@ export class SearchLines {
   /** False after `finish`. The runs that shrink a finding add no coverage, because they repeat parts of a trial. */
   isCounting = true;
   readonly #session: Teller;
+  readonly #places: Places;
+  readonly #tools: ToolPlace;
+  #storing: Promise<unknown> = Promise.resolve();
+  #storedAt = 0;
 
-  constructor(session: Teller) {
+  constructor(session: Teller, places: Places, tools: ToolPlace) {
     this.#session = session;
+    this.#places = places;
+    this.#tools = tools;
     this.counts = new LineCounts((problem) => session.note(`warning: ${problem}`));
   }
 
@@ -48,19 +58,29 @@ export class SearchLines {
   take(trial: Trial, folder: string): Trial {
     const raised = this.counts.add(folder);
     attempt(() => rmSync(folder, { recursive: true, force: true }));
+    if (this.#session.seconds - this.#storedAt >= STORE_EVERY) {
+      this.#storedAt = this.#session.seconds;
+      // The last store reports any problem.
+      this.#storing = this.#storing.then(() => this.#store()).catch(() => undefined);
+    }
     return trial.signals ? { ...trial, signals: [...trial.signals, ...raised] } : trial;
   }
 
-  /**
-   * Writes the lcov file. A shard puts it beside its result. Other searches add to the file in the folder of findings.
-   */
-  async finish({ name, saved, out, shard }: Places, place: ToolPlace): Promise<void> {
+  /** Writes the lcov file for the last time, and makes the report. */
+  async finish(): Promise<void> {
     this.isCounting = false;
     if (this.counts.isEmpty) return;
     this.#session.status = () => "looking for the lines that never ran";
-    const stem = shard ? join(out, `${LINES_NAME}-${name}-${shard.index}-of-${shard.count}`) : join(saved, LINES_NAME);
-    const { builds, problems } = await this.counts.store(stem, !shard, place);
+    await this.#storing;
+    const { builds, problems } = await this.#store();
     this.report = { builds: builds.map((one) => ({ ...one, file: this.#session.shown(one.file) })), problems };
+  }
+
+  /** A shard puts its file beside its result. Other searches add to the file in the folder of findings. */
+  #store(): Promise<LinesReport> {
+    const { name, saved, out, shard } = this.#places;
+    const stem = shard ? join(out, `${LINES_NAME}-${name}-${shard.index}-of-${shard.count}`) : join(saved, LINES_NAME);
+    return this.counts.store(stem, !shard, this.#tools);
   }
 }
 

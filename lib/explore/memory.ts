@@ -129,6 +129,11 @@ export class Memory {
     return this.#file.read().findings[name];
   }
 
+  /** The stored findings by the name of their file. */
+  get findings(): Readonly<Record<string, StoredFinding>> {
+    return this.#file.read().findings;
+  }
+
   /** Returns true if a search ended before it had shrunk this file, and nobody has changed it since. */
   awaitsShrinking(name: string): boolean {
     const { unshrunk } = this.#file.read().findings[name] ?? {};

@@ -1,5 +1,5 @@
 /** A JSON file in the folder of the findings. Searches may share it, so each change reads it again. */
-import { mkdirSync, readFileSync } from "node:fs";
+import { accessSync, constants, mkdirSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import * as v from "valibot";
 import { CodedError } from "../core/errors.ts";
@@ -7,6 +7,7 @@ import { writeFileAtomicallySync } from "../host/files/atomic-files.ts";
 import { attempt, jsonOrNull } from "../host/files/attempt.ts";
 import { writeError } from "../host/files/disk-errors.ts";
 import { foreignError, isTaken } from "../host/files/own-files.ts";
+import { foldersAbove } from "../host/files/paths.ts";
 import type { WrittenDocument } from "../plan/written.ts";
 
 const pieces = v.array(v.object({ kind: v.string(), name: v.string(), options: v.object({}) }));
@@ -30,6 +31,19 @@ function jsonIn(path: string): unknown {
 export function isForeign(path: string): boolean {
   const json = jsonIn(path);
   return typeof json === "object" && json !== null && !("nomos-run" in json);
+}
+
+/**
+ * Checks before the first trial that the folder of the findings can be written. It creates nothing.
+ * @throws CodedError NR-HOST-WRITE
+ */
+export function checkWritable(folder: string): void {
+  const nearest = [folder, ...foldersAbove(folder)].find((one) => isTaken(one)) ?? folder;
+  try {
+    accessSync(nearest, constants.W_OK);
+  } catch (thrown) {
+    throw writeError(folder, thrown, "findings");
+  }
 }
 
 export interface Format<Content> {
@@ -59,6 +73,10 @@ export class StoredFile<Content> {
     if (!isTaken(this.#path)) return empty();
     const stored = v.safeParse(schema, jsonIn(this.#path));
     if (stored.success) return stored.output;
+    if (attempt(() => readFileSync(this.#path)) === null)
+      throw new CodedError("NR-HOST-WRITE", `${this.#path} can't be read, so ${loss}`, {
+        hint: "Check that it is a file, and that you may read it.",
+      });
     if (isForeign(this.#path)) throw foreignError(this.#path);
     throw new CodedError("NR-HOST-WRITE", `${this.#path} is damaged or from a later version, so ${loss}`, {
       hint: "Restore the file, or resolve its merge conflict. To start afresh, move it away.",
@@ -76,7 +94,7 @@ export class StoredFile<Content> {
     try {
       mkdirSync(folder, { recursive: true });
     } catch (thrown) {
-      throw writeError(folder, thrown, "file");
+      throw writeError(folder, thrown, "findings");
     }
     writeFileAtomicallySync(this.#path, `${JSON.stringify(content, null, this.#format.isCompact ? 0 : 2)}\n`);
   }

@@ -44,6 +44,14 @@ export class Corpus {
     return true;
   }
 
+  /** Returns the content together with what only another search has reached, which may share the corpus file. */
+  joinedWith(other: CorpusContent): CorpusContent {
+    const theirs = other.trials.filter(({ signals }) => signals.some((signal) => !this.#seen.has(signal)));
+    if (theirs.length === 0) return this.content;
+    const trials = [...theirs, ...this.#trials].toSorted((a, b) => promiseOf(b) - promiseOf(a)).slice(0, MOST_TRIALS);
+    return { seen: [...new Set([...this.#seen, ...other.seen])], trials };
+  }
+
   /** Returns the trials that have signals with these prefixes, those with the most matches first. */
   reaching(starts: readonly string[]): readonly KeptTrial[] {
     const reached = ({ signals }: KeptTrial) => signals.filter((one) => starts.some((start) => one.startsWith(start)));

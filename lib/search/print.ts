@@ -4,7 +4,7 @@ import { hasSteps } from "../model/steps.ts";
 import { DEFAULT_FUNDS_PER_WALLET, DEFAULT_STEPS_MS } from "../plan/bounds.ts";
 import type { JsonObject, WrittenDocument, WrittenPiece } from "../plan/written.ts";
 import { changed, isEqual, walletsOfWorkloads } from "./document.ts";
-import { call, closureCall, comment, durationText, literal, withDurations } from "./source-text.ts";
+import { call, closureCall, comment, durationText, literal, secretReader, withDurations } from "./source-text.ts";
 import { ownOptions, searched } from "./workloads.ts";
 
 /** The scenario whose code a printed one borrows. */
@@ -39,7 +39,7 @@ export function scenarioSource(document: WrittenDocument, heading: readonly stri
   ];
   const imports = ['import { scenario } from "nomos-run";', ...(lender ? lenderImports(lender) : [])];
   const body = [`export default scenario(${literal(name)})`, ...calls].join("\n  ");
-  return [...heading.map(comment), ...imports, "", body, ""].join("\n");
+  return [...heading.map(comment), ...imports, "", ...secretReader(document), body, ""].join("\n");
 }
 
 function chainOptions(chain: NonNullable<WrittenDocument["chain"]>): JsonObject {

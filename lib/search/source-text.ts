@@ -4,6 +4,7 @@ import type { Json } from "../model/plan.ts";
 import type { JsonObject } from "../plan/written.ts";
 
 const COLUMNS = 100;
+const SECRET = /\[secret:(\w+)\]/;
 
 export function literal(value: Json): string {
   if (typeof value === "string") return textLiteral(value);
@@ -20,9 +21,22 @@ function keyText(key: string): string {
 
 /** A hidden secret is read from its variable. */
 function textLiteral(text: string): string {
-  const parts = text.split(/\[secret:(\w+)\]/);
-  const written = parts.map((part, i) => (i % 2 === 1 ? `String(process.env["${part}"])` : JSON.stringify(part)));
+  const parts = text.split(SECRET);
+  const written = parts.map((part, i) => (i % 2 === 1 ? `secret("${part}")` : JSON.stringify(part)));
   return written.filter((part) => part !== '""').join(" + ") || '""';
+}
+
+/** Returns the lines that define `secret`, if a text of these values needs it. */
+export function secretReader(values: unknown): readonly string[] {
+  if (!SECRET.test(JSON.stringify(values))) return [];
+  return [
+    'function secret(name = "") {',
+    "  const value = process.env[name];",
+    '  if (value === undefined) throw new Error("this scenario needs the environment variable " + name);',
+    "  return value;",
+    "}",
+    "",
+  ];
 }
 
 /** Returns a duration as people write it, without losing precision. */

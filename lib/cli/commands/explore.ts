@@ -13,6 +13,7 @@ import { SearchLines } from "../../explore/lines.ts";
 import { hasForeignCoverage, Memory } from "../../explore/memory.ts";
 import { exploreResult } from "../../explore/results.ts";
 import { forgetShardResult, writeShardResult } from "../../explore/shard-results.ts";
+import { checkWritable } from "../../explore/stored-file.ts";
 import { buildMark, calmNetwork, settingsRefusedBy } from "../../explore/subject.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { readTarget } from "../../loader/loader.ts";
@@ -149,6 +150,7 @@ export const exploreCommand: CommandDetail = {
     const { jobs } = pace;
     const carried = loaded ? undefined : carriedThemes(space, setting.planner);
     const subject = `${plan.nodeKind} on ${plan.deployer}`;
+    if (!loaded) checkWritable(saved);
     const memory = loaded
       ? memoryIfPossible(saved, plan.name, world)
       : new Memory(saved, subject, await buildMark(resolved, parts));
@@ -158,7 +160,9 @@ export const exploreCommand: CommandDetail = {
 
     await using session = new Session(common, args, world, pace);
     // The workers of a Kubernetes Job write line counts to their own disks, where this process can't read them.
-    if (!job) session.workers.lines = new SearchLines(session);
+    const tools = { env: world.env, signal: session.interrupts.second };
+    if (!job)
+      session.workers.lines = new SearchLines(session, { name: plan.name, saved, out, shard: readShard(args) }, tools);
     const what = carried ? counted(carried.themes.length, "theme") : plan.name;
     const atOnce = `${pace.admit && jobs > 1 ? "up to " : ""}${jobs} at a time`;
     session.note(
@@ -192,12 +196,11 @@ export const exploreCommand: CommandDetail = {
       session.note(`warning: ${problemLine(warning)}`);
     await comparison?.begin();
     const assumptions = comparison ? await onlyOfNewBuild(differences, comparison, { document, setting }, world) : {};
-    const tools = { env: world.env, signal: session.interrupts.second };
     if (comparison) await beginWithChanges(comparison, search, { ...tools, signal: session.interrupted });
     await search.runSaved();
     await search.search();
     await comparison?.settle();
-    await session.workers.lines?.finish({ name: plan.name, saved, out, shard: readShard(args) }, tools);
+    await session.workers.lines?.finish();
     await search.shrink();
     const result: SearchResult = comparison
       ? await comparedResult(search, comparison, assumptions, args, tools)

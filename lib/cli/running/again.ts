@@ -35,6 +35,11 @@ export function commandLine(words: readonly string[], env: World["env"]): string
 /** Quotes a word for a shell, which takes the word's secrets from their variables: `key="$API_KEY"`. */
 function withVariables(word: string): string {
   const parts = word.split(/\[secret:(\w+)\]/);
-  if (parts.length === 1) return quoteWord(word);
-  return parts.map((part, i) => (i % 2 === 1 ? `"$${part}"` : part && quoteWord(part))).join("");
+  if (parts.length === 1) return onOneLine(word);
+  return parts.map((part, i) => (i % 2 === 1 ? `"$${part}"` : part && onOneLine(part))).join("");
+}
+
+/** Quotes a word so that it survives in a line of the terminal, which turns a line break or tab into a space. */
+function onOneLine(word: string): string {
+  return quoteWord(word).replace(/[\n\r\t]+/g, (breaks) => `'$'${JSON.stringify(breaks).slice(1, -1)}''`);
 }

@@ -4,6 +4,7 @@ import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 const ELSEWHERE = {
   run: "choose another folder with --out DIR",
   task: "choose another path if the task has an option for it (see nomos-run task --list)",
+  findings: "choose another folder with --to DIR",
   file: "choose another path",
 } as const;
 /** The part of the program that writes a file. */
@@ -12,7 +13,7 @@ export type Writer = keyof typeof ELSEWHERE;
 /**
  * Returns the error for a failed write: NR-HOST-DISK-FULL if the disk or the quota is full, else NR-HOST-WRITE.
  * @param path the file or folder being written
- * @param writer `run`, `task`, or `file` for a path that the user chose
+ * @param writer `run`, `task`, `findings`, or `file` for a path that the user chose
  */
 export function writeError(path: string, thrown: unknown, writer: Writer = "run"): CodedError {
   const reason = systemCode(thrown) ?? "";

@@ -28,10 +28,11 @@ const OWN_START = /^TN:nomos_run_([\da-f]{64})\n/;
  */
 const WRAPPED = 2 ** 63;
 
-/** Reads a file that `lcovText` wrote; null for any other text. */
+/** Reads a file that `lcovText` wrote; null for any other text, and for one that was cut off. */
 export function readOwnLcov(text: string): Lcov | null {
   const [, build] = OWN_START.exec(text) ?? [];
-  return build === undefined ? null : readLcov(text, build);
+  const isWhole = !text.includes("SF:") || text.endsWith("end_of_record\n");
+  return build === undefined || !isWhole ? null : readLcov(text, build);
 }
 
 export function readLcov(text: string, build: string): Lcov {

@@ -32,6 +32,7 @@ export class LineCounts {
   /** The counts that `store` has written, in the order of their files. */
   stored: readonly Lcov[] = [];
   readonly #totals = new Map<string, Total>();
+  readonly #earlier = new Map<string, Lcov | null>();
   readonly #problems = new Set<string>();
   readonly #onProblem: (text: string) => void;
 
@@ -69,11 +70,17 @@ export class LineCounts {
     for (const [program, total] of this.#totals) {
       const exported = await linesOf(program, total, ["--skip-functions"], place).catch(asProblem);
       if ("problem" in exported) this.#lose(program, exported.problem);
-      else builds.push(sumOf(exported.lcov, resumes ? lcovIn(lcovPath(stem, builds.length)) : null));
+      else builds.push(sumOf(exported.lcov, resumes ? this.#before(lcovPath(stem, builds.length)) : null));
     }
     this.stored = builds;
     const report = storeLines(builds, stem);
     return { ...report, problems: [...this.#problems, ...report.problems] };
+  }
+
+  /** Returns what a file had before this command first wrote it, so that a second store counts nothing twice. */
+  #before(path: string): Lcov | null {
+    if (!this.#earlier.has(path)) this.#earlier.set(path, lcovIn(path));
+    return this.#earlier.get(path) ?? null;
   }
 
   /** Returns the signal prefix of each function that a build has changed. That build must have run once. */

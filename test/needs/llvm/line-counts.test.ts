@@ -3,10 +3,12 @@ import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { SearchLines } from "../../../lib/explore/lines.ts";
 import { LineCounts } from "../../../lib/host/line-counts/line-counts.ts";
 import { lcovIn } from "../../../lib/host/line-counts/lines-report.ts";
 import { programDigest } from "../../../lib/host/programs/running-program.ts";
 import { filesIn } from "../../../lib/host/run-folder/written-files.ts";
+import { eventually } from "../../support/eventually.ts";
 import { latestRun, nomosRun, scratch } from "../../support/program.ts";
 
 const SOURCE = join(import.meta.dirname, "node.c");
@@ -95,6 +97,22 @@ test("a search keeps the trials that reach new code, and adds to the earlier lin
   build(cwd, [...RELOCATION, "-g"]);
   await passes(t, cwd, [...SEARCH, "--trials", "1"]);
   assert.equal(countIn(lcov, "each start"), 2);
+});
+
+test("a search writes its counts before its end, counts nothing twice, and adds nothing from a file that is cut off", async (t) => {
+  const cwd = folderWithNode(t);
+  const lcov = join(cwd, "found/lines.lcov");
+  const session = { seconds: 0, status: () => "", note: assert.fail, shown: (path: string) => path };
+  const places = { name: "a", saved: join(cwd, "found"), out: cwd, shard: undefined };
+  const lines = new SearchLines(session, places, { env: process.env });
+  await passes(t, cwd, ["run", "a.scenario.ts"]);
+  session.seconds = 3_600;
+  lines.take({ verdict: "passed", why: "", failures: [] }, join(latestRun(cwd), "counts"));
+  await eventually("the file of counts", () => assert.ok(existsSync(lcov)));
+  await lines.finish();
+  assert.equal(countIn(lcov, "each start"), 2);
+  writeFileSync(lcov, readFileSync(lcov, "utf8").slice(0, -40));
+  assert.equal(lcovIn(lcov), null);
 });
 
 test("a changed function's coverage signals appear in the runs that called it", async (t) => {

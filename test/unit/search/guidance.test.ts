@@ -81,6 +81,21 @@ test("the corpus keeps only trials with new coverage, and picks a trial less oft
   assert.ok(taken > 10 && taken < 100, `${taken}`);
 });
 
+test("a corpus that two searches share keeps the trials of both", () => {
+  const [own, other] = [new Corpus(), new Corpus()];
+  own.add({ document: drawing, themes: ["own"], signals: ["a"] });
+  other.add({ document: drawing, themes: ["same"], signals: ["a"] });
+  other.add({ document: drawing, themes: ["other"], signals: ["b"] });
+  const { seen, trials } = own.joinedWith(other.content);
+  assert.deepEqual(
+    [seen, trials.flatMap(({ themes }) => themes).sort()],
+    [
+      ["a", "b"],
+      ["other", "own"],
+    ],
+  );
+});
+
 test("a longer rerun repeats only the faults and actions that came just before the lead", () => {
   const more = withMoreBefore(having("restart", "pause"), [100_000], planner);
   assert.deepEqual(

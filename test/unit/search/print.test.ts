@@ -117,4 +117,5 @@ test("a user's text stays text in a printed scenario, and a secret comes from it
   const source = scenarioSource(new Secrets(env).hide(document), [text], null);
   assert.ok(!source.includes(env.API_TOKEN));
   assert.deepEqual(evaluate(source, undefined, env).document, document);
+  assert.throws(() => evaluate(source), /needs the environment variable API_TOKEN/);
 });

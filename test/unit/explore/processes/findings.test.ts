@@ -404,3 +404,12 @@ test("a scenario file that was written again runs in its new form, although a wo
   };
   assert.deepEqual([await driveOfRun(20_000), await driveOfRun(30_000)], [20_000, 30_000]);
 });
+
+test("the index lists the findings of two searches that share a folder", async (t) => {
+  const opened = await openSearch(t, written);
+  const search = () => new Findings({ ...opened, memory: new Memory(opened.saved, "nodes", "build") });
+  const [first, second] = [search(), search()];
+  first.add(failing("1", ["ledger"]), 1);
+  second.add(failing("2", ["agreement"]), 1);
+  assert.match(readFileSync(join(opened.saved, "index.md"), "utf8"), /agreement\.md.*ledger\.md/s);
+});
