@@ -66,6 +66,8 @@ export interface LineGroup {
   /** The earliest line, and its time. */
   first: Complaint;
   firstAt: number;
+  /** The time of the latest line, if there are several. */
+  lastAt?: number;
 }
 
 /** Adds a line to the group with this key, by default to that of its template. */
@@ -75,10 +77,11 @@ export function addToGroup(
   { node, t }: { readonly node: string; readonly t: number },
   key = line.template,
 ): void {
-  const group = groups.get(key) ?? { pieces: [...line.pieces], counts: new Map(), first: line, firstAt: t };
+  const group: LineGroup = groups.get(key) ?? { pieces: [...line.pieces], counts: new Map(), first: line, firstAt: t };
   if (groups.size < MOST_GROUPS) groups.set(key, group);
   for (const [i, piece] of group.pieces.entries()) if (line.pieces[i] !== piece) group.pieces[i] = "";
   group.counts.set(node, (group.counts.get(node) ?? 0) + 1);
+  if (t !== group.firstAt) group.lastAt = Math.max(group.lastAt ?? group.firstAt, t);
   if (t < group.firstAt) Object.assign(group, { first: line, firstAt: t });
 }
 

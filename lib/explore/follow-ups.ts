@@ -203,7 +203,7 @@ function after(kept: KeptLead, step: Step, trial: Trial, { fresh, cause }: Bugs)
   // If the behaviour now fails a check, the run no longer lists it as a lead. Only a logged error is still listed.
   const ofLead = lead.kind !== "error" || showsLead(trial, lead) ? fresh : undefined;
   const bug = ofLead ?? (isHarm(lead) && !hasEndedEarly(trial) ? cause : undefined);
-  return { ...kept, repeats: [...repeats, repeatOf(kept, step, trial)], bug };
+  return { ...kept, repeats: [...repeats, repeatOf(kept, step, trial)], bug, keepsComing: undefined };
 }
 
 /** Attributes the first lead, and those that recur with it, to the repeat's finding. One bug often causes several. */

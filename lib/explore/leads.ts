@@ -10,9 +10,11 @@ import type { WrittenDocument } from "../plan/written.ts";
 import { bugOf } from "../search/failure.ts";
 import {
   byUrgency,
+  hasWrongInput,
   type Inquiry,
   LEAD_STATES,
   type LeadResult,
+  OTHER_LEADS,
   provocationIn,
   REPEATING,
   STEPS,
@@ -63,6 +65,7 @@ const keptLead = v.object({
   provocation: v.nullable(v.picklist(["faults", "wrong input", "own code"])),
   repeats: v.array(v.object({ step: v.picklist(STEPS), count: v.nullable(v.number()), hasHarm: v.boolean() })),
   bug: v.optional(v.string()),
+  keepsComing: flag,
   scenario: fileName,
 });
 const scenario = v.object({
@@ -81,9 +84,8 @@ interface Stored {
   readonly subjects: Record<string, { leads: readonly KeptLead[]; scenarios: Record<string, LeadScenario> }>;
 }
 
-/** The limit on distinct leads, so that ever-changing errors can't fill the disk. Further leads are counted as one. */
+/** The limit on open leads, so that ever-changing errors can't fill the disk. Further leads are counted as one. */
 const MOST_LEADS = 200;
-const OTHERS = `further leads beyond ${MOST_LEADS}`;
 /** A search reopens a closed lead at most this many times. */
 const MOST_REOPENINGS = 3;
 
@@ -156,6 +158,12 @@ export class Leads {
     if (!run) return;
     const opened = this.#leadsOf(trial).filter((lead) => this.#opens(lead, trial));
     for (const { id } of this.#leadsOf(trial)) this.#ownOf(id).trials++;
+    const persistent = this.#leadsOf(trial).flatMap((lead) => {
+      const kept = opened.includes(lead) ? undefined : this.#leads.get(lead.id);
+      const isBack = kept && standingOf(kept).state === "explained" && this.#refutes(kept, lead, trial);
+      return isBack ? { ...kept, keepsComing: true as const } : [];
+    });
+    if (persistent.length > 0) this.update(persistent);
     if (opened.length === 0) return;
     const { document } = run;
     const name = this.#keep(
@@ -194,9 +202,10 @@ export class Leads {
   #leadsOf(trial: Trial): readonly Lead[] {
     // Ignore the leads of a network that didn't start. That is already reported as a finding or an error.
     const { leads = [] } = failedToStart(trial) ? {} : trial;
-    const hasRoom = ({ id }: Lead) => this.#leads.has(id) || this.#leads.size < MOST_LEADS;
+    const { length: open } = this.all.filter((kept) => standingOf(kept).state === "open");
+    const hasRoom = ({ id }: Lead) => this.#leads.has(id) || (open < MOST_LEADS && this.#own.size < 2 * MOST_LEADS);
     const [other] = leads.filter((lead) => !hasRoom(lead));
-    return [...leads.filter(hasRoom), ...(other ? [{ ...other, id: OTHERS, kind: "warning" as const }] : [])];
+    return [...leads.filter(hasRoom), ...(other ? [{ ...other, id: OTHER_LEADS, kind: "warning" as const }] : [])];
   }
 
   /** Returns the bug that may have caused the leads of a trial. A broken rule counts only if it ended the run early. */
@@ -216,10 +225,23 @@ export class Leads {
     if (kept.bug !== undefined) return !this.#hasErrorOf(kept.bug, trial);
     if (lead.kind === "error" && lead.count >= REPEATING && kept.lead.count < REPEATING) return true;
     if (lead.kind === "error" && !kept.hasHarm && showHarm(trial.leads ?? [])) return true;
-    if (standingOf(kept).state === "open") return false;
-    // Reopen the lead, unless faults or invalid input explained it and this trial has those too.
-    const isProvoked = kept.repeats.at(-1)?.step === "calm" && trial.run && provocationIn(trial.run.document);
-    return !isProvoked;
+    return standingOf(kept).state === "open" ? this.#lacksEvidence(kept) : this.#refutes(kept, lead, trial);
+  }
+
+  /** Returns true if an earlier search left a lead open, and its files are gone or its scenario no longer runs. */
+  #lacksEvidence(kept: KeptLead): boolean {
+    if (this.#own.get(kept.lead.id)?.openings) return false;
+    const { saved, session } = this.#options;
+    const { folder } = this.scenarioOf(kept);
+    const hasLogs = folder !== null && existsSync(resolve(session.folder, folder));
+    return !hasLogs || !isTaken(join(saved, LEADS_FOLDER, kept.scenario)) || kept.repeats.at(-1)?.count === null;
+  }
+
+  /** Returns true if a trial shows an explained lead, but lacks what explained it. */
+  #refutes({ repeats, provocation }: KeptLead, lead: Lead, trial: Trial): boolean {
+    if (!trial.run || this.causeOf(trial) !== undefined) return false;
+    if (repeats.at(-1)?.step !== "calm") return true;
+    return provocation === "faults" ? !lead.isDuringFault : !hasWrongInput(trial.run.document);
   }
 
   /** Returns true if a trial logged the error behind this finding. The trial's own checks don't fail on that error. */

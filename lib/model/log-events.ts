@@ -31,6 +31,7 @@ export const LOG_EVENTS = {
         template: v.string(),
         message: v.string(),
         at: ms,
+        lastAt: v.optional(ms),
         counts: v.record(id, int),
         usual: v.optional(v.string()),
         /** For a usual error, the lines that each node logged in the window while no fault explained them. */

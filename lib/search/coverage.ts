@@ -14,7 +14,7 @@ import { THEMES } from "./themes/themes.ts";
 
 /** The faults and states that one trial has tested. */
 export interface Coverage {
-  /** The themes that it had. One that only draws faults counts if one of them took effect. */
+  /** The themes that it had. One that is about faults counts only if one took effect. */
   readonly themes: readonly string[];
   /** The known faults that it met. */
   readonly known: readonly string[];
@@ -62,7 +62,8 @@ function isAboutStates({ kind, expectation }: JudgedExpectation, customs: Custom
 export function leavesTrialDecided(judged: JudgedExpectation, customs: Customs): boolean {
   const testedLess =
     judged.outcome === "inconclusive" && BUILT_IN_EXPECTATIONS.get(judged.kind)?.results?.testedLess?.(judged);
-  return testedLess === true || isAboutStates(judged, customs);
+  // A failure that the machine excuses isn't just a test that was left out.
+  return (testedLess === true && !isExcused(judged)) || isAboutStates(judged, customs);
 }
 
 export function coverageOf(
@@ -88,7 +89,8 @@ export function coverageOf(
   const asked = judged.filter((one) => isAboutStates(one, customs));
   const open = judged.filter((one) => one.outcome === "inconclusive" && !leavesTrialDecided(one, customs));
   const kinds: readonly string[] = faults.map(({ fault, kind }) => written.get(fault) ?? kind);
-  const tookEffect = ({ add, faults: drawn }: Theme) => add || !drawn || drawn.some((kind) => kinds.includes(kind));
+  const tookEffect = ({ add, needs, faults: drawn }: Theme) =>
+    add || !drawn ? !needs || kinds.length > 0 : drawn.some((kind) => kinds.includes(kind));
   return {
     themes: THEMES.filter((theme) => themes.includes(theme.name) && tookEffect(theme)).map(({ name }) => name),
     known: [...new Set(judged.flatMap(({ known = [] }) => known.map(({ id }) => id)))],

@@ -1,7 +1,8 @@
 /** Decides whether a lead (suspicious behaviour that fails no check) is a bug, and how to repeat its scenario next. */
+import * as v from "valibot";
 import { counted } from "../evidence/text.ts";
 import { hasSteps } from "../model/steps.ts";
-import type { WrittenDocument } from "../plan/written.ts";
+import type { WrittenDocument, WrittenPiece } from "../plan/written.ts";
 import { actionsOf, type Listed, withActions } from "./actions.ts";
 import { faultsOf, withFaults } from "./document.ts";
 import type { Lead } from "./lead.ts";
@@ -31,6 +32,8 @@ export interface Inquiry {
   readonly repeats: readonly Repeat[];
   /** The name of the bug that the lead belongs to, once that is known. */
   readonly bug?: string | undefined;
+  /** Set if trials keep showing the lead after its repeats have explained it several times. */
+  readonly keepsComing?: true | undefined;
 }
 
 export const LEAD_STATES = ["open", "finding", "explained"] as const;
@@ -50,10 +53,13 @@ export interface LeadResult extends Pick<Lead, "id" | "kind" | "text">, Pick<Sta
   readonly folder: string | null;
 }
 
-/** An error counts as repeating if nodes log it this often on average. A healthy node logs a few when a peer stops. */
+/** An error counts as repeating if one node logs it this often. A healthy node logs a few when a peer stops. */
 export const REPEATING = 10;
 /** A lead is closed after this many repeats without it. Each search makes one such repeat. */
 const MOST_MISSES = 3;
+
+/** The id under which leads beyond a search's limit are counted. No repeat can show it. */
+export const OTHER_LEADS = "further leads beyond the limit";
 
 const open = (why: string, next?: Step): Standing => ({ state: "open", why, ...(next && { next }) });
 const explained = (why: string): Standing => ({ state: "explained", why });
@@ -64,6 +70,8 @@ const UNPROVOKED = "it keeps coming, even without faults or wrong input";
 export function standingOf(inquiry: Inquiry): Standing {
   const { lead, bug, hasHarm, provocation, repeats } = inquiry;
   if (bug !== undefined) return { state: "finding", why: `it belongs to the finding ${bug}` };
+  if (lead.id === OTHER_LEADS) return open("there are too many different leads to follow them all");
+  if (inquiry.keepsComing) return open("its repeats didn't show it, but trials keep showing it");
   const last = (step: Step) => repeats.findLast((one) => one.step === step);
   const isError = lead.kind === "error";
   if (lead.wasBusy && !isError) {
@@ -144,12 +152,24 @@ export function provocationIn(document: WrittenDocument): Inquiry["provocation"]
   // A repeat can't remove the effects of the user's own steps or workloads.
   if (hasSteps(document) || document.workloads.some(({ custom }) => custom)) return "own code";
   if (faultsOf(document).length > 0) return "faults";
-  return actionsOf(document).some(isWrong) ? "wrong input" : null;
+  return hasWrongInput(document) ? "wrong input" : null;
+}
+
+export function hasWrongInput(document: WrittenDocument): boolean {
+  return actionsOf(document).some(isWrong) || document.workloads.some(sendsInvalid);
+}
+
+function sendsInvalid({ custom, options: { invalid } }: WrittenPiece): boolean {
+  return !custom && v.is(v.object({ percent: v.pipe(v.number(), v.gtValue(0)) }), invalid);
 }
 
 export function unprovoked(document: WrittenDocument): WrittenDocument {
   const valid = actionsOf(document).filter((one) => !isWrong(one));
-  return withActions(withFaults(document, []), valid);
+  const workloads = document.workloads.map((one) => {
+    const { invalid: _invalid, ...options } = one.options;
+    return sendsInvalid(one) ? { ...one, options } : one;
+  });
+  return withActions(withFaults({ ...document, workloads }, []), valid);
 }
 
 /** Returns the count of open leads as a suffix for the verdict's line. */

@@ -28,13 +28,13 @@ export interface Lead {
   readonly kind: (typeof LEAD_KINDS)[number];
   /** The full description from this run. */
   readonly text: string;
-  /** How often the lead occurred in this run. For an error, it is the average over the nodes that log it. */
+  /** How often the lead occurred in this run. For an error, it is the count of the node that logs it most. */
   readonly count: number;
   /** The time of the first occurrence, from the start of the drive. */
   readonly atMs?: number | undefined;
   /** The start of an error's message, as the option `failOn` of `log-errors` takes it. */
   readonly stem?: string | undefined;
-  /** Set if an error first came while a fault was in force. */
+  /** Set if an error first came while a fault was in force, and ended soon after a fault. */
   readonly isDuringFault?: true | undefined;
   /** Set if the machine had trouble in this run. */
   readonly wasBusy?: true | undefined;
@@ -47,6 +47,7 @@ const OF_WARNING: Readonly<Record<string, Lead["kind"] | null>> = {
   "log-error": "error",
   "connection-lost": "repair",
   "wallet-behind": "repair",
+  "handed-over": "tolerance",
   "stopped-leading": "chance",
   "leads-too-rarely": "chance",
   "provider-inactive": "chance",
@@ -61,6 +62,8 @@ const OF_WARNING: Readonly<Record<string, Lead["kind"] | null>> = {
 const TELLING = ["route", "status", "usualError", "operation"];
 /** A silence or lag of this many ms becomes a lead, even if its check allows more. */
 const LONG = { silenceMs: 15_000, lagMs: 30_000 };
+/** A fault can cause errors for this long after its nodes have recovered, in ms. */
+const LINGERS_MS = 30_000;
 
 type Doubt = Pick<JudgedExpectation, "expectation" | "summary" | "doubt" | "details">;
 
@@ -86,12 +89,12 @@ export function leadsIn(
   const passed = judged.filter(({ outcome }) => outcome === "passed");
   const all: Lead[] = [
     ...judged.flatMap(({ expectation, warnings = [] }) =>
-      warnings.filter((one) => !isOfFullDisk(one, events)).flatMap((one) => ofWarning(expectation, one)),
+      warnings.filter((one) => !isOfFullDisk(one, events)).flatMap((one) => ofWarning(expectation, one, recorded)),
     ),
     ...undecided.map(ofDoubt),
     ...passed.filter(hasTrait("limitsLag")).flatMap(longLag),
     ...(passed.some(hasTrait("forbidsExits")) ? longSilences(recorded) : []),
-    ...handOvers(recorded),
+    ...givenUp(recorded),
   ];
   if (all.length === 0) return all;
   const driveAt = events.find((event) => event.type === "window.opened")?.t ?? 0;
@@ -117,14 +120,13 @@ function isOfFullDisk({ node, atMs = 0, fields }: Finding, events: Recorded["eve
   return disks.some((one) => (node ?? one.node) === one.node && isFull(one));
 }
 
-function ofWarning(expectation: string, { kind: warning, text, atMs, count = 1, fields }: Finding): Lead[] {
+function ofWarning(expectation: string, finding: Finding, recorded: Recorded): Lead[] {
+  const { kind: warning, text, atMs, count = 1, fields } = finding;
   const kind = OF_WARNING[warning];
   if (kind === null) return [];
   if (kind === "error") {
     const stem = stemOf(String(fields["template"]));
-    const ofNode = Math.round(count / Number(fields["nodes"] ?? 1));
-    const during = fields["fault"] ? { isDuringFault: true as const } : {};
-    return [{ id: `${expectation}: ${stem}`, kind, text, count: ofNode, atMs, stem, ...during }];
+    return [{ id: `${expectation}: ${stem}`, kind, text, atMs, stem, ...courseOf(finding, recorded) }];
   }
   const id = [`${expectation}:`, warning, ...TELLING.flatMap((field) => fields[field] ?? [])].join(" ");
   return [{ id, kind: kind ?? "warning", text, count, atMs }];
@@ -155,16 +157,26 @@ function longSilences({ events, plan }: Recorded): Lead[] {
     }));
 }
 
-/** Returns a lead for each transaction that had to be resent to another node, although no fault explains that. */
-function handOvers(recorded: Recorded): Lead[] {
-  const offers = recorded.events.filter((event) => event.type === "operation.offered");
-  const handed = offers.filter(({ handedOver }) => handedOver);
-  if (handed.length === 0) return [];
-  const timeline = new Timeline(recorded);
-  return [...Map.groupBy(handed, ({ tx }) => tx)].flatMap(([tx, [later]]): Lead[] => {
-    const first = offers.find((one) => one.tx === tx);
-    if (!first || !later || timeline.explains("lost-message", { from: first.t, to: later.t })) return [];
-    const text = `${first.node} didn't get transaction ${tx} into the chain, so ${later.node} got it ${atTime(later.t)}`;
-    return [{ id: "a transaction needs another node", kind: "tolerance", text, count: 1, atMs: first.t }];
+/** Returns a lead for each thing that the run gave up. A check then lacks evidence, and may pass for that reason. */
+function givenUp({ events }: Recorded): Lead[] {
+  if (events.some(cutsShort)) return [];
+  return events.flatMap((event): Lead[] => {
+    if (event.type !== "warning" || !event.gaveUp) return [];
+    const { text } = event;
+    return [{ id: reasonOf({ expectation: "the run gave up", summary: text }), kind: "warning", text, count: 1 }];
   });
+}
+
+/** Returns how often the node that logged an error most did so, and whether the error ended with its fault. */
+function courseOf({ count = 1, fields }: Finding, recorded: Recorded): Pick<Lead, "count" | "isDuringFault"> {
+  const groups = recorded.events
+    .flatMap((event) => (event.type === "log.read" ? event.groups : []))
+    .filter(({ module, template }) => module === fields["module"] && template === fields["template"]);
+  if (groups.length === 0) return { count };
+  const lastAt = Math.max(...groups.map(({ at, lastAt = at }) => lastAt));
+  const endedInTime = () => new Timeline(recorded).explains("stale-state", { from: lastAt - LINGERS_MS, to: lastAt });
+  return {
+    count: Math.max(...groups.flatMap(({ counts }) => Object.values(counts))),
+    ...(fields["fault"] && endedInTime() && { isDuringFault: true as const }),
+  };
 }

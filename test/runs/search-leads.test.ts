@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import type { ExploreResult } from "../../lib/explore/results.ts";
@@ -43,4 +43,12 @@ test("a rare error stays an open lead with its scenario and logs, also in the ne
   assert.deepEqual([next.saved, next.repeats, next.leads.map(({ file }) => file)], [{}, 1, [lead.file]]);
   const { stdout } = await nomosRun(t, ["summary"], { cwd });
   assert.match(stdout, /Leads: 1 open\n.*could not compact.*\nPASSED {2}no failure in 1 trial; 1 open lead/s);
+});
+
+test("an open lead gets a new scenario if its file is gone", async (t) => {
+  const { cwd, explore } = searchOf(t, "14s", 18);
+  const [lost] = (await explore("--seed", "1")).leads;
+  rmSync(join(cwd, lost?.file ?? "no lead"));
+  const [lead] = (await explore("--seed", "1")).leads;
+  assert.ok(lead && existsSync(join(cwd, lead.file)));
 });

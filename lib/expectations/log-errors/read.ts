@@ -179,13 +179,14 @@ class Errors {
     return this.#hasTx(node, said.txPrefix, t);
   }
 
-  #recorded({ first, firstAt, counts }: LineGroup): Group {
+  #recorded({ first, firstAt, lastAt, counts }: LineGroup): Group {
     const { module, message, template } = first;
     return {
       module,
       template: shortened(template),
       message: shortened(message),
       at: firstAt,
+      ...(lastAt !== undefined && { lastAt }),
       counts: Object.fromEntries(counts),
       ...(this.#ctx.nodeKind.graveErrors?.some((pattern) => pattern.test(message)) && { isGrave: true }),
       ...(this.#ofEndedService.has(first) && { isGrave: true, endsService: true }),

@@ -2,9 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { scenario } from "../../../lib/index.ts";
 import type { RunEvent } from "../../../lib/model/events.ts";
-import type { Finding } from "../../../lib/model/verdict.ts";
-import { type Inquiry, provocationIn, type Step, standingOf } from "../../../lib/search/inquiry.ts";
+import type { Finding, Judgement } from "../../../lib/model/verdict.ts";
+import { leavesTrialDecided } from "../../../lib/search/coverage.ts";
+import { type Inquiry, provocationIn, type Step, standingOf, unprovoked } from "../../../lib/search/inquiry.ts";
 import { doubtsOf, type Lead, leadsIn } from "../../../lib/search/lead.ts";
+import { Recording } from "../../support/recording.ts";
 import { plannerOf } from "./support.ts";
 
 const written = scenario("calm")
@@ -17,16 +19,71 @@ function leadsOfWarnings(expectation: string, warnings: readonly Finding[], figu
   return leadsIn([{ ...judged, figures, warnings }], [], { plan, events });
 }
 
-test("a logged error keeps its id whatever data follows its message, and is counted per node", () => {
-  const error = (template: string) => ({ kind: "log-error", text: "", count: 6, fields: { template, nodes: 3 } });
-  const leads = leadsOfWarnings("log-errors", [
-    error("no block #: Info { lib: # }"),
-    error("no block #: Info { tip }"),
+/** Returns the leads of a run whose logs have these groups of errors. Each began during a partition. */
+function leadsOfErrors(
+  errors: readonly { template: string; counts: Record<string, number>; lastAt?: number }[],
+  run = new Recording(plan),
+) {
+  const groups = errors.map((error) => ({ module: "m", message: error.template, at: 2_000, ...error }));
+  run.at(200_000, "log.read", { logs: 3, lines: 99, errors: 9, groups, cut: [] });
+  const warnings = errors.map(({ template }) => ({
+    kind: "log-error",
+    text: "",
+    fields: { module: "m", template, fault: "partition" },
+  }));
+  return leadsOfWarnings("log-errors", warnings, {}, run.events);
+}
+
+test("a logged error keeps its id whatever data follows its message, and counts on the node that logs it most", () => {
+  const leads = leadsOfErrors([
+    { template: "no block #: Info { lib: # }", counts: { "validator-0": 30, "validator-1": 1 } },
+    { template: "no block #: Info { tip }", counts: { "validator-0": 2, "validator-1": 2 } },
   ]);
   assert.deepEqual(
     leads.map(({ id, kind, count }) => [id, kind, count]),
-    [["log-errors: no block #: Info", "error", 4]],
+    [["log-errors: no block #: Info", "error", 32]],
   );
+});
+
+test("an error belongs to a fault only if it also ends with it", () => {
+  const fault = { fault: "f", kind: "partition", target: "validator-0", targets: ["validator-0"], plannedAt: 0 };
+  const isOfFault = (lastAt: number) => {
+    const run = new Recording(plan)
+      .at(1_000, "fault.started", fault)
+      .at(9_000, "fault.healed", { fault: "f", seen: "" });
+    return leadsOfErrors([{ template: "no peer", counts: { "validator-0": 3 }, lastAt }], run)[0]?.isDuringFault;
+  };
+  assert.deepEqual([12_000, 120_000].map(isOfFault), [true, undefined]);
+});
+
+test("whatever a run gave up is a lead, unless a failure ended the run early", () => {
+  const run = new Recording(plan).at(1_000, "warning", { text: "ledger stopped observing at 17", gaveUp: true });
+  const ids = () => leadsOfWarnings("ledger", [], {}, run.events).map(({ id }) => id);
+  assert.deepEqual(ids(), ["the run gave up: ledger stopped observing at N"]);
+  run.at(2_000, "window.cut", { expectation: "agreement" });
+  assert.deepEqual(ids(), []);
+});
+
+test("a trial doesn't count as decided if the machine excused a failure, or a valid transaction is missing", () => {
+  const { customs } = plannerOf(written).resolve(written.document);
+  const isDecided = (kind: string, more: Pick<Judgement, "figures" | "details">) =>
+    leavesTrialDecided(
+      { expectation: kind, kind, outcome: "inconclusive", summary: "", limits: {}, findings: [], ...more },
+      customs,
+    );
+  const details = [{ kind: "machine", text: "" }] as const;
+  assert.ok(isDecided("fault-recovery", { figures: { healed: 1 } }));
+  assert.ok(!isDecided("fault-recovery", { figures: { healed: 1 }, details }));
+  assert.ok(isDecided("operations", { figures: { valid: 9, included: 9, wrong: 0 } }));
+  assert.ok(!isDecided("operations", { figures: { valid: 9, included: 8, wrong: 0 } }));
+});
+
+test("invalid transfers count as wrong input, and a calm repeat has none", () => {
+  const workloads = [
+    { kind: "transactions", name: "t", custom: false, options: { rate: 1, invalid: { percent: 10 } } },
+  ];
+  const document = { ...written.document, workloads };
+  assert.deepEqual([provocationIn(document), provocationIn(unprovoked(document))], ["wrong input", null]);
 });
 
 test("repairs, long lags and unknown warnings are leads, but a warning about the scenario itself isn't", () => {
@@ -120,4 +177,10 @@ test("a lead that doesn't recur stays open until three reruns have missed it, un
   assert.equal(followed({ kind: "repair" }, { more: 0 }), "more open");
   assert.equal(followed({ kind: "repair" }, {}, { repeats: [miss, miss, miss] }), "more more more explained");
   assert.equal(followed({ kind: "chance" }, { more: 0 }), "more explained");
+});
+
+test("a lead stays open if trials keep showing it, or if it only stands for too many others", () => {
+  const repeats = [{ step: "more", count: 0, hasHarm: false }] as const;
+  assert.equal(followed({ kind: "chance" }, {}, { repeats, keepsComing: true }), "more open");
+  assert.equal(followed({ kind: "warning", id: "further leads beyond the limit" }, {}), "open");
 });
