@@ -32,9 +32,9 @@ const MOST = 64;
 /** A run is still starting for this long: it needs more CPU than later, and measurements don't show all of it yet. */
 const START_MS = 2_000;
 const START_CPUS = 0.5;
-/** After this time, a network has its traffic. A real node then needs about half of what is reserved for its start. */
+/** After this time, a network has its traffic. A real node then needs at least a third of what is reserved for its start. */
 const SETTLED_MS = 60_000;
-const SETTLED_SHARE = 0.5;
+const SETTLED_SHARE = 1 / 3;
 /** A shorter measurement of the CPUs is mostly noise. */
 const LOOK_MS = 1_000;
 

@@ -5,10 +5,12 @@ import type { Window } from "../evidence/folds/window.ts";
 import { atTime, counted, fingerprint, names } from "../evidence/text.ts";
 import type { EventOf, RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
+import { nodeKindHas } from "../model/traits.ts";
 import type { Finding, Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
 import { inWindow } from "./findings.ts";
 import type { BuiltInExpectation } from "./kind.ts";
+import { handOvers, neverDone } from "./repaired-operations.ts";
 import { withUnsent } from "./unsent-actions.ts";
 import { untestedClaims, untestedIn } from "./untested-operations.ts";
 import { judgeViolations, kindsBy, merged } from "./violations.ts";
@@ -28,7 +30,7 @@ export const operations: BuiltInExpectation<typeof noOptions> = {
     hasKnownFaults: true,
     figures: () => ["operations", "kinds", "missed", "abandoned", "valid", "included", "wrong", "resent", "handedOver"],
     kindsOfFinding: kindsBy("flaw"),
-    testedLess: ({ figures }) => Number(figures["included"]) + Number(figures["wrong"]) > 0,
+    testedLess: ({ figures: { valid, included, wrong } }) => included === valid && Number(included) + Number(wrong) > 0,
   },
 };
 
@@ -81,12 +83,16 @@ function judge(evidence: Evidence, window: Window): Judgement {
   const probes = events.filter((event) => event.type === "operation.probed");
   // A probe tests only one build, so it proves nothing in a run with several programs.
   const isFormKnown = probes.length > 0 && (evidence.plan.programs?.length ?? 1) === 1;
+  // A real node's mempool doesn't know the chain, so missing blocks can't make it refuse a transaction.
+  const refusal = nodeKindHas(evidence.plan.nodeKind, "isEmbedded") ? "stale-state" : "failed-request";
+  const isExcused = ({ answer, node, t }: EventOf<"operation.offered">) =>
+    timeline.explains(answer === "failed" ? "failed-request" : refusal, { from: t, to: t }, node);
   const violations = [
     ...withRole("wrong").flatMap(wronglyIncluded),
     ...groups.flatMap(bothIncluded),
     ...events.filter((event) => event.type === "operation.funded").flatMap(fundedTwice),
     ...missing.flat().flatMap(leftOut),
-    ...lives.flatMap((life) => life.offers.flatMap((one) => misanswered(life, one, isFormKnown, timeline))),
+    ...lives.flatMap((life) => life.offers.flatMap((one) => misanswered(life, one, isFormKnown, isExcused(one)))),
   ];
   const count = (type: RunEvent["type"]) => events.filter((event) => event.type === type).length;
   const offered = (has: (offer: EventOf<"operation.offered">) => unknown) =>
@@ -122,6 +128,8 @@ function judge(evidence: Evidence, window: Window): Judgement {
     ...merged(evidence, unprobed.filter(({ made }) => made.role !== "wrong").map(unread), ({ fields }) =>
       String(fields["operation"]),
     ),
+    ...neverDone(events, timeline),
+    ...merged(evidence, handOvers(events, timeline), ({ node }) => String(node)),
     ...events.filter((event) => event.type === "operation.unsupported").map(unsupported),
   ];
   const judgement = judgeViolations(evidence, {
@@ -196,9 +204,9 @@ function misanswered(
   life: Life,
   { node, answer, status, said = "", again, t }: EventOf<"operation.offered">,
   isFormKnown: boolean,
-  timeline: Timeline,
+  isExcused: boolean,
 ): Finding[] {
-  const { role, mustRefuse } = life.made;
+  const { role, mustRefuse, isEarly } = life.made;
   const on = (kind: string, does: string) => [
     findingOn(life, kind, `${node} ${does}`, { node, atMs: t, fields: { status: status ?? null, said } }),
   ];
@@ -206,7 +214,8 @@ function misanswered(
   if (role === "wrong" && answer === "accepted" && mustRefuse) {
     return on("wrong-accepted", `accepted ${named(life)}, which is wrong in every state of the ledger`);
   }
-  if (timeline.explains(answer === "failed" ? "failed-request" : "stale-state", { from: t, to: t }, node)) return [];
+  if (isExcused) return [];
+  if (isEarly && answer === "refused" && t === life.offers[0]?.t) return [];
   // A node may refuse what its chain already has, or has ruled out.
   const isOpen = role === "valid" && !life.blocks.some((block) => block.t <= t);
   if (isOpen && again && (answer === "refused" || answer === "failed")) {

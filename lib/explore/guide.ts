@@ -182,7 +182,9 @@ export class Guide {
     const { memory, session } = this.#options;
     if (!memory) return;
     this.#file?.change(({ subjects }) => {
-      subjects[memory.subject] = { build: memory.build, ...session.hide(this.corpus) };
+      const other = subjects[memory.subject];
+      const own = other?.build === memory.build ? this.#corpus.joinedWith(other) : this.corpus;
+      subjects[memory.subject] = { build: memory.build, ...session.hide(own) };
     });
   }
 
@@ -206,7 +208,8 @@ export class Guide {
     if (aim) this.counts.aimed++;
     const faults = space.faults.filter((kind) => !avoid.some(({ type, name }) => type === "fault" && name === kind));
     const spared = faults.length > 0 ? { ...space, faults } : space;
-    return { ...draw, space: spared, avoid, mix: this.mixes?.of(++this.#mixed, running, aim) };
+    const untried = aim && { untried: this.operations.filter((kind) => this.#gaps?.hasOperation(kind)) };
+    return { ...draw, space: { ...spared, ...untried }, avoid, mix: this.mixes?.of(++this.#mixed, running, aim) };
   }
 
   #variation(number: number, random: Random, avoid: readonly Part[]): TrialJob | undefined {

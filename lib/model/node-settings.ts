@@ -10,6 +10,7 @@ const count = v.optional(v.pipe(v.number(), v.integer(), v.minValue(1)));
 /** Schema of the settings in which a test network may be closer to an operator's. No profile scales them. */
 export const NodeSettingsSchema = v.strictObject({
   initialDownload: v.optional(v.boolean()),
+  downloadGivesUp: v.optional(v.boolean()),
   bootstrapPeriodMs: timer,
   offlineGraceMs: timer,
   peerSearchMs: timer,

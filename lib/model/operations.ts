@@ -68,6 +68,8 @@ export type ChainFeature =
   | "funding"
   /** A node has a wallet, and claims rewards. */
   | "node-wallet"
+  /** A mempool keeps a transaction that spends a note which the node doesn't know yet. */
+  | "any-order"
   /** A client can write a transaction that exceeds the limits. */
   | "excess";
 

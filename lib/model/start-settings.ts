@@ -6,6 +6,8 @@ export interface StartSettings {
   readonly peers?: readonly string[];
   /** The peers from which it downloads the chain before it goes online. */
   readonly downloadFrom?: readonly string[];
+  /** Set if the node gives up the plan's initial download as soon as an operator's node does. */
+  readonly isImpatient?: true;
   /** Further arguments for its program. */
   readonly args?: readonly string[];
   /** Merged into its configuration, after the plan's patch. */

@@ -188,6 +188,10 @@ export const TRAFFIC_EVENTS = {
     hasTwin: v.optional(v.literal(true)),
     /** The invalid transactions of which this one is the valid copy. */
     twinOf: v.optional(v.array(id)),
+    /** The wallet's previous transaction, whose change this one spends. */
+    after: v.optional(id),
+    /** Set if a node may get it before that one, and may refuse it then. */
+    isEarly: v.optional(v.literal(true)),
   }),
   /** A node has just made this many proofs for one transaction of an operation. */
   "operation.proved": v.object({ node: id, proofs: int }),

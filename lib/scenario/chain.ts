@@ -53,6 +53,8 @@ export interface MiningOptions {
 export interface SettingsOptions {
   /** A node that joins or restarts first downloads the chain from its neighbours; false by default. */
   readonly initialDownload?: boolean;
+  /** A node that starts while it is cut off gives up that download and exits. The run then starts it again; false by default. */
+  readonly downloadGivesUp?: boolean;
   /** How long a new or long absent node follows the running network before it leads and finalises; `"1s"` by default. */
   readonly bootstrapPeriod?: Duration;
   /** A node that was down for longer than this bootstraps again; `"20m"` by default. */
@@ -147,6 +149,7 @@ function readGenesis(option: string, time: unknown): Read<number> {
 
 const SETTINGS: Readonly<Record<SettingName, (call: string, value: unknown) => Read<number | boolean>>> = {
   initialDownload: readFlag,
+  downloadGivesUp: readFlag,
   bootstrapPeriodMs: readTimer,
   offlineGraceMs: readTimer,
   peerSearchMs: readTimer,

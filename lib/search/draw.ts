@@ -110,6 +110,7 @@ function withThemes(
       nodeKind: asBuilt(planner.kindOf(sofar.resolved), space),
       isSimulated,
       isGrown,
+      untried: space.untried,
       bounds: space,
     };
     for (let left = THEME_DRAWS; left > 0; left--) {

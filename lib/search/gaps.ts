@@ -3,7 +3,7 @@ import type { RuleName } from "../expectations/chain-rules/rules.ts";
 import type { OperationKind } from "../traffic/operations/kinds.ts";
 import { type Coverage, count } from "./coverage.ts";
 import { partitions, restarts, transfers } from "./themes/basic.ts";
-import { bootstrap, providers } from "./themes/outages.ts";
+import { bootstrap, loneStart, providers } from "./themes/outages.ts";
 import { blend, shortEpochs } from "./themes/settings.ts";
 import type { Theme } from "./themes/theme.ts";
 import { bursts, channels, largeMessages, nodeWallets, payments, wrongTransactions } from "./themes/traffic.ts";
@@ -29,11 +29,13 @@ const FOR_RULE: Readonly<Partial<Record<RuleName, readonly Theme[]>>> = {
   "estimates-carry-over": [shortEpochs],
   "estimates-follow-blocks": [shortEpochs],
   "bootstraps-last": [bootstrap],
+  "downloads-come-first": [loneStart],
   "members-match-ledger": [blend],
   "providers-stay-active": [blend],
   "cores-have-peers": [blend],
   "requests-take-effect": [providers],
   "abandoned-transactions-return": [transfers, partitions],
+  "leaders-take-what-they-hold": [payments],
 };
 
 /** Returns the names of the operations, rules and faults that a trial has covered. */
@@ -78,6 +80,10 @@ export class Gaps {
 
   close(reached: readonly string[]): void {
     for (const name of reached) this.#open.delete(name);
+  }
+
+  hasOperation(kind: OperationKind): boolean {
+    return this.#open.has(`operation ${kind}`);
   }
 
   /** Returns the themes for the gap with the fewest attempts; undefined if no gap has attempts left. */

@@ -23,6 +23,8 @@ export interface Space extends Required<Omit<SearchBounds, "stakes" | "faults">>
   readonly isSimulated: boolean;
   /** Set if the base starts from a long chain that the search has grown. */
   readonly isGrown?: true;
+  /** In a trial that aims at a gap in the coverage, the kinds of operation that have never succeeded. */
+  readonly untried?: readonly string[];
   /** The node settings that this build refuses, although other builds take them. */
   readonly refusedSettings?: readonly string[];
 }

@@ -15,8 +15,10 @@ export type Effect =
 
 /** A node may answer badly for this long after a fault has hit it, in ms. */
 export const AFTERMATH_MS = 10_000;
-/** A node refuses requests while it shuts down, which can take this long. */
-const STOPPING_MS = 30_000;
+/** A node's exit is recorded within this time. */
+const EXIT_SEEN_MS = 2_000;
+/** A node that its machine ends, such as for lack of memory, can be in trouble for this long before. */
+const TROUBLED_MS = 30_000;
 /** Connections survive a silence shorter than this, so a node that was only busy loses no messages. */
 const CONNECTION_KEPT_MS = 10_000;
 
@@ -80,8 +82,11 @@ function injected(events: readonly RunEvent[]): Disturbance[] {
 
 function startOrStop(event: RunEvent): Disturbance[] {
   const { t } = event;
-  if (event.type === "node.ended" && ((event.expected && !event.allowed) || event.cause))
-    return [{ from: t - STOPPING_MS, to: t, nodes: [event.node], effects: OF_PROCESS }];
+  const before = (node: string, ms: number) => [{ from: t - ms, to: t, nodes: [node], effects: OF_PROCESS }];
+  // A node refuses requests while it shuts down.
+  if (event.type === "node.stopped") return before(event.node, event.ms + EXIT_SEEN_MS);
+  if (event.type === "node.ended" && event.cause) return before(event.node, TROUBLED_MS);
+  if (event.type === "node.ended" && event.expected && !event.allowed) return before(event.node, EXIT_SEEN_MS);
   if (event.type === "node.started" && event.start > 1)
     return [{ from: t, to: t + AFTERMATH_MS, nodes: [event.node], effects: OF_PROCESS }];
   return [];

@@ -94,13 +94,20 @@ export class Auditor {
     for (const block of final ? this.#random.shuffle(chainOf(feed, final).slice(0, -1)).slice(0, MOST_REREAD) : []) {
       if (isLate() || transactions >= MOST_TRANSACTIONS) return;
       const served = await this.ask(node, signal, () => node.client.outline(block.id, call).catch(invalidAnswer));
-      if (served === undefined) return;
+      if (served === undefined) return await this.#warnOfSilence(node, block, call);
       this.answers++;
       transactions += block.txs.length;
       for (const mismatch of [...blockMismatch(block, served), ...(await this.#changedEvents(node, block, call))]) {
         if (this.#isNew(node, mismatch.about)) events.emit("chain.mismatch", { ...startOf(node), ...mismatch });
       }
     }
+  }
+
+  /** Warns of a node that withholds only a block. Other checks report one that answers nothing. */
+  async #warnOfSilence(node: RunningNode, { id, height }: SeenBlock, call: Call): Promise<void> {
+    if (!(await this.ask(node, call.signal, () => node.client.info(call)))) return;
+    const text = `${node.planned.name} didn't serve its final block ${short(id)} at height ${height}, so its old blocks are unchecked`;
+    this.#ctx.events.emit("warning", { text, gaveUp: true });
   }
 
   /** Remembers the first answer about a block's events, and compares each later one with it. */

@@ -137,6 +137,9 @@ async function readFinals({ events, feed, signal: over }: RunContext, { auditor,
   return odd > MOST_ODD_LINES ? "flooded" : "ended";
 }
 
+/** The last reading of old blocks gets this time, in ms. */
+const REREAD_MS = 3_000;
+
 /** Audits a node that the last audit won't find in its present state. */
 export async function auditBeforeStop(ctx: RunContext, node: RunningNode): Promise<void> {
   if (!answering(ctx).some(({ planned }) => planned.name === node.planned.name)) return;
@@ -155,7 +158,8 @@ export async function collectAnswers(ctx: RunContext): Promise<void> {
   await Promise.all(
     nodes.map(async (node) => {
       await auditor.audit(node, BLOCKS.thorough, signal);
-      await auditor.reread(node, () => clock.now() > until, signal);
+      const rereadUntil = clock.now() + REREAD_MS;
+      await auditor.reread(node, () => clock.now() > rereadUntil, signal);
     }),
   );
   const isBehind = () => due.some(({ node, height }) => (streamed.get(node) ?? height) < height);

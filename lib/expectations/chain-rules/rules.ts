@@ -17,11 +17,12 @@ import {
   slotsRise,
 } from "./consensus.ts";
 import { factsOf, type Rule } from "./facts.ts";
+import { leadersTakeWhatTheyHold } from "./held.ts";
 import { pricesFollowUse } from "./prices.ts";
 import { peersStayConnected, walletsAnswerAtOnce } from "./repairs.ts";
 import { noServerErrors, routesAgree, streamsAreWhole, streamsStayOpen } from "./routes.ts";
 import { estimatesCarryOver, estimatesFollowBlocks } from "./stake.ts";
-import { bootstrapsLast } from "./start-up.ts";
+import { bootstrapsLast, downloadsComeFirst } from "./start-up.ts";
 import { chainMoves, leadersBuildOnTheirTips, tipsAreNotAhead } from "./time.ts";
 
 /** The rules whose breach fails the run, the gravest first. */
@@ -38,11 +39,13 @@ const RULES = {
   "estimates-carry-over": estimatesCarryOver,
   "estimates-follow-blocks": estimatesFollowBlocks,
   "bootstraps-last": bootstrapsLast,
+  "downloads-come-first": downloadsComeFirst,
   "members-match-ledger": membersMatchLedger,
   "providers-stay-active": providersStayActive,
   "cores-have-peers": coresHavePeers,
   "requests-take-effect": requestsTakeEffect,
   "abandoned-transactions-return": abandonedTransactionsReturn,
+  "leaders-take-what-they-hold": leadersTakeWhatTheyHold,
   "routes-agree": routesAgree,
   "streams-are-whole": streamsAreWhole,
   "chain-moves": chainMoves,

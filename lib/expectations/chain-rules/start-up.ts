@@ -1,11 +1,12 @@
 import { formatDuration } from "../../core/duration.ts";
-import { seconds } from "../../evidence/text.ts";
+import { atTime, seconds } from "../../evidence/text.ts";
 import { bootstrapMs } from "../../model/chain-definition.ts";
+import { isCutOff } from "../../model/cut-off.ts";
 import { hasSteps } from "../../model/steps.ts";
 import type { Finding } from "../../model/verdict.ts";
 import { breach, type Facts } from "./facts.ts";
 
-/** A start is recorded a moment after the process has begun, in ms. */
+/** A start or a change of the links is recorded within this time after it happens, in ms. */
 const RECORDED_WITHIN_MS = 2_000;
 
 /** A node that comes with an empty disk, or says that it bootstraps, does so for the whole period of the plan. */
@@ -27,5 +28,23 @@ export function* bootstrapsLast({ all, lives, plan, tally }: Facts): Iterable<Fi
     if (!bootstraps || tookMs + RECORDED_WITHIN_MS >= periodMs) continue;
     const did = `went online ${seconds(tookMs)} after its start, but its bootstrap period is ${formatDuration(periodMs)}`;
     yield breach("online-too-early", online, did, { tookMs: Math.round(tookMs), periodMs });
+  }
+}
+
+/** A node with an initial download doesn't go online while none of its peers can answer. */
+export function* downloadsComeFirst({ all, lives, plan, tally }: Facts): Iterable<Finding> {
+  // A step or a patch may give a node other peers.
+  if (!plan.chain?.settings?.initialDownload || hasSteps(plan) || plan.programs) return;
+  const changes = all("links.set");
+  for (const { node, start, seq } of all("node.started")) {
+    const planned = plan.topology.nodes.find(({ name }) => name === node);
+    const before = changes.findLast((change) => change.seq < seq);
+    if (!planned || planned.configPatch || !before || !isCutOff(planned, before.conditions)) continue;
+    tally();
+    const healed = changes.find((change) => change.seq > seq && !isCutOff(planned, change.conditions));
+    const online = lives.find((life) => life.node === node && life.start === start)?.online;
+    if (!online || online.t + RECORDED_WITHIN_MS >= (healed?.t ?? Infinity)) continue;
+    const did = `went online ${atTime(online.t)} without its initial download: it had been cut off since its start`;
+    yield breach("online-without-download", online, did, {});
   }
 }

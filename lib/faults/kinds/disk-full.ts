@@ -4,7 +4,7 @@ import type { RunContext } from "../../model/run-context.ts";
 import type { Act } from "../act.ts";
 import { LASTING_FIELDS } from "../fields.ts";
 import type { FaultKind, OptionsOf } from "../kind.ts";
-import { doneIf, everyLook, startAll } from "../run/processes.ts";
+import { doneIf, everyLook, killRunning, startAll } from "../run/processes.ts";
 
 /** Makes every write of a node fail. The node may exit. At the end it gets room again, and a new process. */
 export const diskFull: FaultKind<OptionsOf<typeof LASTING_FIELDS>> = {
@@ -23,16 +23,6 @@ export async function setDisks(
 ): Promise<void> {
   const setDisk = must(cluster.control.setDisk, "control of the nodes' disks");
   await Promise.all(targets.map((target) => setDisk(target, condition, signal)));
-}
-
-/** Kills the targets that still run. One may exit by itself at the same moment. */
-export async function killRunning({ cluster, signal }: RunContext, targets: readonly string[]): Promise<void> {
-  const runs = (target: string) => cluster.node(target).state === "running";
-  const kill = (target: string) =>
-    cluster.control.kill(target, signal).catch((thrown: unknown) => {
-      if (signal.aborted || runs(target)) throw thrown;
-    });
-  await Promise.all(targets.filter(runs).map(kill));
 }
 
 function diskFullAct(targets: readonly string[]): Act {

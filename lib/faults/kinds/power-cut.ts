@@ -4,9 +4,9 @@ import { positive } from "../../plan/bounds.ts";
 import type { Act } from "../act.ts";
 import { duration, LASTING_FIELDS, type LastingFault } from "../fields.ts";
 import type { FaultKind, Fields, OptionsOf } from "../kind.ts";
-import { everyLook, startAll } from "../run/processes.ts";
+import { everyLook, killRunning, startAll } from "../run/processes.ts";
 import { candidates } from "../targets.ts";
-import { killRunning, setDisks } from "./disk-full.ts";
+import { setDisks } from "./disk-full.ts";
 
 export interface PowerCut extends LastingFault {
   /** The node runs for this long after the start of the fault, and then loses what it wrote meanwhile; `"3s"` by default. */

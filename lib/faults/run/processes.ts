@@ -1,9 +1,12 @@
 import { errorText } from "../../core/errors.ts";
 import type { Look } from "../../core/wait.ts";
+import { isCutOff } from "../../model/cut-off.ts";
 import type { RunContext } from "../../model/run-context.ts";
 
 /** The timeout for a request to a node. */
 export const CALL_TIMEOUT_MS = 2_000;
+/** A node without peers gives up its initial download well within this time. */
+const GIVE_UP_MS = 10_000;
 
 /** Sends the same control call to all targets concurrently. */
 export async function onAll(
@@ -17,7 +20,38 @@ export async function onAll(
 /** Starts the targets that are stopped. */
 export async function startAll(ctx: RunContext, targets: readonly string[]): Promise<void> {
   const stopped = targets.filter((target) => ctx.cluster.node(target).state === "stopped");
+  if (ctx.plan.chain?.settings?.downloadGivesUp) await Promise.all(stopped.map((one) => failDownload(ctx, one)));
   await onAll(ctx, "start", stopped);
+}
+
+/** Starts a node that is cut off, and waits until it gives up its initial download. The node is stopped afterwards. */
+async function failDownload(ctx: RunContext, target: string): Promise<void> {
+  const { clock, cluster, signal } = ctx;
+  const isAlone = () => isCutOff(cluster.node(target).planned, cluster.links?.() ?? []);
+  if (!cluster.starts || !isAlone()) return;
+  const earlier = cluster.starts.settingsOf(target);
+  const forbidExit = cluster.starts.allowExit(target);
+  cluster.starts.choose(target, { ...earlier, isImpatient: true });
+  try {
+    await cluster.control.start(target, signal);
+    const until = clock.now() + GIVE_UP_MS;
+    while (cluster.node(target).state === "running" && isAlone() && clock.now() < until) await clock.sleep(200, signal);
+    // A node may also wait on. `chain-rules` fails it only if it has gone online.
+    await killRunning(ctx, [target]);
+  } finally {
+    cluster.starts.choose(target, earlier);
+    forbidExit();
+  }
+}
+
+/** Kills the targets that still run. One may exit by itself at the same moment. */
+export async function killRunning({ cluster, signal }: RunContext, targets: readonly string[]): Promise<void> {
+  const runs = (target: string) => cluster.node(target).state === "running";
+  const kill = (target: string) =>
+    cluster.control.kill(target, signal).catch((thrown: unknown) => {
+      if (signal.aborted || runs(target)) throw thrown;
+    });
+  await Promise.all(targets.filter(runs).map(kill));
 }
 
 /** Builds a poll result that has the same description whether the check passed or not. */

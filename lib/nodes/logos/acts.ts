@@ -39,6 +39,7 @@ export function logosOperations({ chain }: Pick<Plan, "chain">): ChainOperations
       "channel-notes",
       "funding",
       "node-wallet",
+      "any-order",
       "excess",
       ...(chain?.blend ? [] : (["declarations"] as const)),
     ],

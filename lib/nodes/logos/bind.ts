@@ -126,7 +126,7 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
       const varied = plan.chain?.settings ?? {};
       const machine = merge(machineConfig(bound, server, pushed, build), clockConfig(server, build));
       const own = merge(machine, timersConfig(varied, build.dialect));
-      const returning = returnConfig(varied, build.dialect, (peers ?? neighbours).map(idOf));
+      const returning = returnConfig(varied, build.dialect, (peers ?? neighbours).map(idOf), settings.isImpatient);
       const id = chain.namesDeclarationIds && declarationIds.get(name);
       const declared = id ? { sdp: { declaration_id: id } } : undefined;
       const files = (dialled: readonly string[], ofStart?: Json) => {

@@ -12,6 +12,7 @@ import { downloadConfig } from "./peering.ts";
 
 export const LOGOS_SETTINGS: VariedSettings = {
   initialDownload: [true],
+  downloadGivesUp: [true, false],
   bootstrapPeriodMs: [20_000, 75_000, 130_000],
   offlineGraceMs: [5_000, 15_000],
   peerSearchMs: [5_000, 60_000, 1_000],
@@ -76,6 +77,11 @@ export function settingsObjections({ chain, deployer, nodeFiles, nodeSource, sna
       "Give the step that starts a node the option downloadFrom.",
     ),
     ...refuse(
+      settings.initialDownload ? [] : ["downloadGivesUp"],
+      "concerns the initial download, but these nodes make none",
+      "Set initialDownload too.",
+    ),
+    ...refuse(
       snapshot && runsIn(deployer, "pods") ? ["initialDownload"] : [],
       "would make all pods wait for each other when they start from a snapshot",
       "Remove it, or use another backend.",
@@ -128,8 +134,11 @@ export function returnConfig(
   { initialDownload, bootstrapPeriodMs }: NodeSettings,
   dialect: NodeDialect,
   peerIds: readonly string[],
+  isImpatient = false,
 ): Json | undefined {
-  const download = initialDownload ? merge(downloadConfig(peerIds), PATIENT) : undefined;
+  // With several unreachable peers, the request to one of them never ends, so the node would never give up.
+  const asked = isImpatient ? downloadConfig(peerIds.slice(0, 1)) : merge(downloadConfig(peerIds), PATIENT);
+  const download = initialDownload ? asked : undefined;
   if (bootstrapPeriodMs === undefined) return download;
   const bootstrap = { prolonged_bootstrap_period: duration(bootstrapPeriodMs, dialect) };
   return merge({ cryptarchia: { service: { bootstrap } } }, download);

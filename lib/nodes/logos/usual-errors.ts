@@ -30,6 +30,11 @@ export const LOGOS_USUAL_ERRORS: readonly UsualError[] = [
     pattern:
       /^Error when handling new (?:public|secret) epoch: LocalIsCoreNode,|^Edge blend service is being terminated with error: LocalIsCoreNode$|^Error while waiting for Service's task to be completed: Local node is a core node$/,
   },
+  // The node then exits, which fails the run unless its plan has `downloadGivesUp`.
+  {
+    name: "abandoned download",
+    pattern: /^no configured peer returned a tip this round$|\bInitial Block Download failed: AllPeersFailed\b/,
+  },
   { name: "failed dial", pattern: /^Failed to connect to peer\b/ },
   { name: "address not added", pattern: /^Failed to add address \S+ to peer\b/ },
   {
@@ -39,8 +44,11 @@ export const LOGOS_USUAL_ERRORS: readonly UsualError[] = [
   },
   // The node answers refusals with this status too. The line names neither the route nor the reason.
   { name: "status 500", pattern: /^response failed classification=Status code: 500\b/ },
-  // The runner has given up a request that the node answers only after its download.
-  { name: "late answer", pattern: /^Could not send consensus info through channel: .*InitialBlockDownload/ },
+  // The runner has given up its request, because the node was busy or downloading. Other checks judge that silence.
+  {
+    name: "late answer",
+    pattern: /^Could not send (?:consensus info|ledger state|block events|SDP \w+) through channel/,
+  },
 ];
 
 /** The errors in which a node rejects its own work, or finds its own state broken. Nothing outside the node can cause them. */

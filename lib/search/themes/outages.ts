@@ -25,7 +25,7 @@ export const initialDownload: Theme = {
   lacks: (subject) => lacksSetting(subject, "initialDownload"),
   add(document, draw) {
     const { random, resolved } = draw;
-    const story = new Story(withSettings(document, draw, ["initialDownload"]), draw, FEW);
+    const story = new Story(withSettings(document, draw, ["initialDownload", "downloadGivesUp"]), draw, FEW);
     const { blockMs } = story;
     story.wait(blockMs * random.int(4, resolved.plan.consensus.k + 5));
     for (let left = random.int(1, 2); left > 0; left--) {
@@ -89,7 +89,7 @@ export const loneStart: Theme = {
   lacks: (subject) => lacksSetting(subject, "initialDownload"),
   add(document, draw) {
     const { random } = draw;
-    const story = new Story(withSettings(document, draw, ["initialDownload"]), draw, FEW);
+    const story = new Story(withSettings(document, draw, ["initialDownload", "downloadGivesUp"]), draw, FEW);
     const { blockMs } = story;
     const outlastedMs = Math.max(random.int(...ALONE_MS), random.int(...ALONE_MS));
     return story

@@ -155,8 +155,9 @@ export const bursts: Theme = {
   // Full blocks delay steady traffic beyond what its checks allow.
   excludes: ["transfers", "messages"],
   add(document, draw) {
-    // Each note costs a real node many slow hashes, so a debug build would be silent for minutes.
-    const isCounted = !hasOwnPace(draw.nodeKind) && draw.random.int(0, 2) === 0;
+    const { nodeKind, random, untried = [] } = draw;
+    // So many notes keep real nodes busy for long, and slow the trials beside them. So a build gets them until they succeed.
+    const isCounted = hasOwnPace(nodeKind) ? untried.includes("count-burst") : random.int(0, 2) === 0;
     return withKinds(withPatience(document, draw), draw, ["payment", isCounted ? "count-burst" : "byte-burst"]);
   },
 };

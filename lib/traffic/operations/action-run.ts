@@ -1,5 +1,5 @@
 import { type Signer, signerOf } from "../../chain/keys.ts";
-import { type NotePublicKey, ZERO_ID } from "../../chain/types.ts";
+import { type NotePublicKey, type TxHash, ZERO_ID } from "../../chain/types.ts";
 import type { Random } from "../../core/random.ts";
 import type { Outcome } from "../../model/actions.ts";
 import type { RunningNode } from "../../model/cluster.ts";
@@ -17,6 +17,8 @@ export interface OwnWallet {
   readonly outbox: Outbox;
   /** The wallet's note; undefined until a node has listed it. */
   note?: OwnedNote | undefined;
+  /** The transaction that made that note, if the wallet has sent it. */
+  last?: TxHash | undefined;
   /** Set once the wallet has declared a provider, which a key can do only once. */
   hasDeclared?: true;
   /** Set if a probe or an invalid transaction may have spent the wallet's note. The wallet is then no longer used. */
@@ -173,21 +175,27 @@ export class ActionRun {
    * @param change the note that becomes the wallet's note
    */
   async post(what: string, tx: BuiltTx, change?: OwnedNote, more: Pick<Made, "twinOf"> = {}): Promise<Posted> {
-    const posted = { tx, node: this.node.planned.name, takers: new Set<string>() };
-    const entry = [posted];
     const { wallet } = this;
-    const { note } = wallet;
-    this.record(tx.id, { role: "valid", what, ...more });
+    const { note, last } = wallet;
     // Track the transaction first, because the node may receive it even if the drive ends during the request.
-    wallet.outbox.add(entry);
-    if (change) wallet.note = change;
+    const posted = this.track(what, tx, change, more);
     const answer = await this.offer(posted, this.node);
     if (answer === "accepted") return posted;
     if (answer === "refused" || answer === "unread") {
-      wallet.outbox.remove(entry);
-      wallet.note = note;
+      wallet.outbox.remove(posted);
+      [wallet.note, wallet.last] = [note, last];
     }
     throw new Abandoned(`${posted.node} didn't accept a transaction`, answer === "none" ? "unknown" : "refused");
+  }
+
+  /** Records a valid transaction, which the wallet sends whenever the chain has lacked it for long. */
+  track(what: string, tx: BuiltTx, change?: OwnedNote, more: Pick<Made, "twinOf" | "isEarly"> = {}): Posted {
+    const { wallet } = this;
+    const posted = { tx, node: this.node.planned.name, takers: new Set<string>() };
+    this.record(tx.id, { role: "valid", what, ...(change && wallet.last && { after: wallet.last }), ...more });
+    wallet.outbox.add([posted]);
+    if (change) [wallet.note, wallet.last] = [change, tx.id];
+    return posted;
   }
 
   /** Submits independent transactions in batches. A failure ends the operation once its batch is answered. */

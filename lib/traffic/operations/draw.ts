@@ -3,7 +3,7 @@ import type { RunContext } from "../../model/run-context.ts";
 import { byWeight, deckOf, unevenly, type Weights } from "../draws.ts";
 import { drawSizes, type Operation } from "./action.ts";
 import type { Age } from "./action-run.ts";
-import type { Flaw } from "./flaws.ts";
+import { FLAW_KINDS, type Flaw } from "./flaws.ts";
 import { KINDS, type OperationKind } from "./kinds.ts";
 
 /** `wrong` is drawn this many times as often as any other kind, because there are many flaws to cover. */
@@ -34,9 +34,12 @@ export function drawOperations(
   let seed = 0;
   return () => {
     const kind = nextKind();
+    const flaw = kind === "wrong" && nextFlaw();
+    // An earlier twin spends the note for the fee. Only a flaw that a node must refuse at once still shows then.
+    const isAfter = flaw && oneIn(4) && FLAW_KINDS[flaw].mustRefuse;
     return {
       kind,
-      ...(kind === "wrong" && { flaw: nextFlaw(), ...(oneIn(4) && { order: "after" as const }) }),
+      ...(flaw && { flaw, ...(isAfter && { order: "after" as const }) }),
       ...drawSizes(kind, limits, sizes, oneIn(3)),
       ...(isUneven && !KINDS[kind].isBurst && { age: chance.pick(ages) }),
       seed: ++seed,

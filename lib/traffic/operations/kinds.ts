@@ -1,6 +1,18 @@
 import { byteBurst, configuration, deposit, largeMessage, message, withdrawal } from "./channels.ts";
 import type { KindOfOperation } from "./kind.ts";
-import { chain, claim, countBurst, declaration, funded, join, payment, repeat, rivals, split } from "./payments.ts";
+import {
+  chain,
+  claim,
+  countBurst,
+  declaration,
+  funded,
+  join,
+  payment,
+  repeat,
+  reversedChain,
+  rivals,
+  split,
+} from "./payments.ts";
 import { wrong } from "./wrong.ts";
 
 /** The kinds of operation, by the names that scenarios use. */
@@ -9,6 +21,7 @@ export const KINDS = {
   split,
   join,
   chain,
+  "reversed-chain": reversedChain,
   rivals,
   repeat,
   message,

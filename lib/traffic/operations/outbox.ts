@@ -86,8 +86,8 @@ export class Outbox {
     this.#entries.push(entry);
   }
 
-  remove(entry: readonly Posted[]): void {
-    this.#entries = this.#entries.filter((one) => one !== entry);
+  remove(posted: Posted): void {
+    this.#entries = this.#entries.filter((entry) => !entry.includes(posted));
   }
 
   addWrong(tx: TxHash): void {

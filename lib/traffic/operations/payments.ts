@@ -5,6 +5,7 @@ import { hexToBytes } from "../../core/bytes.ts";
 import { counted } from "../../evidence/text.ts";
 import type { RunningNode } from "../../model/cluster.ts";
 import type { OwnedNote } from "../../model/ledger.ts";
+import type { BuiltTx } from "../../model/operations.ts";
 import { Abandoned, type ActionRun, times } from "./action-run.ts";
 import type { KindOfOperation } from "./kind.ts";
 
@@ -66,6 +67,27 @@ export const chain: KindOfOperation = {
     for (let place = 1; place <= count; place++) {
       await action.send(`payment ${place} of a chain of ${count}`, { outputs: [gift(action)] });
     }
+  },
+};
+
+/** Gossip keeps no order, so a leader can get a payment before the one whose change it spends. */
+export const reversedChain: KindOfOperation = {
+  needs: "any-order",
+  sizes: chain.sizes,
+  words: ({ count }) => `make ${count} payments, each from the change of the last, and send the last one first`,
+  async run(action, { count }) {
+    await action.aged();
+    const txs: BuiltTx[] = [];
+    for (let from = action.note; txs.length < count; ) {
+      const tx = await action.build(await action.paid({ outputs: [gift(action)] }, from));
+      txs.push(tx);
+      from = tx.noteOf(0, 1);
+    }
+    const posted = txs.map((tx, index) => {
+      const what = `payment ${index + 1} of a reversed chain of ${count}`;
+      return action.track(what, tx, tx.noteOf(0, 1), index > 0 ? { isEarly: true } : {});
+    });
+    for (const one of posted.toReversed()) await action.offer(one, action.node);
   },
 };
 

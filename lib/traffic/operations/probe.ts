@@ -97,7 +97,7 @@ export class Probe {
       return { outcome: answer.type === "busy" ? "undecided" : "refused", said: `${answer.status}: ${answer.text}` };
     }
     wallet.outbox.add([{ tx, node: name, takers: new Set([name]) }]);
-    wallet.note = change;
+    [wallet.note, wallet.last] = [change, undefined];
     const until = feed.head().height + PATIENCE_BLOCKS;
     return await waitFor<Result>({
       clock,

@@ -42,7 +42,31 @@ export default scenario("star")
   .build();
 `;
 
-describe("real nodes behind relays", { concurrency: 2 }, () => {
+const ALONE = `import { scenario } from "nomos-run";
+export default scenario("alone")
+  .topologyWith((t) => t.validators(3).activeSlotCoeff(0.8).securityParam(20))
+  .chainWith({ settings: { initialDownload: true, downloadGivesUp: true } })
+  .enableNodeControl()
+  .chaosWith((chaos) => chaos
+    .partition({ at: "1s", for: "15s", targets: "validator-2" })
+    .kill({ at: "3s", for: "1s", targets: "validator-2" }))
+  .withRunDuration("25s")
+  .build();
+`;
+
+describe("real nodes behind relays", { concurrency: 3 }, () => {
+  it("a node that starts while it is cut off may give up its download, and is started again", (t) =>
+    undisturbed(t, async (cwd) => {
+      writeFileSync(join(cwd, "alone.scenario.ts"), ALONE);
+      const args = ["alone.scenario.ts", "--seed", "alone", "--node-bin", STAND_IN];
+      const { code, stdout, stderr } = await nomosRun(t, args, { cwd });
+      assert.equal(code, 0, stdout + stderr);
+      const own = readEvents(latestRun(cwd)).filter((event) => "node" in event && event.node === "validator-2");
+      const exits = own.flatMap((event) => (event.type === "node.ended" && event.allowed ? event.start : []));
+      const online = own.flatMap((event) => (event.type === "node.online" ? event.start : []));
+      assert.deepEqual({ exits, online }, { exits: [2], online: [1, 3] });
+    }));
+
   it("a star stays a star through a delay, a wrong clock, a partition and a restart of its hub", (t) =>
     undisturbed(t, async (cwd) => {
       writeFileSync(join(cwd, "star.scenario.ts"), SCENARIO);

@@ -140,9 +140,10 @@ const bootstrap = struct({
   ),
 });
 
-const IBD = `delay_before_new_download tips_fetch_max_attempts tips_fetch_min_delay tips_fetch_max_delay round_delay`;
+const IBD = `delay_before_new_download tips_fetch_min_delay tips_fetch_max_delay round_delay`;
 const ibd = struct({
   peers: or(list(peerName), []),
+  tips_fetch_max_attempts: or(any, null),
   ...Object.fromEntries(IBD.split(" ").map((name) => [name, or(any, null)])),
 });
 

@@ -7,6 +7,7 @@ const SERVICE = "logos_blockchain_chain_network_service";
 /** In the recordings, the initial download took this long without peers, and gave up on unreachable peers after 6 s. */
 const EMPTY_DOWNLOAD_MS = 600;
 const DOWNLOAD_PATIENCE_MS = 6_000;
+const USUAL_ATTEMPTS = 3;
 
 /** Goes through the startup phases. The node only proposes blocks once it reaches the last one. */
 export async function passPhases(node: Node, offlineMs: number): Promise<void> {
@@ -41,13 +42,13 @@ export async function passPhases(node: Node, offlineMs: number): Promise<void> {
 }
 
 async function download({ user, peers, sync, log }: Node): Promise<void> {
-  const { peers: wanted } = user.cryptarchia.network.bootstrap.ibd;
+  const { peers: wanted, tips_fetch_max_attempts: attempts } = user.cryptarchia.network.bootstrap.ibd;
   if (!wanted.length) {
     log.warn(IBD, "Skipping IBD as no peers are configured");
     await sleep(EMPTY_DOWNLOAD_MS);
     return;
   }
-  const end = Date.now() + DOWNLOAD_PATIENCE_MS;
+  const end = Date.now() + (DOWNLOAD_PATIENCE_MS * Number(attempts ?? USUAL_ATTEMPTS)) / USUAL_ATTEMPTS;
   while (!wanted.some((peer) => peers.connected.has(peer))) {
     if (Date.now() > end) {
       log.error(IBD, "no configured peer returned a tip this round");

@@ -12,3 +12,68 @@ test("a wallet that gives one note to two payments at once fails", () => {
   assert.deepEqual(kinds(["a", "b"], ["b"]), ["funded-twice"]);
   assert.equal(kinds(["a", "b"], ["c"]), undefined);
 });
+
+const node = "validator-0";
+const begun = (nodeKind = "logos") =>
+  new Recording(planOf({ validators: 2, executors: 0 }, { nodeKind })).boot().opened(1, 0).block(1);
+const judged = (run: Recording) => operations.judge(run.closed(40, 2).evidence(), {});
+const fault = (kind: string) => ({ fault: "f", kind, target: node, targets: [node], plannedAt: 0 });
+
+function refusing(run: Recording): Recording {
+  return run
+    .at(10_000, "operation.made", { n: 0, tx: "t", role: "valid", what: "a payment" })
+    .at(10_000, "operation.offered", { tx: "t", node, answer: "refused", status: 400, said: "no" });
+}
+const violations = (run: Recording) => judged(run).violations?.map(({ kind }) => kind) ?? [];
+
+test("a later kill doesn't excuse a node that refuses a valid transaction, but its own shutdown does", () => {
+  const end = { node, start: 1, expected: true, why: "as asked" };
+  assert.deepEqual(violations(refusing(begun()).at(35_000, "node.ended", end)), ["valid-refused"]);
+  const stop = { node, start: 1, ms: 8_000, asked: "SIGINT", outcome: "clean", code: 0, signal: null } as const;
+  assert.deepEqual(violations(refusing(begun()).at(16_000, "node.stopped", stop).at(16_000, "node.ended", end)), []);
+});
+
+test("slow links excuse a refusal only on nodes that check transactions against their chain", () => {
+  const during = (kind: string, nodeKind: string) =>
+    violations(refusing(begun(nodeKind).at(9_000, "fault.started", fault(kind))));
+  assert.deepEqual(during("delay", "logos"), ["valid-refused"]);
+  assert.deepEqual([during("delay", "reference"), during("pause", "logos")], [[], []]);
+});
+
+test("a node may refuse a transaction that comes before the one that it depends on, but only once", () => {
+  const refusal = { tx: "t", node, answer: "refused", status: 400, said: "unknown input" } as const;
+  const once = () =>
+    begun()
+      .at(10_000, "operation.made", { n: 0, tx: "t", role: "valid", what: "a payment", isEarly: true })
+      .at(10_000, "operation.offered", refusal);
+  assert.deepEqual(violations(once()), []);
+  assert.deepEqual(violations(once().at(20_000, "operation.offered", refusal)), ["valid-refused"]);
+});
+
+const warnings = (run: Recording) => judged(run).warnings?.map(({ kind }) => kind) ?? [];
+
+test("a transaction that gets in only through another node is a warning, unless a fault explains it", () => {
+  const handed = (run: Recording) =>
+    run
+      .at(10_000, "operation.made", { n: 0, tx: "t", role: "valid", what: "a payment" })
+      .at(10_000, "operation.offered", { tx: "t", node, answer: "accepted" })
+      .at(30_000, "operation.offered", { tx: "t", node: "validator-1", answer: "accepted", handedOver: true })
+      .block(2, { slot: 16, txs: ["t"] });
+  assert.deepEqual(warnings(handed(begun())), ["handed-over"]);
+  const conditions = [{ from: node, to: "validator-1", delayMs: 0, jitterMs: 0, loss: 1 }];
+  assert.deepEqual(warnings(handed(begun().at(9_000, "links.set", { conditions }))), []);
+});
+
+test("a kind of operation that never succeeds at one node is a warning with that node's reason", () => {
+  const after = (outcomes: readonly ("done" | "refused")[], run = begun()) => {
+    for (const [n, outcome] of outcomes.entries()) {
+      const action = { kind: "funded", node };
+      run.at(10_000 + n, "action.ended", { workload: "operations", n, action, outcome, why: "status 500" });
+    }
+    return judged(run).warnings?.map(({ text }) => text) ?? [];
+  };
+  const refused = ["refused", "refused", "refused"] as const;
+  assert.match(after(refused).join(), /none of 3 operations of the kind funded succeeded at validator-0.*status 500/);
+  assert.deepEqual(after([...refused, "done"]), []);
+  assert.deepEqual(after(refused, begun().at(9_000, "fault.started", fault("pause"))), []);
+});

@@ -138,6 +138,15 @@ test("every first trial can be drawn for logos nodes, and drawn faults leave the
     return cutEnds - startsAt;
   });
   assert.ok(Math.min(...aloneMs) < 60_000 && aloneMs.filter((ms) => ms > 60_000).length >= 3, aloneMs.join());
+  // Real nodes get more transactions than a block holds only until that has succeeded once.
+  const bursts = [[], ["count-burst"]].map((untried) => {
+    const { workloads } = drawScenario({ ...inRealTime, untried }, seeds, logos, ["bursts"]).document;
+    return workloads[0]?.options["kinds"];
+  });
+  assert.deepEqual(bursts, [
+    ["payment", "byte-burst"],
+    ["payment", "count-burst"],
+  ]);
   const { document } = drawScenario({ ...inRealTime, faultCount: [4, 4] }, seeds, logos, ["partitions"]);
   const faults = faultsOf(document);
   assert.equal(faults.length, 4);

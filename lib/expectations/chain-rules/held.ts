@@ -1,0 +1,41 @@
+/** A wallet sends a lost transaction again, which would hide a leader that drops it once. This rule sees the first loss. */
+import { slotStart } from "../../evidence/folds/window.ts";
+import { atTime } from "../../evidence/text.ts";
+import type { Finding } from "../../model/verdict.ts";
+import { hadRoom } from "./abandoned.ts";
+import { ancestorAt, breach, type Facts, short } from "./facts.ts";
+
+/** The time in a node's log can differ from the run's by this much, in ms. */
+const SLACK_MS = 100;
+
+/** The next block of a node that has accepted a valid transaction has it, if its chain has what that one spends. */
+export function* leadersTakeWhatTheyHold(facts: Facts): Iterable<Finding> {
+  const { all, blocks, protocol, slots, timeline } = facts;
+  if (!protocol.isPlanned) return;
+  const proposals = Map.groupBy(all("block.proposed"), ({ node }) => node);
+  const offers = Map.groupBy(all("operation.offered"), ({ tx }) => tx);
+  const places = Map.groupBy(
+    [...blocks.values()].flatMap((block) => block.txs.map((tx) => ({ tx, block }))),
+    ({ tx }) => tx,
+  );
+  const blocksWith = (tx: string) => places.get(tx)?.map(({ block }) => block) ?? [];
+  for (const { tx, after, role, twinOf, what, n, t: madeAt } of all("operation.made")) {
+    const [offer] = offers.get(tx) ?? [];
+    // A twin can have the id of its wrong transaction, which the node has removed before.
+    if (role !== "valid" || twinOf || after === undefined || offer?.answer !== "accepted") continue;
+    const { node } = offer;
+    const next = proposals.get(node)?.find(({ t, at = t }) => at >= madeAt - SLACK_MS);
+    const made = next && blocks.get(next.block);
+    // A leader reads its mempool after its slot has begun.
+    if (!next || !made || slotStart(slots, made.slot) < offer.t + SLACK_MS || !hadRoom(facts, made)) continue;
+    const atMs = next.at ?? next.t;
+    if (timeline.explains("stale-state", { from: madeAt, to: atMs }, node)) continue;
+    // A block of another leader takes it out of the mempool, on whichever branch.
+    if (blocksWith(tx).some(({ block, slot }) => block !== made.block && slot <= made.slot)) continue;
+    if (!blocksWith(after).some(({ block, height }) => ancestorAt(facts, made.block, height) === block)) continue;
+    facts.tally();
+    if (made.txs.includes(tx)) continue;
+    const did = `accepted the valid transaction ${tx} (${what}) ${atTime(offer.t)}, but left it out of its next block ${short(made.block)}`;
+    yield breach("held-transaction-left-out", { node, t: atMs }, did, { block: made.block, tx, action: n });
+  }
+}

@@ -1,0 +1,39 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { chainRules } from "../../../lib/expectations/chain-rules.ts";
+import { planOf, Recording } from "../../support/recording.ts";
+
+const node = "validator-0";
+
+/** The node accepts a child at `acceptedAt`, and makes block 3 in the slot that begins at 10 s. */
+function isLeftOut({ acceptedAt = 9_000, inSecond = [] as string[], inThird = ["parent"], ledBetween = false }) {
+  const run = new Recording(planOf({ validators: 2, executors: 0 }))
+    .boot()
+    .at(100, "chain.protocol", { isPlanned: true, storesWithinMs: 0 })
+    .at(100, "node.online", { node, start: 1 })
+    .block(1)
+    .at(7_000, "operation.made", { n: 0, tx: "child", role: "valid", what: "a payment", after: "parent" })
+    .at(acceptedAt, "operation.offered", { tx: "child", node, answer: "accepted" });
+  if (ledBetween) run.at(8_100, "block.proposed", { node, block: "b2" });
+  run
+    .block(2, { slot: 4, txs: inSecond })
+    .at(10_100, "block.proposed", { node, block: "b3" })
+    .block(3, { slot: 5, txs: inThird })
+    .at(10_500, "block.used", { block: "b3", gas: 0, bytes: 100 * inThird.length, uncleSlots: [] });
+  const { violations = [] } = chainRules.judge(run.evidence(), {});
+  return violations.some(({ kind }) => kind === "held-transaction-left-out");
+}
+
+test("a leader fails if its next block lacks a valid transaction that it has accepted", () => {
+  assert.deepEqual([{}, { inSecond: ["parent"], inThird: [] }].map(isLeftOut), [true, true]);
+  assert.deepEqual([{ inThird: ["parent", "child"] }, { inSecond: ["parent", "child"] }].map(isLeftOut), [
+    false,
+    false,
+  ]);
+});
+
+test("a leader passes if the transaction came too late, lacked its parent or room, or met an earlier block", () => {
+  const full = ["parent", ...Array.from({ length: 1_023 }, (_, n) => `other${n}`)];
+  const cases = [{ acceptedAt: 10_050 }, { inThird: [] }, { inThird: full }, { acceptedAt: 7_100, ledBetween: true }];
+  assert.deepEqual(cases.map(isLeftOut), [false, false, false, false]);
+});

@@ -1,0 +1,29 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { chainRules } from "../../../lib/expectations/chain-rules.ts";
+import { planOf, Recording } from "../../support/recording.ts";
+
+const node = "validator-0";
+
+/** The hub of a star restarts at 10 s, while its links to the `cut` nodes are down until 40 s. */
+function isTooEarly({ onlineAt = 30_000, cut = ["validator-1", "validator-2"], initialDownload = true }) {
+  const conditions = cut.map((to) => ({ from: node, to, delayMs: 0, jitterMs: 0, loss: 1 }));
+  const run = new Recording(planOf({ validators: 3, executors: 0 }, { chain: { settings: { initialDownload } } }))
+    .boot()
+    .at(100, "chain.protocol", { isPlanned: true, storesWithinMs: 0 })
+    .block(1)
+    .at(5_000, "links.set", { conditions })
+    .at(10_000, "node.started", { node, start: 2, handle: "pid 2", by: "fault" })
+    .at(10_100, "node.answered", { node, start: 2 });
+  const online = () => run.at(onlineAt, "node.online", { node, start: 2 });
+  if (onlineAt < 40_000) online();
+  run.at(40_000, "links.set", { conditions: [] });
+  if (onlineAt >= 40_000) online();
+  const { violations = [] } = chainRules.judge(run.evidence(), {});
+  return violations.some(({ kind }) => kind === "online-without-download");
+}
+
+test("a node with an initial download fails if it goes online while none of its peers can answer", () => {
+  const cases = [{}, { onlineAt: 41_000 }, { cut: ["validator-1"] }, { initialDownload: false }];
+  assert.deepEqual(cases.map(isTooEarly), [true, false, false, false]);
+});
