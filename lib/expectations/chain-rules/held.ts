@@ -7,6 +7,8 @@ import { ancestorAt, breach, type Facts, short } from "./facts.ts";
 
 /** The time in a node's log can differ from the run's by this much, in ms. */
 const SLACK_MS = 100;
+/** A node sets its clock by a time server, so a late answer can make it begin a slot this early, in ms. */
+const EARLY_MS = 500;
 
 /** The next block of a node that has accepted a valid transaction has it, if its chain has what that one spends. */
 export function* leadersTakeWhatTheyHold(facts: Facts): Iterable<Finding> {
@@ -26,9 +28,10 @@ export function* leadersTakeWhatTheyHold(facts: Facts): Iterable<Finding> {
     const { node } = offer;
     const next = proposals.get(node)?.find(({ t, at = t }) => at >= madeAt - SLACK_MS);
     const made = next && blocks.get(next.block);
-    // A leader reads its mempool after its slot has begun.
-    if (!next || !made || slotStart(slots, made.slot) < offer.t + SLACK_MS || !hadRoom(facts, made)) continue;
+    if (!next || !made || !hadRoom(facts, made)) continue;
     const atMs = next.at ?? next.t;
+    // A leader reads its mempool after its slot has begun, and before it logs its block.
+    if (Math.min(slotStart(slots, made.slot), atMs) < offer.t + EARLY_MS) continue;
     if (timeline.explains("stale-state", { from: madeAt, to: atMs }, node)) continue;
     // A block of another leader takes it out of the mempool, on whichever branch.
     if (blocksWith(tx).some(({ block, slot }) => block !== made.block && slot <= made.slot)) continue;
@@ -36,6 +39,8 @@ export function* leadersTakeWhatTheyHold(facts: Facts): Iterable<Finding> {
     facts.tally();
     if (made.txs.includes(tx)) continue;
     const did = `accepted the valid transaction ${tx} (${what}) ${atTime(offer.t)}, but left it out of its next block ${short(made.block)}`;
-    yield breach("held-transaction-left-out", { node, t: atMs }, did, { block: made.block, tx, action: n });
+    const found = breach("held-transaction-left-out", { node, t: atMs }, did, { block: made.block, tx, action: n });
+    // On a starved machine, a node's clock can be off by more.
+    yield { ...found, lateSinceMs: offer.t };
   }
 }

@@ -36,15 +36,20 @@ export function* downloadsComeFirst({ all, lives, plan, tally }: Facts): Iterabl
   // A step or a patch may give a node other peers.
   if (!plan.chain?.settings?.initialDownload || hasSteps(plan) || plan.programs) return;
   const changes = all("links.set");
-  for (const { node, start, seq } of all("node.started")) {
+  for (const { node, start, seq, t } of all("node.started")) {
     const planned = plan.topology.nodes.find(({ name }) => name === node);
     const before = changes.findLast((change) => change.seq < seq);
     if (!planned || planned.configPatch || !before || !isCutOff(planned, before.conditions)) continue;
     tally();
     const healed = changes.find((change) => change.seq > seq && !isCutOff(planned, change.conditions));
-    const online = lives.find((life) => life.node === node && life.start === start)?.online;
-    if (!online || online.t + RECORDED_WITHIN_MS >= (healed?.t ?? Infinity)) continue;
-    const did = `went online ${atTime(online.t)} without its initial download: it had been cut off since its start`;
-    yield breach("online-without-download", online, did, {});
+    const life = lives.find((one) => one.node === node && one.start === start);
+    const until = Math.min((healed?.t ?? Infinity) - RECORDED_WITHIN_MS, life?.ended?.t ?? Infinity);
+    const led = all("block.proposed").find((one) => one.node === node && (one.at ?? 0) > t);
+    // A node that has final blocks calls itself online even while it downloads, so only a block of its own tells.
+    const online = life?.views[0]?.libHeight === 0 ? life.online : undefined;
+    const atMs = Math.min(online?.t ?? Infinity, led?.at ?? Infinity);
+    if (!life || atMs >= until) continue;
+    const did = `went online ${atTime(atMs)} without its initial download: it had been cut off since its start`;
+    yield breach("online-without-download", { node, t: atMs }, did, {});
   }
 }

@@ -6,7 +6,13 @@ import { planOf, Recording } from "../../support/recording.ts";
 const node = "validator-0";
 
 /** The node accepts a child at `acceptedAt`, and makes block 3 in the slot that begins at 10 s. */
-function isLeftOut({ acceptedAt = 9_000, inSecond = [] as string[], inThird = ["parent"], ledBetween = false }) {
+function isLeftOut({
+  acceptedAt = 9_000,
+  inSecond = [] as string[],
+  inThird = ["parent"],
+  ledBetween = false,
+  at = 10_100,
+}) {
   const run = new Recording(planOf({ validators: 2, executors: 0 }))
     .boot()
     .at(100, "chain.protocol", { isPlanned: true, storesWithinMs: 0 })
@@ -17,7 +23,7 @@ function isLeftOut({ acceptedAt = 9_000, inSecond = [] as string[], inThird = ["
   if (ledBetween) run.at(8_100, "block.proposed", { node, block: "b2" });
   run
     .block(2, { slot: 4, txs: inSecond })
-    .at(10_100, "block.proposed", { node, block: "b3" })
+    .at(10_100, "block.proposed", { node, block: "b3", at })
     .block(3, { slot: 5, txs: inThird })
     .at(10_500, "block.used", { block: "b3", gas: 0, bytes: 100 * inThird.length, uncleSlots: [] });
   const { violations = [] } = chainRules.judge(run.evidence(), {});
@@ -36,4 +42,8 @@ test("a leader passes if the transaction came too late, lacked its parent or roo
   const full = ["parent", ...Array.from({ length: 1_023 }, (_, n) => `other${n}`)];
   const cases = [{ acceptedAt: 10_050 }, { inThird: [] }, { inThird: full }, { acceptedAt: 7_100, ledBetween: true }];
   assert.deepEqual(cases.map(isLeftOut), [false, false, false, false]);
+});
+
+test("a leader whose clock begins its slot early passes", () => {
+  assert.deepEqual([{ acceptedAt: 9_700 }, { acceptedAt: 9_400, at: 9_350 }].map(isLeftOut), [false, false]);
 });
