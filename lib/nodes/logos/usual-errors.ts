@@ -23,7 +23,7 @@ export const LOGOS_USUAL_ERRORS: readonly UsualError[] = [
     ),
   },
   { name: "broken stream", pattern: /^Failed to receive message from inbound stream .*ConnectionLost/ },
-  { name: "repeated message", pattern: /^Failed to forward message to blend network: DuplicateMessage$/ },
+  { name: "repeated message", pattern: /^Failed to (?:forward|publish) message to blend network: DuplicateMessage$/ },
   // The edge service ends like this on purpose. `chain-rules` checks that the core service takes over.
   {
     name: "change to core node",
@@ -34,6 +34,12 @@ export const LOGOS_USUAL_ERRORS: readonly UsualError[] = [
   {
     name: "abandoned download",
     pattern: /^no configured peer returned a tip this round$|\bInitial Block Download failed: AllPeersFailed\b/,
+  },
+  // A node serves its peers only once it has ended its own download, and is online.
+  {
+    name: "early request",
+    pattern:
+      /^failed to send chainsync event: SendError\(Provide|^Sending response failed: .*Failed to receive (?:tip|blocks stream) from channel|^Error while starting download: .*Node is not in online mode/,
   },
   { name: "failed dial", pattern: /^Failed to connect to peer\b/ },
   { name: "address not added", pattern: /^Failed to add address \S+ to peer\b/ },
@@ -47,7 +53,7 @@ export const LOGOS_USUAL_ERRORS: readonly UsualError[] = [
   // The runner has given up its request, because the node was busy or downloading. Other checks judge that silence.
   {
     name: "late answer",
-    pattern: /^Could not send (?:consensus info|ledger state|block events|SDP \w+) through channel/,
+    pattern: /^[Cc]ould not send (?:consensus info|ledger state|block events|block stream|SDP \w+) through channel/,
   },
 ];
 
