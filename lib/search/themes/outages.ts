@@ -67,17 +67,24 @@ export const longAbsence: Theme = {
 
 export const blackout: Theme = {
   name: "blackout",
-  about: "all nodes go down at once, so that each has only its own disk, and the chain must go on afterwards",
+  about: "all nodes go down at once, for seconds or whole epochs, and must go on from their own disks",
   needs: ["node.stop", "node.kill"],
   // With their settings, each node would wait for the others.
   excludes: ["initial-download", "bootstrap", "lone-start"],
   add(document, draw) {
-    const { random } = draw;
-    const story = new Story(document, draw, { all: 1 });
+    const { random, resolved } = draw;
+    const { plan } = resolved;
+    // Empty epochs make the lottery easier, unless the nodes keep their estimate of the stake.
+    const skipsEpochs = plan.chain?.epoch && !plan.chain.blend && !lacksSetting(draw, "learningRate");
+    const settings = { ...document.chain?.settings, learningRate: 0 };
+    const set = skipsEpochs ? { ...document, chain: { ...document.chain, settings } } : document;
+    const story = new Story(set, draw, { all: 1 });
+    const epochMs = epochSlots(plan) * plan.consensus.slotMs;
     // Nobody sends shares again, so a blob is lost if all disks lose it.
     const hasBlobs = document.workloads.some(isWorkloadThat("sendsBlobs"));
     const kind = random.pick(possible(draw, hasBlobs ? ["stop", "kill"] : ["stop", "kill", "power-cut"]));
-    story.wait(story.finalityMs).hit(kind, story.blockMs * random.int(1, 15));
+    const forMs = skipsEpochs ? epochMs * random.pick([0.5, 1.5, 2.5]) : story.blockMs * random.int(1, 15);
+    story.wait(story.finalityMs).hit(kind, forMs);
     return story.end(LEADING_BLOCKS * story.blockMs);
   },
 };

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { must } from "../../../lib/core/errors.ts";
 import { calmNetwork } from "../../../lib/explore/subject.ts";
 import { FAULT_KINDS } from "../../../lib/faults/kinds.ts";
+import { epochSlots } from "../../../lib/model/chain-definition.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
 import { chaosOf, documentOf, faultsOf } from "../../../lib/search/document.ts";
 import { drawScenario } from "../../../lib/search/draw.ts";
@@ -138,6 +139,19 @@ test("every first trial can be drawn for logos nodes, and drawn faults leave the
     return cutEnds - startsAt;
   });
   assert.ok(Math.min(...aloneMs) < 60_000 && aloneMs.filter((ms) => ms > 60_000).length >= 3, aloneMs.join());
+  // With short epochs, a blackout can leave whole epochs without a block.
+  const downEpochs = Array.from({ length: 6 }, (_, i) => {
+    const own = { family: `b${i}`, trial: `b${i}` };
+    const { document } = drawScenario(inRealTime, own, logos, ["short-epochs", "blackout"]);
+    const plan = {
+      ...first.plan,
+      consensus: { ...first.plan.consensus, ...document.consensus },
+      chain: document.chain,
+    };
+    const [downMs = 0] = faultsOf(document).map((fault) => endOf(fault, plan) - fault.atMs);
+    return downMs / (epochSlots(plan) * plan.consensus.slotMs);
+  });
+  assert.ok(Math.max(...downEpochs) > 2, downEpochs.join());
   // Real nodes get more transactions than a block holds only until that has succeeded once.
   const bursts = [[], ["count-burst"]].map((untried) => {
     const { workloads } = drawScenario({ ...inRealTime, untried }, seeds, logos, ["bursts"]).document;
