@@ -27,7 +27,7 @@ export function neverDone(events: readonly RunEvent[], timeline: Timeline): Find
   const begun = new Map(events.flatMap((event) => (event.type === "operation.started" ? [[event.n, event.t]] : [])));
   const ended = events
     .filter((event) => event.type === "action.ended")
-    .filter(({ workload, outcome, isCut }) => workload === "operations" && outcome !== "not-started" && !isCut)
+    .filter(({ action, outcome, isCut }) => "kind" in action && outcome !== "not-started" && !isCut)
     // A node has no reward at first, so `untestedClaims` judges claims.
     .filter(({ n }) => !events.some((event) => event.type === "operation.claimed" && event.n === n));
   return [...Map.groupBy(ended, ({ action }) => `${action["node"]} ${action["kind"]}`).values()].flatMap((attempts) => {
