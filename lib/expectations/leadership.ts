@@ -106,6 +106,9 @@ function judge(evidence: Evidence, window: Window, falseAlarm: number): Judgemen
   });
 }
 
+/** A shorter gap may only seem to last, because the run has ended within it. In ms. */
+const FOR_GOOD_MS = 30_000;
+
 function gapFinding(gap: LeadingGap, events: readonly RunEvent[], window: Window): Finding {
   const { node, fromSlot, toSlot, slots, isOpen } = gap;
   const made = foldLeaders(events);
@@ -127,11 +130,12 @@ function gapFinding(gap: LeadingGap, events: readonly RunEvent[], window: Window
     nothing: `from slot ${fromSlot} on`,
   };
   const until = isOpen ? "" : ` until slot ${toSlot}`;
+  const isForGood = isOpen && (toSlot - fromSlot) * window.slotMs >= FOR_GOOD_MS;
   return {
     kind: "stopped-leading",
     node,
     // A starved node skips turns, but it doesn't stop for good.
-    ...(isOpen ? { atMs } : { lateSinceMs: atMs, atMs: slotStart(window, toSlot) }),
+    ...(isForGood ? { atMs } : { lateSinceMs: atMs, atMs: slotStart(window, toSlot) }),
     text: `${node} made no block ${since[after]}${until}, while it followed the chain and others won ${counted(slots, "slot")} (by chance: ${chance(gap.chance)})`,
     fields: { after, slots, recovered: !isOpen },
   };
