@@ -78,7 +78,7 @@ test("reward claims are reported as untested if none succeeds although rewards a
       const { node, t, seq } = must(blocks.at(n - before - answers.length), "a block");
       return { v: 1, seq, t, type: "operation.claimed", n, node, ...answer } as RunEvent;
     });
-    const events = [...run.events.filter(({ type }) => type !== "node.ended"), ...claims];
+    const events = [...run.events.filter(({ type }) => type !== "node.ended" && type !== "node.stopped"), ...claims];
     const { doubt, outcome } = operations.judge({ plan, events, occupancy: () => 1, judgementOf: () => undefined }, {});
     return doubt ?? outcome;
   };
