@@ -22,17 +22,28 @@ const SETUP_WARNINGS = /^Failed(Mount|AttachVolume|CreatePodSandBox)$/;
 const KUBELET_RETRY_MS = 30_000;
 
 /**
- * Explains why a pod isn't running; null if nothing is known to be wrong.
- * @param warning the latest warning about the pod, or about its controller if the pod doesn't exist
- * @param awaitsMachine true if an autoscaler is adding a machine for the pod
+ * How long a healthy cluster may need to bind a volume. Its controller tries again every 15 s after a conflict, and the
+ * scheduler waits up to 10 s between attempts.
  */
+const BINDING_RETRY_MS = 30_000;
+
+/** What the cluster's events say about a pod. */
+export interface PodNews {
+  /** The latest warning about the pod, or about its controller if the pod doesn't exist. */
+  readonly warning?: CoreV1Event | undefined;
+  /** The latest warning about one of the pod's volume claims. */
+  readonly claimWarning?: CoreV1Event | undefined;
+  /** True if an autoscaler is adding a machine for the pod. */
+  readonly awaitsMachine?: boolean;
+}
+
+/** Explains why a pod isn't running; null if nothing is known to be wrong. */
 export function obstacleOf(
   name: string,
   pod: V1Pod | undefined,
-  warning: CoreV1Event | undefined,
+  { warning, claimWarning, awaitsMachine }: PodNews,
   images: readonly PodImage[],
   graceMs: number,
-  awaitsMachine = false,
 ): Obstacle | null {
   const found = (code: ErrorCode, text: string, hint: string, patienceMs = graceMs) => ({
     error: new CodedError(code, `the pod of ${name} ${text}`, { hint }),
@@ -63,7 +74,11 @@ export function obstacleOf(
         Number.POSITIVE_INFINITY,
       );
     }
-    return found("NR-K8S-UNSCHEDULABLE", `can't be scheduled: ${why}`, hint);
+    const text = `can't be scheduled: ${why}`;
+    if (!/unbound .*PersistentVolumeClaim/.test(why ?? "")) return found("NR-K8S-UNSCHEDULABLE", text, hint);
+    return claimWarning
+      ? found("NR-K8S-UNSCHEDULABLE", `${text} (${claimWarning.message})`, hint)
+      : found("NR-K8S-UNSCHEDULABLE", text, hint, BINDING_RETRY_MS + graceMs);
   }
   for (const { state, lastState, image } of [...initContainerStatuses, ...containerStatuses]) {
     const { reason = "", message = reason } = state?.waiting ?? {};

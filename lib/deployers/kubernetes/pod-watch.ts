@@ -5,6 +5,7 @@ import type { KubeApi } from "../../kubernetes/api.ts";
 import { objectPath, POD_LABEL } from "../../kubernetes/resources.ts";
 import type { RunPlace } from "../../kubernetes/run-place.ts";
 import { type WatchListener, watchObjects } from "../../kubernetes/watch.ts";
+import type { PodNews } from "./obstacles.ts";
 
 /** The events with which the Cluster Autoscaler and Karpenter announce a machine for a pod. */
 const SCALE_UP = ["TriggeredScaleUp", "Nominated"];
@@ -14,10 +15,14 @@ export class PodWatch {
   /** The machines of the pods that the cluster has reported as not ready. */
   readonly lostMachines = new Set<string>();
   /** The ids of the pods for which an autoscaler adds a machine. */
-  readonly awaitingMachine = new Set<string | undefined>();
+  readonly #awaitingMachine = new Set<string | undefined>();
   readonly #onNote: (text: string) => void;
   readonly #listeners = new Map<string, (pod: V1Pod | undefined) => void>();
   readonly #events = new Map<string | undefined, CoreV1Event>();
+  /** The names of each pod's volume claims, by the pod's id. */
+  readonly #claims = new Map<string | undefined, readonly string[]>();
+  /** The latest events about volume claims that are warnings, by the claim's name. */
+  readonly #claimEvents = new Map<string | undefined, CoreV1Event>();
 
   constructor(onNote: (text: string) => void) {
     this.#onNote = onNote;
@@ -28,9 +33,10 @@ export class PodWatch {
     this.#listeners.set(name, listener);
   }
 
-  /** Returns the latest event about an object, if it is a warning. */
-  warningOf(uid: string | undefined): CoreV1Event | undefined {
-    return this.#events.get(uid);
+  /** Returns what the events say about the pod or controller with this id. */
+  newsOf(uid: string | undefined): PodNews {
+    const [claimWarning] = (this.#claims.get(uid) ?? []).flatMap((claim) => this.#claimEvents.get(claim) ?? []);
+    return { warning: this.#events.get(uid), claimWarning, awaitsMachine: this.#awaitingMachine.has(uid) };
   }
 
   /** Watches until the signal aborts. @throws CodedError NR-K8S-*, also if the cluster loses the machine of a pod */
@@ -38,8 +44,11 @@ export class PodWatch {
     const nameOf = (pod: V1Pod) => pod.metadata?.labels?.[POD_LABEL] ?? "";
     const places = new Map<string | undefined, { readonly node: string; readonly machine: string }>();
     const lost = Promise.withResolvers<never>();
-    const remember = ({ metadata, spec }: V1Pod) =>
+    const remember = ({ metadata, spec }: V1Pod) => {
       places.set(metadata?.uid, { node: metadata?.labels?.[NODE_LABEL] ?? "", machine: spec?.nodeName ?? "" });
+      const claims = (spec?.volumes ?? []).flatMap((volume) => volume.persistentVolumeClaim?.claimName ?? []);
+      this.#claims.set(metadata?.uid, claims);
+    };
     const pods: WatchListener<V1Pod> = {
       all: (found) => {
         found.forEach(remember);
@@ -59,12 +68,14 @@ export class PodWatch {
         lost.reject(machineError(place.node, place.machine));
       }
       if (SCALE_UP.includes(event.reason ?? "") && place) {
-        if (this.awaitingMachine.size === 0) this.#onNote(`the cluster is adding a machine for ${place.node}`);
-        this.awaitingMachine.add(event.involvedObject.uid);
+        if (this.#awaitingMachine.size === 0) this.#onNote(`the cluster is adding a machine for ${place.node}`);
+        this.#awaitingMachine.add(event.involvedObject.uid);
       }
       // A normal event after a warning means that the problem has cleared.
-      if (event.type === "Warning") this.#events.set(event.involvedObject.uid, event);
-      else this.#events.delete(event.involvedObject.uid);
+      const { kind, name, uid } = event.involvedObject;
+      const [events, key] = kind === "PersistentVolumeClaim" ? [this.#claimEvents, name] : [this.#events, uid];
+      if (event.type === "Warning") events.set(key, event);
+      else events.delete(key);
     };
     const events: WatchListener<CoreV1Event> = {
       all: (found) => found.forEach(note),

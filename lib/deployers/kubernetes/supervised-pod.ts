@@ -256,15 +256,14 @@ export class SupervisedPod {
       if (isDone()) return true;
       const now = api.clock.now();
       const instance = this.#instance ?? undefined;
-      const warning = pods.warningOf(instance?.uid ?? this.#controller);
+      const news = pods.newsOf(instance?.uid ?? this.#controller);
       // If the supervisor responds, this pod is only waiting for other pods. Let them time out first with a better
       // error.
       const isWaiting = this.isConnected;
       const images = [this.shape.image, ...(this.shape.images ?? []), ownImage];
       const obstacle =
         this.#isWanted && !isWaiting
-          ? (obstacleOf(this.shape.name, instance, warning, images, graceMs, pods.awaitingMachine.has(instance?.uid)) ??
-            this.#blockage())
+          ? (obstacleOf(this.shape.name, instance, news, images, graceMs) ?? this.#blockage())
           : null;
       if (!obstacle) clearAt = now;
       else if (now - clearAt >= obstacle.patienceMs) throw obstacle.error;

@@ -125,7 +125,7 @@ export class WorkerPods {
   async #obstacle(listed: readonly V1Pod[] | null): Promise<string> {
     if (!listed) return "the cluster's API server doesn't answer";
     const { job } = this.#terms;
-    const [stuck] = listed.flatMap((pod) => obstacleOf("a worker", pod, undefined, [], 0) ?? []);
+    const [stuck] = listed.flatMap((pod) => obstacleOf("a worker", pod, {}, [], 0) ?? []);
     if (stuck) return errorText(stuck.error);
     const warnings = await this.#list<CoreV1Event>("Event", {
       fieldSelector: `involvedObject.name=${job},type=Warning`,

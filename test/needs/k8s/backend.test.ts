@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { must } from "../../../lib/core/errors.ts";
 import { createKubernetesDeployer } from "../../../lib/deployers/kubernetes/kubernetes.ts";
 import { readPlace } from "../../../lib/kubernetes/run-place.ts";
@@ -52,12 +53,16 @@ async function firstNode({ cluster }: BackendRun, starts: number): Promise<Runni
 const touchClaims = (namespace: string) => kubectl(`label pvc --all --overwrite at=${Date.now()} -n ${namespace}`);
 
 /**
- * Keeps the namespace's volume claims Pending after they get a volume. The scheduler then places their pods, but the
- * kubelet can't mount them, as happens briefly on a busy cluster. Returns a function that ends this.
+ * Keeps the namespace's volume claims Pending, as happens briefly on a busy cluster. Returns a function that ends this.
+ * If only their status is held, the scheduler places their pods, but the kubelet can't mount them.
  */
-async function holdClaimsPending(t: TestContext, namespace: string): Promise<() => Promise<void>> {
+async function holdClaimsPending(
+  t: TestContext,
+  namespace: string,
+  held: "persistentvolumeclaims" | "persistentvolumeclaims/status",
+): Promise<() => Promise<void>> {
   const head = { apiVersion: "admissionregistration.k8s.io/v1", metadata: { name: namespace } };
-  const resources = ["persistentvolumeclaims/status", "configmaps"];
+  const resources = [held, "configmaps"];
   const matchConstraints = {
     namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": namespace } },
     resourceRules: [{ apiGroups: [""], apiVersions: ["v1"], operations: ["UPDATE"], resources }],
@@ -122,7 +127,7 @@ describe("pods", { concurrency: 2 }, () => {
 
   it("waits for the kubelet to try again if a pod's volume isn't ready at first", async (t) => {
     const namespace = await givenNamespace(t);
-    const allowBinding = await holdClaimsPending(t, namespace);
+    const allowBinding = await holdClaimsPending(t, namespace, "persistentvolumeclaims/status");
     const afterFirstAttempt = async () => {
       await eventually("the kubelet's first attempt", async () => {
         await touchClaims(namespace);
@@ -134,6 +139,25 @@ describe("pods", { concurrency: 2 }, () => {
     const plan = { ...standInPlan(1), kubernetes: { ...KUBERNETES_DEFAULTS, storageMiB: 16 } };
     const starting = startOn(createKubernetesDeployer({ env, openTransport }), plan);
     await Promise.all([starting, afterFirstAttempt()]);
+    await using run = await starting;
+    await firstNode(run, 1);
+  });
+
+  it("waits longer than the grace period for a volume that is still being made", async (t) => {
+    const namespace = await givenNamespace(t);
+    const allowBinding = await holdClaimsPending(t, namespace, "persistentvolumeclaims");
+    const graceMs = 1_000;
+    const afterGrace = async () => {
+      await eventually("the scheduler's first attempt", async () => {
+        assert.match(await kubectl(`get events -n ${namespace}`), /FailedScheduling.*unbound/);
+      });
+      await sleep(3 * graceMs);
+      await allowBinding();
+    };
+    const env = { ...CLUSTER_ENV, K8S_RUNNER_NAMESPACE: namespace };
+    const plan = { ...standInPlan(1), kubernetes: { ...KUBERNETES_DEFAULTS, storageMiB: 16, graceMs } };
+    const starting = startOn(createKubernetesDeployer({ env, openTransport }), plan);
+    await Promise.all([starting, afterGrace()]);
     await using run = await starting;
     await firstNode(run, 1);
   });

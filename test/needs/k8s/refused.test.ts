@@ -74,7 +74,7 @@ test("explains why pods can't become ready", async (t) => {
   const rows: readonly [RegExp, options: string][] = [
     [/NR-K8S-POLICY.*violates PodSecurity "restricted/, 'security: "baseline"'],
     [/NR-K8S-UNSCHEDULABLE.*didn't match Pod's node affinity\/selector/, 'nodeSelector: { pool: "none" }'],
-    [/NR-K8S-UNSCHEDULABLE.*unbound immediate PersistentVolumeClaims/, 'storageClass: "none"'],
+    [/NR-K8S-UNSCHEDULABLE.*unbound immediate PersistentVolumeClaims.*"none" not found/, 'storageClass: "none"'],
     [/NR-K8S-IMAGE.*can't pull its image localhost:1\/nomos-run-node.*docker push/, 'registry: "localhost:1"'],
     ...(IS_TEST_CLUSTER
       ? [[/NR-K8S-POD.*keeps crashing.*no such file/, 'image: "localhost/busybox:1"'] as [RegExp, string]]
