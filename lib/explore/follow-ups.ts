@@ -10,10 +10,9 @@ import { hasEndedEarly, showsLead, type Trial } from "../search/trial.ts";
 import { withMoreBefore, withSeed } from "../search/variations.ts";
 import type { Findings } from "./findings.ts";
 import type { KeptLead, Leads } from "./leads.ts";
+import { RepeatTime, SHARE } from "./repeat-time.ts";
 import { asError, type Means } from "./shrinking.ts";
 
-/** Repeats get at most this share of the time of all workers. */
-const SHARE = 0.25;
 /** A repeat is expected to take this many times as long as its trial. */
 const LENGTH: Readonly<Record<Step, number>> = { alone: 1, more: 1.5, calm: 1, strict: 1 };
 const STEP_WORDS: Readonly<Record<Step, string>> = {
@@ -49,9 +48,9 @@ export class FollowUps {
   /** The ids of leads that earlier searches left open with no step left to try. Each gets one more repeat. */
   readonly #again: Set<string>;
   readonly #changes = new Changes();
+  readonly #time = new RepeatTime();
   #running = 0;
   #isAlone = false;
-  #seconds = 0;
 
   constructor(means: Means, parts: Parts) {
     this.#means = means;
@@ -81,9 +80,7 @@ export class FollowUps {
   /** Makes repeats between trials, until they have used their share of the elapsed time. */
   async keepUp(signal: AbortSignal): Promise<void> {
     const { session, jobs } = this.#means;
-    // A `strict` repeat runs regardless of the time share, because it will probably produce a finding.
-    const isDue = ({ step }: Work) => step === "strict" || this.#seconds <= SHARE * jobs * session.seconds;
-    await this.#follow(isDue, signal);
+    await this.#follow(({ step }) => this.#time.isDue(step, jobs * session.seconds), signal);
   }
 
   /** Makes repeats after the last trial, up to a share of the number of trials, but at least enough for one lead. */
@@ -112,10 +109,7 @@ export class FollowUps {
       const isAlone = step === "alone" || (step === "strict" && kept.lead.wasBusy === true);
       const seconds = ownSeconds * (isAlone ? jobs : 1);
       const budget = budgetMs / 1_000;
-      // Even a short search has time for one repeat that is likely to give a finding.
-      const isOwed = step === "strict" && this.#seconds === 0;
-      if (session.seconds + ownSeconds > budget || (this.#seconds + seconds > SHARE * jobs * budget && !isOwed))
-        return [];
+      if (session.seconds + ownSeconds > budget || !this.#time.fits(step, seconds, jobs * budget)) return [];
       // Leads that may be bad luck are repeated with a new seed, so they can't share a run with other leads.
       const shares = (other: KeptLead) =>
         other !== kept &&
@@ -138,9 +132,9 @@ export class FollowUps {
     const run = () => session.workers.run(job, signal, keeps).catch(asError);
     const begunAt = session.seconds;
     // Reserve the expected time before the run, so that other workers include it in their budget.
-    this.#seconds += work.seconds;
+    this.#time.spend(step, work.seconds);
     const trial = await (isAlone ? this.#alone(run) : this.beside(run));
-    this.#seconds += (session.seconds - begunAt) * (isAlone ? jobs : 1) - work.seconds;
+    this.#time.spend(step, (session.seconds - begunAt) * (isAlone ? jobs : 1) - work.seconds);
     if (trial.verdict === "interrupted") return;
     this.runs++;
     const fresh = findings.mainFailures(trial).find((failure) => !findings.groups.has(bugOf(failure)));
