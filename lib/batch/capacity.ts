@@ -87,7 +87,7 @@ export class Capacity {
   #busy: readonly number[] = [];
   #freed = new AbortController();
   /** The callers that wait, in order. Otherwise one that has just given room back would take it again at once. */
-  #turns: { readonly isUrgent: boolean }[] = [];
+  #turns: symbol[] = [];
 
   constructor(machine = thisMachine(), clock: Clock = systemClock) {
     this.#machine = machine;
@@ -121,13 +121,10 @@ export class Capacity {
     return pause(this.#clock, LOOK_MS, AbortSignal.any([signal, this.#freed.signal]));
   }
 
-  /**
-   * Waits for room and takes it: `using room = await capacity.admit(…)`. Resolves with null if the signal aborts.
-   * @param isUrgent true to go before the callers that aren't urgent
-   */
-  async admit(demand: Demand, signal: AbortSignal, isUrgent = false): Promise<Disposable | null> {
-    const turn = { isUrgent };
-    this.#turns = [...this.#turns, turn].sort((a, b) => Number(b.isUrgent) - Number(a.isUrgent));
+  /** Waits for room and takes it: `using room = await capacity.admit(…)`. Resolves with null if the signal aborts. */
+  async admit(demand: Demand, signal: AbortSignal): Promise<Disposable | null> {
+    const turn = Symbol();
+    this.#turns.push(turn);
     try {
       while (!signal.aborted) {
         const room = this.#turns[0] === turn && this.reserve(demand);

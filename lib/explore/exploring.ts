@@ -34,8 +34,11 @@ export interface ExploreOptions extends Means, GuideOptions {
 /** Work that alternates with the trials, such as a comparison with an old build. It also investigates their leads. */
 export interface Companion {
   afterSaved(runs: readonly SavedRun[], findings: Findings): void;
-  /** Runs after each trial. The trial's worker starts no other trial until this resolves. */
-  afterTrial(trial: Trial, number: number, signal: AbortSignal): Promise<void>;
+  afterTrial(trial: Trial, number: number, seconds: number): void;
+  /** Makes a run that is due before the next trial; undefined if none is. It ends the turn when the run starts. */
+  runDue(turn: Disposable, signal: AbortSignal): Promise<void> | undefined;
+  /** Gives work to a worker that makes no more trials. The trials that are still in progress can add to that work. */
+  settle(trials: ReadonlySet<Promise<void>>): Promise<void>;
   /** True if no further trial should begin. */
   readonly endsTrials: boolean;
   /** Returns true for a bug that isn't worth shrinking. */
@@ -114,18 +117,22 @@ export class Exploration {
     const { findings, leads, followUps, guide } = this;
     const waiting = this.#families();
     const places = { scratch: session.workers.scratch, saved, shown: (path: string) => session.shown(path) };
-    const chain = this.#adapts && !session.isInJob ? new GrownChain(setting.planner, places) : null;
+    // Another build would refuse the snapshot of a grown chain.
+    const chain = this.#adapts && !session.isInJob && !companion ? new GrownChain(setting.planner, places) : null;
     const running = new Map<number, readonly string[]>();
     const runningThemes = () => (this.#adapts ? [...running.values()].flat() : []);
     // With a fixed number of simulated trials, repeats wait until the end, so that the results don't depend on timing.
     const followsAtOnce = !companion && (!space.isSimulated || budgetMs < Infinity);
     session.status = () => `exploring: ${counted(this.trials, "trial")}, ${counted(findings.groups.size, "finding")}`;
-    const make = async (job: TrialJob, number: number) => {
+    const make = async (job: TrialJob, number: number, turn: Disposable) => {
       let begunAt = session.seconds;
-      const run = (one: TrialJob) => {
+      const onStart = () => {
         begunAt = session.seconds;
+        turn[Symbol.dispose]();
+      };
+      const run = (one: TrialJob) => {
         running.set(number, (one.type === "draw" && one.mix) || []);
-        return this.#run(one, number);
+        return this.#run(one, number, onStart);
       };
       const ran = await followUps.beside(() => (chain && job.type === "draw" ? chain.trial(job, run) : run(job)));
       running.delete(number);
@@ -135,23 +142,41 @@ export class Exploration {
       const trial = chain && isSaved ? chain.lasting(ran) : ran;
       this.#take(trial, number);
       leads.add(trial, { trial: number, seconds: session.seconds - begunAt });
-      await companion?.afterTrial(trial, number, this.#signal);
+      companion?.afterTrial(trial, number, session.seconds - begunAt);
     };
     const underWay = new Set<Promise<void>>();
-    const lane = async () => {
-      for (const family of waiting) {
-        for (const [number, job] of await guide.jobsOf(family, runningThemes)) {
-          if (this.#signal.aborted || this.#isTimeToShrink || companion?.endsTrials) return guide.close();
-          const making = make(job, number);
-          underWay.add(making);
-          await making.finally(() => underWay.delete(making));
-          if (followsAtOnce && !this.#isTimeToShrink) await followUps.keepUp(this.#signal);
-          if (this.#unstarted.size < MOST_ERRORS) continue;
-          // A node dies at its start within seconds, while the networks that did start need minutes to say so.
-          await Promise.allSettled(underWay);
-          this.#countUnstarted();
-        }
+    const endTrials = () => {
+      waiting.return(undefined);
+      guide.close();
+    };
+    const makeFamily = async (family: readonly number[], turn: Disposable) => {
+      for (const [number, job] of await guide.jobsOf(family, runningThemes)) {
+        if (this.#signal.aborted || this.#isTimeToShrink || companion?.endsTrials) return endTrials();
+        const making = make(job, number, turn);
+        underWay.add(making);
+        await making.finally(() => underWay.delete(making));
+        if (followsAtOnce && !this.#isTimeToShrink) await followUps.keepUp(this.#signal);
+        if (this.#unstarted.size < MOST_ERRORS) continue;
+        // A node dies at its start within seconds, while the networks that did start need minutes to say so.
+        await Promise.allSettled(underWay);
+        this.#countUnstarted();
       }
+    };
+    const nextFamily = (turn: Disposable) => {
+      const next = waiting.next();
+      return next.done ? undefined : makeFamily(next.value, turn);
+    };
+    const lane = async () => {
+      for (;;) {
+        using turn = await session.workers.turnToChoose();
+        const work = companion?.runDue(turn, this.#signal) ?? nextFamily(turn);
+        if (!work) break;
+        await work.catch((thrown: unknown) => {
+          endTrials();
+          throw thrown;
+        });
+      }
+      await companion?.settle(underWay);
     };
     await inParallel(jobs, lane).finally(() => guide.close());
     this.#countUnstarted();
@@ -171,9 +196,9 @@ export class Exploration {
     this.#endIfFound();
   }
 
-  async #run(job: TrialJob, number: number): Promise<Trial> {
+  async #run(job: TrialJob, number: number, onStart: () => void): Promise<Trial> {
     try {
-      return await this.options.session.workers.run(job, this.#signal, (ended) => this.#wants(ended, number));
+      return await this.options.session.workers.run(job, this.#signal, (ended) => this.#wants(ended, number), onStart);
     } catch (thrown) {
       // One mix that finds no room says nothing about the others.
       if ((job.type !== "draw" || job.mix) && thrown instanceof RefusedPlan) return undrawn(thrown);

@@ -59,6 +59,11 @@ export class FollowUps {
     this.#again = new Set(stalled.map(({ lead }) => lead.id));
   }
 
+  /** The number of runs that the machine carries. It can be far below `jobs`, which is only a limit. */
+  get #workers(): number {
+    return Math.max(1, this.#means.session.workers.mostAtOnce);
+  }
+
   /** Makes a run that may share the machine. It waits while a repeat needs the machine alone. */
   async beside<T>(run: () => Promise<T>): Promise<T> {
     await this.#changes.until(() => !this.#isAlone && ++this.#running > 0);
@@ -79,8 +84,8 @@ export class FollowUps {
 
   /** Makes repeats between trials, until they have used their share of the elapsed time. */
   async keepUp(signal: AbortSignal): Promise<void> {
-    const { session, jobs } = this.#means;
-    await this.#follow(({ step }) => this.#time.isDue(step, jobs * session.seconds), signal);
+    const { session } = this.#means;
+    await this.#follow(({ step }) => this.#time.isDue(step, this.#workers * session.seconds), signal);
   }
 
   /** Makes repeats after the last trial, up to a share of the number of trials, but at least enough for one lead. */
@@ -98,7 +103,7 @@ export class FollowUps {
   }
 
   #next(): Work | undefined {
-    const { session, jobs, budgetMs } = this.#means;
+    const { session, budgetMs } = this.#means;
     const { leads } = this.#parts;
     const stepOf = (kept: KeptLead) => standingOf(kept).next ?? (this.#again.has(kept.lead.id) ? "more" : undefined);
     const waiting = byUrgency(leads.all.filter((kept) => stepOf(kept) && !this.#busy.has(kept.scenario)));
@@ -107,9 +112,9 @@ export class FollowUps {
       const ownSeconds = LENGTH[step] * leads.scenarioOf(kept).seconds;
       // If the machine was busy, confirm the error alone, so that other runs can't be its cause.
       const isAlone = step === "alone" || (step === "strict" && kept.lead.wasBusy === true);
-      const seconds = ownSeconds * (isAlone ? jobs : 1);
+      const seconds = ownSeconds * (isAlone ? this.#workers : 1);
       const budget = budgetMs / 1_000;
-      if (session.seconds + ownSeconds > budget || !this.#time.fits(step, seconds, jobs * budget)) return [];
+      if (session.seconds + ownSeconds > budget || !this.#time.fits(step, seconds, this.#workers * budget)) return [];
       // Leads that may be bad luck are repeated with a new seed, so they can't share a run with other leads.
       const shares = (other: KeptLead) =>
         other !== kept &&
@@ -121,7 +126,7 @@ export class FollowUps {
   }
 
   async #repeat(work: Work, signal: AbortSignal): Promise<void> {
-    const { session, jobs } = this.#means;
+    const { session } = this.#means;
     const { leads, findings, onRun } = this.#parts;
     const { step, isAlone, leads: served } = work;
     const number = leads.scenarioOf(served[0]).trial;
@@ -129,12 +134,12 @@ export class FollowUps {
     // A strict repeat opens no new leads, because its scenario is saved as a finding.
     const hasNews = (ended: Trial) => step !== "strict" && leads.wants(leads.onlyNew(ended));
     const keeps = (ended: Trial) => findings.wants(ended, number) || hasNews(ended);
-    const run = () => session.workers.run(job, signal, keeps).catch(asError);
-    const begunAt = session.seconds;
+    let begunAt = session.seconds;
+    const run = () => session.workers.run(job, signal, keeps, () => (begunAt = session.seconds)).catch(asError);
     // Reserve the expected time before the run, so that other workers include it in their budget.
     this.#time.spend(step, work.seconds);
     const trial = await (isAlone ? this.#alone(run) : this.beside(run));
-    this.#time.spend(step, (session.seconds - begunAt) * (isAlone ? jobs : 1) - work.seconds);
+    this.#time.spend(step, (session.seconds - begunAt) * (isAlone ? this.#workers : 1) - work.seconds);
     if (trial.verdict === "interrupted") return;
     this.runs++;
     const fresh = findings.mainFailures(trial).find((failure) => !findings.groups.has(bugOf(failure)));

@@ -23,8 +23,6 @@ export interface Setting {
 export type Job = Work & {
   /** Replaces the builds that the flags and the scenario name. */
   readonly programs?: readonly WrittenProgram[];
-  /** True if the run goes before the trials that wait for room on the machine. */
-  readonly isUrgent?: boolean;
 };
 
 type Work =

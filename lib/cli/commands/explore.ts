@@ -199,7 +199,6 @@ export const exploreCommand: CommandDetail = {
     if (comparison) await beginWithChanges(comparison, search, { ...tools, signal: session.interrupted });
     await search.runSaved();
     await search.search();
-    await comparison?.settle();
     await session.workers.lines?.finish();
     await search.shrink();
     const result: SearchResult = comparison

@@ -147,7 +147,7 @@ export function readPace(args: Arguments, plan: Plan, proofMs?: number): Pace {
   if (!demand.isRealTime) return { jobs: Math.min(availableParallelism(), asked === "auto" ? Infinity : asked) };
   if (asked !== "auto") return { jobs: Math.min(asked, MOST_JOBS) };
   const capacity = new Capacity();
-  return { jobs: capacity.most(demand), admit: (signal, isUrgent) => capacity.admit(demand, signal, isUrgent) };
+  return { jobs: capacity.most(demand), admit: (signal) => capacity.admit(demand, signal) };
 }
 
 /** A larger number is probably a typo, and would stall the machine. */

@@ -17,7 +17,7 @@ import type { Companion, ExploreOptions } from "../exploring.ts";
 import type { Findings } from "../findings.ts";
 import { type SavedRun, savedRun } from "../saved-scenarios.ts";
 import { asError } from "../shrinking.ts";
-import type { Pair } from "./figures.ts";
+import { compareFigures, type Pair } from "./figures.ts";
 import { Experiment, Hypothesis, type Side } from "./hypothesis.ts";
 import {
   findingNamed,
@@ -43,8 +43,8 @@ interface Task {
 
 /** The priorities of runs. The verdict depends on the first three. The others run only when there is time left. */
 const RANK = { promising: 0, together: 1, stubborn: 2, difference: 3, extra: 4, spare: 5 } as const;
-/** After each trial, a worker makes at most this many runs of lower priority than `promising`, and then searches on. */
-const TURNS = 2;
+/** Each trial earns this many runs of lower priority than `promising`, or one `spare` run. */
+const EARNED_RUNS = 2;
 const WANTED_PAIRS = 8;
 /** A larger sample would mostly have trials that the old build never runs, which prove nothing. */
 const MOST_SAMPLED = 11;
@@ -53,6 +53,8 @@ const MIXED_EVERY = 3;
 const CALM_TRIAL = 0;
 /** This share of the time budget is reserved for deciding whether the remaining findings are new. */
 const LAST_SHARE = 0.25;
+/** A trial starts only if this many of its length fit into the budget, because the old build may have to run it too. */
+const RUNS_PER_TRIAL = 2;
 
 export class Comparison implements Companion {
   readonly builds: Builds;
@@ -75,6 +77,8 @@ export class Comparison implements Companion {
   readonly #sample: Experiment[] = [];
   #extras: Task[] = [];
   #trials = 0;
+  #trialSeconds = 0;
+  #earnedRuns = 0;
   #digest: string | undefined;
   #findings: Findings | undefined;
 
@@ -115,7 +119,9 @@ export class Comparison implements Companion {
         trials.set(side, trial);
         if (trial.verdict !== "error" && !failedToStart(trial)) continue;
         const hint = "nomos-run doctor --node-bin FILE shows what a build lacks.";
-        failed.abort(new CodedError("NR-NODE-PROGRAM", `the ${side} build forms no network: ${trial.why}`, { hint }));
+        const differences = Object.values((side === "new" && this.#options.differences) || {});
+        const message = [`the ${side} build forms no network: ${trial.why}`, ...differences].join("; ");
+        failed.abort(new CodedError("NR-NODE-PROGRAM", message, { hint }));
       }
     }).catch((thrown: unknown) => failed.abort(thrown));
     failed.signal.throwIfAborted();
@@ -151,24 +157,35 @@ export class Comparison implements Companion {
     }
   }
 
-  async afterTrial(trial: Trial, number: number, signal: AbortSignal): Promise<void> {
-    if (trial.run) {
-      const { document } = trial.run;
-      const experiment = this.#scenarios.alone(document, number);
-      const summary = this.#record(experiment, "new", trial);
-      const isWanted = this.pairs.length < WANTED_PAIRS && summary.wasJudged && !summary.hasEndedEarly;
-      const mixed = ++this.#trials % MIXED_EVERY === 0 && this.#mixedFormOf(trial.run);
-      if (mixed) this.#extras.push({ experiment: mixed, side: "mixed", rank: RANK.difference });
-      if (isWanted) {
-        if (this.#sample.length < MOST_SAMPLED) this.#sample.push(experiment);
-        this.#extras.push({ experiment, side: "old", rank: RANK.extra });
-      }
-    }
-    for (let turns = 0; !signal.aborted && !this.#hasFound; ) {
-      const task = this.#next();
-      if (!task || (task.rank > RANK.promising && ++turns > (task.rank === RANK.spare ? 1 : TURNS))) return;
-      await this.#make(task, signal);
-    }
+  afterTrial(trial: Trial, number: number, seconds: number): void {
+    this.#earnedRuns = Math.min(this.#earnedRuns + EARNED_RUNS, EARNED_RUNS * this.#options.jobs);
+    if (!trial.run) return;
+    this.#trialSeconds += seconds;
+    const experiment = this.#scenarios.alone(trial.run.document, number);
+    const summary = this.#record(experiment, "new", trial);
+    const mixed = ++this.#trials % MIXED_EVERY === 0 && this.#mixedFormOf(trial.run);
+    if (mixed) this.#extras.push({ experiment: mixed, side: "mixed", rank: RANK.difference });
+    if (!this.#wantsPairs || !summary.wasJudged || summary.hasEndedEarly) return;
+    if (this.#sample.length < MOST_SAMPLED) this.#sample.push(experiment);
+    this.#extras.push({ experiment, side: "old", rank: RANK.extra });
+  }
+
+  runDue(turn: Disposable, signal: AbortSignal): Promise<void> | undefined {
+    const task = signal.aborted || this.#hasFound ? undefined : this.#next();
+    if (!task) return undefined;
+    const cost = task.rank === RANK.promising ? 0 : task.rank === RANK.spare ? EARNED_RUNS : 1;
+    if (cost > this.#earnedRuns) return undefined;
+    this.#earnedRuns -= cost;
+    return this.#make(task, signal, turn);
+  }
+
+  /** True if a figure seems to have changed, but needs more pairs of runs. */
+  get #suspectsFigure(): boolean {
+    return compareFigures(this.pairs).some(({ outcome }) => outcome === "unconfirmed");
+  }
+
+  get #wantsPairs(): boolean {
+    return this.pairs.length < WANTED_PAIRS * (this.#suspectsFigure ? 2 : 1);
   }
 
   /** Turns a trial's scenario into a mixed network or an upgrade, if earlier runs show that these builds support it. */
@@ -182,7 +199,9 @@ export class Comparison implements Companion {
   get endsTrials(): boolean {
     const { session, budgetMs } = this.#options;
     const isLate = 1_000 * session.seconds >= (1 - LAST_SHARE) * budgetMs;
-    return this.#hasFound || (isLate && this.#next(RANK.difference) !== undefined);
+    const neededSeconds = (RUNS_PER_TRIAL * this.#trialSeconds) / Math.max(1, this.#trials);
+    const isTooLate = 1_000 * (session.seconds + neededSeconds) >= budgetMs;
+    return this.#hasFound || isTooLate || (isLate && this.#next(RANK.difference) !== undefined);
   }
 
   get #hasFound(): boolean {
@@ -202,21 +221,25 @@ export class Comparison implements Companion {
   }
 
   /** Makes runs to decide which findings are new, until the budget ends. */
-  async settle(): Promise<void> {
-    const { session, jobs, budgetMs } = this.#options;
+  async settle(trials: ReadonlySet<Promise<void>>): Promise<void> {
+    const { session, budgetMs } = this.#options;
     const leftMs = budgetMs - 1_000 * session.seconds;
     if (leftMs <= 0) return;
     const signal = session.within(leftMs);
     const open = () => this.hypotheses.filter((one) => one.isDecisive && !one.isConfirmed).length;
     session.status = () => `comparing the builds: ${counted(open(), "finding")} undecided`;
-    await inParallel(jobs, async () => {
-      while (!signal.aborted && !this.#hasFound) {
-        const task = this.#next(this.#lastRank);
-        if (task) await this.#make(task, signal);
-        else if (this.#underWay.size > 0) await Promise.race(this.#underWay);
-        else return;
+    for (;;) {
+      using turn = await session.workers.turnToChoose();
+      if (signal.aborted || this.#hasFound) return;
+      const task = this.#next(this.#lastRank);
+      if (task) {
+        await this.#make(task, signal, turn);
+        continue;
       }
-    });
+      turn[Symbol.dispose]();
+      if (this.#underWay.size + trials.size === 0) return;
+      await Promise.race([...this.#underWay, ...trials]);
+    }
   }
 
   /** The last rank that still gets runs. If shrinking needs the remaining budget, mere differences get none. */
@@ -260,16 +283,18 @@ export class Comparison implements Companion {
       const run = standing?.is === "open" && standing.next;
       return run && run.experiment.running[run.side] === 0 ? [{ ...run, rank: RANK.together }] : [];
     });
-    const isUseful = ({ rank }: Task) => rank !== RANK.extra || this.pairs.length < WANTED_PAIRS;
+    const isUseful = ({ rank }: Task) => rank !== RANK.extra || this.#wantsPairs;
     this.#extras = this.#extras.filter((task) => task.experiment.begun(task.side) === 0 && isUseful(task));
+    const mostRank = this.#suspectsFigure ? RANK.difference : RANK.extra;
+    const extras = this.#extras.map((task) => ({ ...task, rank: Math.min(task.rank, mostRank) }));
     // Lower the priority of a rarely repeating observation with each run, so that it doesn't starve the others.
     const order = ({ rank, experiment, side }: Task) =>
       rank + (rank === RANK.stubborn ? experiment.begun(side) / 2 : 0);
-    const tasks = [...testing, ...mixing, ...this.#extras].filter(({ rank }) => rank <= lastRank);
+    const tasks = [...testing, ...mixing, ...extras].filter(({ rank }) => rank <= lastRank);
     return tasks.sort((a, b) => order(a) - order(b))[0];
   }
 
-  async #make({ experiment, side }: Task, signal: AbortSignal): Promise<void> {
+  async #make({ experiment, side }: Task, signal: AbortSignal, turn: Disposable): Promise<void> {
     const refused = (thrown: unknown) => {
       if (thrown instanceof RefusedPlan && side === "mixed" && this.together?.wayOf(experiment))
         this.together.refuse(thrown.problems[0]?.message ?? thrown.message);
@@ -277,8 +302,7 @@ export class Comparison implements Companion {
     };
     experiment.running[side]++;
     const making = this.#options.session.workers
-      // A busy machine has a long queue of trials, which would keep the first answers waiting for most of the budget.
-      .run({ ...experiment.jobFor(side), isUrgent: true }, signal, this.#keeps(experiment, side))
+      .run(experiment.jobFor(side), signal, this.#keeps(experiment, side), () => turn[Symbol.dispose]())
       .catch(refused)
       .then((trial) => {
         experiment.running[side]--;
@@ -357,9 +381,7 @@ function figuresOf(summary: RunSummary | undefined): Pair["old"] | undefined {
 /** Returns true if no repeat of the scenario shows the observation, so that another scenario should be tried. */
 function isFruitless(hypothesis: Hypothesis): boolean {
   const { repeats, hits } = hypothesis.counts;
-  return (
-    hits === 0 && (repeats >= 2 || (hypothesis.wanted === null && hypothesis.experiment.summaries.old.length >= 3))
-  );
+  return hits === 0 && (repeats >= 2 || hypothesis.isBlind);
 }
 
 function rankOf(hypothesis: Hypothesis): number {

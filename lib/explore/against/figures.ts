@@ -27,6 +27,8 @@ export const FEWEST_PAIRS = 4;
 const LEAST_NOISE = 0.05;
 /** Changes below this factor are ignored, because two builds of the same source can differ that much. */
 const LEAST_FACTOR = 1.2;
+/** A change that noise explains less often than this is listed as unconfirmed, until more pairs decide it. */
+const SUSPECT_CHANCE = 0.05;
 
 export interface FigureChange {
   readonly name: string;
@@ -34,9 +36,7 @@ export interface FigureChange {
   /** The means of both sides, with their unit. */
   readonly before: string;
   readonly after: string;
-  /** The geometric mean of the pairs' ratios. */
-  readonly factor: number;
-  readonly outcome: "differs" | "within noise" | "too few runs";
+  readonly outcome: "differs" | "unconfirmed" | "within noise" | "too few runs";
 }
 
 /** Applies a two-sided t-test to the log ratios. The false-alarm probability is divided among the figures. */
@@ -50,16 +50,17 @@ export function compareFigures(all: readonly Pair[]): FigureChange[] {
     const logs = pairs.map(({ a, b }) => Math.log((b + least) / (a + least)));
     const shift = Math.abs(meanOf(logs));
     const deviation = Math.max(LEAST_NOISE, Math.sqrt(squaresOf(logs) / (logs.length - 1)));
-    const chance = 2 * figures.length * studentTail((shift * Math.sqrt(logs.length)) / deviation, logs.length - 1);
-    const differs = chance < NOISE_CHANCE && shift >= Math.log(LEAST_FACTOR);
+    const chance = 2 * studentTail((shift * Math.sqrt(logs.length)) / deviation, logs.length - 1);
+    const isSuspect = chance < SUSPECT_CHANCE && shift >= Math.log(LEAST_FACTOR);
+    const isEnough = pairs.length >= FEWEST_PAIRS;
+    const ifSuspect = isEnough && figures.length * chance < NOISE_CHANCE ? "differs" : "unconfirmed";
     const mean = (side: "a" | "b") => Number(meanOf(pairs.map((pair) => pair[side])).toPrecision(3)) + unit;
     return {
       name,
       pairs: pairs.length,
       before: mean("a"),
       after: mean("b"),
-      factor: Math.exp(meanOf(logs)),
-      outcome: pairs.length < FEWEST_PAIRS ? "too few runs" : differs ? "differs" : "within noise",
+      outcome: isSuspect ? ifSuspect : isEnough ? "within noise" : "too few runs",
     };
   });
 }

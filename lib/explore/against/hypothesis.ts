@@ -96,14 +96,14 @@ export class Hypothesis {
   }
 
   /**
-   * True if the verdict depends on this hypothesis. A lead must repeat first, because healthy nodes give many
-   * rare leads.
+   * True if the verdict depends on this hypothesis. A lead must repeat or be frequent first, because healthy nodes
+   * give many rare leads.
    */
   get isDecisive(): boolean {
     if (!isFault(this.observation) || this.side === "old") return false;
     if (!this.observation.lead) return !this.isPresumedOld;
     const { hits, controls } = this.counts;
-    return hits > 0 && controls > 0 && this.isPromising;
+    return this.#isFrequent || (hits > 0 && controls > 0 && this.isPromising);
   }
 
   /**
@@ -112,7 +112,8 @@ export class Hypothesis {
    */
   get isPresumedOld(): boolean {
     const { repeats, hits } = this.counts;
-    return this.side !== "old" && hits === 0 && repeats >= MISSED_REPEATS && this.#background.mayBeOld?.() === true;
+    const isRare = hits === 0 && repeats >= MISSED_REPEATS && !this.#isFrequent;
+    return this.side !== "old" && isRare && this.#background.mayBeOld?.() === true;
   }
 
   #answers(side: Side): readonly (boolean | undefined)[] {
@@ -176,16 +177,25 @@ export class Hypothesis {
     return 2 * hits >= repeats;
   }
 
+  /** A fault deserves more runs than a difference. So does a failure of the old build, which may have been fixed. */
+  get #worth(): "fault" | "difference" {
+    return this.isDecisive || (this.side === "old" && this.observation.failure) ? "fault" : "difference";
+  }
+
+  /** True if one of the builds has had no chance to show the observation in several runs of this scenario. */
+  get isBlind(): boolean {
+    const isBlind = (side: Side, runs: number) => {
+      const answers = this.#answers(side);
+      return answers.length >= runs && answers.every((answer) => answer === undefined);
+    };
+    return isBlind(this.control, MOST_BLIND[this.#worth]) || isBlind(this.side, MOST_BLIND.fault);
+  }
+
   /** The build to run next; null if no run can help, or if the runs in progress may be enough. */
   get wanted(): Side | null {
     const { experiment, side, control } = this;
-    if (this.provingTrials) return null;
-    const worth = this.isDecisive ? "fault" : "difference";
-    const isBlind = (one: Side) => {
-      const answers = this.#answers(one);
-      return answers.length >= MOST_BLIND[worth] && answers.every((answer) => answer === undefined);
-    };
-    if (isBlind(control) || (isBlind(side) && this.#answers(side).length >= MOST_BLIND.fault)) return null;
+    if (this.provingTrials || this.isBlind) return null;
+    const worth = this.#worth;
     const counts = this.counts;
     const [own, others] = [experiment.running[side], experiment.running[control]];
     // Start with one run of the other build, which decides most hypotheses. One repeat decides most of the rest.

@@ -139,7 +139,8 @@ function stateOf({
   if (isPresumedOld) return "in both";
   if (observation.lead && side !== "old") return "open lead";
   if (isConfirmed) return side === "old" && isFault(observation) ? "fixed" : "differs";
-  return counts.controls > 0 && counts.hits > 0 && counts.hits === counts.repeats ? "unconfirmed" : null;
+  const isLikely = observation.failure || (counts.hits > 0 && counts.hits === counts.repeats);
+  return counts.controls > 0 && isLikely ? "unconfirmed" : null;
 }
 
 function findingOf({ observation }: Hypothesis, { failures }: ExploreResult) {
@@ -183,7 +184,7 @@ function describe(
     state,
     name: nameOf(observation),
     what: change || (known ?? (state === "in both" ? undefined : (logged ?? failure?.summary))),
-    evidence: state === "in both" ? undefined : evidence,
+    evidence: state !== "in both" ? evidence : hypothesis.isPresumedOld ? `presumed: ${evidence}` : undefined,
     path: finding?.page ?? finding?.file ?? (folder ? shown(folder) : undefined),
     isWeak:
       (state === "in both" && (hasManyCauses(observation) || !comparison.shared.includes(hypothesis))) || undefined,
@@ -225,10 +226,10 @@ function distinct(entries: readonly Entry[]): Entry[] {
 /** Groups all entries by state, including the changed figures and the accepted changes. */
 export function entriesOf({ entries, pairs, accept }: Outcome): Record<State, Entry[]> {
   const changed = compareFigures(pairs)
-    .filter(({ outcome }) => outcome === "differs")
+    .filter(({ outcome }) => outcome === "differs" || outcome === "unconfirmed")
     .map(
-      ({ name, before, after, pairs: count }): Entry => ({
-        state: "differs",
+      ({ name, before, after, pairs: count, outcome }): Entry => ({
+        state: outcome === "differs" ? outcome : "unconfirmed",
         name: `figure ${name}`,
         what: `${after}, but ${before} on the old build`,
         evidence: `in ${counted(count, "pair")} of runs`,

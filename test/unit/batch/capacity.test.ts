@@ -65,16 +65,3 @@ test("runs that wait for room begin in the order in which they asked", async () 
   await clock.drive(Promise.all(["a", "b", "c"].map(twice)));
   assert.deepEqual(begun, ["a1", "b1", "c1", "a2", "b2", "c2"]);
 });
-
-test("urgent runs begin before the others that wait, and in their own order", async () => {
-  const clock = new VirtualClock();
-  const capacity = new Capacity({ cpus: 1, freeBytes: () => 16 * GIB, measure: () => () => 0 }, clock);
-  const begun: string[] = [];
-  const run = async (name: string) => {
-    using _room = await capacity.admit(SIMULATION, new AbortController().signal, name.startsWith("urgent"));
-    begun.push(name);
-    await clock.sleep(2_500);
-  };
-  await clock.drive(Promise.all(["a", "b", "urgent 1", "c", "urgent 2"].map(run)));
-  assert.deepEqual(begun, ["a", "urgent 1", "urgent 2", "b", "c"]);
-});

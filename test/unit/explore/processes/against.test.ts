@@ -44,7 +44,6 @@ async function comparing(t: TestContext) {
     if (settles) {
       await search.runSaved();
       await search.search();
-      await comparison.settle();
     }
     const given = { against: "old", accept: [], assumptions: {}, isInterrupted: false, shown: String };
     const outcome = outcomeOf(comparison, exploreResult(search), given);
@@ -118,7 +117,7 @@ async function withMissedDeposit(t: TestContext, accept: readonly string[] = [])
     return { verdict: "passed", why: "", failures: [], run } as unknown as Trial;
   };
   const [missed, taken] = [trialWith({ deposit: 1 }), trialWith({})];
-  await comparison.afterTrial(missed, 1, AbortSignal.abort());
+  comparison.afterTrial(missed, 1, 0);
   const summaries = comparison.hypotheses[0]?.experiment.summaries;
   assert.ok(summaries);
   const repeat = (mine: Trial, old: Trial) => {
