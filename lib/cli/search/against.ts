@@ -87,7 +87,7 @@ function planOfOld(old: WrittenProgram, { document, setting }: Searched): Plan |
   }
 }
 
-/** Leaves out the assumptions that the old build breaks too. */
+/** Leaves out the assumptions that the old build breaks in the same way. */
 export async function onlyOfNewBuild(
   differences: Readonly<Record<string, string>>,
   { builds: { old } }: Comparison,
@@ -98,7 +98,9 @@ export async function onlyOfNewBuild(
   const { differencesOf } = await import("../node-doctor/first-look.ts");
   const { plan } = withPrograms(setting, [old]).planner.resolve(document);
   const before = await differencesOf({ plan, nodeBinary: undefined }, world);
-  return Object.fromEntries(Object.entries(differences).filter(([name]) => !Object.hasOwn(before, name)));
+  const withoutIds = (how = "") => how.replace(/[\da-f]{16,}/g, "");
+  const own = Object.entries(differences).filter(([name, how]) => withoutIds(before[name]) !== withoutIds(how));
+  return Object.fromEntries(own);
 }
 
 /** Returns the result of a search, with the verdict of its comparison. */

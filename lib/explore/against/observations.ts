@@ -18,6 +18,8 @@ export interface Observation {
 
 export const TAKEN = "taken";
 const SUBJECT_CHARACTERS = 120;
+/** Rust has these messages for a panic on any line, and the name of a bug leaves the line out. */
+const GENERIC_PANIC = /Option::unwrap|index out of bounds|attempt to \w+ (with overflow|by zero)|unreachable code$/;
 
 /** Returns the name that `--accept` takes for an observation. */
 export function nameOf({ topic, subject }: Pick<Observation, "topic" | "subject">): string {
@@ -31,7 +33,9 @@ export function isFault({ topic, value }: Observation): boolean {
 
 /** Returns true for a fault with many possible causes. Seeing it in another scenario doesn't prove the same bug. */
 export function hasManyCauses(observation: Observation): boolean {
-  return isFault(observation) && (observation.topic === "operation" || observation.failure?.trace?.role === "symptom");
+  const { topic, subject, failure, lead } = observation;
+  const isDelay = failure?.trace?.role === "symptom" || lead?.kind === "tolerance";
+  return isFault(observation) && (topic === "operation" || isDelay || GENERIC_PANIC.test(subject));
 }
 
 export function isAccepted(name: string, accept: readonly string[]): boolean {

@@ -18,6 +18,7 @@ import { factsOfAnswer } from "./answers.ts";
 import type { FigureName } from "./figures.ts";
 
 const ANSWER_MS = 5_000;
+const MOST_TIMEOUTS = 3;
 /** The cost per block is measured only over at least this many blocks. */
 const FEWEST_BLOCKS = 5;
 
@@ -100,6 +101,7 @@ async function askRoutes(ctx: RunContext): Promise<Fact[]> {
   if (!node || routes.length === 0) return [];
   const material = materialFor(ctx, node, ctx.wallets[0]?.pk ?? ZERO_ID);
   const facts: Fact[] = [];
+  let timeouts = 0;
   for (const route of routes) {
     const request = oddRequestsTo(route, material).find(({ oddity }) => oddity === UNCHANGED)?.();
     if (!request || request.isFatal) continue;
@@ -112,8 +114,9 @@ async function askRoutes(ctx: RunContext): Promise<Fact[]> {
       if (status < 300) facts.push(...factsOfAnswer(routeName(route), answer));
     } catch (thrown) {
       if (signal.aborted || !(thrown instanceof CodedError)) throw thrown;
-      // Stop here, because each further route would time out too. The checks report a node that doesn't answer.
-      if (thrown.code === "NR-NODE-TIMEOUT") break;
+      facts.push({ topic: "status", subject: routeName(route), value: "no answer" });
+      // Each further route would probably time out too. The checks report a node that doesn't answer.
+      if (thrown.code === "NR-NODE-TIMEOUT" && ++timeouts === MOST_TIMEOUTS) break;
     }
   }
   return facts;

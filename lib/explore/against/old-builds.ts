@@ -14,7 +14,7 @@ const MOST_BUILDS = 4;
 
 const schema = v.object({
   "nomos-run": v.literal("old builds 1"),
-  /** Maps each build's digest to its observations and their values. The most recently used build comes last. */
+  /** Maps each build's digest to its observations and their values. The most recently extended build comes last. */
   builds: v.record(v.string(), v.record(v.string(), v.array(v.string()))),
 });
 
@@ -42,7 +42,8 @@ export class OldBuilds {
   add(digest: string, { observations }: RunSummary): void {
     const shown = this.recall(digest);
     const lasting = observations.filter(
-      ({ topic, failure }) => topic !== "value" && failure?.trace?.role !== "symptom",
+      ({ topic, failure, lead }) =>
+        topic !== "value" && failure?.trace?.role !== "symptom" && (!lead || lead.kind === "error"),
     );
     if (lasting.every((observation) => shown.has(observation))) return;
     for (const observation of lasting) shown.add(nameOf(observation), observation.value);

@@ -6,11 +6,13 @@ import { type Random, randomStream } from "../../../lib/core/random.ts";
 import { factsOfAnswer } from "../../../lib/explore/against/answers.ts";
 import { compareFigures } from "../../../lib/explore/against/figures.ts";
 import { Experiment, Hypothesis, type Side } from "../../../lib/explore/against/hypothesis.ts";
-import { findingNamed, RunSummary } from "../../../lib/explore/against/observations.ts";
+import { findingNamed, hasManyCauses, RunSummary } from "../../../lib/explore/against/observations.ts";
 import { oldBuildNamed } from "../../../lib/explore/against/old-build.ts";
+import { OldBuilds } from "../../../lib/explore/against/old-builds.ts";
 import { comparedVerdict, type Entry, joinOutcomes, type Outcome } from "../../../lib/explore/against/outcome.ts";
 import { comparisonPage } from "../../../lib/explore/against/text.ts";
 import { Together, WAYS } from "../../../lib/explore/against/together.ts";
+import type { Lead } from "../../../lib/search/lead.ts";
 import type { Trial } from "../../../lib/search/trial.ts";
 import { scratch } from "../../support/program.ts";
 
@@ -27,6 +29,10 @@ function runWith(bugs: readonly string[], coverage = {}, expectation = "ledger")
     { verdict: bugs.length > 0 ? "failed" : "passed", why: "", failures, run } as unknown as Trial,
     false,
   );
+}
+
+function withLead(kind: Lead["kind"] = "error"): RunSummary {
+  return new RunSummary({ ...runWith([]).trial, leads: [{ id: "odd", kind, text: "", count: 1 }] }, false);
 }
 
 /** Makes the runs that a hypothesis needs, until it is decided or the old build shows the bug. */
@@ -147,8 +153,6 @@ test("a known fault is presumed to be in the old build only after three repeats 
 });
 
 test("a lead that only the new build shows in most repeats is undecided until enough runs confirm it as new", () => {
-  const withLead = () =>
-    new RunSummary({ ...runWith([]).trial, leads: [{ id: "odd", kind: "error", text: "", count: 1 }] }, false);
   const first = withLead();
   const [observation] = first.observations;
   assert.ok(observation);
@@ -161,6 +165,56 @@ test("a lead that only the new build shows in most repeats is undecided until en
     assert.equal(hypothesis.isDecisive, experiment.summaries.new.length > 0);
   }
   assert.equal(hypothesis.isNew, true);
+});
+
+test("a lead that most trials show is undecided, even if its first repeat misses it", () => {
+  const first = withLead();
+  const [observation] = first.observations;
+  assert.ok(observation);
+  const showing = (summary: RunSummary) => {
+    const experiment = new Experiment(() => assert.fail("no job is needed"));
+    experiment.summaries.new.push(summary);
+    return experiment;
+  };
+  const sample = [withLead(), runWith([]), withLead()].map(showing);
+  assert.equal(new Hypothesis(observation, "new", showing(runWith([])), first, { sample }).isDecisive, true);
+});
+
+test("a failure of the old build is confirmed as fixed, even if one of its repeats misses it", () => {
+  const first = runWith(["bug"]);
+  const [observation] = first.observations;
+  assert.ok(observation);
+  const experiment = new Experiment(() => assert.fail("no job is needed"));
+  const hypothesis = new Hypothesis(observation, "old", experiment, first);
+  for (let side = hypothesis.wanted; side; side = hypothesis.wanted) {
+    const summaries = experiment.summaries[side];
+    summaries.push(runWith(side === "old" && summaries.length !== 1 ? ["bug"] : []));
+  }
+  assert.equal(hypothesis.isConfirmed, true);
+});
+
+test("a delay or a generic panic of the old build excuses the new build only in the same scenario", () => {
+  const panic = (message: string) => runWith([`panic in ledger/src/lib.rs:10:5: ${message}`]);
+  const runs = [
+    withLead("tolerance"),
+    panic("called `Option::unwrap()` on a `None` value"),
+    withLead(),
+    panic("no LIB"),
+  ];
+  assert.deepEqual(
+    runs.map(({ observations }) => observations.some(hasManyCauses)),
+    [true, true, false, false],
+  );
+});
+
+test("an old build's logged errors are remembered, but its delays and undecided checks aren't", (t) => {
+  const memory = new OldBuilds(scratch(t));
+  const kinds = ["error", "tolerance", "undecided"] as const;
+  for (const kind of kinds) memory.add(kind, withLead(kind));
+  assert.deepEqual(
+    kinds.map((kind) => memory.recall(kind).values.size),
+    [1, 0, 0],
+  );
 });
 
 test("an incompatibility explains its run's failures only if it repeats, and is new only if the old build alone passes", () => {
@@ -244,6 +298,11 @@ test("doubled CPU time per block is reported as a difference, but noise isn't", 
     );
   assert.ok(shareOf(200, () => differs(2, 8)) > 0.95);
   assert.equal(differs(10, 3), false);
+});
+
+test("a doubled figure is unconfirmed, and not within noise, while its pairs are too few to prove it", () => {
+  const pairs = [160, 240, 180, 220].map((cost) => ({ old: { "CPU per block": 100 }, new: { "CPU per block": cost } }));
+  assert.equal(compareFigures(pairs)[0]?.outcome, "unconfirmed");
 });
 
 function outcomeWith(entries: Entry[], more: Partial<Outcome> = {}): Outcome {
