@@ -59,8 +59,10 @@ const OF_A_NODE = [
 ];
 /** `nomos` nodes store each blob in a folder with its id. */
 const BLOB = /^[\da-f]{64}$/;
-/** The temporary files and folders that a killed run leaves. */
-const TEMPORARY = /^\.[\w.-]+\.\d+\.[\da-f]{8}$|^\.try-[\da-f-]{36}$|(^|\/)\.(restoring|saving|archive)-\w{6}\//;
+/** The temporary files that a killed run leaves. */
+const TEMPORARY = /^\.[\w.-]+\.\d+\.[\da-f]{8}$|^\.try-[\da-f-]{36}$/;
+/** Its temporary folders have names that a user may choose too. */
+const IN_TEMPORARY_FOLDER = /(^|\/)\.(restoring|saving|archive)-\w{6}\//;
 
 /** A node's file may be this much newer than the logs, because copying a run folder writes its files in any order. */
 export const LAST_WRITES_MS = 2_000;
@@ -84,6 +86,7 @@ export function filesOfRun(folder: string): { readonly own: readonly string[]; r
     if (path === "report.html" || path === "comparison.html") return isOwnFile(join(folder, path), isReportPage);
     if (below === undefined && path.endsWith(".csv")) return isOwnFile(join(folder, path), wasExported(folder, path));
     if (recorded && !recorded.has(path)) return false;
+    if (IN_TEMPORARY_FOLDER.test(path)) return isInTime(path);
     const digest = recorded?.get(path);
     if (digest && !hasDigest(join(folder, path), digest)) return false;
     if (!digest && (top === "nodes" || path === "docker-compose.yml") && !isInTime(path)) return false;

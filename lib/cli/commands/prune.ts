@@ -16,7 +16,7 @@ import type { CommandDetail } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { notes } from "../notes.ts";
 import type { Output } from "../output.ts";
-import { OUT_OPTION, outFolder, warnOfStrayRuns } from "../recorded/run-places.ts";
+import { folderToPrune, OUT_OPTION } from "../recorded/run-places.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -37,8 +37,7 @@ export const pruneCommand: CommandDetail = {
   async run(args, world) {
     const { output } = world;
     const { keep, olderThanMs } = readRule(args);
-    const out = outFolder(args, world);
-    warnOfStrayRuns(out, world);
+    const out = folderToPrune(args, world);
     const isDry = args.has("dry-run");
     const runs = runFolders(join(out, "runs"));
     const alive = new Set(listRuns().map(({ runId }) => runId));

@@ -131,14 +131,11 @@ export function applyProject(
     defaults.flatMap(({ flag, value, at }) => [[`--${flag}`, at] as const, [`--${flag} ${value}`, at]]),
   );
   // Each round of a watch reads the file again, and an inherited value would beat it.
-  const variables =
-    (isWhole || taken) && (!args.has("watch") || world.round)
-      ? layers
-          .toReversed()
-          .flatMap(({ values, keys }) =>
-            Object.entries(values.env ?? {}).map(([name, value]) => ({ name, value, keys })),
-          )
-      : [];
+  const variables = (!args.has("watch") || world.round ? layers : [])
+    .toReversed()
+    .flatMap(({ values, keys }) => Object.entries(values.env ?? {}).map(([name, value]) => ({ name, value, keys })))
+    // All commands must agree on the folder of results.
+    .filter(({ name }) => isWhole || taken || name === "NOMOS_RUN_OUT");
   for (const { name, value, keys } of variables) {
     if (value === undefined || isSet(name, world.env)) continue;
     Object.assign(world.env, { [name]: value });

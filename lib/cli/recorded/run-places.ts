@@ -43,6 +43,15 @@ function strayOut(out: string, folder: string): string | undefined {
   return isAbove && own !== out && isFolder(join(own, "runs")) ? own : undefined;
 }
 
+/** Returns the folder to delete runs from. A folder that has its own runs never loses the project's instead. */
+export function folderToPrune(args: Arguments, world: World): string {
+  const out = outFolder(args, world);
+  const stray = args.has("out") ? undefined : strayOut(out, world.folder);
+  if (stray === undefined) return out;
+  notesTo(world.errors).warn("only this folder's own runs are pruned; for the project's, run prune in its folder");
+  return stray;
+}
+
 export function warnOfStrayRuns(out: string, { folder, errors }: World): void {
   if (strayOut(out, folder) === undefined) return;
   notesTo(errors).warn(`this folder has its own runs, apart from the project's; to use them, add --out ${DEFAULT_OUT}`);

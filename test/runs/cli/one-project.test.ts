@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
 import { HEAD, projectFolder } from "../../support/project-folder.ts";
@@ -23,6 +23,32 @@ test("existing runs in a project's subfolder still open, and list says how to re
   await say("run a.scenario.ts --out .nomos-run", below);
   for (const name of ["latest", "sim-"]) assert.match(await say(`recheck ${name}`, below), /^exit 1/);
   assert.match(await say("list", below), /add --out \.nomos-run/);
+});
+
+test("prune in a subfolder that has its own runs deletes those, and keeps the project's", async (t) => {
+  const { cwd, say } = projectFolder(t, { "sub/a.scenario.ts": failing });
+  await say("run a.scenario.ts --out .nomos-run", below);
+  await say("run a.scenario.ts", below);
+  await say("prune --keep 0", below);
+  const runsIn = (folder: string) => readdirSync(join(cwd, folder, ".nomos-run/runs")).length;
+  assert.deepEqual([runsIn("sub"), runsIn(".")], [0, 1]);
+});
+
+test("prune keeps a user's folder whose name looks like a temporary one", async (t) => {
+  const { say, read, write, cwd } = projectFolder(t, { "a.scenario.ts": failing });
+  await say("run");
+  const notes = `.nomos-run/runs/${readdirSync(join(cwd, ".nomos-run/runs"))[0]}/.archive-backup/notes.txt`;
+  write(notes, "mine");
+  await say("prune --keep 0");
+  assert.equal(read(notes), "mine");
+});
+
+test("every command uses the folder of results that the project's variables name", async (t) => {
+  const config = 'export default { backend: "sim", env: { NOMOS_RUN_OUT: "results" } };';
+  const { say } = projectFolder(t, { "a.scenario.ts": failing, "nomos.config.ts": config });
+  await say("run");
+  assert.match(await say("list"), /red/);
+  assert.match(await say("run --last-failed"), /^exit 1/);
 });
 
 test("every command that starts new nodes uses the node settings of the project file", async (t) => {
