@@ -1,3 +1,4 @@
+import { inspect } from "node:util";
 import {
   CucumberExpression,
   CucumberExpressionGenerator,
@@ -177,8 +178,11 @@ function ownPhrase(text: string, written: Phrases[string], home: string): Phrase
       if (plan) {
         cast.build((scenario) => {
           const result = plan(scenario, ...values);
-          checkWritten(text, result, wrongSentence);
-          if (result instanceof Promise && /\bawait\b/.test(String(plan))) {
+          // Only `inspect` tells the state and the value of a promise without waiting for it.
+          const promised =
+            result instanceof Promise ? /^Promise \{\s*(\S+?),?\s/.exec(inspect(result))?.[1] : undefined;
+          checkWritten(text, promised?.replace(/['"]/g, "") ?? result, wrongSentence);
+          if (promised === "<pending>") {
             const message = "a phrase's plan function can't use await, because the scenario is built synchronously";
             throw wrongSentence(message, "Await the value at the top of the project file.");
           }

@@ -90,7 +90,10 @@ export function whole(what: string, value: string | number): number {
 /** Refuses a decimal number that JavaScript would round. */
 export function checkExact(text: string): void {
   const digitsOf = (number: string) => number.replace(/e.*|\D/gi, "").replace(/^0+|0+$/g, "");
-  if (digitsOf(text) === digitsOf(String(Number(text)))) return;
+  const value = Number(text);
+  // JavaScript prints only the first digits of a large whole number.
+  if (digitsOf(text) === digitsOf(String(/^[+-]?\d+$/.test(text) && Number.isInteger(value) ? BigInt(value) : value)))
+    return;
   const hint = "Use fewer digits. Your own phrase gets the exact value with {biginteger} or {bigdecimal}.";
   throw wrongSentence(`${text} has too many digits and would be rounded`, hint);
 }

@@ -80,7 +80,7 @@ export const LAYERS: readonly Layer[] = [
       "fastest-levenshtein",
       "yaml",
     ],
-    pure: [],
+    pure: ["node:util"],
   },
   {
     name: "host",

@@ -257,6 +257,7 @@ test("nothing is rounded: a number reaches a phrase as it was written, or is ref
   for (const type of ["int", "long", "float", "double"])
     assert.match(refusal(type, "-18014398509481985"), /feature:5.*-18014398509481985 .* rounded/s, type);
   assert.match(refusal("float", "1.000000000000000001"), /rounded/);
+  assert.match(refusal("int", "1000000000000000100"), /rounded/);
   for (const number of ["0.10", "-.5", "007", "0", "0.00000001"]) assert.equal(refusal("float", number), "");
   assert.equal(refusal("biginteger", "18014398509481985"), "");
   for (const value of ["18014398509481985", "[1, 18014398509481985]"]) {
@@ -275,6 +276,15 @@ test("a phrase's plan that is pending or uses await is refused, and so is a tabl
   assert.match(
     refusal(async () => await Promise.resolve()),
     /can't use await/,
+  );
+  const configure = async () => await Promise.resolve();
+  assert.match(
+    refusal(() => configure()),
+    /can't use await/,
+  );
+  assert.match(
+    refusal(() => Promise.resolve("pending")),
+    /returned "pending"/,
   );
   assert.match(
     refusal((_, table: FeatureTable) => table.hashes(), "| a | a |", "| 1 | 2 |"),
