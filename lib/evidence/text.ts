@@ -44,6 +44,11 @@ export function fingerprint(message: string): string {
     .slice(0, 100);
 }
 
+/** Returns the fingerprint of a message from a scenario's own code, which often writes ids with `0x`. */
+export function ownFingerprint(message: string): string {
+  return fingerprint(message.replace(/\b0x[\da-f]{8,}\b/gi, "0x0"));
+}
+
 /** Cuts a text to at most this length, and if possible between two words. */
 export function wholeWords(text: string, most: number): string {
   if (text.length <= most) return text;

@@ -26,6 +26,7 @@ import type { Move } from "../search/requests.ts";
 import type { Rate } from "../search/shrink.ts";
 import { comment } from "../search/source-text.ts";
 import { stepsInWords } from "../search/steps-in-words.ts";
+import { hasLastingName } from "../suite/identity.ts";
 import type { SearchSession, SearchSetting } from "./context.ts";
 import { BodyFiles, curlLines, hasOnlyRequests } from "./curl-lines.ts";
 
@@ -243,13 +244,14 @@ function demandsOf({ expectation }: Failure, { plan, forecast }: ResolvedPlan): 
     .flatMap(({ kind, options }) => kind.planning?.describe?.(options, plan, forecast) ?? kind.rule);
 }
 
-function lenderOf({ plan: { document, customs }, path, name }: LoadedScenario, folder: string): Lender {
+function lenderOf({ plan: { document, customs, marks }, path, name }: LoadedScenario, folder: string): Lender {
   const specifier = (file: string) => relative(folder, realpathSync(file)).replace(/^(?!\.\.\/)/, "./");
   const hasTasks = document.setup.some(({ task }) => customs.tasks.has(task));
   const taskPaths = hasTasks ? [path, tasksFileBeside(path) ?? []].flat().map(specifier) : [];
   // A feature file has one export, which holds its plans by name.
   const exported = isScript(path) || name === "default" ? name : `default[${name}]`;
-  return { document, path: specifier(path), exported, taskPaths };
+  const mayMove = !hasLastingName({ file: path, name, title: marks?.title ?? document.name });
+  return { document, path: specifier(path), exported, title: marks?.title, mayMove, taskPaths };
 }
 
 /** Returns the path for a new scenario file. Neither it nor its page exists yet. */

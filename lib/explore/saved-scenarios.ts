@@ -5,7 +5,7 @@ import { join, relative } from "node:path";
 import { counted } from "../evidence/text.ts";
 import { folderContent } from "../loader/folder.ts";
 import { RefusedPlan } from "../plan/written.ts";
-import { bugOf, identityOf, mainFailures, withFormerName } from "../search/failure.ts";
+import { bugOf, GENERIC_PANIC, identityOf, mainFailures, portable, withFormerName } from "../search/failure.ts";
 import { asStartError, failedToStart } from "../search/start-failure.ts";
 import { inParallel, isDecided, type Trial } from "../search/trial.ts";
 import { namedInHeading } from "./failure-file.ts";
@@ -77,11 +77,17 @@ function findingOf(path: string, { failures }: Trial, { saved, memory, session }
   const formerNames = stored?.knowsVariants ? [] : [stored?.bug, stored?.alias];
   const same =
     failures.find((failure) => withFormerName(failure).some((one) => bugOf(one) === stored?.bug)) ??
-    failures.find((failure) => failure.trace?.variant !== undefined && formerNames.includes(identityOf(failure)));
+    failures.find((failure) => failure.trace?.variant !== undefined && formerNames.includes(identityOf(failure))) ??
+    failures.find((failure) => hasMoved(stored?.bug ?? "", bugOf(failure)));
   if (!memory || !stored || !same || bugOf(same) === stored.bug) return stored;
   session.note(`the bug of ${session.shown(path)}, ${stored.bug}, is now called ${bugOf(same)}`);
   memory.addFinding(name, bugOf(same), !memory.awaitsShrinking(name));
   return memory.findingIn(name);
+}
+
+/** Returns true if two names are of one panic, before and after an edit of the node's source. */
+function hasMoved(before: string, now: string): boolean {
+  return portable(before) === portable(now) && !GENERIC_PANIC.test(now);
 }
 
 /** A finding's snapshot suits only one version of the nodes, which must not end each search of a later one with an error. */

@@ -1,6 +1,6 @@
 import { failedCheck } from "../evidence/folds/steps.ts";
 import { Excuses } from "../evidence/judgement/excuses.ts";
-import { fingerprint } from "../evidence/text.ts";
+import { ownFingerprint } from "../evidence/text.ts";
 import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { isExpectationThat } from "../model/traits.ts";
@@ -112,6 +112,22 @@ export function mainFailures(failures: readonly Failure[]): readonly Failure[] {
   return leads.filter((one, i) => leads.findIndex((other) => bugOf(other) === bugOf(one)) === i);
 }
 
+/** Rust has these messages for a panic on any line, so only the line tells two such bugs apart. */
+export const GENERIC_PANIC =
+  /Option::unwrap|index out of bounds|attempt to \w+ (with overflow|by zero)|unreachable code$/;
+
+/** Removes line numbers, library versions and leading folders from a bug's name, because they differ between builds. */
+export function portable(bug: string): string {
+  return bug.replace(/[\w./@+-]+\.\w+(?::\d+){1,2}/g, (place) =>
+    place
+      .replace(/(:\d+)+$/, "")
+      .replace(/-\d[^/]*/g, "")
+      .split("/")
+      .slice(-3)
+      .join("/"),
+  );
+}
+
 /** Returns the identity of a failure, in words. */
 export function identityOf({ expectation, finding }: Failure): string {
   return finding === "" ? expectation : `${expectation} (${finding})`;
@@ -148,7 +164,7 @@ export function failuresOf(
   const thrown = recorded.events
     .filter((event) => event.type === "workload.ended")
     .filter(({ outcome }) => outcome === "failed")
-    .map(({ workload, why }) => ({ expectation: workload, finding: fingerprint(why), summary: why }));
+    .map(({ workload, why }) => ({ expectation: workload, finding: ownFingerprint(why), summary: why }));
   return [...judged, ...thrown];
 }
 

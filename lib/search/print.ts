@@ -13,6 +13,10 @@ export interface Lender {
   /** Its file, relative to the printed one. */
   readonly path: string;
   readonly exported: string;
+  /** Its title as a test, if that isn't its name. */
+  readonly title?: string | undefined;
+  /** True if the name of its export depends on its position in a list or a feature. */
+  readonly mayMove?: boolean;
   /** The files that export the tasks which it calls by name. */
   readonly taskPaths: readonly string[];
 }
@@ -51,18 +55,23 @@ function chainOptions(chain: NonNullable<WrittenDocument["chain"]>): JsonObject 
   } as JsonObject;
 }
 
-function lenderImports({ path, exported, taskPaths }: Lender): string[] {
+function lenderImports({ document, path, exported, title, mayMove, taskPaths }: Lender): string[] {
   // A plan in a list or an object has a name such as `bySize[0]`.
   const [top = "", ...keys] = exported.endsWith("]") ? exported.replaceAll("]", "").split("[") : [exported];
   const name = /^\w+$/.test(top) ? top : JSON.stringify(top);
   const local = keys.length === 0 ? "original" : "plans";
   const binding = top === "default" ? local : `{ ${name} as ${local} }`;
   const tasks = taskPaths.map((file) => `export * from ${JSON.stringify(file)};`);
-  const member = keys.map((key) => `[${/^(0|[1-9]\d*)$/.test(key) ? key : JSON.stringify(key)}]`).join("");
+  const imports = [`import ${binding} from ${JSON.stringify(path)};`, ...tasks];
+  if (keys.length === 0) return imports;
+  const members = keys.map((key) => `[${/^(0|[1-9]\d*)$/.test(key) ? key : JSON.stringify(key)}]`);
+  if (!mayMove) return [...imports, `const original = plans${members.join("")};`];
+  const [field, value] = title === undefined ? ["document?.name", document.name] : ["marks?.title", title];
   return [
-    `import ${binding} from ${JSON.stringify(path)};`,
-    ...tasks,
-    ...(member ? [`const original = plans${member};`] : []),
+    ...imports,
+    "// The test may have moved since, so its title decides.",
+    `const original = [plans${members.join("")}, ...Object.values(plans${members.slice(0, -1).join("")})]`,
+    `  .find((plan) => plan?.${field} === ${literal(value)})!;`,
   ];
 }
 

@@ -1,6 +1,6 @@
 import { digestOf } from "../../core/canonical-json.ts";
 import type { EventData, RunEvent } from "../../model/events.ts";
-import { fingerprint, wholeWords } from "../text.ts";
+import { ownFingerprint, wholeWords } from "../text.ts";
 
 /** The history of one step. */
 export interface StepLife extends EventData<"step.started"> {
@@ -70,7 +70,7 @@ export function failedCheck(
   const groups = foldSteps(events).filter(({ isTitle, ended }) => isTitle && ended?.outcome === "failed");
   // Mask heights, ids and nodes, because they differ between trials that show the same bug.
   const texts = [...groups.map(({ title }) => title), ...(label ? [label] : [])].map((text) =>
-    fingerprint(text).toWellFormed(),
+    ownFingerprint(text).toWellFormed(),
   );
   const words = texts.slice(-1).map((text) => wholeWords(text, MOST_CHARACTERS));
   return { name: [...words, `check ${digestOf([code, texts]).slice(-8)}`].join(", "), byLine };

@@ -1,7 +1,7 @@
 /** An observation is a bug, known fault, lead or fact that one build shows and another may lack. */
 
 import { wholeWords } from "../../evidence/text.ts";
-import { bugOf, type Failure, mainFailures } from "../../search/failure.ts";
+import { bugOf, type Failure, GENERIC_PANIC, mainFailures, portable } from "../../search/failure.ts";
 import type { Lead } from "../../search/lead.ts";
 import type { Fact } from "../../search/observed.ts";
 import { hasEndedEarly, type Trial } from "../../search/trial.ts";
@@ -18,8 +18,6 @@ export interface Observation {
 
 export const TAKEN = "taken";
 const SUBJECT_CHARACTERS = 120;
-/** Rust has these messages for a panic on any line, and the name of a bug leaves the line out. */
-const GENERIC_PANIC = /Option::unwrap|index out of bounds|attempt to \w+ (with overflow|by zero)|unreachable code$/;
 
 /** Returns the name that `--accept` takes for an observation. */
 export function nameOf({ topic, subject }: Pick<Observation, "topic" | "subject">): string {
@@ -40,18 +38,6 @@ export function hasManyCauses(observation: Observation): boolean {
 
 export function isAccepted(name: string, accept: readonly string[]): boolean {
   return accept.some((one) => (one.endsWith("*") ? name.startsWith(one.slice(0, -1)) : name === one));
-}
-
-/** Removes line numbers, library versions and leading folders from a bug's name, because they differ between builds. */
-function portable(bug: string): string {
-  return bug.replace(/[\w./@+-]+\.\w+(?::\d+){1,2}/g, (place) =>
-    place
-      .replace(/(:\d+)+$/, "")
-      .replace(/-\d[^/]*/g, "")
-      .split("/")
-      .slice(-3)
-      .join("/"),
-  );
 }
 
 export function findingNamed(bug: string): Observation {

@@ -83,3 +83,42 @@ test("a .fail mark doesn't hide another check's failure if coverage.json is dama
   rmSync(join(cwd, MEMORY));
   assert.match(await explore("votes"), /^exit 1.*steps \(votes, check/s);
 });
+
+/** Searches a project's file, and marks the finding to fail. */
+async function markFinding({ cwd, say, edit }: ReturnType<typeof projectFolder>, env: Record<string, string> = {}) {
+  const explore = () => say(`explore ${FILE} --trials 1 --seed 1 --jobs 1 --shrink-budget 0s`, { env });
+  assert.match(await explore(), /^exit 1/);
+  const saved = readdirSync(join(cwd, "a.failures")).find((name) => name.endsWith(".ts"));
+  edit(`a.failures/${saved}`, ".build()", '.fail("filed").build()');
+  return explore;
+}
+
+test("a .fail mark follows a call whose arguments a formatter wraps, and covers no new call above it", async (t) => {
+  const project = projectFolder(t, { [FILE]: CHECKS });
+  const env = { BUG: "second" };
+  const explore = await markFinding(project, env);
+  const wrapped = (bug: string) => `  holds(\n    isFine("${bug}"),\n  );\n`;
+  project.edit(FILE, '  holds(isFine("second"));\n', wrapped("third") + wrapped("second"));
+  assert.match(await explore(), /^exit [02].*failed as expected/s);
+  env.BUG = "third";
+  assert.match(await explore(), /^exit 1/);
+});
+
+test("a .fail mark covers a check whose label has another 0x id in each run", async (t) => {
+  const steps = '({ expect }) => expect(1, "tx 0x" + process.env.TX).toBe(2)';
+  const env = { TX: "1fab22cd" };
+  const explore = await markFinding(projectFolder(t, { [FILE]: `${HEAD}export default stepped("a", ${steps});` }), env);
+  env.TX = "c3d4e5f6";
+  assert.match(await explore(), /^exit [02].*failed as expected/s);
+});
+
+test("a finding keeps the steps of its test if that test moves in its list", async (t) => {
+  const list = 'export const all = ["bad"].map((word) => stepped(word, ({ expect }) => expect(word).not.toBe("bad")));';
+  const { cwd, say, edit } = projectFolder(t, { [FILE]: HEAD + list });
+  assert.match(await say(`explore ${FILE}#all[0] --trials 1 --jobs 1 --shrink-budget 0s --to found`), /^exit 1/);
+  const saved = readdirSync(join(cwd, "found")).find((name) => name.endsWith(".ts"));
+  edit(FILE, '["bad"]', '["good", "bad"]');
+  assert.match(await say(`run found/${saved}`), /^exit 1/);
+  edit(FILE, ', "bad"]', "]");
+  assert.match(await say(`run found/${saved}`), /^exit 64/);
+});

@@ -413,3 +413,19 @@ test("the index lists the findings of two searches that share a folder", async (
   second.add(failing("2", ["agreement"]), 1);
   assert.match(readFileSync(join(opened.saved, "index.md"), "utf8"), /agreement\.md.*ledger\.md/s);
 });
+
+test("a saved finding follows its panic to another line, unless the message could come from any line", async (t) => {
+  const search = await openSearch(t, written);
+  const isFollowed = (message: string) => {
+    const saved = scratch(t);
+    const options = { ...search, saved, memory: new Memory(saved, "nodes", "build") };
+    const bugAt = (line: number) => `panic in metrics/src/lib.rs:${line}:9: ${message}`;
+    const panicAt = (line: number) => failing("1", [failure("ledger", { bug: bugAt(line) })]);
+    new Findings(options).add(panicAt(41), 1);
+    return savedRun(join(saved, "ledger.scenario.ts"), panicAt(42), options).bugs.includes(bugAt(42));
+  };
+  assert.deepEqual(["the queue is closed", "called `Option::unwrap()` on a `None` value"].map(isFollowed), [
+    true,
+    false,
+  ]);
+});
