@@ -119,3 +119,13 @@ test("a user's text stays text in a printed scenario, and a secret comes from it
   assert.deepEqual(evaluate(source, undefined, env).document, document);
   assert.throws(() => evaluate(source), /needs the environment variable API_TOKEN/);
 });
+
+test("a printed scenario with thousands of requests can be loaded", () => {
+  const { document } = scenario("many")
+    .topologyWith((t) => t.validators(1))
+    .oddRequestsWith((requests) => {
+      for (let ms = 1; ms <= 5_000; ms++) requests.send("GET /time/info", { at: `${ms}ms` });
+    })
+    .build();
+  assert.deepEqual(evaluate(scenarioSource(document, [], null)).document.workloads, document.workloads);
+});
