@@ -178,6 +178,7 @@ export class Exploration {
       }
       await companion?.settle(underWay);
     };
+    if (followsAtOnce) await followUps.begin(this.#signal);
     await inParallel(jobs, lane).finally(() => guide.close());
     this.#countUnstarted();
     session.status = () => `following up leads: ${counted(followUps.runs, "repeat")}`;

@@ -82,6 +82,11 @@ export class FollowUps {
     });
   }
 
+  /** Makes the urgent repeats that need the machine alone, while no trial has to end for them first. */
+  async begin(signal: AbortSignal): Promise<void> {
+    await this.#follow(({ step, isAlone }) => step === "strict" && isAlone, signal);
+  }
+
   /** Makes repeats between trials, until they have used their share of the elapsed time. */
   async keepUp(signal: AbortSignal): Promise<void> {
     const { session } = this.#means;
@@ -122,7 +127,8 @@ export class FollowUps {
         ((stepOf(other) === step && isChance(other) === isChance(kept)) || (step === "strict" && isHarm(other.lead)));
       return [{ step, isAlone, leads: [kept, ...waiting.filter(shares)], seconds }];
     });
-    return works.find(({ step }) => step === "strict") ?? works[0];
+    const strict = works.filter(({ step }) => step === "strict");
+    return strict.find(({ isAlone }) => isAlone && this.#running === 0) ?? strict[0] ?? works[0];
   }
 
   async #repeat(work: Work, signal: AbortSignal): Promise<void> {
