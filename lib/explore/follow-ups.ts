@@ -15,6 +15,7 @@ import { asError, type Means } from "./shrinking.ts";
 
 /** A repeat is expected to take this many times as long as its trial. */
 const LENGTH: Readonly<Record<Step, number>> = { alone: 1, more: 1.5, calm: 1, strict: 1 };
+const MANY_WORKERS = 4;
 const STEP_WORDS: Readonly<Record<Step, string>> = {
   alone: "alone",
   more: "with more of what preceded the suspicious behaviour",
@@ -64,6 +65,11 @@ export class FollowUps {
     return Math.max(1, this.#means.session.workers.mostAtOnce);
   }
 
+  /** True if a run would have the machine to itself. One last trial is little load, and may take many more minutes. */
+  get #isQuiet(): boolean {
+    return this.#running <= (this.#workers >= MANY_WORKERS ? 1 : 0);
+  }
+
   /** Makes a run that may share the machine. It waits while a repeat needs the machine alone. */
   async beside<T>(run: () => Promise<T>): Promise<T> {
     await this.#changes.until(() => !this.#isAlone && ++this.#running > 0);
@@ -75,7 +81,7 @@ export class FollowUps {
 
   async #alone<T>(run: () => Promise<T>): Promise<T> {
     await this.#changes.until(() => !this.#isAlone && (this.#isAlone = true));
-    await this.#changes.until(() => this.#running === 0);
+    await this.#changes.until(() => this.#isQuiet);
     return await run().finally(() => {
       this.#isAlone = false;
       this.#changes.notify();
@@ -117,9 +123,11 @@ export class FollowUps {
       const ownSeconds = LENGTH[step] * leads.scenarioOf(kept).seconds;
       // If the machine was busy, confirm the error alone, so that other runs can't be its cause.
       const isAlone = step === "alone" || (step === "strict" && kept.lead.wasBusy === true);
-      const seconds = ownSeconds * (isAlone ? this.#workers : 1);
+      // The running trials must end first, which takes about as long as the repeat.
+      const wallSeconds = ownSeconds * (isAlone && !this.#isQuiet ? 2 : 1);
+      const seconds = wallSeconds * (isAlone ? this.#workers : 1);
       const budget = budgetMs / 1_000;
-      if (session.seconds + ownSeconds > budget || !this.#time.fits(step, seconds, this.#workers * budget)) return [];
+      if (session.seconds + wallSeconds > budget || !this.#time.fits(step, seconds, this.#workers * budget)) return [];
       // Leads that may be bad luck are repeated with a new seed, so they can't share a run with other leads.
       const shares = (other: KeptLead) =>
         other !== kept &&
@@ -128,7 +136,7 @@ export class FollowUps {
       return [{ step, isAlone, leads: [kept, ...waiting.filter(shares)], seconds }];
     });
     const strict = works.filter(({ step }) => step === "strict");
-    return strict.find(({ isAlone }) => isAlone && this.#running === 0) ?? strict[0] ?? works[0];
+    return strict.find(({ isAlone }) => isAlone && this.#isQuiet) ?? strict[0] ?? works[0];
   }
 
   async #repeat(work: Work, signal: AbortSignal): Promise<void> {
@@ -141,11 +149,13 @@ export class FollowUps {
     const hasNews = (ended: Trial) => step !== "strict" && leads.wants(leads.onlyNew(ended));
     const keeps = (ended: Trial) => findings.wants(ended, number) || hasNews(ended);
     let begunAt = session.seconds;
+    const askedAt = begunAt;
     const run = () => session.workers.run(job, signal, keeps, () => (begunAt = session.seconds)).catch(asError);
     // Reserve the expected time before the run, so that other workers include it in their budget.
     this.#time.spend(step, work.seconds);
     const trial = await (isAlone ? this.#alone(run) : this.beside(run));
-    this.#time.spend(step, (session.seconds - begunAt) * (isAlone ? this.#workers : 1) - work.seconds);
+    const took = isAlone ? (session.seconds - askedAt) * this.#workers : session.seconds - begunAt;
+    this.#time.spend(step, took - work.seconds);
     if (trial.verdict === "interrupted") return;
     this.runs++;
     const fresh = findings.mainFailures(trial).find((failure) => !findings.groups.has(bugOf(failure)));
