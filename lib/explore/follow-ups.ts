@@ -30,6 +30,8 @@ interface Work {
   readonly isAlone: boolean;
   /** The expected cost in worker-seconds. */
   readonly seconds: number;
+  /** The expected time until it ends. */
+  readonly wallSeconds: number;
 }
 
 interface Parts {
@@ -79,10 +81,14 @@ export class FollowUps {
     });
   }
 
-  async #alone<T>(run: () => Promise<T>): Promise<T> {
+  /** Makes a run that needs the machine alone. Its cost includes the time in which the other runs end. */
+  async #alone<T>(step: Step, run: () => Promise<T>): Promise<T> {
+    const { session } = this.#means;
     await this.#changes.until(() => !this.#isAlone && (this.#isAlone = true));
+    const begunAt = session.seconds;
     await this.#changes.until(() => this.#isQuiet);
     return await run().finally(() => {
+      this.#time.spend(step, (session.seconds - begunAt) * this.#workers);
       this.#isAlone = false;
       this.#changes.notify();
     });
@@ -90,7 +96,11 @@ export class FollowUps {
 
   /** Makes the urgent repeats that need the machine alone, while no trial has to end for them first. */
   async begin(signal: AbortSignal): Promise<void> {
-    await this.#follow(({ step, isAlone }) => step === "strict" && isAlone, signal);
+    const { session, budgetMs } = this.#means;
+    // The trials keep at least half of the budget.
+    const isDue = ({ step, isAlone, wallSeconds }: Work) =>
+      step === "strict" && isAlone && 2_000 * (session.seconds + wallSeconds) <= budgetMs;
+    await this.#follow(isDue, signal);
   }
 
   /** Makes repeats between trials, until they have used their share of the elapsed time. */
@@ -124,7 +134,7 @@ export class FollowUps {
       // If the machine was busy, confirm the error alone, so that other runs can't be its cause.
       const isAlone = step === "alone" || (step === "strict" && kept.lead.wasBusy === true);
       // The running trials must end first, which takes about as long as the repeat.
-      const wallSeconds = ownSeconds * (isAlone && !this.#isQuiet ? 2 : 1);
+      const wallSeconds = ownSeconds * (isAlone && (this.#isAlone || !this.#isQuiet) ? 2 : 1);
       const seconds = wallSeconds * (isAlone ? this.#workers : 1);
       const budget = budgetMs / 1_000;
       if (session.seconds + wallSeconds > budget || !this.#time.fits(step, seconds, this.#workers * budget)) return [];
@@ -133,7 +143,7 @@ export class FollowUps {
         other !== kept &&
         other.scenario === kept.scenario &&
         ((stepOf(other) === step && isChance(other) === isChance(kept)) || (step === "strict" && isHarm(other.lead)));
-      return [{ step, isAlone, leads: [kept, ...waiting.filter(shares)], seconds }];
+      return [{ step, isAlone, leads: [kept, ...waiting.filter(shares)], seconds, wallSeconds }];
     });
     const strict = works.filter(({ step }) => step === "strict");
     return strict.find(({ isAlone }) => isAlone && this.#isQuiet) ?? strict[0] ?? works[0];
@@ -149,13 +159,11 @@ export class FollowUps {
     const hasNews = (ended: Trial) => step !== "strict" && leads.wants(leads.onlyNew(ended));
     const keeps = (ended: Trial) => findings.wants(ended, number) || hasNews(ended);
     let begunAt = session.seconds;
-    const askedAt = begunAt;
     const run = () => session.workers.run(job, signal, keeps, () => (begunAt = session.seconds)).catch(asError);
     // Reserve the expected time before the run, so that other workers include it in their budget.
     this.#time.spend(step, work.seconds);
-    const trial = await (isAlone ? this.#alone(run) : this.beside(run));
-    const took = isAlone ? (session.seconds - askedAt) * this.#workers : session.seconds - begunAt;
-    this.#time.spend(step, took - work.seconds);
+    const trial = await (isAlone ? this.#alone(step, run) : this.beside(run));
+    this.#time.spend(step, (isAlone ? 0 : session.seconds - begunAt) - work.seconds);
     if (trial.verdict === "interrupted") return;
     this.runs++;
     const fresh = findings.mainFailures(trial).find((failure) => !findings.groups.has(bugOf(failure)));

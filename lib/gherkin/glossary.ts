@@ -178,10 +178,8 @@ function ownPhrase(text: string, written: Phrases[string], home: string): Phrase
       if (plan) {
         cast.build((scenario) => {
           const result = plan(scenario, ...values);
-          // Only `inspect` tells the state and the value of a promise without waiting for it.
-          const promised =
-            result instanceof Promise ? /^Promise \{\s*(\S+?),?\s/.exec(inspect(result))?.[1] : undefined;
-          checkWritten(text, promised?.replace(/['"]/g, "") ?? result, wrongSentence);
+          const promised = result instanceof Promise ? stateOf(result) : undefined;
+          checkWritten(text, promised?.replaceAll("'", "") ?? result, wrongSentence);
           if (promised === "<pending>") {
             const message = "a phrase's plan function can't use await, because the scenario is built synchronously";
             throw wrongSentence(message, "Await the value at the top of the project file.");
@@ -195,6 +193,11 @@ function ownPhrase(text: string, written: Phrases[string], home: string): Phrase
       };
     },
   };
+}
+
+/** Returns `<pending>`, or a promise's value in quotes if that is a word. Only `inspect` tells that without waiting. */
+function stateOf(promise: Promise<unknown>): string | undefined {
+  return /^Promise \{\s*(<pending>|'\w+')/.exec(inspect(promise, { colors: false }))?.[1];
 }
 
 /** Rejects the results "pending" and "skipped", which in cucumber-js mean that a step has tested nothing. */

@@ -114,7 +114,7 @@ export function mainFailures(failures: readonly Failure[]): readonly Failure[] {
 
 /** Rust has these messages for a panic on any line, so only the line tells two such bugs apart. */
 export const GENERIC_PANIC =
-  /Option::unwrap|index out of bounds|attempt to \w+ (with overflow|by zero)|unreachable code$/;
+  /::unwrap\(|index out of bounds|range \w+ index|: attempt to |entered unreachable|assertion .left|explicit panic|not (yet )?implemented/;
 
 /** Removes line numbers, library versions and leading folders from a bug's name, because they differ between builds. */
 export function portable(bug: string): string {

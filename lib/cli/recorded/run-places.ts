@@ -46,8 +46,11 @@ function strayOut(out: string, folder: string): string | undefined {
 /** Returns the folder to delete runs from. A folder that has its own runs never loses the project's instead. */
 export function folderToPrune(args: Arguments, world: World): string {
   const out = outFolder(args, world);
-  const stray = args.has("out") ? undefined : strayOut(out, world.folder);
-  if (stray === undefined) return out;
+  const stray = strayOut(out, world.folder);
+  if (stray === undefined || args.has("out") || world.env["NOMOS_RUN_OUT"]) {
+    warnOfStrayRuns(out, world);
+    return out;
+  }
   notesTo(world.errors).warn("only this folder's own runs are pruned; for the project's, run prune in its folder");
   return stray;
 }

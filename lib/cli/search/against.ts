@@ -4,6 +4,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { errorText } from "../../core/errors.ts";
 import { optionError } from "../../core/refusals.ts";
+import { fingerprint } from "../../evidence/text.ts";
 import { changedCode } from "../../explore/against/changed-code.ts";
 import type { Comparison } from "../../explore/against/comparison.ts";
 import { findingNamed, nameOf } from "../../explore/against/observations.ts";
@@ -20,6 +21,7 @@ import { RefusedPlan, type WrittenDocument, type WrittenProgram } from "../../pl
 import { openJobSummary } from "../../report/job-summary.ts";
 import { printable } from "../../report/printable.ts";
 import type { Screen } from "../../report/screen.ts";
+import { portable } from "../../search/failure.ts";
 import { isUnedited, sealed } from "../../search/markdown.ts";
 import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
@@ -98,8 +100,8 @@ export async function onlyOfNewBuild(
   const { differencesOf } = await import("../node-doctor/first-look.ts");
   const { plan } = withPrograms(setting, [old]).planner.resolve(document);
   const before = await differencesOf({ plan, nodeBinary: undefined }, world);
-  const withoutIds = (how = "") => how.replace(/[\da-f]{16,}/g, "");
-  const own = Object.entries(differences).filter(([name, how]) => withoutIds(before[name]) !== withoutIds(how));
+  const wayOf = (how = "") => fingerprint(portable(how));
+  const own = Object.entries(differences).filter(([name, how]) => wayOf(before[name]) !== wayOf(how));
   return Object.fromEntries(own);
 }
 

@@ -86,7 +86,7 @@ export class Session implements SearchSession, AsyncDisposable {
     const over = new AbortController();
     this.#limits.push(over);
     if (Number.isFinite(ms)) void pause(systemClock, ms, this.#closed.signal).then(() => over.abort());
-    return AbortSignal.any([over.signal, this.interrupts.first]);
+    return AbortSignal.any([over.signal, this.interrupts.first, this.#closed.signal]);
   }
 
   note(text: string): void {

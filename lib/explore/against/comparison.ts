@@ -227,10 +227,11 @@ export class Comparison implements Companion {
     if (leftMs <= 0) return;
     const signal = session.within(leftMs);
     const open = () => this.hypotheses.filter((one) => one.isDecisive && !one.isConfirmed).length;
-    session.status = () => `comparing the builds: ${counted(open(), "finding")} undecided`;
+    const status = () => `comparing the builds: ${counted(open(), "finding")} undecided`;
     for (;;) {
       using turn = await session.workers.turnToChoose();
       if (signal.aborted || this.#hasFound) return;
+      if (trials.size === 0) session.status = status;
       const task = this.#next(this.#lastRank);
       if (task) {
         await this.#make(task, signal, turn);

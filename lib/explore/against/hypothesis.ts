@@ -134,7 +134,7 @@ export class Hypothesis {
   get provingTrials(): Counts | undefined {
     const { observation } = this;
     const others = this.#others;
-    if (others.some(({ summaries }) => summaries.old.some(({ shown }) => shown.has(observation)))) return undefined;
+    if (this.#isInOldTrials) return undefined;
     const paired = others.flatMap(({ summaries }) => {
       const [mine] = summaries.new;
       return mine && summaries.old[0]?.shows(observation, mine) === false ? mine : [];
@@ -146,10 +146,14 @@ export class Hypothesis {
     return this.#proof;
   }
 
-  /** True if at least half of the sample's other trials showed it too, so that repeats will probably show it. */
+  get #isInOldTrials(): boolean {
+    return this.#others.some(({ summaries }) => summaries.old.some(({ shown }) => shown.has(this.observation)));
+  }
+
+  /** True if at least half of the sample's other trials showed it too, and only on the new build. */
   get #isFrequent(): boolean {
     const hits = this.#others.filter(({ summaries }) => summaries.new[0]?.shown.has(this.observation)).length;
-    return hits > 1 && 2 * hits >= this.#others.length;
+    return hits > 1 && 2 * hits >= this.#others.length && !this.#isInOldTrials;
   }
 
   get #others(): readonly Experiment[] {

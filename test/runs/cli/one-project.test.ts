@@ -32,6 +32,8 @@ test("prune in a subfolder that has its own runs deletes those, and keeps the pr
   await say("prune --keep 0", below);
   const runsIn = (folder: string) => readdirSync(join(cwd, folder, ".nomos-run/runs")).length;
   assert.deepEqual([runsIn("sub"), runsIn(".")], [0, 1]);
+  await say("prune --keep 0", { ...below, env: { NOMOS_RUN_OUT: join(cwd, ".nomos-run") } });
+  assert.equal(runsIn("."), 0);
 });
 
 test("prune keeps a user's folder whose name looks like a temporary one", async (t) => {

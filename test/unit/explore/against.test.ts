@@ -180,6 +180,17 @@ test("a lead that most trials show is undecided, even if its first repeat misses
   assert.equal(new Hypothesis(observation, "new", showing(runWith([])), first, { sample }).isDecisive, true);
 });
 
+test("a frequent delay isn't undecided if the old build has shown it in other trials too", () => {
+  const first = withLead("tolerance");
+  const [observation] = first.observations;
+  assert.ok(observation);
+  const empty = () => new Experiment(() => assert.fail("no job is needed"));
+  const sample = [empty(), empty()];
+  for (const { summaries } of sample) summaries.new.push(withLead("tolerance"));
+  sample[0]?.summaries.old.push(withLead("tolerance"));
+  assert.equal(new Hypothesis(observation, "new", empty(), first, { sample }).isDecisive, false);
+});
+
 test("a failure of the old build is confirmed as fixed, even if one of its repeats misses it", () => {
   const first = runWith(["bug"]);
   const [observation] = first.observations;
@@ -195,12 +206,7 @@ test("a failure of the old build is confirmed as fixed, even if one of its repea
 
 test("a delay or a generic panic of the old build excuses the new build only in the same scenario", () => {
   const panic = (message: string) => runWith([`panic in ledger/src/lib.rs:10:5: ${message}`]);
-  const runs = [
-    withLead("tolerance"),
-    panic("called `Option::unwrap()` on a `None` value"),
-    withLead(),
-    panic("no LIB"),
-  ];
+  const runs = [withLead("tolerance"), panic("called `Result::unwrap()` on an `Err` …"), withLead(), panic("no LIB")];
   assert.deepEqual(
     runs.map(({ observations }) => observations.some(hasManyCauses)),
     [true, true, false, false],

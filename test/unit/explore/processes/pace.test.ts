@@ -32,3 +32,10 @@ test("only one trial waits for room, however many jobs a search may have", async
   await search.search();
   assert.deepEqual([search.trials, room.mostWaiting, parts.session.workers.mostAtOnce], [4, 1, 1]);
 });
+
+test("work without a time limit ends when its search is closed", async (t) => {
+  const { session } = await openSearch(t, SMALL);
+  const signal = session.within(Infinity);
+  await session[Symbol.asyncDispose]();
+  assert.equal(signal.aborted, true);
+});
