@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
 import { errorText } from "../core/errors.ts";
+import { unlessRefused } from "../core/refusals.ts";
 import type { Hide } from "../core/secrets.ts";
 import { writeFileAtomically } from "../host/files/atomic-files.ts";
 import { attempt } from "../host/files/attempt.ts";
@@ -11,7 +12,7 @@ import { summaryHtml } from "../report/summary.ts";
 import type { Skipped } from "../suite/test.ts";
 import type { Baseline } from "./baseline.ts";
 import { earlierComparisons, earlierRepeats, type JobRecord, saveJobRecord } from "./job-record.ts";
-import { forgetLastFailed, SUMMARY_FILE, writeLastFailed } from "./last-call.ts";
+import { forgetLastFailed, readLastFailed, SUMMARY_FILE, writeLastFailed } from "./last-call.ts";
 import type { Schedule } from "./schedule.ts";
 import type { ChosenShard } from "./shard.ts";
 import { type ShardRecord, writeShardRecord } from "./shard-record.ts";
@@ -30,6 +31,8 @@ interface Circumstances {
   readonly baseline: Baseline | undefined;
   readonly skipped: readonly Skipped[];
   readonly shard: ChosenShard | undefined;
+  /** Returns true for a file that this command leaves out. Its runs that haven't passed stay in the record. */
+  readonly leavesOut?: ((file: string) => boolean) | undefined;
   readonly hide: Hide;
   warn(text: string): void;
 }
@@ -38,7 +41,7 @@ interface Circumstances {
 export function openCallRecord(
   { out, page }: { readonly out: string; readonly page: boolean },
   schedule: Schedule,
-  { hasJobs, baseline, shard, skipped, hide, warn }: Circumstances,
+  { hasJobs, baseline, shard, skipped, leavesOut, hide, warn }: Circumstances,
 ): CallRecord {
   const summary = join(out, SUMMARY_FILE);
   const runs: ShardRecord["runs"] = [];
@@ -49,13 +52,16 @@ export function openCallRecord(
     return own === null || kept.length === 0 ? own : [...kept, ...(own ?? [])];
   };
   const repeated = [...earlierRepeats(out)];
+  const stillOwed = (leavesOut ? (unlessRefused(() => readLastFailed(out)) ?? []) : []).filter(
+    ({ origin }) => origin && existsSync(origin.file) && leavesOut?.(origin.file),
+  );
   const write = () => {
     const more = { ...(skipped.length > 0 && { skipped }), ...(repeated.length > 0 && { repeated }) };
     try {
       // The folder of a single run shows by itself whether the run has finished.
       const unfinished = shard || schedule.planned > 1 ? schedule.unfinished() : [];
       if (shard) writeShardRecord(out, { v: 1, ...shard, runs, unfinished, comparisons, ...more }, hide);
-      writeLastFailed(out, schedule.owed(baseline), hide);
+      writeLastFailed(out, [...stillOwed, ...schedule.owed(baseline)], hide);
       saveJobRecord(
         out,
         shard ? { v: 1, unfinished: [] } : { v: 1, unfinished, comparisons: withEarlier(comparisons), ...more },

@@ -21,7 +21,14 @@ const schema = v.array(
     title: v.optional(v.string()),
     compared: v.optional(v.array(v.string())),
     origin: v.optional(
-      v.object({ file: v.string(), name: v.string(), title: v.string(), digest: v.string(), folder: v.string() }),
+      v.object({
+        file: v.string(),
+        name: v.string(),
+        title: v.string(),
+        digest: v.string(),
+        folder: v.string(),
+        twins: v.optional(v.number()),
+      }),
     ),
     rounds: v.optional(v.tuple([round, round])),
   }),
@@ -51,6 +58,8 @@ export interface Origin extends TestIdentity {
   readonly digest: string;
   /** The working folder of the command, relative to the project's folder. */
   readonly folder: string;
+  /** The number of tests in its file that had its title; absent if it was the only one. */
+  readonly twins?: number | undefined;
 }
 
 /** Saves the runs that haven't passed, for `--last-failed`. @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */

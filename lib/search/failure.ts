@@ -146,10 +146,11 @@ export function failuresOf(
     .toSorted((a, b) => rank(a) - rank(b))
     .flatMap((one) =>
       findingsOf({ ...one, ...(one.violations && { violations: unexplained(one, recorded) }) }, recorded).map(
-        (finding) => {
+        (finding, i) => {
           // The summary of a judgement describes only its first violation.
           const [first] = violationsOf(one, finding, recorded);
-          const summary = first && first !== one.violations?.[0] && namesKinds(one) ? first.text : one.summary;
+          const ofAll = i > 0 && !first ? `${finding} fails too; ${one.summary}` : one.summary;
+          const summary = first && first !== one.violations?.[0] && namesKinds(one) ? first.text : ofAll;
           const actions = cluesOf(one.expectation, first, recorded);
           return {
             ...(actions && { actions }),

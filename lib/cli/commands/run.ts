@@ -168,7 +168,12 @@ async function failedCalls(
       const fields = rest.fields.map(
         ([name, value]) => [name, name === "file" && now !== target ? now : value] as const,
       );
-      calls.set(JSON.stringify([now, flags, rest.rounds]), { ...rest, fields, args: { ...own, positionals: [now] } });
+      calls.set(JSON.stringify([now, flags, rest.rounds]), {
+        ...rest,
+        twins: origin?.twins,
+        fields,
+        args: { ...own, positionals: [now] },
+      });
     }
   }
   return { calls: [...calls.values()], home };

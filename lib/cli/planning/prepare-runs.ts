@@ -28,6 +28,8 @@ import { noTestsError, type Selected, selectTests } from "./select-tests.ts";
 
 /** The arguments of one invocation, with the matrix values that distinguish it from other runs. */
 export interface Invocation extends Omit<OwedRun, "again"> {
+  /** The number of tests in the file that share the title, if an earlier command has counted them. */
+  readonly twins?: number | undefined;
   readonly args: Arguments;
 }
 
@@ -67,10 +69,14 @@ async function prepareCall(call: Invocation, circumstances: Circumstances): Prom
   const skips = new Skips(settings, registry);
   const pace = new ProofPace(settings.nodeBinary, registry, world);
   const skipped: Skipped[] = [];
+  const fileAndTitle = ({ test }: Selected) => JSON.stringify([test.file, test.title]);
+  const byFileAndTitle = Map.groupBy(selected, fileAndTitle);
   const byTest = await allOrRefused(selected, async (one) => {
     const { test, isNamed, name } = one;
     const obstacle = await skips.of(one);
-    if (!obstacle) return await runsOf(one, test.id, call, settings, circumstances, pace);
+    const twins = byFileAndTitle.get(fileAndTitle(one))?.length ?? 1;
+    const own = twins > 1 ? { ...call, twins } : call;
+    if (!obstacle) return await runsOf(one, test.id, own, settings, circumstances, pace);
     if (!isNamed) {
       skipped.push({ ...test, reason: obstacle.reason });
       return [];
@@ -81,7 +87,7 @@ async function prepareCall(call: Invocation, circumstances: Circumstances): Prom
     }
     if (world.env[IS_CHILD] === undefined)
       notes.info(printable(`${test.title} runs because you named it; a suite skips it: ${obstacle.reason}`));
-    return await runsOf(one, `${test.file}#${name}`, call, settings, circumstances, pace);
+    return await runsOf(one, `${test.file}#${name}`, own, settings, circumstances, pace);
   });
   const byTitle = Map.groupBy(byTest, ([run]) => run?.test?.title);
   // CI servers drop test suites with duplicate names, so add the file name to tell such tests apart.
@@ -98,14 +104,14 @@ async function prepareCall(call: Invocation, circumstances: Circumstances): Prom
 async function runsOf(
   { test, loaded }: Selected,
   target: string,
-  { args, fields, title, rounds }: Invocation,
+  { args, fields, title, rounds, twins }: Invocation,
   settings: Settings,
   { cells, jobs, registry, world }: Circumstances,
   pace: ProofPace,
 ) {
   const common = { scenario: loaded.scenario, scenarioDigest: loaded.digest, sources: sourcesOf(loaded, world.env) };
   const folder = relative(projectFolder(args, world.folder), world.folder);
-  const origin = { file: test.file, name: loaded.name, title: test.title, digest: loaded.digest, folder };
+  const origin = { file: test.file, name: loaded.name, title: test.title, digest: loaded.digest, folder, twins };
   return await allOrRefused(cells, async (cell) => {
     const varied = cell.filter(({ path }) => path !== "seed");
     const sets = [...(settings.sets ?? []), ...varied];

@@ -37,9 +37,13 @@ export async function targetsNow(target: string, origin: Origin, world: World): 
   const tests = loaded.map(({ plan, name }) => ({ file, name, title: candidateOf(plan, file, name, []).test.title }));
   const titled = tests.filter(({ title }) => title === origin.title);
   const isUnchanged = loaded[0]?.digest === origin.digest && titled.some(({ name }) => name === origin.name);
-  if (isUnchanged) return [target];
+  const { twins = 1 } = origin;
+  // A list that is made from data can change its order while the file stays the same.
+  if (isUnchanged && (twins === 1 || file.endsWith(".feature"))) return [target];
   const named = tests.filter(({ name }) => name === origin.name && hasLastingName(origin));
-  const found = new Set([...named, ...mostAlike(origin, titled, (test) => test)]);
+  // If one of several tests with this title is gone, the others may be those that passed.
+  const alike = titled.length >= twins ? mostAlike(origin, titled, (test) => test) : [];
+  const found = new Set([...named, ...alike]);
   if (found.size > 0) return [...found].map(({ name }) => (name === origin.name ? target : `${file}#${name}`));
   const message = `${file} has changed, and no longer has the failed test ${JSON.stringify(origin.title)}`;
   throw noTestsError(message, "Run the file or its folder instead.");

@@ -103,6 +103,7 @@ export async function runAll(
         skipped: batch.skipped ?? [],
         baseline: batch.baseline,
         shard: batch.shard,
+        leavesOut: world.round?.leavesOut,
       })
     : null;
   // With --jobs, each child process sends its traces itself.

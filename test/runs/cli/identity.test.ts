@@ -27,6 +27,16 @@ test("--last-failed runs all scenarios of an edited feature that have the title 
   assert.match(await say("run --last-failed"), /^exit 1.*height 99/s);
 });
 
+test("--last-failed takes no passing test with the same title for a failed one that was renamed", async (t) => {
+  const twin = (name: string, value: number) =>
+    `export const ${name} = stepped("same", ({ expect }) => expect(${value}).toBe(1));\n`;
+  const { say, edit } = projectFolder(t, { [FILE]: HEAD + twin("a", 1) + twin("b", 2) });
+  await say("run");
+  assert.match(await say("run --last-failed"), /^exit 1/);
+  edit(FILE, 'b = stepped("same"', 'c = stepped("other"');
+  assert.match(await say("run --last-failed"), /^exit 64.*no longer has the failed test "same"/s);
+});
+
 test("tests with the same title are each compared with their own baseline, also in another checkout and with --jobs", async (t) => {
   const sleeping = (name: string, time: string) =>
     `export const ${name} = stepped("twin", ({ sleep }) => sleep("${time}"));\n`;
@@ -121,4 +131,12 @@ test("a finding keeps the steps of its test if that test moves in its list", asy
   assert.match(await say(`run found/${saved}`), /^exit 1/);
   edit(FILE, ', "bad"]', "]");
   assert.match(await say(`run found/${saved}`), /^exit 64/);
+});
+
+test("each broken rule for the logs is a finding that names its own pattern", async (t) => {
+  const rules = ".expectLog({ must: /height 99999/ }).expectLog({ must: /height 88888/ })";
+  const plan = `scenario("a").topologyWith((t) => t.validators(1)).withRunDuration("20s")${rules}.build()`;
+  const { say, read } = projectFolder(t, { [FILE]: `${HEAD}export default ${plan};` });
+  await say(`explore ${FILE} --trials 1 --jobs 1 --shrink-budget 0s`);
+  assert.match(read("a.failures/logs-height-88888.md"), /^# .*88888/);
 });

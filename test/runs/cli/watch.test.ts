@@ -57,6 +57,8 @@ test("runs again what a change affects, and exits with the code of a file that s
   assert.match(await round(), /files: 1 not passed \(tests\/b\.scenario\.ts\), 1 passed/);
   child.kill("SIGINT");
   assert.equal((await finished).code, 1);
+  const again = await nomosRun(t, ["run", "--last-failed"], { cwd });
+  assert.equal(again.code, 1, again.stdout + again.stderr);
 });
 
 test("starts a round again for a rebuilt node, and leaves no process after Ctrl-C", async (t) => {
