@@ -76,9 +76,10 @@ export function obstacleOf(
     }
     const text = `can't be scheduled: ${why}`;
     if (!/unbound .*PersistentVolumeClaim/.test(why ?? "")) return found("NR-K8S-UNSCHEDULABLE", text, hint);
-    return claimWarning
-      ? found("NR-K8S-UNSCHEDULABLE", `${text} (${claimWarning.message})`, hint)
-      : found("NR-K8S-UNSCHEDULABLE", text, hint, BINDING_RETRY_MS + graceMs);
+    const cause = claimWarning?.message;
+    // The cluster retries after other warnings, such as a conflict or a busy provisioner.
+    const patienceMs = /storageclass.* not found/.test(cause ?? "") ? graceMs : BINDING_RETRY_MS + graceMs;
+    return found("NR-K8S-UNSCHEDULABLE", cause ? `${text} (${cause})` : text, hint, patienceMs);
   }
   for (const { state, lastState, image } of [...initContainerStatuses, ...containerStatuses]) {
     const { reason = "", message = reason } = state?.waiting ?? {};
