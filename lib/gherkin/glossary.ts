@@ -180,7 +180,9 @@ function ownPhrase(text: string, written: Phrases[string], home: string): Phrase
           const result = plan(scenario, ...values);
           const promised = result instanceof Promise ? stateOf(result) : undefined;
           checkWritten(text, promised?.replaceAll("'", "") ?? result, wrongSentence);
-          if (promised === "<pending>") {
+          // An async function that only returns a finished promise is pending too, although it has done its work.
+          const onlyReturns = plan.constructor.name === "AsyncFunction" && !/\bawait\b/.test(String(plan));
+          if (promised === "<pending>" && !onlyReturns) {
             const message = "a phrase's plan function can't use await, because the scenario is built synchronously";
             throw wrongSentence(message, "Await the value at the top of the project file.");
           }

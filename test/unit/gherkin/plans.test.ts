@@ -277,6 +277,10 @@ test("a phrase's plan that is pending or uses await is refused, and so is a tabl
     refusal(async () => await Promise.resolve()),
     /can't use await/,
   );
+  assert.equal(
+    refusal(async () => Promise.resolve()),
+    "",
+  );
   const configure = async () => await Promise.resolve();
   assert.match(
     refusal(() => configure()),
