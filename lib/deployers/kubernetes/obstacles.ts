@@ -27,7 +27,7 @@ const KUBELET_RETRY_MS = 30_000;
  */
 const BINDING_RETRY_MS = 30_000;
 
-/** What the cluster's events say about a pod. */
+/** The facts about a pod that come from the cluster's events. */
 export interface PodNews {
   /** The latest warning about the pod, or about its controller if the pod doesn't exist. */
   readonly warning?: CoreV1Event | undefined;
