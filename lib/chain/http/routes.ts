@@ -53,7 +53,7 @@ const none = plain(v.null());
 const names: Codec<readonly string[]> = plain(v.array(v.string()));
 const name = plain(v.string());
 const flag = plain(v.boolean());
-const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
+export const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 const counter = plain(count);
 const block: Codec<Block> = codec(blockSchema, blockToJson);
 const headerId: Codec<HeaderId> = plain(hex32Schema);
@@ -70,7 +70,7 @@ const chainInfo: Codec<ChainInfo> = plain(
   }),
 );
 
-export const networkInfo = renamed({
+const networkInfo = renamed({
   listenAddresses: ["listen_addresses", names],
   peers: ["n_peers", counter],
   connections: ["n_connections", counter],

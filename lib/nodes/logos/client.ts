@@ -64,10 +64,23 @@ export function createLogosClient(node: string, transport: Transport, peer?: str
 
     async networkInfo(options) {
       const { peer_id: id, ...info } = await caller.call(LOGOS_ROUTES.networkInfo, {}, options);
-      if (peer === undefined || id === peer) return info;
+      const fields = {
+        listenAddresses: info.listen_addresses,
+        peers: info.n_peers,
+        connections: info.n_connections,
+        pendingConnections: info.n_pending_connections,
+      };
+      if (peer === undefined || id === peer)
+        return requiredOnRead(fields, (what) => caller.malformed(LOGOS_ROUTES.networkInfo, what));
       throw new CodedError("NR-NODE-ANSWER", `a different node, with peer id ${id}, is using the address of ${node}`, {
         hint: "Stop the other node, or rerun the scenario to get different ports.",
       });
+    },
+
+    async mempool(options) {
+      const metrics = await caller.call(LOGOS_ROUTES.mempool, {}, options);
+      const fields = { pendingItems: metrics.pending_items, lastItemTimestamp: metrics.last_item_timestamp };
+      return requiredOnRead(fields, (what) => caller.malformed(LOGOS_ROUTES.mempool, what));
     },
 
     async balance(pk, options) {
@@ -81,6 +94,20 @@ export function createLogosClient(node: string, transport: Transport, peer?: str
     peerIds: async (options) => (await caller.call(LOGOS_ROUTES.peers, {}, options)).connected_peers,
     dial: async (addr, options) => void (await caller.call(LOGOS_ROUTES.dial, { addr }, options)),
   };
+}
+
+/** Makes each missing field throw when it is read. A default value could let a user's check pass falsely. */
+function requiredOnRead<T extends object>(fields: T, errorOf: (what: string) => Error) {
+  for (const [name, value] of Object.entries(fields)) {
+    if (value !== undefined) continue;
+    Object.defineProperty(fields, name, {
+      enumerable: false,
+      get() {
+        throw errorOf(`no value for ${name}`);
+      },
+    });
+  }
+  return fields as { [K in keyof T]: NonNullable<T[K]> };
 }
 
 export function createLogosServices(node: string, transport: Transport, signal: AbortSignal): ServiceClient {

@@ -1,5 +1,5 @@
 import * as v from "valibot";
-import { networkInfo } from "../../chain/http/routes.ts";
+import { count } from "../../chain/http/routes.ts";
 import { hex32Schema, u64Schema } from "../../chain/json.ts";
 import type { ChainInfo } from "../../chain/types.ts";
 import type { BlockOutline } from "../../model/feed.ts";
@@ -29,8 +29,14 @@ const infoSchema: v.GenericSchema<unknown, ChainInfo> = v.union([
   ),
 ]);
 
-/** A node's connection counts, and its peer id. */
-const networkSchema = v.intersect([v.object({ peer_id: v.string() }), networkInfo.schema]);
+/** The fields that no check reads are optional, so that a build without them can still be tested. */
+const networkSchema = v.object({
+  peer_id: v.string(),
+  n_peers: count,
+  listen_addresses: v.optional(v.array(v.string())),
+  n_connections: v.optional(count),
+  n_pending_connections: v.optional(count),
+});
 
 /** Inscriptions are the only operations that nomos-run reads. */
 const inscribeSchema = v.object({
@@ -82,6 +88,7 @@ export const fundedSchema = v.object({
 export const LOGOS_ROUTES = {
   info: get("/cryptarchia/info", infoSchema),
   networkInfo: get("/network/info", networkSchema),
+  mempool: get("/mantle/metrics", v.object({ pending_items: count, last_item_timestamp: v.optional(count) })),
   time: get("/time/info", slotsSchema),
   /** Returns 404 if transactions have no fork digest. */
   fork: get("/chain/fork", v.object({ fork_digest: v.nullable(hex32Schema) })),
