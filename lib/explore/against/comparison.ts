@@ -43,7 +43,7 @@ interface Task {
 
 /** The priorities of runs. The verdict depends on the first three. The others run only when there is time left. */
 const RANK = { promising: 0, together: 1, stubborn: 2, difference: 3, extra: 4, spare: 5 } as const;
-/** Each trial earns this many runs of lower priority than `promising`, or one `spare` run. */
+/** Each trial earns this many runs of lower priority than `together`, or one `spare` run. */
 const EARNED_RUNS = 2;
 const WANTED_PAIRS = 8;
 /** A larger sample would mostly have trials that the old build never runs, which prove nothing. */
@@ -173,7 +173,7 @@ export class Comparison implements Companion {
   runDue(turn: Disposable, signal: AbortSignal): Promise<void> | undefined {
     const task = signal.aborted || this.#hasFound ? undefined : this.#next();
     if (!task) return undefined;
-    const cost = task.rank === RANK.promising ? 0 : task.rank === RANK.spare ? EARNED_RUNS : 1;
+    const cost = task.rank <= RANK.together ? 0 : task.rank === RANK.spare ? EARNED_RUNS : 1;
     if (cost > this.#earnedRuns) return undefined;
     this.#earnedRuns -= cost;
     return this.#make(task, signal, turn);
@@ -190,9 +190,8 @@ export class Comparison implements Companion {
 
   /** Turns a trial's scenario into a mixed network or an upgrade, if earlier runs show that these builds support it. */
   #mixedFormOf({ document }: NonNullable<Trial["run"]>): Experiment | null {
-    const works = (way: (typeof WAYS)[number]) => this.together?.standingOf(way).is === "working";
-    if (!works("mixed network") || document.snapshot !== undefined) return null;
-    const upgrades = works("rollback") && this.#trials % (2 * MIXED_EVERY) === 0;
+    if (!this.together?.canMix || document.snapshot !== undefined) return null;
+    const upgrades = this.together.standingOf("rollback").is === "working" && this.#trials % (2 * MIXED_EVERY) === 0;
     return (upgrades && this.#scenarios.upgradeWithin(document)) || this.#scenarios.mixed(document);
   }
 

@@ -156,6 +156,12 @@ export class Hypothesis {
     return hits > 1 && 2 * hits >= this.#others.length && !this.#isInOldTrials;
   }
 
+  /** True if repeats will probably show it. A crash or a broken rule depends less on luck than a delay does. */
+  get #willRepeat(): boolean {
+    const { failure } = this.observation;
+    return this.#isFrequent || (failure !== undefined && failure.trace?.role !== "symptom");
+  }
+
   get #others(): readonly Experiment[] {
     return this.side === "new" ? (this.#background.sample ?? []).filter((one) => one !== this.experiment) : [];
   }
@@ -204,7 +210,7 @@ export class Hypothesis {
     const [own, others] = [experiment.running[side], experiment.running[control]];
     // Start with one run of the other build, which decides most hypotheses. One repeat decides most of the rest.
     if (counts.controls === 0) return others === 0 && experiment.begun(control) < MOST_RUNS[worth] ? control : null;
-    if (counts.repeats === 0 && own > 0 && !(worth === "fault" && this.#isFrequent)) return null;
+    if (counts.repeats === 0 && own > 0 && !(worth === "fault" && this.#willRepeat)) return null;
     const hoped = { repeats: counts.repeats + own, hits: counts.hits + own, controls: counts.controls + others };
     if (isBeyondChance(hoped)) return null;
     const next = hoped.controls <= hoped.repeats ? control : side;

@@ -14,6 +14,7 @@ import {
 import { driveFor, RECONNECT_MS } from "../../search/episodes.ts";
 import { type Planner, resolvedIfValid } from "../../search/planner.ts";
 import { TRANSFER_WALLETS } from "../../search/themes/basic.ts";
+import { throughEpochs } from "../../search/themes/settings.ts";
 import { withDrive, withWallets, withWorkload } from "../../search/themes/theme.ts";
 import type { Job } from "../protocol.ts";
 import { Experiment } from "./hypothesis.ts";
@@ -75,6 +76,17 @@ export class Scenarios {
   mixed(document = withDrive(this.#busy, this.#timeOf(MIXED_BLOCKS))): Experiment | null {
     const nodes = roster(document.topology).flatMap(({ name }, i) => (i % 2 === 1 ? name : []));
     return nodes.length === 0 ? null : this.#together(document, nodes, document);
+  }
+
+  /**
+   * Mixes the builds for several epochs, because another nonce, stake estimate or price splits them only then. The new
+   * build makes most blocks. Returns null if the length of these nodes' epochs can't be set.
+   */
+  acrossEpochs(): Experiment | null {
+    const resolved = this.#planner.resolve(this.#busy);
+    const nodeKind = this.#planner.kindOf(resolved);
+    if (!nodeKind.chain || !nodeKind.chainSettings?.includes("epoch")) return null;
+    return this.mixed(throughEpochs(this.#busy, resolved.plan, 1));
   }
 
   /** Upgrades all nodes at once, so that each must recover from its own disk instead of from a peer. */

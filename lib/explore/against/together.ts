@@ -7,7 +7,7 @@ import type { Experiment, Side } from "./hypothesis.ts";
 import type { Observation, RunSummary } from "./observations.ts";
 import type { Scenarios } from "./scenarios.ts";
 
-export const WAYS = ["mixed network", "upgrade", "rollback"] as const;
+export const WAYS = ["mixed network", "upgrade", "rollback", "mixed network across epochs"] as const;
 export type Way = (typeof WAYS)[number];
 
 interface Run {
@@ -59,11 +59,12 @@ export class Together {
   /** Set if the builds' configuration files already show that they can't share a chain. */
   #refusal: string | undefined;
 
-  constructor(scenarios: Pick<Scenarios, "mixed" | "upgradeOfAll">) {
+  constructor(scenarios: Pick<Scenarios, "mixed" | "acrossEpochs" | "upgradeOfAll">) {
     this.#experiments = {
       "mixed network": scenarios.mixed(),
       upgrade: scenarios.upgradeOfAll(false),
       rollback: scenarios.upgradeOfAll(true),
+      "mixed network across epochs": scenarios.acrossEpochs(),
     };
   }
 
@@ -83,6 +84,12 @@ export class Together {
     );
   }
 
+  /** True once the builds are known to stay on one chain, so that trials can mix them. */
+  get canMix(): boolean {
+    const later = this.standingOf("mixed network across epochs").is;
+    return this.standingOf("mixed network").is === "working" && (later === "working" || later === "needless");
+  }
+
   refuse(why: string): void {
     this.#refusal ??= why;
   }
@@ -92,6 +99,8 @@ export class Together {
       return way === "mixed network" ? { is: "broken", evidence: this.#refusal, folder: null } : { is: "needless" };
     const own = this.#ownStanding(way);
     if (way === "mixed network") return own;
+    if (way === "mixed network across epochs")
+      return this.#experiments[way] && this.#ownStanding("mixed network").is !== "broken" ? own : { is: "needless" };
     // A rollback includes an upgrade, so the upgrade needs its own run only after a rollback has failed.
     const [upgrade, rollback] = [this.#ownStanding("upgrade"), this.#ownStanding("rollback")];
     const isSuspect = this.#experiments.rollback?.summaries.mixed.some(breakIn) ?? true;

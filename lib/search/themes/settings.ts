@@ -20,9 +20,8 @@ export const shortEpochs: Theme = {
   add(document, { isSimulated, random, resolved: { plan } }) {
     // With the plan's own k, the stakes can stay as they are, but a trial takes three times as long.
     const keepsK = random.int(1, isSimulated ? 4 : 8) === 1;
-    const epochal = keepsK
-      ? withChain(document, { epoch: SHORTEST_EPOCH })
-      : withQuickEpochs(document, plan, random.int(0, plan.topology.nodes.length - 1));
+    if (!keepsK) return throughEpochs(document, plan, random.int(0, plan.topology.nodes.length - 1));
+    const epochal = withChain(document, { epoch: SHORTEST_EPOCH });
     return withDrive(epochal, EPOCHS * epochMs(epochal, plan));
   },
   cut: (document) => without(document, "epoch"),
@@ -114,6 +113,12 @@ function withQuickEpochs(document: WrittenDocument, { topology }: Plan, main: nu
   const stakes = { [main]: MAIN_STAKE * DEFAULT_STAKE * Math.max(1, topology.nodes.length - 1) };
   const quick = { consensus: { ...document.consensus, k: QUICK_K }, topology: { ...document.topology, stakes } };
   return withChain({ ...document, ...quick }, { epoch: SHORTEST_EPOCH });
+}
+
+/** Lets a scenario last several quick epochs. The node with the index `main` makes most blocks. */
+export function throughEpochs(document: WrittenDocument, plan: Plan, main: number): WrittenDocument {
+  const epochal = withQuickEpochs(document, plan, main);
+  return withDrive(epochal, EPOCHS * epochMs(epochal, plan));
 }
 
 function epochMs({ chain, consensus: { k } }: WrittenDocument, plan: Plan): number {

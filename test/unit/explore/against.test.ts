@@ -76,15 +76,18 @@ const times = (length: number, mine: boolean, old: boolean | null) =>
   Array.from({ length }, () => [mine, old] as const);
 
 /** Returns the hypothesis about a bug of one trial, given what both builds showed in other trials. Null is no run. */
-function amongTrials(pairs: readonly (readonly [mine: boolean, old: boolean | null])[]) {
-  const first = runWith(["bug"]);
+function amongTrials(
+  pairs: readonly (readonly [mine: boolean, old: boolean | null])[],
+  showing = () => runWith(["bug"]),
+) {
+  const first = showing();
   const [observation] = first.observations;
   assert.ok(observation);
   const empty = () => new Experiment(() => assert.fail("no job is needed"));
   const sample = pairs.map(([mine, old]) => {
     const experiment = empty();
-    experiment.summaries.new.push(runWith(mine ? ["bug"] : []));
-    if (old !== null) experiment.summaries.old.push(runWith(old ? ["bug"] : []));
+    experiment.summaries.new.push(mine ? showing() : runWith([]));
+    if (old !== null) experiment.summaries.old.push(old ? showing() : runWith([]));
     return experiment;
   });
   return Object.assign(new Hypothesis(observation, "new", empty(), first, { sample }), { sample });
@@ -97,15 +100,17 @@ test("a bug that most trials show only on the new build is new without a repeat,
   assert.equal(amongTrials([...times(9, true, false), ...times(1, false, true)]).isNew, false);
 });
 
-test("the repeats of a bug start together after one run of the old build, if other trials have shown the bug too", () => {
+test("the repeats of a bug start together after one run of the old build, if it is frequent or breaks a rule", () => {
   const startedAtOnce = (hypothesis: Hypothesis) => {
     const { running, summaries } = hypothesis.experiment;
     summaries.old.push(runWith([]));
     for (let side = hypothesis.wanted; side; side = hypothesis.wanted) running[side]++;
     return [running.new, running.old];
   };
-  assert.deepEqual(startedAtOnce(amongTrials(times(3, false, null))), [1, 0]);
-  assert.deepEqual(startedAtOnce(amongTrials(times(3, true, null))), [4, 3]);
+  const known = () => runWith([], { known: ["fault"] });
+  assert.deepEqual(startedAtOnce(amongTrials(times(3, false, null), known)), [1, 0]);
+  assert.deepEqual(startedAtOnce(amongTrials(times(3, true, null), known)), [4, 3]);
+  assert.deepEqual(startedAtOnce(amongTrials(times(3, false, null))), [4, 3]);
 });
 
 test("a proof by other trials outlasts later trials, but not a run of the old build that shows the bug", () => {
@@ -227,7 +232,7 @@ test("an incompatibility explains its run's failures only if it repeats, and is 
   const crash = () => runWith(["exit"], { isCut: true }, "compatibility");
   const after = (mixed: readonly RunSummary[], old: readonly RunSummary[]) => {
     const experiment = new Experiment(() => assert.fail("no job is needed"));
-    const together = new Together({ mixed: () => experiment, upgradeOfAll: () => null });
+    const together = new Together({ mixed: () => experiment, acrossEpochs: () => null, upgradeOfAll: () => null });
     experiment.summaries.mixed.push(...mixed);
     experiment.summaries.old.push(...old);
     const standing = together.standingOf("mixed network");
@@ -246,7 +251,11 @@ test("an incompatibility needs two runs and a control run, and a broken upgrade 
   const standings = (broken: readonly string[]) => {
     const experiments = new Map(WAYS.map((way) => [new Experiment(() => assert.fail("no job is needed")), way]));
     const [mixed = null, upgrade = null, rollback = null] = experiments.keys();
-    const together = new Together({ mixed: () => mixed, upgradeOfAll: (back) => (back ? rollback : upgrade) });
+    const together = new Together({
+      mixed: () => mixed,
+      acrossEpochs: () => null,
+      upgradeOfAll: (back) => (back ? rollback : upgrade),
+    });
     const next = () =>
       WAYS.map((way) => together.standingOf(way)).flatMap((one) => (one.is === "open" && one.next) || []);
     let runs = 0;
@@ -257,7 +266,7 @@ test("an incompatibility needs two runs and a control run, and a broken upgrade 
       );
       runs++;
     }
-    return [...WAYS.map((way) => together.standingOf(way).is), runs];
+    return [...WAYS.slice(0, 3).map((way) => together.standingOf(way).is), runs];
   };
   assert.deepEqual(standings([]), ["working", "working", "working", 2]);
   assert.deepEqual(standings(["mixed network"]), ["broken", "working", "working", 4]);
@@ -372,4 +381,24 @@ test("--against takes a file, a checkout, a release or an image, and refuses a p
   );
   for (const missing of ["./old", "target/release/node", ""])
     assert.throws(() => oldBuildNamed(missing, folder), { code: "NR-CLI-VALUE" });
+});
+
+test("builds that split only in a later epoch are incompatible, and an earlier split is reported once", () => {
+  const standings = (atOnce: boolean) => {
+    const ran = (splits: boolean) => {
+      const experiment = new Experiment(() => assert.fail("no job is needed"));
+      const run = splits ? runWith(["fork"], {}, "compatibility") : runWith([], { sometimes: { compatibility: true } });
+      experiment.summaries.mixed.push(run, run);
+      experiment.summaries.old.push(runWith([]));
+      return experiment;
+    };
+    const together = new Together({
+      mixed: () => ran(atOnce),
+      acrossEpochs: () => ran(true),
+      upgradeOfAll: () => null,
+    });
+    return WAYS.filter((way) => together.standingOf(way).is === "broken");
+  };
+  assert.deepEqual(standings(false), ["mixed network across epochs"]);
+  assert.deepEqual(standings(true), ["mixed network"]);
 });
