@@ -62,10 +62,12 @@ export const liveness: BuiltInExpectation<typeof schema> = {
 
   observing: {
     /**
-     * Faults take stake offline, which can leave the window slightly too short to judge. The run then adds a few slots.
+     * Faults, steps and fatal requests take stake offline, which can leave the window slightly too short to judge. The
+     * run then adds a few slots.
      */
     suspects: suspectsIn((evidence, window, promise) => {
-      if (!evidence.events.some(({ type }) => type === "fault.started")) return null;
+      if (!evidence.events.some((one) => one.type === "fault.started" || (one.type === "node.ended" && one.expected)))
+        return null;
       const { nodes } = evidence.plan.topology;
       const alive = foldStakeAlive(evidence.events, nodes, window);
       const slots = slotsOf(window);

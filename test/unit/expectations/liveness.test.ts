@@ -109,3 +109,12 @@ test("the liveness check is inconclusive when the lower blocks of the chain were
   assert.equal(judgement.outcome, "inconclusive");
   assert.match(judgement.summary, /from height 2 to 19 were not seen/);
 });
+
+test("the liveness check prolongs a run in which a step or a request took stake offline without a fault", () => {
+  const prolongs = (stopped: readonly string[]) => {
+    const recording = new Recording(plan).boot().block(1).opened(2, 1);
+    for (const node of stopped) recording.at(4_100, "node.ended", { node, start: 1, expected: true, why: "as asked" });
+    return Boolean(liveness.observing?.suspects?.(recording.closed(45, 1).evidence(), optionsOf(liveness)));
+  };
+  assert.deepEqual([prolongs([]), prolongs(["validator-1", "validator-2"])], [false, true]);
+});
