@@ -57,8 +57,15 @@ const COMPARING = `# Compares the node of each proposed change with that of its 
 const compare = (base: string, config: string) => `mkdir -p .nomos/bin
 build() {
   git checkout --quiet --force "$2"
-  sh -ec "$NOMOS_NODE_BUILD" >.nomos/built
-  cp "$(tail -n 1 .nomos/built)" ".nomos/bin/$1"
+  git submodule --quiet update --init --recursive --force
+  if ! (set -o pipefail; bash -eo pipefail -c "$NOMOS_NODE_BUILD" | tee .nomos/built >&2); then
+    echo "NOMOS_NODE_BUILD couldn't build $1 from the commit $2" >&2
+    exit 1
+  fi
+  if ! cp "$(tail -n 1 .nomos/built)" ".nomos/bin/$1"; then
+    echo "The last line that NOMOS_NODE_BUILD prints must be the path of the node" >&2
+    exit 1
+  fi
 }
 change=$(git rev-parse HEAD)
 git fetch --quiet --depth=1 origin "${base}"

@@ -146,6 +146,16 @@ test("the job for pull requests builds the base and the change, and compares the
   const shown = `nomos-run() { echo "$1 $2 $(cat "$3") $4 $(cat "$5") $6 $7 $(basename "\${11}")"; }`;
   const { stdout, stderr } = await bash(t, `${shown}\n${run}`, root, env);
   assert.equal(stdout, "explore --node-bin change --against base --budget 20m nomos.config.ts\n", stderr);
+
+  for (const [NOMOS_NODE_BUILD, says] of [
+    ["grep base source | cat; echo node", /couldn't build node-new/],
+    ["echo no compiler; false", /no compiler\n.*couldn't build node-old/],
+    ["true", /must be the path of the node/],
+  ] as const) {
+    const failed = await bash(t, `${shown}\n${run}`, root, { ...env, NOMOS_NODE_BUILD });
+    assert.deepEqual([failed.code, failed.stdout], [1, ""]);
+    assert.match(failed.stderr, says);
+  }
 });
 
 test("init keeps another pipeline and the user's scenarios, and refuses an unknown service", async (t) => {
