@@ -24,8 +24,14 @@ interface Joined extends Pick<Work, "unfinished" | "absent" | "comparisons" | "l
   readonly searched: readonly string[];
 }
 
-/** @throws CodedError NR-CLI-RUN-UNKNOWN, NR-CLI-VALUE */
-export function joinFolders(folders: readonly string[]): Joined {
+/**
+ * @param weighedBy returns the run folders that the stored result of a search already accounts for
+ * @throws CodedError NR-CLI-RUN-UNKNOWN, NR-CLI-VALUE
+ */
+export function joinFolders(
+  folders: readonly string[],
+  weighedBy: (search: string) => readonly string[] = () => [],
+): Joined {
   const stored = folders.map((written) => {
     const folder = existsSync(written) ? realpathSync(written) : written;
     const found = storedIn(folder);
@@ -65,7 +71,9 @@ export function joinFolders(folders: readonly string[]): Joined {
   );
   const isRepeated = (folder: string) =>
     replaced.includes(folder) && !named.has(folder) && readReport(folder)?.verdict === "inconclusive";
-  const others = all("runs").filter((folder) => !inShards.has(folder) && !isRepeated(folder));
+  const weighed = new Set(all("searches").flatMap(weighedBy));
+  const isWeighed = (folder: string) => weighed.has(folder) && !named.has(folder);
+  const others = all("runs").filter((folder) => !inShards.has(folder) && !isWeighed(folder) && !isRepeated(folder));
   const isEarlier = (folder: string) => {
     // Nothing dates a shard without runs, so every run beside it counts.
     const since = begunAt.get(dirname(folder)) ?? Infinity;

@@ -1,6 +1,6 @@
 /** Stores the result of each shard of a search, so that `summary` can judge the whole search. */
 
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import * as v from "valibot";
 import type { Shard } from "../batch/shard.ts";
 import { absentShards, smallCount } from "../batch/shard-record.ts";
@@ -66,6 +66,7 @@ const schema = v.object({
   falseAlarm: v.number(),
   failures: v.array(v.object({ expectation: v.string(), finding: v.string(), summary: v.string(), file: v.string() })),
   leads: v.optional(v.array(lead), []),
+  keptRuns: v.optional(v.array(v.string()), []),
   comparison: v.optional(OutcomeSchema),
   lines: v.optional(v.object({ builds: v.array(v.object({ file: v.string() })), problems: v.array(v.string()) })),
   ...COUNTS,
@@ -87,7 +88,11 @@ export function forgetShardResult(out: string, name: string, shard: Shard): void
  * Stores the result of one shard.
  * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE
  */
-export function writeShardResult(out: string, result: ExploreResult & { readonly of: string }, hide: Hide): void {
+export function writeShardResult(
+  out: string,
+  result: ExploreResult & { readonly of: string; readonly keptRuns: readonly string[] },
+  hide: Hide,
+): void {
   const text = withoutUrlPasswords(JSON.stringify(hide(result), null, 2));
   writeFileAtomicallySync(replaceable(pathOf(out, result.name, result.shard), isRecord), `${text}\n`);
 }
@@ -117,6 +122,16 @@ export function joinSearches(paths: readonly string[], screen: Screen, folder: s
     const found = [...failures.map(([shard, text]) => `${shard}: ${text}`), ...open];
     return { name, verdict, why, failures: found, text: `\n${title}\n${rows}\n${verdictLine(verdict, why, screen)}` };
   });
+}
+
+/**
+ * Returns the folders of the kept runs whose own verdicts must not count, because their search has weighed them. Such a
+ * run may show a bug of both builds, or only a lead. The runs of a failed search without `--against` still count.
+ * @throws CodedError NR-CLI-VALUE, NR-EVIDENCE-ALTERED
+ */
+export function weighedRuns(path: string): readonly string[] {
+  const { comparison, verdict, keptRuns } = readShardResult(path);
+  return comparison || verdict !== "failed" ? keptRuns.map((run) => join(dirname(path), "runs", run)) : [];
 }
 
 function joinedComparison(

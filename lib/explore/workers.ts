@@ -32,6 +32,8 @@ type Attempt = Reply & { readonly unfetched?: Trial };
 export class Workers implements AsyncDisposable {
   /** The number of runs that have ended by themselves. */
   runs = 0;
+  /** The names of the run folders that were kept as evidence. */
+  readonly keptRuns: string[] = [];
   /** The most runs that have been in progress at once. */
   mostAtOnce = 0;
   /** Waits until the machine has room for a run. It resolves with null if the signal aborts. */
@@ -165,6 +167,7 @@ export class Workers implements AsyncDisposable {
     let place = first;
     for (let n = 2; isTaken(join(this.#out, place)); n++) place = `${first}-${n}`;
     renameSync(temporary, join(this.#out, place));
+    this.keptRuns.push(basename(place));
     // Only a failed run becomes `latest`, because `shrink latest` needs a failure.
     if (verdict === "failed") await pointLatest(this.#out, basename(place));
     return join(this.#out, place);

@@ -215,6 +215,7 @@ export const exploreCommand: CommandDetail = {
         out,
         {
           ...result,
+          keptRuns: session.workers.keptRuns,
           of: digestOf([
             loaded?.digest ?? "",
             String(trials),

@@ -4,7 +4,7 @@ import { joinFolders, type Listed } from "../../batch/joined-folders.ts";
 import { SUMMARY_FILE } from "../../batch/last-call.ts";
 import { errorText, must } from "../../core/errors.ts";
 import { optionError } from "../../core/refusals.ts";
-import { joinSearches } from "../../explore/shard-results.ts";
+import { joinSearches, weighedRuns } from "../../explore/shard-results.ts";
 import { writeFileAtomically } from "../../host/files/atomic-files.ts";
 import { isSummaryPage, removeOwnFile, replaceable } from "../../host/files/own-files.ts";
 import { isRunFolder } from "../../host/run-folder/copied-runs.ts";
@@ -55,7 +55,7 @@ export const summaryCommand: CommandDetail = {
     // If the folders are refused, no earlier success may stand in for them.
     forgetReports(requests);
     if (page) removeOwnFile(page, isSummaryPage);
-    const { listed, searched, ...work } = joinFolders(folders);
+    const { listed, searched, ...work } = joinFolders(folders, weighedRuns);
     const searches = joinSearches(searched, output, pageFolder);
 
     const [comparison] = searches.flatMap((search) => ("page" in search ? [search.page] : []));

@@ -46,8 +46,10 @@ export type SearchResult = ExploreResult & { readonly comparison?: Outcome };
  * Reads the old build from `--against`; null without that flag.
  * @throws CodedError NR-CLI-VALUE
  */
-export function readOldBuild(args: Arguments, { folder }: World): WrittenProgram | null {
+export function readOldBuild(args: Arguments, { folder, errors }: World): WrittenProgram | null {
   const written = args.value("against");
+  if (written === undefined && args.has("accept") && !args.projectKeys?.includes("accept"))
+    notesTo(errors).warn("--accept has no effect without --against");
   return written === undefined ? null : { name: OLD_NAME, source: oldBuildNamed(written, folder), nodes: [] };
 }
 

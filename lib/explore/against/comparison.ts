@@ -126,16 +126,20 @@ export class Comparison implements Companion {
     }).catch((thrown: unknown) => failed.abort(thrown));
     failed.signal.throwIfAborted();
     for (const [side, { run }] of trials) this.identities[side] = run?.observed?.build ?? null;
-    const { old, new: mine } = this.identities;
+    const { old } = this.identities;
     if (old) {
       // The digest includes the version of nomos-run, because another version may name the same bug differently.
       this.#digest = digestOf([BUILD, old.sha256 ?? "", old.version, this.builds.old.embeddedPatch ?? {}]);
       this.shown.old = this.#memory.recall(this.#digest);
     }
-    const isSame = old?.sha256 !== undefined && old.sha256 === mine?.sha256;
-    if (isSame) session.note("both builds are identical, so they aren't tested together in one network");
+    if (this.isSameFile) session.note("both builds are identical, so they aren't tested together in one network");
     else if (shard.index === 1) this.together = new Together(this.#scenarios);
     for (const [side, trial] of trials) if (trial.verdict !== "interrupted") this.#take(this.#calm, side, trial);
+  }
+
+  get isSameFile(): boolean {
+    const { old, new: mine } = this.identities;
+    return old?.sha256 !== undefined && old.sha256 === mine?.sha256;
   }
 
   afterSaved(runs: readonly SavedRun[], findings: Findings): void {

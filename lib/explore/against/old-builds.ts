@@ -1,12 +1,8 @@
 /** Caches the results of old builds. The base of pull requests seldom changes, so this saves most of their runs. */
 
-import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
-import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
-import { attempt, jsonOrNull } from "../../host/files/attempt.ts";
-import { writeError } from "../../host/files/disk-errors.ts";
-import { replaceable } from "../../host/files/own-files.ts";
+import { StoredFile } from "../stored-file.ts";
 import { nameOf, type RunSummary, Shown } from "./observations.ts";
 
 export const OLD_BUILDS_FILE = "old-builds.json";
@@ -19,21 +15,25 @@ const schema = v.object({
 });
 
 export class OldBuilds {
-  readonly #folder: string;
-  readonly #path: string;
+  readonly #file: StoredFile<v.InferOutput<typeof schema>>;
 
   /**
    * Opens the cache in a folder.
-   * @throws CodedError NR-HOST-WRITE if an unrelated file has the cache's name
+   * @throws CodedError NR-HOST-WRITE if the file is damaged, or belongs to another tool
    */
   constructor(folder: string) {
-    this.#folder = folder;
-    this.#path = replaceable(join(folder, OLD_BUILDS_FILE), (text) => v.is(schema, jsonOrNull(text)));
+    this.#file = new StoredFile(join(folder, OLD_BUILDS_FILE), {
+      schema,
+      empty: () => ({ "nomos-run": "old builds 1" as const, builds: {} }),
+      loss: "the results of old builds are unknown",
+      isCompact: true,
+    });
+    this.#file.read();
   }
 
   recall(digest: string): Shown {
     const shown = new Shown();
-    for (const [name, values] of Object.entries(this.#read()[digest] ?? {}))
+    for (const [name, values] of Object.entries(this.#file.read().builds[digest] ?? {}))
       for (const value of values) shown.add(name, value);
     return shown;
   }
@@ -47,20 +47,10 @@ export class OldBuilds {
     );
     if (lasting.every((observation) => shown.has(observation))) return;
     for (const observation of lasting) shown.add(nameOf(observation), observation.value);
-    const others = Object.entries(this.#read()).filter(([other]) => other !== digest);
     const own = Object.fromEntries([...shown.values].map(([name, values]) => [name, [...values]]));
-    const builds = Object.fromEntries([...others.slice(1 - MOST_BUILDS), [digest, own]]);
-    try {
-      mkdirSync(this.#folder, { recursive: true });
-    } catch (thrown) {
-      throw writeError(this.#folder, thrown, "file");
-    }
-    writeFileAtomicallySync(this.#path, `${JSON.stringify({ "nomos-run": "old builds 1", builds })}\n`);
-  }
-
-  /** Reads the file each time, because shards may share it. */
-  #read(): v.InferOutput<typeof schema>["builds"] {
-    const stored = v.safeParse(schema, jsonOrNull(attempt(() => readFileSync(this.#path, "utf8")) ?? ""));
-    return stored.success ? stored.output.builds : {};
+    this.#file.change((stored) => {
+      const others = Object.entries(stored.builds).filter(([other]) => other !== digest);
+      stored.builds = Object.fromEntries([...others.slice(1 - MOST_BUILDS), [digest, own]]);
+    });
   }
 }

@@ -44,6 +44,8 @@ export const OutcomeSchema = v.object({
   /** The old build as the user named it, and the versions and checksums of both. */
   against: v.string(),
   builds: v.object({ old: v.string(), new: v.string() }),
+  /** Set if both builds have one checksum. A build that failed unnoticed can cause that. */
+  isSameFile: v.optional(v.boolean()),
   accept: v.array(v.string()),
   /** All entries except those for figures, which are computed from `pairs`. */
   entries: v.array(EntrySchema),
@@ -106,6 +108,7 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
   return {
     against,
     builds: { old: label("old"), new: label("new") },
+    isSameFile: comparison.isSameFile,
     accept: [...accept],
     entries: distinct(entries),
     pairs: [...pairs],
@@ -140,7 +143,8 @@ function stateOf({
   if (observation.lead && side !== "old") return "open lead";
   if (isConfirmed) return side === "old" && isFault(observation) ? "fixed" : "differs";
   const isLikely = observation.failure || (counts.hits > 0 && counts.hits === counts.repeats);
-  return counts.controls > 0 && isLikely ? "unconfirmed" : null;
+  // A slot or a height can be equal in two runs by chance, so a value must be steady on the old build too.
+  return counts.controls > (observation.topic === "value" ? 1 : 0) && isLikely ? "unconfirmed" : null;
 }
 
 function findingOf({ observation }: Hypothesis, { failures }: ExploreResult) {
@@ -250,6 +254,7 @@ export function joinOutcomes([first, ...others]: readonly [Outcome, ...Outcome[]
   const sum = (count: (one: Outcome) => number) => all.reduce((total, one) => total + count(one), 0);
   return {
     ...first,
+    accept: first.accept.filter((name) => others.every(({ accept }) => accept.includes(name))),
     entries: distinct(all.flatMap(({ entries }) => entries)),
     pairs: all.flatMap(({ pairs }) => pairs),
     together: all.flatMap(({ together }) => together),
@@ -290,5 +295,6 @@ export function comparedVerdict(outcome: Outcome, named = ({ name }: Entry) => n
   if (trouble) return ending(trouble.verdict, `nothing new so far, but ${trouble.why}`, "undecided");
   if (entries.undecided.length > 0) return ending("inconclusive", `nothing new so far, but ${list("undecided")}`);
   const [doubt] = outcome.doubts;
-  return doubt ? ending("inconclusive", `nothing new so far, but ${doubt}`) : ending("passed", "nothing new");
+  if (doubt) return ending("inconclusive", `nothing new so far, but ${doubt}`);
+  return ending("passed", `nothing new${outcome.isSameFile ? ", and both builds are the same file" : ""}`);
 }

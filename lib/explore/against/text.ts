@@ -8,6 +8,7 @@ import { code, prose } from "../../search/markdown.ts";
 import { type ExploreResult, type Row, rowsText } from "../results.ts";
 import { changedCodeText } from "./changed-code.ts";
 import { compareFigures } from "./figures.ts";
+import { isAccepted } from "./observations.ts";
 import { comparedVerdict, type Entry, entriesOf, type Outcome, type State } from "./outcome.ts";
 
 type Searched = Pick<ExploreResult, "trials" | "themes">;
@@ -46,10 +47,22 @@ export function comparisonText(outcome: Outcome, screen: Screen): string {
     ["runs", `${runs.old} of the old build, ${runs.new} more of the new one, ${runs.mixed} of both together`],
     ["together", together.join(", ")],
     ["not compared", uncompared(outcome).join("; ")],
+    [
+      "unmatched",
+      unmatched(outcome)
+        .map((name) => `--accept ${name}`)
+        .join("; "),
+    ],
     ...changedRows(outcome),
     ...IN_ORDER.toReversed().flatMap(rowsOf),
   ];
   return `Compared with ${printable(against)}\n${rowsText(rows, screen)}`;
+}
+
+/** Returns the accepted names that no entry has. They are misspelt, or no longer needed. */
+function unmatched(outcome: Outcome): string[] {
+  const entries = Object.values(entriesOf(outcome)).flat();
+  return outcome.accept.filter((one) => !entries.some(({ name }) => isAccepted(name, [one])));
 }
 
 function changedRows({ changed }: Outcome): Row[] {
@@ -97,6 +110,7 @@ export function comparisonPage(outcome: Outcome, { trials, themes }: Searched): 
     ({ name, before, after, pairs: count, outcome: result }) =>
       `| ${name} | ${before} | ${after} | ${count} | ${result} |`,
   );
+  const unused = unmatched(outcome);
   const never = neverReached(Object.entries(themes));
   const missing = [...(never.length > 0 ? [`the themes ${never.join(", ")}`] : []), ...uncompared(outcome)];
   return [
@@ -105,6 +119,7 @@ export function comparisonPage(outcome: Outcome, { trials, themes }: Searched): 
       `The new build had ${counted(trials, "trial")} and ${counted(runs.new, "other run")}, the old one ${counted(runs.old, "run")}, ` +
       `and both together ${runs.mixed}.${together.length > 0 ? ` These tests of both builds passed: ${together.join(", ")}.` : ""}`,
     ...sections,
+    ...(unused.length > 0 ? [`These accepted names match nothing: ${unused.map(code).join(", ")}.`] : []),
     ...(table.length > 0
       ? [
           "### Figures",

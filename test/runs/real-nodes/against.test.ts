@@ -54,6 +54,17 @@ describe("explore --against", { concurrency: 2 }, () => {
     assert.equal(readFileSync(env.GITHUB_STEP_SUMMARY, "utf8"), page);
   });
 
+  it("passes in summary too if a shard kept the failed run of a bug that both builds have", async (t) => {
+    const { cwd, explore } = project(t);
+    const failed = JSON.stringify({ outcome: "failed", summary: "no", figures: {}, limits: {}, findings: [] });
+    const calls = `.withRunDuration("3s").withExpectation({ name: "never", judge: () => (${failed}) })`;
+    writeFileSync(join(cwd, "one.scenario.ts"), scenarioWith(calls));
+    const shard = await explore(["--against", "./old", "--shard", "1/1", "--jobs", "2"]);
+    const joined = await nomosRun(t, ["summary"], { cwd });
+    assert.deepEqual([shard.code, joined.code], [0, 0], shard.stdout + shard.stderr + joined.stdout);
+    assert.match(joined.stdout, /PASSED +nothing new, and both builds are the same file; 1 in both/);
+  });
+
   it("ends with a coded error before any trial if it can't compare the builds", async (t) => {
     const { cwd, explore } = project(t);
     const old = readFileSync(join(cwd, "old"), "utf8");

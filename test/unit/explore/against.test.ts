@@ -354,6 +354,13 @@ test("a shard that only presumes a fault to be old doesn't overrule another shar
   assert.equal(comparedVerdict(joinOutcomes([presumed, proven])).why, "1 new: known fault a");
 });
 
+test("a change is accepted only if all shards accept it, and the page lists a name that accepts nothing", () => {
+  const strict = outcomeWith([{ state: "new", name: "rollback" }], { accept: ["rolback"] });
+  const joined = joinOutcomes([outcomeWith([], { accept: ["rollback", "rolback"] }), strict]);
+  assert.equal(comparedVerdict(joined).verdict, "failed");
+  assert.match(comparisonPage(joined, { trials: 1, themes: {} }).join("\n"), /match nothing: `rolback`/);
+});
+
 test("the page for a pull request hides private findings, escapes text from nodes, and lists what wasn't covered", () => {
   const outcome = outcomeWith([
     { state: "new", name: "finding secret", what: "secret", path: "secret.md", isPrivate: true },
