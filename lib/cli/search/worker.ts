@@ -148,9 +148,9 @@ async function runJob(
   const counts = setCountsAside(started.folder, out);
   const judged = report.expectations.filter((one) => !leavesTrialDecided(one, customs));
   const isTrial = job.type === "draw" || (job.type === "document" && job.asTrial !== undefined);
-  const isJudged = isTrial && report.verdict === "inconclusive" && judged.length > 0;
+  const asTrial = report.verdict === "inconclusive" && judged.length > 0 && verdictOf(judged, events);
   const unstarted = judgesStart ? startFailure(report, events) : null;
-  const whole = isJudged ? verdictOf(judged, events) : { ...report, verdict: unstarted ? "failed" : report.verdict };
+  const whole = (isTrial && asTrial) || { ...report, verdict: unstarted ? "failed" : report.verdict };
   // A pass says nothing about a failure that the run didn't look for.
   const unjudged = report.expectations.find((one) => one.notJudged && one.expectation === bisect?.expectation);
   const { verdict, why } =
@@ -161,7 +161,8 @@ async function runJob(
     { folder: started.folder, plan, events, report, unstarted },
     must(withCustomNodeKind(parts.registry, customs).nodeKinds.get(plan.nodeKind), "the node kind"),
   );
-  const leads = leadsIn(report.expectations, doubtsOf({ verdict, why }, judged, events), { plan, events });
+  // A repeat must have the leads that its trial would have, or a comparison would blame the difference on a build.
+  const leads = leadsIn(report.expectations, doubtsOf(asTrial || { verdict, why }, judged, events), { plan, events });
   const isEvidence = verdict === "failed" || (isTrial && leads.length > 0);
   const faults = fixedSchedule(plan, events);
   const run = {
