@@ -34,13 +34,16 @@ export interface ExploreOptions extends Means, GuideOptions {
 /** Work that alternates with the trials, such as a comparison with an old build. It also investigates their leads. */
 export interface Companion {
   afterSaved(runs: readonly SavedRun[], findings: Findings): void;
-  afterTrial(trial: Trial, number: number, seconds: number): void;
+  /** @param isOpening true while some theme waits for its first trial */
+  afterTrial(trial: Trial, number: number, seconds: number, isOpening?: boolean): void;
   /** Makes a run that is due before the next trial; undefined if none is. It ends the turn when the run starts. */
   runDue(turn: Disposable, signal: AbortSignal): Promise<void> | undefined;
   /** Gives work to a worker that makes no more trials. The trials that are still in progress can add to that work. */
   settle(trials: ReadonlySet<Promise<void>>): Promise<void>;
   /** True if no further trial should begin. */
   readonly endsTrials: boolean;
+  /** Aborts when the trials in progress are no longer needed either. */
+  readonly enough: AbortSignal;
   /** Returns true for a bug that isn't worth shrinking. */
   isOld(bug: string): boolean;
 }
@@ -78,7 +81,9 @@ export class Exploration {
     const onRun = (trial: Trial, number: number) => this.#takeRepeat(trial, number);
     this.followUps = new FollowUps(options, { leads: this.leads, findings: this.findings, onRun });
     this.guide = new Guide(options);
-    this.#signal = AbortSignal.any([options.session.within(options.budgetMs), this.#enough.signal]);
+    const { session, budgetMs, companion } = options;
+    const ends = [session.within(budgetMs), this.#enough.signal];
+    this.#signal = AbortSignal.any(companion ? [...ends, companion.enough] : ends);
   }
 
   get trials(): number {
@@ -142,7 +147,7 @@ export class Exploration {
       const trial = chain && isSaved ? chain.lasting(ran) : ran;
       this.#take(trial, number);
       leads.add(trial, { trial: number, seconds: session.seconds - begunAt });
-      companion?.afterTrial(trial, number, session.seconds - begunAt);
+      companion?.afterTrial(trial, number, session.seconds - begunAt, guide.mixes?.isOpening);
     };
     const underWay = new Set<Promise<void>>();
     const endTrials = () => {

@@ -29,22 +29,12 @@ import {
   Shown,
 } from "./observations.ts";
 import { OldBuilds } from "./old-builds.ts";
+import { Allowance, byUrgency, RANK, rankOf, type Task } from "./priorities.ts";
 import { type Builds, Scenarios } from "./scenarios.ts";
 import { Together, WAYS } from "./together.ts";
 
 type Options = Omit<ExploreOptions, "companion">;
 
-/** A run that the comparison needs. Lower ranks run first. */
-interface Task {
-  readonly experiment: Experiment;
-  readonly side: Side;
-  readonly rank: number;
-}
-
-/** The priorities of runs. The verdict depends on the first three. The others run only when there is time left. */
-const RANK = { promising: 0, together: 1, stubborn: 2, difference: 3, extra: 4, spare: 5 } as const;
-/** Each trial earns this many runs of lower priority than `together`, or one `spare` run. */
-const EARNED_RUNS = 2;
 const WANTED_PAIRS = 8;
 /** A larger sample would mostly have trials that the old build never runs, which prove nothing. */
 const MOST_SAMPLED = 11;
@@ -66,10 +56,13 @@ export class Comparison implements Companion {
   readonly runs: Record<Side, number> = { new: 0, old: 0, mixed: 0 };
   /** The test of both builds in one network. Null if another shard runs it, or if the builds are identical. */
   together: Together | null = null;
+  readonly #enough = new AbortController();
+  readonly enough = this.#enough.signal;
   readonly #options: Options;
   readonly #accept: readonly string[];
   readonly #scenarios: Scenarios;
   readonly #calm: Experiment;
+  readonly #allowance: Allowance;
   readonly #memory: OldBuilds;
   readonly #hypotheses = new Map<string, Hypothesis>();
   readonly #underWay = new Set<Promise<unknown>>();
@@ -78,7 +71,6 @@ export class Comparison implements Companion {
   #extras: Task[] = [];
   #trials = 0;
   #trialSeconds = 0;
-  #earnedRuns = 0;
   #digest: string | undefined;
   #findings: Findings | undefined;
 
@@ -95,6 +87,7 @@ export class Comparison implements Companion {
     this.#accept = accept;
     this.#scenarios = new Scenarios(space.base, builds, setting.planner);
     this.#calm = this.#scenarios.alone(this.#scenarios.calm, CALM_TRIAL);
+    this.#allowance = new Allowance(options.jobs, this.#calm);
     this.#memory = new OldBuilds(saved);
   }
 
@@ -157,15 +150,16 @@ export class Comparison implements Companion {
       const summary = this.#record(experiment, "new", trial);
       // If the saved file no longer shows its bug, run it on the old build to confirm that the new build fixed it.
       if (bugs.some((bug) => !summary.shown.has(findingNamed(bug))))
-        this.#extras.push({ experiment, side: "old", rank: RANK.difference });
+        this.#extras.push({ experiment, side: "old", rank: RANK.fix });
     }
   }
 
-  afterTrial(trial: Trial, number: number, seconds: number): void {
-    this.#earnedRuns = Math.min(this.#earnedRuns + EARNED_RUNS, EARNED_RUNS * this.#options.jobs);
+  afterTrial(trial: Trial, number: number, seconds: number, isOpening = false): void {
+    this.#allowance.earn(isOpening);
     if (!trial.run) return;
     this.#trialSeconds += seconds;
     const experiment = this.#scenarios.alone(trial.run.document, number);
+    experiment.seconds = seconds;
     const summary = this.#record(experiment, "new", trial);
     const mixed = ++this.#trials % MIXED_EVERY === 0 && this.#mixedFormOf(trial.run);
     if (mixed) this.#extras.push({ experiment: mixed, side: "mixed", rank: RANK.difference });
@@ -175,12 +169,9 @@ export class Comparison implements Companion {
   }
 
   runDue(turn: Disposable, signal: AbortSignal): Promise<void> | undefined {
-    const task = signal.aborted || this.#hasFound ? undefined : this.#next();
-    if (!task) return undefined;
-    const cost = task.rank <= RANK.together ? 0 : task.rank === RANK.spare ? EARNED_RUNS : 1;
-    if (cost > this.#earnedRuns) return undefined;
-    this.#earnedRuns -= cost;
-    return this.#make(task, signal, turn);
+    if (signal.aborted || this.#hasFound) return undefined;
+    const task = this.#allowance.take(this.#tasks());
+    return task && this.#make(task, signal, turn);
   }
 
   /** True if a figure seems to have changed, but needs more pairs of runs. */
@@ -204,7 +195,7 @@ export class Comparison implements Companion {
     const isLate = 1_000 * session.seconds >= (1 - LAST_SHARE) * budgetMs;
     const neededSeconds = (RUNS_PER_TRIAL * this.#trialSeconds) / Math.max(1, this.#trials);
     const isTooLate = 1_000 * (session.seconds + neededSeconds) >= budgetMs;
-    return this.#hasFound || isTooLate || (isLate && this.#next(RANK.difference) !== undefined);
+    return this.#hasFound || isTooLate || (isLate && this.#tasks(RANK.difference).length > 0);
   }
 
   get #hasFound(): boolean {
@@ -228,14 +219,14 @@ export class Comparison implements Companion {
     const { session, budgetMs } = this.#options;
     const leftMs = budgetMs - 1_000 * session.seconds;
     if (leftMs <= 0) return;
-    const signal = session.within(leftMs);
+    const signal = AbortSignal.any([session.within(leftMs), this.enough]);
     const open = () => this.hypotheses.filter((one) => one.isDecisive && !one.isConfirmed).length;
     const status = () => `comparing the builds: ${counted(open(), "finding")} undecided`;
     for (;;) {
       using turn = await session.workers.turnToChoose();
       if (signal.aborted || this.#hasFound) return;
       if (trials.size === 0) session.status = status;
-      const task = this.#next(this.#lastRank);
+      const [task] = this.#tasks(this.#lastRank);
       if (task) {
         await this.#make(task, signal, turn);
         continue;
@@ -277,7 +268,7 @@ export class Comparison implements Companion {
     return [...this.#hypotheses.values()].filter((one) => isAlone(one) && !one.isNoise && !this.#followsBreak(one));
   }
 
-  #next(lastRank: number = RANK.spare): Task | undefined {
+  #tasks(lastRank: number = RANK.spare): Task[] {
     const testing = this.hypotheses.flatMap((hypothesis): Task[] => {
       const side = hypothesis.wanted;
       return side ? [{ experiment: hypothesis.experiment, side, rank: rankOf(hypothesis) }] : [];
@@ -291,11 +282,8 @@ export class Comparison implements Companion {
     this.#extras = this.#extras.filter((task) => task.experiment.begun(task.side) === 0 && isUseful(task));
     const mostRank = this.#suspectsFigure ? RANK.difference : RANK.extra;
     const extras = this.#extras.map((task) => ({ ...task, rank: Math.min(task.rank, mostRank) }));
-    // Lower the priority of a rarely repeating observation with each run, so that it doesn't starve the others.
-    const order = ({ rank, experiment, side }: Task) =>
-      rank + (rank === RANK.stubborn ? experiment.begun(side) / 2 : 0);
-    const tasks = [...testing, ...mixing, ...extras].filter(({ rank }) => rank <= lastRank);
-    return tasks.sort((a, b) => order(a) - order(b))[0];
+    const leftSeconds = this.#options.budgetMs / 1_000 - this.#options.session.seconds;
+    return byUrgency([...testing, ...mixing, ...extras], leftSeconds).filter(({ rank }) => rank <= lastRank);
   }
 
   async #make({ experiment, side }: Task, signal: AbortSignal, turn: Disposable): Promise<void> {
@@ -332,13 +320,22 @@ export class Comparison implements Companion {
     const { number } = experiment;
     const found = mainFailures(trial.failures).map(({ trace, expectation }) => trace?.bug ?? expectation);
     const who = side === "mixed" ? "both builds together" : `the ${side} build`;
-    const what = number === undefined ? "" : number === CALM_TRIAL ? " in a calm network" : ` in trial ${number}`;
+    const way = this.together?.wayOf(experiment);
+    const what =
+      number === undefined
+        ? way
+          ? ` (${way})`
+          : ""
+        : number === CALM_TRIAL
+          ? " in a calm network"
+          : ` in trial ${number}`;
     const detail = trial.verdict === "passed" ? "" : `, ${found.join("; ") || trial.why}`;
     this.runs[side]++;
     this.#options.session.log(`${who}${what}: ${trial.verdict}${detail}`);
     // A repeat can show a bug that its trial didn't.
     if (side === "new" && number !== undefined && this.#findings?.isNew(trial)) this.#findings.add(trial, number);
     this.#record(experiment, side, trial);
+    if (this.#hasFound) this.#enough.abort();
   }
 
   #record(experiment: Experiment, side: Side, trial: Trial): RunSummary {
@@ -386,13 +383,4 @@ function figuresOf(summary: RunSummary | undefined): Pair["old"] | undefined {
 function isFruitless(hypothesis: Hypothesis): boolean {
   const { repeats, hits } = hypothesis.counts;
   return hits === 0 && (repeats >= 2 || hypothesis.isBlind);
-}
-
-function rankOf(hypothesis: Hypothesis): number {
-  const { isDecisive, isPromising, side, observation } = hypothesis;
-  if (isDecisive) return isPromising ? RANK.promising : RANK.stubborn;
-  // Healthy nodes show usual errors and other leads now and then, so one sighting seldom means a difference.
-  const isTelling = side === "old" ? observation.failure !== undefined : observation.lead?.kind === "error";
-  const isLikely = observation.value !== "" || hypothesis.counts.hits > 0 || isTelling;
-  return isPromising && isLikely ? RANK.difference : RANK.spare;
 }

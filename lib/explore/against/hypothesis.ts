@@ -12,6 +12,8 @@ export type Side = "new" | "old" | "mixed";
 export class Experiment {
   readonly summaries: Readonly<Record<Side, RunSummary[]>> = { new: [], old: [], mixed: [] };
   readonly running: Record<Side, number> = { new: 0, old: 0, mixed: 0 };
+  /** The length of its trial; 0 if it comes from no trial. */
+  seconds = 0;
   readonly jobFor: (side: Side) => Job;
   /** The number of the trial that generated the scenario. Absent if a finding can't be saved from its runs. */
   readonly number: number | undefined;
@@ -159,7 +161,8 @@ export class Hypothesis {
   /** True if repeats will probably show it. A crash or a broken rule depends less on luck than a delay does. */
   get #willRepeat(): boolean {
     const { failure } = this.observation;
-    return this.#isFrequent || (failure !== undefined && failure.trace?.role !== "symptom");
+    // In a mixed network, one repeat can prove an incompatibility, which makes further runs needless.
+    return this.#isFrequent || (this.side !== "mixed" && failure !== undefined && failure.trace?.role !== "symptom");
   }
 
   get #others(): readonly Experiment[] {

@@ -120,6 +120,7 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
       ? { verdict: "interrupted", why: "the search was interrupted" }
       : search.firstError && { verdict: "error", why: "not every run could be completed" },
     doubts: [
+      ...(comparison.enough.aborted ? ["--until-failure ended the search early"] : []),
       ...(search.trials === 0 && search.verdict !== "passed" ? ["no trial ended in time"] : []),
       ...(2 * decided < search.trials ? ["most trials couldn't be judged"] : []),
       ...(blinding.length > 0 ? [`the new build breaks assumptions of nomos-run: ${names(blinding)}`] : []),

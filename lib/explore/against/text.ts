@@ -117,7 +117,7 @@ export function comparisonPage(outcome: Outcome, { trials, themes }: Searched): 
     `## ${verdict.toUpperCase()}: ${prose(why)}`,
     `The new build ${code(builds.new)} was compared with ${code(against)}, which is ${code(builds.old)}. ` +
       `The new build had ${counted(trials, "trial")} and ${counted(runs.new, "other run")}, the old one ${counted(runs.old, "run")}, ` +
-      `and both together ${runs.mixed}.${together.length > 0 ? ` These tests of both builds passed: ${together.join(", ")}.` : ""}`,
+      `and both together ${runs.mixed}.${together.length > 0 ? ` The builds are compatible in these tests: ${together.join(", ")}.` : ""}`,
     ...sections,
     ...(unused.length > 0 ? [`These accepted names match nothing: ${unused.map(code).join(", ")}.`] : []),
     ...(table.length > 0

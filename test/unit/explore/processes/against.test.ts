@@ -25,9 +25,9 @@ const buggy = (kind: string, more = {}) => ({ misbehave: { kind }, ...more });
 const PANIC = "finding panic in metrics/src/lib.rs: the queue of metrics is closed";
 
 /** Returns a function that compares two configurations of the embedded node. Its searches share their findings. */
-async function comparing(t: TestContext) {
-  const parts = await openSearch(t, SMALL, true);
-  return async (mine: JsonObject, old: JsonObject, { trials = 1, settles = true } = {}) => {
+async function comparing(t: TestContext, plan = SMALL) {
+  const parts = await openSearch(t, plan, true);
+  return async (mine: JsonObject, old: JsonObject, { trials = 1, settles = true, untilFailure = false } = {}) => {
     const builds = {
       new: { name: "new", nodes: [], embeddedPatch: mine },
       old: { name: "old", nodes: [], embeddedPatch: old },
@@ -35,7 +35,7 @@ async function comparing(t: TestContext) {
     const options = {
       ...parts,
       space: { ...parts.space, base: { ...parts.space.base, programs: [builds.new] } },
-      ...{ seed: "1", trials, shard: { index: 1, count: 1 }, untilFailure: false, budgetMs: Infinity, shrinkMs: 0 },
+      ...{ seed: "1", trials, shard: { index: 1, count: 1 }, untilFailure, budgetMs: Infinity, shrinkMs: 0 },
       memory: new Memory(parts.saved, "small", ""),
     };
     const comparison = new Comparison(builds, options);
@@ -63,6 +63,16 @@ test("builds that behave alike have no new findings, and work together in one ne
   assert.equal(outcome.runs.mixed, 4, "two runs try the ways, and every third trial is mixed");
 });
 
+test("a mixed network in which one build wins no slot is undecided, and not a new lead", async (t) => {
+  const uneven = scenario("small")
+    .topologyWith((nodes) => nodes.networkFull().validators(3).stake(0, 1_000_000).stake(1, 1).stake(2, 1_000_000))
+    .withRunDuration("30s")
+    .exploreWith({ nodes: 3, faultCount: 0 })
+    .build();
+  const { names } = await (await comparing(t, uneven))(HARMLESS, HEALTHY);
+  assert.deepEqual(names, { undecided: ["mixed network"] });
+});
+
 test("a bug is undecided before it is repeated, new afterwards, and fixed if the builds are swapped", async (t) => {
   const compare = await comparing(t);
   const hurried = await compare(buggy("panic-in-task"), HEALTHY, { settles: false });
@@ -78,6 +88,14 @@ test("a bug is undecided before it is repeated, new afterwards, and fixed if the
 
   const swapped = await compare(HEALTHY, buggy("panic-in-task"));
   assert.deepEqual([swapped.verdict, swapped.names], ["passed", { fixed: [PANIC] }]);
+});
+
+test("--until-failure ends the runs in progress once a bug is new", async (t) => {
+  const { verdict, search } = await (await comparing(t))(buggy("panic-in-task"), HEALTHY, {
+    trials: 9,
+    untilFailure: true,
+  });
+  assert.deepEqual([verdict, search.options.companion?.enough.aborted], ["failed", true]);
 });
 
 test("a bug that both builds have doesn't fail the comparison, and isn't shrunk", async (t) => {
