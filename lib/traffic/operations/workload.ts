@@ -110,7 +110,9 @@ export class OperationsWorkload implements Workload {
       if (KINDS[due.kind].isBurst) burstFromMs = ms + BURST_BLOCKS * intervalMs;
       const wallet = random.pick(free);
       const { drawn, node } = turns?.place(due, nodes, [...busy.values()]) ?? { drawn: due, node: random.pick(nodes) };
-      const action = { ...drawn, ...timeOf(ms), node: node.planned.name, wallet: wallets.all.indexOf(wallet) };
+      // In a list, an action without a time waits for all earlier ones. So only the first may lack it.
+      const time = timeOf(n === 0 ? 0 : Math.max(1, ms));
+      const action = { ...drawn, ...time, node: node.planned.name, wallet: wallets.all.indexOf(wallet) };
       busy.set(wallet, action);
       tasks.add(this.#perform(ctx, wallets, action, { n, wallet, node }).finally(() => busy.delete(wallet)));
     }

@@ -126,3 +126,14 @@ test("shrinking reduces random operations to the one action that the violation n
     "Send two nodes different transactions that spend the same note",
   ]);
 });
+
+test("operations that began together at the start keep a time, so that a repeat doesn't send them one by one", async () => {
+  const written = twoNodes()
+    .operationsWith((ops) => ops.kinds(["payment"]).rate(2).uneven())
+    .withRunDuration("6s")
+    .build();
+  const run = await simulate(written, { seed });
+  const [first, second] = run.events.filter((event) => event.type === "operation.started");
+  assert.equal(first?.t, second?.t);
+  assert.equal(actionsOf(recorded(written, run)).filter(({ action }) => action.atMs === undefined).length, 1);
+});
