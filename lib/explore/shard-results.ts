@@ -1,6 +1,6 @@
 /** Stores the result of each shard of a search, so that `summary` can judge the whole search. */
 
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import * as v from "valibot";
 import type { Shard } from "../batch/shard.ts";
 import { absentShards, smallCount } from "../batch/shard-record.ts";
@@ -11,7 +11,7 @@ import type { Hide } from "../core/secrets.ts";
 import { counted, names } from "../evidence/text.ts";
 import { writeFileAtomicallySync } from "../host/files/atomic-files.ts";
 import { jsonOrNull } from "../host/files/attempt.ts";
-import { type Proof, removeOwnFile, replaceable } from "../host/files/own-files.ts";
+import { isOwnFile, type Proof, removeOwnFile, replaceable } from "../host/files/own-files.ts";
 import { VERDICTS_WORST_FIRST, type Verdict, worstVerdict } from "../model/verdict.ts";
 import { linesRows } from "../report/lines-rows.ts";
 import { printable } from "../report/printable.ts";
@@ -79,9 +79,15 @@ function pathOf(out: string, name: string, shard: Shard): string {
   return join(out, `search-${name}-${shard.index}-of-${shard.count}.json`);
 }
 
-/** Removes an earlier result, so that it isn't mistaken for the result of this search if that is killed. */
-export function forgetShardResult(out: string, name: string, shard: Shard): void {
-  removeOwnFile(pathOf(out, name, shard), isRecord);
+/**
+ * Removes an earlier result, so that it isn't mistaken for the result of this search if that is killed. Returns the
+ * names of the runs that it had weighed, because they stay in the folder.
+ */
+export function forgetShardResult(out: string, name: string, shard: Shard): readonly string[] {
+  const path = pathOf(out, name, shard);
+  const weighed = isOwnFile(path, isRecord) ? weighedRuns(path) : [];
+  removeOwnFile(path, isRecord);
+  return weighed.map((folder) => basename(folder));
 }
 
 /**

@@ -154,7 +154,7 @@ export const exploreCommand: CommandDetail = {
     const memory = loaded
       ? memoryIfPossible(saved, plan.name, world)
       : new Memory(saved, subject, await buildMark(resolved, parts));
-    forgetShardResult(out, plan.name, shard);
+    const earlierRuns = forgetShardResult(out, plan.name, shard);
     const look = canLook ? await import("../node-doctor/first-look.ts") : null;
     const differences = (await look?.differencesOf({ plan, nodeBinary: given.nodeBinary }, world)) ?? {};
 
@@ -215,7 +215,7 @@ export const exploreCommand: CommandDetail = {
         out,
         {
           ...result,
-          keptRuns: session.workers.keptRuns,
+          keptRuns: [...earlierRuns, ...session.workers.keptRuns],
           of: digestOf([
             loaded?.digest ?? "",
             String(trials),

@@ -18,11 +18,13 @@ import type { Findings } from "../findings.ts";
 import { type SavedRun, savedRun } from "../saved-scenarios.ts";
 import { asError } from "../shrinking.ts";
 import { compareFigures, type Pair } from "./figures.ts";
+import { Hypotheses } from "./hypotheses.ts";
 import { Experiment, Hypothesis, type Side } from "./hypothesis.ts";
 import {
   findingNamed,
   hasManyCauses,
   isAccepted,
+  isFault,
   nameOf,
   type Observation,
   RunSummary,
@@ -54,6 +56,10 @@ export class Comparison implements Companion {
   readonly identities: Partial<Record<Side, Observed["build"]>> = {};
   readonly pairs: Pair[] = [];
   readonly runs: Record<Side, number> = { new: 0, old: 0, mixed: 0 };
+  /** Whether each run ended without an error. It leaves out the runs of `together`, which judges its own errors. */
+  readonly completed: Record<Side, boolean[]> = { new: [], old: [], mixed: [] };
+  /** The names of the faults with a single cause that the old build has shown. They excuse other shards too. */
+  readonly oldFaults = new Set<string>();
   /** The test of both builds in one network. Null if another shard runs it, or if the builds are identical. */
   together: Together | null = null;
   readonly #enough = new AbortController();
@@ -64,7 +70,10 @@ export class Comparison implements Companion {
   readonly #calm: Experiment;
   readonly #allowance: Allowance;
   readonly #memory: OldBuilds;
-  readonly #hypotheses = new Map<string, Hypothesis>();
+  readonly #hypotheses = new Hypotheses(
+    this.shown,
+    ({ side, experiment, first }) => side === "mixed" && this.together?.speaksFor(experiment, first) === true,
+  );
   readonly #underWay = new Set<Promise<unknown>>();
   /** The first trials that ran to their end. The old build runs them too, even if they have passed. */
   readonly #sample: Experiment[] = [];
@@ -126,7 +135,7 @@ export class Comparison implements Companion {
       this.shown.old = this.#memory.recall(this.#digest);
     }
     if (this.isSameFile) session.note("both builds are identical, so they aren't tested together in one network");
-    else if (shard.index === 1) this.together = new Together(this.#scenarios);
+    else if (shard.index === 1) this.together = new Together(this.#scenarios, this.shown.old);
     for (const [side, trial] of trials) if (trial.verdict !== "interrupted") this.#take(this.#calm, side, trial);
   }
 
@@ -150,7 +159,7 @@ export class Comparison implements Companion {
       const summary = this.#record(experiment, "new", trial);
       // If the saved file no longer shows its bug, run it on the old build to confirm that the new build fixed it.
       if (bugs.some((bug) => !summary.shown.has(findingNamed(bug))))
-        this.#extras.push({ experiment, side: "old", rank: RANK.fix });
+        this.#extras.push({ experiment, side: "old", rank: RANK.saved });
     }
   }
 
@@ -200,7 +209,8 @@ export class Comparison implements Companion {
 
   get #hasFound(): boolean {
     if (!this.#options.untilFailure) return false;
-    const { hypotheses } = this;
+    const { hypotheses, together } = this;
+    if (WAYS.some((way) => together?.standingOf(way).is === "broken" && !isAccepted(way, this.#accept))) return true;
     const accepted = hypotheses.filter(({ observation }) => isAccepted(nameOf(observation), this.#accept));
     // Ignore the other failures of a run with an accepted failure, because they may be its symptoms.
     const follows = ({ observation, first }: Hypothesis) =>
@@ -209,9 +219,7 @@ export class Comparison implements Companion {
   }
 
   isOld(bug: string): boolean {
-    const observation = findingNamed(bug);
-    const hypothesis = this.#hypotheses.get(keyOf("new", observation));
-    return hypothesis ? this.#isShared(hypothesis) : this.shown.old.has(observation);
+    return this.#hypotheses.isOld(findingNamed(bug));
   }
 
   /** Makes runs to decide which findings are new, until the budget ends. */
@@ -243,29 +251,16 @@ export class Comparison implements Companion {
     return mustShare ? RANK.stubborn : RANK.extra;
   }
 
-  /** The refuted hypotheses: both builds have shown their observations. */
   get shared(): readonly Hypothesis[] {
-    return [...this.#hypotheses.values()].filter((one) => one.side === "new" && this.#isShared(one));
+    return this.#hypotheses.shared;
   }
 
-  #isShared({ observation, control, experiment }: Hypothesis): boolean {
-    if (experiment.summaries[control].some(({ shown }) => shown.has(observation))) return true;
-    return this.shown[control].has(observation) && !(control === "old" && hasManyCauses(observation));
-  }
-
-  /** Returns true if an observation results from an incompatibility between the builds, which is reported only once. */
-  #followsBreak({ side, experiment, first }: Hypothesis): boolean {
-    return side === "mixed" && this.together?.speaksFor(experiment, first) === true;
-  }
-
-  /**
-   * The hypotheses about observations that only one side has shown. An observation from a mixed network is omitted if
-   * the new build alone shows it too.
-   */
   get hypotheses(): readonly Hypothesis[] {
-    const isAlone = (one: Hypothesis) =>
-      !this.#isShared(one) && (one.side !== "mixed" || !this.shown.new.has(one.observation));
-    return [...this.#hypotheses.values()].filter((one) => isAlone(one) && !one.isNoise && !this.#followsBreak(one));
+    return this.#hypotheses.open;
+  }
+
+  get #leftSeconds(): number {
+    return this.#options.budgetMs / 1_000 - this.#options.session.seconds;
   }
 
   #tasks(lastRank: number = RANK.spare): Task[] {
@@ -282,8 +277,7 @@ export class Comparison implements Companion {
     this.#extras = this.#extras.filter((task) => task.experiment.begun(task.side) === 0 && isUseful(task));
     const mostRank = this.#suspectsFigure ? RANK.difference : RANK.extra;
     const extras = this.#extras.map((task) => ({ ...task, rank: Math.min(task.rank, mostRank) }));
-    const leftSeconds = this.#options.budgetMs / 1_000 - this.#options.session.seconds;
-    return byUrgency([...testing, ...mixing, ...extras], leftSeconds).filter(({ rank }) => rank <= lastRank);
+    return byUrgency([...testing, ...mixing, ...extras], this.#leftSeconds).filter(({ rank }) => rank <= lastRank);
   }
 
   async #make({ experiment, side }: Task, signal: AbortSignal, turn: Disposable): Promise<void> {
@@ -321,16 +315,11 @@ export class Comparison implements Companion {
     const found = mainFailures(trial.failures).map(({ trace, expectation }) => trace?.bug ?? expectation);
     const who = side === "mixed" ? "both builds together" : `the ${side} build`;
     const way = this.together?.wayOf(experiment);
-    const what =
-      number === undefined
-        ? way
-          ? ` (${way})`
-          : ""
-        : number === CALM_TRIAL
-          ? " in a calm network"
-          : ` in trial ${number}`;
+    const place = number === CALM_TRIAL ? " in a calm network" : ` in trial ${number}`;
+    const what = way ? ` (${way})` : number === undefined ? "" : place;
     const detail = trial.verdict === "passed" ? "" : `, ${found.join("; ") || trial.why}`;
     this.runs[side]++;
+    if (!way) this.completed[side].push(trial.verdict !== "error");
     this.#options.session.log(`${who}${what}: ${trial.verdict}${detail}`);
     // A repeat can show a bug that its trial didn't.
     if (side === "new" && number !== undefined && this.#findings?.isNew(trial)) this.#findings.add(trial, number);
@@ -346,22 +335,17 @@ export class Comparison implements Companion {
     for (const observation of summary.observations) this.shown[side].add(nameOf(observation), observation.value);
     if (side === "old" && this.#digest) this.#memory.add(this.#digest, summary);
     for (const observation of summary.observations) {
+      if (side === "old" && isFault(observation) && !hasManyCauses(observation))
+        this.oldFaults.add(nameOf(observation));
       // Take values only from the new build: one hypothesis covers a change, and a mixed network answers with either
       // build.
       if (side !== "new" && observation.value !== "") continue;
       // Skip the control run of a mixed scenario, because the new build never runs it for comparison.
       if (side === "old" && experiment.summaries.mixed.length > 0) continue;
-      const key = keyOf(side, observation);
-      const earlier = this.#hypotheses.get(key);
-      const isBetter =
-        earlier && earlier.experiment !== experiment && (isFruitless(earlier) || this.#followsBreak(earlier));
       const mayBeOld = () => this.#isListed(observation) || this.shown.old.has(observation);
-      if (!earlier || isBetter)
-        this.#hypotheses.set(
-          key,
-          new Hypothesis(observation, side, experiment, summary, { mayBeOld, sample: this.#sample }),
-        );
+      this.#hypotheses.add(new Hypothesis(observation, side, experiment, summary, { mayBeOld, sample: this.#sample }));
     }
+    this.#hypotheses.review(this.#leftSeconds);
     return summary;
   }
 
@@ -371,16 +355,6 @@ export class Comparison implements Companion {
   }
 }
 
-function keyOf(side: Side, observation: Observation): string {
-  return JSON.stringify([side, nameOf(observation), observation.value]);
-}
-
 function figuresOf(summary: RunSummary | undefined): Pair["old"] | undefined {
   return summary?.wasJudged && !summary.hasEndedEarly ? summary.trial.run?.observed?.figures : undefined;
-}
-
-/** Returns true if no repeat of the scenario shows the observation, so that another scenario should be tried. */
-function isFruitless(hypothesis: Hypothesis): boolean {
-  const { repeats, hits } = hypothesis.counts;
-  return hits === 0 && (repeats >= 2 || hypothesis.isBlind);
 }

@@ -78,6 +78,8 @@ export class Hypothesis {
   readonly control: Side;
   readonly experiment: Experiment;
   readonly first: RunSummary;
+  /** The number of scenarios that have shown the observation on this side. */
+  sightings = 1;
   readonly #background: Background;
   #proof: Counts | undefined;
 

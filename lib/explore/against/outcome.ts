@@ -49,6 +49,8 @@ export const OutcomeSchema = v.object({
   accept: v.array(v.string()),
   /** All entries except those for figures, which are computed from `pairs`. */
   entries: v.array(EntrySchema),
+  /** The names of the faults with a single cause that the old build has shown. */
+  oldFaults: v.optional(v.array(v.string())),
   pairs: v.array(v.object({ old: figures, new: figures })),
   /** The ways in which both builds have worked together. */
   together: v.array(v.string()),
@@ -111,6 +113,7 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
     isSameFile: comparison.isSameFile,
     accept: [...accept],
     entries: distinct(entries),
+    oldFaults: [...comparison.oldFaults],
     pairs: [...pairs],
     together: standings.flatMap(({ name, standing }) => (standing?.is === "working" && !isDoubted(name) ? name : [])),
     runs,
@@ -123,6 +126,11 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
       ...(comparison.enough.aborted ? ["--until-failure ended the search early"] : []),
       ...(search.trials === 0 && search.verdict !== "passed" ? ["no trial ended in time"] : []),
       ...(2 * decided < search.trials ? ["most trials couldn't be judged"] : []),
+      ...Object.entries(comparison.completed)
+        .filter(([, all]) => 2 * all.filter(Boolean).length < all.length)
+        .map(
+          ([side]) => `most runs of ${side === "mixed" ? "both builds together" : `the ${side} build`} had an error`,
+        ),
       ...(blinding.length > 0 ? [`the new build breaks assumptions of nomos-run: ${names(blinding)}`] : []),
     ],
   };
@@ -174,7 +182,8 @@ function describe(
   const where = side === "new" ? "" : side === "old" ? " of the old build" : " with both builds";
   const blind = controls === 0 && experiment.summaries[control].at(-1)?.trial.why;
   const tries = provingTrials ? counted(controls, "other trial") : counted(repeats, "repeat");
-  const own = repeats === 0 ? "seen once" : `in ${hits} of ${tries}`;
+  const seen = hypothesis.sightings > 1 ? `seen in ${hypothesis.sightings} scenarios` : "seen once";
+  const own = repeats === 0 ? seen : `in ${hits} of ${tries}`;
   const other = blind
     ? `the ${control} build's run couldn't decide it: ${wholeWords(blind, REASON_CHARACTERS)}`
     : controls === 0
@@ -253,10 +262,16 @@ export function entriesOf({ entries, pairs, accept }: Outcome): Record<State, En
 export function joinOutcomes([first, ...others]: readonly [Outcome, ...Outcome[]]): Outcome {
   const all = [first, ...others];
   const sum = (count: (one: Outcome) => number) => all.reduce((total, one) => total + count(one), 0);
+  const oldFaults = all.flatMap((one) => one.oldFaults ?? []);
+  const excused = (entry: Entry): Entry =>
+    ["new", "undecided", "open lead"].includes(entry.state) && oldFaults.includes(entry.name)
+      ? { ...entry, state: "in both", evidence: undefined }
+      : entry;
   return {
     ...first,
+    oldFaults,
     accept: first.accept.filter((name) => others.every(({ accept }) => accept.includes(name))),
-    entries: distinct(all.flatMap(({ entries }) => entries)),
+    entries: distinct(all.flatMap(({ entries }) => entries.map(excused))),
     pairs: all.flatMap(({ pairs }) => pairs),
     together: all.flatMap(({ together }) => together),
     runs: { old: sum(({ runs }) => runs.old), new: sum(({ runs }) => runs.new), mixed: sum(({ runs }) => runs.mixed) },

@@ -13,7 +13,7 @@ export interface Task {
 export const RANK = {
   promising: 0,
   together: 1,
-  fix: 2,
+  saved: 2,
   stubborn: 3,
   lead: 4,
   difference: 5,
@@ -28,23 +28,26 @@ const EARNED_IN_OPENING = 0.5;
 const SHORTEST_REPEAT = 0.85;
 
 export function rankOf(hypothesis: Hypothesis): number {
-  const { isDecisive, isPromising, side, observation, experiment } = hypothesis;
+  const { isDecisive, isPromising, side, observation, sightings } = hypothesis;
   if (isDecisive) return isPromising ? RANK.promising : RANK.stubborn;
-  if (side === "old" && observation.failure && isPromising && experiment.jobFor(side).type === "file") return RANK.fix;
   // Healthy nodes show usual errors and other leads now and then, so one sighting seldom means a difference.
-  const isTelling = side === "old" ? observation.failure !== undefined : observation.lead?.kind === "error";
+  const isSuspectLead = observation.lead && (observation.lead.kind === "error" || sightings > 1);
+  const isTelling = side === "old" ? observation.failure !== undefined : isSuspectLead;
   const isLikely = observation.value !== "" || hypothesis.counts.hits > 0 || isTelling;
   if (!isPromising || !isLikely) return RANK.spare;
-  return observation.lead && side !== "old" ? RANK.lead : RANK.difference;
+  const mayBeFault = side === "old" ? observation.failure : observation.lead;
+  return mayBeFault ? RANK.lead : RANK.difference;
+}
+
+export function fitsIn({ seconds }: Experiment, leftSeconds: number): boolean {
+  return SHORTEST_REPEAT * seconds <= leftSeconds;
 }
 
 /** Returns the tasks that can end within the time left, the most urgent first. */
 export function byUrgency(tasks: readonly Task[], leftSeconds: number): Task[] {
   // Lower the priority of a rarely repeating observation with each run, so that it doesn't starve the others.
   const order = ({ rank, experiment, side }: Task) => rank + (rank === RANK.stubborn ? experiment.begun(side) / 2 : 0);
-  return tasks
-    .filter(({ experiment }) => SHORTEST_REPEAT * experiment.seconds <= leftSeconds)
-    .sort((a, b) => order(a) - order(b));
+  return tasks.filter(({ experiment }) => fitsIn(experiment, leftSeconds)).sort((a, b) => order(a) - order(b));
 }
 
 /** The runs that trials have earned for less urgent tasks. */

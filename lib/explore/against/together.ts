@@ -4,7 +4,7 @@ import { compatibility } from "../../expectations/compatibility.ts";
 import { isExpectationThat } from "../../model/traits.ts";
 import { failedToStart } from "../../search/start-failure.ts";
 import type { Experiment, Side } from "./hypothesis.ts";
-import type { Observation, RunSummary } from "./observations.ts";
+import { hasManyCauses, type Observation, type RunSummary, Shown } from "./observations.ts";
 import type { Scenarios } from "./scenarios.ts";
 
 export const WAYS = ["mixed network", "upgrade", "rollback", "mixed network across epochs"] as const;
@@ -56,10 +56,13 @@ function afterControls(experiment: Experiment, broken: RunSummary, evidence: str
 
 export class Together {
   readonly #experiments: Readonly<Record<Way, Experiment | null>>;
+  readonly #old: Shown;
   /** Set if the builds' configuration files already show that they can't share a chain. */
   #refusal: string | undefined;
 
-  constructor(scenarios: Pick<Scenarios, "mixed" | "acrossEpochs" | "upgradeOfAll">) {
+  /** @param old all that the old build has shown; it grows during the comparison */
+  constructor(scenarios: Pick<Scenarios, "mixed" | "acrossEpochs" | "upgradeOfAll">, old = new Shown()) {
+    this.#old = old;
     this.#experiments = {
       "mixed network": scenarios.mixed(),
       upgrade: scenarios.upgradeOfAll(false),
@@ -79,9 +82,7 @@ export class Together {
     const way = this.wayOf(experiment);
     if (!way || !breakIn(summary)) return false;
     const { is } = this.standingOf(way);
-    return (
-      is === "needless" || (is !== "working" && experiment.summaries.mixed.filter(breakIn).length >= BREAKING_RUNS)
-    );
+    return is === "needless" || (is !== "working" && this.#breaksOf(experiment).length >= BREAKING_RUNS);
   }
 
   /** True once the builds are known to stay on one chain, so that trials can mix them. */
@@ -110,6 +111,13 @@ export class Together {
     return isSuspect && upgrade.is === "open" ? upgrade : own;
   }
 
+  /** Returns the mixed runs that show an incompatibility. A run with a crash of the old build proves none. */
+  #breaksOf({ summaries }: Experiment): RunSummary[] {
+    const isOld = (one: Observation) =>
+      one.failure?.trace?.role === "crash" && !hasManyCauses(one) && this.#old.has(one);
+    return summaries.mixed.filter((summary) => breakIn(summary) && !summary.observations.some(isOld));
+  }
+
   #ownStanding(way: Way): Standing {
     const experiment = this.#experiments[way];
     if (!experiment) return { is: "open", why: "the plan for this test is invalid for these nodes", next: null };
@@ -117,7 +125,7 @@ export class Together {
     const works = (summary: RunSummary) =>
       summary.trial.run?.coverage.sometimes[compatibility.kind] === true && !breakIn(summary);
     if (summaries.some(works)) return { is: "working" };
-    const [first, ...more] = summaries.filter(breakIn);
+    const [first, ...more] = this.#breaksOf(experiment);
     const evidence = first && breakIn(first);
     if (evidence && more.length + 1 >= BREAKING_RUNS) return afterControls(experiment, first, evidence);
     const last = summaries.at(-1)?.trial.why ?? "the budget ended before it was tried";

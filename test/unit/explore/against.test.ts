@@ -6,7 +6,7 @@ import { type Random, randomStream } from "../../../lib/core/random.ts";
 import { factsOfAnswer } from "../../../lib/explore/against/answers.ts";
 import { compareFigures } from "../../../lib/explore/against/figures.ts";
 import { Experiment, Hypothesis, type Side } from "../../../lib/explore/against/hypothesis.ts";
-import { findingNamed, hasManyCauses, RunSummary } from "../../../lib/explore/against/observations.ts";
+import { findingNamed, hasManyCauses, RunSummary, Shown } from "../../../lib/explore/against/observations.ts";
 import { oldBuildNamed } from "../../../lib/explore/against/old-build.ts";
 import { OldBuilds } from "../../../lib/explore/against/old-builds.ts";
 import { comparedVerdict, type Entry, joinOutcomes, type Outcome } from "../../../lib/explore/against/outcome.ts";
@@ -408,4 +408,25 @@ test("builds that split only in a later epoch are incompatible, and an earlier s
   };
   assert.deepEqual(standings(false), ["mixed network across epochs"]);
   assert.deepEqual(standings(true), ["mixed network"]);
+});
+
+test("a crash that the old build has shown in another scenario proves no incompatibility", () => {
+  const { trial } = runWith(["exit"], { isCut: true }, "compatibility");
+  const failures = trial.failures.map((one) => ({ ...one, trace: { bug: "exit", role: "crash" as const } }));
+  const experiment = new Experiment(() => assert.fail("no job is needed"));
+  for (let runs = 0; runs < 2; runs++) experiment.summaries.mixed.push(new RunSummary({ ...trial, failures }, false));
+  experiment.summaries.old.push(runWith([]));
+  const old = new Shown();
+  const together = new Together({ mixed: () => experiment, acrossEpochs: () => null, upgradeOfAll: () => null }, old);
+  assert.equal(together.standingOf("mixed network").is, "broken");
+  old.add("finding exit", "");
+  assert.equal(together.standingOf("mixed network").is, "open");
+});
+
+test("a bug isn't new if another shard saw it only on the old build", () => {
+  const shards = [
+    outcomeWith([{ state: "new", name: "finding a" }]),
+    outcomeWith([], { oldFaults: ["finding a"] }),
+  ] as const;
+  assert.equal(comparedVerdict(joinOutcomes(shards)).why, "nothing new; 1 in both");
 });

@@ -21,7 +21,7 @@ test("mere differences get fewer runs than the trials while some theme is untrie
 test("urgent runs and calm ones start before any trial has ended", () => {
   const calm = taskOf(RANK.difference);
   const allowance = new Allowance(8, calm.experiment);
-  for (const free of [taskOf(RANK.promising), taskOf(RANK.together), taskOf(RANK.fix), calm])
+  for (const free of [taskOf(RANK.promising), taskOf(RANK.together), taskOf(RANK.saved), calm])
     assert.equal(allowance.take([taskOf(RANK.lead), free]), free);
 });
 

@@ -5,6 +5,7 @@ import { type TestContext, test } from "node:test";
 import { Comparison } from "../../../../lib/explore/against/comparison.ts";
 import { RunSummary } from "../../../../lib/explore/against/observations.ts";
 import { comparedVerdict, entriesOf, type Outcome, outcomeOf } from "../../../../lib/explore/against/outcome.ts";
+import { RANK, rankOf } from "../../../../lib/explore/against/priorities.ts";
 import { Exploration } from "../../../../lib/explore/exploring.ts";
 import { Memory } from "../../../../lib/explore/memory.ts";
 import { exploreResult } from "../../../../lib/explore/results.ts";
@@ -124,10 +125,10 @@ test("an error that only the new build logs is new, although it fails no check",
 });
 
 /** Returns a comparison that makes no runs, and has one trial in which the new build doesn't take a deposit. */
-async function withMissedDeposit(t: TestContext, accept: readonly string[] = []) {
+async function withMissedDeposit(t: TestContext, accept: readonly string[] = [], budgetMs = Infinity) {
   const parts = await openSearch(t, SMALL, true);
   const builds = { new: { name: "new", nodes: [] }, old: { name: "old", nodes: [] } };
-  const limits = { seed: "1", trials: 1, shard: { index: 1, count: 1 }, budgetMs: Infinity, shrinkMs: 0 };
+  const limits = { seed: "1", trials: 1, shard: { index: 1, count: 1 }, budgetMs, shrinkMs: 0 };
   const memory = new Memory(parts.saved, "small", "");
   const comparison = new Comparison(builds, { ...parts, ...limits, untilFailure: true, memory }, accept);
   const trialWith = (untested: JsonObject) => {
@@ -165,4 +166,33 @@ test("--until-failure goes on after a change that is accepted", async (t) => {
     repeat(missed, taken);
     assert.equal(comparison.endsTrials, accept.length === 0);
   }
+});
+
+test("an operation that both builds miss in one scenario is still tested in another", async (t) => {
+  const { comparison, repeat, missed } = await withMissedDeposit(t);
+  repeat(missed, missed);
+  comparison.afterTrial(missed, 2, 0);
+  assert.deepEqual(
+    comparison.hypotheses.map(({ experiment, isDecisive }) => [experiment.number, isDecisive]),
+    [[2, true]],
+  );
+});
+
+test("a fault moves to a shorter scenario if its first one no longer fits the budget", async (t) => {
+  const { comparison, missed } = await withMissedDeposit(t, [], 100_000);
+  for (const { experiment } of comparison.hypotheses) experiment.seconds = 600;
+  comparison.afterTrial(missed, 2, 10);
+  assert.deepEqual(
+    comparison.hypotheses.map(({ experiment }) => experiment.number),
+    [2],
+  );
+});
+
+test("a lead that a second trial shows no longer waits for spare time", async (t) => {
+  const { comparison, missed } = await withMissedDeposit(t);
+  const rankAfter = (number: number) => {
+    comparison.afterTrial({ ...missed, leads: [{ id: "redial", kind: "repair", text: "", count: 1 }] }, number, 0);
+    return comparison.hypotheses.filter(({ observation }) => observation.lead).map(rankOf);
+  };
+  assert.deepEqual([rankAfter(2), rankAfter(3)], [[RANK.spare], [RANK.lead]]);
 });
