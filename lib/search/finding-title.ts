@@ -44,8 +44,8 @@ function symptomOf({ summary, trace }: Failure): string {
     return "a node";
   };
   const sentence = (trace?.symptom ?? summary).replace(/(?:; |\n|\\n ).*|, and \d+ more$/s, "");
-  // Drop a trailing list of ids together with its colon, because the ids differ from run to run.
-  const general = (trace?.role === "crash" ? sentence : sentence.replace(/: (?:0x)?[\da-f]{8,}\b.*/, ""))
+  // Drop a trailing list of ids or an example together with its colon, because the ids differ from run to run.
+  const general = (trace?.role === "crash" ? sentence : sentence.replace(/: (?:it had )?(?:0x)?[\da-f]{8,}\b.*/, ""))
     .replace(/: \d+ errors? of [^:]*:/, ":")
     .replace(/(?:(?:validator|executor)-\d+(?:, | and ))+(?:validator|executor)-\d+/g, "several nodes")
     .replace("the members several nodes", "other members")

@@ -114,12 +114,14 @@ test("a finding's title stays a whole sentence without its ids and lists of node
     `${node} reported ${id} as its tip at 23.8s, but the node has no block ${id}`,
     "its ledger has the members validator-2, validator-0 and validator-3",
     `a service ended: 2 errors of ${node}, first at 9s during kill of ${node}: no parent`,
+    `validator-0 was mute: it had ${id} at 112s, and 13.7s later its neighbour validator-2 didn't know it`,
   ].map((said) => titleOf(failure("x", {}, said), [], written.document, true).replace("In a calm network, ", ""));
   assert.deepEqual(titles, [
     "its next block lacks 1 transaction",
     "a node reported a block as its tip, but the node has no such block",
     "its ledger has other members",
     "a service ended: no parent",
+    "a node was mute",
   ]);
 });
 
