@@ -115,6 +115,8 @@ test("a finding's title stays a whole sentence without its ids and lists of node
     "its ledger has the members validator-2, validator-0 and validator-3",
     `a service ended: 2 errors of ${node}, first at 9s during kill of ${node}: no parent`,
     `validator-0 was mute: it had ${id} at 112s, and 13.7s later its neighbour validator-2 didn't know it`,
+    `${node} listed nothing among its final blocks, but its chain has ${id} (at 142.4s)`,
+    `${node} listed ${id} among its final blocks, but its blocks show ${id} (at 2m3s)`,
   ].map((said) => titleOf(failure("x", {}, said), [], written.document, true).replace("In a calm network, ", ""));
   assert.deepEqual(titles, [
     "its next block lacks 1 transaction",
@@ -122,6 +124,8 @@ test("a finding's title stays a whole sentence without its ids and lists of node
     "its ledger has other members",
     "a service ended: no parent",
     "a node was mute",
+    "a node listed nothing among its final blocks, but its chain has another block",
+    "a node listed a block among its final blocks, but its blocks show another block",
   ]);
 });
 
