@@ -10,7 +10,7 @@ const ROOT = join(import.meta.dirname, "../..");
 export async function typeCheck(folder: string): Promise<{ readonly status: number | null; readonly stdout: string }> {
   await writeDeclarations(folder);
   const { typeRoots, paths } = COMPILER_OPTIONS;
-  const compilerOptions = { typeRoots, paths, noUnusedLocals: false };
+  const compilerOptions = { typeRoots, paths, noUnusedLocals: false, declaration: false };
   const config = { extends: join(ROOT, "tsconfig.json"), compilerOptions, include: ["*.ts"] };
   writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(config));
   writeFileSync(join(folder, "package.json"), '{ "type": "module" }');

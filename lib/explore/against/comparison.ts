@@ -56,14 +56,14 @@ export class Comparison implements Companion {
   readonly identities: Partial<Record<Side, Observed["build"]>> = {};
   readonly pairs: Pair[] = [];
   readonly runs: Record<Side, number> = { new: 0, old: 0, mixed: 0 };
-  /** Whether each run ended without an error. It leaves out the runs of `together`, which judges its own errors. */
+  /** True for each run that ended without an error. `together` judges its own runs, so they are left out. */
   readonly completed: Record<Side, boolean[]> = { new: [], old: [], mixed: [] };
   /** The names of the faults with a single cause that the old build has shown. They excuse other shards too. */
   readonly oldFaults = new Set<string>();
   /** The test of both builds in one network. Null if another shard runs it, or if the builds are identical. */
   together: Together | null = null;
   readonly #enough = new AbortController();
-  readonly enough = this.#enough.signal;
+  readonly enough: AbortSignal = this.#enough.signal;
   readonly #options: Options;
   readonly #accept: readonly string[];
   readonly #scenarios: Scenarios;

@@ -118,7 +118,7 @@ export const choice = (...names: [string, string, ...string[]]): Decoder<string>
     throw new Error(`unknown variant \`${text}\`, expected ${quoted.join(names.length > 2 ? ", " : " or ")}`);
   });
 
-interface Field<T> {
+export interface Field<T> {
   decode: Decoder<T>;
   /** The default value. A field without one is required. */
   otherwise?: unknown;

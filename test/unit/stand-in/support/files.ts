@@ -19,7 +19,7 @@ export function toYaml(value: unknown): string {
   return `{${entries.map(([key, item]) => `${JSON.stringify(key)}: ${toYaml(item)}`).join(", ")}}`;
 }
 
-interface Key {
+export interface Key {
   secret: string;
   public: string;
 }
