@@ -21,7 +21,7 @@ export interface BlobCode {
 
 /** Wallets whose private keys the nodes hold. Each node can pay from all of them. */
 export interface KeptWallets {
-  /** The plan's wallets in order. */
+  /** The plan's wallets in order. Deriving them is slow, so it waits until they are read. */
   readonly keys: readonly NotePublicKey[];
   /** How many messages can be in flight. Each one locks a note until it is included in a block. */
   readonly messages: number;

@@ -45,9 +45,13 @@ export const logosChain: NodeChain = {
 };
 
 export function keptWallets(plan: Plan, rule: KeyRule = "direct"): KeptWallets {
+  let keys: KeptWallets["keys"] | undefined;
   return {
     serveLaterRuns: true,
-    keys: underRule(walletKeys(plan).slice(0, plan.wallets.count), rule).map((key) => key.public),
+    get keys() {
+      keys ??= underRule(walletKeys(plan).slice(0, plan.wallets.count), rule).map((key) => key.public);
+      return keys;
+    },
     messages: feeNotes(plan) * plan.topology.nodes.length,
     payerOf: (name) => nodeKeys(plan.seed, name, rule).fees.public,
   };

@@ -1,5 +1,5 @@
 import { NO_GENESIS } from "../../chain/genesis.ts";
-import type { NodeChain } from "../../model/node-chain.ts";
+import type { KeptWallets, NodeChain } from "../../model/node-chain.ts";
 import { occupancy } from "../real/lottery.ts";
 import { proposalIn } from "../real/proposals.ts";
 import { nodeKeys, walletKeys } from "./keys.ts";
@@ -22,10 +22,16 @@ export const nomosChain: NodeChain = {
   proposalIn,
   da: () => null,
   genesis: () => NO_GENESIS,
-  keptWallets: ({ seed, wallets }) => ({
-    keys: walletKeys(wallets.count).map((key) => key.public),
-    messages: Number.POSITIVE_INFINITY,
-    serveLaterRuns: false,
-    payerOf: (name) => nodeKeys(identityOf(seed, name)).leader.public,
-  }),
+  keptWallets({ seed, wallets }) {
+    let keys: KeptWallets["keys"] | undefined;
+    return {
+      get keys() {
+        keys ??= walletKeys(wallets.count).map((key) => key.public);
+        return keys;
+      },
+      messages: Number.POSITIVE_INFINITY,
+      serveLaterRuns: false,
+      payerOf: (name) => nodeKeys(identityOf(seed, name)).leader.public,
+    };
+  },
 };
