@@ -48,14 +48,16 @@ export function unheardFork(
   { own, others, k }: Readonly<Record<"own" | "others" | "k", number>>,
   slots: number,
 ): number {
-  const known = new Map<string, number>();
+  const known = new Map<number, number>();
   const from = (left: number, mine: number, theirs: number): number => {
     if (theirs > mine) return from(left, 0, 0);
     if (mine > k) return 1;
     if (mine + left <= k) return 0;
     const after = (next: number) =>
       others * from(left - 1, next, theirs + 1) + (1 - others) * from(left - 1, next, theirs);
-    return getOrMake(known, `${left} ${mine} ${theirs}`, () => own * after(mine + 1) + (1 - own) * after(mine));
+    // A string as the key would make the plans of a search several times as slow.
+    const key = (left * (k + 1) + mine) * (k + 1) + theirs;
+    return getOrMake(known, key, () => own * after(mine + 1) + (1 - own) * after(mine));
   };
   return from(slots, 0, 0);
 }
