@@ -87,7 +87,9 @@ export function verdictBlock(
   const mostRows =
     report.verdict === "passed" && results.remarks.length + addresses.length === 0 ? PASSED_ROWS : OTHER_ROWS;
   let lines: readonly string[] = [];
-  for (const layout of view.verbose ? [WHOLE] : LAYOUTS) {
+  // Rendering many long failures takes seconds, so skip the layouts that have more failures than rows.
+  const layouts = LAYOUTS.filter(({ most }) => Math.min(most, results.failures.length) <= mostRows);
+  for (const layout of view.verbose ? [WHOLE] : layouts) {
     const failures = explanations(results, layout, view);
     const parts = [
       [...overview(results.rows, layout, view), ...remarkLines(results.remarks, mostRemarks(layout), view)],
