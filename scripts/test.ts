@@ -110,12 +110,16 @@ async function check(name: string, command: string, args: readonly string[]): Pr
 }
 
 async function staticChecks(): Promise<void> {
+  // Each further checker repeats much of the first one's work, and the other checks need the processors too.
+  const checkers = String(Math.min(4, Math.ceil(availableParallelism() / 4)));
+  const types = (name: string, project: string) =>
+    check(name, "node_modules/.bin/tsc", ["-p", project, "--checkers", checkers]);
   await Promise.all([
     check("format", "node_modules/.bin/biome", ["check", "."]),
     check("lint", "node_modules/.bin/oxlint", ["--type-aware", "-f", "unix"]),
-    check("types", "node_modules/.bin/tsc", ["-p", "."]),
-    check("types of the page", "node_modules/.bin/tsc", ["-p", "lib/report/browser"]),
-    check("types of the build", "node_modules/.bin/tsc", ["-p", "scripts/build"]),
+    types("types", "."),
+    types("types of the page", "lib/report/browser"),
+    types("types of the build", "scripts/build"),
     check("unused code", "node_modules/.bin/knip", ["--no-config-hints"]),
   ]);
 }
@@ -184,9 +188,9 @@ if (unknown.length > 0) {
 
 async function allTests(files: readonly string[]): Promise<void> {
   const processors = availableParallelism();
-  const { inCluster, paced, computed, busy } = phasesOf(files, processors);
+  const { inCluster, paced, longSlots, computed, busy } = phasesOf(files, processors);
   const queue = computed.values();
-  // One processor stays free for the runs in real time, and joins in when they are over.
+  // One processor stays free for the runs with short slots, and joins in when they are over.
   const compute = () => runGroups(queue, processors - 1, true);
   let computing: Promise<void> | undefined;
   if (inCluster) {
@@ -197,8 +201,8 @@ async function allTests(files: readonly string[]): Promise<void> {
     }).catch((thrown) => fail(`the test cluster: ${thrown}`));
   }
   computing ??= compute();
-  await runPhases([paced]);
-  await Promise.all([computing, runGroups(queue, 1)]);
+  const pacing = runPhases([paced]).then(() => runGroups(queue, 1, true));
+  await Promise.all([computing, pacing, runPhases([longSlots])]);
   await runPhases(busy);
 }
 

@@ -16,6 +16,8 @@ export interface Schedule {
   /** Null if no file needs the cluster. */
   readonly inCluster: { readonly busy: Phase; readonly paced: readonly Phase[] } | null;
   readonly paced: Phase;
+  /** These run beside the paced tests. */
+  readonly longSlots: Phase;
   /** These get the processor time that the paced tests leave while they wait for slots. */
   readonly computed: readonly Group[];
   /** These need the whole machine, and come last. */
@@ -90,7 +92,8 @@ export function phasesOf(files: readonly string[], processors: number): Schedule
   const [long, short] = split(computed, LONG);
   return {
     inCluster: clusterPhases(inCluster),
-    paced: [each(paced), each(longSlots)],
+    paced: [each(paced)],
+    longSlots: [each(longSlots)],
     // At low priority, half of the long tests would come close to the time limit of one process.
     computed: [...together(short, processors), ...together(long, 4 * processors), ...each(inChildren).groups],
     busy: [

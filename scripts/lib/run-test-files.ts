@@ -43,6 +43,7 @@ const KEPT = 4_000;
 
 const LOADER = join(import.meta.dirname, "load-tests.ts");
 const LOW_PRIORITY = `--import=${join(import.meta.dirname, "low-priority.ts")}`;
+const UNTRACKED_PROMISES = `--import=${join(import.meta.dirname, "untracked-promises.ts")}`;
 
 /** Process groups of tests. A terminal's Ctrl-C doesn't reach them. */
 const groups = new Set<number>();
@@ -57,6 +58,7 @@ export async function runTestFiles(files: readonly string[], options: Options): 
   const { reports, limitMs, lowPriority = false, prints = false } = options;
   const args = [
     "--disable-warning=ExperimentalWarning",
+    UNTRACKED_PROMISES,
     ...(lowPriority ? [LOW_PRIORITY] : []),
     ...["--test-reporter=spec", "--test-reporter-destination=stdout"],
     ...["--test-reporter=junit", `--test-reporter-destination=${reports}.xml`],

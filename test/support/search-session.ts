@@ -13,7 +13,8 @@ const ownWorld = processWorld();
 
 /** Opens the parts of a simulated search in a new folder. Its workers start only when a run needs them. */
 export async function openSearch(t: TestContext, { document }: WrittenPlan, isCompared = false) {
-  const world = { ...ownWorld, folder: scratch(t), env: {} };
+  // Each worker starts from the sources, which takes seconds without the cache.
+  const world = { ...ownWorld, folder: scratch(t), env: { NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE } };
   const common = { flags: ["--backend", "sim"], original: null, judgesStart: true, isCompared };
   const args = readArguments({ ...exploreCommand, name: "explore", parameters: "", summary: "" }, []);
   const session = new Session(common, args, world);

@@ -92,6 +92,10 @@ const HIDDEN: Readonly<Record<string, readonly [text: string, shown: RegExp]>> =
     `${LATE} test("bad", async () => { setImmediate(() => { throw new Error("lost"); }); await sleep(100); });`,
     /Error: lost/,
   ],
+  "an uncaught exception after a wait": [
+    `${LATE} test("bad", async () => { await sleep(1); setImmediate(() => { throw new Error("lost"); }); await sleep(100); });`,
+    /Error: lost/,
+  ],
   "an unhandled rejection": [
     `${LATE} test("bad", async () => { Promise.reject(new Error("lost")); await sleep(100); });`,
     /Error: lost/,
@@ -112,6 +116,19 @@ test("a file that can't be loaded fails the files that share its process", { tim
     const { failures } = await run(t, [good, fileWith(t, broken)]);
     assert.match(failures.join("\n"), /nowhere/);
   }
+});
+
+test("the test runner doesn't track promises", { timeout: 60_000 }, async (t) => {
+  const file = fileWith(
+    t,
+    `import { executionAsyncResource } from "node:async_hooks";
+test("untracked", async (t) => {
+  await null;
+  t.assert.ok(!(executionAsyncResource() instanceof Promise));
+});`,
+  );
+  const { passed, failures } = await run(t, [file]);
+  assert.deepEqual([passed, failures], [1, []]);
 });
 
 test("lowers the priority of a test's process and of its session on request", { timeout: 60_000 }, async (t) => {

@@ -1,0 +1,11 @@
+/**
+ * Stops Node's test runner from tracking each promise, which takes two fifths of a simulation's time. An uncaught error
+ * may then fail the whole process instead of its test. `node --test FILE` names the test.
+ */
+import hooks from "node:async_hooks";
+
+const { createHook } = hooks;
+// The test runner has no option for this. It keeps the function that it finds when it is loaded.
+hooks.createHook = (callbacks) => createHook({ ...callbacks, trackPromises: false });
+process.getBuiltinModule("node:test");
+hooks.createHook = createHook;
