@@ -9,10 +9,11 @@ const MOST_SHARED = 3;
 
 interface Inquiry {
   tested: Hypothesis;
-  /** The same hypothesis in the shortest other scenario that has shown the observation. */
-  spare?: Hypothesis | undefined;
+  /** The same hypothesis in the shortest other scenarios that have shown the observation, the shortest first. */
+  spares: readonly Hypothesis[];
   readonly scenarios: WeakSet<Experiment>;
-  moves: number;
+  /** The number of earlier scenarios in which both builds showed the observation. */
+  timesShared: number;
 }
 
 export class Hypotheses {
@@ -31,30 +32,44 @@ export class Hypotheses {
     const { side, observation, experiment } = seen;
     const inquiry = this.#inquiries.get(keyOf(side, observation));
     if (!inquiry) {
-      this.#inquiries.set(keyOf(side, observation), { tested: seen, scenarios: new WeakSet([experiment]), moves: 0 });
+      const scenarios = new WeakSet([experiment]);
+      this.#inquiries.set(keyOf(side, observation), { tested: seen, spares: [], scenarios, timesShared: 0 });
       return;
     }
-    const { tested, spare, scenarios } = inquiry;
+    const { tested, scenarios } = inquiry;
     if (tested.experiment === experiment) return;
     if (!scenarios.has(experiment)) {
       scenarios.add(experiment);
       tested.sightings++;
-      if (isFault(observation) && experiment.seconds < (spare?.experiment.seconds ?? Infinity)) inquiry.spare = seen;
+      if (isFault(observation)) addSpare(inquiry, seen);
     }
-    if (isFruitless(tested) || this.#followsBreak(tested)) move(inquiry, seen);
+    if (isFruitless(tested) || this.#followsBreak(tested)) this.#move(inquiry, seen);
   }
 
-  /** Moves each hypothesis that its own scenario can't decide to its spare scenario. */
+  /** Moves each hypothesis that its own scenario can't decide to a spare scenario. */
   review(leftSeconds: number): void {
-    for (const inquiry of this.#inquiries.values()) {
-      const { tested, spare, moves } = inquiry;
-      if (!spare || tested.side === "old" || !fitsIn(spare.experiment, leftSeconds)) continue;
-      const { observation, experiment } = tested;
-      const isIdle = Object.values(experiment.running).every((runs) => runs === 0);
-      const isStuck = (isIdle && !fitsIn(experiment, leftSeconds)) || (observation.failure && isFruitless(tested));
-      const mayHideAnother = hasManyCauses(observation) && !observation.lead && moves + 1 < MOST_SHARED;
-      if (this.#isShared(tested) ? mayHideAnother : isStuck && !tested.isConfirmed) move(inquiry, spare);
-    }
+    for (const inquiry of this.#inquiries.values()) this.#review(inquiry, leftSeconds);
+  }
+
+  #review(inquiry: Inquiry, leftSeconds: number): void {
+    const { tested, spares, timesShared } = inquiry;
+    const [spare] = spares;
+    if (!spare || tested.side === "old") return;
+    const { observation } = tested;
+    // A spare that no longer fits takes over from a shared fault too, so that it is reported as undecided.
+    const mayHideAnother = hasManyCauses(observation) && !observation.lead && timesShared + 1 < MOST_SHARED;
+    const isShared = this.#isShared(tested);
+    if (isShared ? !mayHideAnother : !isStuck(tested, leftSeconds) || !fitsIn(spare.experiment, leftSeconds)) return;
+    this.#move(inquiry, spare);
+    if (!isShared && !isFruitless(tested)) addSpare(inquiry, tested);
+    this.#review(inquiry, leftSeconds);
+  }
+
+  #move(inquiry: Inquiry, to: Hypothesis): void {
+    if (this.#isShared(inquiry.tested)) inquiry.timesShared++;
+    to.sightings = inquiry.tested.sightings;
+    inquiry.tested = to;
+    inquiry.spares = inquiry.spares.filter(({ experiment }) => experiment !== to.experiment);
   }
 
   /** Returns true if the old build shows an observation too. */
@@ -97,11 +112,17 @@ export class Hypotheses {
   }
 }
 
-function move(inquiry: Inquiry, to: Hypothesis): void {
-  to.sightings = inquiry.tested.sightings;
-  inquiry.tested = to;
-  inquiry.moves++;
-  if (inquiry.spare?.experiment === to.experiment) inquiry.spare = undefined;
+function addSpare(inquiry: Inquiry, spare: Hypothesis): void {
+  const all = [...inquiry.spares, spare].sort((a, b) => a.experiment.seconds - b.experiment.seconds);
+  inquiry.spares = all.slice(0, MOST_SHARED);
+}
+
+/** Returns true if its scenario can't decide a hypothesis. One that has repeated stays, so its evidence isn't lost. */
+function isStuck(hypothesis: Hypothesis, leftSeconds: number): boolean {
+  const { experiment, observation, counts, isConfirmed } = hypothesis;
+  if (counts.hits > 0 || isConfirmed) return false;
+  if (observation.failure && isFruitless(hypothesis)) return true;
+  return Object.values(experiment.running).every((runs) => runs === 0) && !fitsIn(experiment, leftSeconds);
 }
 
 function keyOf(side: Side, observation: Observation): string {

@@ -188,6 +188,50 @@ test("a fault moves to a shorter scenario if its first one no longer fits the bu
   );
 });
 
+const testedIn = ({ hypotheses }: Comparison) =>
+  hypotheses.filter((one) => one.isDecisive).map(({ experiment }) => experiment.number);
+
+/** Adds a run to the scenario under test. */
+function addRun({ hypotheses }: Comparison, side: "new" | "old", trial: Trial): void {
+  for (const { experiment } of hypotheses) experiment.summaries[side].push(new RunSummary(trial, false));
+}
+
+test("a fault that has repeated keeps its scenario when time runs short", async (t) => {
+  const { comparison, missed } = await withMissedDeposit(t, [], 100_000);
+  for (const { experiment } of comparison.hypotheses) experiment.seconds = 600;
+  addRun(comparison, "new", missed);
+  comparison.afterTrial(missed, 2, 10);
+  assert.deepEqual(testedIn(comparison), [1]);
+});
+
+test("a miss of both builds doesn't excuse an earlier scenario that is too long to repeat", async (t) => {
+  const { comparison, missed, taken } = await withMissedDeposit(t, [], 100_000);
+  for (const { experiment } of comparison.hypotheses) experiment.seconds = 600;
+  comparison.afterTrial(missed, 2, 10);
+  addRun(comparison, "old", missed);
+  comparison.afterTrial(taken, 3, 10);
+  assert.deepEqual(testedIn(comparison), [1]);
+});
+
+test("a miss of both builds doesn't excuse a later scenario that is too long to repeat", async (t) => {
+  const { comparison, missed } = await withMissedDeposit(t, [], 100_000);
+  addRun(comparison, "old", missed);
+  comparison.afterTrial(missed, 2, 600);
+  assert.deepEqual(testedIn(comparison), [2]);
+});
+
+test("a miss counts as old everywhere only after both builds have shown it in three scenarios", async (t) => {
+  const { comparison, repeat, missed, taken } = await withMissedDeposit(t);
+  repeat(taken, taken);
+  for (const number of [2, 3, 4, 5]) comparison.afterTrial(missed, number, number);
+  for (const number of [2, 3, 4]) {
+    assert.deepEqual(testedIn(comparison), [number]);
+    addRun(comparison, "old", missed);
+    comparison.afterTrial(taken, 10 + number, 0);
+  }
+  assert.deepEqual(testedIn(comparison), []);
+});
+
 test("a lead that a second trial shows no longer waits for spare time", async (t) => {
   const { comparison, missed } = await withMissedDeposit(t);
   const rankAfter = (number: number) => {
