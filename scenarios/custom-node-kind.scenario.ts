@@ -128,36 +128,49 @@ interface Write {
   readonly node: string;
   /** Why no quorum accepted the write, or why the key couldn't be read; absent if both succeeded. */
   readonly why?: string;
-  readonly acknowledged: boolean;
+  /** When a quorum had stored the key; null if the write failed. */
+  readonly acknowledgedAt: number | null;
   /** The value that the next member returned right after the write; null if it returned none. */
   readonly read: string | null;
 }
 
-/** Writes one key after another, each to a different member, and reads it from the next member. */
+/**
+ * Writes keys to all members, and reads each from the next member. Each member has its own writer, so that requests to
+ * an unreachable member don't look like an outage of the cluster.
+ */
 export const puts: CustomWorkload = {
   name: "puts",
   options: { pauseMs: 200 }, // stored in the plan, so --set can override it
   expectations: () => [writesGoOn],
   async start({ clock, cluster, events, plan, signal }) {
     const pauseMs = Number(plan.workloads.find(({ name }) => name === "puts")?.options["pauseMs"]);
-    for (let n = 0; ; n++) {
+    let keys = 0;
+    const writeAndRead = async (node: string) => {
       const members = cluster.running();
-      const writer = members[n % members.length];
-      const reader = members[(n + 1) % members.length];
-      if (writer && reader) {
-        const write = { n, node: writer.planned.name, acknowledged: false, read: null as string | null };
-        try {
-          await etcd.client(writer).put(`key-${n}`, `value-${n}`, signal);
-          write.acknowledged = true;
-          write.read = await etcd.client(reader).get(`key-${n}`, signal);
-          events.emit("observation", { by: "puts", data: write });
-        } catch (thrown) {
-          signal.throwIfAborted();
-          events.emit("observation", { by: "puts", data: { ...write, why: String(thrown) } });
-        }
+      const index = members.findIndex(({ planned }) => planned.name === node);
+      const writer = members[index];
+      const reader = members[(index + 1) % members.length];
+      if (!writer || !reader) return;
+      const n = keys++;
+      const write = { n, node, acknowledgedAt: null as number | null, read: null as string | null };
+      try {
+        await etcd.client(writer).put(`key-${n}`, `value-${n}`, signal);
+        write.acknowledgedAt = clock.now();
+        write.read = await etcd.client(reader).get(`key-${n}`, signal);
+        events.emit("observation", { by: "puts", data: write });
+      } catch (thrown) {
+        signal.throwIfAborted();
+        events.emit("observation", { by: "puts", data: { ...write, why: String(thrown) } });
       }
-      await clock.sleep(pauseMs, signal);
-    }
+    };
+    await Promise.all(
+      plan.topology.nodes.map(async ({ name }) => {
+        for (;;) {
+          await writeAndRead(name);
+          await clock.sleep(pauseMs, signal);
+        }
+      }),
+    );
   },
 };
 
@@ -185,9 +198,10 @@ const writesGoOn: CustomExpectation = {
     const seen = events.filter((event) => event.type === "observation");
     const writes = seen.filter(({ by }) => by === "puts").map(({ t, data }) => ({ t, ...(data as unknown as Write) }));
     const stores = seen.filter(({ by }) => by === "writes-go-on").map(({ data }) => data as unknown as Store);
-    const taken = writes.filter(({ acknowledged }) => acknowledged);
+    const taken = writes.filter(({ acknowledgedAt }) => acknowledgedAt !== null);
+    const times = writes.flatMap(({ acknowledgedAt }) => acknowledgedAt ?? []).toSorted((a, b) => a - b);
     // Count the final gap up to the last attempt, since the cluster may never accept another write.
-    const times = [...taken, ...writes.slice(-1)].map(({ t }) => t);
+    times.push(...writes.slice(-1).map(({ t }) => t));
     const longestGapMs = Math.round(Math.max(0, ...times.map((t, i) => t - (times[i - 1] ?? t))));
     const stale = taken.filter(({ n, read, why }) => why === undefined && read !== `value-${n}`);
     const lost = stores.flatMap(({ node, keys }) => {

@@ -28,6 +28,14 @@ test(
       assert.deepEqual([verdict, inventory.removed], ["passed", inventory.created]);
       const seen = readEvents(folder).flatMap((event) => (event.type === "fault.effective" ? [event.seen] : []));
       assert.match(seen.join(), /^\d+ packets dropped by the kernel over 4 links$/);
+      // If a request to the cut member held up the other writes, its timeouts would count as a gap of the cluster.
+      const writes = readEvents(folder).flatMap((event) =>
+        event.type === "observation" && event.by === "puts" ? [event.data as { n: number; why?: string }] : [],
+      );
+      const overtaken = writes.filter(
+        ({ n, why }, i) => why && writes.slice(0, i).some((one) => !one.why && one.n > n),
+      );
+      assert.ok(overtaken.length > 0, "no write was acknowledged while another waited for the cut member");
       await nothingLeft(runId, SOON_GONE_MS);
     }),
 );
