@@ -1,14 +1,14 @@
 import { scenario } from "./program.ts";
 
 /**
- * The chaos scenario with slots of 250 ms, and 100 slots instead of 45, which leaves time for more than two restarts. A
+ * The chaos scenario with slots of 250 ms. 25 s are 100 slots instead of 45, enough for more than two restarts. A
  * restart takes as long as ever and thus eight times as many slots as with the default profile. So there are 50 wallets
  * instead of 20, which would last four blocks, and five channels instead of two. `scripts/soak chaos compose-chaos`
  * runs the scenario unchanged.
  */
-export const CHAOS = [
+export const chaosFor = (duration: string) => [
   scenario("chaos"),
-  ...["--profile", "fast", "--duration", "25s", "--seed", "chaos-test"],
+  ...["--profile", "fast", "--duration", duration, "--seed", "chaos-test"],
   ...["--set", "workloads.transactions.options.users=50"],
   ...["--set", "workloads.data-availability.options.headroomPercent=400"],
 ];

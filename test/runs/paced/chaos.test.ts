@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
-import { CHAOS } from "../../support/chaos.ts";
+import { chaosFor } from "../../support/chaos.ts";
 import { latestRun, nomosRun, readEvents, readReport } from "../../support/program.ts";
 import { chainOf, recordedBlocks, storedBlocks } from "../../support/stores.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
@@ -12,7 +12,7 @@ test("the chaos scenario passes, heals its restarts and leaves nothing", (t) =>
   undisturbed(t, async (cwd) => {
     const temporary = join(cwd, "tmp");
     mkdirSync(temporary);
-    const { code, stdout, stderr } = await nomosRun(t, [...CHAOS, "--reporter", "plain"], {
+    const { code, stdout, stderr } = await nomosRun(t, [...chaosFor("25s"), "--reporter", "plain"], {
       cwd,
       env: { TMPDIR: temporary },
     });

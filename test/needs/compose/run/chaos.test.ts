@@ -3,13 +3,22 @@ import { mkdirSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import test from "node:test";
-import { CHAOS } from "../../../support/chaos.ts";
+import { chaosFor } from "../../../support/chaos.ts";
 import { awaitEvent, latestRun, readEvents, readReport, start } from "../../../support/program.ts";
 import { undisturbed, unexplained } from "../../../support/undisturbed.ts";
 import { leftByRun } from "../../../support/world.ts";
 import { docker, projectOf, system, thingsInEngine } from "./engine-world.ts";
 
 const NODES = ["executor-0", "executor-1", "validator-0", "validator-1", "validator-2"];
+
+/**
+ * The profile would restart a node every 2 s, but a container needs 2 to 4 s for that. About half of the restarts would
+ * then be skipped, which is the limit of `coverage`.
+ */
+const FIVE_RESTARTS = ["minDelayMs=4s", "maxDelayMs=5s", "targetCooldownMs=5s"].flatMap((setting) => [
+  "--set",
+  `workloads.chaos.options.restart.${setting}`,
+]);
 
 interface Inspected {
   readonly Id: string;
@@ -22,7 +31,7 @@ test("passes the chaos scenario in containers and removes all of them", (t) =>
   undisturbed(t, async (cwd) => {
     const temporary = join(cwd, "tmp");
     mkdirSync(temporary);
-    const args = [...CHAOS, "--deployer", "compose", "--reporter", "plain"];
+    const args = [...chaosFor("30s"), ...FIVE_RESTARTS, "--deployer", "compose", "--reporter", "plain"];
     const run = start(t, args, { cwd, env: { TMPDIR: temporary } });
     await awaitEvent(cwd, "the drive", (event) => event.type === "stage.started" && event.stage === "drive");
     const folder = latestRun(cwd);
