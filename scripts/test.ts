@@ -7,6 +7,7 @@ import { hasCluster, withCluster } from "../test/cluster/cluster.ts";
 import { ACTIONLINT } from "../test/needs/pipelines/actionlint.ts";
 import { engineAnswers } from "../test/support/docker-engine.ts";
 import { REPEATS_FILE, THOROUGH } from "../test/support/repeats.ts";
+import { bundleStandIns } from "./lib/bundle-stand-ins.ts";
 import { type Group, type Phase, phasesOf, quickPhase, split } from "./lib/phases.ts";
 import { killTests, runTestFiles } from "./lib/run-test-files.ts";
 
@@ -235,7 +236,7 @@ if (!values["checks-only"]) {
   if (values.quick) {
     await runPhases([quickPhase(files, availableParallelism())]);
   } else {
-    await Promise.all([checking, promisify(execFile)(process.execPath, ["build.mjs"])]);
+    await Promise.all([checking, promisify(execFile)(process.execPath, ["build.mjs"]), bundleStandIns()]);
     await allTests([...files, ...chosen(componentTests(required))]);
   }
   writeDurations();

@@ -51,9 +51,9 @@ const CROWDS_CLUSTER = /\/(backend|kill|many-pods|node-proxy|programs)\.test\.ts
 const REFUSED_BY_CLUSTER = /\/(first-run|push|refused)\.test\.ts$/;
 /** Tests after which the cluster needs minutes to recover. */
 const DISRUPTS_CLUSTER = /\/api-server\.test\.ts$/;
-/** Tests that take minutes. One that started last would leave processors idle. */
+/** Tests that take long. One that started last would leave processors idle. */
 const STARTS_FIRST =
-  /^test\/(needs\/(release\/|compose\/filter\.|k8s\/(node-kinds|rights)\.)|runs\/attach\/|unit\/host\/processes\/guardian\/)/;
+  /^test\/(needs\/(release\/|compose\/filter\.|k8s\/(node-kinds|rights)\.)|runs\/attach\/|unit\/(host\/processes\/guardian|stand-in|tasks)\/)/;
 
 /** Splits files into those that match and the others. */
 export function split(files: readonly string[], pattern: RegExp): [matching: string[], others: string[]] {
