@@ -6,14 +6,16 @@ import { fitsIn } from "./priorities.ts";
 
 /** A fault with many causes counts as old once both builds have shown it in this many scenarios. */
 const MOST_SHARED = 3;
+/** Limits the memory of a long search, where one scenario can decide a hypothesis for all. */
+const MOST_SPARES = 3;
 
 interface Inquiry {
   tested: Hypothesis;
-  /** The same hypothesis in the shortest other scenarios that have shown the observation, the shortest first. */
+  /** The same hypothesis in other scenarios that have shown the observation, the shortest first. */
   spares: readonly Hypothesis[];
   readonly scenarios: WeakSet<Experiment>;
-  /** The number of earlier scenarios in which both builds showed the observation. */
-  timesShared: number;
+  /** The earlier scenarios in which both builds showed the observation. */
+  readonly sharedIn: Set<Experiment>;
 }
 
 export class Hypotheses {
@@ -33,7 +35,7 @@ export class Hypotheses {
     const inquiry = this.#inquiries.get(keyOf(side, observation));
     if (!inquiry) {
       const scenarios = new WeakSet([experiment]);
-      this.#inquiries.set(keyOf(side, observation), { tested: seen, spares: [], scenarios, timesShared: 0 });
+      this.#inquiries.set(keyOf(side, observation), { tested: seen, spares: [], scenarios, sharedIn: new Set() });
       return;
     }
     const { tested, scenarios } = inquiry;
@@ -41,7 +43,10 @@ export class Hypotheses {
     if (!scenarios.has(experiment)) {
       scenarios.add(experiment);
       tested.sightings++;
-      if (isFault(observation)) addSpare(inquiry, seen);
+      if (isFault(observation)) this.#addSpare(inquiry, seen);
+    } else if (this.#mayHideAnother(inquiry) && !this.#isExcused(seen)) {
+      // A late repeat can show the fault in a scenario that was already excused.
+      this.#addSpare(inquiry, seen);
     }
     if (isFruitless(tested) || this.#followsBreak(tested)) this.#move(inquiry, seen);
   }
@@ -52,24 +57,47 @@ export class Hypotheses {
   }
 
   #review(inquiry: Inquiry, leftSeconds: number): void {
-    const { tested, spares, timesShared } = inquiry;
-    const [spare] = spares;
-    if (!spare || tested.side === "old") return;
-    const { observation } = tested;
-    // A spare that no longer fits takes over from a shared fault too, so that it is reported as undecided.
-    const mayHideAnother = hasManyCauses(observation) && !observation.lead && timesShared + 1 < MOST_SHARED;
-    const isShared = this.#isShared(tested);
-    if (isShared ? !mayHideAnother : !isStuck(tested, leftSeconds) || !fitsIn(spare.experiment, leftSeconds)) return;
-    this.#move(inquiry, spare);
-    if (!isShared && !isFruitless(tested)) addSpare(inquiry, tested);
-    this.#review(inquiry, leftSeconds);
+    for (;;) {
+      const spare = this.#nextSpare(inquiry, leftSeconds);
+      if (!spare) return;
+      this.#move(inquiry, spare);
+    }
+  }
+
+  #nextSpare(inquiry: Inquiry, leftSeconds: number): Hypothesis | undefined {
+    const { tested, spares } = inquiry;
+    if (tested.side === "old") return undefined;
+    const useful = () => spares.find((one) => !isFruitless(one) && fitsIn(one.experiment, leftSeconds));
+    // A spare that can't be decided takes over too, so that it is reported as undecided.
+    if (this.#isExcused(tested) && this.#mayHideAnother(inquiry)) return useful() ?? spares[0];
+    return !this.#isShared(tested) && isStuck(tested, leftSeconds) ? useful() : undefined;
   }
 
   #move(inquiry: Inquiry, to: Hypothesis): void {
-    if (this.#isShared(inquiry.tested)) inquiry.timesShared++;
-    to.sightings = inquiry.tested.sightings;
+    const from = inquiry.tested;
+    if (this.#isShared(from)) inquiry.sharedIn.add(from.experiment);
+    to.sightings = from.sightings;
     inquiry.tested = to;
     inquiry.spares = inquiry.spares.filter(({ experiment }) => experiment !== to.experiment);
+    if (this.#isExcused(from) || this.#followsBreak(from)) return;
+    if (!isFruitless(from) || this.#mayHideAnother(inquiry)) this.#addSpare(inquiry, from);
+  }
+
+  #addSpare(inquiry: Inquiry, spare: Hypothesis): void {
+    if (inquiry.spares.some(({ experiment }) => experiment === spare.experiment)) return;
+    const all = [...inquiry.spares, spare].sort((a, b) => a.experiment.seconds - b.experiment.seconds);
+    inquiry.spares = this.#mayHideAnother(inquiry) ? all : all.slice(0, MOST_SPARES);
+  }
+
+  #isExcused(hypothesis: Hypothesis): boolean {
+    return this.#isShared(hypothesis) || (hypothesis.isPresumedOld && !hypothesis.isConfirmed);
+  }
+
+  /** Returns true if each scenario must be decided by itself, because the fault can have another cause in each. */
+  #mayHideAnother({ tested, sharedIn }: Inquiry): boolean {
+    const { side, observation, experiment } = tested;
+    const shared = this.#isShared(tested) ? new Set([...sharedIn, experiment]) : sharedIn;
+    return side !== "old" && hasManyCauses(observation) && !observation.lead && shared.size < MOST_SHARED;
   }
 
   /** Returns true if the old build shows an observation too. */
@@ -110,11 +138,6 @@ export class Hypotheses {
     const own = this.#ofNewBuild(observation);
     return own?.isDecisive === true && !this.#isShared(own);
   }
-}
-
-function addSpare(inquiry: Inquiry, spare: Hypothesis): void {
-  const all = [...inquiry.spares, spare].sort((a, b) => a.experiment.seconds - b.experiment.seconds);
-  inquiry.spares = all.slice(0, MOST_SHARED);
 }
 
 /** Returns true if its scenario can't decide a hypothesis. One that has repeated stays, so its evidence isn't lost. */
