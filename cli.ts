@@ -9,7 +9,7 @@ async function dispatch(argv: readonly string[]): Promise<number> {
   switch (command) {
     case "node": {
       if (rest.includes("--help") || rest.includes("-h")) return runCommandLine(argv);
-      const { runNode } = await import("./lib/devnet/io/main.ts");
+      const { runNode } = await import("./lib/nodes/embedded/io/main.ts");
       await leanHeap();
       return runNode({
         args: rest,
@@ -21,7 +21,7 @@ async function dispatch(argv: readonly string[]): Promise<number> {
       });
     }
     case "guardian": {
-      const { runGuardian } = await import("./lib/run/guardian/main.ts");
+      const { runGuardian } = await import("./lib/runner/guardian/main.ts");
       await leanHeap();
       await runGuardian({
         args: rest,
@@ -33,12 +33,12 @@ async function dispatch(argv: readonly string[]): Promise<number> {
       return 0;
     }
     case "keep-logs": {
-      const { runKeptLogs } = await import("./lib/docker/logs/kept-logs.ts");
+      const { runKeptLogs } = await import("./lib/host/docker/logs/kept-logs.ts");
       await runKeptLogs(rest, termination(), print);
       return 0;
     }
     case "sweep-engine": {
-      const { runSweep } = await import("./lib/docker/runs/sweep.ts");
+      const { runSweep } = await import("./lib/host/docker/runs/sweep.ts");
       return runSweep(rest, print);
     }
     case "hide-secrets": {
@@ -46,12 +46,12 @@ async function dispatch(argv: readonly string[]): Promise<number> {
       return runHideSecrets(rest, process.env, print);
     }
     case "supervise": {
-      const { runSupervisor } = await import("./lib/kubernetes/supervisor/main.ts");
+      const { runSupervisor } = await import("./lib/deployers/kubernetes/supervisor/main.ts");
       await leanHeap();
       return runSupervisor(rest, { env: process.env, folder: process.cwd(), output: process.stdout }, termination());
     }
     case "host-job": {
-      const { runJobHost } = await import("./lib/kubernetes/supervisor/job-host.ts");
+      const { runJobHost } = await import("./lib/deployers/kubernetes/supervisor/job-host.ts");
       await leanHeap();
       return runJobHost(rest, { env: process.env, output: process.stdout }, termination());
     }
@@ -65,7 +65,7 @@ async function dispatch(argv: readonly string[]): Promise<number> {
       return 0;
     }
     case "sweep-cluster": {
-      const { runClusterSweep } = await import("./lib/kubernetes/sweep.ts");
+      const { runClusterSweep } = await import("./lib/deployers/kubernetes/client/sweep.ts");
       return runClusterSweep(rest, process.env, print);
     }
     case "search-worker": {

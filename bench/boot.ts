@@ -11,8 +11,8 @@ import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { waitFor } from "../lib/core/wait.ts";
 import { systemClock } from "../lib/host/machine/system-clock.ts";
-import type { Binding } from "../lib/model/binding.ts";
-import type { RunEvent } from "../lib/model/events.ts";
+import type { Binding } from "../lib/model/backend/binding.ts";
+import type { RunEvent } from "../lib/model/events/events.ts";
 
 const EXECUTABLE = resolve(import.meta.dirname, "../dist/nomos-run");
 const TICKS_PER_SECOND = 100;

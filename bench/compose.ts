@@ -16,11 +16,11 @@ import { COMPOSE_FILE } from "../lib/deployers/compose/compose-file.ts";
 import { BUILT_IN_EXPECTATIONS } from "../lib/expectations/built-in.ts";
 import { startGuardian } from "../lib/host/guardian/client.ts";
 import { systemClock } from "../lib/host/machine/system-clock.ts";
-import type { Binding } from "../lib/model/binding.ts";
+import type { Binding } from "../lib/model/backend/binding.ts";
 import { createUndiciTransport } from "../lib/nodes/client/undici-transport.ts";
-import { referenceKind } from "../lib/nodes/reference/kind.ts";
+import { referenceKind } from "../lib/nodes/embedded/kind.ts";
 import { resolve } from "../lib/plan/resolve.ts";
-import { scenario } from "../lib/scenario/scenario.ts";
+import { scenario } from "../lib/scenario/builder/scenario.ts";
 import { bindAlone } from "../test/support/node-kinds.ts";
 
 const { values } = parseArgs({

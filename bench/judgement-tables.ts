@@ -6,9 +6,9 @@
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { CountDistribution } from "../lib/core/statistics/count-distribution.ts";
-import { LIVENESS_PROMISE, livenessLimits, shortestWindow } from "../lib/evidence/judgement/liveness-limits.ts";
-import { naturalConflict, sufficientSecurityParam } from "../lib/evidence/judgement/natural-conflict.ts";
-import { longestSafePartition } from "../lib/evidence/judgement/partition.ts";
+import { LIVENESS_PROMISE, livenessLimits, shortestWindow } from "../lib/model/evidence/judgement/liveness-limits.ts";
+import { naturalConflict, sufficientSecurityParam } from "../lib/model/evidence/judgement/natural-conflict.ts";
+import { longestSafePartition } from "../lib/model/evidence/judgement/partition.ts";
 import { fillTables } from "../scripts/generate/marked-tables.ts";
 import { type Network, simulate } from "../test/unit/expectations/judgement/network-simulator.ts";
 

@@ -20,7 +20,7 @@ import { once } from "node:events";
 import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { ROUTES } from "../lib/chain/http/routes.ts";
+import { ROUTES } from "../lib/model/chain/http/routes.ts";
 
 const { values } = parseArgs({
   options: {

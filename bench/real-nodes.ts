@@ -11,7 +11,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import type { Binding } from "../lib/model/binding.ts";
+import type { Binding } from "../lib/model/backend/binding.ts";
 import { constants, FIELD, permute } from "../lib/nodes/real/poseidon2.ts";
 
 const EXECUTABLE = resolve(import.meta.dirname, "../dist/nomos-run");

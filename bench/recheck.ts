@@ -14,11 +14,11 @@ import { parseArgs } from "node:util";
 import { builtIn } from "../lib/cli/registry.ts";
 import { systemCode } from "../lib/core/errors.ts";
 import { systemClock } from "../lib/host/machine/system-clock.ts";
-import type { EventData, EventType } from "../lib/model/events.ts";
+import type { EventData, EventType } from "../lib/model/events/events.ts";
 import { lockPlan } from "../lib/plan/lock.ts";
 import { resolve as resolvePlan } from "../lib/plan/resolve.ts";
-import type { RunReport } from "../lib/run/run-report.ts";
-import { scenario } from "../lib/scenario/scenario.ts";
+import type { RunReport } from "../lib/runner/run-report.ts";
+import { scenario } from "../lib/scenario/builder/scenario.ts";
 
 const EXECUTABLE = resolve(import.meta.dirname, "../dist/nomos-run");
 const LIMITS = { seconds: 8, megabytes: 700 };

@@ -11,8 +11,8 @@ import { join, resolve } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { must } from "../lib/core/errors.ts";
-import { aggregate } from "../lib/evidence/folds/samples.ts";
 import { deploy, scenario } from "../lib/index.ts";
+import { aggregate } from "../lib/model/evidence/folds/samples.ts";
 
 const EXECUTABLE = resolve(import.meta.dirname, "../dist/nomos-run");
 /** An observer of its own asks the node this often, in ms, to learn when the height really changed. */

@@ -8,7 +8,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { createSecureServer } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
-import type { WatchedAnswer, WatchedRequest } from "../../lib/kubernetes/supervisor/protocol.ts";
+import type { WatchedAnswer, WatchedRequest } from "../../lib/deployers/kubernetes/supervisor/protocol.ts";
 import type { BlockOutline } from "../../lib/model/feed.ts";
 import { followIdle } from "../../test/support/simulated-supervisor.ts";
 

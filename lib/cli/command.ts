@@ -1,4 +1,4 @@
-import type { ProjectDefaults } from "../loader/project/config.ts";
+import type { ProjectDefaults } from "../scenario/loader/project/config.ts";
 import type { Arguments } from "./arguments.ts";
 import type { World } from "./world.ts";
 

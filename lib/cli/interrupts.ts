@@ -5,7 +5,7 @@ import { systemClock } from "../host/machine/system-clock.ts";
 import { readSystemFile } from "../host/machine/system-file.ts";
 import { exitIfStuck } from "../host/runtime/stuck-watch.ts";
 import { renderError } from "../report/error-text.ts";
-import { uncaughtError } from "../run/own-error-text.ts";
+import { uncaughtError } from "../runner/own-error-text.ts";
 import { type EndSignal, SIGNAL_EXIT } from "./exit-codes.ts";
 import type { World } from "./world.ts";
 

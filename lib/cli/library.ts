@@ -1,9 +1,9 @@
 import { requireNode } from "../host/runtime/runtime.ts";
 import type { WrittenPlan } from "../plan/written.ts";
-import type { FinishedRun } from "../run/library/deploy.ts";
-import type { DeployedCluster } from "../run/library/deployed-cluster.ts";
-import type { LibraryOptions } from "../run/library/options.ts";
-import type { Parts } from "../run/start.ts";
+import type { FinishedRun } from "../runner/library/deploy.ts";
+import type { DeployedCluster } from "../runner/library/deployed-cluster.ts";
+import type { LibraryOptions } from "../runner/library/options.ts";
+import type { Parts } from "../runner/start.ts";
 
 /**
  * Boots a plan's network and returns a handle to its nodes, faults, chain and wallets. Doesn't start the plan's
@@ -18,7 +18,7 @@ export async function deploy<Wallets extends object = object>(
   options: LibraryOptions = {},
 ): Promise<DeployedCluster<Wallets>> {
   requireNode();
-  const { deployPlan } = await import("../run/library/deploy.ts");
+  const { deployPlan } = await import("../runner/library/deploy.ts");
   const warn = (text: string) => process.emitWarning(text, { code: "NR-LIB-VERDICT" });
   return (await deployPlan(await parts(), plan, options, warn)) as DeployedCluster<Wallets>;
 }
@@ -31,7 +31,7 @@ export async function deploy<Wallets extends object = object>(
  */
 export async function run(plan: WrittenPlan, options: LibraryOptions = {}): Promise<FinishedRun> {
   requireNode();
-  const { runPlan } = await import("../run/library/deploy.ts");
+  const { runPlan } = await import("../runner/library/deploy.ts");
   return await runPlan(await parts(), plan, options);
 }
 

@@ -8,7 +8,7 @@ import { permissionError } from "../host/runtime/permission.ts";
 import { requireNode } from "../host/runtime/runtime.ts";
 import { didYouMean } from "../plan/nearest.ts";
 import { renderError, renderOrigin } from "../report/error-text.ts";
-import { scenarioError } from "../run/own-error-text.ts";
+import { scenarioError } from "../runner/own-error-text.ts";
 import type { Arguments } from "./arguments.ts";
 import { type Command, loadCommand } from "./command.ts";
 import { COMMANDS } from "./commands.ts";

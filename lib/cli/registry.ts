@@ -6,15 +6,15 @@ import { createSimulationDeployer } from "../deployers/simulation/simulation.ts"
 import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
 import { systemClock } from "../host/machine/system-clock.ts";
 import { readSnapshot } from "../host/snapshots/read-snapshot.ts";
-import type { BoundNode } from "../model/binding.ts";
+import type { BoundNode } from "../model/backend/binding.ts";
 import { createUndiciTransport } from "../nodes/client/undici-transport.ts";
+import { referenceKind } from "../nodes/embedded/kind.ts";
 import { createLogosKind } from "../nodes/logos/kind.ts";
 import { createNomosKind } from "../nodes/nomos/kind.ts";
 import type { Variables } from "../nodes/real/ask-program.ts";
-import { referenceKind } from "../nodes/reference/kind.ts";
 import { readEnvironment } from "../plan/environment.ts";
-import type { Parts } from "../run/start.ts";
-import { BUILT_IN_WORKLOADS } from "../scenario/workloads.ts";
+import type { Parts } from "../runner/start.ts";
+import { BUILT_IN_WORKLOADS } from "../scenario/builder/workloads.ts";
 import { BUILT_IN_TASKS } from "../tasks/built-in.ts";
 import { taskVariables } from "./setup/task-variables.ts";
 

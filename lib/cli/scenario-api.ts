@@ -1,8 +1,8 @@
-import { all, leaders, majority, minority, one, share } from "../faults/targets.ts";
-import { defineConfig } from "../loader/project/config.ts";
-import { nodeKind } from "../plan/custom-node-kind.ts";
 import { task } from "../plan/task.ts";
-import { scenarioOfFile } from "../scenario/scenario.ts";
+import { nodeKind } from "../plan/topology/custom-node-kind.ts";
+import { scenarioOfFile } from "../scenario/builder/scenario.ts";
+import { defineConfig } from "../scenario/loader/project/config.ts";
+import { all, leaders, majority, minority, one, share } from "../workloads/faults/targets.ts";
 import { deploy, run } from "./library.ts";
 
 /** The values that scenario files import from "nomos-run", the same as `lib/index.ts` exports. */

@@ -1,7 +1,7 @@
-import type { Round } from "../batch/watch-protocol.ts";
 import { CodedError, systemCode } from "../core/errors.ts";
 import { renderError } from "../report/error-text.ts";
-import { uncaughtError } from "../run/own-error-text.ts";
+import { uncaughtError } from "../runner/own-error-text.ts";
+import type { Round } from "../suites/watch-protocol.ts";
 import { EXIT, errorExit } from "./exit-codes.ts";
 import { type Output, outputOf } from "./output.ts";
 

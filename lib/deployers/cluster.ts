@@ -8,12 +8,12 @@ import type {
   NodeStarts,
   ProcessObservation,
   RunningNode,
-} from "../model/cluster.ts";
+} from "../model/backend/cluster.ts";
 import type { LinkCondition } from "../model/conditions.ts";
-import type { EventSink } from "../model/events.ts";
-import { finalPanics, type LoggedPanic, type Panic } from "../model/log-text.ts";
-import type { NodeStop } from "../model/node-stop.ts";
-import type { StartSettings } from "../model/start-settings.ts";
+import type { EventSink } from "../model/events/events.ts";
+import { finalPanics, type LoggedPanic, type Panic } from "../model/logs/log-text.ts";
+import type { NodeStop } from "../model/node/node-stop.ts";
+import type { StartSettings } from "../model/node/start-settings.ts";
 
 /**
  * The base class of every backend's cluster. Everything that custom code may call is a property instead of a method, so

@@ -1,8 +1,8 @@
 import { must } from "../core/errors.ts";
 import { optionError } from "../core/refusals.ts";
 import { systemClock } from "../host/machine/system-clock.ts";
-import { providersOf } from "../model/chain-definition.ts";
-import { genesisOf } from "../model/node-kind.ts";
+import { providersOf } from "../model/node/chain-definition.ts";
+import { genesisOf } from "../model/node/node-kind.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import { runsIn } from "../model/traits.ts";

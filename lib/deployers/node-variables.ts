@@ -1,4 +1,4 @@
-import type { PreparedNodes, RenderedNode } from "../model/node-program.ts";
+import type { PreparedNodes, RenderedNode } from "../model/node/node-program.ts";
 import type { NodeEnv, PlannedNode } from "../model/plan.ts";
 
 /** Returns the same nodes with extra environment variables for every start. These override the node kind's own. */

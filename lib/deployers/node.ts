@@ -1,7 +1,7 @@
-import type { BoundNode } from "../model/binding.ts";
-import type { DiskCondition, Node, RunningNode } from "../model/cluster.ts";
+import type { BoundNode } from "../model/backend/binding.ts";
+import type { DiskCondition, Node, RunningNode } from "../model/backend/cluster.ts";
+import type { StartSettings } from "../model/node/start-settings.ts";
 import type { PlannedNode } from "../model/plan.ts";
-import type { StartSettings } from "../model/start-settings.ts";
 import { type NodeAct, wrongState } from "./cluster.ts";
 
 /** The base class of every node that a run controls. A node has at most one process at a time. */

@@ -1,11 +1,11 @@
 import { hostname } from "node:os";
 import type { Clock } from "../core/clock.ts";
 import { CodedError } from "../core/errors.ts";
-import type { Engine } from "../docker/engine/engine.ts";
-import { type EngineRun, engineRuns, type ListedThing, removalOf } from "../docker/runs/things.ts";
+import type { Engine } from "../host/docker/engine/engine.ts";
+import { type EngineRun, engineRuns, type ListedThing, removalOf } from "../host/docker/runs/things.ts";
 import { cleanRun, listRuns, type Removed, type RunOnMachine } from "../host/processes/runs.ts";
-import type { ClusterRun } from "../kubernetes/cluster-runs.ts";
-import { hasKubeconfig, type Variables } from "../kubernetes/kubeconfig-files.ts";
+import type { ClusterRun } from "./kubernetes/client/cluster-runs.ts";
+import { hasKubeconfig, type Variables } from "./kubernetes/client/kubeconfig-files.ts";
 
 /** A run that has processes on this machine, or something in its Docker Engine or Kubernetes cluster. */
 export interface PresentRun extends Omit<RunOnMachine, "state"> {
@@ -65,7 +65,7 @@ async function searchCluster(
 ): Promise<{ inClusters: readonly ClusterRun[]; noCluster?: CodedError }> {
   if (!hasKubeconfig(env)) return { inClusters: [] };
   try {
-    const { clusterRuns } = await import("../kubernetes/cluster-runs.ts");
+    const { clusterRuns } = await import("./kubernetes/client/cluster-runs.ts");
     return { inClusters: await clusterRuns(env, clock) };
   } catch (thrown) {
     if (thrown instanceof CodedError) return { inClusters: [], noCluster: thrown };
@@ -78,7 +78,7 @@ async function searchEngine(
   clock: Clock,
 ): Promise<{ engine: Engine | null; found: readonly EngineRun[]; unreachable?: CodedError }> {
   try {
-    const { presentEngine } = await import("../docker/engine/engine.ts");
+    const { presentEngine } = await import("../host/docker/engine/engine.ts");
     const engine = await presentEngine(env, clock);
     return { engine, found: engine ? await engineRuns(engine) : [] };
   } catch (thrown) {
@@ -118,7 +118,7 @@ export async function removeRun(
 }
 
 async function removeThings(runId: string, engine: Engine, clock: Clock, isSettled: boolean): Promise<Removed> {
-  const { LANDING_MS, sweepEngine } = await import("../docker/runs/sweep.ts");
+  const { LANDING_MS, sweepEngine } = await import("../host/docker/runs/sweep.ts");
   const inFlight = isSettled ? Promise.resolve() : clock.sleep(LANDING_MS);
   const { removed, left } = await sweepEngine(engine, { runId, clock, graceMs: GRACE_MS, inFlight });
   return {

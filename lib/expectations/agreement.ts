@@ -1,36 +1,36 @@
 import { formatDuration } from "../core/duration.ts";
 import { getOrMake } from "../core/get-or-make.ts";
 import { largest, smallest } from "../core/statistics/extremes.ts";
-import { NOTICE_MS } from "../evidence/folds/away.ts";
-import { foldChain } from "../evidence/folds/chain.ts";
-import { conflictSpan } from "../evidence/folds/final-conflict.ts";
+import type { EventOf, RunEvent } from "../model/events/events.ts";
+import { NOTICE_MS } from "../model/evidence/folds/away.ts";
+import { foldChain } from "../model/evidence/folds/chain.ts";
+import { conflictSpan } from "../model/evidence/folds/final-conflict.ts";
 import {
   type Divergence,
   type FinalityEvidence,
   finalHeights,
   findDivergence,
   foldFinality,
-} from "../evidence/folds/finality.ts";
-import { groupsEver } from "../evidence/folds/peering.ts";
-import { fullOccupancy } from "../evidence/folds/stake-alive.ts";
-import { slotsOf, type Window } from "../evidence/folds/window.ts";
+} from "../model/evidence/folds/finality.ts";
+import { groupsEver } from "../model/evidence/folds/peering.ts";
+import { fullOccupancy } from "../model/evidence/folds/stake-alive.ts";
+import { slotsOf, type Window } from "../model/evidence/folds/window.ts";
 import {
   NATURAL_CONFLICT_LIMIT,
   naturalConflict,
   sufficientSecurityParam,
-} from "../evidence/judgement/natural-conflict.ts";
-import { atTime, counted, names } from "../evidence/text.ts";
-import type { EventOf, RunEvent } from "../model/events.ts";
+} from "../model/evidence/judgement/natural-conflict.ts";
+import { atTime, counted, names } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
-import { hasOwnPace } from "../model/node-kind.ts";
+import { hasOwnPace } from "../model/node/node-kind.ts";
 import { hasSteps } from "../model/steps.ts";
 import { noOptions } from "../plan/bounds.ts";
 import { deeperFinality } from "../plan/fit.ts";
 import { healthyNetwork } from "../plan/forecast.ts";
 import { chance, figure } from "../plan/shown.ts";
-import { inWindow, listed, notJudged, undecided } from "./findings.ts";
+import { inWindow, listed, notJudged, undecided } from "./judging/findings.ts";
+import { lateIn, violation } from "./judging/lateness.ts";
 import type { BuiltInExpectation } from "./kind.ts";
-import { lateIn, violation } from "./lateness.ts";
 
 /** Fitting raises the security parameter to at most this. Beyond it, the wait for finality would dwarf the run. */
 const MOST_FITTED_K = 40;

@@ -1,17 +1,17 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
-import { foldBench } from "../evidence/folds/bench.ts";
-import { aggregate } from "../evidence/folds/samples.ts";
-import { names } from "../evidence/text.ts";
+import { foldBench } from "../model/evidence/folds/bench.ts";
+import { aggregate } from "../model/evidence/folds/samples.ts";
+import { names } from "../model/evidence/text.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Outcome } from "../model/verdict.ts";
 import { positive } from "../plan/bounds.ts";
 import { nearestOrAll } from "../plan/nearest.ts";
-import { ENDPOINTS, type Endpoint, measureRound, type Phase, ROUNDS } from "./bench-measure.ts";
-import { inWindow, listed, worstOutcome } from "./findings.ts";
+import { ENDPOINTS, type Endpoint, measureRound, type Phase, ROUNDS } from "./judging/bench-measure.ts";
+import { inWindow, listed, worstOutcome } from "./judging/findings.ts";
+import { marginsOf } from "./judging/margins.ts";
+import { samplesFor } from "./judging/percentiles.ts";
 import type { BuiltInExpectation } from "./kind.ts";
-import { marginsOf } from "./margins.ts";
-import { samplesFor } from "./percentiles.ts";
 
 /** Limits on the latency of the nodes' endpoints, both under load and idle. */
 const schema = v.strictObject({

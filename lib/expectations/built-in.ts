@@ -14,7 +14,6 @@ import { divergence } from "./divergence.ts";
 import { fairShare } from "./fair-share.ts";
 import { faultRecovery } from "./fault-recovery.ts";
 import { growth } from "./growth.ts";
-import { includedIn, inclusionSamples } from "./inclusion-time.ts";
 import { keepUp } from "./keep-up.ts";
 import { leadership } from "./leadership.ts";
 import { ledger } from "./ledger.ts";
@@ -35,6 +34,7 @@ import { createThresholds } from "./thresholds.ts";
 import { transactionInclusion } from "./transaction-inclusion.ts";
 import { transactionLimit } from "./transaction-limit.ts";
 import { transactionThroughput } from "./transaction-throughput.ts";
+import { includedIn, inclusionSamples } from "./transactions/inclusion-time.ts";
 
 /** A plan gets its standing checks in this order. */
 const CHECKS = {

@@ -1,13 +1,13 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import { largest } from "../core/statistics/extremes.ts";
-import { atTime, counted, duration, seconds } from "../evidence/text.ts";
-import type { EventOf } from "../model/events.ts";
+import type { EventOf } from "../model/events/events.ts";
+import { atTime, counted, duration, seconds } from "../model/evidence/text.ts";
 import type { Finding } from "../model/verdict.ts";
 import { positive } from "../plan/bounds.ts";
-import { notJudged } from "./findings.ts";
+import { notJudged } from "./judging/findings.ts";
+import { judgeViolations, kindsBy } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
-import { judgeViolations, kindsBy } from "./violations.ts";
 
 /** The limit on the time of a stop. */
 const schema = v.strictObject({

@@ -1,15 +1,20 @@
 import * as v from "valibot";
-import { branchOf, type ChainEvidence, foldChain } from "../evidence/folds/chain.ts";
-import { type Exchange, foldExchanges } from "../evidence/folds/exchanges.ts";
-import { foldWipes } from "../evidence/folds/faults.ts";
-import { foldLeaders, NO_LEADER } from "../evidence/folds/leaders.ts";
-import { excused, foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
-import { foldProgramStarts, isChange, type ProgramChange, type ProgramStart } from "../evidence/folds/programs.ts";
-import { unexplainedMs } from "../evidence/folds/silence.ts";
-import type { Window } from "../evidence/folds/window.ts";
-import { lastLines } from "../evidence/log-quote.ts";
-import { atTime, counted, names, seconds } from "../evidence/text.ts";
-import type { RunEvent } from "../model/events.ts";
+import type { RunEvent } from "../model/events/events.ts";
+import { branchOf, type ChainEvidence, foldChain } from "../model/evidence/folds/chain.ts";
+import { type Exchange, foldExchanges } from "../model/evidence/folds/exchanges.ts";
+import { foldWipes } from "../model/evidence/folds/faults.ts";
+import { foldLeaders, NO_LEADER } from "../model/evidence/folds/leaders.ts";
+import { excused, foldMachineTrouble } from "../model/evidence/folds/machine-trouble.ts";
+import {
+  foldProgramStarts,
+  isChange,
+  type ProgramChange,
+  type ProgramStart,
+} from "../model/evidence/folds/programs.ts";
+import { unexplainedMs } from "../model/evidence/folds/silence.ts";
+import type { Window } from "../model/evidence/folds/window.ts";
+import { lastLines } from "../model/evidence/log-quote.ts";
+import { atTime, counted, names, seconds } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { buildText } from "../model/programs.ts";
 import type { RunContext } from "../model/run-context.ts";
@@ -17,7 +22,7 @@ import { hasSteps } from "../model/steps.ts";
 import { isExpectationThat } from "../model/traits.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { notNegative } from "../plan/bounds.ts";
-import { inWindow, listed, notJudged, resultWith } from "./findings.ts";
+import { inWindow, listed, notJudged, resultWith } from "./judging/findings.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
 const KIND = "compatibility";

@@ -1,14 +1,14 @@
-import { foldTransactions } from "../evidence/folds/transactions.ts";
-import { counted, names } from "../evidence/text.ts";
-import type { EventOf } from "../model/events.ts";
+import type { EventOf } from "../model/events/events.ts";
+import { foldTransactions } from "../model/evidence/folds/transactions.ts";
+import { counted, names } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { namedValues } from "../model/plan-wallets.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
-import { conclude, listed, undecided } from "./findings.ts";
+import { conclude, listed, undecided } from "./judging/findings.ts";
+import { readBalances } from "./judging/read-balances.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { type RecordedLedger, recordedLedgers } from "./ledger/transfers.ts";
-import { readBalances } from "./read-balances.ts";
 
 /**
  * Expects that no value appears or disappears. On every validator, each wallet's balance must match the chain's

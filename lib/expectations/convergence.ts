@@ -1,18 +1,18 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
-import { type Apart, type Convergence, foldConvergence } from "../evidence/folds/convergence.ts";
-import { FALSE_ALARM, foldStaleness, type Stale, stalenessLimitMs } from "../evidence/folds/staleness.ts";
-import { atTime, counted, duration, names } from "../evidence/text.ts";
-import { aftermathOf } from "../faults/aftermath.ts";
-import { slownessMs } from "../faults/slowness.ts";
+import { type Apart, type Convergence, foldConvergence } from "../model/evidence/folds/convergence.ts";
+import { FALSE_ALARM, foldStaleness, type Stale, stalenessLimitMs } from "../model/evidence/folds/staleness.ts";
+import { atTime, counted, duration, names } from "../model/evidence/text.ts";
 import type { Plan } from "../model/plan.ts";
 import { isWorkloadThat } from "../model/traits.ts";
 import { positive } from "../plan/bounds.ts";
 import { USUAL_SLOTS } from "../plan/forecast.ts";
-import { inWindow, listed, notJudged, resultWith } from "./findings.ts";
+import { aftermathOf } from "../workloads/faults/aftermath.ts";
+import { slownessMs } from "../workloads/faults/slowness.ts";
+import { inWindow, listed, notJudged, resultWith } from "./judging/findings.ts";
+import { lateIn, violated, violation } from "./judging/lateness.ts";
+import { marginsOf } from "./judging/margins.ts";
 import type { BuiltInExpectation } from "./kind.ts";
-import { lateIn, violated, violation } from "./lateness.ts";
-import { marginsOf } from "./margins.ts";
 
 const USUAL_MS = 10_000;
 /** The slots that nodes get to exchange their blocks, if that is longer. */

@@ -1,21 +1,21 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import { largest } from "../core/statistics/extremes.ts";
-import { awayTimes, NOTICE_MS, type Span } from "../evidence/folds/away.ts";
-import { type FaultLife, foldFaults } from "../evidence/folds/faults.ts";
-import { connectedPeers } from "../evidence/folds/peering.ts";
-import { linkFaults } from "../evidence/folds/stake-alive.ts";
-import { foldUnfinishedUpgrades, type PlannedChange } from "../evidence/folds/upgrades.ts";
-import type { Window } from "../evidence/folds/window.ts";
-import { counted, seconds } from "../evidence/text.ts";
-import type { RunEvent } from "../model/events.ts";
+import type { RunEvent } from "../model/events/events.ts";
+import { awayTimes, NOTICE_MS, type Span } from "../model/evidence/folds/away.ts";
+import { type FaultLife, foldFaults } from "../model/evidence/folds/faults.ts";
+import { connectedPeers } from "../model/evidence/folds/peering.ts";
+import { linkFaults } from "../model/evidence/folds/stake-alive.ts";
+import { foldUnfinishedUpgrades, type PlannedChange } from "../model/evidence/folds/upgrades.ts";
+import type { Window } from "../model/evidence/folds/window.ts";
+import { counted, seconds } from "../model/evidence/text.ts";
 import type { PlannedNode } from "../model/plan.ts";
 import { hasSteps } from "../model/steps.ts";
 import { notNegative, percent } from "../plan/bounds.ts";
-import { faultTimes } from "./fault-times.ts";
-import { inWindow, listed, summarise } from "./findings.ts";
+import { faultTimes } from "./judging/fault-times.ts";
+import { inWindow, listed, summarise } from "./judging/findings.ts";
+import { marginsOf } from "./judging/margins.ts";
 import type { BuiltInExpectation } from "./kind.ts";
-import { marginsOf } from "./margins.ts";
 
 /** Limits on skipped faults and on outages of the whole network. */
 const schema = v.strictObject({

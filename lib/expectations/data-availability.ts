@@ -1,15 +1,16 @@
 import * as v from "valibot";
-import { awayTimes } from "../evidence/folds/away.ts";
-import { type BlobLife, foldBlobs } from "../evidence/folds/blobs.ts";
-import { foldWipes } from "../evidence/folds/faults.ts";
-import { latencyOf, MAX_UNHEALTHY_PERCENT } from "../evidence/folds/start.ts";
-import type { Window } from "../evidence/folds/window.ts";
-import { Excuses } from "../evidence/judgement/excuses.ts";
-import { LATENCY_FIGURES, latencyFigures } from "../evidence/latency.ts";
-import { counted, names } from "../evidence/text.ts";
+import { awayTimes } from "../model/evidence/folds/away.ts";
+import { type BlobLife, foldBlobs } from "../model/evidence/folds/blobs.ts";
+import { foldWipes } from "../model/evidence/folds/faults.ts";
+import { latencyOf, MAX_UNHEALTHY_PERCENT } from "../model/evidence/folds/start.ts";
+import type { Window } from "../model/evidence/folds/window.ts";
+import { Excuses } from "../model/evidence/judgement/excuses.ts";
+import { LATENCY_FIGURES, latencyFigures } from "../model/evidence/latency.ts";
+import { counted, names } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { percent } from "../plan/bounds.ts";
+import { unhealthyGenerators } from "./generator-health.ts";
 import {
   excusesOf,
   explainBadShares,
@@ -21,14 +22,13 @@ import {
   judgeSamples,
   readLateness,
   shareFigures,
-} from "./blob-fate.ts";
-import { outsideOutages } from "./fault-times.ts";
-import { conclude, inWindow, listed, percentOf, percentText } from "./findings.ts";
-import { unhealthyGenerators } from "./generator-health.ts";
+} from "./judging/blob-fate.ts";
+import { outsideOutages } from "./judging/fault-times.ts";
+import { conclude, inWindow, listed, percentOf, percentText } from "./judging/findings.ts";
+import { lateIn, tooMany, violated } from "./judging/lateness.ts";
+import { marginsOf } from "./judging/margins.ts";
+import type { Sample } from "./judging/percentiles.ts";
 import type { BuiltInExpectation } from "./kind.ts";
-import { lateIn, tooMany, violated } from "./lateness.ts";
-import { marginsOf } from "./margins.ts";
-import type { Sample } from "./percentiles.ts";
 import { readBack, sampleBlobs } from "./read-back.ts";
 
 /** Limits on lost inscriptions, lost blobs and bad shares. */

@@ -1,8 +1,8 @@
 import { largest } from "../core/statistics/extremes.ts";
-import { finalHeights, findDivergence, foldFinality } from "../evidence/folds/finality.ts";
-import { names } from "../evidence/text.ts";
+import { finalHeights, findDivergence, foldFinality } from "../model/evidence/folds/finality.ts";
+import { names } from "../model/evidence/text.ts";
 import { noOptions } from "../plan/bounds.ts";
-import { inWindow, resultWith } from "./findings.ts";
+import { inWindow, resultWith } from "./judging/findings.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
 /**

@@ -3,19 +3,19 @@ import { formatDuration } from "../core/duration.ts";
 import { must } from "../core/errors.ts";
 import { getOrMake } from "../core/get-or-make.ts";
 import { CountDistribution } from "../core/statistics/count-distribution.ts";
-import { foldChain, type SeenEvent } from "../evidence/folds/chain.ts";
-import { foldLeaders, NO_LEADER } from "../evidence/folds/leaders.ts";
-import { foldStakeAlive, fullOccupancy, stakeOf } from "../evidence/folds/stake-alive.ts";
-import { slotsOf, type Window } from "../evidence/folds/window.ts";
-import { counted, names } from "../evidence/text.ts";
+import { foldChain, type SeenEvent } from "../model/evidence/folds/chain.ts";
+import { foldLeaders, NO_LEADER } from "../model/evidence/folds/leaders.ts";
+import { foldStakeAlive, fullOccupancy, stakeOf } from "../model/evidence/folds/stake-alive.ts";
+import { slotsOf, type Window } from "../model/evidence/folds/window.ts";
+import { counted, names } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Judgement } from "../model/verdict.ts";
 import type { Forecast } from "../model/workload.ts";
 import { runMs } from "../plan/forecast.ts";
-import { conclude, inWindow, listed, undecided } from "./findings.ts";
+import { conclude, inWindow, listed, undecided } from "./judging/findings.ts";
+import { lateIn, violated, violation } from "./judging/lateness.ts";
 import type { BuiltInExpectation } from "./kind.ts";
-import { lateIn, violated, violation } from "./lateness.ts";
 import { AFTER_FAULT_MS } from "./propagation.ts";
 
 /** Options for checking that each leader's share of the blocks matches its stake. */

@@ -1,9 +1,9 @@
-import { type FaultLife, foldFaults } from "../evidence/folds/faults.ts";
-import { counted, names } from "../evidence/text.ts";
+import { type FaultLife, foldFaults } from "../model/evidence/folds/faults.ts";
+import { counted, names } from "../model/evidence/text.ts";
 import { noOptions } from "../plan/bounds.ts";
-import { inWindow, listed, resultWith } from "./findings.ts";
+import { inWindow, listed, resultWith } from "./judging/findings.ts";
+import { lateIn, violated, violation } from "./judging/lateness.ts";
 import type { BuiltInExpectation } from "./kind.ts";
-import { lateIn, violated, violation } from "./lateness.ts";
 
 /**
  * Expects that every started fault takes effect and that the network recovers from it. The run fails if the network

@@ -1,8 +1,8 @@
 import { formatDuration } from "../core/duration.ts";
 import { largest } from "../core/statistics/extremes.ts";
-import type { Start } from "../evidence/folds/start.ts";
-import type { RunEvent } from "../model/events.ts";
-import { percentOf, percentText } from "./findings.ts";
+import type { RunEvent } from "../model/events/events.ts";
+import type { Start } from "../model/evidence/folds/start.ts";
+import { percentOf, percentText } from "./judging/findings.ts";
 
 /** The machine is named as a possible cause once its processor load or steal time reaches these percentages. */
 const BUSY_PERCENT = 90;

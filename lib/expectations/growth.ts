@@ -1,15 +1,15 @@
 import * as v from "valibot";
-import { findWindow } from "../evidence/folds/window.ts";
-import { counted } from "../evidence/text.ts";
-import type { RunEvent } from "../model/events.ts";
+import type { RunEvent } from "../model/events/events.ts";
+import { findWindow } from "../model/evidence/folds/window.ts";
+import { counted } from "../model/evidence/text.ts";
 import { wholeFromOne } from "../model/plan.ts";
 import { runsIn } from "../model/traits.ts";
 import type { Finding } from "../model/verdict.ts";
 import { notNegative } from "../plan/bounds.ts";
-import { undecided } from "./findings.ts";
+import { undecided } from "./judging/findings.ts";
+import { recordUsage } from "./judging/poll-nodes.ts";
+import { judgeViolations, kindsBy } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
-import { recordUsage } from "./poll-nodes.ts";
-import { judgeViolations, kindsBy } from "./violations.ts";
 
 const KIB = 1_024;
 const MIB = KIB * KIB;

@@ -1,22 +1,22 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
-import { foldLags, type Lag, type Lags, lagMs } from "../evidence/folds/lags.ts";
-import { excused, foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
-import { unexplainedMs } from "../evidence/folds/silence.ts";
-import { foldStakeAlive, stakeOf } from "../evidence/folds/stake-alive.ts";
-import { slotAt, slotsOf, type Window } from "../evidence/folds/window.ts";
-import { Excuses } from "../evidence/judgement/excuses.ts";
-import { LATE_SLOTS } from "../evidence/judgement/natural-conflict.ts";
-import { atTime, counted, names, seconds } from "../evidence/text.ts";
-import { slownessMs } from "../faults/slowness.ts";
-import { blendDelaySlots } from "../model/chain-definition.ts";
-import type { RunEvent } from "../model/events.ts";
+import type { RunEvent } from "../model/events/events.ts";
+import { foldLags, type Lag, type Lags, lagMs } from "../model/evidence/folds/lags.ts";
+import { excused, foldMachineTrouble } from "../model/evidence/folds/machine-trouble.ts";
+import { unexplainedMs } from "../model/evidence/folds/silence.ts";
+import { foldStakeAlive, stakeOf } from "../model/evidence/folds/stake-alive.ts";
+import { slotAt, slotsOf, type Window } from "../model/evidence/folds/window.ts";
+import { Excuses } from "../model/evidence/judgement/excuses.ts";
+import { LATE_SLOTS } from "../model/evidence/judgement/natural-conflict.ts";
+import { atTime, counted, names, seconds } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
+import { blendDelaySlots } from "../model/node/chain-definition.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { notNegative, positive } from "../plan/bounds.ts";
-import { inWindow, listed, notJudged, resultWith, suspectsIn, switchedOffBy } from "./findings.ts";
+import { slownessMs } from "../workloads/faults/slowness.ts";
+import { inWindow, listed, notJudged, resultWith, suspectsIn, switchedOffBy } from "./judging/findings.ts";
+import { lateIn, violation } from "./judging/lateness.ts";
 import type { BuiltInExpectation } from "./kind.ts";
-import { lateIn, violation } from "./lateness.ts";
 
 /** Busy nodes miss requests and messages for a few seconds. Both limits are this time, plus a number of slots. */
 const BUSY_MS = 30_000;

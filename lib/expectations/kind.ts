@@ -1,6 +1,6 @@
 import type { ExpectationKind, OptionsSchema } from "../model/expectation.ts";
 import { noOptions } from "../plan/bounds.ts";
-import { kindsBy } from "./violations.ts";
+import { kindsBy } from "./judging/violations.ts";
 
 /** A built-in expectation. A test checks that `EXPECTATIONS` lists it under its kind. */
 export type BuiltInExpectation<Schema extends OptionsSchema> = ExpectationKind<Schema>;

@@ -1,6 +1,7 @@
 import * as v from "valibot";
-import { foldWipes } from "../evidence/folds/faults.ts";
-import { foldLeaders, NO_LEADER } from "../evidence/folds/leaders.ts";
+import type { RunEvent } from "../model/events/events.ts";
+import { foldWipes } from "../model/evidence/folds/faults.ts";
+import { foldLeaders, NO_LEADER } from "../model/evidence/folds/leaders.ts";
 import {
   foldLeading,
   type Leading,
@@ -8,18 +9,17 @@ import {
   PROVEN,
   type Shortfall,
   whyUnknown,
-} from "../evidence/folds/leading.ts";
-import { fullOccupancy } from "../evidence/folds/stake-alive.ts";
-import { findWindow, slotStart, type Window } from "../evidence/folds/window.ts";
-import { atTime, counted, names } from "../evidence/text.ts";
-import { bootstrapMs } from "../model/chain-definition.ts";
-import type { RunEvent } from "../model/events.ts";
+} from "../model/evidence/folds/leading.ts";
+import { fullOccupancy } from "../model/evidence/folds/stake-alive.ts";
+import { findWindow, slotStart, type Window } from "../model/evidence/folds/window.ts";
+import { atTime, counted, names } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
+import { bootstrapMs } from "../model/node/chain-definition.ts";
 import type { Finding, Judgement } from "../model/verdict.ts";
 import { chance } from "../plan/shown.ts";
-import { notJudged, suspectsIn } from "./findings.ts";
+import { notJudged, suspectsIn } from "./judging/findings.ts";
+import { judgeViolations } from "./judging/violations.ts";
 import { standingCheck } from "./kind.ts";
-import { judgeViolations } from "./violations.ts";
 
 const schema = v.strictObject({
   /** Highest probability that a healthy network fails each of the two tests; 1e-6 if it is left out. */

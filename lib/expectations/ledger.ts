@@ -1,12 +1,12 @@
-import { atTime, counted, names, seconds } from "../evidence/text.ts";
-import type { EventOf, RunEvent } from "../model/events.ts";
+import type { EventOf, RunEvent } from "../model/events/events.ts";
+import { atTime, counted, names, seconds } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Finding, Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
-import { MAX_FINDINGS, notJudged } from "./findings.ts";
+import { MAX_FINDINGS, notJudged } from "./judging/findings.ts";
+import { judgeViolations, kindsBy } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { closeLedger, compareBeforeStop, watchLedger } from "./ledger/audit.ts";
-import { judgeViolations, kindsBy } from "./violations.ts";
 
 const FIGURES = [
   "nodes",

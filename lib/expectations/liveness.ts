@@ -1,19 +1,19 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
-import { foldChain } from "../evidence/folds/chain.ts";
-import { foldStakeAlive, fullOccupancy, stakeOf } from "../evidence/folds/stake-alive.ts";
-import { slotStart, slotsOf, type Window } from "../evidence/folds/window.ts";
-import { type ChainBlock, gapsOf, judgeLiveness } from "../evidence/judgement/liveness.ts";
-import { LIVENESS_PROMISE, livenessLimits, shortestWindow } from "../evidence/judgement/liveness-limits.ts";
-import { shortfallOf } from "../evidence/judgement/shortfall.ts";
-import { counted } from "../evidence/text.ts";
+import { foldChain } from "../model/evidence/folds/chain.ts";
+import { foldStakeAlive, fullOccupancy, stakeOf } from "../model/evidence/folds/stake-alive.ts";
+import { slotStart, slotsOf, type Window } from "../model/evidence/folds/window.ts";
+import { type ChainBlock, gapsOf, judgeLiveness } from "../model/evidence/judgement/liveness.ts";
+import { LIVENESS_PROMISE, livenessLimits, shortestWindow } from "../model/evidence/judgement/liveness-limits.ts";
+import { shortfallOf } from "../model/evidence/judgement/shortfall.ts";
+import { counted } from "../model/evidence/text.ts";
 import type { Finding, Judgement } from "../model/verdict.ts";
 import { shortestRunMs } from "../plan/forecast.ts";
 import { chance } from "../plan/shown.ts";
-import { inWindow, listed, percentText, suspectsIn, undecided } from "./findings.ts";
+import { inWindow, listed, percentText, suspectsIn, undecided } from "./judging/findings.ts";
+import { lateIn, violated, violation } from "./judging/lateness.ts";
+import { marginsOf } from "./judging/margins.ts";
 import type { BuiltInExpectation } from "./kind.ts";
-import { lateIn, violated, violation } from "./lateness.ts";
-import { marginsOf } from "./margins.ts";
 
 /** The error probabilities of the liveness tests. */
 const schema = v.strictObject({

@@ -1,16 +1,16 @@
 import * as v from "valibot";
-import { faultsAt } from "../evidence/folds/faults.ts";
-import { counted, few } from "../evidence/text.ts";
-import type { EventOf, RunEvent } from "../model/events.ts";
+import type { EventOf, RunEvent } from "../model/events/events.ts";
+import { faultsAt } from "../model/evidence/folds/faults.ts";
+import { counted, few } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Finding } from "../model/verdict.ts";
 import { cleanStop } from "./clean-stop.ts";
-import { listed, MAX_FINDINGS, notJudged } from "./findings.ts";
+import { listed, MAX_FINDINGS, notJudged } from "./judging/findings.ts";
+import { judgeViolations } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { countOf, errorFinding, frequentFinding, type Group, groupText, panicFinding } from "./log-errors/findings.ts";
 import { CLOCK_SLACK_MS } from "./log-errors/moments.ts";
 import { readErrors } from "./log-errors/read.ts";
-import { judgeViolations } from "./violations.ts";
 
 /** What to do about errors. A panic always fails. */
 const schema = v.strictObject({

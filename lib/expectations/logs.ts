@@ -1,13 +1,13 @@
 import * as v from "valibot";
-import { counted, names } from "../evidence/text.ts";
-import type { EventOf } from "../model/events.ts";
+import type { EventOf } from "../model/events/events.ts";
+import { counted, names } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
-import { isCutNote } from "../model/log-limit.ts";
-import { plainLine } from "../model/log-text.ts";
+import { isCutNote } from "../model/logs/log-limit.ts";
+import { plainLine } from "../model/logs/log-text.ts";
 import type { RunContext } from "../model/run-context.ts";
 import { serviceNames } from "../model/service.ts";
 import type { Judgement } from "../model/verdict.ts";
-import { listed, resultWith, undecided } from "./findings.ts";
+import { listed, resultWith, undecided } from "./judging/findings.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
 const logRule = v.strictObject({

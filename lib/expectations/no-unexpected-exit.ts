@@ -1,13 +1,13 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
-import { foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
-import { foldSilences, isBacklog, type Silence, unexplainedMs } from "../evidence/folds/silence.ts";
-import { findWindow } from "../evidence/folds/window.ts";
-import { atTime, counted, fingerprint, names, seconds } from "../evidence/text.ts";
-import type { EventOf } from "../model/events.ts";
+import type { EventOf } from "../model/events/events.ts";
+import { foldMachineTrouble } from "../model/evidence/folds/machine-trouble.ts";
+import { foldSilences, isBacklog, type Silence, unexplainedMs } from "../model/evidence/folds/silence.ts";
+import { findWindow } from "../model/evidence/folds/window.ts";
+import { atTime, counted, fingerprint, names, seconds } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { positive } from "../plan/bounds.ts";
-import { listed, resultWith, undecided } from "./findings.ts";
+import { listed, resultWith, undecided } from "./judging/findings.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
 /** A node that doesn't answer for longer than this has hung. Busy nodes miss requests for a few seconds. */

@@ -1,15 +1,15 @@
 import { formatDuration } from "../core/duration.ts";
-import { Timeline } from "../evidence/folds/timeline.ts";
-import { atTime, counted, fingerprint } from "../evidence/text.ts";
-import type { EventOf } from "../model/events.ts";
+import type { EventOf } from "../model/events/events.ts";
+import { Timeline } from "../model/evidence/folds/timeline.ts";
+import { atTime, counted, fingerprint } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Finding, Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
-import { ANSWER_MS } from "../traffic/odd-requests/options.ts";
-import { undecided } from "./findings.ts";
+import { ANSWER_MS } from "../workloads/traffic/odd-requests/options.ts";
+import { undecided } from "./judging/findings.ts";
+import { judgeViolations, kindsBy, merged } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
-import { withUnsent } from "./unsent-actions.ts";
-import { judgeViolations, kindsBy, merged } from "./violations.ts";
+import { withUnsent } from "./operations/unsent-actions.ts";
 
 /** The run notices the exit of a node within this time, in ms. */
 const NOTICE_MS = 5_000;

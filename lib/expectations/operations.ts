@@ -1,19 +1,19 @@
 import { getOrMake } from "../core/get-or-make.ts";
-import { foldChain } from "../evidence/folds/chain.ts";
-import { Timeline } from "../evidence/folds/timeline.ts";
-import type { Window } from "../evidence/folds/window.ts";
-import { atTime, counted, fingerprint, names } from "../evidence/text.ts";
-import type { EventOf, RunEvent } from "../model/events.ts";
+import type { EventOf, RunEvent } from "../model/events/events.ts";
+import { foldChain } from "../model/evidence/folds/chain.ts";
+import { Timeline } from "../model/evidence/folds/timeline.ts";
+import type { Window } from "../model/evidence/folds/window.ts";
+import { atTime, counted, fingerprint, names } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { nodeKindHas } from "../model/traits.ts";
 import type { Finding, Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
-import { inWindow } from "./findings.ts";
+import { inWindow } from "./judging/findings.ts";
+import { judgeViolations, kindsBy, merged } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
-import { handOvers, neverDone } from "./repaired-operations.ts";
-import { withUnsent } from "./unsent-actions.ts";
-import { untestedClaims, untestedIn } from "./untested-operations.ts";
-import { judgeViolations, kindsBy, merged } from "./violations.ts";
+import { handOvers, neverDone } from "./operations/repaired-operations.ts";
+import { withUnsent } from "./operations/unsent-actions.ts";
+import { untestedClaims, untestedIn } from "./operations/untested-operations.ts";
 
 /** Expects that valid transactions of every kind get into the chain, and that wrong ones never do. */
 export const operations: BuiltInExpectation<typeof noOptions> = {

@@ -1,12 +1,13 @@
-import { foldCalms } from "../evidence/folds/calms.ts";
-import type { Window } from "../evidence/folds/window.ts";
-import { counted } from "../evidence/text.ts";
+import { foldCalms } from "../model/evidence/folds/calms.ts";
+import type { Window } from "../model/evidence/folds/window.ts";
+import { counted } from "../model/evidence/text.ts";
 import type { Evidence, ExpectationKind } from "../model/expectation.ts";
 import { runsIn } from "../model/traits.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
 import { builtInKind } from "../plan/pieces.ts";
-import { inWindow, notJudged } from "./findings.ts";
+import { inWindow, notJudged } from "./judging/findings.ts";
+import { judgeViolations, kindsBy, merged } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import {
   blocksPassedOn,
@@ -17,7 +18,6 @@ import {
   turnsTaken,
 } from "./promptness/duties.ts";
 import { recordBeatenRivals, recordEmptySlots, recordPeers, recordUneven } from "./promptness/record.ts";
-import { judgeViolations, kindsBy, merged } from "./violations.ts";
 
 /**
  * Expects that simulated nodes take each turn, and pass on each block and transaction at once. Other expectations must

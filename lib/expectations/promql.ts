@@ -1,10 +1,10 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import { errorText } from "../core/errors.ts";
-import { foldQueryCoverage, QUERY_INTERVAL_MS } from "../evidence/folds/query-coverage.ts";
-import type { Window } from "../evidence/folds/window.ts";
-import { atTime, duration, seconds } from "../evidence/text.ts";
-import type { EventData, EventOf } from "../model/events.ts";
+import type { EventData, EventOf } from "../model/events/events.ts";
+import { foldQueryCoverage, QUERY_INTERVAL_MS } from "../model/evidence/folds/query-coverage.ts";
+import type { Window } from "../model/evidence/folds/window.ts";
+import { atTime, duration, seconds } from "../model/evidence/text.ts";
 import type { Objection } from "../model/objection.ts";
 import type { Plan } from "../model/plan.ts";
 import type { PrometheusAnswer, PrometheusSample } from "../model/prometheus.ts";
@@ -12,10 +12,10 @@ import type { RunContext } from "../model/run-context.ts";
 import { runsIn } from "../model/traits.ts";
 import type { Outcome } from "../model/verdict.ts";
 import { notNegative, percent } from "../plan/bounds.ts";
-import { inWindow, listed, summarise, worstOutcome } from "./findings.ts";
+import { inWindow, listed, summarise, worstOutcome } from "./judging/findings.ts";
+import { comparisonMargins } from "./judging/margins.ts";
+import { COMPARISONS, keepsTo, worstValue } from "./judging/threshold.ts";
 import type { BuiltInExpectation } from "./kind.ts";
-import { comparisonMargins } from "./margins.ts";
-import { COMPARISONS, keepsTo, worstValue } from "./threshold.ts";
 
 const rule = v.strictObject({
   query: v.pipe(v.string(), v.minLength(1)),

@@ -1,10 +1,10 @@
-import { blake2b256 } from "../chain/blake2b.ts";
-import type { BlobId, Share } from "../chain/types.ts";
 import { bytesToHex } from "../core/bytes.ts";
 import { CodedError, errorText, must } from "../core/errors.ts";
-import type { EventData } from "../model/events.ts";
+import { blake2b256 } from "../model/chain/blake2b.ts";
+import type { BlobId, Share } from "../model/chain/types.ts";
+import type { EventData } from "../model/events/events.ts";
 import type { BlockFeed, SeenBlock } from "../model/feed.ts";
-import type { BlobCode } from "../model/node-chain.ts";
+import type { BlobCode } from "../model/node/node-chain.ts";
 import type { RunContext } from "../model/run-context.ts";
 
 type Holder = EventData<"blob.read">["holders"][number];

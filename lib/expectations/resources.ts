@@ -1,14 +1,14 @@
 import * as v from "valibot";
 import { largest } from "../core/statistics/extremes.ts";
-import { MIB, type UsageMeasure } from "../evidence/folds/samples.ts";
-import type { Window } from "../evidence/folds/window.ts";
-import { counted, names } from "../evidence/text.ts";
-import type { EventOf, RunEvent } from "../model/events.ts";
+import type { EventOf, RunEvent } from "../model/events/events.ts";
+import { MIB, type UsageMeasure } from "../model/evidence/folds/samples.ts";
+import type { Window } from "../model/evidence/folds/window.ts";
+import { counted, names } from "../model/evidence/text.ts";
 import { positive } from "../plan/bounds.ts";
-import { conclude, inWindow, listed, undecided } from "./findings.ts";
+import { conclude, inWindow, listed, undecided } from "./judging/findings.ts";
+import { marginsOf } from "./judging/margins.ts";
+import { recordUsage } from "./judging/poll-nodes.ts";
 import type { BuiltInExpectation } from "./kind.ts";
-import { marginsOf } from "./margins.ts";
-import { recordUsage } from "./poll-nodes.ts";
 
 const limit = v.optional(v.nullable(positive), null);
 /** Limits on each node's use of its machine; null means no limit. */

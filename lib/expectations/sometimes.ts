@@ -1,12 +1,12 @@
 import * as v from "valibot";
-import type { HeaderId } from "../chain/types.ts";
-import type { Window } from "../evidence/folds/window.ts";
-import { atTime } from "../evidence/text.ts";
-import type { RunEvent } from "../model/events.ts";
+import type { HeaderId } from "../model/chain/types.ts";
+import type { RunEvent } from "../model/events/events.ts";
+import type { Window } from "../model/evidence/folds/window.ts";
+import { atTime } from "../model/evidence/text.ts";
 import { wholeFromOne } from "../plan/bounds.ts";
-import { inWindow, listed } from "./findings.ts";
+import { inWindow, listed } from "./judging/findings.ts";
+import { recordMempools } from "./judging/poll-nodes.ts";
 import type { BuiltInExpectation } from "./kind.ts";
-import { recordMempools } from "./poll-nodes.ts";
 
 /** States that a run must reach. */
 const schema = v.strictObject({

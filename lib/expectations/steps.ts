@@ -1,13 +1,13 @@
 import { largest } from "../core/statistics/extremes.ts";
-import { foldFaults } from "../evidence/folds/faults.ts";
-import { failedCheck, failedStep, foldSteps, type StepLife } from "../evidence/folds/steps.ts";
-import { counted, seconds } from "../evidence/text.ts";
+import { foldFaults } from "../model/evidence/folds/faults.ts";
+import { failedCheck, failedStep, foldSteps, type StepLife } from "../model/evidence/folds/steps.ts";
+import { counted, seconds } from "../model/evidence/text.ts";
 import { STEPS } from "../model/steps.ts";
 import type { Finding } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
-import { resultWith } from "./findings.ts";
+import { resultWith } from "./judging/findings.ts";
+import { lateIn, violation } from "./judging/lateness.ts";
 import type { BuiltInExpectation } from "./kind.ts";
-import { lateIn, violation } from "./lateness.ts";
 
 const MOST_WARNINGS = 20;
 

@@ -1,17 +1,15 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
-import { aggregate, metricSamples, usageSamples } from "../evidence/folds/samples.ts";
-import type { Window } from "../evidence/folds/window.ts";
-import { atTime } from "../evidence/text.ts";
+import { aggregate, metricSamples, usageSamples } from "../model/evidence/folds/samples.ts";
+import type { Window } from "../model/evidence/folds/window.ts";
+import { atTime } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Json } from "../model/plan.ts";
 import type { Detail, Figure, Outcome, Topic } from "../model/verdict.ts";
 import { notNegative } from "../plan/bounds.ts";
-import { demandsLoad } from "./demands-load.ts";
-import { inWindow, listed, summarise, worstOutcome } from "./findings.ts";
-import { hopelessLimit } from "./healthy-latency.ts";
-import type { BuiltInExpectation } from "./kind.ts";
-import { comparisonMargins } from "./margins.ts";
+import { demandsLoad } from "./judging/demands-load.ts";
+import { inWindow, listed, summarise, worstOutcome } from "./judging/findings.ts";
+import { comparisonMargins } from "./judging/margins.ts";
 import {
   judgePercentile,
   minSamples,
@@ -19,8 +17,8 @@ import {
   type PercentileResult,
   type Sample,
   worstText,
-} from "./percentiles.ts";
-import { recordMetrics, recordUsage } from "./poll-nodes.ts";
+} from "./judging/percentiles.ts";
+import { recordMetrics, recordUsage } from "./judging/poll-nodes.ts";
 import {
   COMPARISONS,
   type Known,
@@ -34,7 +32,9 @@ import {
   whyNotOnNode,
   whyUnknown,
   worstValue,
-} from "./threshold.ts";
+} from "./judging/threshold.ts";
+import type { BuiltInExpectation } from "./kind.ts";
+import { hopelessLimit } from "./transactions/healthy-latency.ts";
 
 const subject = v.pipe(v.string(), v.minLength(1));
 const op = v.picklist(COMPARISONS);

@@ -1,8 +1,9 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
-import { latencyOf, MAX_UNHEALTHY_PERCENT } from "../evidence/folds/start.ts";
-import { foldTransactions, type TxLife } from "../evidence/folds/transactions.ts";
-import type { Window } from "../evidence/folds/window.ts";
+import type { EventOf, RunEvent } from "../model/events/events.ts";
+import { latencyOf, MAX_UNHEALTHY_PERCENT } from "../model/evidence/folds/start.ts";
+import { foldTransactions, type TxLife } from "../model/evidence/folds/transactions.ts";
+import type { Window } from "../model/evidence/folds/window.ts";
 import {
   type LimitInterval,
   limitInterval,
@@ -10,15 +11,14 @@ import {
   oneOfEachSlot,
   type ProbeOutcome,
   probeOutcome,
-} from "../evidence/judgement/limit-search.ts";
-import type { EventOf, RunEvent } from "../model/events.ts";
+} from "../model/evidence/judgement/limit-search.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Judgement, Outcome } from "../model/verdict.ts";
 import { positive } from "../plan/bounds.ts";
 import { figure } from "../plan/shown.ts";
-import { type LimitOptions, type RateUnit, transactionsIn } from "../traffic/transactions/options.ts";
-import { inWindow, listed, percentText, summarise, undecided } from "./findings.ts";
+import { type LimitOptions, type RateUnit, transactionsIn } from "../workloads/traffic/transactions/options.ts";
+import { inWindow, listed, percentText, summarise, undecided } from "./judging/findings.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
 /** Options for judging the result of `findLimit`. They default to the search's settings. */

@@ -1,18 +1,18 @@
 import * as v from "valibot";
-import { fullOccupancy } from "../evidence/folds/stake-alive.ts";
-import { foldTransactions } from "../evidence/folds/transactions.ts";
-import type { Window } from "../evidence/folds/window.ts";
-import { counted } from "../evidence/text.ts";
+import { fullOccupancy } from "../model/evidence/folds/stake-alive.ts";
+import { foldTransactions } from "../model/evidence/folds/transactions.ts";
+import type { Window } from "../model/evidence/folds/window.ts";
+import { counted } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { positive } from "../plan/bounds.ts";
 import { figure } from "../plan/shown.ts";
-import { intendedWithin, loadStages } from "../traffic/transactions/load.ts";
-import { RATE_UNIT, transactionsIn } from "../traffic/transactions/options.ts";
-import { inWindow, summarise, undecided } from "./findings.ts";
+import { intendedWithin, loadStages } from "../workloads/traffic/transactions/load.ts";
+import { RATE_UNIT, transactionsIn } from "../workloads/traffic/transactions/options.ts";
+import { inWindow, summarise, undecided } from "./judging/findings.ts";
+import { lateIn, violation } from "./judging/lateness.ts";
+import { marginsOf } from "./judging/margins.ts";
 import type { BuiltInExpectation } from "./kind.ts";
-import { lateIn, violation } from "./lateness.ts";
-import { marginsOf } from "./margins.ts";
 
 /** The minimum rate at which transactions must be included in the chain. */
 const schema = v.strictObject({

@@ -1,8 +1,8 @@
 import type * as v from "valibot";
-import type { RunningNode } from "./cluster.ts";
-import type { RunEvent } from "./events.ts";
-import type { KnownFault } from "./known-fault.ts";
-import type { NodeKind } from "./node-kind.ts";
+import type { RunningNode } from "./backend/cluster.ts";
+import type { RunEvent } from "./events/events.ts";
+import type { KnownFault } from "./node/known-fault.ts";
+import type { NodeKind } from "./node/node-kind.ts";
 import type { Objection } from "./objection.ts";
 import type { Json, Plan, PlannedPiece } from "./plan.ts";
 import type { RunContext } from "./run-context.ts";

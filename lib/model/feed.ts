@@ -1,4 +1,4 @@
-import type { BlobId, ChannelId, HeaderId, MessageId, TxHash } from "../chain/types.ts";
+import type { BlobId, ChannelId, HeaderId, MessageId, TxHash } from "./chain/types.ts";
 
 /** A block without the bodies of its transactions, as the feed keeps it for workloads and judgements. */
 export interface SeenBlock {

@@ -1,6 +1,6 @@
-import type { HeaderId, NotePublicKey, TxHash } from "../chain/types.ts";
-import type { RunningNode } from "./cluster.ts";
-import type { NodeRequest } from "./node-client.ts";
+import type { RunningNode } from "./backend/cluster.ts";
+import type { HeaderId, NotePublicKey, TxHash } from "./chain/types.ts";
+import type { NodeRequest } from "./node/node-client.ts";
 
 /** JSON whose whole numbers can have any size. */
 export type Value = string | number | bigint | boolean | null | readonly Value[] | { readonly [key: string]: Value };

@@ -1,10 +1,10 @@
 /** The terms in which workloads write any transaction. A node kind only prices, encodes and signs them. */
 
-import type { Signer } from "../chain/keys.ts";
-import type { ChannelId, HeaderId, Hex32, MessageId, NotePublicKey, TxHash } from "../chain/types.ts";
-import type { RunningNode } from "./cluster.ts";
-import type { Output, OwnedNote } from "./ledger.ts";
-import type { NodeResponse } from "./node-client.ts";
+import type { RunningNode } from "./backend/cluster.ts";
+import type { Signer } from "./chain/keys.ts";
+import type { ChannelId, HeaderId, Hex32, MessageId, NotePublicKey, TxHash } from "./chain/types.ts";
+import type { Output, OwnedNote } from "./node/ledger.ts";
+import type { NodeResponse } from "./node/node-client.ts";
 
 /** A signature by one of a channel's keys. `index` is that key's place in the channel's configuration. */
 export interface ChannelSignature {

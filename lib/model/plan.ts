@@ -1,9 +1,9 @@
 import * as v from "valibot";
-import { CAPABILITIES } from "./capability.ts";
-import { ChainDefinitionSchema } from "./chain-definition.ts";
+import { CAPABILITIES } from "./backend/capability.ts";
+import { KubernetesSchema } from "./backend/kubernetes.ts";
 import type { Json } from "./json.ts";
-import { KnownFaultSchema } from "./known-fault.ts";
-import { KubernetesSchema } from "./kubernetes.ts";
+import { ChainDefinitionSchema } from "./node/chain-definition.ts";
+import { KnownFaultSchema } from "./node/known-fault.ts";
 
 export const wholeFromOne = v.pipe(v.number(), v.integer(), v.minValue(1));
 const count = v.pipe(v.number(), v.integer(), v.minValue(0));

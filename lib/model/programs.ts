@@ -1,9 +1,9 @@
 /** Programs by name: the builds and configurations that the nodes of one run can have side by side. */
 
-import type { Cluster } from "./cluster.ts";
-import type { ProgramBuild } from "./events.ts";
+import type { Cluster } from "./backend/cluster.ts";
+import type { ProgramBuild } from "./events/events.ts";
+import type { StartSettings } from "./node/start-settings.ts";
 import type { Plan, PlannedNode, PlannedProgram } from "./plan.ts";
-import type { StartSettings } from "./start-settings.ts";
 
 /** Returns the program of a node's next start; undefined if the plan names no programs. */
 export function programOf(

@@ -1,6 +1,6 @@
-import type { Deployer } from "./deployer.ts";
+import type { Deployer } from "./backend/deployer.ts";
 import type { ExpectationKind } from "./expectation.ts";
-import type { NodeKind } from "./node-kind.ts";
+import type { NodeKind } from "./node/node-kind.ts";
 import type { StoredSnapshot } from "./snapshot.ts";
 import type { Task } from "./task.ts";
 import type { WorkloadKind } from "./workload.ts";

@@ -1,12 +1,12 @@
 import type { Clock } from "../core/clock.ts";
 import type { Random } from "../core/random.ts";
-import type { Cluster } from "./cluster.ts";
-import type { EventSink, RunEvent } from "./events.ts";
+import type { Cluster } from "./backend/cluster.ts";
+import type { EventSink, RunEvent } from "./events/events.ts";
 import type { BlockFeed } from "./feed.ts";
-import type { Health } from "./health.ts";
-import type { BlobCode, NodeChain } from "./node-chain.ts";
-import type { NodeKind } from "./node-kind.ts";
-import type { BoundNodes, NodeAccess, NodeProgram } from "./node-program.ts";
+import type { Health } from "./node/health.ts";
+import type { BlobCode, NodeChain } from "./node/node-chain.ts";
+import type { NodeKind } from "./node/node-kind.ts";
+import type { BoundNodes, NodeAccess, NodeProgram } from "./node/node-program.ts";
 import type { Plan } from "./plan.ts";
 import type { Prometheus } from "./prometheus.ts";
 import type { Shell } from "./shell.ts";

@@ -2,8 +2,8 @@
 
 import type { Clock } from "../core/clock.ts";
 import type { Duration } from "../core/duration.ts";
-import type { Address } from "./binding.ts";
-import type { CallOptions, NodeResponse } from "./node-client.ts";
+import type { Address } from "./backend/binding.ts";
+import type { CallOptions, NodeResponse } from "./node/node-client.ts";
 import type { Plan, PlannedNode, PlannedService } from "./plan.ts";
 
 /** An address, and the same as an HTTP URL without a final slash. */

@@ -1,6 +1,6 @@
-import type { EncodedTx } from "../chain/encoded-tx.ts";
-import type { NoteId, NotePublicKey, TxHash } from "../chain/types.ts";
-import type { WalletKeys } from "../chain/wallet.ts";
+import type { EncodedTx } from "./chain/encoded-tx.ts";
+import type { NoteId, NotePublicKey, TxHash } from "./chain/types.ts";
+import type { WalletKeys } from "./chain/wallet.ts";
 
 /** A genesis wallet. Its key is derived from the public seed, so it is only secret if it was passed to `attach`. */
 export interface Wallet extends WalletKeys {

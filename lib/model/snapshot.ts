@@ -1,7 +1,7 @@
 import * as v from "valibot";
 import { CodedError } from "../core/errors.ts";
-import type { ChainDefinition } from "./chain-definition.ts";
-import { chainSettingsOf } from "./node-settings.ts";
+import type { ChainDefinition } from "./node/chain-definition.ts";
+import { chainSettingsOf } from "./node/node-settings.ts";
 import { type Plan, PlanSchema, wholeFromOne } from "./plan.ts";
 
 /** The file that describes a snapshot, in the snapshot's folder. */

@@ -1,6 +1,6 @@
 import type * as v from "valibot";
-import type { Capability } from "./capability.ts";
-import type { NodeKind } from "./node-kind.ts";
+import type { Capability } from "./backend/capability.ts";
+import type { NodeKind } from "./node/node-kind.ts";
 import type { Objection } from "./objection.ts";
 import type { Plan, PlannedNode, PlannedPiece } from "./plan.ts";
 import type { RunContext } from "./run-context.ts";

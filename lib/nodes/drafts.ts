@@ -1,8 +1,8 @@
 /** Converts the transactions of steps into acts, so that they are encoded and signed like those of `operations`. */
 
-import type { NotePublicKey } from "../chain/types.ts";
-import { channelSigner } from "../chain/wallet.ts";
-import type { SealedTx, TxDraft } from "../model/ledger.ts";
+import type { NotePublicKey } from "../model/chain/types.ts";
+import { channelSigner } from "../model/chain/wallet.ts";
+import type { SealedTx, TxDraft } from "../model/node/ledger.ts";
 import type { Act, BuiltTx, ChainOperations } from "../model/operations.ts";
 
 /**

@@ -1,5 +1,5 @@
 import * as v from "valibot";
-import type { NodeKind } from "../model/node-kind.ts";
+import type { NodeKind } from "../model/node/node-kind.ts";
 import { type Plan, PlanSchema } from "../model/plan.ts";
 import { builtInKind, type Kinds } from "./pieces.ts";
 import type { Sources } from "./sources.ts";

@@ -1,7 +1,7 @@
 import { must } from "../core/errors.ts";
-import type { Consensus } from "../model/node-chain.ts";
-import type { NodeKind } from "../model/node-kind.ts";
-import type { FastProfile } from "../model/node-program.ts";
+import type { Consensus } from "../model/node/node-chain.ts";
+import type { NodeKind } from "../model/node/node-kind.ts";
+import type { FastProfile } from "../model/node/node-program.ts";
 import type { Objection } from "../model/objection.ts";
 import { type Plan, PROFILES } from "../model/plan.ts";
 import type { Backend } from "../model/registry.ts";
@@ -10,8 +10,8 @@ import { DEFAULT_RUN_MS } from "./bounds.ts";
 import type { Environment } from "./environment.ts";
 import type { Inputs } from "./inputs.ts";
 import { available } from "./nearest.ts";
-import { kindOfPrograms } from "./programs.ts";
 import { shown } from "./shown.ts";
+import { kindOfPrograms } from "./topology/programs.ts";
 
 /** The backend, node kind, profile and seed of a plan. */
 export interface Choice {

@@ -3,13 +3,13 @@
  * objection. `resolve` makes such changes and checks again, until none is left.
  */
 import { formatDuration } from "../core/duration.ts";
-import { hasOwnPace } from "../model/node-kind.ts";
+import { hasOwnPace } from "../model/node/node-kind.ts";
 import type { Fit, Objection } from "../model/objection.ts";
 import type { Fitted, Json, Plan } from "../model/plan.ts";
 import type { CheckContext } from "./checks/context.ts";
 import type { Inputs } from "./inputs.ts";
 import { knownExpectations } from "./pieces.ts";
-import { replaceField } from "./sets.ts";
+import { replaceField } from "./topology/sets.ts";
 
 /** Returns the fit that lengthens the drive to at least this, in whole seconds. */
 export function longerDrive(ms: number): Fit {

@@ -1,12 +1,12 @@
-import { LIVENESS_PROMISE, livenessLimits, shortestWindow } from "../evidence/judgement/liveness-limits.ts";
-import { type HealthyNetwork, naturalConflict } from "../evidence/judgement/natural-conflict.ts";
-import { lotteryOf, type NodeKind } from "../model/node-kind.ts";
+import { LIVENESS_PROMISE, livenessLimits, shortestWindow } from "../model/evidence/judgement/liveness-limits.ts";
+import { type HealthyNetwork, naturalConflict } from "../model/evidence/judgement/natural-conflict.ts";
+import { lotteryOf, type NodeKind } from "../model/node/node-kind.ts";
 import type { Plan, PlannedNode } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import { hasLoad, hasSteps } from "../model/steps.ts";
 import type { Forecast } from "../model/workload.ts";
 import { knownExpectations } from "./pieces.ts";
-import { stakeOf } from "./topology.ts";
+import { stakeOf } from "./topology/topology.ts";
 
 /** Besides k blocks for finality, the last message needs one to include it and a spare in case of a reorg. */
 const INCLUSION_BLOCKS = 2;

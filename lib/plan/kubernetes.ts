@@ -1,4 +1,4 @@
-import { KUBERNETES_DEFAULTS, type KubernetesSettings } from "../model/kubernetes.ts";
+import { KUBERNETES_DEFAULTS, type KubernetesSettings } from "../model/backend/kubernetes.ts";
 import type { Environment } from "./environment.ts";
 import type { Sources } from "./sources.ts";
 

@@ -3,9 +3,9 @@ import type { Plan, PlannedPiece } from "../model/plan.ts";
 import type { SetField } from "./inputs.ts";
 import { builtInKind, checkOptions, type Kinds, scaleDurations } from "./pieces.ts";
 import type { Problem } from "./problem.ts";
-import { applySets } from "./sets.ts";
 import { shown } from "./shown.ts";
 import { Sources } from "./sources.ts";
+import { applySets } from "./topology/sets.ts";
 import type { JsonObject } from "./written.ts";
 import { RefusedPlan } from "./written.ts";
 

@@ -1,6 +1,6 @@
 /** What a scenario says about itself as a test. None of it is part of the plan, so it changes no digest. */
 
-import { CAPABILITIES } from "../model/capability.ts";
+import { CAPABILITIES } from "../model/backend/capability.ts";
 
 type OneOrMore<T> = T | readonly T[];
 

@@ -1,5 +1,5 @@
 import * as v from "valibot";
-import type { NodeKind } from "../model/node-kind.ts";
+import type { NodeKind } from "../model/node/node-kind.ts";
 import type { Objection } from "../model/objection.ts";
 import type { Json, Plan, PlannedPiece } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";

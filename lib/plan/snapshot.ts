@@ -2,9 +2,9 @@
 
 import { canonicalJson, digestOf } from "../core/canonical-json.ts";
 import { CodedError } from "../core/errors.ts";
-import { providersOf } from "../model/chain-definition.ts";
-import type { NodeKind } from "../model/node-kind.ts";
-import type { FoundProgram } from "../model/node-program.ts";
+import { providersOf } from "../model/node/chain-definition.ts";
+import type { NodeKind } from "../model/node/node-kind.ts";
+import type { FoundProgram } from "../model/node/node-program.ts";
 import type { Objection } from "../model/objection.ts";
 import type { Plan } from "../model/plan.ts";
 import { type Manifest, networkOfPlan, type StoredSnapshot } from "../model/snapshot.ts";

@@ -1,17 +1,17 @@
 import { CodedError, must } from "../core/errors.ts";
-import type { Capability } from "../model/capability.ts";
-import type { ChainDefinition } from "../model/chain-definition.ts";
+import type { Capability } from "../model/backend/capability.ts";
+import type { KubernetesSettings } from "../model/backend/kubernetes.ts";
 import type { Expectation } from "../model/expectation.ts";
-import type { KubernetesSettings } from "../model/kubernetes.ts";
-import type { Consensus } from "../model/node-chain.ts";
+import type { ChainDefinition } from "../model/node/chain-definition.ts";
+import type { Consensus } from "../model/node/node-chain.ts";
 import type { Json, NodeEnv, NodeLimits, Observability, Plan, PlannedProgram } from "../model/plan.ts";
 import type { ServiceCode } from "../model/service.ts";
 import type { Task } from "../model/task.ts";
 import type { Workload } from "../model/workload.ts";
-import type { CustomNodeKind } from "./custom-node-kind.ts";
 import type { Marks } from "./marks.ts";
 import type { Problem } from "./problem.ts";
 import { problemText } from "./problem.ts";
+import type { CustomNodeKind } from "./topology/custom-node-kind.ts";
 
 export type JsonObject = { readonly [key: string]: Json };
 

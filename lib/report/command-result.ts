@@ -1,9 +1,9 @@
 /** The one result of a command. Its exit code and all its outputs come from this value, so they can't disagree. */
 
 import { type Verdict, worstVerdict } from "../model/verdict.ts";
-import type { RunReport } from "../run/run-report.ts";
-import { countsAs, type MarkedEnd } from "../suite/outcome.ts";
-import type { Skipped, Test } from "../suite/test.ts";
+import type { RunReport } from "../runner/run-report.ts";
+import { countsAs, type MarkedEnd } from "../scenario/suite/outcome.ts";
+import type { Skipped, Test } from "../scenario/suite/test.ts";
 import { type Comparison, outcomeOf } from "./comparison.ts";
 import type { Caveats } from "./remarks.ts";
 

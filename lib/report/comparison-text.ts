@@ -1,5 +1,5 @@
-import { few } from "../diagnosis/words.ts";
-import { counted } from "../evidence/text.ts";
+import { few } from "../expectations/diagnosis/words.ts";
+import { counted } from "../model/evidence/text.ts";
 import { type Change, type Comparison, FEWEST_RUNS, isOneSided, newlyFails, outcomeOf } from "./comparison.ts";
 import { cellOf } from "./differences.ts";
 import { valueText } from "./figures.ts";

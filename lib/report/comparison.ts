@@ -5,7 +5,7 @@ import { meanOf, squaresOf, studentTail } from "../core/statistics/student.ts";
 import type { Plan } from "../model/plan.ts";
 import { hasSteps } from "../model/steps.ts";
 import type { Verdict } from "../model/verdict.ts";
-import { areAlike, mostAlike, sharedLevels, type TestIdentity } from "../suite/identity.ts";
+import { areAlike, mostAlike, sharedLevels, type TestIdentity } from "../scenario/suite/identity.ts";
 import { type Difference, documentDifferences } from "./differences.ts";
 import type { KeyFigure } from "./figures.ts";
 

@@ -1,15 +1,15 @@
-import { foldFaults } from "../evidence/folds/faults.ts";
-import { latencyOf } from "../evidence/folds/start.ts";
-import { foldTransactions } from "../evidence/folds/transactions.ts";
-import { findWindow } from "../evidence/folds/window.ts";
-import { latencyFigures } from "../evidence/latency.ts";
 import { BUILT_IN_EXPECTATIONS, hasTrait } from "../expectations/built-in.ts";
-import type { RunEvent } from "../model/events.ts";
+import type { RunEvent } from "../model/events/events.ts";
+import { foldFaults } from "../model/evidence/folds/faults.ts";
+import { latencyOf } from "../model/evidence/folds/start.ts";
+import { foldTransactions } from "../model/evidence/folds/transactions.ts";
+import { findWindow } from "../model/evidence/folds/window.ts";
+import { latencyFigures } from "../model/evidence/latency.ts";
 import { isSteps } from "../model/steps.ts";
 import { isExpectationThat } from "../model/traits.ts";
 import type { Figure, Margin } from "../model/verdict.ts";
-import type { JudgedExpectation } from "../run/judged.ts";
-import type { RunReport } from "../run/run-report.ts";
+import type { JudgedExpectation } from "../runner/judged.ts";
+import type { RunReport } from "../runner/run-report.ts";
 
 /** The unit of a figure's raw value. It is empty for counts and for texts. */
 export type Unit = "ms" | "%" | "MiB" | "slots" | "tx/s" | "tx/block" | "";

@@ -1,9 +1,9 @@
 import { standingOf } from "../model/standing.ts";
 import { isSteps } from "../model/steps.ts";
-import type { JudgedExpectation } from "../run/judged.ts";
-import type { RunReport } from "../run/run-report.ts";
-import { markedEnd, markedText } from "../suite/outcome.ts";
-import type { Skipped } from "../suite/test.ts";
+import type { JudgedExpectation } from "../runner/judged.ts";
+import type { RunReport } from "../runner/run-report.ts";
+import { markedEnd, markedText } from "../scenario/suite/outcome.ts";
+import type { Skipped } from "../scenario/suite/test.ts";
 import { type CommandResult, labelled, type Unfinished } from "./command-result.ts";
 import { type Comparison, isOneSided, newlyFails, outcomeOf } from "./comparison.ts";
 import { changeSentence, NOTHING_COMPARED, oneSidedText, regressionsOf } from "./comparison-text.ts";

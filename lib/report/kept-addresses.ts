@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
 import { attempt } from "../host/files/attempt.ts";
-import { BindingSchema } from "../model/binding.ts";
+import { BindingSchema } from "../model/backend/binding.ts";
 import type { Plan } from "../model/plan.ts";
 
 /** Returns the name and the API's address of each node and service that a run has left up. */

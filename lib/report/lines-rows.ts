@@ -1,6 +1,6 @@
-import { counted } from "../evidence/text.ts";
 import type { Unrun } from "../host/line-counts/lcov.ts";
 import type { BuildLines, LinesReport } from "../host/line-counts/lines-report.ts";
+import { counted } from "../model/evidence/text.ts";
 
 /** A label and its text. "whole" keeps the text on one line, so that the user can copy it. */
 type Row = readonly [label: string, text: string, copied?: "whole"];

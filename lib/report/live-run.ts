@@ -1,10 +1,10 @@
 import { basename } from "node:path";
 import type { Clock } from "../core/clock.ts";
-import { seconds } from "../evidence/text.ts";
-import type { EventOf, RunEvent } from "../model/events.ts";
+import type { EventOf, RunEvent } from "../model/events/events.ts";
+import { seconds } from "../model/evidence/text.ts";
 import type { Plan } from "../model/plan.ts";
 import { hasSteps } from "../model/steps.ts";
-import { nodesText } from "../plan/check-program.ts";
+import { nodesText } from "../plan/topology/check-program.ts";
 import { type Detail, type EventLine, Narrator } from "./narrator.ts";
 import { printable } from "./printable.ts";
 import type { RunHeader } from "./reporter.ts";

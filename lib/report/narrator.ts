@@ -1,6 +1,6 @@
 import { formatDuration } from "../core/duration.ts";
-import { duration, seconds } from "../evidence/text.ts";
-import type { EventData, EventOf, RunEvent } from "../model/events.ts";
+import type { EventData, EventOf, RunEvent } from "../model/events/events.ts";
+import { duration, seconds } from "../model/evidence/text.ts";
 import { standingOf } from "../model/standing.ts";
 import { faultHas } from "../model/traits.ts";
 import { printable } from "./printable.ts";

@@ -1,9 +1,9 @@
-import type { RunEvent } from "../model/events.ts";
+import type { RunEvent } from "../model/events/events.ts";
 import { standingOf } from "../model/standing.ts";
 import type { Figure, Judgement, Verdict } from "../model/verdict.ts";
-import type { JudgedExpectation } from "../run/judged.ts";
-import type { RunReport } from "../run/run-report.ts";
-import { type MarkedEnd, markedText, stateOf } from "../suite/outcome.ts";
+import type { JudgedExpectation } from "../runner/judged.ts";
+import type { RunReport } from "../runner/run-report.ts";
+import { type MarkedEnd, markedText, stateOf } from "../scenario/suite/outcome.ts";
 import { printable } from "./printable.ts";
 import { ALL, failureLines, remarkLines, rowLines, type View } from "./result-lines.ts";
 import { resultsOf } from "./results.ts";

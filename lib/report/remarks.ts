@@ -1,6 +1,6 @@
 import { standingOf } from "../model/standing.ts";
 import type { KnownOccurrence } from "../model/verdict.ts";
-import type { JudgedExpectation } from "../run/judged.ts";
+import type { JudgedExpectation } from "../runner/judged.ts";
 
 /** Something that the reader should see, whatever the verdict is. */
 export interface Remark {

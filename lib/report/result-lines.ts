@@ -1,5 +1,5 @@
 import { isAbsolute, relative, sep } from "node:path";
-import { counted } from "../evidence/text.ts";
+import { counted } from "../model/evidence/text.ts";
 import type { Standing } from "../model/standing.ts";
 import type { Figure, Verdict } from "../model/verdict.ts";
 import { codeFrame } from "./code-frame.ts";

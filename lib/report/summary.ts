@@ -1,8 +1,8 @@
 import { basename, relative, sep } from "node:path";
-import { counted } from "../evidence/text.ts";
+import { counted } from "../model/evidence/text.ts";
 import { VERDICTS_WORST_FIRST, type Verdict } from "../model/verdict.ts";
-import type { RunReport } from "../run/run-report.ts";
-import { countsAs, markedEnd, type State, stateOf } from "../suite/outcome.ts";
+import type { RunReport } from "../runner/run-report.ts";
+import { countsAs, markedEnd, type State, stateOf } from "../scenario/suite/outcome.ts";
 import { type CommandResult, countRuns, type Ended, fieldsText, verdictOfRuns } from "./command-result.ts";
 import { type Comparison, isOneSided, outcomeOf } from "./comparison.ts";
 import {

@@ -1,5 +1,5 @@
-import { blockOf, type History, latencyOf, type Scheduled } from "../diagnosis/history.ts";
-import type { RunEvent } from "../model/events.ts";
+import { blockOf, type History, latencyOf, type Scheduled } from "../expectations/diagnosis/history.ts";
+import type { RunEvent } from "../model/events/events.ts";
 import type { Figure } from "../model/verdict.ts";
 import { printable } from "./printable.ts";
 

@@ -1,10 +1,10 @@
 import type { Verdict } from "../model/verdict.ts";
 import type { WrittenDocument } from "../plan/written.ts";
-import type { ExpectedFailure, MarkedEnd } from "../suite/outcome.ts";
-import type { Coverage } from "./coverage.ts";
-import { type Failure, isSame } from "./failure.ts";
-import type { Lead } from "./lead.ts";
+import type { ExpectedFailure, MarkedEnd } from "../scenario/suite/outcome.ts";
+import type { Coverage } from "./generate/coverage.ts";
 import type { Observed } from "./observed.ts";
+import { type Failure, isSame } from "./triage/failure.ts";
+import type { Lead } from "./triage/lead.ts";
 
 /** The result of one run of a search. */
 export interface Trial {

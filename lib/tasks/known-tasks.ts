@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { CodedError } from "../core/errors.ts";
-import { loadTasks, TASKS_FILE, tasksFileBeside } from "../loader/loader.ts";
 import type { Task } from "../model/task.ts";
+import { loadTasks, TASKS_FILE, tasksFileBeside } from "../scenario/loader/loader.ts";
 import { BUILT_IN_TASKS } from "./built-in.ts";
 
 export interface KnownTask {

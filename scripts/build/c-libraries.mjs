@@ -18,7 +18,7 @@ const SYSTEMS = [
 /**
  * Returns the C libraries that a program needs, including its loader, and their licences.
  * @param {{file: string, target: {name: string}}} options
- * @returns {import("../../lib/docker/images/root-files.ts").RootFile[]}
+ * @returns {import("../../lib/host/docker/images/root-files.ts").RootFile[]}
  */
 export function librariesOf({ file, target }) {
   const system = SYSTEMS.find(({ name }) => name === target.name);

@@ -1,7 +1,7 @@
-import { BUILD_LABEL } from "../../lib/docker/images/image.ts";
-import { NODE_IMAGE, nodeImageRecipe, PROGRAM_PATH } from "../../lib/docker/images/node-image.ts";
-import { rootFiles } from "../../lib/docker/images/root-files.ts";
-import { writeImageArchive } from "../../lib/docker/images/write-archive.ts";
+import { BUILD_LABEL } from "../../lib/host/docker/images/image.ts";
+import { NODE_IMAGE, nodeImageRecipe, PROGRAM_PATH } from "../../lib/host/docker/images/node-image.ts";
+import { rootFiles } from "../../lib/host/docker/images/root-files.ts";
+import { writeImageArchive } from "../../lib/host/docker/images/write-archive.ts";
 import { librariesOf } from "./c-libraries.mjs";
 
 /**

@@ -22,7 +22,7 @@ const PAGES = [
     about:
       "The methods of a scenario. [Scenarios](scenarios.md) has their rules, and [Describe a network](../network.md) shows how to use them.",
     first: ["scenario", "ScenarioBuilder", "SettingCalls", "ExpectationCalls"],
-    from: /^lib\/(?:scenario|faults)\//,
+    from: /^lib\/(?:scenario\/builder|workloads\/faults)\//,
   },
   {
     file: "api-library.md",

@@ -7,7 +7,11 @@ export function contributingPage() {
     layers: () =>
       table(
         ["Layer", "Content", "Does I/O"],
-        LAYERS.map(({ name, content, pure }) => [`[\`${name}\`](lib/${name})`, content, pure ? "" : "yes"]),
+        LAYERS.toReversed().map(({ name, content, pure, except = [] }) => [
+          `[\`${name}\`](lib/${name})`,
+          content,
+          pure ? except.map((folder) => `\`${folder}\``).join(", ") : "yes",
+        ]),
       ),
   });
 }

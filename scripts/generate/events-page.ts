@@ -1,4 +1,4 @@
-import { EVENT_SCHEMAS } from "../../lib/model/events.ts";
+import { EVENT_SCHEMAS } from "../../lib/model/events/events.ts";
 import { readPage } from "./marked-tables.ts";
 
 const PAGE = "docs/reference/events.md";

@@ -1,6 +1,6 @@
 import * as v from "valibot";
-import type { FaultKind } from "../../lib/faults/kind.ts";
-import { FAULT_KINDS } from "../../lib/faults/kinds.ts";
+import type { FaultKind } from "../../lib/workloads/faults/kind.ts";
+import { FAULT_KINDS } from "../../lib/workloads/faults/kinds.ts";
 import { pageWithTables, table } from "./marked-tables.ts";
 import { defaultText } from "./options.ts";
 

@@ -1,5 +1,5 @@
 import { builtIn } from "../../lib/cli/registry.ts";
-import type { BuildFault, FieldCondition } from "../../lib/model/known-fault.ts";
+import type { BuildFault, FieldCondition } from "../../lib/model/node/known-fault.ts";
 import { pageWithTables, table } from "./marked-tables.ts";
 
 /** Returns `docs/reference/known-faults.md` with the known faults of each kind of node. */

@@ -3,7 +3,7 @@ import { type Declaration, exportsOf, lookUp } from "./declarations.ts";
 const ENTRY = "lib/index.ts";
 
 /** Types in these files are public if a public signature uses them. Other types must be exported or extended. */
-const FOLLOWED = /^lib\/(?:scenario|faults|steps|run\/library)\//;
+const FOLLOWED = /^lib\/(?:scenario\/builder|workloads\/(?:faults|steps)|runner\/library)\//;
 
 /** Returns what the module `nomos-run` exports, and the types that its signatures name. */
 export function publicDeclarations(): readonly Declaration[] {

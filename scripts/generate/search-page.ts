@@ -1,4 +1,4 @@
-import { THEMES } from "../../lib/search/themes/themes.ts";
+import { THEMES } from "../../lib/search/generate/themes/themes.ts";
 import { pageWithTables, table } from "./marked-tables.ts";
 
 /** Returns the rules of the search with its table of themes. */

@@ -1,5 +1,5 @@
-import type { SelftestCase } from "../../lib/selftest/case.ts";
-import { SELFTEST_CASES } from "../../lib/selftest/cases.ts";
+import type { SelftestCase } from "../../lib/cli/selftest/case.ts";
+import { SELFTEST_CASES } from "../../lib/cli/selftest/cases.ts";
 import { pageWithTables, table } from "./marked-tables.ts";
 
 /** Returns `docs/reference/selftest.md` with the cases that each expectation catches, and those that must pass. */

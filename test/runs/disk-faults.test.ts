@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { findPrlimit } from "../../lib/deployers/local/full-disk.ts";
-import { scenario } from "../../lib/scenario/scenario.ts";
+import { scenario } from "../../lib/scenario/builder/scenario.ts";
 import { runLocally } from "../support/local-cluster.ts";
 
 const skip = findPrlimit() === null && "it needs prlimit";

@@ -4,7 +4,7 @@ import { connect } from "node:net";
 import test from "node:test";
 import { must } from "../../lib/core/errors.ts";
 import { resources } from "../../lib/expectations/resources.ts";
-import { scenario } from "../../lib/scenario/scenario.ts";
+import { scenario } from "../../lib/scenario/builder/scenario.ts";
 import { runLocally } from "../support/local-cluster.ts";
 import { optionsOf, pieceOf } from "../support/recording.ts";
 

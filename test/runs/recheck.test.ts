@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
 import { EXECUTABLE, latestRun, nomosRun, readReport, scratch } from "../support/program.ts";
 import { assertMatchesSchemas } from "../support/published-schemas.ts";
-import { seal, writeLines } from "../unit/evidence/recorded.ts";
+import { seal, writeLines } from "../unit/model/evidence/recorded.ts";
 
 const SCENARIO = `import { scenario } from "nomos-run";
 export default scenario("recorded")

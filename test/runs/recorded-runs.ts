@@ -1,9 +1,9 @@
 import { must } from "../../lib/core/errors.ts";
-import { createSharedMemo } from "../../lib/devnet/machine/shared-memo.ts";
-import { minority } from "../../lib/faults/targets.ts";
-import type { RunEvent } from "../../lib/model/events.ts";
+import type { RunEvent } from "../../lib/model/events/events.ts";
 import type { Json, Plan } from "../../lib/model/plan.ts";
-import { type ScenarioBuilder, scenario } from "../../lib/scenario/scenario.ts";
+import { createSharedMemo } from "../../lib/nodes/embedded/machine/shared-memo.ts";
+import { type ScenarioBuilder, scenario } from "../../lib/scenario/builder/scenario.ts";
+import { minority } from "../../lib/workloads/faults/targets.ts";
 import { runLocally } from "../support/local-cluster.ts";
 import { simulate } from "../support/simulate.ts";
 

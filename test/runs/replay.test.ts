@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
-import type { RunEvent } from "../../lib/model/events.ts";
+import type { RunEvent } from "../../lib/model/events/events.ts";
 import { latestRun, nomosRun, readEvents, readReport, scratch } from "../support/program.ts";
 
 const SCENARIO = `import { minority, one, scenario } from "nomos-run";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import type { ExploreResult } from "../../lib/explore/results.ts";
+import type { ExploreResult } from "../../lib/search/explore/results.ts";
 import { eventually } from "../support/eventually.ts";
 import { nomosRun, scratch, start } from "../support/program.ts";
 import { writeBuggy } from "../support/search.ts";

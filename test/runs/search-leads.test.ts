@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import type { ExploreResult } from "../../lib/explore/results.ts";
+import type { ExploreResult } from "../../lib/search/explore/results.ts";
 import { nomosRun, scratch } from "../support/program.ts";
 import { writeBuggy } from "../support/search.ts";
 

@@ -3,10 +3,10 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { must } from "../../lib/core/errors.ts";
-import { GrownChain } from "../../lib/explore/grown-chain.ts";
-import type { DrawJob } from "../../lib/explore/protocol.ts";
 import { scenario } from "../../lib/index.ts";
-import { faultsOf } from "../../lib/search/document.ts";
+import { GrownChain } from "../../lib/search/explore/grown-chain.ts";
+import { faultsOf } from "../../lib/search/generate/document.ts";
+import type { DrawJob } from "../../lib/search/workers/protocol.ts";
 import { scratch } from "../support/program.ts";
 import { openSearch } from "../support/search-session.ts";
 

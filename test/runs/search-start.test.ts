@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { Exploration } from "../../lib/explore/exploring.ts";
-import { exploreResult } from "../../lib/explore/results.ts";
 import { scenario } from "../../lib/index.ts";
+import { Exploration } from "../../lib/search/explore/exploring.ts";
+import { exploreResult } from "../../lib/search/explore/results.ts";
 import { openSearch } from "../support/search-session.ts";
 
 /** Searches nodes that all stall from a slot on. Their network forms only if one of them makes a block before. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { scenario } from "../../lib/scenario/scenario.ts";
+import { scenario } from "../../lib/scenario/builder/scenario.ts";
 import { runLocally } from "../support/local-cluster.ts";
 
 test("a run on real processes includes every transaction and reads every blob back", async () => {

@@ -1,7 +1,7 @@
 /** `explore` must find each planted bug from its default bounds. The limits are processor time, so load doesn't matter. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ExploreResult } from "../../lib/explore/results.ts";
+import type { ExploreResult } from "../../lib/search/explore/results.ts";
 import { nomosRun, scratch } from "../support/program.ts";
 import { childSeconds, writeBuggy } from "../support/search.ts";
 

@@ -1,7 +1,7 @@
 /** A search without a file must find nothing in healthy embedded nodes. `scripts/soak explore-themes` runs this. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ExploreResult } from "../../lib/explore/results.ts";
+import type { ExploreResult } from "../../lib/search/explore/results.ts";
 import { nomosRun, scratch } from "../support/program.ts";
 import { childSeconds } from "../support/search.ts";
 

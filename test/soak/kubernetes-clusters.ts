@@ -7,8 +7,8 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { basename, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import test, { after, before, type TestContext } from "node:test";
+import { proxyPath } from "../../lib/deployers/kubernetes/client/resources.ts";
 import { systemClock } from "../../lib/host/machine/system-clock.ts";
-import { proxyPath } from "../../lib/kubernetes/resources.ts";
 import { CLUSTER_ENV, clusterScript, loadImage } from "../cluster/cluster.ts";
 import { announceMachine, assignIds, limitContainers } from "../needs/k8s/cluster-rules.ts";
 import {

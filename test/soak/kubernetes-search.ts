@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import test, { after, before, type TestContext } from "node:test";
-import type { ExploreResult } from "../../lib/explore/results.ts";
+import type { ExploreResult } from "../../lib/search/explore/results.ts";
 import { CLUSTER_ENV, clusterScript, loadImage } from "../cluster/cluster.ts";
 import {
   assertGone,

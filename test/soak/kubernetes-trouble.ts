@@ -10,11 +10,11 @@ import type { AddressInfo } from "node:net";
 import { basename, join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { must } from "../../lib/core/errors.ts";
-import { foldMachineTrouble } from "../../lib/evidence/folds/machine-trouble.ts";
+import { kubeObject } from "../../lib/deployers/kubernetes/client/resources.ts";
 import { processesOfContainers } from "../../lib/host/machine/machine-load.ts";
 import { systemClock } from "../../lib/host/machine/system-clock.ts";
 import { readSystemFile } from "../../lib/host/machine/system-file.ts";
-import { kubeObject } from "../../lib/kubernetes/resources.ts";
+import { foldMachineTrouble } from "../../lib/model/evidence/folds/machine-trouble.ts";
 import { clusterScript, loadImage, TEST_CLUSTER, withCluster } from "../cluster/cluster.ts";
 import {
   assertGone,

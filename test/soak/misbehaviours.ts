@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test, { after } from "node:test";
-import { MISBEHAVIOURS, type Misbehaviour } from "../../lib/devnet/misbehaviour/misbehaviour.ts";
-import { LEDGER_CASES } from "../../lib/selftest/ledger-cases.ts";
-import { RULE_CASES } from "../../lib/selftest/rule-cases.ts";
+import { LEDGER_CASES } from "../../lib/cli/selftest/ledger-cases.ts";
+import { RULE_CASES } from "../../lib/cli/selftest/rule-cases.ts";
+import { MISBEHAVIOURS, type Misbehaviour } from "../../lib/nodes/embedded/misbehaviour/misbehaviour.ts";
 import { caughtBy, fiveNodes, withCulprit, withFrozen } from "../support/misbehaviours.ts";
 import type { SimulatedRun } from "../support/simulate.ts";
 

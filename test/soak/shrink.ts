@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import type { Shrunk } from "../../lib/explore/shrinking.ts";
+import type { Shrunk } from "../../lib/search/explore/shrinking.ts";
 import { latestRun, nomosRun, readReport, scratch } from "../support/program.ts";
 import { childSeconds, writeBuggy } from "../support/search.ts";
 

@@ -3,8 +3,8 @@
 import { join } from "node:path";
 import { type Guardian, startGuardian } from "../../lib/host/guardian/client.ts";
 import { systemClock } from "../../lib/host/machine/system-clock.ts";
-import type { NodeKind } from "../../lib/model/node-kind.ts";
-import { referenceKind } from "../../lib/nodes/reference/kind.ts";
+import type { NodeKind } from "../../lib/model/node/node-kind.ts";
+import { referenceKind } from "../../lib/nodes/embedded/kind.ts";
 import { withRendered } from "./node-kinds.ts";
 import { EXECUTABLE } from "./program.ts";
 

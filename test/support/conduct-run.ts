@@ -1,15 +1,15 @@
 import { BUILT_IN_EXPECTATIONS } from "../../lib/expectations/built-in.ts";
-import type { RunEvent } from "../../lib/model/events.ts";
-import type { NodeKind } from "../../lib/model/node-kind.ts";
+import type { RunEvent } from "../../lib/model/events/events.ts";
+import type { NodeKind } from "../../lib/model/node/node-kind.ts";
 import type { Plan } from "../../lib/model/plan.ts";
 import type { Registry } from "../../lib/model/registry.ts";
-import { referenceKind } from "../../lib/nodes/reference/kind.ts";
+import { referenceKind } from "../../lib/nodes/embedded/kind.ts";
 import { resolve } from "../../lib/plan/resolve.ts";
 import type { WrittenPlan } from "../../lib/plan/written.ts";
-import { conduct } from "../../lib/run/conduct.ts";
-import type { Conducted } from "../../lib/run/judged.ts";
-import { beginRun, type RunOptions } from "../../lib/run/run.ts";
-import { BUILT_IN_WORKLOADS } from "../../lib/scenario/workloads.ts";
+import { conduct } from "../../lib/runner/conduct.ts";
+import type { Conducted } from "../../lib/runner/judged.ts";
+import { beginRun, type RunOptions } from "../../lib/runner/run.ts";
+import { BUILT_IN_WORKLOADS } from "../../lib/scenario/builder/workloads.ts";
 
 /** Results of a scenario's stages, and the events that were judged. */
 export interface ConductedRun extends Conducted {

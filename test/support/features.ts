@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { Glossary } from "../../lib/gherkin/glossary.ts";
-import type { Phrases } from "../../lib/gherkin/own-phrases.ts";
-import { featurePlans } from "../../lib/gherkin/plans.ts";
 import type { WrittenPlan } from "../../lib/plan/written.ts";
+import { Glossary } from "../../lib/scenario/gherkin/glossary.ts";
+import type { Phrases } from "../../lib/scenario/gherkin/own-phrases.ts";
+import { featurePlans } from "../../lib/scenario/gherkin/plans.ts";
 
 export const FILE = "/tests/a.feature";
 

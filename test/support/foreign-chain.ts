@@ -1,7 +1,7 @@
-import { blockToJson } from "../../lib/chain/json.ts";
-import { headerId, txHash } from "../../lib/chain/suite.ts";
-import { type HeaderId, type TxHash, ZERO_ID } from "../../lib/chain/types.ts";
-import { signInscription } from "../../lib/chain/wallet.ts";
+import { blockToJson } from "../../lib/model/chain/json.ts";
+import { headerId, txHash } from "../../lib/model/chain/suite.ts";
+import { type HeaderId, type TxHash, ZERO_ID } from "../../lib/model/chain/types.ts";
+import { signInscription } from "../../lib/model/chain/wallet.ts";
 
 /** A block as a node of another version shows it. */
 export interface ForeignBlock {

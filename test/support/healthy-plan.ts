@@ -4,7 +4,7 @@ import { all, leaders, minority, one, scenario } from "../../lib/index.ts";
 import { resolve } from "../../lib/plan/resolve.ts";
 import type { WrittenPlan } from "../../lib/plan/written.ts";
 import { RefusedPlan } from "../../lib/plan/written.ts";
-import type { ChaosBuilder } from "../../lib/scenario/chaos.ts";
+import type { ChaosBuilder } from "../../lib/scenario/builder/chaos.ts";
 import { registryOf } from "./simulate.ts";
 
 /** The numbers of rates, layouts and faults have no common divisor, so a series mixes them all. */

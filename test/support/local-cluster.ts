@@ -5,7 +5,7 @@ import { createLocalDeployer } from "../../lib/deployers/local/local.ts";
 import { systemClock, wallNow } from "../../lib/host/machine/system-clock.ts";
 import { createUndiciTransport } from "../../lib/nodes/client/undici-transport.ts";
 import type { WrittenPlan } from "../../lib/plan/written.ts";
-import { startRunClock } from "../../lib/run/start.ts";
+import { startRunClock } from "../../lib/runner/start.ts";
 import { builtKind, startBuiltGuardian } from "./built-program.ts";
 import { type ConductedRun, type ConductOptions, conductRun } from "./conduct-run.ts";
 import { machineTrouble, repeatIfDisturbed } from "./undisturbed.ts";

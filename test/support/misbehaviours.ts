@@ -1,5 +1,5 @@
 import type { Json } from "../../lib/model/plan.ts";
-import { type ScenarioBuilder, scenario } from "../../lib/scenario/scenario.ts";
+import { type ScenarioBuilder, scenario } from "../../lib/scenario/builder/scenario.ts";
 import { type SimulatedRun, simulate } from "./simulate.ts";
 
 /** The node that misbehaves: a leaf of the star, so that the others still reach each other. */

@@ -1,7 +1,7 @@
-import type { Genesis } from "../../lib/chain/types.ts";
-import type { Binding } from "../../lib/model/binding.ts";
-import type { NodeKind } from "../../lib/model/node-kind.ts";
-import type { BoundNodes, PreparedNodes, RenderedNode } from "../../lib/model/node-program.ts";
+import type { Binding } from "../../lib/model/backend/binding.ts";
+import type { Genesis } from "../../lib/model/chain/types.ts";
+import type { NodeKind } from "../../lib/model/node/node-kind.ts";
+import type { BoundNodes, PreparedNodes, RenderedNode } from "../../lib/model/node/node-program.ts";
 
 /** Returns a kind whose nodes start with some of their settings replaced. */
 export function withRendered(kind: NodeKind, replaced: Partial<RenderedNode>): NodeKind {

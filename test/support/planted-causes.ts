@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import type { Duration } from "../../lib/core/duration.ts";
 import { type Random, randomStream } from "../../lib/core/random.ts";
-import { runCulprits } from "../../lib/diagnosis/culprits.ts";
-import { foldHistory } from "../../lib/diagnosis/fold-history.ts";
-import { VICTIMS } from "../../lib/diagnosis/victims.ts";
+import { runCulprits } from "../../lib/expectations/diagnosis/culprits.ts";
+import { foldHistory } from "../../lib/expectations/diagnosis/fold-history.ts";
+import { VICTIMS } from "../../lib/expectations/diagnosis/victims.ts";
 import { scenario } from "../../lib/index.ts";
-import { evidenceOf } from "../../lib/run/recheck.ts";
+import { evidenceOf } from "../../lib/runner/recheck.ts";
 import { registryOf, simulate } from "./simulate.ts";
 
 type Builder = ReturnType<typeof scenario>;

@@ -6,8 +6,8 @@ import { join, resolve } from "node:path";
 import type { TestContext } from "node:test";
 import { waitFor } from "../../lib/core/wait.ts";
 import { systemClock } from "../../lib/host/machine/system-clock.ts";
-import type { RunEvent } from "../../lib/model/events.ts";
-import type { RunReport } from "../../lib/run/run-report.ts";
+import type { RunEvent } from "../../lib/model/events/events.ts";
+import type { RunReport } from "../../lib/runner/run-report.ts";
 
 const REPOSITORY = resolve(import.meta.dirname, "../..");
 

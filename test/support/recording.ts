@@ -1,6 +1,6 @@
 import * as v from "valibot";
-import { Migration } from "../../lib/evidence/stream/migration.ts";
-import type { EventData, EventType, RunEvent } from "../../lib/model/events.ts";
+import type { EventData, EventType, RunEvent } from "../../lib/model/events/events.ts";
+import { Migration } from "../../lib/model/evidence/stream/migration.ts";
 import type { Evidence } from "../../lib/model/expectation.ts";
 import type { Plan, PlannedPiece } from "../../lib/model/plan.ts";
 

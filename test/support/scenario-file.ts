@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { SCENARIO_API } from "../../lib/cli/scenario-api.ts";
-import { scenarioModules } from "../../lib/loader/modules.ts";
 import { isWrittenPlan, refusalOf, type WrittenPlan } from "../../lib/plan/written.ts";
+import { scenarioModules } from "../../lib/scenario/loader/modules.ts";
 
 const SHIPPED = resolve(import.meta.dirname, "../../scenarios");
 

@@ -6,7 +6,7 @@ import { Session } from "../../lib/cli/search/session.ts";
 import { openSetting } from "../../lib/cli/search/setting.ts";
 import { processWorld } from "../../lib/cli/world.ts";
 import type { WrittenPlan } from "../../lib/plan/written.ts";
-import { spaceOf } from "../../lib/search/space.ts";
+import { spaceOf } from "../../lib/search/generate/space.ts";
 import { scratch } from "./program.ts";
 
 const ownWorld = processWorld();

@@ -5,18 +5,18 @@ import { createSimulationDeployer, type SimulationOptions } from "../../lib/depl
 import { BUILT_IN_EXPECTATIONS } from "../../lib/expectations/built-in.ts";
 import { systemClock, wallNow } from "../../lib/host/machine/system-clock.ts";
 import { readSnapshot } from "../../lib/host/snapshots/read-snapshot.ts";
-import type { Deployer } from "../../lib/model/deployer.ts";
-import type { RunEvent } from "../../lib/model/events.ts";
-import type { NodeKind } from "../../lib/model/node-kind.ts";
+import type { Deployer } from "../../lib/model/backend/deployer.ts";
+import type { RunEvent } from "../../lib/model/events/events.ts";
+import type { NodeKind } from "../../lib/model/node/node-kind.ts";
 import type { Plan } from "../../lib/model/plan.ts";
 import type { Registry } from "../../lib/model/registry.ts";
-import { referenceKind } from "../../lib/nodes/reference/kind.ts";
+import { referenceKind } from "../../lib/nodes/embedded/kind.ts";
 import { resolve } from "../../lib/plan/resolve.ts";
 import type { WrittenPlan } from "../../lib/plan/written.ts";
-import { executeRun } from "../../lib/run/execute.ts";
-import type { SoughtFailure } from "../../lib/run/run.ts";
-import type { RunReport } from "../../lib/run/run-report.ts";
-import { BUILT_IN_WORKLOADS } from "../../lib/scenario/workloads.ts";
+import { executeRun } from "../../lib/runner/execute.ts";
+import type { SoughtFailure } from "../../lib/runner/run.ts";
+import type { RunReport } from "../../lib/runner/run-report.ts";
+import { BUILT_IN_WORKLOADS } from "../../lib/scenario/builder/workloads.ts";
 
 /** Result of a simulated run. */
 export interface SimulatedRun {

@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import type { Writable } from "node:stream";
-import { HEARTBEAT_MS, type Update } from "../../lib/kubernetes/supervisor/protocol.ts";
+import { HEARTBEAT_MS, type Update } from "../../lib/deployers/kubernetes/supervisor/protocol.ts";
 import { EXECUTABLE } from "./program.ts";
 
 /** A runner refuses the supervisors of another build. */

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { build } from "esbuild";
-import type { NamedRecipe } from "../../lib/docker/images/image.ts";
-import type { RootFile } from "../../lib/docker/images/root-files.ts";
-import { librariesOf, rootFiles } from "../../lib/docker/images/root-files.ts";
+import type { NamedRecipe } from "../../lib/host/docker/images/image.ts";
+import type { RootFile } from "../../lib/host/docker/images/root-files.ts";
+import { librariesOf, rootFiles } from "../../lib/host/docker/images/root-files.ts";
 import { systemClock } from "../../lib/host/machine/system-clock.ts";
 
 const NODE = "/usr/bin/node";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { failedStep } from "../../lib/evidence/folds/steps.ts";
-import { type ScenarioBuilder, scenario } from "../../lib/scenario/scenario.ts";
-import type { StepsFunction } from "../../lib/steps/steps.ts";
+import { failedStep } from "../../lib/model/evidence/folds/steps.ts";
+import { type ScenarioBuilder, scenario } from "../../lib/scenario/builder/scenario.ts";
+import type { StepsFunction } from "../../lib/workloads/steps/steps.ts";
 import { type SimulatedRun, simulate } from "./simulate.ts";
 
 /** Returns a full mesh of three nodes. */

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { decodeBlock } from "../../lib/chain/binary.ts";
-import { txHash } from "../../lib/chain/suite.ts";
-import type { RunEvent } from "../../lib/model/events.ts";
+import { decodeBlock } from "../../lib/model/chain/binary.ts";
+import { txHash } from "../../lib/model/chain/suite.ts";
+import type { RunEvent } from "../../lib/model/events/events.ts";
 
 /** A block from a store or the feed, in a form that can be compared. */
 export interface PlainBlock {

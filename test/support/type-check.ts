@@ -1,8 +1,8 @@
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { writeDeclarations } from "../../lib/loader/declarations.ts";
-import { COMPILER_OPTIONS } from "../../lib/loader/project/starter.ts";
+import { writeDeclarations } from "../../lib/scenario/loader/declarations.ts";
+import { COMPILER_OPTIONS } from "../../lib/scenario/loader/project/starter.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 

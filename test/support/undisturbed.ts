@@ -3,9 +3,9 @@ import { appendFileSync, cpSync, existsSync, readdirSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import type { TestContext } from "node:test";
 import { EXIT } from "../../lib/cli/exit-codes.ts";
-import { foldMachineTrouble } from "../../lib/evidence/folds/machine-trouble.ts";
 import { systemClock } from "../../lib/host/machine/system-clock.ts";
-import type { RunEvent } from "../../lib/model/events.ts";
+import type { RunEvent } from "../../lib/model/events/events.ts";
+import { foldMachineTrouble } from "../../lib/model/evidence/folds/machine-trouble.ts";
 import { readEvents, readReport, scratch } from "./program.ts";
 import { REPEATS_FILE } from "./repeats.ts";
 

@@ -1,14 +1,14 @@
-import type { ChainInfo, Share, SignedTx } from "../../lib/chain/types.ts";
 import type { Clock } from "../../lib/core/clock.ts";
 import { CodedError } from "../../lib/core/errors.ts";
 import type { SimulatedCluster } from "../../lib/deployers/simulation/cluster.ts";
 import { createSimulationDeployer } from "../../lib/deployers/simulation/simulation.ts";
 import type { VirtualClock } from "../../lib/deployers/simulation/virtual-clock.ts";
 import type { VirtualNetwork } from "../../lib/deployers/simulation/virtual-network.ts";
-import { createSharedMemo } from "../../lib/devnet/machine/shared-memo.ts";
-import type { Deployer } from "../../lib/model/deployer.ts";
-import type { CallOptions, NodeClient, Submission } from "../../lib/model/node-client.ts";
+import type { Deployer } from "../../lib/model/backend/deployer.ts";
+import type { ChainInfo, Share, SignedTx } from "../../lib/model/chain/types.ts";
+import type { CallOptions, NodeClient, Submission } from "../../lib/model/node/node-client.ts";
 import type { Plan } from "../../lib/model/plan.ts";
+import { createSharedMemo } from "../../lib/nodes/embedded/machine/shared-memo.ts";
 
 /** Changes that a test makes to the network without the run's knowledge. */
 export interface Tampering {

@@ -1,4 +1,4 @@
-import { walletOf, walletSecret } from "../../lib/chain/wallet.ts";
+import { walletOf, walletSecret } from "../../lib/model/chain/wallet.ts";
 import type { Wallet } from "../../lib/model/sign-ahead.ts";
 
 /** Returns wallets like a run's, with notes that are on no chain. */

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Binding } from "../../lib/model/binding.ts";
+import type { Binding } from "../../lib/model/backend/binding.ts";
 
 /**
  * Lists what a run left on this machine, without the product's own code: processes, sockets that listen where its nodes

@@ -47,17 +47,24 @@ function layerOf(path: string): string {
   return path.split("/")[1] ?? "";
 }
 
+function isPure(path: string): boolean {
+  const layer = LAYERS.find(({ name }) => name === layerOf(path));
+  return layer?.pure !== undefined && !layer.except?.includes(path.split("/")[2] ?? "");
+}
+
 function violation({ file, specifier, typeOnly }: Import): string | undefined {
   const layer = LAYERS.find(({ name }) => name === layerOf(file));
   if (!layer) return "is in no layer";
   if (specifier.startsWith("node:")) {
-    return layer.pure && !typeOnly && !layer.pure.includes(specifier) ? "is outside the pure layers" : undefined;
+    return isPure(file) && !typeOnly && !layer.pure?.includes(specifier) ? "is outside the pure layers" : undefined;
   }
   if (specifier.startsWith(".")) {
     if (!specifier.endsWith(".ts")) return "has no .ts extension";
-    const target = layerOf(posix.join(posix.dirname(file), specifier));
+    const path = posix.join(posix.dirname(file), specifier);
+    const target = layerOf(path);
+    if (isPure(file) && !isPure(path) && !typeOnly && [layer.name, "host"].includes(target)) return "does I/O";
     const order = (name: string) => LAYERS.findIndex((candidate) => candidate.name === name);
-    return order(target) >= 0 && order(target) <= order(layer.name) ? undefined : "is a layer further down";
+    return order(target) >= 0 && order(target) <= order(layer.name) ? undefined : "is in a higher layer";
   }
   const name = specifier
     .split("/")
@@ -99,7 +106,7 @@ test("a layer imports only from itself, earlier layers and its own packages", ()
 /** The only imports that may form a cycle. They may import only types. */
 const BACK_REFERENCES = [
   // The public API is recursive: a scenario's builder returns these builders, and their `apply()` returns it.
-  { from: /^lib\/scenario\/(topology|workload-builder)\.ts$/, to: "./scenario.ts" },
+  { from: /^lib\/scenario\/builder\/(topology|workload-builder)\.ts$/, to: "./scenario.ts" },
 ];
 
 function isBackReference({ file, specifier, typeOnly }: Import): boolean {
@@ -134,7 +141,7 @@ test("every package on a layer's allowlist is actually used", () => {
   }
 });
 
-test("no file has over 400 lines, and few have over 300", () => {
+test("no file has over 400 lines", () => {
   const lengths = files.map((file) => ({ file, lines: readFileSync(file, "utf8").split("\n").length }));
   assert.deepEqual(
     lengths.filter(({ lines }) => lines > 400),

@@ -9,6 +9,8 @@ export interface Layer {
   readonly packages?: readonly string[];
   /** The only `node:` modules that the layer may import, since it does no I/O. */
   readonly pure?: readonly string[];
+  /** The folders of a pure layer that do I/O. The rest of the layer must not import them. */
+  readonly except?: readonly string[];
 }
 
 export const LAYERS: readonly Layer[] = [
@@ -19,94 +21,63 @@ export const LAYERS: readonly Layer[] = [
     pure: [],
   },
   {
-    name: "chain",
-    content: "the embedded chain: transactions, blocks, lottery, wallets, blobs",
-    packages: ["@noble/curves", "@noble/hashes", "hash-wasm", "immutable", "valibot"],
+    name: "model",
+    content: "shared types, the chain's data, events, and the `evidence` that follows from events",
+    packages: ["@noble/curves", "@noble/hashes", "hash-wasm", "hdr-histogram-js", "immutable", "protobufjs", "valibot"],
     pure: ["node:crypto"],
   },
   {
-    name: "model",
-    content: "types that other layers share: plan, events, cluster, and the kinds of parts",
-    packages: ["valibot"],
-    pure: [],
-  },
-  {
-    name: "evidence",
-    content: "what recorded events say about blocks, transactions and faults",
-    packages: ["hdr-histogram-js", "valibot"],
-    pure: [],
-  },
-  { name: "telemetry", content: "the formats of metrics: Prometheus and OTLP", packages: ["protobufjs"], pure: [] },
-  {
     name: "plan",
-    content: "resolves a plan from scenario, flags and variables, and checks it",
+    content: "resolves a plan and its `topology` from scenario, flags and variables, and checks it",
     packages: ["fastest-levenshtein", "valibot"],
     pure: ["node:url"],
   },
-  { name: "traffic", content: "the workloads that send transactions and blobs", packages: ["valibot"], pure: [] },
   {
-    name: "faults",
-    content: "the workload `chaos` and its kinds of fault",
-    packages: ["valibot"],
-    pure: [],
+    name: "host",
+    content: "this machine: processes, files, run folders, relays, and the client of the Docker Engine",
+    packages: ["dockerode", "tar", "valibot", "zx"],
   },
   {
-    name: "expectations",
-    content: "the checks of a run, with a file for each",
-    packages: ["immutable", "tinybench", "valibot"],
-    pure: [],
-  },
-  { name: "diagnosis", content: "the history of a run, and the causes of its figures", pure: [] },
-  {
-    name: "steps",
-    content: "steps: their waits, nodes, wallets and faults",
+    name: "workloads",
+    content: "drives a network with `traffic`, `faults` and `steps`",
     packages: ["valibot"],
     pure: ["node:async_hooks", "node:util"],
   },
   {
-    name: "suite",
-    content: "tests in a suite: their selection, conditions and expected results",
-    packages: ["@cucumber/tag-expressions", "semver"],
+    name: "expectations",
+    content: "the checks of a run, with a file for each, and the `diagnosis` of a failure",
+    packages: ["immutable", "tinybench", "valibot"],
     pure: [],
   },
-  { name: "scenario", content: "the builder that scenario files call", packages: ["semver", "valibot"], pure: [] },
   {
-    name: "gherkin",
-    content: "turns feature files into plans, and has their phrases",
+    name: "nodes",
+    content: "the files and clients of real nodes, and the `embedded` node",
+    packages: ["immutable", "undici", "valibot", "yaml"],
+  },
+  {
+    name: "scenario",
+    content: "the `builder` that scenario files call, feature files, the selection of tests, and the `loader`",
     packages: [
       "@cucumber/cucumber-expressions",
       "@cucumber/gherkin",
       "@cucumber/messages",
+      "@cucumber/tag-expressions",
       "fastest-levenshtein",
+      "get-tsconfig",
+      "semver",
+      "valibot",
       "yaml",
     ],
     pure: ["node:util"],
+    except: ["loader"],
   },
-  {
-    name: "host",
-    content: "this machine: processes and their guardian, files, run folders",
-    packages: ["tar", "valibot", "zx"],
-  },
-  { name: "loader", content: "finds, compiles and loads scenario files", packages: ["get-tsconfig"] },
-  { name: "docker", content: "the Docker Engine: containers, images, logs", packages: ["dockerode", "tar"] },
-  {
-    name: "kubernetes",
-    content: "a cluster's API, registries of images, and the supervisor in each pod",
-    packages: ["@kubernetes/client-node", "tar", "valibot", "yaml"],
-  },
-  {
-    name: "devnet",
-    content: "the embedded node: a pure state machine, and the I/O around it",
-    packages: ["valibot", "immutable"],
-  },
-  { name: "nodes", content: "configuration and HTTP client of nodes", packages: ["undici", "valibot", "yaml"] },
   {
     name: "deployers",
     content: "the backends: processes, containers, pods, simulation, attached nodes",
-    packages: ["@kubernetes/client-node", "yaml"],
+    packages: ["@kubernetes/client-node", "tar", "valibot", "yaml"],
   },
   { name: "tasks", content: "the tasks that `setup` and `nomos-run task` run", packages: ["valibot", "yaml"] },
-  { name: "run", content: "the stages of a run, the recording of its events, the library", packages: ["valibot"] },
+  { name: "runner", content: "the stages of a run, the recording of its events, the library", packages: ["valibot"] },
   {
     name: "report",
     content: "the reporters, the report's page, and the text of errors",
@@ -121,14 +92,17 @@ export const LAYERS: readonly Layer[] = [
       "uplot",
     ],
   },
-  { name: "recorded", content: "finds, reads and deletes stored runs", packages: ["valibot"] },
   {
-    name: "batch",
-    content: "the runs of one command: their order, shards, baselines and records",
+    name: "suites",
+    content: "many runs: their order, shards and baselines, and the `recorded` ones",
     packages: ["valibot"],
   },
-  { name: "search", content: "draws, shrinks and prints scenarios", packages: ["valibot"], pure: [] },
-  { name: "explore", content: "the loop of a search: its workers, findings and memory", packages: ["valibot"] },
-  { name: "selftest", content: "the cases of `selftest`", pure: [] },
+  {
+    name: "search",
+    content: "generates scenarios, triages and shrinks their failures, and compares builds",
+    packages: ["valibot"],
+    pure: [],
+    except: ["compare", "explore", "store", "workers"],
+  },
   { name: "cli", content: "the commands", packages: ["cac", "consola", "valibot"] },
 ];

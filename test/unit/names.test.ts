@@ -5,8 +5,8 @@ import { type Node, parseSync, Visitor } from "oxc-parser";
 import { builtIn } from "../../lib/cli/registry.ts";
 import { ATTACHED } from "../../lib/deployers/attached/attached.ts";
 import { EXPECTATIONS } from "../../lib/expectations/built-in.ts";
-import { FAULT_KINDS } from "../../lib/faults/kinds.ts";
-import { BUILT_IN_WORKLOADS } from "../../lib/scenario/workloads.ts";
+import { BUILT_IN_WORKLOADS } from "../../lib/scenario/builder/workloads.ts";
+import { FAULT_KINDS } from "../../lib/workloads/faults/kinds.ts";
 
 const { deployers, nodeKinds } = builtIn().registry;
 const NAMES: ReadonlySet<unknown> = new Set([
@@ -68,5 +68,5 @@ test("the search for compared names finds each way to write one", () => {
   ];
   for (const source of comparing) assert.equal(comparisonsIn("lib/report/a.ts", source).length, 1, source);
   assert.deepEqual(comparisonsIn("lib/report/a.ts", 'verb === "restart"'), []);
-  assert.deepEqual(comparisonsIn("lib/faults/chaos.ts", 'kind === "chaos"'), []);
+  assert.deepEqual(comparisonsIn("lib/workloads/faults/chaos.ts", 'kind === "chaos"'), []);
 });

@@ -4,7 +4,7 @@ import { invalidFlag, valueError } from "../../core/refusals.ts";
 import { orWriteError } from "../../host/files/disk-errors.ts";
 import { isTaken } from "../../host/files/own-files.ts";
 import { makeFolder, spelledPath } from "../../host/files/paths.ts";
-import { packScenario } from "../../loader/bundle.ts";
+import { packScenario } from "../../scenario/loader/bundle.ts";
 import type { CommandDetail } from "../command.ts";
 import { loadPlan } from "../planning/load-plans.ts";
 import { cacheFolder } from "../setup/cache-folder.ts";

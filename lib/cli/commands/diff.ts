@@ -1,13 +1,13 @@
 import { resolve } from "node:path";
-import { samplesOf } from "../../batch/baseline.ts";
-import { joinFolders } from "../../batch/joined-folders.ts";
-import { counted, few } from "../../evidence/text.ts";
 import { codedErrorOf } from "../../host/files/attempt.ts";
-import { detailsOf, detailsText } from "../../recorded/run-differences.ts";
+import { counted, few } from "../../model/evidence/text.ts";
 import { countRuns } from "../../report/command-result.ts";
 import { compareRuns, outcomeOf } from "../../report/comparison.ts";
 import { changeRows, comparisonTables, comparisonVerdict } from "../../report/comparison-text.ts";
 import { printable, printableJson } from "../../report/printable.ts";
+import { samplesOf } from "../../suites/baseline.ts";
+import { joinFolders } from "../../suites/joined-folders.ts";
+import { detailsOf, detailsText } from "../../suites/recorded/run-differences.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { notes, notesTo } from "../notes.ts";

@@ -1,13 +1,13 @@
 import { join } from "node:path";
 import { argumentError, optionError } from "../../core/refusals.ts";
-import { foldHistory } from "../../diagnosis/fold-history.ts";
+import { foldHistory } from "../../expectations/diagnosis/fold-history.ts";
 import { writeExports } from "../../host/run-folder/written-files.ts";
 import { nearestOrAll } from "../../plan/nearest.ts";
-import { readRunSoFar } from "../../recorded/recorded-run.ts";
 import { printable, printableJson } from "../../report/printable.ts";
 import { csvOf, recordsOf, TABLES } from "../../report/tables.ts";
-import { evidenceOf } from "../../run/recheck.ts";
-import { isUnfinished } from "../../run/unfinished.ts";
+import { evidenceOf } from "../../runner/recheck.ts";
+import { isUnfinished } from "../../runner/unfinished.ts";
+import { readRunSoFar } from "../../suites/recorded/recorded-run.ts";
 import { type CommandDetail, JSON_OPTION, without } from "../command.ts";
 import { notesTo } from "../notes.ts";
 import { PLAN_OPTIONS } from "../planning/plan-flags.ts";

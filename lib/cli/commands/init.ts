@@ -6,11 +6,11 @@ import { invalidFlag, valueError } from "../../core/refusals.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { orWriteError, writeError } from "../../host/files/disk-errors.ts";
 import { foldersAbove, makeFolder } from "../../host/files/paths.ts";
-import { DECLARATIONS_FOLDER, writeDeclarations } from "../../loader/declarations.ts";
-import { folderContent } from "../../loader/folder.ts";
-import { PROJECT_FILE } from "../../loader/project/config.ts";
-import { PIPELINES, type Pipeline } from "../../loader/project/pipelines.ts";
-import { PROJECT, STARTER, STARTER_NAME, TSCONFIG } from "../../loader/project/starter.ts";
+import { DECLARATIONS_FOLDER, writeDeclarations } from "../../scenario/loader/declarations.ts";
+import { folderContent } from "../../scenario/loader/folder.ts";
+import { PROJECT_FILE } from "../../scenario/loader/project/config.ts";
+import { PIPELINES, type Pipeline } from "../../scenario/loader/project/pipelines.ts";
+import { PROJECT, STARTER, STARTER_NAME, TSCONFIG } from "../../scenario/loader/project/starter.ts";
 import type { CommandDetail } from "../command.ts";
 
 /** Prepares a folder for writing scenarios. */

@@ -7,11 +7,11 @@ import { listRuns } from "../../host/processes/runs.ts";
 import { quoteWord } from "../../host/programs/command-words.ts";
 import { documentIn, firstLineIn } from "../../host/run-folder/regular-file.ts";
 import type { Verdict } from "../../model/verdict.ts";
-import { madeAt } from "../../recorded/stored-runs.ts";
 import { printableJson } from "../../report/printable.ts";
 import { tableText } from "../../report/screen.ts";
-import { readReport } from "../../run/run-report.ts";
-import { type MarkedEnd, markedEnd } from "../../suite/outcome.ts";
+import { readReport } from "../../runner/run-report.ts";
+import { type MarkedEnd, markedEnd } from "../../scenario/suite/outcome.ts";
+import { madeAt } from "../../suites/recorded/stored-runs.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { OUT_OPTION, outFolder, warnOfStrayRuns } from "../recorded/run-places.ts";
 

@@ -1,11 +1,11 @@
 import { Secrets } from "../../core/secrets.ts";
 import { memoryLimit } from "../../host/machine/memory-limit.ts";
-import { withNamedProgram } from "../../plan/check-program.ts";
 import { planDocument } from "../../plan/describe/document.ts";
 import { describePlan } from "../../plan/describe/text.ts";
 import { withoutSecretsIn } from "../../plan/lock.ts";
 import { resolve } from "../../plan/resolve.ts";
 import { withinMemory } from "../../plan/runner-memory.ts";
+import { withNamedProgram } from "../../plan/topology/check-program.ts";
 import { printableJson, printableOutput } from "../../report/printable.ts";
 import type { CommandDetail } from "../command.ts";
 import { warnOfIdleVariables } from "../planning/idle-variables.ts";

@@ -1,6 +1,6 @@
 import { formatDuration } from "../../core/duration.ts";
 import { type PresentRun, presentRuns } from "../../deployers/present-runs.ts";
-import { shortId } from "../../docker/runs/things.ts";
+import { shortId } from "../../host/docker/runs/things.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { ageMs } from "../../host/processes/process-usage.ts";
 import { tableText } from "../../report/screen.ts";

@@ -1,14 +1,13 @@
 import { hiddenVariables, Secrets } from "../../core/secrets.ts";
 import { BUILD } from "../../host/runtime/build-stamp.ts";
 import { keepYoungGenerationSmall } from "../../host/runtime/lean-heap.ts";
-import type { RunEvent } from "../../model/events.ts";
+import type { RunEvent } from "../../model/events/events.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import type { SetField } from "../../plan/inputs.ts";
 import { withLaterOptions, withOtherLimits } from "../../plan/later-options.ts";
 import { withRetiredFaults } from "../../plan/retired-faults.ts";
 import { RefusedPlan } from "../../plan/written.ts";
-import { readRecordedRun } from "../../recorded/recorded-run.ts";
 import { printableJson } from "../../report/printable.ts";
 import {
   type Given,
@@ -18,9 +17,10 @@ import {
   recheckText,
 } from "../../report/recheck-text.ts";
 import { viewOf } from "../../report/verdict-block.ts";
-import { recheck } from "../../run/recheck.ts";
-import { deciding } from "../../run/run-report.ts";
-import { countsAs, markedEnd } from "../../suite/outcome.ts";
+import { recheck } from "../../runner/recheck.ts";
+import { deciding } from "../../runner/run-report.ts";
+import { countsAs, markedEnd } from "../../scenario/suite/outcome.ts";
+import { readRecordedRun } from "../../suites/recorded/recorded-run.ts";
 import { type CommandDetail, JSON_OPTION, VERBOSE_OPTION } from "../command.ts";
 import { verdictExit } from "../exit-codes.ts";
 import { KNOWN_FAULT_OPTIONS, readSet } from "../planning/plan-flags.ts";

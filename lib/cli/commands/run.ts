@@ -1,9 +1,9 @@
-import type { Baseline } from "../../batch/baseline.ts";
-import { forgetLastSuccess, readLastFailed } from "../../batch/last-call.ts";
-import { takeShard } from "../../batch/shard.ts";
-import { forgetShardRecord } from "../../batch/shard-record.ts";
-import { givenTimes } from "../../batch/times.ts";
 import { argumentError, optionError, unlessRefused } from "../../core/refusals.ts";
+import type { Baseline } from "../../suites/baseline.ts";
+import { forgetLastSuccess, readLastFailed } from "../../suites/last-call.ts";
+import { takeShard } from "../../suites/shard.ts";
+import { forgetShardRecord } from "../../suites/shard-record.ts";
+import { givenTimes } from "../../suites/times.ts";
 import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
 import { notes, notesTo } from "../notes.ts";

@@ -1,7 +1,7 @@
 import { statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { valueError } from "../../core/refusals.ts";
-import { DECLARATIONS_FOLDER, writeDeclarations } from "../../loader/declarations.ts";
+import { DECLARATIONS_FOLDER, writeDeclarations } from "../../scenario/loader/declarations.ts";
 import type { CommandDetail } from "../command.ts";
 
 /** Updates the type declarations that `init` wrote, after an upgrade of the program. */

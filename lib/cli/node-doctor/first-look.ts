@@ -20,7 +20,7 @@ import type { LogosProgram } from "../../nodes/logos/program.ts";
 import { usualPlace } from "../../nodes/logos/source.ts";
 import { printable } from "../../report/printable.ts";
 import { every } from "../../report/screen.ts";
-import { onSite } from "../../run/doctor-site.ts";
+import { onSite } from "../../runner/doctor-site.ts";
 import { listenForInterrupts } from "../interrupts.ts";
 import { notesTo } from "../notes.ts";
 import { cacheFolder } from "../setup/cache-folder.ts";

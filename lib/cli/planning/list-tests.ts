@@ -1,10 +1,10 @@
-import { counted } from "../../evidence/text.ts";
+import { counted } from "../../model/evidence/text.ts";
 import type { Registry } from "../../model/registry.ts";
 import { refusalOf } from "../../plan/written.ts";
 import { printable, printableJson } from "../../report/printable.ts";
 import { paintFor } from "../../report/screen.ts";
-import { Skips } from "../../suite/skips.ts";
-import { placeOf } from "../../suite/test.ts";
+import { Skips } from "../../scenario/suite/skips.ts";
+import { placeOf } from "../../scenario/suite/test.ts";
 import type { Arguments } from "../arguments.ts";
 import { notesTo } from "../notes.ts";
 import { ownSecrets } from "../own-secrets.ts";

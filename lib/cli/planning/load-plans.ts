@@ -4,8 +4,13 @@ import { setImmediate } from "node:timers/promises";
 import { CodedError, errorText } from "../../core/errors.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
-import { folderContent } from "../../loader/folder.ts";
-import { formatOf } from "../../loader/formats.ts";
+import type { Registry } from "../../model/registry.ts";
+import type { Settings } from "../../plan/inputs.ts";
+import { refusedForAll } from "../../plan/resolve.ts";
+import { RefusedPlan } from "../../plan/written.ts";
+import type { LeftOut } from "../../report/command-result.ts";
+import { folderContent } from "../../scenario/loader/folder.ts";
+import { formatOf } from "../../scenario/loader/formats.ts";
 import {
   type LoadedScenario,
   type LoadOptions,
@@ -15,12 +20,7 @@ import {
   loadScenarios,
   readTarget,
   whyForeign,
-} from "../../loader/loader.ts";
-import type { Registry } from "../../model/registry.ts";
-import type { Settings } from "../../plan/inputs.ts";
-import { refusedForAll } from "../../plan/resolve.ts";
-import { RefusedPlan } from "../../plan/written.ts";
-import type { LeftOut } from "../../report/command-result.ts";
+} from "../../scenario/loader/loader.ts";
 import { forgetOwnSecrets } from "../own-secrets.ts";
 import { SCENARIO_API } from "../scenario-api.ts";
 import { cacheFolder } from "../setup/cache-folder.ts";
@@ -84,7 +84,7 @@ async function unpacked(written: string, world: World): Promise<string> {
   const { path, name } = readTarget(written, world.folder);
   if (!ARCHIVE.test(path) || !statSync(path, { throwIfNoEntry: false })?.isFile()) return written;
   // Imported only when needed: few scenarios are packed.
-  const { openBundle } = await import("../../loader/bundle.ts");
+  const { openBundle } = await import("../../scenario/loader/bundle.ts");
   return `${await openBundle(path, cacheFolder(world.env))}${name === undefined ? "" : `#${name}`}`;
 }
 

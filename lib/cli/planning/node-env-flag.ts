@@ -1,7 +1,7 @@
 import { valueError } from "../../core/refusals.ts";
 import { secretVariables } from "../../core/secret-variables.ts";
 import type { NodeEnv } from "../../model/plan.ts";
-import { readNodeEnv } from "../../plan/node-env.ts";
+import { readNodeEnv } from "../../plan/topology/node-env.ts";
 import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
 import { forgetOwnSecrets } from "../own-secrets.ts";

@@ -1,19 +1,19 @@
 /** Turns the tests that a command selects into runs. All are planned before the first starts. */
 
 import { relative } from "node:path";
-import type { OwedRun } from "../../batch/last-call.ts";
-import type { PreparedRun } from "../../batch/prepared-run.ts";
-import { few } from "../../evidence/text.ts";
 import { quoteWord } from "../../host/programs/command-words.ts";
-import { sourcesOf } from "../../loader/kept-sources.ts";
+import { few } from "../../model/evidence/text.ts";
 import type { Registry } from "../../model/registry.ts";
 import type { SetField, Settings } from "../../plan/inputs.ts";
 import { resolve } from "../../plan/resolve.ts";
 import { allRefused, RefusedPlan } from "../../plan/written.ts";
 import type { LeftOut } from "../../report/command-result.ts";
 import { printable } from "../../report/printable.ts";
-import { Skips } from "../../suite/skips.ts";
-import type { Skipped } from "../../suite/test.ts";
+import { sourcesOf } from "../../scenario/loader/kept-sources.ts";
+import { Skips } from "../../scenario/suite/skips.ts";
+import type { Skipped } from "../../scenario/suite/test.ts";
+import type { OwedRun } from "../../suites/last-call.ts";
+import type { PreparedRun } from "../../suites/prepared-run.ts";
 import type { Arguments } from "../arguments.ts";
 import { notesTo } from "../notes.ts";
 import { loadingWorld, PROJECT_OPTIONS } from "../project/find.ts";

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { invalidFlag, optionError } from "../../core/refusals.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import type { FilledProgram } from "../../plan/inputs.ts";
-import { SOURCE_FLAGS } from "../../plan/programs.ts";
+import { SOURCE_FLAGS } from "../../plan/topology/programs.ts";
 import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
 import type { World } from "../world.ts";

@@ -1,8 +1,8 @@
 /** Lengthens the slots of the profile `fast` if the nodes' proofs are slow on this machine. */
 
 import { getOrMake } from "../../core/get-or-make.ts";
-import { COSTLY_PROOF_MS, slotForProofs } from "../../evidence/folds/proving.ts";
-import { duration } from "../../evidence/text.ts";
+import { COSTLY_PROOF_MS, slotForProofs } from "../../model/evidence/folds/proving.ts";
+import { duration } from "../../model/evidence/text.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import { runsIn } from "../../model/traits.ts";

@@ -2,14 +2,14 @@
 
 import { realpathSync } from "node:fs";
 import { CodedError } from "../../core/errors.ts";
-import { few } from "../../diagnosis/words.ts";
-import { counted } from "../../evidence/text.ts";
+import { few } from "../../expectations/diagnosis/words.ts";
 import { quoteWord } from "../../host/programs/command-words.ts";
-import { readTarget, withoutLine } from "../../loader/loader.ts";
+import { counted } from "../../model/evidence/text.ts";
 import { didYouMean } from "../../plan/nearest.ts";
 import { printable } from "../../report/printable.ts";
-import { filterOf, isAtLine, tagsIn } from "../../suite/select.ts";
-import { type Candidate, candidateOf } from "../../suite/test.ts";
+import { readTarget, withoutLine } from "../../scenario/loader/loader.ts";
+import { filterOf, isAtLine, tagsIn } from "../../scenario/suite/select.ts";
+import { type Candidate, candidateOf } from "../../scenario/suite/test.ts";
 import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
 import { notesTo } from "../notes.ts";

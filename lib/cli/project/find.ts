@@ -1,9 +1,9 @@
 import { statSync } from "node:fs";
 import { resolve } from "node:path";
 import { invalidFlag, optionError } from "../../core/refusals.ts";
-import { JOB_WORKERS } from "../../deployers/kubernetes/job-variables.ts";
+import { JOB_WORKERS } from "../../deployers/kubernetes/jobs/job-variables.ts";
 import { attempt } from "../../host/files/attempt.ts";
-import { PROJECT_FILE } from "../../loader/project/config.ts";
+import { PROJECT_FILE } from "../../scenario/loader/project/config.ts";
 import type { Arguments } from "../arguments.ts";
 import type { Command, OptionSpec } from "../command.ts";
 import { flagsOf } from "../read-arguments.ts";

@@ -1,8 +1,8 @@
 import { readText } from "../../host/files/text-file.ts";
-import { mistakesIn } from "../../loader/project/check.ts";
-import type { ProjectConfig } from "../../loader/project/config.ts";
-import { keysIn, lineOf, repeatedKeys } from "../../loader/project/key-lines.ts";
 import { RefusedPlan } from "../../plan/written.ts";
+import { mistakesIn } from "../../scenario/loader/project/check.ts";
+import type { ProjectConfig } from "../../scenario/loader/project/config.ts";
+import { keysIn, lineOf, repeatedKeys } from "../../scenario/loader/project/key-lines.ts";
 import { loadExports } from "../planning/load-plans.ts";
 import type { World } from "../world.ts";
 

@@ -2,7 +2,7 @@ import { statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { attempt } from "../../host/files/attempt.ts";
 import { foldersAbove } from "../../host/files/paths.ts";
-import { PROJECT_FILE } from "../../loader/project/config.ts";
+import { PROJECT_FILE } from "../../scenario/loader/project/config.ts";
 import type { Arguments } from "../arguments.ts";
 
 /** Returns the project file in this folder or above. */

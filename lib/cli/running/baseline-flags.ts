@@ -1,12 +1,12 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import type { Baseline } from "../../batch/baseline.ts";
-import { baselineOf, type Side, type StoredSample, samplesOf } from "../../batch/baseline.ts";
 import { invalidFlag, valueError } from "../../core/refusals.ts";
 import { nearestOrAll } from "../../plan/nearest.ts";
-import { madeAt, storedIn } from "../../recorded/stored-runs.ts";
 import type { Tolerances } from "../../report/comparison.ts";
 import type { KeyFigure } from "../../report/figures.ts";
+import type { Baseline } from "../../suites/baseline.ts";
+import { baselineOf, type Side, type StoredSample, samplesOf } from "../../suites/baseline.ts";
+import { madeAt, storedIn } from "../../suites/recorded/stored-runs.ts";
 import type { Arguments } from "../arguments.ts";
 import { notes } from "../notes.ts";
 import { findRunFolder, outFolder } from "../recorded/run-places.ts";

@@ -1,6 +1,6 @@
-import type { CallRecord } from "../../batch/call-record.ts";
 import type { Outlet, Reporter } from "../../report/reporter.ts";
-import type { Parts } from "../../run/start.ts";
+import type { Parts } from "../../runner/start.ts";
+import type { CallRecord } from "../../suites/call-record.ts";
 import type { Interrupts } from "../interrupts.ts";
 import type { World } from "../world.ts";
 import type { Reporting } from "./reporting.ts";

@@ -2,11 +2,11 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { basename, join } from "node:path";
 import { createInterface } from "node:readline";
-import type { Outcome } from "../../batch/prepared-run.ts";
 import { CodedError } from "../../core/errors.ts";
 import { selfCommand } from "../../host/runtime/self.ts";
-import { importedBy, ROOTS } from "../../loader/loaded-files.ts";
-import type { RunReport } from "../../run/run-report.ts";
+import type { RunReport } from "../../runner/run-report.ts";
+import { importedBy, ROOTS } from "../../scenario/loader/loaded-files.ts";
+import type { Outcome } from "../../suites/prepared-run.ts";
 import { IS_CHILD } from "../planning/idle-variables.ts";
 import type { Call } from "./call.ts";
 

@@ -1,11 +1,11 @@
 /** Finds the tests of `--last-failed` again, although their files may have changed. */
 
 import { resolve } from "node:path";
-import type { Origin, OwedRun } from "../../batch/last-call.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { printable } from "../../report/printable.ts";
-import { hasLastingName, mostAlike } from "../../suite/identity.ts";
-import { candidateOf } from "../../suite/test.ts";
+import { hasLastingName, mostAlike } from "../../scenario/suite/identity.ts";
+import { candidateOf } from "../../scenario/suite/test.ts";
+import type { Origin, OwedRun } from "../../suites/last-call.ts";
 import type { Arguments } from "../arguments.ts";
 import { notesTo } from "../notes.ts";
 import { loadTarget } from "../planning/load-plans.ts";

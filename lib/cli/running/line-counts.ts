@@ -1,11 +1,11 @@
 import { join } from "node:path";
-import { rowsText } from "../../explore/results.ts";
 import { LineCounts } from "../../host/line-counts/line-counts.ts";
 import { LINES_NAME } from "../../host/line-counts/lines-report.ts";
 import { COUNTS_FOLDER } from "../../host/line-counts/run-counts.ts";
 import { linesRows } from "../../report/lines-rows.ts";
 import { shortPath } from "../../report/result-lines.ts";
 import type { Screen } from "../../report/screen.ts";
+import { rowsText } from "../../search/explore/results.ts";
 import { notesTo } from "../notes.ts";
 import type { World } from "../world.ts";
 

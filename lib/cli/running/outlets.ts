@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { systemClock } from "../../host/machine/system-clock.ts";
-import type { Binding } from "../../model/binding.ts";
+import type { Binding } from "../../model/backend/binding.ts";
 import { httpUrl, readEnvironment } from "../../plan/environment.ts";
 import { type Outlet, type RunHeader, SILENT } from "../../report/reporter.ts";
 import { notes, notesTo } from "../notes.ts";

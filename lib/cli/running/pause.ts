@@ -12,10 +12,10 @@ import { keptAddresses } from "../../report/kept-addresses.ts";
 import { printable } from "../../report/printable.ts";
 import type { Reporter } from "../../report/reporter.ts";
 import { paintFor, tableText, wrap } from "../../report/screen.ts";
-import { openCommands } from "../../run/command-file.ts";
-import type { PausedNetwork } from "../../run/paused-network.ts";
-import { isCommand } from "../../steps/by-hand.ts";
-import type { CommandFile } from "../../steps/tools.ts";
+import { openCommands } from "../../runner/command-file.ts";
+import type { PausedNetwork } from "../../runner/paused-network.ts";
+import { isCommand } from "../../workloads/steps/by-hand.ts";
+import type { CommandFile } from "../../workloads/steps/tools.ts";
 import type { World } from "../world.ts";
 
 const FILE = "commands.txt";

@@ -1,11 +1,11 @@
 /** The checks that a command makes before its first run. */
 
 import { availableParallelism } from "node:os";
-import { Capacity, demandOf } from "../../batch/capacity.ts";
-import type { PreparedRun } from "../../batch/prepared-run.ts";
 import { optionError } from "../../core/refusals.ts";
 import { printable } from "../../report/printable.ts";
-import type { Parts } from "../../run/start.ts";
+import type { Parts } from "../../runner/start.ts";
+import { Capacity, demandOf } from "../../suites/capacity.ts";
+import type { PreparedRun } from "../../suites/prepared-run.ts";
 import { isCi } from "../ci.ts";
 import { notes } from "../notes.ts";
 import { IS_CHILD } from "../planning/idle-variables.ts";
@@ -22,7 +22,7 @@ export async function askPrometheus(
   const plans = prepared.map(({ resolved }) => resolved).filter(({ plan }) => plan.observability?.metricsQueryUrl);
   // A runner in the cluster asks by itself, and the parent of a job has already asked.
   if (plans.length === 0 || inCluster || env[IS_CHILD] !== undefined) return;
-  const { checkQueries } = await import("../../run/telemetry/check-queries.ts");
+  const { checkQueries } = await import("../../runner/telemetry/check-queries.ts");
   for (const warning of await checkQueries(plans, env)) notes.warn(printable(warning));
 }
 

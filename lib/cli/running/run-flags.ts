@@ -3,7 +3,7 @@ import { invalidFlag, optionError } from "../../core/refusals.ts";
 import { type Environment, readEnvironment } from "../../plan/environment.ts";
 import type { ReporterName } from "../../report/create.ts";
 import { REPORTER_TRAITS, REPORTERS } from "../../report/create.ts";
-import type { Keep } from "../../run/run.ts";
+import type { Keep } from "../../runner/run.ts";
 import type { Arguments } from "../arguments.ts";
 import { isCi } from "../ci.ts";
 import { type OptionSpec, VERBOSE_OPTION } from "../command.ts";

@@ -1,5 +1,5 @@
-import type { Shard } from "../../batch/shard.ts";
 import { invalidFlag } from "../../core/refusals.ts";
+import type { Shard } from "../../suites/shard.ts";
 import type { Arguments } from "../arguments.ts";
 
 const MOST_SHARDS = 1_000;

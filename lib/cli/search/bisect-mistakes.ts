@@ -2,10 +2,10 @@
 import { spawnSync } from "node:child_process";
 import { CodedError } from "../../core/errors.ts";
 import { invalidFlag } from "../../core/refusals.ts";
-import { readTarget } from "../../loader/loader.ts";
 import type { Plan } from "../../model/plan.ts";
 import { nearestOrAll } from "../../plan/nearest.ts";
 import { RefusedPlan } from "../../plan/written.ts";
+import { readTarget } from "../../scenario/loader/loader.ts";
 import type { World } from "../world.ts";
 
 /** @throws CodedError NR-CLI-VALUE if no failure of this plan can have the name */

@@ -1,10 +1,10 @@
 import { CodedError, errorText, must } from "../../core/errors.ts";
 import { wallNow } from "../../host/machine/system-clock.ts";
-import type { BoundNode } from "../../model/binding.ts";
-import type { DeployContext, Deployer, Deployment, FoundChain } from "../../model/deployer.ts";
-import type { NodeClient, NodeRequest, Transport } from "../../model/node-client.ts";
+import type { BoundNode } from "../../model/backend/binding.ts";
+import type { DeployContext, Deployer, Deployment, FoundChain } from "../../model/backend/deployer.ts";
+import type { NodeClient, NodeRequest, Transport } from "../../model/node/node-client.ts";
+import { refusesHost } from "../../model/node/status-error.ts";
 import type { Wallet } from "../../model/sign-ahead.ts";
-import { refusesHost } from "../../model/status-error.ts";
 import { aNodeOf, kindName } from "../../model/traits.ts";
 import { otherKind } from "../../nodes/other-kind.ts";
 import { AttachedCluster, type AttachedNode, type OwnRun } from "./cluster.ts";

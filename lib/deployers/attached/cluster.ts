@@ -10,10 +10,10 @@ import {
   type ProcessObservation,
   type ProcessUsage,
   type RunningNode,
-} from "../../model/cluster.ts";
-import { type DeployContext } from "../../model/deployer.ts";
-import type { EventSink, NodeProcess } from "../../model/events.ts";
-import { plainLines } from "../../model/log-text.ts";
+} from "../../model/backend/cluster.ts";
+import { type DeployContext } from "../../model/backend/deployer.ts";
+import type { EventSink, NodeProcess } from "../../model/events/events.ts";
+import { plainLines } from "../../model/logs/log-text.ts";
 import { BackendCluster, controlOf, observationOf } from "../cluster.ts";
 import { nodeLog } from "../managed/node-files.ts";
 

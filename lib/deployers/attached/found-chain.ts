@@ -1,14 +1,14 @@
-import { genesisNotes } from "../../chain/genesis.ts";
-import { outputNotes } from "../../chain/ledger.ts";
-import type { ChainInfo, Genesis, HeaderId, NoteId } from "../../chain/types.ts";
 import type { Clock } from "../../core/clock.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { CodedError, must } from "../../core/errors.ts";
 import { waitFor } from "../../core/wait.ts";
-import { ChainWalk } from "../../model/chain-walk.ts";
-import type { FoundChain } from "../../model/deployer.ts";
+import type { FoundChain } from "../../model/backend/deployer.ts";
+import { genesisNotes } from "../../model/chain/genesis.ts";
+import { outputNotes } from "../../model/chain/ledger.ts";
+import type { ChainInfo, Genesis, HeaderId, NoteId } from "../../model/chain/types.ts";
 import type { SeenBlock } from "../../model/feed.ts";
-import type { NodeClient } from "../../model/node-client.ts";
+import { ChainWalk } from "../../model/node/chain-walk.ts";
+import type { NodeClient } from "../../model/node/node-client.ts";
 import type { Wallet } from "../../model/sign-ahead.ts";
 import { RecentBlocks } from "./recent-blocks.ts";
 

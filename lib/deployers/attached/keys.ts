@@ -1,9 +1,9 @@
-import { walletOf } from "../../chain/wallet.ts";
 import { hexToBytes } from "../../core/bytes.ts";
 import { parseExactly } from "../../core/canonical-json.ts";
 import { CodedError, systemCode } from "../../core/errors.ts";
 import { spelledPath } from "../../host/files/paths.ts";
 import { readText } from "../../host/files/text-file.ts";
+import { walletOf } from "../../model/chain/wallet.ts";
 import type { Wallet } from "../../model/sign-ahead.ts";
 
 const HEX = /^[0-9a-fA-F]{64}$/;

@@ -1,7 +1,7 @@
-import type { HeaderId } from "../../chain/types.ts";
 import { CodedError } from "../../core/errors.ts";
+import type { HeaderId } from "../../model/chain/types.ts";
 import type { BlockOutline } from "../../model/feed.ts";
-import type { NodeClient } from "../../model/node-client.ts";
+import type { NodeClient } from "../../model/node/node-client.ts";
 
 /** Number of blocks that are requested at a time. The node may serve other people too. */
 const AT_ONCE = 8;

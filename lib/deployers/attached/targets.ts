@@ -1,5 +1,5 @@
 import { attachError, optionError, valueError } from "../../core/refusals.ts";
-import type { BoundNode } from "../../model/binding.ts";
+import type { BoundNode } from "../../model/backend/binding.ts";
 import type { Plan } from "../../model/plan.ts";
 import { didYouMean } from "../../plan/nearest.ts";
 

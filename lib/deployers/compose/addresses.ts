@@ -1,5 +1,5 @@
 import { must } from "../../core/errors.ts";
-import type { Address, BoundNode } from "../../model/binding.ts";
+import type { Address, BoundNode } from "../../model/backend/binding.ts";
 import { type Plan } from "../../model/plan.ts";
 import { addressHash } from "../local/addresses.ts";
 

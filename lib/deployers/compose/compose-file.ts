@@ -1,7 +1,7 @@
 import { posix } from "node:path";
-import type { ContainerSpec } from "../../docker/containers/container-settings.ts";
-import { CONTAINER_SETTINGS, publishedPorts } from "../../docker/containers/container-settings.ts";
-import { IMAGE_HOME } from "../../docker/images/root-files.ts";
+import type { ContainerSpec } from "../../host/docker/containers/container-settings.ts";
+import { CONTAINER_SETTINGS, publishedPorts } from "../../host/docker/containers/container-settings.ts";
+import { IMAGE_HOME } from "../../host/docker/images/root-files.ts";
 import { NETWORKS, type Reservation } from "./reserve.ts";
 
 /** The settings of a node's service in the compose file. */

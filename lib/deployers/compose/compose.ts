@@ -1,5 +1,5 @@
-import { CAPABILITIES, DISK_FAULTS } from "../../model/capability.ts";
-import type { Deployer } from "../../model/deployer.ts";
+import { CAPABILITIES, DISK_FAULTS } from "../../model/backend/capability.ts";
+import type { Deployer } from "../../model/backend/deployer.ts";
 import { MOST_NODES } from "./addresses.ts";
 import type { ComposeDeployerOptions } from "./deployment.ts";
 import { openCompose } from "./deployment.ts";

@@ -1,7 +1,7 @@
-import type { ContainerSpec } from "../../docker/containers/container-settings.ts";
-import type { DeployContext } from "../../model/deployer.ts";
-import { cutWarning } from "../../model/log-limit.ts";
-import type { BoundNodes } from "../../model/node-program.ts";
+import type { ContainerSpec } from "../../host/docker/containers/container-settings.ts";
+import type { DeployContext } from "../../model/backend/deployer.ts";
+import { cutWarning } from "../../model/logs/log-limit.ts";
+import type { BoundNodes } from "../../model/node/node-program.ts";
 import type { Plan } from "../../model/plan.ts";
 import { type DeliveredNode, deliverFiles } from "../managed/deliver.ts";
 import { DEFAULT_MEMORY_MIB } from "../managed/driver.ts";

@@ -1,7 +1,7 @@
-import { engineAddress } from "../../docker/engine/address.ts";
-import { connectEngine } from "../../docker/engine/engine.ts";
-import { boundNode } from "../../model/binding.ts";
-import type { RenderedFile } from "../../model/node-program.ts";
+import { engineAddress } from "../../host/docker/engine/address.ts";
+import { connectEngine } from "../../host/docker/engine/engine.ts";
+import { boundNode } from "../../model/backend/binding.ts";
+import type { RenderedFile } from "../../model/node/node-program.ts";
 import type { Exported } from "../kubernetes/export.ts";
 import { chainStartAfter } from "../managed/chain-start.ts";
 import { exportAddresses, gatewayOf } from "./addresses.ts";

@@ -1,8 +1,8 @@
 import { CodedError } from "../../core/errors.ts";
-import { engineAddress } from "../../docker/engine/address.ts";
-import { sweepArguments, sweepEnvironment } from "../../docker/runs/sweep.ts";
-import type { ImageChecks } from "../../model/deployer.ts";
-import type { Spawner } from "../../model/spawner.ts";
+import { engineAddress } from "../../host/docker/engine/address.ts";
+import { sweepArguments, sweepEnvironment } from "../../host/docker/runs/sweep.ts";
+import type { ImageChecks } from "../../model/backend/deployer.ts";
+import type { Spawner } from "../../model/backend/spawner.ts";
 import { dockerRunner, type Variables } from "../../nodes/real/ask-program.ts";
 
 /** Runs the checks of a program in containers that go with the run, even if it ends before its deployment exists. */

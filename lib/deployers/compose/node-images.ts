@@ -1,15 +1,15 @@
 import type { Clock } from "../../core/clock.ts";
 import { CodedError } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
-import type { ContainerProgram } from "../../docker/containers/container.ts";
-import type { ContainerSpec } from "../../docker/containers/container-settings.ts";
-import type { Engine } from "../../docker/engine/engine.ts";
-import { buildImage, imageNamed } from "../../docker/images/image.ts";
-import { imageUser, OWN_USER } from "../../docker/images/image-user.ts";
-import { buildNodeImage, imageOfThisBuild, programRecipe } from "../../docker/images/node-image.ts";
+import type { ContainerProgram } from "../../host/docker/containers/container.ts";
+import type { ContainerSpec } from "../../host/docker/containers/container-settings.ts";
+import type { Engine } from "../../host/docker/engine/engine.ts";
+import { buildImage, imageNamed } from "../../host/docker/images/image.ts";
+import { imageUser, OWN_USER } from "../../host/docker/images/image-user.ts";
+import { buildNodeImage, imageOfThisBuild, programRecipe } from "../../host/docker/images/node-image.ts";
 import { insideExecutable } from "../../host/runtime/self.ts";
-import type { DeployContext } from "../../model/deployer.ts";
-import type { Executable, PreparedNodes, RenderedNode } from "../../model/node-program.ts";
+import type { DeployContext } from "../../model/backend/deployer.ts";
+import type { Executable, PreparedNodes, RenderedNode } from "../../model/node/node-program.ts";
 import { draftAddresses } from "./addresses.ts";
 
 type Image = Pick<ContainerSpec, "image" | "user" | "entrypoint" | "takesCarried">;

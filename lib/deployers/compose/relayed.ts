@@ -1,4 +1,4 @@
-import type { Capability } from "../../model/capability.ts";
+import type { Capability } from "../../model/backend/capability.ts";
 
 /** Many kernels can't delay packets, and none can shift the clock of one container. */
 export const RELAYED: readonly Capability[] = ["link.delay", "clock.offset"];

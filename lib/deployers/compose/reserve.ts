@@ -1,10 +1,10 @@
 import { CodedError } from "../../core/errors.ts";
-import type { Engine } from "../../docker/engine/engine.ts";
-import { publishedHost } from "../../docker/engine/ssh.ts";
-import { networkLabels, projectOf } from "../../docker/runs/labels.ts";
-import { recordInInventory } from "../../docker/runs/things.ts";
-import type { BoundNode } from "../../model/binding.ts";
-import type { Inventory } from "../../model/inventory.ts";
+import type { Engine } from "../../host/docker/engine/engine.ts";
+import { publishedHost } from "../../host/docker/engine/ssh.ts";
+import { networkLabels, projectOf } from "../../host/docker/runs/labels.ts";
+import { recordInInventory } from "../../host/docker/runs/things.ts";
+import type { BoundNode } from "../../model/backend/binding.ts";
+import type { Inventory } from "../../model/backend/inventory.ts";
 import { firstTaken } from "../local/listeners.ts";
 import { type Candidate, candidatesOf } from "./addresses.ts";
 

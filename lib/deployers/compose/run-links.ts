@@ -1,14 +1,14 @@
 import type { Clock } from "../../core/clock.ts";
-import type { Engine } from "../../docker/engine/engine.ts";
-import { type Kernel, kernelCan, NARROW_LINK } from "../../docker/packet-filter/kernel.ts";
-import { checkKernelSupport, Filters } from "../../docker/packet-filter/packet-filter.ts";
-import { toolsImage } from "../../docker/packet-filter/tools-image.ts";
-import { type Traffic, trafficOf } from "../../docker/packet-filter/traffic.ts";
-import type { BoundNode } from "../../model/binding.ts";
-import type { Capability } from "../../model/capability.ts";
-import type { FilteredPeer } from "../../model/cluster.ts";
+import type { Engine } from "../../host/docker/engine/engine.ts";
+import { type Kernel, kernelCan, NARROW_LINK } from "../../host/docker/packet-filter/kernel.ts";
+import { checkKernelSupport, Filters } from "../../host/docker/packet-filter/packet-filter.ts";
+import { toolsImage } from "../../host/docker/packet-filter/tools-image.ts";
+import { type Traffic, trafficOf } from "../../host/docker/packet-filter/traffic.ts";
+import type { BoundNode } from "../../model/backend/binding.ts";
+import type { Capability } from "../../model/backend/capability.ts";
+import type { FilteredPeer } from "../../model/backend/cluster.ts";
+import type { Inventory } from "../../model/backend/inventory.ts";
 import type { LinkCondition } from "../../model/conditions.ts";
-import type { Inventory } from "../../model/inventory.ts";
 
 /** Identifies a run and the engine whose kernel injects its link faults. */
 export interface FaultPlace {

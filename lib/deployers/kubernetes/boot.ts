@@ -1,10 +1,10 @@
 import { gzipSync } from "node:zlib";
-import { type Boot, type Launch, launchFiles, SUPERVISOR_PORT } from "../../kubernetes/supervisor/protocol.ts";
-import type { Binding } from "../../model/binding.ts";
-import type { RenderedNode } from "../../model/node-program.ts";
+import type { Binding } from "../../model/backend/binding.ts";
+import type { RenderedNode } from "../../model/node/node-program.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
 import type { PodProgram } from "./node-images.ts";
 import { MOST_SECRET_BYTES, POD_PORTS } from "./objects.ts";
+import { type Boot, type Launch, launchFiles, SUPERVISOR_PORT } from "./supervisor/protocol.ts";
 
 const LARGE_BYTES = MOST_SECRET_BYTES / 2;
 

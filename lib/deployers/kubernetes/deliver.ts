@@ -1,21 +1,21 @@
-import { PROGRAM_PATH } from "../../docker/images/node-image.ts";
-import type { KubeObject } from "../../kubernetes/resources.ts";
-import type { Launch } from "../../kubernetes/supervisor/protocol.ts";
-import { boundNode } from "../../model/binding.ts";
+import { PROGRAM_PATH } from "../../host/docker/images/node-image.ts";
+import { boundNode } from "../../model/backend/binding.ts";
+import type { DeployContext } from "../../model/backend/deployer.ts";
 import type { LinkCondition } from "../../model/conditions.ts";
-import type { DeployContext } from "../../model/deployer.ts";
-import type { BoundNodes, PreparedProgram, RenderedNode } from "../../model/node-program.ts";
+import type { BoundNodes, PreparedProgram, RenderedNode } from "../../model/node/node-program.ts";
 import type { DrivenNode } from "../managed/cluster.ts";
 import { logFolder, makeFolder, nodeFolder, writeNodeFiles } from "../managed/node-files.ts";
 import { bootOf, isLarge, launchOf } from "./boot.ts";
+import type { KubeObject } from "./client/resources.ts";
 import { withoutSecrets } from "./helm-release.ts";
 import type { Machines } from "./machines.ts";
 import { podPrograms } from "./node-images.ts";
 import { type PodShape, podRole, secretOf, serviceOf, statefulSetOf } from "./objects.ts";
-import { PodDriver } from "./pod-driver.ts";
-import type { PodLog } from "./pod-log.ts";
-import type { PodRelays } from "./pod-relays.ts";
-import { SupervisedPod } from "./supervised-pod.ts";
+import { PodDriver } from "./pods/pod-driver.ts";
+import type { PodLog } from "./pods/pod-log.ts";
+import type { PodRelays } from "./pods/pod-relays.ts";
+import { SupervisedPod } from "./pods/supervised-pod.ts";
+import type { Launch } from "./supervisor/protocol.ts";
 import type { Tenancy } from "./tenancy.ts";
 
 /** Maximum number of requests in flight. */

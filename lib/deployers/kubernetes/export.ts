@@ -1,15 +1,13 @@
 import { gzipSync } from "node:zlib";
 import yaml from "yaml";
 import { CodedError } from "../../core/errors.ts";
-import type { Variables } from "../../kubernetes/kubeconfig-files.ts";
-import { type KubeObject, kubeObject } from "../../kubernetes/resources.ts";
-import { EXPORTED, LISTEN_PLACEHOLDER } from "../../kubernetes/supervisor/exported-boot.ts";
-import { differenceFrom } from "../../kubernetes/supervisor/shared-text.ts";
-import type { DeployContext } from "../../model/deployer.ts";
-import type { PreparedNodes, RenderedFile } from "../../model/node-program.ts";
-import { patched } from "../../model/pod-patch.ts";
+import type { DeployContext } from "../../model/backend/deployer.ts";
+import { patched } from "../../model/backend/pod-patch.ts";
+import type { PreparedNodes, RenderedFile } from "../../model/node/node-program.ts";
 import { chainStartAfter } from "../managed/chain-start.ts";
 import { bootOf, IN_PODS } from "./boot.ts";
+import type { Variables } from "./client/kubeconfig-files.ts";
+import { type KubeObject, kubeObject } from "./client/resources.ts";
 import { chartOf } from "./helm-release.ts";
 import { podPrograms } from "./node-images.ts";
 import {
@@ -23,6 +21,8 @@ import {
   statefulSetOf,
 } from "./objects.ts";
 import { podSettings, releaseNames } from "./settings.ts";
+import { EXPORTED, LISTEN_PLACEHOLDER } from "./supervisor/exported-boot.ts";
+import { differenceFrom } from "./supervisor/shared-text.ts";
 
 /** Placeholders that are replaced with Helm template expressions after the objects are serialised. */
 const MARKS = {

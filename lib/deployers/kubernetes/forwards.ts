@@ -3,8 +3,8 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
-import type { KubeApi } from "../../kubernetes/api.ts";
-import type { BoundNode } from "../../model/binding.ts";
+import type { BoundNode } from "../../model/backend/binding.ts";
+import type { KubeApi } from "./client/api.ts";
 import { NodeProxy } from "./node-proxy.ts";
 import { POD_PORTS } from "./objects.ts";
 

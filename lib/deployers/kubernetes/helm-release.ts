@@ -1,9 +1,9 @@
 import { gzipSync } from "node:zlib";
 import { wallNow } from "../../host/machine/system-clock.ts";
 import { VERSION } from "../../host/runtime/build-stamp.ts";
-import { type KubeObject, kubeObject } from "../../kubernetes/resources.ts";
 import type { Plan, Role } from "../../model/plan.ts";
 import { isService } from "../../model/service.ts";
+import { type KubeObject, kubeObject } from "./client/resources.ts";
 import { MOST_SECRET_BYTES, type Release } from "./objects.ts";
 
 /** Returns the contents of `Chart.yaml`. */

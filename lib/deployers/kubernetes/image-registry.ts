@@ -1,12 +1,12 @@
 import type { Clock } from "../../core/clock.ts";
 import { CodedError } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
-import type { Variables } from "../../kubernetes/kubeconfig-files.ts";
-import { encodedLogin, storedLogin, TOKEN_USER } from "../../kubernetes/registry/credentials.ts";
-import type { LocalImage } from "../../kubernetes/registry/local-image.ts";
-import { hasTag, pushImage } from "../../kubernetes/registry/push.ts";
-import { type RegistryAccess, Repository } from "../../kubernetes/registry/repository.ts";
 import { proxiedFetch } from "../../nodes/client/proxied-fetch.ts";
+import type { Variables } from "./client/kubeconfig-files.ts";
+import { encodedLogin, storedLogin, TOKEN_USER } from "./registry/credentials.ts";
+import type { LocalImage } from "./registry/local-image.ts";
+import { hasTag, pushImage } from "./registry/push.ts";
+import { type RegistryAccess, Repository } from "./registry/repository.ts";
 
 const PROGRESS_MS = 2_000;
 /** Kubelets know no refresh tokens. Azure's registry, which issues them, takes one as the password of this user. */

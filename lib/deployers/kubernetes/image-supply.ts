@@ -1,13 +1,13 @@
 import type { V1Secret } from "@kubernetes/client-node";
 import { CodedError } from "../../core/errors.ts";
-import type { KubeApi } from "../../kubernetes/api.ts";
-import { configError } from "../../kubernetes/errors.ts";
-import type { Variables } from "../../kubernetes/kubeconfig-files.ts";
-import { type KubeObject, kubeObject, objectPath } from "../../kubernetes/resources.ts";
-import type { EventSink } from "../../model/events.ts";
+import type { EventSink } from "../../model/events/events.ts";
+import type { KubeApi } from "./client/api.ts";
+import { configError } from "./client/errors.ts";
+import type { Variables } from "./client/kubeconfig-files.ts";
+import { type KubeObject, kubeObject, objectPath } from "./client/resources.ts";
 import type { ImageRegistry } from "./image-registry.ts";
 import { memberName, type Release } from "./objects.ts";
-import type { PodImage } from "./pod-settings.ts";
+import type { PodImage } from "./pods/pod-settings.ts";
 
 /** The name of the Secret with the user's login, without the release's prefix. */
 export const LOGIN_SECRET = "registry";

@@ -1,5 +1,5 @@
-import { CAPABILITIES, DISK_FAULTS } from "../../model/capability.ts";
-import type { Deployer } from "../../model/deployer.ts";
+import { CAPABILITIES, DISK_FAULTS } from "../../model/backend/capability.ts";
+import type { Deployer } from "../../model/backend/deployer.ts";
 import type { KubernetesDeployerOptions } from "./deployment.ts";
 import { checkSettings, openKubernetes } from "./deployment.ts";
 import { RELAYED } from "./relayed.ts";

@@ -1,8 +1,8 @@
 import { pause } from "../../core/wait.ts";
-import { RUN_LABEL } from "../../docker/runs/labels.ts";
-import { ONLY_METADATA, objectPath, PART_LABEL } from "../../kubernetes/resources.ts";
-import type { Leftover } from "../../model/deployer.ts";
-import type { EventSink } from "../../model/events.ts";
+import { RUN_LABEL } from "../../host/docker/runs/labels.ts";
+import type { Leftover } from "../../model/backend/deployer.ts";
+import type { EventSink } from "../../model/events/events.ts";
+import { ONLY_METADATA, objectPath, PART_LABEL } from "./client/resources.ts";
 import type { Tenancy } from "./tenancy.ts";
 
 /** A working kubelet usually ends its pods within this time. */

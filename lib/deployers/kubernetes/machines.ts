@@ -1,14 +1,14 @@
 import { CodedError, must } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import { pause } from "../../core/wait.ts";
-import { seconds } from "../../evidence/text.ts";
 import { MIN_STEP_MS } from "../../host/machine/machine-watch.ts";
 import { wallNow } from "../../host/machine/system-clock.ts";
-import type { KubeApi } from "../../kubernetes/api.ts";
-import { HEARTBEAT_MS } from "../../kubernetes/supervisor/protocol.ts";
-import type { EventSink } from "../../model/events.ts";
-import { podRoute } from "./pod-route.ts";
-import type { SupervisedPod } from "./supervised-pod.ts";
+import type { EventSink } from "../../model/events/events.ts";
+import { seconds } from "../../model/evidence/text.ts";
+import type { KubeApi } from "./client/api.ts";
+import { podRoute } from "./pods/pod-route.ts";
+import type { SupervisedPod } from "./pods/supervised-pod.ts";
+import { HEARTBEAT_MS } from "./supervisor/protocol.ts";
 import type { SupervisorClient } from "./supervisor-client.ts";
 
 /** A supervisor is silent after this many looks without an update. Looks don't pass while this process is busy. */

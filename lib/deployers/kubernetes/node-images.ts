@@ -2,13 +2,13 @@ import { basename } from "node:path";
 import type { Clock } from "../../core/clock.ts";
 import { CodedError, must } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
-import { ownRecipe, programFolder, programRecipe } from "../../docker/images/node-image.ts";
+import { ownRecipe, programFolder, programRecipe } from "../../host/docker/images/node-image.ts";
 import { quoteWord } from "../../host/programs/command-words.ts";
-import { configError } from "../../kubernetes/errors.ts";
-import { imageOfRecipe, type LocalImage, withArchives } from "../../kubernetes/registry/local-image.ts";
-import type { KubernetesSettings } from "../../model/kubernetes.ts";
-import type { RenderedNode } from "../../model/node-program.ts";
-import type { PodImage, PodSettings } from "./pod-settings.ts";
+import type { KubernetesSettings } from "../../model/backend/kubernetes.ts";
+import type { RenderedNode } from "../../model/node/node-program.ts";
+import { configError } from "./client/errors.ts";
+import type { PodImage, PodSettings } from "./pods/pod-settings.ts";
+import { imageOfRecipe, type LocalImage, withArchives } from "./registry/local-image.ts";
 
 const REGISTRY = /^(https?:\/\/)?([\w.-]+|\[[\da-f:]+\])(:\d+)?(\/[a-z0-9]+([._-]+[a-z0-9]+)*)*\/?$/;
 

@@ -2,13 +2,13 @@ import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 import { patientClock, pause, withDeadline } from "../../core/wait.ts";
-import { API_BACK_MS, type KubeApi } from "../../kubernetes/api.ts";
-import { statusMessage } from "../../kubernetes/errors.ts";
-import type { ApiRequest, ApiResponse } from "../../kubernetes/request.ts";
-import type { NodeRequest, NodeResponse, OpenResponse, Transport } from "../../model/node-client.ts";
-import { refusesHost } from "../../model/status-error.ts";
+import type { NodeRequest, NodeResponse, OpenResponse, Transport } from "../../model/node/node-client.ts";
+import { refusesHost } from "../../model/node/status-error.ts";
+import { API_BACK_MS, type KubeApi } from "./client/api.ts";
+import { statusMessage } from "./client/errors.ts";
+import type { ApiRequest, ApiResponse } from "./client/request.ts";
 import { POD_PORTS } from "./objects.ts";
-import { podRoute } from "./pod-route.ts";
+import { podRoute } from "./pods/pod-route.ts";
 
 /** Limits concurrent requests: each GET needs its own TLS connection, and a run may poll a thousand nodes. */
 const CONCURRENCY = 64;

@@ -9,18 +9,18 @@ import type {
   V1StatefulSetSpec,
 } from "@kubernetes/client-node";
 import { CodedError } from "../../core/errors.ts";
-import { PROGRAM_PATH } from "../../docker/images/node-image.ts";
-import { IMAGE_HOME, IMAGE_USER } from "../../docker/images/root-files.ts";
-import { NODE_LABEL } from "../../docker/runs/labels.ts";
-import { type KubeObject, kubeObject, POD_LABEL } from "../../kubernetes/resources.ts";
-import { type Autostart, type Boot, SECRET, SUPERVISOR_PORT } from "../../kubernetes/supervisor/protocol.ts";
-import type { BoundNode } from "../../model/binding.ts";
+import { PROGRAM_PATH } from "../../host/docker/images/node-image.ts";
+import { IMAGE_HOME, IMAGE_USER } from "../../host/docker/images/root-files.ts";
+import { NODE_LABEL } from "../../host/docker/runs/labels.ts";
+import type { BoundNode } from "../../model/backend/binding.ts";
 import type { PlannedNode, Role } from "../../model/plan.ts";
 import { isService } from "../../model/service.ts";
 import { nodeKindHas } from "../../model/traits.ts";
 import { DEFAULT_MEMORY_MIB } from "../managed/driver.ts";
-import type { PodImage, PodSettings } from "./pod-settings.ts";
-import { adaptTemplate } from "./pod-template.ts";
+import { type KubeObject, kubeObject, POD_LABEL } from "./client/resources.ts";
+import type { PodImage, PodSettings } from "./pods/pod-settings.ts";
+import { adaptTemplate } from "./pods/pod-template.ts";
+import { type Autostart, type Boot, SECRET, SUPERVISOR_PORT } from "./supervisor/protocol.ts";
 
 /** A node's ports in its pod. 18080 is the real node's default API port. */
 export const POD_PORTS = { apiPort: 18_080, testingPort: 18_081, peerPort: 18_082 } as const;

@@ -1,8 +1,8 @@
 import type { CoreV1Event, V1Pod } from "@kubernetes/client-node";
 import type { ErrorCode } from "../../core/error-codes.ts";
 import { CodedError } from "../../core/errors.ts";
-import { knownRefusal } from "../../kubernetes/errors.ts";
-import type { PodImage } from "./pod-settings.ts";
+import { knownRefusal } from "./client/errors.ts";
+import type { PodImage } from "./pods/pod-settings.ts";
 
 /** A problem that prevents a pod from running. */
 export interface Obstacle {

@@ -1,8 +1,8 @@
 import { Agent, type ClientRequestArgs } from "node:http";
 import { Duplex } from "node:stream";
 import { WebSocketHandler } from "@kubernetes/client-node/dist/web-socket-handler.js";
-import type { KubeApi } from "../../kubernetes/api.ts";
-import { objectPath } from "../../kubernetes/resources.ts";
+import type { KubeApi } from "./client/api.ts";
+import { objectPath } from "./client/resources.ts";
 
 /** Each message begins with its channel. The other channel carries errors. */
 const DATA_CHANNEL = 0;

@@ -1,13 +1,13 @@
 import { CodedError } from "../../core/errors.ts";
 import { withDeadline } from "../../core/wait.ts";
-import { listMetadata } from "../../kubernetes/resources.ts";
-import { launchFiles } from "../../kubernetes/supervisor/protocol.ts";
-import type { DeployContext } from "../../model/deployer.ts";
-import type { PreparedNodes, RunInImage } from "../../model/node-program.ts";
+import type { DeployContext } from "../../model/backend/deployer.ts";
+import type { PreparedNodes, RunInImage } from "../../model/node/node-program.ts";
 import { ANSWER_MS } from "../../nodes/real/ask-program.ts";
+import { listMetadata } from "./client/resources.ts";
 import { namedImage } from "./node-images.ts";
 import { policyOf } from "./objects.ts";
-import { SupervisedPod, startHelper } from "./supervised-pod.ts";
+import { SupervisedPod, startHelper } from "./pods/supervised-pod.ts";
+import { launchFiles } from "./supervisor/protocol.ts";
 import type { Tenancy } from "./tenancy.ts";
 
 /** The pods that a run may start before its nodes. */

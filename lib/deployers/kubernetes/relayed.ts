@@ -1,4 +1,4 @@
-import type { Capability } from "../../model/capability.ts";
+import type { Capability } from "../../model/backend/capability.ts";
 
 /** The faults that a NetworkPolicy can't make. */
 export const RELAYED: readonly Capability[] = ["link.delay", "link.loss", "link.bandwidth", "clock.offset"];

@@ -1,16 +1,16 @@
 import { isIPv6 } from "node:net";
 import { posix, resolve } from "node:path";
 import type { Clock } from "../../core/clock.ts";
-import { configError } from "../../kubernetes/errors.ts";
-import type { Variables } from "../../kubernetes/kubeconfig-files.ts";
-import { KUBERNETES_DEFAULTS } from "../../model/kubernetes.ts";
+import { KUBERNETES_DEFAULTS } from "../../model/backend/kubernetes.ts";
 import type { Plan } from "../../model/plan.ts";
 import { nodeKindHas } from "../../model/traits.ts";
 import { IN_IMAGES, KZG_FILE } from "../../nodes/nomos/places.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import { shown } from "../../plan/shown.ts";
+import { configError } from "./client/errors.ts";
+import type { Variables } from "./client/kubeconfig-files.ts";
 import { ownImage } from "./node-images.ts";
-import type { PodSettings } from "./pod-settings.ts";
+import type { PodSettings } from "./pods/pod-settings.ts";
 
 /** The parts of a plan that its pods depend on. */
 export type PodPlan = Pick<Plan, "kubernetes" | "nodeKind"> & {

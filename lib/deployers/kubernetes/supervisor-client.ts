@@ -3,8 +3,9 @@ import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import { CodedError, errorText } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
-import type { KubeApi } from "../../kubernetes/api.ts";
-import { type ApiRequest } from "../../kubernetes/request.ts";
+import type { KubeApi } from "./client/api.ts";
+import { type ApiRequest } from "./client/request.ts";
+import { podRoute } from "./pods/pod-route.ts";
 import {
   type CallBody,
   type CallName,
@@ -17,8 +18,7 @@ import {
   TOKEN_HEADER,
   type Update,
   type WatchedAnswer,
-} from "../../kubernetes/supervisor/protocol.ts";
-import { podRoute } from "./pod-route.ts";
+} from "./supervisor/protocol.ts";
 
 /** After this long without an answer, the other route is tried. */
 const PATIENCE_MS = 2_000;

@@ -4,11 +4,14 @@ import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import type { V1OwnerReference } from "@kubernetes/client-node";
 import { CodedError } from "../../core/errors.ts";
-import { FROM_LABEL, RUN_LABEL } from "../../docker/runs/labels.ts";
+import { FROM_LABEL, RUN_LABEL } from "../../host/docker/runs/labels.ts";
 import { JOB_RUN_ID } from "../../host/run-folder/run-id.ts";
-import { KubeApi } from "../../kubernetes/api.ts";
-import type { Variables } from "../../kubernetes/kubeconfig-files.ts";
-import { leaseHolder, leaseSpec, renewLease } from "../../kubernetes/lease.ts";
+import type { DeployContext, Leftover } from "../../model/backend/deployer.ts";
+import type { MadeBy } from "../../model/backend/inventory.ts";
+import { readEnvironment } from "../../plan/environment.ts";
+import { KubeApi } from "./client/api.ts";
+import type { Variables } from "./client/kubeconfig-files.ts";
+import { leaseHolder, leaseSpec, renewLease } from "./client/lease.ts";
 import {
   applyObject,
   type KubeObject,
@@ -18,17 +21,14 @@ import {
   ownerReference,
   PART_LABEL,
   type RunPart,
-} from "../../kubernetes/resources.ts";
-import { permittedPlace, type Rule } from "../../kubernetes/rights.ts";
-import { type PlaceRecord, placeRecord, writePlace } from "../../kubernetes/run-place.ts";
-import { kindsOf, type ObjectName, objectId, objectsOf, runnerSelector, sweepCluster } from "../../kubernetes/sweep.ts";
-import type { DeployContext, Leftover } from "../../model/deployer.ts";
-import type { MadeBy } from "../../model/inventory.ts";
-import { readEnvironment } from "../../plan/environment.ts";
+} from "./client/resources.ts";
+import { permittedPlace, type Rule } from "./client/rights.ts";
+import { type PlaceRecord, placeRecord, writePlace } from "./client/run-place.ts";
+import { kindsOf, type ObjectName, objectId, objectsOf, runnerSelector, sweepCluster } from "./client/sweep.ts";
 import { LOGIN_SECRET, supplyImages } from "./image-supply.ts";
-import { JOB_OWNER } from "./job-variables.ts";
+import { JOB_OWNER } from "./jobs/job-variables.ts";
 import { memberName, type Release } from "./objects.ts";
-import { PodWatch } from "./pod-watch.ts";
+import { PodWatch } from "./pods/pod-watch.ts";
 import { type PodPlan, podSettings, releaseNames } from "./settings.ts";
 
 export interface TenancyOptions

@@ -2,8 +2,8 @@ import type { Clock } from "../../core/clock.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { CodedError, must } from "../../core/errors.ts";
 import { withDeadline } from "../../core/wait.ts";
-import type { WatchedAnswer } from "../../kubernetes/supervisor/protocol.ts";
-import type { NodeRequest, NodeResponse, OpenResponse, Transport } from "../../model/node-client.ts";
+import type { NodeRequest, NodeResponse, OpenResponse, Transport } from "../../model/node/node-client.ts";
+import type { WatchedAnswer } from "./supervisor/protocol.ts";
 import type { SupervisorClient } from "./supervisor-client.ts";
 
 /** Time for the way to the supervisor and back, on top of the node's own time limit. */

@@ -1,6 +1,6 @@
 import { CodedError } from "../../core/errors.ts";
 import { deriveBytes } from "../../core/random.ts";
-import type { Address, BoundNode } from "../../model/binding.ts";
+import type { Address, BoundNode } from "../../model/backend/binding.ts";
 
 /** A set of addresses for a run to try. The run gets them if it can listen on every address in `locks`. */
 export interface Candidate {

@@ -9,7 +9,7 @@ import { promisify } from "node:util";
 import { CodedError, errorText } from "../../core/errors.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { findTool } from "../../host/programs/find-tool.ts";
-import type { SpawnSpec } from "../../model/spawner.ts";
+import type { SpawnSpec } from "../../model/backend/spawner.ts";
 
 /** Returns the path of util-linux's `prlimit`; null if this machine has none. */
 export function findPrlimit(): string | null {

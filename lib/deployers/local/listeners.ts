@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { connect, createServer, type Server } from "node:net";
 import { systemCode } from "../../core/errors.ts";
 import { attempt } from "../../host/files/attempt.ts";
-import type { Address } from "../../model/binding.ts";
+import type { Address } from "../../model/backend/binding.ts";
 
 /**
  * Listens on an address and drops every connection. The server doesn't keep the process alive.

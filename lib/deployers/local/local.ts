@@ -1,10 +1,10 @@
 import type { CodedError } from "../../core/errors.ts";
 import { sweepProcesses } from "../../host/processes/processes.ts";
 import { isKeeper } from "../../host/processes/run-marks.ts";
-import type { BoundNode } from "../../model/binding.ts";
-import { CAPABILITIES, NODE_CONDITIONS } from "../../model/capability.ts";
-import type { DeployContext, Deployer, Deployment, Leftover } from "../../model/deployer.ts";
-import type { Transport } from "../../model/node-client.ts";
+import type { BoundNode } from "../../model/backend/binding.ts";
+import { CAPABILITIES, NODE_CONDITIONS } from "../../model/backend/capability.ts";
+import type { DeployContext, Deployer, Deployment, Leftover } from "../../model/backend/deployer.ts";
+import type { Transport } from "../../model/node/node-client.ts";
 import { chainStartAfter } from "../managed/chain-start.ts";
 import { ManagedCluster } from "../managed/cluster.ts";
 import { deliverFiles } from "../managed/deliver.ts";

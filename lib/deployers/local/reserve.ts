@@ -1,7 +1,7 @@
 import type { Server } from "node:net";
 import { CodedError, errorText } from "../../core/errors.ts";
 import { checkOpenFiles, openFilesError } from "../../host/machine/open-files.ts";
-import type { Address } from "../../model/binding.ts";
+import type { Address } from "../../model/backend/binding.ts";
 import { type Candidate, listenAddresses } from "./addresses.ts";
 import { closeListener, firstTaken, holderOf, listenIfFree, reach } from "./listeners.ts";
 

@@ -1,6 +1,6 @@
 import { wallNow } from "../../host/machine/system-clock.ts";
-import { genesisOffsetMs } from "../../model/chain-definition.ts";
-import type { NodeKind } from "../../model/node-kind.ts";
+import { genesisOffsetMs } from "../../model/node/chain-definition.ts";
+import type { NodeKind } from "../../model/node/node-kind.ts";
 import type { Plan } from "../../model/plan.ts";
 
 /** Returns a time for slot 0 at least `ms` from now, or later if the plan says so, at the precision of the nodes. */

@@ -1,9 +1,9 @@
-import { type BoundNode, boundNode } from "../../model/binding.ts";
+import { type BoundNode, boundNode } from "../../model/backend/binding.ts";
+import type { DeployContext } from "../../model/backend/deployer.ts";
 import type { NodeConditions } from "../../model/conditions.ts";
-import type { DeployContext } from "../../model/deployer.ts";
-import type { BoundNodes, RenderedNode } from "../../model/node-program.ts";
+import type { BoundNodes, RenderedNode } from "../../model/node/node-program.ts";
+import type { StartSettings } from "../../model/node/start-settings.ts";
 import type { PlannedNode } from "../../model/plan.ts";
-import type { StartSettings } from "../../model/start-settings.ts";
 import { logFolder, makeFolder, nodeFolder, writeNodeFiles } from "./node-files.ts";
 
 /** A node whose files have been written to its folder. */

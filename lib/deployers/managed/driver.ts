@@ -1,9 +1,9 @@
-import type { DiskCondition, FilteredPeer, ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
+import type { DiskCondition, FilteredPeer, ProcessObservation, ProcessUsage } from "../../model/backend/cluster.ts";
+import type { ProcessSignal } from "../../model/backend/spawner.ts";
 import type { LinkCondition, NodeConditions } from "../../model/conditions.ts";
-import type { NodeProcess } from "../../model/events.ts";
-import { USUAL_STOPPING } from "../../model/node-stop.ts";
-import type { ProcessSignal } from "../../model/spawner.ts";
-import type { StartSettings } from "../../model/start-settings.ts";
+import type { NodeProcess } from "../../model/events/events.ts";
+import { USUAL_STOPPING } from "../../model/node/node-stop.ts";
+import type { StartSettings } from "../../model/node/start-settings.ts";
 
 /** Time that a node gets to shut down between SIGTERM and SIGKILL. */
 export const GRACE_MS = USUAL_STOPPING.graceMs;

@@ -2,7 +2,7 @@ import { chmod, mkdir, writeFile } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
 import { CodedError } from "../../core/errors.ts";
 import { writeError } from "../../host/files/disk-errors.ts";
-import type { RenderedFile } from "../../model/node-program.ts";
+import type { RenderedFile } from "../../model/node/node-program.ts";
 
 /** A node's folder holds its configuration and, for a local process, its state. */
 export function nodeFolder(folder: string, name: string): string {

@@ -3,10 +3,10 @@ import { isDeepStrictEqual } from "node:util";
 import type { Clock } from "../../core/clock.ts";
 import { CodedError, errorText } from "../../core/errors.ts";
 import { waitFor } from "../../core/wait.ts";
+import type { ProcessSignal } from "../../model/backend/spawner.ts";
 import type { NodeConditions } from "../../model/conditions.ts";
-import type { NodeClient } from "../../model/node-client.ts";
-import type { NodeStop, Stopping } from "../../model/node-stop.ts";
-import type { ProcessSignal } from "../../model/spawner.ts";
+import type { NodeClient } from "../../model/node/node-client.ts";
+import type { NodeStop, Stopping } from "../../model/node/node-stop.ts";
 import { wrongState } from "../cluster.ts";
 import type { NodeExit, StartedNode } from "./driver.ts";
 

@@ -10,9 +10,9 @@ import { attempt } from "../../host/files/attempt.ts";
 import { lookAt, signalProcess } from "../../host/processes/processes.ts";
 import { PORT_FILE, RELAY_TOKEN, type RelayBody, type RelayCalls, type RelayResult } from "../../host/relay/calls.ts";
 import { selfCommand } from "../../host/runtime/self.ts";
-import { type BoundNode, boundNode } from "../../model/binding.ts";
-import type { DeployContext } from "../../model/deployer.ts";
-import type { SpawnedProcess } from "../../model/spawner.ts";
+import { type BoundNode, boundNode } from "../../model/backend/binding.ts";
+import type { DeployContext } from "../../model/backend/deployer.ts";
+import type { SpawnedProcess } from "../../model/backend/spawner.ts";
 import { behindRelay, type Relays, type RelayTasks } from "./relays.ts";
 
 const NAME = "link relay";

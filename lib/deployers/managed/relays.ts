@@ -1,8 +1,8 @@
 import type { RelayedNode, RelayFaults } from "../../host/relay/protocol.ts";
-import type { BoundNode } from "../../model/binding.ts";
-import type { Capability } from "../../model/capability.ts";
-import type { FilteredPeer } from "../../model/cluster.ts";
-import type { DeployContext } from "../../model/deployer.ts";
+import type { BoundNode } from "../../model/backend/binding.ts";
+import type { Capability } from "../../model/backend/capability.ts";
+import type { FilteredPeer } from "../../model/backend/cluster.ts";
+import type { DeployContext } from "../../model/backend/deployer.ts";
 import { isService } from "../../model/service.ts";
 
 /** The tasks of a run's relays. */

@@ -1,10 +1,10 @@
-import { refuse } from "../../chain/http/refusal.ts";
-import { JSON_TYPE, type Route } from "../../chain/http/route.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { CodedError, errorText } from "../../core/errors.ts";
 import { type Interruptible, Interruptions } from "../../core/interruptions.ts";
-import { type ApiAnswer, type Dispatch, encodeAnswer, type Handled } from "../../devnet/io/http/dispatch.ts";
-import type { NodeRequest, NodeResponse, Transport } from "../../model/node-client.ts";
+import { refuse } from "../../model/chain/http/refusal.ts";
+import { JSON_TYPE, type Route } from "../../model/chain/http/route.ts";
+import type { NodeRequest, NodeResponse, Transport } from "../../model/node/node-client.ts";
+import { type ApiAnswer, type Dispatch, encodeAnswer, type Handled } from "../../nodes/embedded/io/http/dispatch.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
 
 /** How long a request takes, in ms: about one round trip over a loopback interface. */

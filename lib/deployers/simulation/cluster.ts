@@ -1,9 +1,9 @@
-import { createSharedMemo, type SharedMemo } from "../../devnet/machine/shared-memo.ts";
-import type { NodeStates, ProcessObservation } from "../../model/cluster.ts";
+import type { NodeStates, ProcessObservation } from "../../model/backend/cluster.ts";
+import type { DeployContext } from "../../model/backend/deployer.ts";
 import type { LinkCondition } from "../../model/conditions.ts";
 import { conditionsOf, refuseNarrowLinks } from "../../model/conditions.ts";
-import type { DeployContext } from "../../model/deployer.ts";
-import type { NodeAccess } from "../../model/node-program.ts";
+import type { NodeAccess } from "../../model/node/node-program.ts";
+import { createSharedMemo, type SharedMemo } from "../../nodes/embedded/machine/shared-memo.ts";
 import { BackendCluster, type NodeAct } from "../cluster.ts";
 import type { SimulatedConfig } from "./deploy.ts";
 import type { NodeLogs } from "./node-logs.ts";

@@ -1,12 +1,12 @@
 import { CodedError, must } from "../../core/errors.ts";
-import { checkConfig, type NodeConfig } from "../../devnet/io/config.ts";
-import type { Binding, BoundNode } from "../../model/binding.ts";
-import type { DeployContext } from "../../model/deployer.ts";
+import type { Binding, BoundNode } from "../../model/backend/binding.ts";
+import type { DeployContext } from "../../model/backend/deployer.ts";
+import type { StartSettings } from "../../model/node/start-settings.ts";
 import type { PlannedNode } from "../../model/plan.ts";
-import type { StartSettings } from "../../model/start-settings.ts";
 import { nodeKindHas } from "../../model/traits.ts";
-import { daLayout } from "../../nodes/reference/da-layout.ts";
-import { patchedConfig, withSettings } from "../../nodes/reference/render.ts";
+import { daLayout } from "../../nodes/embedded/da-layout.ts";
+import { checkConfig, type NodeConfig } from "../../nodes/embedded/io/config.ts";
+import { patchedConfig, withSettings } from "../../nodes/embedded/render.ts";
 
 /** A deployed node with its configuration. */
 export interface SimulatedConfig {

@@ -1,7 +1,7 @@
 /** Converts between a simulated disk and the file of an embedded node, so that snapshots work on every backend. */
 import { existsSync } from "node:fs";
-import { Store, type StoreOwner } from "../../devnet/io/store.ts";
-import type { PersistRecord, Snapshot } from "../../devnet/machine/types.ts";
+import { Store, type StoreOwner } from "../../nodes/embedded/io/store.ts";
+import type { PersistRecord, Snapshot } from "../../nodes/embedded/machine/types.ts";
 import { VirtualDisk } from "./virtual-disk.ts";
 
 /** @throws CodedError NR-NODE-STORE */

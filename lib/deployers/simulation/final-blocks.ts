@@ -1,6 +1,6 @@
-import type { HeaderId } from "../../chain/types.ts";
-import { type FinalBlock, FinalBlocks, finalSince } from "../../devnet/io/final-blocks.ts";
-import type { Machine } from "../../devnet/machine/types.ts";
+import type { HeaderId } from "../../model/chain/types.ts";
+import { type FinalBlock, FinalBlocks, finalSince } from "../../nodes/embedded/io/final-blocks.ts";
+import type { Machine } from "../../nodes/embedded/machine/types.ts";
 
 /** The final blocks of a simulated node. They are only tracked once somebody follows them, because that is rare. */
 export class SimulatedFinalBlocks extends FinalBlocks {

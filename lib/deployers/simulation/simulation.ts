@@ -1,11 +1,11 @@
 import { CodedError } from "../../core/errors.ts";
-import type { SharedMemo } from "../../devnet/machine/shared-memo.ts";
-import type { Binding, BoundNode } from "../../model/binding.ts";
-import { CAPABILITIES } from "../../model/capability.ts";
-import { genesisOffsetMs } from "../../model/chain-definition.ts";
-import type { DeployContext, Deployer, Deployment } from "../../model/deployer.ts";
+import type { Binding, BoundNode } from "../../model/backend/binding.ts";
+import { CAPABILITIES } from "../../model/backend/capability.ts";
+import type { DeployContext, Deployer, Deployment } from "../../model/backend/deployer.ts";
+import { genesisOffsetMs } from "../../model/node/chain-definition.ts";
 import type { Plan } from "../../model/plan.ts";
-import { referenceKind } from "../../nodes/reference/kind.ts";
+import { referenceKind } from "../../nodes/embedded/kind.ts";
+import type { SharedMemo } from "../../nodes/embedded/machine/shared-memo.ts";
 import { SimulatedCluster } from "./cluster.ts";
 import { configure } from "./deploy.ts";
 import { NodeLogs } from "./node-logs.ts";

@@ -1,7 +1,7 @@
 import { join } from "node:path";
-import type { HeaderId } from "../../chain/types.ts";
-import type { NodeStates } from "../../model/cluster.ts";
-import { STORE_FILE } from "../../nodes/reference/render.ts";
+import type { NodeStates } from "../../model/backend/cluster.ts";
+import type { HeaderId } from "../../model/chain/types.ts";
+import { STORE_FILE } from "../../nodes/embedded/render.ts";
 import type { SimulatedNode } from "./simulated-node.ts";
 import type { VirtualNetwork } from "./virtual-network.ts";
 

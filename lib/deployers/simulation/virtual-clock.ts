@@ -3,7 +3,7 @@ import { formatDuration } from "../../core/duration.ts";
 import { CodedError } from "../../core/errors.ts";
 import { Interruptions } from "../../core/interruptions.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
-import type { SimulatedTime, Standstill } from "../../model/deployer.ts";
+import type { SimulatedTime, Standstill } from "../../model/backend/deployer.ts";
 
 /** How long to wait in real time for pending work once no virtual events are left. */
 const GRACE_MS = 2_000;

@@ -1,5 +1,5 @@
-import type { BlobId, Block, HeaderId, Share } from "../../chain/types.ts";
-import type { PersistRecord, Snapshot } from "../../devnet/machine/types.ts";
+import type { BlobId, Block, HeaderId, Share } from "../../model/chain/types.ts";
+import type { PersistRecord, Snapshot } from "../../nodes/embedded/machine/types.ts";
 
 /** A simulated node's disk, which keeps its contents across restarts. */
 export class VirtualDisk {

@@ -1,7 +1,8 @@
-import type { SignedTx } from "../../chain/types.ts";
 import { CodedError } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
-import type { SharedMemo } from "../../devnet/machine/shared-memo.ts";
+import type { SignedTx } from "../../model/chain/types.ts";
+import type { SentUnder } from "../../model/conditions.ts";
+import type { SharedMemo } from "../../nodes/embedded/machine/shared-memo.ts";
 import type {
   Dispersed,
   DisperseRequest,
@@ -11,9 +12,8 @@ import type {
   Output,
   Refusal,
   Step,
-} from "../../devnet/machine/types.ts";
-import { createNodeMachine, type NodeMachineConfig } from "../../devnet/misbehaviour/create.ts";
-import type { SentUnder } from "../../model/conditions.ts";
+} from "../../nodes/embedded/machine/types.ts";
+import { createNodeMachine, type NodeMachineConfig } from "../../nodes/embedded/misbehaviour/create.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
 import { VirtualDisk } from "./virtual-disk.ts";
 import { type LinkModel, VirtualLinks } from "./virtual-links.ts";

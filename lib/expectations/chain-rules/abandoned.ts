@@ -1,7 +1,7 @@
 /** A node's own blocks show whether it takes back the transactions of a branch that it leaves, whoever has sent them. */
-import type { HeaderId } from "../../chain/types.ts";
-import type { SeenEvent } from "../../evidence/folds/chain.ts";
-import { atTime, counted } from "../../evidence/text.ts";
+import type { HeaderId } from "../../model/chain/types.ts";
+import type { SeenEvent } from "../../model/evidence/folds/chain.ts";
+import { atTime, counted } from "../../model/evidence/text.ts";
 import type { Finding } from "../../model/verdict.ts";
 import { breach, type Facts, isOnlineAt, moves, short } from "./facts.ts";
 

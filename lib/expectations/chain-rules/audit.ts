@@ -1,15 +1,15 @@
-import { blake2b256 } from "../../chain/blake2b.ts";
-import type { ChainInfo, HeaderId } from "../../chain/types.ts";
 import { bytesToHex } from "../../core/bytes.ts";
 import { CodedError } from "../../core/errors.ts";
 import type { Random } from "../../core/random.ts";
-import { counted } from "../../evidence/text.ts";
-import type { RunningNode } from "../../model/cluster.ts";
-import type { EventData } from "../../model/events.ts";
+import type { RunningNode } from "../../model/backend/cluster.ts";
+import { blake2b256 } from "../../model/chain/blake2b.ts";
+import type { ChainInfo, HeaderId } from "../../model/chain/types.ts";
+import type { EventData } from "../../model/events/events.ts";
+import { counted } from "../../model/evidence/text.ts";
 import type { BlockFeed, BlockOutline, SeenBlock } from "../../model/feed.ts";
-import type { CallOptions } from "../../model/node-client.ts";
+import type { CallOptions } from "../../model/node/node-client.ts";
+import { serverErrorOf } from "../../model/node/status-error.ts";
 import type { RunContext } from "../../model/run-context.ts";
-import { serverErrorOf } from "../../model/status-error.ts";
 import { short } from "./facts.ts";
 
 type Mismatch = Omit<EventData<"chain.mismatch">, "node" | "start">;

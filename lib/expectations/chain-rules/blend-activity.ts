@@ -4,11 +4,11 @@
  */
 
 import { binomialAtMost } from "../../core/statistics/binomial.ts";
-import type { Span } from "../../evidence/folds/away.ts";
-import { foldChain } from "../../evidence/folds/chain.ts";
-import { counted, names } from "../../evidence/text.ts";
-import { epochSlots } from "../../model/chain-definition.ts";
-import type { EventOf } from "../../model/events.ts";
+import type { EventOf } from "../../model/events/events.ts";
+import type { Span } from "../../model/evidence/folds/away.ts";
+import { foldChain } from "../../model/evidence/folds/chain.ts";
+import { counted, names } from "../../model/evidence/text.ts";
+import { epochSlots } from "../../model/node/chain-definition.ts";
 import type { Finding } from "../../model/verdict.ts";
 import { epochsOf, metBacklog } from "./blend.ts";
 import type { Facts } from "./facts.ts";

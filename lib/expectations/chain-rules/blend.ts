@@ -2,16 +2,16 @@
 
 import { CodedError } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
-import { NOTICE_MS, type Span } from "../../evidence/folds/away.ts";
-import { counted, names } from "../../evidence/text.ts";
-import { type BlendSettings, epochSlots, providersOf } from "../../model/chain-definition.ts";
-import type { RunningNode } from "../../model/cluster.ts";
-import type { EventOf } from "../../model/events.ts";
+import type { RunningNode } from "../../model/backend/cluster.ts";
+import type { EventOf } from "../../model/events/events.ts";
+import { NOTICE_MS, type Span } from "../../model/evidence/folds/away.ts";
+import { counted, names } from "../../model/evidence/text.ts";
+import { type BlendSettings, epochSlots, providersOf } from "../../model/node/chain-definition.ts";
+import { serverErrorOf } from "../../model/node/status-error.ts";
 import type { RunContext } from "../../model/run-context.ts";
-import { serverErrorOf } from "../../model/status-error.ts";
 import { faultHas } from "../../model/traits.ts";
 import type { Finding } from "../../model/verdict.ts";
-import { KINDS } from "../../traffic/operations/kinds.ts";
+import { KINDS } from "../../workloads/traffic/operations/kinds.ts";
 import { hadRoom } from "./abandoned.ts";
 import { breach, type Facts } from "./facts.ts";
 

@@ -1,7 +1,7 @@
 /** Rules for how one node's tip and last final block may move. */
 
 import { largest } from "../../core/statistics/extremes.ts";
-import { atTime, counted } from "../../evidence/text.ts";
+import { atTime, counted } from "../../model/evidence/text.ts";
 import type { Finding } from "../../model/verdict.ts";
 import {
   ancestorAt,

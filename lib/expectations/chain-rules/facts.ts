@@ -1,10 +1,10 @@
-import type { HeaderId } from "../../chain/types.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
-import type { Span } from "../../evidence/folds/away.ts";
-import { foldChain, type SeenEvent } from "../../evidence/folds/chain.ts";
-import { Timeline } from "../../evidence/folds/timeline.ts";
-import type { SlotClock } from "../../evidence/folds/window.ts";
-import type { EventData, EventOf, EventType, RunEvent } from "../../model/events.ts";
+import type { HeaderId } from "../../model/chain/types.ts";
+import type { EventData, EventOf, EventType, RunEvent } from "../../model/events/events.ts";
+import type { Span } from "../../model/evidence/folds/away.ts";
+import { foldChain, type SeenEvent } from "../../model/evidence/folds/chain.ts";
+import { Timeline } from "../../model/evidence/folds/timeline.ts";
+import type { SlotClock } from "../../model/evidence/folds/window.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import type { Finding } from "../../model/verdict.ts";
 

@@ -1,6 +1,6 @@
 /** A wallet sends a lost transaction again, which would hide a leader that drops it once. This rule sees the first loss. */
-import { slotStart } from "../../evidence/folds/window.ts";
-import { atTime } from "../../evidence/text.ts";
+import { slotStart } from "../../model/evidence/folds/window.ts";
+import { atTime } from "../../model/evidence/text.ts";
 import type { Finding } from "../../model/verdict.ts";
 import { hadRoom } from "./abandoned.ts";
 import { ancestorAt, breach, type Facts, short } from "./facts.ts";

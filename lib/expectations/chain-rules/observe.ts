@@ -1,8 +1,8 @@
 import { CodedError, systemCode } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
-import type { ChainProtocol, Estimate, Load } from "../../model/chain-rules.ts";
-import type { RunningNode } from "../../model/cluster.ts";
+import type { RunningNode } from "../../model/backend/cluster.ts";
 import type { BlockFeed } from "../../model/feed.ts";
+import type { ChainProtocol, Estimate, Load } from "../../model/node/chain-rules.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { Auditor, startOf } from "./audit.ts";
 import { STREAMED_WITHIN_MS } from "./routes.ts";

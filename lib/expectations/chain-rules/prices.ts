@@ -1,8 +1,8 @@
 /** Rules for the prices of gas. They rest on the use of earlier blocks, so what isn't known widens a range. */
 
-import type { HeaderId } from "../../chain/types.ts";
-import type { SeenEvent } from "../../evidence/folds/chain.ts";
-import type { EventOf } from "../../model/events.ts";
+import type { HeaderId } from "../../model/chain/types.ts";
+import type { EventOf } from "../../model/events/events.ts";
+import type { SeenEvent } from "../../model/evidence/folds/chain.ts";
 import type { Finding } from "../../model/verdict.ts";
 import { breach, type Facts, short } from "./facts.ts";
 

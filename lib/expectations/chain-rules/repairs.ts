@@ -3,8 +3,8 @@
  * bugs.
  */
 
-import { findWindow } from "../../evidence/folds/window.ts";
-import { atTime } from "../../evidence/text.ts";
+import { findWindow } from "../../model/evidence/folds/window.ts";
+import { atTime } from "../../model/evidence/text.ts";
 import type { Finding } from "../../model/verdict.ts";
 import { breach, type Facts, moves } from "./facts.ts";
 

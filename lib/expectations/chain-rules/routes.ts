@@ -1,7 +1,7 @@
 /** Rules for what a node's routes and streams say about its chain. */
 
-import { atTime } from "../../evidence/text.ts";
-import type { EventOf } from "../../model/events.ts";
+import type { EventOf } from "../../model/events/events.ts";
+import { atTime } from "../../model/evidence/text.ts";
 import type { Finding } from "../../model/verdict.ts";
 import { keepsPlan } from "./consensus.ts";
 import { ancestorAt, breach, cameWithOnline, type Facts, type Life, runningMs, short } from "./facts.ts";

@@ -1,10 +1,10 @@
-import { Excuses } from "../../evidence/judgement/excuses.ts";
-import { counted, names } from "../../evidence/text.ts";
+import { Excuses } from "../../model/evidence/judgement/excuses.ts";
+import { counted, names } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import type { Finding, Judgement } from "../../model/verdict.ts";
-import { notJudged } from "../findings.ts";
-import { KnownFaults } from "../known-faults.ts";
-import { judgeViolations } from "../violations.ts";
+import { notJudged } from "../judging/findings.ts";
+import { KnownFaults } from "../judging/known-faults.ts";
+import { judgeViolations } from "../judging/violations.ts";
 import { abandonedTransactionsReturn } from "./abandoned.ts";
 import { coresHavePeers, membersMatchLedger, requestsTakeEffect } from "./blend.ts";
 import { providersSeemActive, providersStayActive } from "./blend-activity.ts";

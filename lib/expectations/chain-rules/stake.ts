@@ -1,9 +1,9 @@
 /** Rules for the estimate of the total stake, which sets how hard the lottery is. Nodes show it only in their logs. */
 
-import type { SeenEvent } from "../../evidence/folds/chain.ts";
-import { slotStart } from "../../evidence/folds/window.ts";
-import { counted } from "../../evidence/text.ts";
-import type { Epochs } from "../../model/chain-rules.ts";
+import type { SeenEvent } from "../../model/evidence/folds/chain.ts";
+import { slotStart } from "../../model/evidence/folds/window.ts";
+import { counted } from "../../model/evidence/text.ts";
+import type { Epochs } from "../../model/node/chain-rules.ts";
 import type { Finding } from "../../model/verdict.ts";
 import { breach, type Facts, short } from "./facts.ts";
 

@@ -1,7 +1,7 @@
 import { formatDuration } from "../../core/duration.ts";
-import { atTime, seconds } from "../../evidence/text.ts";
-import { bootstrapMs } from "../../model/chain-definition.ts";
 import { isCutOff } from "../../model/cut-off.ts";
+import { atTime, seconds } from "../../model/evidence/text.ts";
+import { bootstrapMs } from "../../model/node/chain-definition.ts";
 import { hasSteps } from "../../model/steps.ts";
 import type { Finding } from "../../model/verdict.ts";
 import { breach, type Facts } from "./facts.ts";

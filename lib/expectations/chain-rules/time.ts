@@ -1,14 +1,14 @@
 /** Rules that compare the chain with the time. */
 
-import { awayTimes, NOTICE_MS } from "../../evidence/folds/away.ts";
-import { foldLeaders } from "../../evidence/folds/leaders.ts";
-import { viewAt } from "../../evidence/folds/leading.ts";
-import { foldStakeless } from "../../evidence/folds/restores.ts";
-import { foldStakeAlive, stakeOf } from "../../evidence/folds/stake-alive.ts";
-import { findWindow, slotAt, slotStart, slotsOf } from "../../evidence/folds/window.ts";
-import { LATE_SLOTS } from "../../evidence/judgement/natural-conflict.ts";
-import { atTime, seconds } from "../../evidence/text.ts";
-import { blendDelaySlots } from "../../model/chain-definition.ts";
+import { awayTimes, NOTICE_MS } from "../../model/evidence/folds/away.ts";
+import { foldLeaders } from "../../model/evidence/folds/leaders.ts";
+import { viewAt } from "../../model/evidence/folds/leading.ts";
+import { foldStakeless } from "../../model/evidence/folds/restores.ts";
+import { foldStakeAlive, stakeOf } from "../../model/evidence/folds/stake-alive.ts";
+import { findWindow, slotAt, slotStart, slotsOf } from "../../model/evidence/folds/window.ts";
+import { LATE_SLOTS } from "../../model/evidence/judgement/natural-conflict.ts";
+import { atTime, seconds } from "../../model/evidence/text.ts";
+import { blendDelaySlots } from "../../model/node/chain-definition.ts";
 import { hasSteps } from "../../model/steps.ts";
 import { nodeKindHas } from "../../model/traits.ts";
 import type { Finding } from "../../model/verdict.ts";

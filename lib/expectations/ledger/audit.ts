@@ -7,17 +7,17 @@
  * second visit must find again.
  */
 
-import type { HeaderId, NotePublicKey } from "../../chain/types.ts";
 import { CodedError, errorText } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import type { Random } from "../../core/random.ts";
 import { pause } from "../../core/wait.ts";
-import type { Account, ChainLedger } from "../../model/chain-ledger.ts";
-import type { RunningNode } from "../../model/cluster.ts";
+import type { RunningNode } from "../../model/backend/cluster.ts";
+import type { HeaderId, NotePublicKey } from "../../model/chain/types.ts";
 import type { StopKind } from "../../model/expectation.ts";
 import type { BlockFeed } from "../../model/feed.ts";
+import type { Account, ChainLedger } from "../../model/node/chain-ledger.ts";
+import { type StatusError, serverErrorOf } from "../../model/node/status-error.ts";
 import type { RunContext } from "../../model/run-context.ts";
-import { type StatusError, serverErrorOf } from "../../model/status-error.ts";
 import type { Finding } from "../../model/verdict.ts";
 import { Circumstances } from "./circumstances.ts";
 import { type Funded, leftOut, unusableNote } from "./fundings.ts";

@@ -1,6 +1,6 @@
-import type { HeaderId, TxHash } from "../../chain/types.ts";
 import { BoundedMap } from "../../core/bounded-map.ts";
-import type { EventOf, RunEvent } from "../../model/events.ts";
+import type { HeaderId, TxHash } from "../../model/chain/types.ts";
+import type { EventOf, RunEvent } from "../../model/events/events.ts";
 import type { BlockPlace } from "./state.ts";
 
 const REMEMBERED_TXS = 5_000;

@@ -1,7 +1,7 @@
 /** What a node's wallet funds must get in. */
 
-import type { HeaderId } from "../../chain/types.ts";
-import type { Funding } from "../../model/chain-ledger.ts";
+import type { HeaderId } from "../../model/chain/types.ts";
+import type { Funding } from "../../model/node/chain-ledger.ts";
 import type { Finding } from "../../model/verdict.ts";
 import { blockText, type ModelState, notesOf } from "./state.ts";
 import { findingOn, type Visit } from "./visit.ts";

@@ -1,6 +1,6 @@
-import type { NoteId } from "../../chain/types.ts";
 import { must } from "../../core/errors.ts";
-import type { Account, Holdings } from "../../model/chain-ledger.ts";
+import type { NoteId } from "../../model/chain/types.ts";
+import type { Account, Holdings } from "../../model/node/chain-ledger.ts";
 import type { Finding } from "../../model/verdict.ts";
 import { type BlockPlace, balanceOf, blockText, type ModelState, notesOf } from "./state.ts";
 import { type Doubt, findingOn, type Visit } from "./visit.ts";

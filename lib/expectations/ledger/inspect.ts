@@ -1,4 +1,4 @@
-import type { Account } from "../../model/chain-ledger.ts";
+import type { Account } from "../../model/node/chain-ledger.ts";
 import type { Finding } from "../../model/verdict.ts";
 import { compareHoldings, compareOlderHoldings, explainHoldings } from "./holdings.ts";
 import { pendingButUnknown, readMempool } from "./mempool.ts";

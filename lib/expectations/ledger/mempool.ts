@@ -1,7 +1,7 @@
 /** A node describes its mempool in three ways: as a list, as a count, and by the status of each transaction. */
 
-import { type TxHash, ZERO_ID } from "../../chain/types.ts";
-import { counted } from "../../evidence/text.ts";
+import { type TxHash, ZERO_ID } from "../../model/chain/types.ts";
+import { counted } from "../../model/evidence/text.ts";
 import type { Finding } from "../../model/verdict.ts";
 import { type Doubt, findingOn, type Visit } from "./visit.ts";
 

@@ -1,5 +1,5 @@
-import type { EventData, EventSink } from "../../model/events.ts";
-import { type KnownFault, recognises } from "../../model/known-fault.ts";
+import type { EventData, EventSink } from "../../model/events/events.ts";
+import { type KnownFault, recognises } from "../../model/node/known-fault.ts";
 import type { Finding } from "../../model/verdict.ts";
 import type { Replayed } from "./rules.ts";
 import { blockText } from "./state.ts";

@@ -1,7 +1,7 @@
-import type { HeaderId } from "../../chain/types.ts";
 import { must } from "../../core/errors.ts";
-import type { DecodedBlock } from "../../model/chain-ledger.ts";
-import { ChainWalk } from "../../model/chain-walk.ts";
+import type { HeaderId } from "../../model/chain/types.ts";
+import type { DecodedBlock } from "../../model/node/chain-ledger.ts";
+import { ChainWalk } from "../../model/node/chain-walk.ts";
 import { type Replayed, replayBlock } from "./rules.ts";
 import type { ModelState } from "./state.ts";
 

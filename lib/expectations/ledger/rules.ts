@@ -3,8 +3,8 @@
  * mistake would agree with itself. A block that breaks a rule is still applied, as the node that took it has done.
  */
 
-import { type HeaderId, type NoteId, type NotePublicKey, type TxHash, ZERO_ID } from "../../chain/types.ts";
-import type { DecodedBlock, DecodedTx, LedgerPart, NewNote, Operation } from "../../model/chain-ledger.ts";
+import { type HeaderId, type NoteId, type NotePublicKey, type TxHash, ZERO_ID } from "../../model/chain/types.ts";
+import type { DecodedBlock, DecodedTx, LedgerPart, NewNote, Operation } from "../../model/node/chain-ledger.ts";
 import {
   type BlockPlace,
   blockText,

@@ -1,4 +1,4 @@
-import type { ChannelId } from "../../chain/types.ts";
+import type { ChannelId } from "../../model/chain/types.ts";
 import { blockText, type ModelDeclaration } from "./state.ts";
 import { type Doubt, findingOn, type Visit } from "./visit.ts";
 

@@ -1,9 +1,9 @@
 /** Traffic traces its own transactions. Those of steps are only seen where they got stuck: in a mempool, at the end. */
 
-import type { TxHash } from "../../chain/types.ts";
 import { CodedError } from "../../core/errors.ts";
-import type { ChainLedger } from "../../model/chain-ledger.ts";
-import { isLinked, type RunningNode } from "../../model/cluster.ts";
+import { isLinked, type RunningNode } from "../../model/backend/cluster.ts";
+import type { TxHash } from "../../model/chain/types.ts";
+import type { ChainLedger } from "../../model/node/chain-ledger.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import type { Circumstances } from "./circumstances.ts";
 

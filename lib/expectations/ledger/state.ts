@@ -1,6 +1,6 @@
 import { Map as ImmutableMap } from "immutable";
-import type { ChannelId, HeaderId, MessageId, NoteId, NotePublicKey, TxHash } from "../../chain/types.ts";
-import type { DecodedBlock, LedgerPart, NewNote } from "../../model/chain-ledger.ts";
+import type { ChannelId, HeaderId, MessageId, NoteId, NotePublicKey, TxHash } from "../../model/chain/types.ts";
+import type { DecodedBlock, LedgerPart, NewNote } from "../../model/node/chain-ledger.ts";
 
 export interface BlockPlace {
   readonly id: HeaderId;

@@ -1,4 +1,4 @@
-import type { HeaderId, TxHash, TxStatus } from "../../chain/types.ts";
+import type { HeaderId, TxHash, TxStatus } from "../../model/chain/types.ts";
 import { blockText, type Inclusion } from "./state.ts";
 import { type Doubt, findingOn, type Visit } from "./visit.ts";
 

@@ -1,10 +1,10 @@
 /** Records the transfers of blocks as events, and replays those events with the model. */
 
-import type { HeaderId } from "../../chain/types.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
-import { branchOf, type SeenEvent } from "../../evidence/folds/chain.ts";
-import type { DecodedBlock, NewNote, Operation } from "../../model/chain-ledger.ts";
-import type { EventData, EventOf, RunEvent } from "../../model/events.ts";
+import type { HeaderId } from "../../model/chain/types.ts";
+import type { EventData, EventOf, RunEvent } from "../../model/events/events.ts";
+import { branchOf, type SeenEvent } from "../../model/evidence/folds/chain.ts";
+import type { DecodedBlock, NewNote, Operation } from "../../model/node/chain-ledger.ts";
 import { genesisState, replayBlock } from "./rules.ts";
 import { balanceOf, type ModelState } from "./state.ts";
 

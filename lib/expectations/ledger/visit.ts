@@ -1,8 +1,8 @@
-import type { ChainInfo } from "../../chain/types.ts";
-import type { ChainLedger, LedgerReader } from "../../model/chain-ledger.ts";
-import type { RunningNode } from "../../model/cluster.ts";
+import type { RunningNode } from "../../model/backend/cluster.ts";
+import type { ChainInfo } from "../../model/chain/types.ts";
 import type { BlockFeed } from "../../model/feed.ts";
-import type { CallOptions } from "../../model/node-client.ts";
+import type { ChainLedger, LedgerReader } from "../../model/node/chain-ledger.ts";
+import type { CallOptions } from "../../model/node/node-client.ts";
 import type { Figure, Finding } from "../../model/verdict.ts";
 import type { Circumstances } from "./circumstances.ts";
 import type { BlockPlace, ModelState } from "./state.ts";

@@ -1,6 +1,6 @@
-import type { FaultLife } from "../../evidence/folds/faults.ts";
-import { atTime, counted, few, names } from "../../evidence/text.ts";
-import type { EventData } from "../../model/events.ts";
+import type { EventData } from "../../model/events/events.ts";
+import type { FaultLife } from "../../model/evidence/folds/faults.ts";
+import { atTime, counted, few, names } from "../../model/evidence/text.ts";
 import type { Finding } from "../../model/verdict.ts";
 
 export type Group = EventData<"log.read">["groups"][number];

@@ -1,8 +1,8 @@
 /** Tells whether a logged error coincides with a stop, a full disk or a fault. */
 
-import { Timeline } from "../../evidence/folds/timeline.ts";
-import { findWindow } from "../../evidence/folds/window.ts";
-import type { RunEvent } from "../../model/events.ts";
+import type { RunEvent } from "../../model/events/events.ts";
+import { Timeline } from "../../model/evidence/folds/timeline.ts";
+import { findWindow } from "../../model/evidence/folds/window.ts";
 import type { Evidence } from "../../model/expectation.ts";
 
 /** The tolerance for log timestamps, because a node on another machine has a different clock. */

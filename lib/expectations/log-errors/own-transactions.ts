@@ -1,6 +1,6 @@
-import { branchOf, foldChain } from "../../evidence/folds/chain.ts";
-import { viewAt } from "../../evidence/folds/leading.ts";
-import type { RunEvent } from "../../model/events.ts";
+import type { RunEvent } from "../../model/events/events.ts";
+import { branchOf, foldChain } from "../../model/evidence/folds/chain.ts";
+import { viewAt } from "../../model/evidence/folds/leading.ts";
 
 /** A rival block has the slot of one of this many newest blocks. */
 const NEWEST_BLOCKS = 10;

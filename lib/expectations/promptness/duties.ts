@@ -1,10 +1,10 @@
 /** The duties of a node whose surroundings are calm. */
 
-import type { Calm } from "../../evidence/folds/calms.ts";
-import { foldLeaders } from "../../evidence/folds/leaders.ts";
-import { viewAt } from "../../evidence/folds/leading.ts";
-import { slotStart, type Window } from "../../evidence/folds/window.ts";
-import { atTime, counted, seconds } from "../../evidence/text.ts";
+import type { Calm } from "../../model/evidence/folds/calms.ts";
+import { foldLeaders } from "../../model/evidence/folds/leaders.ts";
+import { viewAt } from "../../model/evidence/folds/leading.ts";
+import { slotStart, type Window } from "../../model/evidence/folds/window.ts";
+import { atTime, counted, seconds } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import { isWorkloadThat } from "../../model/traits.ts";
 import type { Finding } from "../../model/verdict.ts";

@@ -1,12 +1,12 @@
 /** Gathers the evidence that no other part of a run records. */
 
-import type { TxHash, TxStatus } from "../../chain/types.ts";
 import { CodedError } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
-import { slotAt, slotStart, slotsOf } from "../../evidence/folds/window.ts";
-import type { RunningNode } from "../../model/cluster.ts";
-import type { EventOf, RunEvent } from "../../model/events.ts";
-import type { CallOptions } from "../../model/node-client.ts";
+import type { RunningNode } from "../../model/backend/cluster.ts";
+import type { TxHash, TxStatus } from "../../model/chain/types.ts";
+import type { EventOf, RunEvent } from "../../model/events/events.ts";
+import { slotAt, slotStart, slotsOf } from "../../model/evidence/folds/window.ts";
+import type { CallOptions } from "../../model/node/node-client.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { RunContext } from "../../model/run-context.ts";
 

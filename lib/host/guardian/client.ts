@@ -1,7 +1,7 @@
 import type { ChildProcess } from "node:child_process";
 import { CodedError, errorText, must } from "../../core/errors.ts";
 import { withDeadline } from "../../core/wait.ts";
-import type { SpawnedProcess, Spawner, SpawnListener, SpawnSpec } from "../../model/spawner.ts";
+import type { SpawnedProcess, Spawner, SpawnListener, SpawnSpec } from "../../model/backend/spawner.ts";
 import { processesOf, signalProcess, sweepProcesses } from "../processes/processes.ts";
 import { isKeeper, type ProcessIdentity } from "../processes/run-marks.ts";
 import { interpreterProblem } from "../programs/interpreter.ts";

@@ -1,4 +1,4 @@
-import type { Exit, ProcessSignal, SpawnSpec } from "../../model/spawner.ts";
+import type { Exit, ProcessSignal, SpawnSpec } from "../../model/backend/spawner.ts";
 import type { MarkedProcess } from "../processes/process-table.ts";
 import type { SelfCommand } from "../runtime/self.ts";
 

@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs
 import { join } from "node:path";
 import * as v from "valibot";
 import { getOrMake } from "../../core/get-or-make.ts";
-import type { RenderedNode } from "../../model/node-program.ts";
+import type { RenderedNode } from "../../model/node/node-program.ts";
 import type { NodeEnv, Plan } from "../../model/plan.ts";
 import { runsIn } from "../../model/traits.ts";
 import { attempt } from "../files/attempt.ts";

@@ -1,6 +1,6 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import type { EventData } from "../../model/events.ts";
+import type { EventData } from "../../model/events/events.ts";
 import { foldersAbove } from "../files/paths.ts";
 import { readSystemFile } from "./system-file.ts";
 

@@ -4,7 +4,7 @@ import { uptime } from "node:os";
 import { join } from "node:path";
 import { CodedError, systemCode } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
-import type { EventData, EventSink, NodeProcess, RunEvent } from "../../model/events.ts";
+import type { EventData, EventSink, NodeProcess, RunEvent } from "../../model/events/events.ts";
 import { writeError } from "../files/disk-errors.ts";
 import { measureProcessors, ProcessorWaits, processesOfContainers, waitedMs } from "./machine-load.ts";
 import { NodeMemory } from "./node-memory.ts";

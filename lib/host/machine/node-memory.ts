@@ -1,4 +1,4 @@
-import type { EventData } from "../../model/events.ts";
+import type { EventData } from "../../model/events/events.ts";
 import { readSystemFile } from "./system-file.ts";
 
 /** A node is blamed for exhausting the memory if it used `factor` times as much as any other, and `bytes` more. */

@@ -1,5 +1,5 @@
 import { uptime } from "node:os";
-import type { ProcessUsage } from "../../model/cluster.ts";
+import type { ProcessUsage } from "../../model/backend/cluster.ts";
 import { wallNow } from "../machine/system-clock.ts";
 import { readProc } from "./process-table.ts";
 import type { ProcessIdentity } from "./run-marks.ts";

@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { plainLine } from "../../model/log-text.ts";
+import { plainLine } from "../../model/logs/log-text.ts";
 import { kindByName } from "../../plan/choose.ts";
 import { attempt } from "../files/attempt.ts";
 import { withoutProfile } from "../line-counts/counting-program.ts";

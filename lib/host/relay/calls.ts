@@ -1,4 +1,4 @@
-import type { FilteredPeer } from "../../model/cluster.ts";
+import type { FilteredPeer } from "../../model/backend/cluster.ts";
 import type { RelayedNode, RelayFaults, RelaySpec } from "./protocol.ts";
 
 /** The variable with the secret that the relay's process expects as the header `authorization`. */

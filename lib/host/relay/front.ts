@@ -1,5 +1,5 @@
 import type { RemoteInfo, Socket } from "node:dgram";
-import type { Address } from "../../model/binding.ts";
+import type { Address } from "../../model/backend/binding.ts";
 
 /** A sender that has been silent for this long has lost its connection, so its socket is closed. In ms. */
 const IDLE_MS = 120_000;

@@ -1,6 +1,6 @@
 import type { Clock } from "../../core/clock.ts";
 import type { Random } from "../../core/random.ts";
-import type { FilteredPeer } from "../../model/cluster.ts";
+import type { FilteredPeer } from "../../model/backend/cluster.ts";
 import type { LinkCondition } from "../../model/conditions.ts";
 
 /** A narrow link drops packets that would wait longer than this, as a router with a full queue does. */

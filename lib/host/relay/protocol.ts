@@ -1,4 +1,4 @@
-import type { Address } from "../../model/binding.ts";
+import type { Address } from "../../model/backend/binding.ts";
 import type { LinkCondition } from "../../model/conditions.ts";
 
 /** A node that a relay serves. A port of 0 lets the system choose one. */

@@ -1,7 +1,7 @@
 import { fstatSync, readdirSync, readSync } from "node:fs";
 import { join } from "node:path";
 import { StringDecoder } from "node:string_decoder";
-import { timeOfLine } from "../../model/log-text.ts";
+import { timeOfLine } from "../../model/logs/log-text.ts";
 import { attempt } from "../files/attempt.ts";
 import { splitLines } from "./log-lines.ts";
 import { withRegular } from "./regular-file.ts";

@@ -2,7 +2,7 @@ import { closeSync, constants, fstatSync, openSync, readFileSync, readSync } fro
 import { basename } from "node:path";
 import * as v from "valibot";
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
-import { RESTORE } from "../../evidence/stream/event-reader.ts";
+import { RESTORE } from "../../model/evidence/stream/event-reader.ts";
 import { jsonOrNull } from "../files/attempt.ts";
 
 /**

@@ -1,7 +1,7 @@
 import { extname } from "node:path";
 import { Worker } from "node:worker_threads";
-import { EncodedTx } from "../../chain/encoded-tx.ts";
 import { CodedError, errorText } from "../../core/errors.ts";
+import { EncodedTx } from "../../model/chain/encoded-tx.ts";
 import type { SignAhead, SignedAhead, SigningRow } from "../../model/sign-ahead.ts";
 import { keepYoungGenerationSmall } from "../runtime/lean-heap.ts";
 import { embeddedFile, insideExecutable } from "../runtime/self.ts";

@@ -1,12 +1,12 @@
 import { constants, setPriority } from "node:os";
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
-import { fastBlake2b } from "../../chain/blake2b.ts";
-import { encodeTx } from "../../chain/encoded-tx.ts";
-import { outputNotes } from "../../chain/ledger.ts";
-import type { Note, NoteId } from "../../chain/types.ts";
-import { signRowTransfer, type Wallet, walletWithKeys } from "../../chain/wallet.ts";
 import { concatBytes } from "../../core/bytes.ts";
 import { must } from "../../core/errors.ts";
+import { fastBlake2b } from "../../model/chain/blake2b.ts";
+import { encodeTx } from "../../model/chain/encoded-tx.ts";
+import { outputNotes } from "../../model/chain/ledger.ts";
+import type { Note, NoteId } from "../../model/chain/types.ts";
+import { signRowTransfer, type Wallet, walletWithKeys } from "../../model/chain/wallet.ts";
 import type { SigningRow } from "../../model/sign-ahead.ts";
 import type { SigningBatch, SigningJob } from "./sign-ahead.ts";
 

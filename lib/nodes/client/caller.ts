@@ -1,8 +1,8 @@
-import { type Route, readAnswer, writeRequest } from "../../chain/http/route.ts";
-import type { HeaderId } from "../../chain/types.ts";
 import { CodedError, errorText } from "../../core/errors.ts";
-import type { CallOptions, NodeResponse, Transport } from "../../model/node-client.ts";
-import { StatusError } from "../../model/status-error.ts";
+import { type Route, readAnswer, writeRequest } from "../../model/chain/http/route.ts";
+import type { HeaderId } from "../../model/chain/types.ts";
+import type { CallOptions, NodeResponse, Transport } from "../../model/node/node-client.ts";
+import { StatusError } from "../../model/node/status-error.ts";
 import { type AnswerForm, unknownForm } from "./unknown-form.ts";
 
 export const DEFAULT_TIMEOUT_MS = 5_000;

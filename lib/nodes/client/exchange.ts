@@ -3,8 +3,8 @@ import type { Clock } from "../../core/clock.ts";
 import { CodedError, errorText } from "../../core/errors.ts";
 import type { Interruptible } from "../../core/interruptions.ts";
 import { BLOCKED_MS } from "../../core/wait.ts";
-import type { NodeRequest, NodeResponse } from "../../model/node-client.ts";
-import { LongAnswerError } from "../../model/status-error.ts";
+import type { NodeRequest, NodeResponse } from "../../model/node/node-client.ts";
+import { LongAnswerError } from "../../model/node/status-error.ts";
 
 /** The longest response accepted. A node sends at most a few blocks of 1,024 transactions, 2 MB of JSON each. */
 const MAX_BYTES = 64 * 2 ** 20;

@@ -1,8 +1,8 @@
 import * as v from "valibot";
-import { ROUTES } from "../../chain/http/routes.ts";
-import { hex32Schema, u64Schema } from "../../chain/json.ts";
-import type { FinalLine } from "../../model/chain-rules.ts";
-import type { NodeClient } from "../../model/node-client.ts";
+import { ROUTES } from "../../model/chain/http/routes.ts";
+import { hex32Schema, u64Schema } from "../../model/chain/json.ts";
+import type { FinalLine } from "../../model/node/chain-rules.ts";
+import type { NodeClient } from "../../model/node/node-client.ts";
 import type { Caller } from "./caller.ts";
 
 const OPEN_TIMEOUT_MS = 5_000;

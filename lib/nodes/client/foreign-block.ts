@@ -1,10 +1,10 @@
 import * as v from "valibot";
-import { OPCODE } from "../../chain/encoding.ts";
-import { plain } from "../../chain/http/codec.ts";
-import { JSON_TYPE, type Route } from "../../chain/http/route.ts";
-import { ROUTES } from "../../chain/http/routes.ts";
-import { blockSchemaOf, opSchema, signedTxSchema } from "../../chain/json.ts";
-import type { HeaderId } from "../../chain/types.ts";
+import { OPCODE } from "../../model/chain/encoding.ts";
+import { plain } from "../../model/chain/http/codec.ts";
+import { JSON_TYPE, type Route } from "../../model/chain/http/route.ts";
+import { ROUTES } from "../../model/chain/http/routes.ts";
+import { blockSchemaOf, opSchema, signedTxSchema } from "../../model/chain/json.ts";
+import type { HeaderId } from "../../model/chain/types.ts";
 import type { BlockOutline } from "../../model/feed.ts";
 import { outlineOf, type ReadTx, wholeTx } from "./outline.ts";
 

@@ -1,7 +1,7 @@
-import { ALREADY_IN_MEMPOOL, REFUSALS } from "../../chain/http/refusal.ts";
-import { ROUTES } from "../../chain/http/routes.ts";
 import { CodedError } from "../../core/errors.ts";
-import type { NodeClient, Transport } from "../../model/node-client.ts";
+import { ALREADY_IN_MEMPOOL, REFUSALS } from "../../model/chain/http/refusal.ts";
+import { ROUTES } from "../../model/chain/http/routes.ts";
+import type { NodeClient, Transport } from "../../model/node/node-client.ts";
 import { Caller, DEFAULT_TIMEOUT_MS } from "./caller.ts";
 import { finalStreamOf } from "./final-stream.ts";
 import { FOREIGN_BLOCK } from "./foreign-block.ts";

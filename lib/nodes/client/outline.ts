@@ -1,5 +1,5 @@
-import { messageId, txHash } from "../../chain/suite.ts";
-import type { Block, Op, SignedTx, TxHash } from "../../chain/types.ts";
+import { messageId, txHash } from "../../model/chain/suite.ts";
+import type { Block, Op, SignedTx, TxHash } from "../../model/chain/types.ts";
 import type { BlockOutline } from "../../model/feed.ts";
 
 /** The parts of a transaction that could be decoded. */

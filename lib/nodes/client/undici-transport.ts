@@ -4,8 +4,8 @@ import { formatDuration } from "../../core/duration.ts";
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 import { Interruptions } from "../../core/interruptions.ts";
 import { withDeadline } from "../../core/wait.ts";
-import type { BoundNode } from "../../model/binding.ts";
-import type { NodeRequest, NodeResponse, OpenResponse, Transport } from "../../model/node-client.ts";
+import type { BoundNode } from "../../model/backend/binding.ts";
+import type { NodeRequest, NodeResponse, OpenResponse, Transport } from "../../model/node/node-client.ts";
 import { Deadlines, Exchange, type ExchangeOwner } from "./exchange.ts";
 
 /** The maximum number of sockets per node port. Further requests are queued. */

@@ -3,13 +3,13 @@
 import { join } from "node:path";
 import { CodedError } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
-import type { ProgramBuild } from "../../model/events.ts";
-import type { Executable, PrepareRequest } from "../../model/node-program.ts";
+import type { ProgramBuild } from "../../model/events/events.ts";
+import type { Executable, PrepareRequest } from "../../model/node/node-program.ts";
 import type { PlannedProgram } from "../../model/plan.ts";
 import { readEnvironment } from "../../plan/environment.ts";
-import { releaseFolder } from "../../plan/programs.ts";
+import { releaseFolder } from "../../plan/topology/programs.ts";
 import { checksumOf, type Variables } from "../real/ask-program.ts";
-import type { ChainSource } from "./definition.ts";
+import type { ChainSource } from "./files/definition.ts";
 import { findProgram, type LogosProgram, PROGRAM } from "./program.ts";
 import { ceremonyOf } from "./unknown/ceremony.ts";
 import { findCheckout } from "./unknown/checkout.ts";

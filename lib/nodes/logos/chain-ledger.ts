@@ -1,25 +1,25 @@
 import * as v from "valibot";
-import { hex32Schema, u64Schema } from "../../chain/json.ts";
-import { type HeaderId, ZERO_ID } from "../../chain/types.ts";
 import { BoundedMap } from "../../core/bounded-map.ts";
-import type { Account, ChainLedger, Funding, LedgerReader, NewNote } from "../../model/chain-ledger.ts";
-import type { RunningNode } from "../../model/cluster.ts";
+import type { RunningNode } from "../../model/backend/cluster.ts";
+import { hex32Schema, u64Schema } from "../../model/chain/json.ts";
+import { type HeaderId, ZERO_ID } from "../../model/chain/types.ts";
 import type { Json } from "../../model/json.ts";
-import type { CallOptions } from "../../model/node-client.ts";
+import type { Account, ChainLedger, Funding, LedgerReader, NewNote } from "../../model/node/chain-ledger.ts";
+import type { CallOptions } from "../../model/node/node-client.ts";
 import type { Plan } from "../../model/plan.ts";
 import { Caller } from "../client/caller.ts";
 import { get } from "../real/client.ts";
-import { noteAliases, withOwnIds } from "./declaration-ids.ts";
-import { decodeBlock, decodeGenesis, WHOLE_BLOCK } from "./decode.ts";
-import type { ChainFiles } from "./definition.ts";
+import { decodeBlock, decodeGenesis, WHOLE_BLOCK } from "./api/decode.ts";
+import { BLOCK_EVENTS, PRICES } from "./api/service-client.ts";
 import type { Dialect, KeyRule, NodeDialect } from "./dialect.ts";
+import type { ChainFiles } from "./files/definition.ts";
 import { nodeKeys, underRule } from "./keys.ts";
 import { channelTip, reasonOf } from "./ledger.ts";
 import { patchesGas } from "./protocol.ts";
-import { BLOCK_EVENTS, PRICES } from "./service-client.ts";
 import { DECLARATIONS } from "./services.ts";
+import { noteAliases, withOwnIds } from "./transactions/declaration-ids.ts";
+import { walletKeys } from "./transactions/wallets.ts";
 import { parseYaml } from "./unknown/document.ts";
-import { walletKeys } from "./wallets.ts";
 
 export const HOLDINGS = get(
   "/wallet/{pk}/balance",

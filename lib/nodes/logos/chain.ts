@@ -1,16 +1,16 @@
-import { NO_GENESIS } from "../../chain/genesis.ts";
 import { must } from "../../core/errors.ts";
-import type { KeptWallets, NodeChain } from "../../model/node-chain.ts";
+import { NO_GENESIS } from "../../model/chain/genesis.ts";
+import type { KeptWallets, NodeChain } from "../../model/node/node-chain.ts";
 import type { Plan } from "../../model/plan.ts";
 import { occupancy } from "../real/lottery.ts";
 import { evictedIn, proposalIn } from "../real/proposals.ts";
-import { logosOperations } from "./acts.ts";
-import { createLogosServices } from "./client.ts";
+import { createLogosServices } from "./api/client.ts";
+import { LOGOS_SAMPLES } from "./api/samples.ts";
 import type { KeyRule } from "./dialect.ts";
 import { nodeKeys, underRule } from "./keys.ts";
 import { logosProtocol } from "./protocol.ts";
-import { LOGOS_SAMPLES } from "./samples.ts";
-import { feeNotes, INPUTS_PER_TRANSFER, namedKey, walletKeys } from "./wallets.ts";
+import { logosOperations } from "./transactions/acts.ts";
+import { feeNotes, INPUTS_PER_TRANSFER, namedKey, walletKeys } from "./transactions/wallets.ts";
 
 /** The chain of `logos-blockchain-node`. */
 export const logosChain: NodeChain = {

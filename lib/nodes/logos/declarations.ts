@@ -1,13 +1,13 @@
-import { Writer } from "../../chain/encoding.ts";
-import type { Hex32 } from "../../chain/types.ts";
 import { hexToBytes } from "../../core/bytes.ts";
+import { Writer } from "../../model/chain/encoding.ts";
+import type { Hex32 } from "../../model/chain/types.ts";
 import type { Json } from "../../model/json.ts";
 import { elementFromHex, elementHex } from "../real/keys.ts";
 import { FIELD } from "../real/poseidon2.ts";
-import type { KeyedNode } from "./config.ts";
 import type { Dialect, NodeDialect } from "./dialect.ts";
+import type { KeyedNode } from "./files/config.ts";
 import { blendAddressOf } from "./peering.ts";
-import { domainHash } from "./transaction.ts";
+import { domainHash } from "./transactions/transaction.ts";
 
 /** The service type of Blend, as text and as a byte. */
 const BLEND = "BN";

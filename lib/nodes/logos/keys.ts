@@ -1,5 +1,5 @@
-import { fromLittleEndian } from "../../chain/scalars.ts";
 import { deriveBytes } from "../../core/random.ts";
+import { fromLittleEndian } from "../../model/chain/scalars.ts";
 import { elementFromHex, elementHex, elementOf, type KeyPair, signingKey, zkKeyPair } from "../real/keys.ts";
 import { FIELD, permute } from "../real/poseidon2.ts";
 import type { KeyRule } from "./dialect.ts";

@@ -1,16 +1,16 @@
-import type { ChainKind } from "../../model/node-kind.ts";
+import type { ChainKind } from "../../model/node/node-kind.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Variables } from "../real/ask-program.ts";
+import { createLogosClient } from "./api/client.ts";
+import { givingUp } from "./api/request-forms.ts";
 import { keptWallets, logosChain } from "./chain.ts";
-import { createLogosClient } from "./client.ts";
 import type { KeyRule } from "./dialect.ts";
 import { LOGOS_FAULTS } from "./faults.ts";
+import { logosTasks, prepareLogos } from "./files/prepare.ts";
+import { LOGOS_SETTINGS, logosRanges, settingsObjections } from "./files/settings.ts";
 import { LOGOS_KNOWN_FAULTS } from "./known-faults.ts";
 import { plannedKeyObjections } from "./planned-keys.ts";
-import { logosTasks, prepareLogos } from "./prepare.ts";
-import { givingUp } from "./request-forms.ts";
 import { logosObjections, logosSuggestions } from "./restrictions.ts";
-import { LOGOS_SETTINGS, logosRanges, settingsObjections } from "./settings.ts";
 import { logosSource } from "./source.ts";
 import { LOGOS_GRAVE_ERRORS, LOGOS_SERVICE_ENDED, LOGOS_USUAL_ERRORS } from "./usual-errors.ts";
 

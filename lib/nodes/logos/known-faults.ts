@@ -1,4 +1,4 @@
-import type { BuildFault } from "../../model/known-fault.ts";
+import type { BuildFault } from "../../model/node/known-fault.ts";
 import { RELEASE_FAULTS } from "./release-faults.ts";
 
 /** The commit whose source was read for each row, and which was run. */

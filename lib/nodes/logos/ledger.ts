@@ -1,12 +1,12 @@
 import * as v from "valibot";
-import type { ChannelId, MessageId, NotePublicKey } from "../../chain/types.ts";
-import { channelSigner } from "../../chain/wallet.ts";
 import { bytesToHex } from "../../core/bytes.ts";
-import type { Output, OwnedNote, TxDraft } from "../../model/ledger.ts";
-import type { CallOptions, NodeResponse } from "../../model/node-client.ts";
+import type { ChannelId, MessageId, NotePublicKey } from "../../model/chain/types.ts";
+import { channelSigner } from "../../model/chain/wallet.ts";
+import type { Output, OwnedNote, TxDraft } from "../../model/node/ledger.ts";
+import type { CallOptions, NodeResponse } from "../../model/node/node-client.ts";
 import type { Caller } from "../client/caller.ts";
-import { LOGOS_ROUTES } from "./routes.ts";
-import { type InscribeOp, type LogosOp } from "./transaction.ts";
+import { LOGOS_ROUTES } from "./api/routes.ts";
+import { type InscribeOp, type LogosOp } from "./transactions/transaction.ts";
 
 /** The node proves that it owns the notes before it responds, which takes up to a second. */
 export const WALLET_TIMEOUT_MS = 15_000;

@@ -1,4 +1,4 @@
-import { epochSlots, type MiningSettings } from "../../model/chain-definition.ts";
+import { epochSlots, type MiningSettings } from "../../model/node/chain-definition.ts";
 import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { NetworkPlan } from "../real/network.ts";

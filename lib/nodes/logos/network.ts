@@ -1,18 +1,18 @@
 import { must } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
-import { type Binding, boundNode } from "../../model/binding.ts";
-import { providersOf } from "../../model/chain-definition.ts";
+import { type Binding, boundNode } from "../../model/backend/binding.ts";
+import { providersOf } from "../../model/node/chain-definition.ts";
 import { type NetworkPlan, walletNotes } from "../real/network.ts";
 import { UNITS_PER_STAKE } from "../real/restrictions.ts";
 import type { JsonNote } from "../real/transaction.ts";
 import { toYaml } from "../real/yaml.ts";
-import type { KeyedNode } from "./config.ts";
-import { deploymentFile } from "./deployment.ts";
 import type { Dialect, KeyRule } from "./dialect.ts";
-import { type GenesisBlock, genesisBlock } from "./genesis.ts";
+import type { KeyedNode } from "./files/config.ts";
+import { deploymentFile } from "./files/deployment.ts";
+import { type GenesisBlock, genesisBlock } from "./files/genesis.ts";
 import { nodeKeys, underRule } from "./keys.ts";
 import { poolOf } from "./mining.ts";
-import { feeNoteValues, walletKeys } from "./wallets.ts";
+import { feeNoteValues, walletKeys } from "./transactions/wallets.ts";
 
 /** The parts that all nodes of a network have in common. */
 export interface LogosNetwork {

@@ -1,4 +1,4 @@
-import { type Binding, type BoundNode, boundNode } from "../../model/binding.ts";
+import { type Binding, type BoundNode, boundNode } from "../../model/backend/binding.ts";
 import type { Json, Plan } from "../../model/plan.ts";
 import { quic } from "../real/network.ts";
 

@@ -9,8 +9,6 @@ import type { Json } from "../../model/json.ts";
 import { type AskProgram, askProgram, type NodeImage, type Variables } from "../real/ask-program.ts";
 import { sampleNetwork } from "../real/network.ts";
 import { buildOf, refusalOf } from "../real/program.ts";
-import { metricsConfig, type ProgramForms } from "./config.ts";
-import type { ChainFiles, ChainSource, Definition } from "./definition.ts";
 import {
   dialectsNear,
   dialectsOf,
@@ -20,7 +18,9 @@ import {
   type MetricsForm,
   withAllWidths,
 } from "./dialect.ts";
-import { ownDefinition, START } from "./files.ts";
+import { metricsConfig, type ProgramForms } from "./files/config.ts";
+import type { ChainFiles, ChainSource, Definition } from "./files/definition.ts";
+import { ownDefinition, START } from "./files/files.ts";
 import { withProviders } from "./providers.ts";
 
 export const PROGRAM = "logos-blockchain-node";

@@ -1,6 +1,6 @@
-import { DEFAULT_EPOCH, epochSlots } from "../../model/chain-definition.ts";
-import type { ChainLine, ChainProtocol } from "../../model/chain-rules.ts";
-import { loggedNumber, plainLine } from "../../model/log-text.ts";
+import { loggedNumber, plainLine } from "../../model/logs/log-text.ts";
+import { DEFAULT_EPOCH, epochSlots } from "../../model/node/chain-definition.ts";
+import type { ChainLine, ChainProtocol } from "../../model/node/chain-rules.ts";
 import type { Plan } from "../../model/plan.ts";
 
 /** The share of its error by which nodes correct their estimate of the stake. The public network has 1. */

@@ -1,9 +1,9 @@
-import { boundNode } from "../../model/binding.ts";
-import { providersOf } from "../../model/chain-definition.ts";
+import { boundNode } from "../../model/backend/binding.ts";
 import type { Json } from "../../model/json.ts";
+import { providersOf } from "../../model/node/chain-definition.ts";
 import { merge } from "../merge.ts";
 import { type ProviderSetting, providerConfig } from "./declarations.ts";
-import type { Definition } from "./definition.ts";
+import type { Definition } from "./files/definition.ts";
 import { nodeKeys } from "./keys.ts";
 
 /**

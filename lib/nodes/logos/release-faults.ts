@@ -1,4 +1,4 @@
-import type { BuildFault } from "../../model/known-fault.ts";
+import type { BuildFault } from "../../model/node/known-fault.ts";
 
 /** These faults were fixed on the main branch before release 0.3 branched off. */
 const UNTIL_0_3 = { fixedIn: "0.3.0-rc.1", onlyInReleases: true } as const;

@@ -1,6 +1,6 @@
 import * as v from "valibot";
 import { hasTrait } from "../../expectations/built-in.ts";
-import { readSubject } from "../../expectations/threshold.ts";
+import { readSubject } from "../../expectations/judging/threshold.ts";
 import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
 import { unsupported } from "../real/restrictions.ts";

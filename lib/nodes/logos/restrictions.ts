@@ -1,14 +1,14 @@
 import * as v from "valibot";
-import { counted } from "../../evidence/text.ts";
 import { transactionInclusion } from "../../expectations/transaction-inclusion.ts";
-import { spaceRestarts } from "../../faults/checks/spacing.ts";
+import { counted } from "../../model/evidence/text.ts";
 import type { Fit, Objection } from "../../model/objection.ts";
 import type { Plan, PlannedPiece } from "../../model/plan.ts";
 import { namedValues } from "../../model/plan-wallets.ts";
 import { isExpectationThat, isWorkloadThat } from "../../model/traits.ts";
 import { figure } from "../../plan/shown.ts";
 import type { JsonObject } from "../../plan/written.ts";
-import { MAX_INSCRIPTION_BYTES } from "../../traffic/inscriptions/options.ts";
+import { spaceRestarts } from "../../workloads/faults/checks/spacing.ts";
+import { MAX_INSCRIPTION_BYTES } from "../../workloads/traffic/inscriptions/options.ts";
 import { consensusObjections, MAX_NOTES, UNITS_PER_STAKE, UNITS_PER_TOKEN, unsupported } from "../real/restrictions.ts";
 
 /** Selects embedded nodes even if the environment names a real node's program. */

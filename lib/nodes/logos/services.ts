@@ -1,6 +1,6 @@
 import * as v from "valibot";
-import { hex32Schema, u64Schema } from "../../chain/json.ts";
-import type { Declaration, NodeClient } from "../../model/node-client.ts";
+import { hex32Schema, u64Schema } from "../../model/chain/json.ts";
+import type { Declaration, NodeClient } from "../../model/node/node-client.ts";
 import type { Caller } from "../client/caller.ts";
 import { get } from "../real/client.ts";
 import { earlyId } from "./declarations.ts";

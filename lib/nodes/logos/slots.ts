@@ -1,6 +1,6 @@
 import * as v from "valibot";
-import { u64Schema } from "../../chain/json.ts";
-import type { ReportedSlots } from "../../model/node-client.ts";
+import { u64Schema } from "../../model/chain/json.ts";
+import type { ReportedSlots } from "../../model/node/node-client.ts";
 
 const seconds = (form: RegExp) =>
   v.pipe(

@@ -1,4 +1,4 @@
-import type { ProgramSource } from "../../model/node-program.ts";
+import type { ProgramSource } from "../../model/node/node-program.ts";
 import type { Plan } from "../../model/plan.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import type { Variables } from "../real/ask-program.ts";

@@ -1,4 +1,4 @@
-import type { UsualError } from "../../model/node-program.ts";
+import type { UsualError } from "../../model/node/node-program.ts";
 
 /** The ways in which a stream ends when its peer stops, is cut off or cancels the request. */
 const BROKEN =

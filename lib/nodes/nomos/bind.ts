@@ -1,8 +1,8 @@
 import { readFile } from "node:fs/promises";
 import { must } from "../../core/errors.ts";
-import { type Binding, boundNode } from "../../model/binding.ts";
-import type { ChainLedger } from "../../model/chain-ledger.ts";
-import type { BindContext, BoundNodes, Executable } from "../../model/node-program.ts";
+import { type Binding, boundNode } from "../../model/backend/binding.ts";
+import type { ChainLedger } from "../../model/node/chain-ledger.ts";
+import type { BindContext, BoundNodes, Executable } from "../../model/node/node-program.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
 import { runsIn } from "../../model/traits.ts";
 import { merge } from "../merge.ts";

@@ -1,10 +1,10 @@
-import { blake2b256 } from "../../chain/blake2b.ts";
-import { type KzgPoint, Point } from "../../chain/kzg-group.ts";
-import { fromLittleEndian } from "../../chain/scalars.ts";
-import type { BlobId, Share } from "../../chain/types.ts";
 import { bytesToHex, concatBytes, hexToBytes } from "../../core/bytes.ts";
 import { CodedError } from "../../core/errors.ts";
-import type { BlobCode } from "../../model/node-chain.ts";
+import { blake2b256 } from "../../model/chain/blake2b.ts";
+import { type KzgPoint, Point } from "../../model/chain/kzg-group.ts";
+import { fromLittleEndian } from "../../model/chain/scalars.ts";
+import type { BlobId, Share } from "../../model/chain/types.ts";
+import type { BlobCode } from "../../model/node/node-chain.ts";
 import { CHUNK, ELEMENT } from "./shares.ts";
 
 /*

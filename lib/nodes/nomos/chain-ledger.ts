@@ -1,7 +1,7 @@
-import { ROUTES } from "../../chain/http/routes.ts";
 import { must } from "../../core/errors.ts";
-import type { Account, ChainLedger, DecodedTx, LedgerReader, NewNote } from "../../model/chain-ledger.ts";
-import type { RunningNode } from "../../model/cluster.ts";
+import type { RunningNode } from "../../model/backend/cluster.ts";
+import { ROUTES } from "../../model/chain/http/routes.ts";
+import type { Account, ChainLedger, DecodedTx, LedgerReader, NewNote } from "../../model/node/chain-ledger.ts";
 import { Caller } from "../client/caller.ts";
 import type { JsonLedgerTx } from "../real/transaction.ts";
 import type { Common } from "./client.ts";

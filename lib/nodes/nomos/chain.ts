@@ -1,5 +1,5 @@
-import { NO_GENESIS } from "../../chain/genesis.ts";
-import type { KeptWallets, NodeChain } from "../../model/node-chain.ts";
+import { NO_GENESIS } from "../../model/chain/genesis.ts";
+import type { KeptWallets, NodeChain } from "../../model/node/node-chain.ts";
 import { occupancy } from "../real/lottery.ts";
 import { proposalIn } from "../real/proposals.ts";
 import { nodeKeys, walletKeys } from "./keys.ts";

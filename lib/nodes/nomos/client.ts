@@ -1,10 +1,10 @@
-import { ALREADY_IN_MEMPOOL } from "../../chain/http/refusal.ts";
-import { ROUTES } from "../../chain/http/routes.ts";
-import { blobIdToJson } from "../../chain/json.ts";
-import type { NotePublicKey, TxHash } from "../../chain/types.ts";
-import { channelSigner } from "../../chain/wallet.ts";
 import { CodedError, must } from "../../core/errors.ts";
-import type { CallOptions, Made, NodeClient, NodeWallet, Transport } from "../../model/node-client.ts";
+import { ALREADY_IN_MEMPOOL } from "../../model/chain/http/refusal.ts";
+import { ROUTES } from "../../model/chain/http/routes.ts";
+import { blobIdToJson } from "../../model/chain/json.ts";
+import type { NotePublicKey, TxHash } from "../../model/chain/types.ts";
+import { channelSigner } from "../../model/chain/wallet.ts";
+import type { CallOptions, Made, NodeClient, NodeWallet, Transport } from "../../model/node/node-client.ts";
 import { Caller } from "../client/caller.ts";
 import { DISPERSE_TIMEOUT_MS } from "../client/node-client.ts";
 import { baseClient } from "../real/client.ts";

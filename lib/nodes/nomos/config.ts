@@ -1,6 +1,6 @@
-import type { BoundNode } from "../../model/binding.ts";
-import type { EpochPhases } from "../../model/chain-definition.ts";
-import type { Consensus } from "../../model/node-chain.ts";
+import type { BoundNode } from "../../model/backend/binding.ts";
+import type { EpochPhases } from "../../model/node/chain-definition.ts";
+import type { Consensus } from "../../model/node/node-chain.ts";
 import type { Json, Role } from "../../model/plan.ts";
 import { peerId } from "../real/keys.ts";
 import { epochConfig, quic } from "../real/network.ts";

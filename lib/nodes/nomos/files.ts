@@ -1,6 +1,6 @@
 import { must } from "../../core/errors.ts";
-import type { Binding } from "../../model/binding.ts";
-import type { RenderedFile } from "../../model/node-program.ts";
+import type { Binding } from "../../model/backend/binding.ts";
+import type { RenderedFile } from "../../model/node/node-program.ts";
 import type { Json } from "../../model/plan.ts";
 import { merge } from "../merge.ts";
 import type { NetworkPlan } from "../real/network.ts";

@@ -1,8 +1,8 @@
-import { genesisId } from "../../chain/genesis.ts";
-import { signerOf } from "../../chain/keys.ts";
-import { type HeaderId, type TxHash, ZERO_ID } from "../../chain/types.ts";
 import { hexToBytes } from "../../core/bytes.ts";
 import { must } from "../../core/errors.ts";
+import { genesisId } from "../../model/chain/genesis.ts";
+import { signerOf } from "../../model/chain/keys.ts";
+import { type HeaderId, type TxHash, ZERO_ID } from "../../model/chain/types.ts";
 import type { KeyPair } from "../real/keys.ts";
 import type { JsonNote } from "../real/transaction.ts";
 import { tagged } from "../real/yaml.ts";

@@ -1,5 +1,5 @@
-import { fromLittleEndian } from "../../chain/scalars.ts";
 import { concatBytes } from "../../core/bytes.ts";
+import { fromLittleEndian } from "../../model/chain/scalars.ts";
 import { elementFromHex, elementOf, type KeyPair, signingKey, zkKeyPair } from "../real/keys.ts";
 import { FIELD } from "../real/poseidon2.ts";
 

@@ -1,5 +1,5 @@
 import { must } from "../../core/errors.ts";
-import type { ChainKind } from "../../model/node-kind.ts";
+import type { ChainKind } from "../../model/node/node-kind.ts";
 import type { Variables } from "../real/ask-program.ts";
 import { nomosChain } from "./chain.ts";
 import { type Common, createNomosClient } from "./client.ts";

@@ -1,6 +1,6 @@
 import { getOrMake } from "../../core/get-or-make.ts";
 import { deriveBytes } from "../../core/random.ts";
-import { type Binding, boundNode } from "../../model/binding.ts";
+import { type Binding, boundNode } from "../../model/backend/binding.ts";
 import type { PlannedNode } from "../../model/plan.ts";
 import { type NetworkPlan, walletNotes } from "../real/network.ts";
 import { UNITS_PER_STAKE } from "../real/restrictions.ts";

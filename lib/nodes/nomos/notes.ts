@@ -1,7 +1,7 @@
-import type { HeaderId, NoteId } from "../../chain/types.ts";
 import { BoundedMap } from "../../core/bounded-map.ts";
 import { must } from "../../core/errors.ts";
-import { ChainWalk } from "../../model/chain-walk.ts";
+import type { HeaderId, NoteId } from "../../model/chain/types.ts";
+import { ChainWalk } from "../../model/node/chain-walk.ts";
 import type { JsonLedgerTx, JsonNote } from "../real/transaction.ts";
 import { noteIds } from "./transaction.ts";
 

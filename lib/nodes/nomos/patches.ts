@@ -1,6 +1,6 @@
 import { basename } from "node:path";
-import { boundNode } from "../../model/binding.ts";
-import type { Executable } from "../../model/node-program.ts";
+import { boundNode } from "../../model/backend/binding.ts";
+import type { Executable } from "../../model/node/node-program.ts";
 import type { Objection } from "../../model/objection.ts";
 import type { Json, PlannedNode } from "../../model/plan.ts";
 import { merge } from "../merge.ts";

@@ -1,5 +1,5 @@
 import { must } from "../../core/errors.ts";
-import type { PreparedNodes, PrepareRequest, ProgramSource } from "../../model/node-program.ts";
+import type { PreparedNodes, PrepareRequest, ProgramSource } from "../../model/node/node-program.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import { askProgram, type Variables } from "../real/ask-program.ts";

@@ -3,7 +3,7 @@ import { dirname, join, resolve } from "node:path";
 import { CodedError, must, systemCode } from "../../core/errors.ts";
 import { ifExists } from "../../host/files/paths.ts";
 import { findTool } from "../../host/programs/find-tool.ts";
-import type { Executable, FoundProgram } from "../../model/node-program.ts";
+import type { Executable, FoundProgram } from "../../model/node/node-program.ts";
 import type { Role } from "../../model/plan.ts";
 import { askProgram, type NodeImage, type Variables } from "../real/ask-program.ts";
 import { sampleNetwork } from "../real/network.ts";

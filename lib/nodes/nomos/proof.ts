@@ -2,11 +2,11 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as v from "valibot";
-import { toLittleEndian } from "../../chain/scalars.ts";
-import type { TxHash } from "../../chain/types.ts";
 import { CodedError } from "../../core/errors.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { askTool } from "../../host/programs/ask-tool.ts";
+import { toLittleEndian } from "../../model/chain/scalars.ts";
+import type { TxHash } from "../../model/chain/types.ts";
 import { elementFromHex, type KeyPair } from "../real/keys.ts";
 
 /** A zero-knowledge proof that the signer knows the secret keys, in the node's JSON format. */

@@ -1,7 +1,7 @@
-import { spaceRestarts } from "../../faults/checks/spacing.ts";
 import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
 import { isExpectationThat } from "../../model/traits.ts";
+import { spaceRestarts } from "../../workloads/faults/checks/spacing.ts";
 import { BLEND_FROM, consensusObjections, unsupported } from "../real/restrictions.ts";
 
 /**

@@ -1,8 +1,8 @@
 import * as v from "valibot";
-import { blobIdSchema, bytesSchema, hex32Schema, u64Schema } from "../../chain/json.ts";
-import { headerId } from "../../chain/suite.ts";
-import type { HeaderId } from "../../chain/types.ts";
 import { concatBytes } from "../../core/bytes.ts";
+import { blobIdSchema, bytesSchema, hex32Schema, u64Schema } from "../../model/chain/json.ts";
+import { headerId } from "../../model/chain/suite.ts";
+import type { HeaderId } from "../../model/chain/types.ts";
 import type { BlockOutline } from "../../model/feed.ts";
 import { post } from "../real/client.ts";
 import type { JsonLedgerTx } from "../real/transaction.ts";

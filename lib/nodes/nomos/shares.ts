@@ -1,4 +1,4 @@
-import type { BlobId, Share } from "../../chain/types.ts";
+import type { BlobId, Share } from "../../model/chain/types.ts";
 
 /** The number of data bytes in a chunk. */
 export const CHUNK = 31;

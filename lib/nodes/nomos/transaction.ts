@@ -1,9 +1,9 @@
-import { blake2b256 } from "../../chain/blake2b.ts";
-import { Writer } from "../../chain/encoding.ts";
-import { fromLittleEndian, toLittleEndian } from "../../chain/scalars.ts";
-import type { ChannelId, Hex32, MessageId, NoteId, TxHash } from "../../chain/types.ts";
 import { bytesToHex } from "../../core/bytes.ts";
 import { CodedError } from "../../core/errors.ts";
+import { blake2b256 } from "../../model/chain/blake2b.ts";
+import { Writer } from "../../model/chain/encoding.ts";
+import { fromLittleEndian, toLittleEndian } from "../../model/chain/scalars.ts";
+import type { ChannelId, Hex32, MessageId, NoteId, TxHash } from "../../model/chain/types.ts";
 import { elementFromHex, elementHex, elementOf } from "../real/keys.ts";
 import { absorb, FIELD, poseidon2 } from "../real/poseidon2.ts";
 import { encodeInscription, encodeLedgerTx, type Inscription, type JsonLedgerTx } from "../real/transaction.ts";

@@ -2,17 +2,17 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Clock } from "../../core/clock.ts";
-import { runOnce } from "../../docker/containers/run-once.ts";
-import { engineAddress } from "../../docker/engine/address.ts";
-import { connectEngine } from "../../docker/engine/engine.ts";
-import { neededImage } from "../../docker/images/image.ts";
-import { IMAGE_HOME } from "../../docker/images/root-files.ts";
-import { projectOf, runLabels } from "../../docker/runs/labels.ts";
+import { runOnce } from "../../host/docker/containers/run-once.ts";
+import { engineAddress } from "../../host/docker/engine/address.ts";
+import { connectEngine } from "../../host/docker/engine/engine.ts";
+import { neededImage } from "../../host/docker/images/image.ts";
+import { IMAGE_HOME } from "../../host/docker/images/root-files.ts";
+import { projectOf, runLabels } from "../../host/docker/runs/labels.ts";
 import { withoutProfile } from "../../host/line-counts/counting-program.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { askTool, type ToolAnswer } from "../../host/programs/ask-tool.ts";
 import { programDigest } from "../../host/programs/running-program.ts";
-import type { RenderedFile, RunInImage } from "../../model/node-program.ts";
+import type { RenderedFile, RunInImage } from "../../model/node/node-program.ts";
 
 /** The timeout for one call. It is long because the program loads its proving keys first. */
 export const ANSWER_MS = 20_000;

@@ -1,9 +1,9 @@
 import * as v from "valibot";
-import { plain } from "../../chain/http/codec.ts";
-import { JSON_TYPE, type RequestShape, type Route } from "../../chain/http/route.ts";
-import { ROUTES } from "../../chain/http/routes.ts";
 import { CodedError } from "../../core/errors.ts";
-import type { NodeClient } from "../../model/node-client.ts";
+import { plain } from "../../model/chain/http/codec.ts";
+import { JSON_TYPE, type RequestShape, type Route } from "../../model/chain/http/route.ts";
+import { ROUTES } from "../../model/chain/http/routes.ts";
+import type { NodeClient } from "../../model/node/node-client.ts";
 import type { Caller } from "../client/caller.ts";
 
 type Schema<A> = v.GenericSchema<unknown, A>;

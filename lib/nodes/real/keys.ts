@@ -1,7 +1,7 @@
-import { publicKeyOf } from "../../chain/keys.ts";
-import { fromLittleEndian, toLittleEndian } from "../../chain/scalars.ts";
-import type { Hex32 } from "../../chain/types.ts";
 import { bytesToHex, concatBytes, hexToBytes } from "../../core/bytes.ts";
+import { publicKeyOf } from "../../model/chain/keys.ts";
+import { fromLittleEndian, toLittleEndian } from "../../model/chain/scalars.ts";
+import type { Hex32 } from "../../model/chain/types.ts";
 import { permute } from "./poseidon2.ts";
 
 /** A key pair in the format of the node's key store. */

@@ -1,6 +1,6 @@
 import { must } from "../../core/errors.ts";
-import type { Binding } from "../../model/binding.ts";
-import { DEFAULT_EPOCH, type EpochPhases } from "../../model/chain-definition.ts";
+import type { Binding } from "../../model/backend/binding.ts";
+import { DEFAULT_EPOCH, type EpochPhases } from "../../model/node/chain-definition.ts";
 import type { Plan, Role } from "../../model/plan.ts";
 import { walletTokens } from "../wallet-tokens.ts";
 import type { KeyPair } from "./keys.ts";

@@ -1,5 +1,5 @@
-import { plainLine } from "../../model/log-text.ts";
-import type { RenderedFile } from "../../model/node-program.ts";
+import { plainLine } from "../../model/logs/log-text.ts";
+import type { RenderedFile } from "../../model/node/node-program.ts";
 import type { Objection } from "../../model/objection.ts";
 import type { Json, PlannedNode } from "../../model/plan.ts";
 import { isObject } from "../merge.ts";

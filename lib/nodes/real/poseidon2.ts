@@ -2,7 +2,7 @@
  * Poseidon2 over the scalar field of BN254, with width 3, the S-box x^5, and 8 full and 56 partial rounds. Real nodes
  * use it to derive public keys and note ids.
  */
-import { loadField } from "../../chain/prime-field.ts";
+import { loadField } from "../../model/chain/prime-field.ts";
 
 /** The order of BN254's scalar field. */
 export const FIELD = 21888242871839275222246405745257275088548364400416034343698204186575808495617n;

@@ -4,8 +4,8 @@ import { CodedError, systemCode } from "../../core/errors.ts";
 import type { ToolAnswer } from "../../host/programs/ask-tool.ts";
 import { linuxProgram } from "../../host/programs/elf.ts";
 import { interpreterProblem } from "../../host/programs/interpreter.ts";
-import { plainLine } from "../../model/log-text.ts";
-import type { RenderedFile } from "../../model/node-program.ts";
+import { plainLine } from "../../model/logs/log-text.ts";
+import type { RenderedFile } from "../../model/node/node-program.ts";
 import { ANSWER_MS, type AskProgram } from "./ask-program.ts";
 
 export interface WantedProgram {

@@ -1,6 +1,6 @@
-import type { HeaderId } from "../../chain/types.ts";
 import { bytesToHex } from "../../core/bytes.ts";
-import { loggedNumber } from "../../model/log-text.ts";
+import type { HeaderId } from "../../model/chain/types.ts";
+import { loggedNumber } from "../../model/logs/log-text.ts";
 
 /** Colour codes stand around the time, the level and the target, but never inside the message. */
 const PROPOSAL = /proposed block (?:with id )?HeaderId\((?:([0-9a-f]{64})|\[(\d{1,3}(?:, \d{1,3}){31})\])\)/;

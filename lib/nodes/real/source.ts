@@ -1,4 +1,4 @@
-import type { ProgramSource } from "../../model/node-program.ts";
+import type { ProgramSource } from "../../model/node/node-program.ts";
 import type { Plan } from "../../model/plan.ts";
 import { runsIn } from "../../model/traits.ts";
 

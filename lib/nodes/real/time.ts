@@ -1,6 +1,6 @@
 import { CodedError } from "../../core/errors.ts";
 import { timeServer } from "../../host/machine/time-server.ts";
-import type { BindContext } from "../../model/node-program.ts";
+import type { BindContext } from "../../model/node/node-program.ts";
 
 /**
  * Returns the address of a time server for real nodes; null if they run on another machine. Without a time server, a

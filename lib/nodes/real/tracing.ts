@@ -1,6 +1,6 @@
 import { CodedError } from "../../core/errors.ts";
 import { withoutUrlPasswords } from "../../core/redaction.ts";
-import type { MetricsUrlOf } from "../../model/node-program.ts";
+import type { MetricsUrlOf } from "../../model/node/node-program.ts";
 import type { Plan } from "../../model/plan.ts";
 import { type Environment, httpUrl } from "../../plan/environment.ts";
 

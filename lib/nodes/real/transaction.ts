@@ -1,5 +1,5 @@
-import { type Transfer, Writer, writeOpPayload } from "../../chain/encoding.ts";
-import type { ChannelId, Hex32, MessageId } from "../../chain/types.ts";
+import { type Transfer, Writer, writeOpPayload } from "../../model/chain/encoding.ts";
+import type { ChannelId, Hex32, MessageId } from "../../model/chain/types.ts";
 
 /** The notes that a transaction spends and creates, in the node's JSON format. */
 export type JsonLedgerTx = Transfer;

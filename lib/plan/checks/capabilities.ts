@@ -1,4 +1,4 @@
-import { CAPABILITIES, type Capability } from "../../model/capability.ts";
+import { CAPABILITIES, type Capability } from "../../model/backend/capability.ts";
 import type { Objection } from "../../model/objection.ts";
 import type { NodeLimits, Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";

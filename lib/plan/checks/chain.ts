@@ -1,7 +1,7 @@
 import { formatDuration } from "../../core/duration.ts";
-import { counted } from "../../evidence/text.ts";
-import { type ChainDefinition, providersOf } from "../../model/chain-definition.ts";
-import { optionOf } from "../../model/node-settings.ts";
+import { counted } from "../../model/evidence/text.ts";
+import { type ChainDefinition, providersOf } from "../../model/node/chain-definition.ts";
+import { optionOf } from "../../model/node/node-settings.ts";
 import type { Fit, Objection } from "../../model/objection.ts";
 import { kindName, runsIn } from "../../model/traits.ts";
 import type { CapabilityRow } from "./capabilities.ts";

@@ -1,4 +1,4 @@
-import type { NodeKind } from "../../model/node-kind.ts";
+import type { NodeKind } from "../../model/node/node-kind.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Backend, Registry } from "../../model/registry.ts";
 import type { WrongParts } from "../problem.ts";

@@ -1,6 +1,6 @@
 import { formatDuration } from "../../core/duration.ts";
-import { lateConflict, NATURAL_CONFLICT_LIMIT } from "../../evidence/judgement/natural-conflict.ts";
-import type { NodeKind } from "../../model/node-kind.ts";
+import { lateConflict, NATURAL_CONFLICT_LIMIT } from "../../model/evidence/judgement/natural-conflict.ts";
+import type { NodeKind } from "../../model/node/node-kind.ts";
 import type { Objection } from "../../model/objection.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
 import { isExpectationThat, runsIn } from "../../model/traits.ts";

@@ -1,7 +1,7 @@
 import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
 import { MAX_LINKS, MAX_NODES } from "../bounds.ts";
-import { linkCount } from "../topology.ts";
+import { linkCount } from "../topology/topology.ts";
 import type { WrittenDocument } from "../written.ts";
 import type { CheckContext } from "./context.ts";
 

@@ -1,5 +1,5 @@
+import { patched, patchMistakes } from "../../model/backend/pod-patch.ts";
 import type { Objection } from "../../model/objection.ts";
-import { patched, patchMistakes } from "../../model/pod-patch.ts";
 import type { CheckContext } from "./context.ts";
 
 const MAIN = "node";

@@ -1,10 +1,10 @@
 import { digestOf } from "../../core/canonical-json.ts";
-import type { PreparedProgram } from "../../model/node-program.ts";
+import type { PreparedProgram } from "../../model/node/node-program.ts";
 import type { Objection } from "../../model/objection.ts";
 import type { Plan, PlannedProgram } from "../../model/plan.ts";
 import { kindName, runsIn } from "../../model/traits.ts";
 import { DEFAULT_DEPLOYER } from "../choose.ts";
-import { unknownProgram } from "../programs.ts";
+import { unknownProgram } from "../topology/programs.ts";
 import type { CheckContext } from "./context.ts";
 
 /** Checks that the backend and the node kind can run the plan's programs, and that these differ. */

@@ -2,7 +2,7 @@ import * as v from "valibot";
 import { leavesOf } from "../../core/canonical-json.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { withoutUrlPasswords } from "../../core/redaction.ts";
-import type { NodeKind } from "../../model/node-kind.ts";
+import type { NodeKind } from "../../model/node/node-kind.ts";
 import type { Objection } from "../../model/objection.ts";
 import { fraction, type Plan, PlanSchema, wholeFromOne } from "../../model/plan.ts";
 import { kindName } from "../../model/traits.ts";

@@ -1,8 +1,8 @@
 import { leavesOf } from "../../core/canonical-json.ts";
 import { formatDuration } from "../../core/duration.ts";
-import { counted } from "../../evidence/text.ts";
-import { type BlendSettings, blendDelaySlots, epochSlots, providersOf } from "../../model/chain-definition.ts";
-import { optionOf } from "../../model/node-settings.ts";
+import { counted } from "../../model/evidence/text.ts";
+import { type BlendSettings, blendDelaySlots, epochSlots, providersOf } from "../../model/node/chain-definition.ts";
+import { optionOf } from "../../model/node/node-settings.ts";
 import type { Plan } from "../../model/plan.ts";
 
 /** Describes the settings of `chainWith`, each as a label and its lines. */

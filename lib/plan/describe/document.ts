@@ -1,4 +1,4 @@
-import type { FoundProgram } from "../../model/node-program.ts";
+import type { FoundProgram } from "../../model/node/node-program.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import type { Forecast } from "../../model/workload.ts";

@@ -1,4 +1,4 @@
-import { counted, names } from "../../evidence/text.ts";
+import { counted, names } from "../../model/evidence/text.ts";
 import type { Plan } from "../../model/plan.ts";
 
 /** The text counts a program's nodes if there are more than this. */

@@ -1,7 +1,7 @@
 import * as v from "valibot";
 import { formatDuration } from "../../core/duration.ts";
-import { counted } from "../../evidence/text.ts";
-import type { FoundProgram } from "../../model/node-program.ts";
+import { counted } from "../../model/evidence/text.ts";
+import type { FoundProgram } from "../../model/node/node-program.ts";
 import type { Plan, PlannedNode, PlannedPiece } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import { startsWithRun } from "../../model/service.ts";
@@ -15,7 +15,7 @@ import { problemText } from "../problem.ts";
 import type { ResolvedPlan } from "../resolve.ts";
 import { bytesText, NOTABLE_BYTES, runnerBytes } from "../runner-memory.ts";
 import { chance, figure, wrapped } from "../shown.ts";
-import { stakeOf } from "../topology.ts";
+import { stakeOf } from "../topology/topology.ts";
 import { chainEntries } from "./chain.ts";
 import { programEntries } from "./programs.ts";
 

@@ -1,4 +1,4 @@
-import { shortId } from "../../diagnosis/words.ts";
+import { shortId } from "../../expectations/diagnosis/words.ts";
 import type { RunData, ShownFigure } from "../page/data.ts";
 import type { TextPart } from "../page/mentions.ts";
 

@@ -1,4 +1,4 @@
-import { few } from "../../diagnosis/words.ts";
+import { few } from "../../expectations/diagnosis/words.ts";
 import type { RunData } from "../page/data.ts";
 import { h, note, seconds, section, type View } from "./dom.ts";
 

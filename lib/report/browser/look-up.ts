@@ -1,4 +1,4 @@
-import { lookUp } from "../../diagnosis/lives.ts";
+import { lookUp } from "../../expectations/diagnosis/lives.ts";
 import type { RunData } from "../page/data.ts";
 import { txOf } from "../page/tx-rows.ts";
 import { h, type Links, linked, note, section, table, timeLink, type View } from "./dom.ts";

@@ -1,6 +1,6 @@
-import type { History } from "../../diagnosis/history.ts";
-import type { Cause, Span } from "../../evidence/folds/away.ts";
-import type { StepLife } from "../../evidence/folds/steps.ts";
+import type { History } from "../../expectations/diagnosis/history.ts";
+import type { Cause, Span } from "../../model/evidence/folds/away.ts";
+import type { StepLife } from "../../model/evidence/folds/steps.ts";
 import type { Standing } from "../../model/standing.ts";
 import type { Verdict } from "../../model/verdict.ts";
 import type { TxRow } from "./tx-rows.ts";

@@ -1,11 +1,11 @@
-import type { History } from "../../diagnosis/history.ts";
-import { counted, names, seconds } from "../../evidence/text.ts";
+import type { History } from "../../expectations/diagnosis/history.ts";
+import { counted, names, seconds } from "../../model/evidence/text.ts";
 import type { Plan } from "../../model/plan.ts";
 import { hasSteps, isSteps } from "../../model/steps.ts";
 import { isWorkloadThat, kindName } from "../../model/traits.ts";
-import type { RunRecord } from "../../run/start.ts";
-import { loadStages } from "../../traffic/transactions/load.ts";
-import { transactionsIn } from "../../traffic/transactions/options.ts";
+import type { RunRecord } from "../../runner/start.ts";
+import { loadStages } from "../../workloads/traffic/transactions/load.ts";
+import { transactionsIn } from "../../workloads/traffic/transactions/options.ts";
 import { valueText } from "../figures.ts";
 import type { RunHeader } from "../reporter.ts";
 import type { RunData } from "./data.ts";

@@ -1,6 +1,6 @@
-import type { History, NodeHistory } from "../../diagnosis/history.ts";
-import { type Absence, NOTICE_MS, type Span } from "../../evidence/folds/away.ts";
-import { Climb, commonRises } from "../../evidence/folds/climb.ts";
+import type { History, NodeHistory } from "../../expectations/diagnosis/history.ts";
+import { type Absence, NOTICE_MS, type Span } from "../../model/evidence/folds/away.ts";
+import { Climb, commonRises } from "../../model/evidence/folds/climb.ts";
 import { buildText } from "../../model/programs.ts";
 import type { Lane } from "./data.ts";
 

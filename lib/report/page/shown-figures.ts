@@ -1,11 +1,11 @@
 /* The figures of the page, in the words that the terminal uses too. */
 
-import type { History } from "../../diagnosis/history.ts";
-import { usedBy } from "../../diagnosis/margin.ts";
-import { foldSteps } from "../../evidence/folds/steps.ts";
+import type { History } from "../../expectations/diagnosis/history.ts";
+import { usedBy } from "../../expectations/diagnosis/margin.ts";
+import { foldSteps } from "../../model/evidence/folds/steps.ts";
 import type { Figure } from "../../model/verdict.ts";
-import type { JudgedExpectation } from "../../run/judged.ts";
-import type { RunRecord } from "../../run/start.ts";
+import type { JudgedExpectation } from "../../runner/judged.ts";
+import type { RunRecord } from "../../runner/start.ts";
 import { hasDirection } from "../comparison.ts";
 import { brokenLimits, type KeyFigure, keyFigures, labelOf, limitsOf, showFigure, valueText } from "../figures.ts";
 import { remarksOf, remarkText } from "../remarks.ts";

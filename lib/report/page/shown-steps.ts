@@ -1,9 +1,9 @@
 import { realpathSync } from "node:fs";
 import { join, sep } from "node:path";
-import { foldSteps } from "../../evidence/folds/steps.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { readRegular } from "../../host/run-folder/regular-file.ts";
-import type { RunRecord } from "../../run/start.ts";
+import { foldSteps } from "../../model/evidence/folds/steps.ts";
+import type { RunRecord } from "../../runner/start.ts";
 import type { ShownStep } from "./data.ts";
 
 /** Returns the steps of a run, each before its own parts, with their lines of the scenario. */

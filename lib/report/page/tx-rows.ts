@@ -1,4 +1,4 @@
-import type { TxHistory } from "../../diagnosis/history.ts";
+import type { TxHistory } from "../../expectations/diagnosis/history.ts";
 
 /** A transaction as a tuple, because field names would make up a third of a large page. */
 export type TxRow = ReturnType<typeof rowOf>;

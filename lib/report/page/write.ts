@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { writeFileAtomically } from "../../host/files/atomic-files.ts";
 import { isReportPage, replaceable } from "../../host/files/own-files.ts";
 import type { Registry } from "../../model/registry.ts";
-import type { RunRecord } from "../../run/start.ts";
+import type { RunRecord } from "../../runner/start.ts";
 import { documentDifferences } from "../differences.ts";
 import { printable } from "../printable.ts";
 import { PAGE_FILE } from "../reporter.ts";

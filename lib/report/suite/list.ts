@@ -3,11 +3,11 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Clock } from "../../core/clock.ts";
-import { counted, seconds } from "../../evidence/text.ts";
-import type { RunEvent } from "../../model/events.ts";
-import { nodesText } from "../../plan/check-program.ts";
-import type { RunReport } from "../../run/run-report.ts";
-import { countsAs, markedEnd, markedText, stateOf } from "../../suite/outcome.ts";
+import type { RunEvent } from "../../model/events/events.ts";
+import { counted, seconds } from "../../model/evidence/text.ts";
+import { nodesText } from "../../plan/topology/check-program.ts";
+import type { RunReport } from "../../runner/run-report.ts";
+import { countsAs, markedEnd, markedText, stateOf } from "../../scenario/suite/outcome.ts";
 import { countRuns } from "../command-result.ts";
 import { LiveRun } from "../live-run.ts";
 import { printable } from "../printable.ts";

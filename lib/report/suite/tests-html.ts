@@ -1,6 +1,6 @@
 /** The list of tests on the summary page. Its filters are plain CSS, because CI servers often block scripts. */
 
-import { countsAs, markedText, stateOf } from "../../suite/outcome.ts";
+import { countsAs, markedText, stateOf } from "../../scenario/suite/outcome.ts";
 import type { Ended } from "../command-result.ts";
 import { escapeHtml } from "../page/html.ts";
 import { byState, rateText, TEST_STATES, type TestResult } from "./tests.ts";

@@ -2,8 +2,8 @@
 
 import { must } from "../../core/errors.ts";
 import { worstVerdict } from "../../model/verdict.ts";
-import { countsAs, type State, stateOf } from "../../suite/outcome.ts";
-import { placeOf } from "../../suite/test.ts";
+import { countsAs, type State, stateOf } from "../../scenario/suite/outcome.ts";
+import { placeOf } from "../../scenario/suite/test.ts";
 import { type CommandResult, type Ended, labelled } from "../command-result.ts";
 
 /** A flaky test has failed and passed. It fails the command like any other failure. */

@@ -2,9 +2,9 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { CodedError } from "../../core/errors.ts";
 import { withDeadline } from "../../core/wait.ts";
-import { engineAddress } from "../../docker/engine/address.ts";
-import { connectEngine } from "../../docker/engine/engine.ts";
-import { toolsFiles } from "../../docker/packet-filter/tools-image.ts";
+import { engineAddress } from "../../host/docker/engine/address.ts";
+import { connectEngine } from "../../host/docker/engine/engine.ts";
+import { toolsFiles } from "../../host/docker/packet-filter/tools-image.ts";
 import { findTool } from "../../host/programs/find-tool.ts";
 import { findProgram, PROGRAM } from "../../nodes/logos/program.ts";
 import {

@@ -2,8 +2,8 @@ import { existsSync } from "node:fs";
 import { CodedError } from "../../core/errors.ts";
 import { withoutUrlPasswords } from "../../core/redaction.ts";
 import { withDeadline } from "../../core/wait.ts";
-import { hasKubeconfig, kubeconfigPaths } from "../../kubernetes/kubeconfig-files.ts";
-import { permittedPlace } from "../../kubernetes/rights.ts";
+import { hasKubeconfig, kubeconfigPaths } from "../../deployers/kubernetes/client/kubeconfig-files.ts";
+import { permittedPlace } from "../../deployers/kubernetes/client/rights.ts";
 import { CHECK_TIMEOUT_MS, type CheckResult, found, missing, optional, type Surroundings } from "./check.ts";
 
 /** Checks what a run needs from a cluster: a context, a reachable API server, permissions, and a path to pods. */
@@ -13,7 +13,7 @@ export async function checkKubernetes(surroundings: Surroundings): Promise<reado
   if (!hasKubeconfig(env)) return [missing("kubeconfig", `${paths.join(" and ")} not found`, "export KUBECONFIG=FILE")];
   const findings = [found("kubeconfig", paths.filter(existsSync).join(" and ") || "credentials of this pod")];
   // Imported lazily: most machines have no cluster, and the Kubernetes client is slow to load.
-  const { KubeApi } = await import("../../kubernetes/api.ts");
+  const { KubeApi } = await import("../../deployers/kubernetes/client/api.ts");
   const namespace = env["K8S_RUNNER_NAMESPACE"] || undefined;
   const check = async () => {
     const api = await KubeApi.connect(env, clock);

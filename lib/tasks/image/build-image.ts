@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { CodedError } from "../../core/errors.ts";
-import type { Engine } from "../../docker/engine/engine.ts";
-import type { BuiltImage } from "../../docker/images/image.ts";
+import type { Engine } from "../../host/docker/engine/engine.ts";
+import type { BuiltImage } from "../../host/docker/images/image.ts";
 import type { TaskContext } from "../../model/task.ts";
 import { TESTNET_IMAGE } from "../../nodes/nomos/places.ts";
 import { task } from "../../plan/task.ts";
@@ -81,7 +81,7 @@ function checkFits({ bundle, archive, base }: TaskContext<Option>["options"]): v
 
 /** Builds the embedded node's image from this program, or loads it from an archive. */
 async function nodeImage(engine: Engine, { clock, folder, options, forced }: TaskContext<Option>): Promise<BuiltImage> {
-  const { buildNodeImage } = await import("../../docker/images/node-image.ts");
+  const { buildNodeImage } = await import("../../host/docker/images/node-image.ts");
   const archive = options.archive === undefined ? undefined : resolve(folder, options.archive);
   return await buildNodeImage(engine, { clock, name: options.tag, archive, force: forced });
 }

@@ -91,9 +91,9 @@ function checkFits(target: Target, { options }: TaskContext<Option>): void {
 async function archiveOf({ options, folder, scratch, env, clock, progress }: TaskContext<Option>) {
   if (options.archive !== undefined) return { file: resolve(folder, options.archive), name: options.archive };
   // Imported lazily: every plan loads this task, but few run it.
-  const { buildNodeImage, ownRecipe, programRecipe } = await import("../../docker/images/node-image.ts");
-  const { saveImage } = await import("../../docker/images/image.ts");
-  const { writeImageArchive } = await import("../../docker/images/write-archive.ts");
+  const { buildNodeImage, ownRecipe, programRecipe } = await import("../../host/docker/images/node-image.ts");
+  const { saveImage } = await import("../../host/docker/images/image.ts");
+  const { writeImageArchive } = await import("../../host/docker/images/write-archive.ts");
   const file = join(scratch, "image.tar");
   if (options.image === undefined) {
     const path = options.program === undefined ? null : resolve(folder, options.program);

@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { CodedError, must } from "../../core/errors.ts";
 import { findTool } from "../../host/programs/find-tool.ts";
-import { KUBERNETES_DEFAULTS } from "../../model/kubernetes.ts";
+import { KUBERNETES_DEFAULTS } from "../../model/backend/kubernetes.ts";
 import { task } from "../../plan/task.ts";
 
 /** Pushes an image as a run does. Exported networks need this, and so do colleagues who may only pull. */

@@ -25,7 +25,7 @@ const definition = task<"namespace" | "in-cluster" | "user" | "account">("k8s-rb
   recipe: "1",
   async run({ options, note }) {
     // Imported lazily: every plan loads this task, but few run it.
-    const { OPTIONAL_RULES, rulesFor } = await import("../../kubernetes/rights.ts");
+    const { OPTIONAL_RULES, rulesFor } = await import("../../deployers/kubernetes/client/rights.ts");
     const { default: yaml } = await import("yaml");
     const { namespace, user, account } = options;
     const kind = namespace === undefined ? "ClusterRole" : "Role";

@@ -1,11 +1,11 @@
 import { release } from "node:os";
 import { CodedError } from "../../core/errors.ts";
-import { MACHINE_NAME, type ServicePlace } from "../../docker/containers/service.ts";
-import { engineHost } from "../../docker/engine/address.ts";
-import type { Engine } from "../../docker/engine/engine.ts";
-import { ifThere } from "../../docker/engine/errors.ts";
-import { projectOf } from "../../docker/runs/labels.ts";
-import type { Binding } from "../../model/binding.ts";
+import { MACHINE_NAME, type ServicePlace } from "../../host/docker/containers/service.ts";
+import { engineHost } from "../../host/docker/engine/address.ts";
+import type { Engine } from "../../host/docker/engine/engine.ts";
+import { ifThere } from "../../host/docker/engine/errors.ts";
+import { projectOf } from "../../host/docker/runs/labels.ts";
+import type { Binding } from "../../model/backend/binding.ts";
 import type { Target } from "./configuration.ts";
 
 /** Fields of `docker info` that are missing from dockerode's types. */

@@ -6,7 +6,7 @@ import { pathToFileURL } from "node:url";
 import { must } from "../../../lib/core/errors.ts";
 import { waitFor } from "../../../lib/core/wait.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
-import type { EventOf, EventType } from "../../../lib/model/events.ts";
+import type { EventOf, EventType } from "../../../lib/model/events/events.ts";
 import { showFigure, valueText } from "../../../lib/report/figures.ts";
 import { latestRun, nomosRun, readEvents, scenario, scratch, start } from "../../support/program.ts";
 import { launch, open, PATIENCE_MS, pageOf, part, rowsOf } from "./page.ts";

@@ -5,11 +5,11 @@ import { copyFileSync, mkdirSync, readFileSync, symlinkSync, truncateSync, write
 import { dirname, join } from "node:path";
 import test from "node:test";
 import { gzipSync } from "node:zlib";
-import { engineAddress } from "../../../lib/docker/engine/address.ts";
-import { connectEngine } from "../../../lib/docker/engine/engine.ts";
-import { buildImage, imageNamed } from "../../../lib/docker/images/image.ts";
-import { archiveBeside, loadImage } from "../../../lib/docker/images/image-archive.ts";
-import { rootFilesOf } from "../../../lib/docker/images/root-files.ts";
+import { engineAddress } from "../../../lib/host/docker/engine/address.ts";
+import { connectEngine } from "../../../lib/host/docker/engine/engine.ts";
+import { buildImage, imageNamed } from "../../../lib/host/docker/images/image.ts";
+import { archiveBeside, loadImage } from "../../../lib/host/docker/images/image-archive.ts";
+import { rootFilesOf } from "../../../lib/host/docker/images/root-files.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { isArchive } from "../../../lib/tasks/option-checks.ts";
 import { scratch } from "../../support/program.ts";

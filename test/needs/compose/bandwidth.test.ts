@@ -4,10 +4,10 @@ import { basename } from "node:path";
 import test from "node:test";
 import { promisify } from "node:util";
 import { createComposeDeployer } from "../../../lib/deployers/compose/compose.ts";
-import { bandwidth } from "../../../lib/faults/kinds/bandwidth.ts";
-import { LinkFaults } from "../../../lib/faults/run/links.ts";
-import type { Cluster } from "../../../lib/model/cluster.ts";
+import type { Cluster } from "../../../lib/model/backend/cluster.ts";
 import type { RunContext } from "../../../lib/model/run-context.ts";
+import { bandwidth } from "../../../lib/workloads/faults/kinds/bandwidth.ts";
+import { LinkFaults } from "../../../lib/workloads/faults/run/links.ts";
 import { standInKind, standInPlan } from "../../unit/deployers/processes/stand-in/kind.ts";
 import { openTransport, startOn } from "../../unit/deployers/processes/start-on.ts";
 

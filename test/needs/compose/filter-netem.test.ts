@@ -3,9 +3,9 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
-import { shapingOf, tableOf } from "../../../lib/docker/packet-filter/rules.ts";
-import { APPLY } from "../../../lib/docker/packet-filter/tools-run.ts";
-import type { Traffic } from "../../../lib/docker/packet-filter/traffic.ts";
+import { shapingOf, tableOf } from "../../../lib/host/docker/packet-filter/rules.ts";
+import { APPLY } from "../../../lib/host/docker/packet-filter/tools-run.ts";
+import type { Traffic } from "../../../lib/host/docker/packet-filter/traffic.ts";
 import { scratch } from "../../support/program.ts";
 
 const KERNEL = "/usr/bin/linux.uml";

@@ -8,16 +8,16 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { waitFor } from "../../../lib/core/wait.ts";
 import { reserveNetworks } from "../../../lib/deployers/compose/reserve.ts";
-import { engineAddress } from "../../../lib/docker/engine/address.ts";
-import { connectEngine, type Engine } from "../../../lib/docker/engine/engine.ts";
-import { type BuiltImage, buildImage } from "../../../lib/docker/images/image.ts";
-import { rootFilesOf } from "../../../lib/docker/images/root-files.ts";
-import { Filters } from "../../../lib/docker/packet-filter/packet-filter.ts";
-import { toolsImage } from "../../../lib/docker/packet-filter/tools-image.ts";
-import { RUN_LABEL } from "../../../lib/docker/runs/labels.ts";
-import { sweepEngine } from "../../../lib/docker/runs/sweep.ts";
+import { engineAddress } from "../../../lib/host/docker/engine/address.ts";
+import { connectEngine, type Engine } from "../../../lib/host/docker/engine/engine.ts";
+import { type BuiltImage, buildImage } from "../../../lib/host/docker/images/image.ts";
+import { rootFilesOf } from "../../../lib/host/docker/images/root-files.ts";
+import { Filters } from "../../../lib/host/docker/packet-filter/packet-filter.ts";
+import { toolsImage } from "../../../lib/host/docker/packet-filter/tools-image.ts";
+import { RUN_LABEL } from "../../../lib/host/docker/runs/labels.ts";
+import { sweepEngine } from "../../../lib/host/docker/runs/sweep.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
-import type { InventoryItem } from "../../../lib/model/inventory.ts";
+import type { InventoryItem } from "../../../lib/model/backend/inventory.ts";
 
 const run = promisify(execFile);
 

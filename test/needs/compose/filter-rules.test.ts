@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { shapingOf, stateOf, tableOf } from "../../../lib/docker/packet-filter/rules.ts";
-import { trafficOf } from "../../../lib/docker/packet-filter/traffic.ts";
+import { shapingOf, stateOf, tableOf } from "../../../lib/host/docker/packet-filter/rules.ts";
+import { trafficOf } from "../../../lib/host/docker/packet-filter/traffic.ts";
 
 const ADDRESSES: Record<string, string> = { a: "198.19.4.10", b: "198.19.4.11", c: "198.19.4.12" };
 const addressOf = (name: string) => ADDRESSES[name] ?? assert.fail(name);

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { CodedError } from "../../../lib/core/errors.ts";
-import { buildImage } from "../../../lib/docker/images/image.ts";
-import { kernelCan } from "../../../lib/docker/packet-filter/kernel.ts";
-import { TOOLS_ENVIRONMENT, toolsFiles } from "../../../lib/docker/packet-filter/tools-image.ts";
+import { buildImage } from "../../../lib/host/docker/images/image.ts";
+import { kernelCan } from "../../../lib/host/docker/packet-filter/kernel.ts";
+import { TOOLS_ENVIRONMENT, toolsFiles } from "../../../lib/host/docker/packet-filter/tools-image.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { takesLessThan, timed } from "../../support/takes-less-than.ts";
 import { docker, type Peer, startPeers, toolsLeft } from "./filter-network.ts";

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { waitFor } from "../../../lib/core/wait.ts";
 import { MOST_NODES } from "../../../lib/deployers/compose/addresses.ts";
-import { buildImage } from "../../../lib/docker/images/image.ts";
-import { TOOLS_ENVIRONMENT, toolsFiles } from "../../../lib/docker/packet-filter/tools-image.ts";
-import type { Traffic } from "../../../lib/docker/packet-filter/traffic.ts";
+import { buildImage } from "../../../lib/host/docker/images/image.ts";
+import { TOOLS_ENVIRONMENT, toolsFiles } from "../../../lib/host/docker/packet-filter/tools-image.ts";
+import type { Traffic } from "../../../lib/host/docker/packet-filter/traffic.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
-import { captureMissing } from "../../unit/faults/processes/capture.ts";
+import { captureMissing } from "../../unit/workloads/faults/processes/capture.ts";
 import { capture, docker, type Peer, type PeerNetwork, startPeers, toolsLeft } from "./filter-network.ts";
 
 const CLEAR: Traffic = { incoming: [], outgoing: [] };

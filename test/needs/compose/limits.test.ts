@@ -6,10 +6,10 @@ import test from "node:test";
 import { waitFor } from "../../../lib/core/wait.ts";
 import { createComposeDeployer } from "../../../lib/deployers/compose/compose.ts";
 import { checkLimits } from "../../../lib/deployers/compose/deployment.ts";
-import { engineAddress } from "../../../lib/docker/engine/address.ts";
-import { connectEngine } from "../../../lib/docker/engine/engine.ts";
+import { engineAddress } from "../../../lib/host/docker/engine/address.ts";
+import { connectEngine } from "../../../lib/host/docker/engine/engine.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
-import type { Cluster } from "../../../lib/model/cluster.ts";
+import type { Cluster } from "../../../lib/model/backend/cluster.ts";
 import { standInPlan } from "../../unit/deployers/processes/stand-in/kind.ts";
 import { openTransport, startOn } from "../../unit/deployers/processes/start-on.ts";
 

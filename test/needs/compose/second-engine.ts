@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { waitFor } from "../../../lib/core/wait.ts";
-import { connectEngine, type Engine } from "../../../lib/docker/engine/engine.ts";
+import { connectEngine, type Engine } from "../../../lib/host/docker/engine/engine.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 
 /**

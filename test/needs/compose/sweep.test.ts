@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import process from "node:process";
 import test from "node:test";
-import { engineAddress } from "../../../lib/docker/engine/address.ts";
-import { connectEngine } from "../../../lib/docker/engine/engine.ts";
-import { RUN_LABEL } from "../../../lib/docker/runs/labels.ts";
-import { sweepEngine } from "../../../lib/docker/runs/sweep.ts";
+import { engineAddress } from "../../../lib/host/docker/engine/address.ts";
+import { connectEngine } from "../../../lib/host/docker/engine/engine.ts";
+import { RUN_LABEL } from "../../../lib/host/docker/runs/labels.ts";
+import { sweepEngine } from "../../../lib/host/docker/runs/sweep.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 
 test("waits for pending requests during a sweep and removes what they create", async (t) => {

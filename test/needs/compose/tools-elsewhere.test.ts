@@ -3,9 +3,9 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { join } from "node:path";
 import test from "node:test";
 import { fileURLToPath } from "node:url";
-import { engineAddress } from "../../../lib/docker/engine/address.ts";
-import { connectEngine } from "../../../lib/docker/engine/engine.ts";
-import { toolsImage } from "../../../lib/docker/packet-filter/tools-image.ts";
+import { engineAddress } from "../../../lib/host/docker/engine/address.ts";
+import { connectEngine } from "../../../lib/host/docker/engine/engine.ts";
+import { toolsImage } from "../../../lib/host/docker/packet-filter/tools-image.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { scratch } from "../../support/program.ts";
 import { startSecondEngine } from "./second-engine.ts";
@@ -14,9 +14,9 @@ const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 
 /** Builds or finds the tools' image and prints the result. */
 const PROGRAM = `
-import { engineAddress } from "./lib/docker/engine/address.ts";
-import { connectEngine } from "./lib/docker/engine/engine.ts";
-import { toolsImage } from "./lib/docker/packet-filter/tools-image.ts";
+import { engineAddress } from "./lib/host/docker/engine/address.ts";
+import { connectEngine } from "./lib/host/docker/engine/engine.ts";
+import { toolsImage } from "./lib/host/docker/packet-filter/tools-image.ts";
 import { systemClock } from "./lib/host/machine/system-clock.ts";
 const engine = await connectEngine(engineAddress(process.env), systemClock);
 const made = toolsImage(engine, { clock: systemClock });

@@ -3,12 +3,12 @@ import { execFileSync, spawn } from "node:child_process";
 import { join } from "node:path";
 import test from "node:test";
 import { waitFor } from "../../../lib/core/wait.ts";
-import { engineAddress } from "../../../lib/docker/engine/address.ts";
-import { connectEngine } from "../../../lib/docker/engine/engine.ts";
-import { kernelCan } from "../../../lib/docker/packet-filter/kernel.ts";
-import { toolsImage } from "../../../lib/docker/packet-filter/tools-image.ts";
-import { runTools } from "../../../lib/docker/packet-filter/tools-run.ts";
-import { sweepEngine } from "../../../lib/docker/runs/sweep.ts";
+import { engineAddress } from "../../../lib/host/docker/engine/address.ts";
+import { connectEngine } from "../../../lib/host/docker/engine/engine.ts";
+import { kernelCan } from "../../../lib/host/docker/packet-filter/kernel.ts";
+import { toolsImage } from "../../../lib/host/docker/packet-filter/tools-image.ts";
+import { runTools } from "../../../lib/host/docker/packet-filter/tools-run.ts";
+import { sweepEngine } from "../../../lib/host/docker/runs/sweep.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { toolsLeft } from "./filter-network.ts";
 
@@ -58,9 +58,9 @@ test("a sweep removes the network tools container of a killed runner", async (t)
   t.after(() => sweepEngine(engine, { runId, clock: systemClock, graceMs: 0 }));
   const { name: image } = await toolsImage(engine, { clock: systemClock });
   const program = `
-import { engineAddress } from "./lib/docker/engine/address.ts";
-import { connectEngine } from "./lib/docker/engine/engine.ts";
-import { runTools } from "./lib/docker/packet-filter/tools-run.ts";
+import { engineAddress } from "./lib/host/docker/engine/address.ts";
+import { connectEngine } from "./lib/host/docker/engine/engine.ts";
+import { runTools } from "./lib/host/docker/packet-filter/tools-run.ts";
 import { systemClock } from "./lib/host/machine/system-clock.ts";
 const engine = await connectEngine(engineAddress({}), systemClock);
 const work = { network: "none", capabilities: [], script: "while read -r line < /proc/uptime; do :; done", args: [] };

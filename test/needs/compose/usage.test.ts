@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { createComposeDeployer } from "../../../lib/deployers/compose/compose.ts";
-import { usageOf } from "../../../lib/docker/containers/container-usage.ts";
+import { usageOf } from "../../../lib/host/docker/containers/container-usage.ts";
 import { eventually } from "../../support/eventually.ts";
 import { standInPlan } from "../../unit/deployers/processes/stand-in/kind.ts";
 import { openTransport, startOn } from "../../unit/deployers/processes/start-on.ts";

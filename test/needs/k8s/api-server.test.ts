@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import test from "node:test";
-import { foldMachineTrouble } from "../../../lib/evidence/folds/machine-trouble.ts";
+import { foldMachineTrouble } from "../../../lib/model/evidence/folds/machine-trouble.ts";
 import { clusterScript } from "../../cluster/cluster.ts";
 import { awaitEvent, latestRun, readEvents, readReport, scratch } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import type { V1Pod } from "@kubernetes/client-node";
 import { errorText } from "../../../lib/core/errors.ts";
+import { KubeApi } from "../../../lib/deployers/kubernetes/client/api.ts";
+import { objectPath } from "../../../lib/deployers/kubernetes/client/resources.ts";
+import { watchObjects } from "../../../lib/deployers/kubernetes/client/watch.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
-import { KubeApi } from "../../../lib/kubernetes/api.ts";
-import { objectPath } from "../../../lib/kubernetes/resources.ts";
-import { watchObjects } from "../../../lib/kubernetes/watch.ts";
 import { CLUSTER_ENV, clusterScript } from "../../cluster/cluster.ts";
 import { givenNamespace } from "./cluster-world.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test, { describe, it } from "node:test";
-import { proxyPath } from "../../../lib/kubernetes/resources.ts";
+import { proxyPath } from "../../../lib/deployers/kubernetes/client/resources.ts";
 import { eventually } from "../../support/eventually.ts";
 import { nomosRun, readReport, scenario, scratch } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";

@@ -5,9 +5,9 @@ import { basename } from "node:path";
 import { pipeline } from "node:stream/promises";
 import test, { type TestContext } from "node:test";
 import { errorText } from "../../../lib/core/errors.ts";
+import { KubeApi } from "../../../lib/deployers/kubernetes/client/api.ts";
 import { NodeProxy } from "../../../lib/deployers/kubernetes/node-proxy.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
-import { KubeApi } from "../../../lib/kubernetes/api.ts";
 import { CLUSTER_ENV, loadImage } from "../../cluster/cluster.ts";
 import { latestRun, scenario, scratch } from "../../support/program.ts";
 import {

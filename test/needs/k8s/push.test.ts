@@ -11,11 +11,15 @@ import test, { type TestContext } from "node:test";
 import { gunzipSync } from "node:zlib";
 import { must } from "../../../lib/core/errors.ts";
 import { ImageRegistry } from "../../../lib/deployers/kubernetes/image-registry.ts";
-import { BUILD_LABEL } from "../../../lib/docker/images/image.ts";
-import { writeImageArchive } from "../../../lib/docker/images/write-archive.ts";
+import {
+  imageOfRecipe,
+  type LocalImage,
+  withArchives,
+} from "../../../lib/deployers/kubernetes/registry/local-image.ts";
+import { BUILD_LABEL } from "../../../lib/host/docker/images/image.ts";
+import { writeImageArchive } from "../../../lib/host/docker/images/write-archive.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { BUILD } from "../../../lib/host/runtime/build-stamp.ts";
-import { imageOfRecipe, type LocalImage, withArchives } from "../../../lib/kubernetes/registry/local-image.ts";
 import { scratch } from "../../support/program.ts";
 import { AUTH, dockerConfig, PASSWORD, startRegistry } from "./registry.ts";
 

@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import test from "node:test";
-import { kubeObject } from "../../../lib/kubernetes/resources.ts";
+import { kubeObject } from "../../../lib/deployers/kubernetes/client/resources.ts";
 import { IS_TEST_CLUSTER } from "../../cluster/cluster.ts";
 import { scratch } from "../../support/program.ts";
 import { takesLessThan } from "../../support/takes-less-than.ts";

@@ -3,11 +3,11 @@ import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { SearchLines } from "../../../lib/explore/lines.ts";
 import { LineCounts } from "../../../lib/host/line-counts/line-counts.ts";
 import { lcovIn } from "../../../lib/host/line-counts/lines-report.ts";
 import { programDigest } from "../../../lib/host/programs/running-program.ts";
 import { filesIn } from "../../../lib/host/run-folder/written-files.ts";
+import { SearchLines } from "../../../lib/search/explore/lines.ts";
 import { eventually } from "../../support/eventually.ts";
 import { latestRun, nomosRun, scratch } from "../../support/program.ts";
 

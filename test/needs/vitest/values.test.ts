@@ -5,7 +5,7 @@ import { it } from "node:test";
 import { pathToFileURL } from "node:url";
 import { inspect } from "node:util";
 import { CodedError } from "../../../lib/core/errors.ts";
-import { valueAssertions } from "../../../lib/steps/values.ts";
+import { valueAssertions } from "../../../lib/workloads/steps/values.ts";
 
 type Checks = Record<string, (expected: unknown) => void>;
 const inExample = createRequire(resolve(import.meta.dirname, "../../../examples/vitest/package.json"));

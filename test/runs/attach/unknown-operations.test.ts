@@ -5,7 +5,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { it, type TestContext } from "node:test";
-import { ZERO_ID } from "../../../lib/chain/types.ts";
+import { ZERO_ID } from "../../../lib/model/chain/types.ts";
 import { type ForeignBlock, foreignBlock } from "../../support/foreign-chain.ts";
 import { latestRun, nomosRun, readEvents } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";

@@ -18,7 +18,7 @@ import { setTimeout } from "node:timers/promises";
 import { EXIT } from "../../../lib/cli/exit-codes.ts";
 import { type Random, randomStream } from "../../../lib/core/random.ts";
 import { filesIn, recordFiles } from "../../../lib/host/run-folder/written-files.ts";
-import { LAST_WRITES_MS } from "../../../lib/recorded/delete-run.ts";
+import { LAST_WRITES_MS } from "../../../lib/suites/recorded/delete-run.ts";
 import { ask } from "../../support/ask.ts";
 import { eventually } from "../../support/eventually.ts";
 import { latestRun, nomosRun, scratch, start } from "../../support/program.ts";

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { appendFileSync, existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
-import { foldSteps } from "../../../lib/evidence/folds/steps.ts";
 import { steps } from "../../../lib/expectations/steps.ts";
 import { deploy, scenario } from "../../../lib/index.ts";
-import type { RunEvent } from "../../../lib/model/events.ts";
+import type { RunEvent } from "../../../lib/model/events/events.ts";
+import { foldSteps } from "../../../lib/model/evidence/folds/steps.ts";
 import { scratch } from "../../support/program.ts";
 
 const LINES = [

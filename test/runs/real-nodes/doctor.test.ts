@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { PLAN } from "../../../lib/nodes/logos/assumptions/bench.ts";
-import { walletKeys } from "../../../lib/nodes/logos/wallets.ts";
+import { walletKeys } from "../../../lib/nodes/logos/transactions/wallets.ts";
 import { doctor, replay } from "../../support/doctor.ts";
 import { REAL_NODE } from "../../support/logos-node.ts";
 import { scratch } from "../../support/program.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
-import { FLAW_KINDS, FLAWS, type Flaw } from "../../../lib/traffic/operations/flaws.ts";
+import { FLAW_KINDS, FLAWS, type Flaw } from "../../../lib/workloads/traffic/operations/flaws.ts";
 import { writeStandIn } from "../../support/planted-builds.ts";
 import { latestRun, nomosRun, readEvents, readReport, scratch } from "../../support/program.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
-import { SELFTEST_CASES } from "../../../lib/selftest/cases.ts";
+import { SELFTEST_CASES } from "../../../lib/cli/selftest/cases.ts";
 import { nomosRun, scratch } from "../../support/program.ts";
 import { selftest, wrong } from "./run-selftest.ts";
 

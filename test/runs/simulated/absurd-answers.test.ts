@@ -2,11 +2,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as v from "valibot";
-import { EVENT_SCHEMAS } from "../../../lib/model/events.ts";
-import type { NodeClient, Transport } from "../../../lib/model/node-client.ts";
-import type { BoundNodes, NodeProgram } from "../../../lib/model/node-program.ts";
-import { referenceKind } from "../../../lib/nodes/reference/kind.ts";
-import { scenario } from "../../../lib/scenario/scenario.ts";
+import { EVENT_SCHEMAS } from "../../../lib/model/events/events.ts";
+import type { NodeClient, Transport } from "../../../lib/model/node/node-client.ts";
+import type { BoundNodes, NodeProgram } from "../../../lib/model/node/node-program.ts";
+import { referenceKind } from "../../../lib/nodes/embedded/kind.ts";
+import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { HUGE, rounds } from "../../support/absurd.ts";
 import { simulate } from "../../support/simulate.ts";
 

@@ -5,13 +5,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { builtIn } from "../../../lib/cli/registry.ts";
-import { runCulprits } from "../../../lib/diagnosis/culprits.ts";
-import { foldHistory } from "../../../lib/diagnosis/fold-history.ts";
-import { lookUp } from "../../../lib/diagnosis/lives.ts";
-import type { RunEvent } from "../../../lib/model/events.ts";
+import { runCulprits } from "../../../lib/expectations/diagnosis/culprits.ts";
+import { foldHistory } from "../../../lib/expectations/diagnosis/fold-history.ts";
+import { lookUp } from "../../../lib/expectations/diagnosis/lives.ts";
+import type { RunEvent } from "../../../lib/model/events/events.ts";
 import { runData } from "../../../lib/report/page/run-data.ts";
-import { evidenceOf, recheck } from "../../../lib/run/recheck.ts";
-import { unfinished } from "../../../lib/run/unfinished.ts";
+import { evidenceOf, recheck } from "../../../lib/runner/recheck.ts";
+import { unfinished } from "../../../lib/runner/unfinished.ts";
 import { ends, HUGE, rounds } from "../../support/absurd.ts";
 import {
   corrupt,

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { must } from "../../../lib/core/errors.ts";
 import { type OperationsBuilder, scenario, type WrittenPlan } from "../../../lib/index.ts";
-import { actionsOf, withActions, withRecordedActions } from "../../../lib/search/actions.ts";
-import { documentOf } from "../../../lib/search/document.ts";
-import { failuresOf } from "../../../lib/search/failure.ts";
-import { Shrinker } from "../../../lib/search/shrink.ts";
-import { stepsInWords } from "../../../lib/search/steps-in-words.ts";
+import { actionsOf, withActions, withRecordedActions } from "../../../lib/search/generate/actions.ts";
+import { documentOf } from "../../../lib/search/generate/document.ts";
+import { Shrinker } from "../../../lib/search/shrink/shrink.ts";
+import { failuresOf } from "../../../lib/search/triage/failure.ts";
+import { stepsInWords } from "../../../lib/search/triage/steps-in-words.ts";
 import { type SimulatedRun, simulate } from "../../support/simulate.ts";
 import { plannerOf, registry } from "../../unit/search/support.ts";
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { MAX_BLOB_BYTES } from "../../../lib/chain/blob.ts";
-import type { RunEvent } from "../../../lib/model/events.ts";
-import { scenario } from "../../../lib/scenario/scenario.ts";
+import { MAX_BLOB_BYTES } from "../../../lib/model/chain/blob.ts";
+import type { RunEvent } from "../../../lib/model/events/events.ts";
+import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { simulate } from "../../support/simulate.ts";
 
 const verdictOf = (run: Awaited<ReturnType<typeof simulate>>, name = "data-availability") =>

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { scenario } from "../../../lib/scenario/scenario.ts";
-import { selftestPlan } from "../../../lib/selftest/cases.ts";
-import { RULE_CASES } from "../../../lib/selftest/rule-cases.ts";
+import { selftestPlan } from "../../../lib/cli/selftest/cases.ts";
+import { RULE_CASES } from "../../../lib/cli/selftest/rule-cases.ts";
+import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { type SimulatedRun, simulate } from "../../support/simulate.ts";
 
 const failed = ({ report }: SimulatedRun) => report.expectations.filter(({ outcome }) => outcome === "failed");

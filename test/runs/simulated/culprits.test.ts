@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { must } from "../../../lib/core/errors.ts";
-import { foldHistory } from "../../../lib/diagnosis/fold-history.ts";
-import { lookUp } from "../../../lib/diagnosis/lives.ts";
+import { foldHistory } from "../../../lib/expectations/diagnosis/fold-history.ts";
+import { lookUp } from "../../../lib/expectations/diagnosis/lives.ts";
 import { minority, scenario } from "../../../lib/index.ts";
 import { reasonsFor } from "../../../lib/report/explanation.ts";
-import { evidenceOf } from "../../../lib/run/recheck.ts";
+import { evidenceOf } from "../../../lib/runner/recheck.ts";
 import { registryOf, simulate } from "../../support/simulate.ts";
 
 type Builder = ReturnType<typeof scenario>;

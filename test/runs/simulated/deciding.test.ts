@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { createSimulationDeployer } from "../../../lib/deployers/simulation/simulation.ts";
-import type { RunEvent } from "../../../lib/model/events.ts";
-import { recheck } from "../../../lib/run/recheck.ts";
-import { scenario } from "../../../lib/scenario/scenario.ts";
+import type { RunEvent } from "../../../lib/model/events/events.ts";
+import { recheck } from "../../../lib/runner/recheck.ts";
+import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { registryOf, type SimulatedRun, simulate } from "../../support/simulate.ts";
 
 const judged = ({ expectations }: Pick<SimulatedRun["report"], "expectations">, name: string) =>

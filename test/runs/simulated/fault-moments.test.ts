@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { must } from "../../../lib/core/errors.ts";
-import { createSharedMemo } from "../../../lib/devnet/machine/shared-memo.ts";
-import { all } from "../../../lib/faults/targets.ts";
-import type { EventOf, EventType, RunEvent } from "../../../lib/model/events.ts";
+import type { EventOf, EventType, RunEvent } from "../../../lib/model/events/events.ts";
+import { createSharedMemo } from "../../../lib/nodes/embedded/machine/shared-memo.ts";
 import { RefusedPlan } from "../../../lib/plan/written.ts";
-import type { ChaosBuilder } from "../../../lib/scenario/chaos.ts";
-import { scenario } from "../../../lib/scenario/scenario.ts";
+import type { ChaosBuilder } from "../../../lib/scenario/builder/chaos.ts";
+import { scenario } from "../../../lib/scenario/builder/scenario.ts";
+import { all } from "../../../lib/workloads/faults/targets.ts";
 import { simulate } from "../../support/simulate.ts";
 
 const memo = createSharedMemo();

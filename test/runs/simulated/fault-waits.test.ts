@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { foldFaults } from "../../../lib/evidence/folds/faults.ts";
 import { scenario } from "../../../lib/index.ts";
+import { foldFaults } from "../../../lib/model/evidence/folds/faults.ts";
 import { runVirtually } from "../../support/virtual-run.ts";
 
 /** Runs partitions of 4 s at these times, in ms. Returns times from the start of the drive. */

@@ -3,15 +3,15 @@ import test from "node:test";
 import * as v from "valibot";
 import { formatDuration } from "../../../lib/core/duration.ts";
 import { randomStream } from "../../../lib/core/random.ts";
-import { createSharedMemo } from "../../../lib/devnet/machine/shared-memo.ts";
-import { chaos as chaosKind } from "../../../lib/faults/chaos.ts";
-import { chaosIn } from "../../../lib/faults/foresee.ts";
-import { ChaosOptionsSchema } from "../../../lib/faults/options.ts";
-import { all, leaders, minority, one } from "../../../lib/faults/targets.ts";
-import type { EventOf, EventType } from "../../../lib/model/events.ts";
+import type { EventOf, EventType } from "../../../lib/model/events/events.ts";
+import { createSharedMemo } from "../../../lib/nodes/embedded/machine/shared-memo.ts";
 import { RefusedPlan } from "../../../lib/plan/written.ts";
-import type { ChaosBuilder } from "../../../lib/scenario/chaos.ts";
-import { scenario } from "../../../lib/scenario/scenario.ts";
+import type { ChaosBuilder } from "../../../lib/scenario/builder/chaos.ts";
+import { scenario } from "../../../lib/scenario/builder/scenario.ts";
+import { chaos as chaosKind } from "../../../lib/workloads/faults/chaos.ts";
+import { chaosIn } from "../../../lib/workloads/faults/foresee.ts";
+import { ChaosOptionsSchema } from "../../../lib/workloads/faults/options.ts";
+import { all, leaders, minority, one } from "../../../lib/workloads/faults/targets.ts";
 import { type SimulatedRun, simulate } from "../../support/simulate.ts";
 
 /** Faults of every kind, at times that sometimes conflict. */

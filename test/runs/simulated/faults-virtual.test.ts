@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import type { Controlled, NodeAct } from "../../../lib/deployers/cluster.ts";
 import type { SimulatedCluster } from "../../../lib/deployers/simulation/cluster.ts";
-import { createSharedMemo } from "../../../lib/devnet/machine/shared-memo.ts";
-import { leaders } from "../../../lib/faults/targets.ts";
-import type { ChaosBuilder } from "../../../lib/scenario/chaos.ts";
-import { type ScenarioBuilder, scenario } from "../../../lib/scenario/scenario.ts";
+import { createSharedMemo } from "../../../lib/nodes/embedded/machine/shared-memo.ts";
+import type { ChaosBuilder } from "../../../lib/scenario/builder/chaos.ts";
+import { type ScenarioBuilder, scenario } from "../../../lib/scenario/builder/scenario.ts";
+import { leaders } from "../../../lib/workloads/faults/targets.ts";
 import { runVirtually } from "../../support/virtual-run.ts";
 
 const memo = createSharedMemo();

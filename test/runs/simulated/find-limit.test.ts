@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { txHash } from "../../../lib/chain/suite.ts";
 import { transactionLimit } from "../../../lib/expectations/transaction-limit.ts";
-import type { EventOf, RunEvent } from "../../../lib/model/events.ts";
-import { scenario } from "../../../lib/scenario/scenario.ts";
-import type { TransactionsBuilder } from "../../../lib/scenario/transactions.ts";
+import { txHash } from "../../../lib/model/chain/suite.ts";
+import type { EventOf, RunEvent } from "../../../lib/model/events/events.ts";
+import { scenario } from "../../../lib/scenario/builder/scenario.ts";
+import type { TransactionsBuilder } from "../../../lib/scenario/builder/transactions.ts";
 import type { ConductedRun } from "../../support/conduct-run.ts";
 import { optionsOf, pieceOf, planOf } from "../../support/recording.ts";
 import type { Tampering } from "../../support/virtual-cluster.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { scenario } from "../../../lib/scenario/scenario.ts";
+import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { runVirtually } from "../../support/virtual-run.ts";
 
 test("large blobs are read back sequentially, and small ones concurrently", async () => {

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
-import type { Cluster } from "../../../lib/model/cluster.ts";
-import type { RunEvent } from "../../../lib/model/events.ts";
-import { recheck } from "../../../lib/run/recheck.ts";
-import { scenario } from "../../../lib/scenario/scenario.ts";
-import { SELFTEST_CASES, selftestPlan } from "../../../lib/selftest/cases.ts";
+import { SELFTEST_CASES, selftestPlan } from "../../../lib/cli/selftest/cases.ts";
+import type { Cluster } from "../../../lib/model/backend/cluster.ts";
+import type { RunEvent } from "../../../lib/model/events/events.ts";
+import { recheck } from "../../../lib/runner/recheck.ts";
+import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { scratch } from "../../support/program.ts";
 import { registryOf, type SimulatedRun, simulate } from "../../support/simulate.ts";
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { scenario } from "../../../lib/scenario/scenario.ts";
-import { selftestPlan } from "../../../lib/selftest/cases.ts";
-import { LEDGER_CASES } from "../../../lib/selftest/ledger-cases.ts";
+import { selftestPlan } from "../../../lib/cli/selftest/cases.ts";
+import { LEDGER_CASES } from "../../../lib/cli/selftest/ledger-cases.ts";
+import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { type SimulatedRun, simulate } from "../../support/simulate.ts";
 import { failureIn } from "../../support/steps.ts";
 

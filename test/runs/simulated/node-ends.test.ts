@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
-import { createSharedMemo } from "../../../lib/devnet/machine/shared-memo.ts";
-import { all } from "../../../lib/faults/targets.ts";
-import { scenario } from "../../../lib/scenario/scenario.ts";
+import { createSharedMemo } from "../../../lib/nodes/embedded/machine/shared-memo.ts";
+import { scenario } from "../../../lib/scenario/builder/scenario.ts";
+import { all } from "../../../lib/workloads/faults/targets.ts";
 import { scratch } from "../../support/program.ts";
 import { type SimulatedRun, simulate } from "../../support/simulate.ts";
 

@@ -4,11 +4,11 @@ import { must } from "../../../lib/core/errors.ts";
 import { oddRequests } from "../../../lib/expectations/odd-requests.ts";
 import { operations } from "../../../lib/expectations/operations.ts";
 import { minority, scenario } from "../../../lib/index.ts";
-import type { RunEvent } from "../../../lib/model/events.ts";
+import type { RunEvent } from "../../../lib/model/events/events.ts";
 import type { Json, Plan } from "../../../lib/model/plan.ts";
 import { LOGOS_KNOWN_FAULTS } from "../../../lib/nodes/logos/known-faults.ts";
-import type { KindOfOperation } from "../../../lib/traffic/operations/kind.ts";
-import { KINDS } from "../../../lib/traffic/operations/kinds.ts";
+import type { KindOfOperation } from "../../../lib/workloads/traffic/operations/kind.ts";
+import { KINDS } from "../../../lib/workloads/traffic/operations/kinds.ts";
 import { type SimulatedRun, simulate } from "../../support/simulate.ts";
 
 function judged({ report }: SimulatedRun, kind: string) {

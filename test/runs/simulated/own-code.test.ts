@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { CodedError } from "../../../lib/core/errors.ts";
-import { EventReader } from "../../../lib/evidence/stream/event-reader.ts";
-import type { EventData, RunEvent } from "../../../lib/model/events.ts";
+import type { EventData, RunEvent } from "../../../lib/model/events/events.ts";
+import { EventReader } from "../../../lib/model/evidence/stream/event-reader.ts";
 import type { Expectation } from "../../../lib/model/expectation.ts";
 import type { RunContext } from "../../../lib/model/run-context.ts";
 import type { Workload } from "../../../lib/model/workload.ts";
-import { recheck } from "../../../lib/run/recheck.ts";
-import { scenario } from "../../../lib/scenario/scenario.ts";
+import { recheck } from "../../../lib/runner/recheck.ts";
+import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { registryOf, simulate } from "../../support/simulate.ts";
 
 const own = () =>

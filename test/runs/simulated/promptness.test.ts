@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { EXPECTATIONS } from "../../../lib/expectations/built-in.ts";
-import type { RunEvent } from "../../../lib/model/events.ts";
+import type { RunEvent } from "../../../lib/model/events/events.ts";
 import type { Json } from "../../../lib/model/plan.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
 import { RefusedPlan } from "../../../lib/plan/written.ts";
-import { scenario } from "../../../lib/scenario/scenario.ts";
+import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { type SimulatedRun, simulate } from "../../support/simulate.ts";
 import { registry } from "../../unit/search/support.ts";
 

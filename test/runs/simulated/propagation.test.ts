@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { type ScenarioBuilder, scenario } from "../../../lib/scenario/scenario.ts";
+import { type ScenarioBuilder, scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { simulate } from "../../support/simulate.ts";
 
 /** Returns five nodes with the slots and ties of real ones. */

@@ -4,7 +4,7 @@ import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import test from "node:test";
 import { builtIn } from "../../../lib/cli/registry.ts";
-import type { RunEvent } from "../../../lib/model/events.ts";
+import type { RunEvent } from "../../../lib/model/events/events.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
 import { RefusedPlan } from "../../../lib/plan/written.ts";
 import { importScenario } from "../../support/scenario-file.ts";

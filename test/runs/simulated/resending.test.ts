@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import type { RunEvent } from "../../../lib/model/events.ts";
-import { type ScenarioBuilder, scenario } from "../../../lib/scenario/scenario.ts";
+import type { RunEvent } from "../../../lib/model/events/events.ts";
+import { type ScenarioBuilder, scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { simulate } from "../../support/simulate.ts";
 
 /** One node stalls, so the stage `heal` lasts long. Two drop most of what they accept. */

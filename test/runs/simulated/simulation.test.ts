@@ -10,11 +10,11 @@ import { setTimeout as realSleep } from "node:timers/promises";
 import { digestOf } from "../../../lib/core/canonical-json.ts";
 import { createLocalDeployer } from "../../../lib/deployers/local/local.ts";
 import { createSimulationDeployer } from "../../../lib/deployers/simulation/simulation.ts";
-import type { Cluster } from "../../../lib/model/cluster.ts";
-import type { EventOf, EventType, RunEvent } from "../../../lib/model/events.ts";
+import type { Cluster } from "../../../lib/model/backend/cluster.ts";
+import type { EventOf, EventType, RunEvent } from "../../../lib/model/events/events.ts";
 import type { RunContext } from "../../../lib/model/run-context.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
-import { scenario } from "../../../lib/scenario/scenario.ts";
+import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { registryOf, simulate } from "../../support/simulate.ts";
 
 const ofType = <T extends EventType>(events: readonly RunEvent[], type: T) =>

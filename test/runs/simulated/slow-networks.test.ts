@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import type { WrittenPlan } from "../../../lib/plan/written.ts";
-import type { ChaosBuilder } from "../../../lib/scenario/chaos.ts";
-import { scenario } from "../../../lib/scenario/scenario.ts";
+import type { ChaosBuilder } from "../../../lib/scenario/builder/chaos.ts";
+import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { simulate } from "../../support/simulate.ts";
 
 /** Runs a plan of healthy nodes, which must pass without a warning. */

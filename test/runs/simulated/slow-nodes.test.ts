@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import type { ChainInfo } from "../../../lib/chain/types.ts";
 import { scenario } from "../../../lib/index.ts";
+import type { ChainInfo } from "../../../lib/model/chain/types.ts";
 import type { Tampering } from "../../support/virtual-cluster.ts";
 import { runVirtually } from "../../support/virtual-run.ts";
 

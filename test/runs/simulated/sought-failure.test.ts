@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { scenario } from "../../../lib/index.ts";
-import { failuresOf } from "../../../lib/search/failure.ts";
+import { failuresOf } from "../../../lib/search/triage/failure.ts";
 import { simulate } from "../../support/simulate.ts";
 
 const miscounting = scenario("miscounting")

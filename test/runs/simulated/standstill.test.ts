@@ -3,7 +3,7 @@ import test from "node:test";
 import { CodedError } from "../../../lib/core/errors.ts";
 import { VirtualClock } from "../../../lib/deployers/simulation/virtual-clock.ts";
 import type { RunContext } from "../../../lib/model/run-context.ts";
-import { scenario } from "../../../lib/scenario/scenario.ts";
+import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { simulate } from "../../support/simulate.ts";
 
 const plan = () =>

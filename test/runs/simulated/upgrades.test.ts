@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { must } from "../../../lib/core/errors.ts";
 import type { SimulationOptions } from "../../../lib/deployers/simulation/simulation.ts";
-import { foldHistory } from "../../../lib/diagnosis/fold-history.ts";
 import { compatibility } from "../../../lib/expectations/compatibility.ts";
-import type { Upgrade } from "../../../lib/faults/kinds/upgrade.ts";
-import { lotteryOf } from "../../../lib/model/node-kind.ts";
-import { referenceKind } from "../../../lib/nodes/reference/kind.ts";
+import { foldHistory } from "../../../lib/expectations/diagnosis/fold-history.ts";
+import { lotteryOf } from "../../../lib/model/node/node-kind.ts";
+import { referenceKind } from "../../../lib/nodes/embedded/kind.ts";
 import type { JsonObject } from "../../../lib/plan/written.ts";
 import { reasonsFor } from "../../../lib/report/explanation.ts";
+import type { Upgrade } from "../../../lib/workloads/faults/kinds/upgrade.ts";
 import { type SimulatedRun, simulate } from "../../support/simulate.ts";
 import { assertPassed, failureIn, mesh, simulateSteps, wrongUseIn } from "../../support/steps.ts";
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import type { EventOf, EventType, RunEvent } from "../../../lib/model/events.ts";
-import { scenario } from "../../../lib/scenario/scenario.ts";
+import type { EventOf, EventType, RunEvent } from "../../../lib/model/events/events.ts";
+import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import type { ConductedRun } from "../../support/conduct-run.ts";
 import { runVirtually } from "../../support/virtual-run.ts";
-import { heal, partition } from "../../unit/devnet/machine/support/network.ts";
+import { heal, partition } from "../../unit/nodes/embedded/machine/support/network.ts";
 
 /*
  * These tests run real embedded nodes, workloads and expectations; only time and links are virtual. The profile `fast` has

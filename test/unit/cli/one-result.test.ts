@@ -12,7 +12,7 @@ import { commandResult, countRuns } from "../../../lib/report/command-result.ts"
 import { compareRuns, type Sample } from "../../../lib/report/comparison.ts";
 import { REPORTERS } from "../../../lib/report/create.ts";
 import { highlightsOf, resultText, summaryHtml } from "../../../lib/report/summary.ts";
-import type { RunReport } from "../../../lib/run/run-report.ts";
+import type { RunReport } from "../../../lib/runner/run-report.ts";
 import { scratch } from "../../support/program.ts";
 import { header, paper, report, story } from "../report/fixture.ts";
 

@@ -2,16 +2,16 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { readSet } from "../../../lib/cli/planning/plan-flags.ts";
 import { builtIn } from "../../../lib/cli/registry.ts";
+import { runnerResources } from "../../../lib/deployers/kubernetes/jobs/runner-objects.ts";
 import { podTemplateOf } from "../../../lib/deployers/kubernetes/objects.ts";
-import { runnerResources } from "../../../lib/deployers/kubernetes/runner-objects.ts";
 import { checkAddress, podSettings } from "../../../lib/deployers/kubernetes/settings.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
-import { patched } from "../../../lib/model/pod-patch.ts";
+import { patched } from "../../../lib/model/backend/pod-patch.ts";
 import { readEnvironment } from "../../../lib/plan/environment.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
-import { leftovers } from "../../../lib/run/inventory.ts";
-import type { KubernetesOptions } from "../../../lib/scenario/kubernetes.ts";
-import { scenario } from "../../../lib/scenario/scenario.ts";
+import { leftovers } from "../../../lib/runner/inventory.ts";
+import type { KubernetesOptions } from "../../../lib/scenario/builder/kubernetes.ts";
+import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { problemsOf } from "../plan/scenario-files.ts";
 
 function planOf(options: KubernetesOptions, ...sets: string[]) {

@@ -5,19 +5,19 @@ import { gunzipSync } from "node:zlib";
 import type { V1StatefulSetSpec } from "@kubernetes/client-node";
 import { readSet } from "../../../lib/cli/planning/plan-flags.ts";
 import { builtIn } from "../../../lib/cli/registry.ts";
+import { kubeObject } from "../../../lib/deployers/kubernetes/client/resources.ts";
 import { releaseSecret } from "../../../lib/deployers/kubernetes/helm-release.ts";
 import type { PodShape, Release } from "../../../lib/deployers/kubernetes/objects.ts";
 import { MOST_SECRET_BYTES, secretOf, statefulSetOf } from "../../../lib/deployers/kubernetes/objects.ts";
 import { podSettings, releaseNames } from "../../../lib/deployers/kubernetes/settings.ts";
+import type { Boot } from "../../../lib/deployers/kubernetes/supervisor/protocol.ts";
+import { launchFiles } from "../../../lib/deployers/kubernetes/supervisor/protocol.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
-import { kubeObject } from "../../../lib/kubernetes/resources.ts";
-import type { Boot } from "../../../lib/kubernetes/supervisor/protocol.ts";
-import { launchFiles } from "../../../lib/kubernetes/supervisor/protocol.ts";
 import type { Plan } from "../../../lib/model/plan.ts";
 import { readEnvironment } from "../../../lib/plan/environment.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
-import type { KubernetesOptions } from "../../../lib/scenario/kubernetes.ts";
-import { scenario } from "../../../lib/scenario/scenario.ts";
+import type { KubernetesOptions } from "../../../lib/scenario/builder/kubernetes.ts";
+import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { problemsOf } from "../plan/scenario-files.ts";
 
 function planOf(options: KubernetesOptions, { env = {}, sets = [] as string[], deployer = "k8s" } = {}): Plan {

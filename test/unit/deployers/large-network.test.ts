@@ -4,11 +4,11 @@ import { Interruptions } from "../../../lib/core/interruptions.ts";
 import { configure } from "../../../lib/deployers/simulation/deploy.ts";
 import { bindSimulated } from "../../../lib/deployers/simulation/simulation.ts";
 import { VirtualClock } from "../../../lib/deployers/simulation/virtual-clock.ts";
-import { checkConfig, type NodeConfig } from "../../../lib/devnet/io/config.ts";
-import type { DeployContext } from "../../../lib/model/deployer.ts";
+import type { DeployContext } from "../../../lib/model/backend/deployer.ts";
 import type { Json } from "../../../lib/model/plan.ts";
-import { referenceKind } from "../../../lib/nodes/reference/kind.ts";
-import { renderConfig } from "../../../lib/nodes/reference/render.ts";
+import { checkConfig, type NodeConfig } from "../../../lib/nodes/embedded/io/config.ts";
+import { referenceKind } from "../../../lib/nodes/embedded/kind.ts";
+import { renderConfig } from "../../../lib/nodes/embedded/render.ts";
 import { planOf } from "../../support/recording.ts";
 
 /** Configures a star of validators, for a simulation and for other backends. */

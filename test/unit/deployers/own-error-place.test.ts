@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import type { Judgement } from "../../../lib/model/verdict.ts";
-import { scenario } from "../../../lib/scenario/scenario.ts";
+import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { runVirtually } from "../../support/virtual-run.ts";
 
 test("reports the file and line of an error in custom code", async () => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
-import { scenario } from "../../../lib/scenario/scenario.ts";
+import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { ask } from "../../support/ask.ts";
 import { scratch } from "../../support/program.ts";
 

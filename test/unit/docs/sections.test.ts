@@ -5,11 +5,11 @@ import test from "node:test";
 import { runInThisContext } from "node:vm";
 import { BUILT_IN_EXPECTATIONS } from "../../../lib/expectations/built-in.ts";
 import * as api from "../../../lib/index.ts";
-import { ChaosBuilder } from "../../../lib/scenario/chaos.ts";
-import { BUILT_IN_WORKLOADS } from "../../../lib/scenario/workloads.ts";
-import { DataAvailabilityOptionsSchema } from "../../../lib/traffic/data-availability/capacity.ts";
-import { OPERATION_KINDS } from "../../../lib/traffic/operations/kinds.ts";
-import { LimitOptionsSchema, TransactionsOptionsSchema } from "../../../lib/traffic/transactions/options.ts";
+import { ChaosBuilder } from "../../../lib/scenario/builder/chaos.ts";
+import { BUILT_IN_WORKLOADS } from "../../../lib/scenario/builder/workloads.ts";
+import { DataAvailabilityOptionsSchema } from "../../../lib/workloads/traffic/data-availability/capacity.ts";
+import { OPERATION_KINDS } from "../../../lib/workloads/traffic/operations/kinds.ts";
+import { LimitOptionsSchema, TransactionsOptionsSchema } from "../../../lib/workloads/traffic/transactions/options.ts";
 import { defaultText } from "../../../scripts/generate/options.ts";
 
 const DOCS = join(import.meta.dirname, "../../../docs");

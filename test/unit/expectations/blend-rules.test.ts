@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { observeBlend } from "../../../lib/expectations/chain-rules/blend.ts";
 import { chainRules } from "../../../lib/expectations/chain-rules.ts";
-import { DEFAULT_BLEND } from "../../../lib/model/chain-definition.ts";
-import type { EventData } from "../../../lib/model/events.ts";
+import type { EventData } from "../../../lib/model/events/events.ts";
+import { DEFAULT_BLEND } from "../../../lib/model/node/chain-definition.ts";
+import { StatusError } from "../../../lib/model/node/status-error.ts";
 import type { RunContext } from "../../../lib/model/run-context.ts";
-import { StatusError } from "../../../lib/model/status-error.ts";
 import { planOf, Recording } from "../../support/recording.ts";
 
 const NODES = ["validator-0", "validator-1", "validator-2"];

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { foldChain } from "../../../lib/evidence/folds/chain.ts";
-import { Excuses } from "../../../lib/evidence/judgement/excuses.ts";
 import { chainRules } from "../../../lib/expectations/chain-rules.ts";
-import type { Estimate } from "../../../lib/model/chain-rules.ts";
-import type { EventData } from "../../../lib/model/events.ts";
+import type { EventData } from "../../../lib/model/events/events.ts";
+import { foldChain } from "../../../lib/model/evidence/folds/chain.ts";
+import { Excuses } from "../../../lib/model/evidence/judgement/excuses.ts";
+import type { Estimate } from "../../../lib/model/node/chain-rules.ts";
 import { LOGOS_KNOWN_FAULTS } from "../../../lib/nodes/logos/known-faults.ts";
 import { logosProtocol } from "../../../lib/nodes/logos/protocol.ts";
 import { nomosChain } from "../../../lib/nodes/nomos/chain.ts";

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import type { NodeExit } from "../../../lib/deployers/managed/driver.ts";
 import { NodeLife } from "../../../lib/deployers/managed/node-life.ts";
-import { Excuses } from "../../../lib/evidence/judgement/excuses.ts";
 import { cleanStop } from "../../../lib/expectations/clean-stop.ts";
 import { CLEAR_CONDITIONS } from "../../../lib/model/conditions.ts";
-import type { EventData } from "../../../lib/model/events.ts";
-import type { NodeClient } from "../../../lib/model/node-client.ts";
+import type { EventData } from "../../../lib/model/events/events.ts";
+import { Excuses } from "../../../lib/model/evidence/judgement/excuses.ts";
+import type { NodeClient } from "../../../lib/model/node/node-client.ts";
 import { optionsOf, planOf, Recording } from "../../support/recording.ts";
 
 const CLEAN = {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { foldBlobs } from "../../../lib/evidence/folds/blobs.ts";
 import { dataAvailability } from "../../../lib/expectations/data-availability.ts";
-import type { EventData } from "../../../lib/model/events.ts";
+import type { EventData } from "../../../lib/model/events/events.ts";
+import { foldBlobs } from "../../../lib/model/evidence/folds/blobs.ts";
 import { optionsOf, planOf, Recording } from "../../support/recording.ts";
 
 const plan = planOf({ validators: 2, executors: 1 });

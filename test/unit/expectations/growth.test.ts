@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { growth } from "../../../lib/expectations/growth.ts";
-import { scenario } from "../../../lib/scenario/scenario.ts";
+import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { optionsOf, planOf, Recording } from "../../support/recording.ts";
 import { plannedForRealNodes } from "../nodes/logos/planned.ts";
 

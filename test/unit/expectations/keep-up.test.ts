@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { foldStakeAlive } from "../../../lib/evidence/folds/stake-alive.ts";
-import { findWindow } from "../../../lib/evidence/folds/window.ts";
 import { keepUp } from "../../../lib/expectations/keep-up.ts";
+import { foldStakeAlive } from "../../../lib/model/evidence/folds/stake-alive.ts";
+import { findWindow } from "../../../lib/model/evidence/folds/window.ts";
 import { optionsOf, planOf, Recording } from "../../support/recording.ts";
 
 /** A star of three nodes with validator-0 as its hub. */

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { builtIn } from "../../../lib/cli/registry.ts";
-import { notJudged } from "../../../lib/expectations/findings.ts";
-import { knownFaultsFor, withAbsentFaults } from "../../../lib/expectations/known-faults.ts";
-import { judgeViolations } from "../../../lib/expectations/violations.ts";
-import type { KnownFault } from "../../../lib/model/known-fault.ts";
+import { notJudged } from "../../../lib/expectations/judging/findings.ts";
+import { knownFaultsFor, withAbsentFaults } from "../../../lib/expectations/judging/known-faults.ts";
+import { judgeViolations } from "../../../lib/expectations/judging/violations.ts";
+import type { KnownFault } from "../../../lib/model/node/known-fault.ts";
 import type { Plan } from "../../../lib/model/plan.ts";
 import type { Finding } from "../../../lib/model/verdict.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
-import type { KnownFaultOptions } from "../../../lib/scenario/known-faults.ts";
+import type { KnownFaultOptions } from "../../../lib/scenario/builder/known-faults.ts";
 import { planOf, Recording } from "../../support/recording.ts";
 import { mesh } from "../../support/steps.ts";
 

@@ -6,7 +6,7 @@ import test from "node:test";
 import { logs } from "../../../lib/expectations/logs.ts";
 import { logLines } from "../../../lib/host/run-folder/log-lines.ts";
 import type { RunContext } from "../../../lib/model/run-context.ts";
-import { cutLog } from "../../../lib/run/guardian/log-watch.ts";
+import { cutLog } from "../../../lib/runner/guardian/log-watch.ts";
 import { optionsOf, pieceOf, planOf, Recording } from "../../support/recording.ts";
 
 const plan = planOf({ validators: 2, executors: 0 });

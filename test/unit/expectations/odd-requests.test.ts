@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { oddRequests } from "../../../lib/expectations/odd-requests.ts";
-import type { EventData } from "../../../lib/model/events.ts";
+import type { EventData } from "../../../lib/model/events/events.ts";
 import { LOGOS_KNOWN_FAULTS } from "../../../lib/nodes/logos/known-faults.ts";
 import { planOf, Recording } from "../../support/recording.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { promql } from "../../../lib/expectations/promql.ts";
-import type { EventData } from "../../../lib/model/events.ts";
+import type { EventData } from "../../../lib/model/events/events.ts";
 import { optionsOf, planOf, Recording } from "../../support/recording.ts";
 
 type Answer = Omit<EventData<"promql.answered">, "query">;

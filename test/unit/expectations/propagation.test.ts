@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { foldHistory } from "../../../lib/diagnosis/fold-history.ts";
-import { lookUp } from "../../../lib/diagnosis/lives.ts";
 import { EXPECTATIONS } from "../../../lib/expectations/built-in.ts";
+import { foldHistory } from "../../../lib/expectations/diagnosis/fold-history.ts";
+import { lookUp } from "../../../lib/expectations/diagnosis/lives.ts";
 import { LOGOS_KNOWN_FAULTS } from "../../../lib/nodes/logos/known-faults.ts";
 import { optionsOf, planOf, Recording } from "../../support/recording.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import type { SeenBlock } from "../../../lib/model/feed.ts";
-import { BlockTree, contradictions } from "../../../lib/run/feed/block-tree.ts";
+import { BlockTree, contradictions } from "../../../lib/runner/feed/block-tree.ts";
 
 const block = (height: number, parent = `b${height - 1}`, id = `b${height}`): SeenBlock => ({
   id,

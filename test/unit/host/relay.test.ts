@@ -5,7 +5,7 @@ import test, { type TestContext } from "node:test";
 import { must } from "../../../lib/core/errors.ts";
 import type { RelaySpec } from "../../../lib/host/relay/protocol.ts";
 import { Relay } from "../../../lib/host/relay/relay.ts";
-import type { Address } from "../../../lib/model/binding.ts";
+import type { Address } from "../../../lib/model/backend/binding.ts";
 import { eventually } from "../../support/eventually.ts";
 
 const ANY = { host: "127.0.0.1", port: 0 };

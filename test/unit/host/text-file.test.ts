@@ -4,7 +4,7 @@ import { parseExactly } from "../../../lib/core/canonical-json.ts";
 import { CodedError } from "../../../lib/core/errors.ts";
 import { checksumOf, readChecksums } from "../../../lib/host/files/checksum-file.ts";
 import { decodeText, notPlainUtf8 } from "../../../lib/host/files/text-file.ts";
-import { readSource } from "../../../lib/loader/modules.ts";
+import { readSource } from "../../../lib/scenario/loader/modules.ts";
 import { asWindows1252, SAVED_AS } from "../../support/saved-as.ts";
 
 const TEXT = 'export const city = "Köln – 東京"; // größer\nexport const n = 1;\n';

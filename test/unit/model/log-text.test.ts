@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { finalPanics, plainLine } from "../../../lib/model/log-text.ts";
+import { finalPanics, plainLine } from "../../../lib/model/logs/log-text.ts";
 
 const field = (name: string, value: string) => `\u001b[3m${name}\u001b[0m\u001b[2m=\u001b[0m${JSON.stringify(value)}`;
 const LOGGED = `\u001b[31mERROR\u001b[0m A panic occurred ${field("panic_payload", 'no key: "a"')} ${field("panic_location", "src/lib.rs:9:14")}\r`;

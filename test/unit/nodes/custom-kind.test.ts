@@ -3,11 +3,11 @@ import test from "node:test";
 import { createComposeDeployer } from "../../../lib/deployers/compose/compose.ts";
 import { createLocalDeployer } from "../../../lib/deployers/local/local.ts";
 import { createSimulationDeployer } from "../../../lib/deployers/simulation/simulation.ts";
-import { leaders, one } from "../../../lib/faults/targets.ts";
-import { type CustomNodeKind, nodeKind } from "../../../lib/plan/custom-node-kind.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
+import { type CustomNodeKind, nodeKind } from "../../../lib/plan/topology/custom-node-kind.ts";
 import { RefusedPlan } from "../../../lib/plan/written.ts";
-import { type ScenarioBuilder, scenario } from "../../../lib/scenario/scenario.ts";
+import { type ScenarioBuilder, scenario } from "../../../lib/scenario/builder/scenario.ts";
+import { leaders, one } from "../../../lib/workloads/faults/targets.ts";
 import { registryOf } from "../../support/simulate.ts";
 
 const kind = nodeKind({

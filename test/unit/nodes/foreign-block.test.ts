@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { it } from "node:test";
-import { ZERO_ID } from "../../../lib/chain/types.ts";
-import type { Transport } from "../../../lib/model/node-client.ts";
+import { ZERO_ID } from "../../../lib/model/chain/types.ts";
+import type { Transport } from "../../../lib/model/node/node-client.ts";
 import { createNodeClient } from "../../../lib/nodes/client/node-client.ts";
 import { foreignBlock } from "../../support/foreign-chain.ts";
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { type SignedTx, ZERO_ID } from "../../../lib/chain/types.ts";
-import { verifyTx } from "../../../lib/chain/verify-tx.ts";
-import { walletOf } from "../../../lib/chain/wallet.ts";
+import { type SignedTx, ZERO_ID } from "../../../lib/model/chain/types.ts";
+import { verifyTx } from "../../../lib/model/chain/verify-tx.ts";
+import { walletOf } from "../../../lib/model/chain/wallet.ts";
 import type { Act } from "../../../lib/model/operations.ts";
-import { build } from "../../../lib/nodes/reference/acts.ts";
+import { build } from "../../../lib/nodes/embedded/acts.ts";
 
 test("each message of an embedded transaction is signed by its own author", () => {
   const messages = [1, 2].map(

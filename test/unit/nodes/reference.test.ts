@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { genesisNotes } from "../../../lib/chain/genesis.ts";
 import { CodedError, must } from "../../../lib/core/errors.ts";
+import { genesisNotes } from "../../../lib/model/chain/genesis.ts";
 import type { Json, Plan } from "../../../lib/model/plan.ts";
-import { referenceKind, renderNode } from "../../../lib/nodes/reference/kind.ts";
+import { referenceKind, renderNode } from "../../../lib/nodes/embedded/kind.ts";
 
 function planOf(
   names: readonly string[],

@@ -3,11 +3,11 @@ import test from "node:test";
 import { createComposeDeployer } from "../../../lib/deployers/compose/compose.ts";
 import { createLocalDeployer } from "../../../lib/deployers/local/local.ts";
 import { createSimulationDeployer } from "../../../lib/deployers/simulation/simulation.ts";
-import { combined } from "../../../lib/faults/links.ts";
 import { minority, scenario } from "../../../lib/index.ts";
 import { conditionsOf, refuseNarrowLinks } from "../../../lib/model/conditions.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
 import { RefusedPlan } from "../../../lib/plan/written.ts";
+import { combined } from "../../../lib/workloads/faults/links.ts";
 import { registry } from "./registry.ts";
 
 const openTransport = () => assert.fail("nothing is deployed");

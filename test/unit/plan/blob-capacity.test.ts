@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { randomStream } from "../../../lib/core/random.ts";
-import { sustainableBlobRate } from "../../../lib/traffic/data-availability/capacity.ts";
+import { sustainableBlobRate } from "../../../lib/workloads/traffic/data-availability/capacity.ts";
 
 /**
  * Returns the share of simulated runs that miss more than 1 % of their blobs. Each blob is due at its own time, starts

@@ -5,11 +5,11 @@ import test from "node:test";
 import type { CustomExpectation, CustomWorkload } from "../../../lib/index.ts";
 import { scenario } from "../../../lib/index.ts";
 import { isWrittenPlan } from "../../../lib/plan/written.ts";
-import { ChaosBuilder, ChaosRestartBuilder } from "../../../lib/scenario/chaos.ts";
-import { DataAvailabilityBuilder } from "../../../lib/scenario/data-availability.ts";
-import { ScenarioBuilder } from "../../../lib/scenario/scenario.ts";
-import { TopologyBuilder } from "../../../lib/scenario/topology.ts";
-import { TransactionsBuilder } from "../../../lib/scenario/transactions.ts";
+import { ChaosBuilder, ChaosRestartBuilder } from "../../../lib/scenario/builder/chaos.ts";
+import { DataAvailabilityBuilder } from "../../../lib/scenario/builder/data-availability.ts";
+import { ScenarioBuilder } from "../../../lib/scenario/builder/scenario.ts";
+import { TopologyBuilder } from "../../../lib/scenario/builder/topology.ts";
+import { TransactionsBuilder } from "../../../lib/scenario/builder/transactions.ts";
 
 const workload: CustomWorkload = {
   name: "noise",

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { type Duration, parseDuration } from "../../../lib/core/duration.ts";
 import { createSimulationDeployer } from "../../../lib/deployers/simulation/simulation.ts";
-import { readThreshold } from "../../../lib/expectations/threshold.ts";
+import { readThreshold } from "../../../lib/expectations/judging/threshold.ts";
 import { scenario } from "../../../lib/index.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
 import { registryOf } from "../../support/simulate.ts";

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import * as v from "valibot";
-import { ChaosOptionsSchema } from "../../../lib/faults/options.ts";
-import { faultSchedule } from "../../../lib/faults/schedule.ts";
-import { all, leaders, majority, minority, one, share } from "../../../lib/faults/targets.ts";
-import { CAPABILITIES } from "../../../lib/model/capability.ts";
+import { CAPABILITIES } from "../../../lib/model/backend/capability.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
 import { RefusedPlan } from "../../../lib/plan/written.ts";
-import type { ChaosBuilder } from "../../../lib/scenario/chaos.ts";
-import { type ScenarioBuilder, scenario } from "../../../lib/scenario/scenario.ts";
+import type { ChaosBuilder } from "../../../lib/scenario/builder/chaos.ts";
+import { type ScenarioBuilder, scenario } from "../../../lib/scenario/builder/scenario.ts";
+import { ChaosOptionsSchema } from "../../../lib/workloads/faults/options.ts";
+import { faultSchedule } from "../../../lib/workloads/faults/schedule.ts";
+import { all, leaders, majority, minority, one, share } from "../../../lib/workloads/faults/targets.ts";
 import { registry as limited } from "./registry.ts";
 
 const local = { name: "local", capabilities: () => CAPABILITIES, needsNodes: [] };

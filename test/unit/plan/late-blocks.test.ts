@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { createSimulationDeployer } from "../../../lib/deployers/simulation/simulation.ts";
-import { leaders } from "../../../lib/faults/targets.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
-import type { ChaosBuilder, Delay } from "../../../lib/scenario/chaos.ts";
-import { type ScenarioBuilder, scenario } from "../../../lib/scenario/scenario.ts";
+import type { ChaosBuilder, Delay } from "../../../lib/scenario/builder/chaos.ts";
+import { type ScenarioBuilder, scenario } from "../../../lib/scenario/builder/scenario.ts";
+import { leaders } from "../../../lib/workloads/faults/targets.ts";
 import { registryOf } from "../../support/simulate.ts";
 
 type Layout = "networkChain" | "networkStar" | "networkFull";

@@ -4,7 +4,7 @@ import { readSet } from "../../../lib/cli/planning/plan-flags.ts";
 import { builtIn } from "../../../lib/cli/registry.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
 import { RefusedPlan } from "../../../lib/plan/written.ts";
-import { scenario } from "../../../lib/scenario/scenario.ts";
+import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 
 function planned(validators: number, executors: number, ...sets: string[]) {
   const written = scenario("sized")

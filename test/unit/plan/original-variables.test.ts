@@ -3,7 +3,7 @@ import test from "node:test";
 import { ENVIRONMENT, readEnvironment } from "../../../lib/plan/environment.ts";
 import { ORIGINAL_VARIABLES, twinOf } from "../../../lib/plan/original-variables.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
-import { scenario } from "../../../lib/scenario/scenario.ts";
+import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { registry } from "./registry.ts";
 import { problemsOf } from "./scenario-files.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { BUILT_IN_EXPECTATIONS } from "../../../lib/expectations/built-in.ts";
-import { CAPABILITIES } from "../../../lib/model/capability.ts";
+import { CAPABILITIES } from "../../../lib/model/backend/capability.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
 import { registry } from "./registry.ts";
 import { problemsOf, scenarioFolder } from "./scenario-files.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { BUILT_IN_EXPECTATIONS } from "../../../lib/expectations/built-in.ts";
-import { METRIC_NAMES } from "../../../lib/nodes/reference/kind.ts";
+import { METRIC_NAMES } from "../../../lib/nodes/embedded/kind.ts";
 import { readEnvironment } from "../../../lib/plan/environment.ts";
 import type { SetField, Settings } from "../../../lib/plan/inputs.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";

@@ -1,9 +1,9 @@
 import { BUILT_IN_EXPECTATIONS } from "../../../lib/expectations/built-in.ts";
-import { CAPABILITIES } from "../../../lib/model/capability.ts";
-import type { NodeKind } from "../../../lib/model/node-kind.ts";
+import { CAPABILITIES } from "../../../lib/model/backend/capability.ts";
+import type { NodeKind } from "../../../lib/model/node/node-kind.ts";
 import type { Registry } from "../../../lib/model/registry.ts";
-import { referenceKind } from "../../../lib/nodes/reference/kind.ts";
-import { BUILT_IN_WORKLOADS } from "../../../lib/scenario/workloads.ts";
+import { referenceKind } from "../../../lib/nodes/embedded/kind.ts";
+import { BUILT_IN_WORKLOADS } from "../../../lib/scenario/builder/workloads.ts";
 import { BUILT_IN_TASKS } from "../../../lib/tasks/built-in.ts";
 
 /** A node kind as a third party might provide it: whole seconds only, unpredictable ids, no restarts. */

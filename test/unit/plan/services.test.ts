@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { CAPABILITIES } from "../../../lib/model/capability.ts";
+import { CAPABILITIES } from "../../../lib/model/backend/capability.ts";
 import { describePlan } from "../../../lib/plan/describe/text.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
 import { RefusedPlan } from "../../../lib/plan/written.ts";
-import type { ChaosBuilder } from "../../../lib/scenario/chaos.ts";
-import { type ScenarioBuilder, scenario } from "../../../lib/scenario/scenario.ts";
+import type { ChaosBuilder } from "../../../lib/scenario/builder/chaos.ts";
+import { type ScenarioBuilder, scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { registry as limited } from "./registry.ts";
 
 const local = { name: "local", capabilities: () => CAPABILITIES, needsNodes: [] };

@@ -3,8 +3,8 @@ import { test } from "node:test";
 import { builtIn } from "../../../lib/cli/registry.ts";
 import { must } from "../../../lib/core/errors.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
-import { scenario } from "../../../lib/scenario/scenario.ts";
-import { longChain } from "../../../lib/search/themes/long-chain.ts";
+import { scenario } from "../../../lib/scenario/builder/scenario.ts";
+import { longChain } from "../../../lib/search/generate/themes/long-chain.ts";
 
 const { registry } = builtIn();
 

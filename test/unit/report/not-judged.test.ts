@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { foldHistory } from "../../../lib/diagnosis/fold-history.ts";
-import { excused } from "../../../lib/evidence/folds/machine-trouble.ts";
-import { notJudged } from "../../../lib/expectations/findings.ts";
-import type { RunEvent } from "../../../lib/model/events.ts";
+import { foldHistory } from "../../../lib/expectations/diagnosis/fold-history.ts";
+import { notJudged } from "../../../lib/expectations/judging/findings.ts";
+import type { RunEvent } from "../../../lib/model/events/events.ts";
+import { excused } from "../../../lib/model/evidence/folds/machine-trouble.ts";
 import { commandResult } from "../../../lib/report/command-result.ts";
 import { reasonsFor } from "../../../lib/report/explanation.ts";
 import { createGithubReporter } from "../../../lib/report/github.ts";
@@ -14,9 +14,9 @@ import { resultsOf } from "../../../lib/report/results.ts";
 import { heightOf } from "../../../lib/report/shorten.ts";
 import { highlightsOf, resultText, summaryHtml } from "../../../lib/report/summary.ts";
 import { verdictBlock, viewOf } from "../../../lib/report/verdict-block.ts";
-import type { JudgedExpectation } from "../../../lib/run/judged.ts";
-import type { RunReport } from "../../../lib/run/run-report.ts";
-import { verdictOf } from "../../../lib/run/stages/judge.ts";
+import type { JudgedExpectation } from "../../../lib/runner/judged.ts";
+import type { RunReport } from "../../../lib/runner/run-report.ts";
+import { verdictOf } from "../../../lib/runner/stages/judge.ts";
 import { event, header, paper, report } from "./fixture.ts";
 
 function judged(name: string, more: Partial<JudgedExpectation> = {}): JudgedExpectation {

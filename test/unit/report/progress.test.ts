@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import type { RunEvent } from "../../../lib/model/events.ts";
+import type { RunEvent } from "../../../lib/model/events/events.ts";
 import { ProgressFold } from "../../../lib/report/live-run.ts";
 import { event } from "./fixture.ts";
 

@@ -3,7 +3,7 @@ import test from "node:test";
 import { stripVTControlCharacters } from "node:util";
 import { CodedError } from "../../../lib/core/errors.ts";
 import { VirtualClock } from "../../../lib/deployers/simulation/virtual-clock.ts";
-import type { RunEvent } from "../../../lib/model/events.ts";
+import type { RunEvent } from "../../../lib/model/events/events.ts";
 import { createReporter } from "../../../lib/report/create.ts";
 import { renderError } from "../../../lib/report/error-text.ts";
 import type { RunHeader } from "../../../lib/report/reporter.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import test from "node:test";
-import { BindingSchema } from "../../../lib/model/binding.ts";
-import { EVENT_SCHEMAS } from "../../../lib/model/events.ts";
+import { BindingSchema } from "../../../lib/model/backend/binding.ts";
+import { EVENT_SCHEMAS } from "../../../lib/model/events/events.ts";
 import { report } from "./fixture.ts";
 
 const page = readFileSync(new URL("../../../docs/reference/run-folder.md", import.meta.url), "utf8");

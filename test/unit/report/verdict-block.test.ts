@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
-import { withQuoted } from "../../../lib/evidence/stream/migration.ts";
-import type { RunEvent } from "../../../lib/model/events.ts";
+import type { RunEvent } from "../../../lib/model/events/events.ts";
+import { withQuoted } from "../../../lib/model/evidence/stream/migration.ts";
 import { brokenLimits, limitSentence, showFigure } from "../../../lib/report/figures.ts";
 import { heightOf, shortIds } from "../../../lib/report/shorten.ts";
 import { verdictBlock } from "../../../lib/report/verdict-block.ts";
-import type { JudgedExpectation } from "../../../lib/run/judged.ts";
-import type { RunReport } from "../../../lib/run/run-report.ts";
+import type { JudgedExpectation } from "../../../lib/runner/judged.ts";
+import type { RunReport } from "../../../lib/runner/run-report.ts";
 import { scratch } from "../../support/program.ts";
 import { event, header, paper, report } from "./fixture.ts";
 

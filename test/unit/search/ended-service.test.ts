@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import type { Failure, Trace } from "../../../lib/search/failure.ts";
-import { bundlesOf } from "../../../lib/search/symptoms.ts";
+import type { Failure, Trace } from "../../../lib/search/triage/failure.ts";
+import { bundlesOf } from "../../../lib/search/triage/symptoms.ts";
 
 function failure(expectation: string, trace: Partial<Trace>, restartedAt = 300_000): Failure {
   const story = { triggers: [], timeline: [], isAfterRestart: true, restartedAt };

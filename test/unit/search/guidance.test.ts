@@ -2,16 +2,16 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { randomStream } from "../../../lib/core/random.ts";
 import { scenario } from "../../../lib/index.ts";
-import type { RunEvent } from "../../../lib/model/events.ts";
-import { actionsOf, withActions } from "../../../lib/search/actions.ts";
-import { Corpus } from "../../../lib/search/corpus.ts";
-import { coverageOf } from "../../../lib/search/coverage.ts";
-import { documentOf, faultsOf, fixedFault, withFaults } from "../../../lib/search/document.ts";
-import { Gaps } from "../../../lib/search/gaps.ts";
-import { logSignals } from "../../../lib/search/signals.ts";
-import { THEMES } from "../../../lib/search/themes/themes.ts";
-import { avoiding, partText, Triggers } from "../../../lib/search/triggers.ts";
-import { varied, withMoreBefore } from "../../../lib/search/variations.ts";
+import type { RunEvent } from "../../../lib/model/events/events.ts";
+import { actionsOf, withActions } from "../../../lib/search/generate/actions.ts";
+import { Corpus } from "../../../lib/search/generate/corpus.ts";
+import { coverageOf } from "../../../lib/search/generate/coverage.ts";
+import { documentOf, faultsOf, fixedFault, withFaults } from "../../../lib/search/generate/document.ts";
+import { Gaps } from "../../../lib/search/generate/gaps.ts";
+import { logSignals } from "../../../lib/search/generate/signals.ts";
+import { THEMES } from "../../../lib/search/generate/themes/themes.ts";
+import { avoiding, partText, Triggers } from "../../../lib/search/generate/triggers.ts";
+import { varied, withMoreBefore } from "../../../lib/search/generate/variations.ts";
 import { plannerOf, registry } from "./support.ts";
 
 const written = scenario("busy")

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { conclude, summarise } from "../../../lib/expectations/findings.ts";
-import { reasonOf } from "../../../lib/search/coverage.ts";
+import { conclude, summarise } from "../../../lib/expectations/judging/findings.ts";
+import { reasonOf } from "../../../lib/search/generate/coverage.ts";
 
 test("a search groups inconclusive checks by their reason, whatever else the summary says", () => {
   for (const judged of [

@@ -1,8 +1,8 @@
 import { builtIn } from "../../../lib/cli/registry.ts";
-import { referenceKind } from "../../../lib/nodes/reference/kind.ts";
+import { referenceKind } from "../../../lib/nodes/embedded/kind.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
 import type { WrittenPlan } from "../../../lib/plan/written.ts";
-import type { Planner } from "../../../lib/search/planner.ts";
+import type { Planner } from "../../../lib/search/generate/planner.ts";
 
 export const { registry } = builtIn();
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { scenario } from "../../../lib/index.ts";
-import type { RunEvent } from "../../../lib/model/events.ts";
+import type { RunEvent } from "../../../lib/model/events/events.ts";
 import type { Finding } from "../../../lib/model/verdict.ts";
-import { CoverageTotals, coverageOf } from "../../../lib/search/coverage.ts";
+import { CoverageTotals, coverageOf } from "../../../lib/search/generate/coverage.ts";
 import { plannerOf } from "./support.ts";
 
 const written = scenario("calm")

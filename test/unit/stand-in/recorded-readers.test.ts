@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { complaintIn } from "../../../lib/evidence/log-groups.ts";
-import { panicIn, plainLine, timeOfLine } from "../../../lib/model/log-text.ts";
+import { complaintIn } from "../../../lib/model/evidence/log-groups.ts";
+import { panicIn, plainLine, timeOfLine } from "../../../lib/model/logs/log-text.ts";
 import { differenceIn } from "../../../lib/nodes/logos/assumptions/answers.ts";
 import { logosProtocol } from "../../../lib/nodes/logos/protocol.ts";
 import { LOGOS_GRAVE_ERRORS, LOGOS_USUAL_ERRORS } from "../../../lib/nodes/logos/usual-errors.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { METRIC_NAMES } from "../../../lib/nodes/reference/kind.ts";
+import { METRIC_NAMES } from "../../../lib/nodes/embedded/kind.ts";
 import { DASHBOARDS } from "../../../lib/tasks/observability/graphs.ts";
 import real from "./recorded/metric-names.json" with { type: "json" };
 

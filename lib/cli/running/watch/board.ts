@@ -1,5 +1,5 @@
-import type { News, RoundResult } from "../../../batch/watch-protocol.ts";
 import { getOrMake } from "../../../core/get-or-make.ts";
+import type { News, RoundResult } from "../../../suites/watch-protocol.ts";
 import { EXIT } from "../../exit-codes.ts";
 
 /** Where a scenario file stands. */

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import type { News, Order } from "../../../batch/watch-protocol.ts";
 import { systemClock } from "../../../host/machine/system-clock.ts";
 import { selfCommand } from "../../../host/runtime/self.ts";
+import type { News, Order } from "../../../suites/watch-protocol.ts";
 import { EXIT } from "../../exit-codes.ts";
 import type { World } from "../../world.ts";
 import type { RoundEnd } from "./board.ts";

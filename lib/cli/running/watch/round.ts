@@ -2,12 +2,12 @@
 
 import { once } from "node:events";
 import { resolve } from "node:path";
-import type { PreparedRun } from "../../../batch/prepared-run.ts";
-import type { News, Order, Round } from "../../../batch/watch-protocol.ts";
-import { scenarioFilesIn } from "../../../loader/changes.ts";
-import { importedBy, ROOTS } from "../../../loader/loaded-files.ts";
-import { readTarget, withoutLine } from "../../../loader/loader.ts";
 import type { Plan } from "../../../model/plan.ts";
+import { scenarioFilesIn } from "../../../scenario/loader/changes.ts";
+import { importedBy, ROOTS } from "../../../scenario/loader/loaded-files.ts";
+import { readTarget, withoutLine } from "../../../scenario/loader/loader.ts";
+import type { PreparedRun } from "../../../suites/prepared-run.ts";
+import type { News, Order, Round } from "../../../suites/watch-protocol.ts";
 import { main } from "../../main.ts";
 
 /** The entry point of a round's process. */

@@ -2,14 +2,14 @@
 
 import { mkdirSync, readFileSync, renameSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { PodFiles } from "../../../deployers/kubernetes/pod-files.ts";
+import type { PodFiles } from "../../../deployers/kubernetes/pods/pod-files.ts";
 import { insideFolder } from "../../../deployers/managed/node-files.ts";
-import { LEADS_FOLDER } from "../../../explore/leads.ts";
 import { writeFileAtomically } from "../../../host/files/atomic-files.ts";
 import { attempt } from "../../../host/files/attempt.ts";
 import { writeError } from "../../../host/files/disk-errors.ts";
 import { isTaken } from "../../../host/files/own-files.ts";
 import { documentIn } from "../../../host/run-folder/regular-file.ts";
+import { LEADS_FOLDER } from "../../../search/store/leads.ts";
 import { ERROR_FILE, LAYOUT_FILE, type Layout, LayoutSchema } from "./job-folder.ts";
 
 /** In the client's run folder, this folder has each finding as the Job was last seen to have it. */

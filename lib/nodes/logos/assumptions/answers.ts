@@ -1,17 +1,17 @@
 /** Reads a node's answers as every part of nomos-run would. The same code replays the file of a saved trial. */
 
-import { ROUTES } from "../../../chain/http/routes.ts";
-import type { NodeRequest, Transport } from "../../../model/node-client.ts";
+import { ROUTES } from "../../../model/chain/http/routes.ts";
+import type { NodeRequest, Transport } from "../../../model/node/node-client.ts";
 import { type AnswerForm, unknownForm } from "../../client/unknown-form.ts";
+import { WHOLE_BLOCK } from "../api/decode.ts";
+import { lacksRoute, refusedForm } from "../api/request-forms.ts";
+import { LOGOS_ROUTES } from "../api/routes.ts";
+import { BLOCK_EVENTS, PRICES, SERVICE_ROUTES } from "../api/service-client.ts";
 import { HOLDINGS, PENDING } from "../chain-ledger.ts";
-import { WHOLE_BLOCK } from "../decode.ts";
-import { USAGE } from "../market.ts";
-import { BLOCK_OPERATIONS } from "../operations.ts";
-import { overlaid } from "../overlaid.ts";
-import { lacksRoute, refusedForm } from "../request-forms.ts";
-import { LOGOS_ROUTES } from "../routes.ts";
-import { BLOCK_EVENTS, PRICES, SERVICE_ROUTES } from "../service-client.ts";
+import { overlaid } from "../files/overlaid.ts";
 import { BLEND_INFO, DECLARATIONS, PHASE } from "../services.ts";
+import { USAGE } from "../transactions/market.ts";
+import { BLOCK_OPERATIONS } from "../transactions/operations.ts";
 
 /** A request to a node and its answer; of a stream, the first line. Neither has a secret: nodes are asked by public keys. */
 export interface Exchange {

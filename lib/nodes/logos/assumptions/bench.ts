@@ -1,27 +1,27 @@
 /** The small network on which the assumptions about a build are tried. */
 
 import type * as v from "valibot";
-import type { HeaderId } from "../../../chain/types.ts";
 import type { Clock } from "../../../core/clock.ts";
 import { CodedError, errorText } from "../../../core/errors.ts";
 import { waitFor } from "../../../core/wait.ts";
-import type { Binding, BoundNode } from "../../../model/binding.ts";
-import { DEFAULT_EPOCH, DEFAULT_MINING } from "../../../model/chain-definition.ts";
+import type { Binding, BoundNode } from "../../../model/backend/binding.ts";
+import type { Exit } from "../../../model/backend/spawner.ts";
+import type { HeaderId } from "../../../model/chain/types.ts";
 import type { Json } from "../../../model/json.ts";
-import type { NodeClient, Transport } from "../../../model/node-client.ts";
-import type { Reply, ServiceClient } from "../../../model/node-services.ts";
-import type { Exit } from "../../../model/spawner.ts";
+import { DEFAULT_EPOCH, DEFAULT_MINING } from "../../../model/node/chain-definition.ts";
+import type { NodeClient, Transport } from "../../../model/node/node-client.ts";
+import type { Reply, ServiceClient } from "../../../model/node/node-services.ts";
 import type { Caller } from "../../client/caller.ts";
 import { peerId } from "../../real/keys.ts";
 import { type NetworkPlan, sampleNetwork } from "../../real/network.ts";
-import type { blockSchema } from "../decode.ts";
-import type { ChainFiles } from "../definition.ts";
-import { NO_BLEND } from "../deployment.ts";
+import type { blockSchema } from "../api/decode.ts";
 import type { Dialect } from "../dialect.ts";
+import type { ChainFiles } from "../files/definition.ts";
+import { NO_BLEND } from "../files/deployment.ts";
+import { overlaid } from "../files/overlaid.ts";
 import { nodeKeys } from "../keys.ts";
-import { askingAgain } from "../late-wallet.ts";
-import { overlaid } from "../overlaid.ts";
 import type { LogosProgram } from "../program.ts";
+import { askingAgain } from "../transactions/late-wallet.ts";
 
 /** The first node has nearly all stake, so the chain has no forks. */
 export const LEADER = "validator-0";

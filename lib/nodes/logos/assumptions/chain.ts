@@ -2,11 +2,11 @@
 
 import { must } from "../../../core/errors.ts";
 import { withDeadline } from "../../../core/wait.ts";
-import { ChainWalk } from "../../../model/chain-walk.ts";
-import { finalPanics, shortened } from "../../../model/log-text.ts";
+import { finalPanics, shortened } from "../../../model/logs/log-text.ts";
+import { ChainWalk } from "../../../model/node/chain-walk.ts";
 import { quic } from "../../real/network.ts";
-import { LOGOS_ROUTES } from "../routes.ts";
-import { BLOCK_EVENTS, PRICES } from "../service-client.ts";
+import { LOGOS_ROUTES } from "../api/routes.ts";
+import { BLOCK_EVENTS, PRICES } from "../api/service-client.ts";
 import { PHASE } from "../services.ts";
 import {
   type Assumption,

@@ -4,10 +4,10 @@ import type { Json } from "../../../model/json.ts";
 import { merge } from "../../merge.ts";
 import { refusalOf } from "../../real/program.ts";
 import type { Tracing } from "../../real/tracing.ts";
-import { clockConfig, machineConfig } from "../config.ts";
-import { START } from "../files.ts";
+import { clockConfig, machineConfig } from "../files/config.ts";
+import { START } from "../files/files.ts";
+import { returnConfig, timersConfig } from "../files/settings.ts";
 import { downloadConfig, peeringConfig } from "../peering.ts";
-import { returnConfig, timersConfig } from "../settings.ts";
 import {
   type Assumption,
   after020,

@@ -1,11 +1,11 @@
 /** Finds transactions in the bench's chain, and reads them as the model of the ledger does. */
 
 import { must } from "../../../core/errors.ts";
-import type { DecodedTx, Operation } from "../../../model/chain-ledger.ts";
-import { ChainWalk } from "../../../model/chain-walk.ts";
-import type { OwnedNote } from "../../../model/ledger.ts";
-import { decodeBlock, WHOLE_BLOCK } from "../decode.ts";
-import { LOGOS_ROUTES } from "../routes.ts";
+import type { DecodedTx, Operation } from "../../../model/node/chain-ledger.ts";
+import { ChainWalk } from "../../../model/node/chain-walk.ts";
+import type { OwnedNote } from "../../../model/node/ledger.ts";
+import { decodeBlock, WHOLE_BLOCK } from "../api/decode.ts";
+import { LOGOS_ROUTES } from "../api/routes.ts";
 import { type Bench, type BenchNode, differs, same, until } from "./bench.ts";
 
 export async function noteOf({ caller }: BenchNode, pk: string): Promise<OwnedNote> {

@@ -1,10 +1,10 @@
 /** Assumptions about the operations that only the workload `operations` sends. Each is tried in its simplest form. */
 
-import { signerOf } from "../../../chain/keys.ts";
 import { hexToBytes } from "../../../core/bytes.ts";
+import { signerOf } from "../../../model/chain/keys.ts";
 import type { Act } from "../../../model/operations.ts";
-import { ACT_NAMES, PLAINEST, type PlainSender } from "../../../traffic/operations/plainest.ts";
-import { operationsClient } from "../acts.ts";
+import { ACT_NAMES, PLAINEST, type PlainSender } from "../../../workloads/traffic/operations/plainest.ts";
+import { operationsClient } from "../transactions/acts.ts";
 import { type Assumption, after020, type Bench, differs, same, until } from "./bench.ts";
 import { naming, noteOf } from "./included.ts";
 import { deposit, inscription, noteIds, paying, transfer } from "./transactions.ts";

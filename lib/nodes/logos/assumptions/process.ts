@@ -1,7 +1,7 @@
 /** What nomos-run assumes about a node's log, its signals and its state. */
 
-import { complaintIn } from "../../../evidence/log-groups.ts";
-import type { ChainLine } from "../../../model/chain-rules.ts";
+import { complaintIn } from "../../../model/evidence/log-groups.ts";
+import type { ChainLine } from "../../../model/node/chain-rules.ts";
 import { proposalIn } from "../../real/proposals.ts";
 import { logosProtocol } from "../protocol.ts";
 import { keepsRunning } from "./alive.ts";

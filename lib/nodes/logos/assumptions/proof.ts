@@ -1,6 +1,6 @@
 import { CodedError } from "../../../core/errors.ts";
-import { COSTLY_PROOF_MS } from "../../../evidence/folds/proving.ts";
-import { createLogosClient } from "../client.ts";
+import { COSTLY_PROOF_MS } from "../../../model/evidence/folds/proving.ts";
+import { createLogosClient } from "../api/client.ts";
 import { nodeKeys } from "../keys.ts";
 import { FOLLOWER, PLAN, type Site } from "./bench.ts";
 

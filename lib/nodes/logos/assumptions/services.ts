@@ -1,8 +1,8 @@
 /** What nomos-run assumes about the services of a node: Blend's declarations, rewards and mining. */
 
 import { must } from "../../../core/errors.ts";
+import { SERVICE_ROUTES } from "../api/service-client.ts";
 import { nodeKeys } from "../keys.ts";
-import { SERVICE_ROUTES } from "../service-client.ts";
 import {
   type Assumption,
   assume,

@@ -1,16 +1,16 @@
 /** What nomos-run assumes about wallets, and about the ids and fees of transactions. Each trial has its own wallets. */
 
 import * as v from "valibot";
-import { ZERO_ID } from "../../../chain/types.ts";
 import { must } from "../../../core/errors.ts";
-import type { Operation } from "../../../model/chain-ledger.ts";
-import type { TxDraft } from "../../../model/ledger.ts";
+import { ZERO_ID } from "../../../model/chain/types.ts";
+import type { Operation } from "../../../model/node/chain-ledger.ts";
+import type { TxDraft } from "../../../model/node/ledger.ts";
+import { decodeGenesis } from "../api/decode.ts";
+import { LOGOS_ROUTES } from "../api/routes.ts";
 import { genesisOps, PENDING } from "../chain-ledger.ts";
-import { decodeGenesis } from "../decode.ts";
 import { channelTip } from "../ledger.ts";
-import { LOGOS_ROUTES } from "../routes.ts";
+import { walletKeys } from "../transactions/wallets.ts";
 import { parseYaml } from "../unknown/document.ts";
-import { walletKeys } from "../wallets.ts";
 import {
   type Assumption,
   after020,

@@ -1,7 +1,7 @@
 import { CodedError, errorText } from "../../../core/errors.ts";
 import { Caller } from "../../client/caller.ts";
-import { createLogosClient, createLogosServices } from "../client.ts";
-import { overlaid } from "../overlaid.ts";
+import { createLogosClient, createLogosServices } from "../api/client.ts";
+import { overlaid } from "../files/overlaid.ts";
 import { EXIT_NEWS_MS, keepsRunning, Restarts } from "./alive.ts";
 import { type Difference, differenceIn, type Exchange, recording } from "./answers.ts";
 import { type Assumption, asksForProof, type Bench, type BenchNode, type BenchProcess, type Site } from "./bench.ts";

@@ -3,16 +3,16 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { CodedError, must } from "../../../core/errors.ts";
-import { counted } from "../../../evidence/text.ts";
-import type { Binding } from "../../../model/binding.ts";
-import type { RenderedFile } from "../../../model/node-program.ts";
+import type { Binding } from "../../../model/backend/binding.ts";
+import { counted } from "../../../model/evidence/text.ts";
+import type { RenderedFile } from "../../../model/node/node-program.ts";
 import type { Json } from "../../../model/plan.ts";
 import { isObject, merge } from "../../merge.ts";
 import type { NetworkPlan } from "../../real/network.ts";
-import { placeConfig } from "../config.ts";
-import type { ChainFiles, ChainSource } from "../definition.ts";
 import { NODE_DIALECTS, type NodeDialect } from "../dialect.ts";
-import { DEPLOYMENT_FILE, USER_FILE } from "../files.ts";
+import { placeConfig } from "../files/config.ts";
+import type { ChainFiles, ChainSource } from "../files/definition.ts";
+import { DEPLOYMENT_FILE, USER_FILE } from "../files/files.ts";
 import { keyedNodes } from "../network.ts";
 import { parseYaml, patched, readText, valueAt, writeYaml } from "./document.ts";
 

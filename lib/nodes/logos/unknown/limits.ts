@@ -1,16 +1,16 @@
 /** Refuses by name what needs more knowledge of a chain than its checkout or its finished files give. */
 
 import * as v from "valibot";
-import { hex32Schema } from "../../../chain/json.ts";
-import { epochSlots } from "../../../model/chain-definition.ts";
+import { hex32Schema } from "../../../model/chain/json.ts";
+import { epochSlots } from "../../../model/node/chain-definition.ts";
 import type { Objection } from "../../../model/objection.ts";
 import type { Json, Plan } from "../../../model/plan.ts";
 import { unsupported } from "../../real/restrictions.ts";
-import type { ChainFiles } from "../definition.ts";
-import { genesisRoots } from "../genesis.ts";
+import type { ChainFiles } from "../files/definition.ts";
+import { genesisRoots } from "../files/genesis.ts";
 import { nodeKeys } from "../keys.ts";
 import type { ReleaseLimits } from "../release-limits.ts";
-import { walletKeys } from "../wallets.ts";
+import { walletKeys } from "../transactions/wallets.ts";
 import { parseYaml, valueAt } from "./document.ts";
 
 const note = v.object({ value: v.number(), pk: hex32Schema });

@@ -1,7 +1,7 @@
 import { CodedError } from "../../../core/errors.ts";
 import type { Json } from "../../../model/plan.ts";
 import { epochConfig, type NetworkPlan } from "../../real/network.ts";
-import { EASY_BLEND_WORK, fraction, NO_BLEND, UNCLE_WINDOW } from "../deployment.ts";
+import { EASY_BLEND_WORK, fraction, NO_BLEND, UNCLE_WINDOW } from "../files/deployment.ts";
 import { rewardSettings } from "../mining.ts";
 import { valueAt, withValues } from "./document.ts";
 

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { createComposeDeployer } from "../../../../lib/deployers/compose/compose.ts";
-import type { NodeEnd } from "../../../../lib/model/cluster.ts";
+import type { NodeEnd } from "../../../../lib/model/backend/cluster.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { standInPlan } from "../../../unit/deployers/processes/stand-in/kind.ts";
 import { openTransport, startOn } from "../../../unit/deployers/processes/start-on.ts";

@@ -7,7 +7,7 @@ import { createInterface } from "node:readline";
 import test, { type TestContext } from "node:test";
 import { awaitEvent, latestRun, nomosRun, readEvents, readReport, scratch, start } from "../../../support/program.ts";
 import { undisturbed, unexplained } from "../../../support/undisturbed.ts";
-import { captureMissing } from "../../../unit/faults/processes/capture.ts";
+import { captureMissing } from "../../../unit/workloads/faults/processes/capture.ts";
 import { docker, projectOf, thingsInEngine } from "./engine-world.ts";
 
 /** Duration of the cut: half of the time to finality at k = 40, which is 20 slots of 250 ms. */

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { globSync } from "node:fs";
 import { basename, join } from "node:path";
 import test from "node:test";
-import { foldFaults } from "../../../../lib/evidence/folds/faults.ts";
+import { foldFaults } from "../../../../lib/model/evidence/folds/faults.ts";
 import type { Verdict } from "../../../../lib/model/verdict.ts";
 import type { WrittenPlan } from "../../../../lib/plan/written.ts";
 import { RefusedPlan } from "../../../../lib/plan/written.ts";

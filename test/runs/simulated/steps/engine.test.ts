@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import test from "node:test";
 import { setTimeout } from "node:timers/promises";
-import { foldSteps } from "../../../../lib/evidence/folds/steps.ts";
-import type { Source } from "../../../../lib/steps/tools.ts";
+import { foldSteps } from "../../../../lib/model/evidence/folds/steps.ts";
+import type { Source } from "../../../../lib/workloads/steps/tools.ts";
 import { simulate } from "../../../support/simulate.ts";
 import { assertPassed, failureIn, mesh, simulateSteps, wrongUseIn } from "../../../support/steps.ts";
 

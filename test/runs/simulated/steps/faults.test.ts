@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { foldFaults } from "../../../../lib/evidence/folds/faults.ts";
-import { foldSteps } from "../../../../lib/evidence/folds/steps.ts";
-import { leaders, one } from "../../../../lib/faults/targets.ts";
-import type { Steps } from "../../../../lib/steps/steps.ts";
+import { foldFaults } from "../../../../lib/model/evidence/folds/faults.ts";
+import { foldSteps } from "../../../../lib/model/evidence/folds/steps.ts";
+import { leaders, one } from "../../../../lib/workloads/faults/targets.ts";
+import type { Steps } from "../../../../lib/workloads/steps/steps.ts";
 import { assertPassed, mesh, simulateSteps, wrongUseIn } from "../../../support/steps.ts";
 
 const network = () =>

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import type { Steps } from "../../../../lib/steps/steps.ts";
-import type { StepWallet } from "../../../../lib/steps/wallets/wallet.ts";
+import type { Steps } from "../../../../lib/workloads/steps/steps.ts";
+import type { StepWallet } from "../../../../lib/workloads/steps/wallets/wallet.ts";
 import { simulate } from "../../../support/simulate.ts";
 import { assertPassed, failureIn, mesh } from "../../../support/steps.ts";
 

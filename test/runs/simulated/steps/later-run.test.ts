@@ -10,7 +10,7 @@ import type { Manifest } from "../../../../lib/model/snapshot.ts";
 import type { Settings } from "../../../../lib/plan/inputs.ts";
 import { resolve } from "../../../../lib/plan/resolve.ts";
 import { RefusedPlan } from "../../../../lib/plan/written.ts";
-import type { ScenarioBuilder } from "../../../../lib/scenario/scenario.ts";
+import type { ScenarioBuilder } from "../../../../lib/scenario/builder/scenario.ts";
 import { importScenario } from "../../../support/scenario-file.ts";
 import { simulate } from "../../../support/simulate.ts";
 import { assertPassed, mesh, simulateSteps } from "../../../support/steps.ts";

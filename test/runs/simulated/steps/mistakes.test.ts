@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import type { StepsFunction } from "../../../../lib/steps/steps.ts";
+import type { StepsFunction } from "../../../../lib/workloads/steps/steps.ts";
 import { assertPassed, mesh, simulateSteps, wrongUseIn } from "../../../support/steps.ts";
 
 /** Scenario files also run without a type check. */

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { must } from "../../../../lib/core/errors.ts";
-import { Excuses } from "../../../../lib/evidence/judgement/excuses.ts";
-import type { StepsFunction } from "../../../../lib/steps/steps.ts";
+import { Excuses } from "../../../../lib/model/evidence/judgement/excuses.ts";
+import type { StepsFunction } from "../../../../lib/workloads/steps/steps.ts";
 import { simulateSteps } from "../../../support/steps.ts";
 
 /** Returns the outcome that failed steps have if the machine stalled all the time. */

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { readBody, writeBody } from "../../../../lib/steps/nodes/bodies.ts";
-import type { NodeStream } from "../../../../lib/steps/nodes/stream.ts";
-import type { StepsFunction } from "../../../../lib/steps/steps.ts";
+import { readBody, writeBody } from "../../../../lib/workloads/steps/nodes/bodies.ts";
+import type { NodeStream } from "../../../../lib/workloads/steps/nodes/stream.ts";
+import type { StepsFunction } from "../../../../lib/workloads/steps/steps.ts";
 import { assertPassed, failureIn, simulateSteps, wrongUseIn } from "../../../support/steps.ts";
 
 const FINAL = "/cryptarchia/lib-stream";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import type { StepsFunction } from "../../../../lib/steps/steps.ts";
-import type { StepTransaction } from "../../../../lib/steps/wallets/transaction.ts";
+import type { StepsFunction } from "../../../../lib/workloads/steps/steps.ts";
+import type { StepTransaction } from "../../../../lib/workloads/steps/wallets/transaction.ts";
 import { simulate } from "../../../support/simulate.ts";
 import { assertPassed, failureIn, mesh, simulateSteps, wrongUseIn } from "../../../support/steps.ts";
 

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { join } from "node:path";
 import test from "node:test";
 import { temporaryFolder } from "../../../../lib/host/files/temporary-folder.ts";
-import type { StepsFunction } from "../../../../lib/steps/steps.ts";
+import type { StepsFunction } from "../../../../lib/workloads/steps/steps.ts";
 import { simulate } from "../../../support/simulate.ts";
 import { assertPassed, mesh, simulateSteps, wrongUseIn } from "../../../support/steps.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { scenario } from "../../../../lib/scenario/scenario.ts";
-import type { StepsFunction } from "../../../../lib/steps/steps.ts";
+import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
+import type { StepsFunction } from "../../../../lib/workloads/steps/steps.ts";
 import { simulate } from "../../../support/simulate.ts";
 import { assertPassed, failureIn, mesh, simulateSteps, wrongUseIn } from "../../../support/steps.ts";
 

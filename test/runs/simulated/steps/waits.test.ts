@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { slotsForBlocks } from "../../../../lib/steps/deadline.ts";
-import type { StepsFunction } from "../../../../lib/steps/steps.ts";
+import { slotsForBlocks } from "../../../../lib/workloads/steps/deadline.ts";
+import type { StepsFunction } from "../../../../lib/workloads/steps/steps.ts";
 import { assertPassed, failureIn, mesh, simulateSteps } from "../../../support/steps.ts";
 
 test("each wait ends once its condition holds", async () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { foldSteps } from "../../../../lib/evidence/folds/steps.ts";
+import { foldSteps } from "../../../../lib/model/evidence/folds/steps.ts";
 import { simulate } from "../../../support/simulate.ts";
 import { assertPassed, failureIn, mesh } from "../../../support/steps.ts";
 

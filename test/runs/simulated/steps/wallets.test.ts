@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { foldSteps } from "../../../../lib/evidence/folds/steps.ts";
-import { type ScenarioBuilder, scenario } from "../../../../lib/scenario/scenario.ts";
-import type { StepsFunction } from "../../../../lib/steps/steps.ts";
-import type { StepWallet } from "../../../../lib/steps/wallets/wallet.ts";
+import { foldSteps } from "../../../../lib/model/evidence/folds/steps.ts";
+import { type ScenarioBuilder, scenario } from "../../../../lib/scenario/builder/scenario.ts";
+import type { StepsFunction } from "../../../../lib/workloads/steps/steps.ts";
+import type { StepWallet } from "../../../../lib/workloads/steps/wallets/wallet.ts";
 import { simulate } from "../../../support/simulate.ts";
 import { assertPassed, failureIn, mesh, wrongUseIn } from "../../../support/steps.ts";
 

@@ -9,7 +9,7 @@ import { readArguments } from "../../../../lib/cli/read-arguments.ts";
 import { Session } from "../../../../lib/cli/search/session.ts";
 import { processWorld } from "../../../../lib/cli/world.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
-import { storedIn } from "../../../../lib/recorded/stored-runs.ts";
+import { storedIn } from "../../../../lib/suites/recorded/stored-runs.ts";
 import { scratch } from "../../../support/program.ts";
 
 const world = processWorld();

@@ -1,6 +1,6 @@
-import type { Cluster, Node, RunningNode } from "../../../../lib/model/cluster.ts";
-import type { RunEvent } from "../../../../lib/model/events.ts";
-import type { InventoryItem } from "../../../../lib/model/inventory.ts";
+import type { Cluster, Node, RunningNode } from "../../../../lib/model/backend/cluster.ts";
+import type { InventoryItem } from "../../../../lib/model/backend/inventory.ts";
+import type { RunEvent } from "../../../../lib/model/events/events.ts";
 import { standInPlan } from "./stand-in/kind.ts";
 
 /** A backend, with the extra operations that the suite needs. */

@@ -5,7 +5,7 @@ import { describe, it } from "node:test";
 import { CodedError, must } from "../../../../lib/core/errors.ts";
 import { waitFor } from "../../../../lib/core/wait.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
-import type { Cluster, NodeEnd, RunningNode } from "../../../../lib/model/cluster.ts";
+import type { Cluster, NodeEnd, RunningNode } from "../../../../lib/model/backend/cluster.ts";
 import { takesLessThan, timed } from "../../../support/takes-less-than.ts";
 import type { BackendUnderTest } from "./backend-under-test.ts";
 import { copiesStates } from "./saved-states.ts";

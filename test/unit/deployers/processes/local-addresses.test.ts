@@ -8,7 +8,7 @@ import { createLocalDeployer } from "../../../../lib/deployers/local/local.ts";
 import { reserveAddresses } from "../../../../lib/deployers/local/reserve.ts";
 import { resolve } from "../../../../lib/plan/resolve.ts";
 import { RefusedPlan } from "../../../../lib/plan/written.ts";
-import { scenario } from "../../../../lib/scenario/scenario.ts";
+import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
 import { registryOf } from "../../../support/simulate.ts";
 
 const names = (count: number) => Array.from({ length: count }, (_, i) => `validator-${i}`);

@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../../lib/core/errors.ts";
 import { temporaryFolder } from "../../../../lib/host/files/temporary-folder.ts";
-import type { Cluster } from "../../../../lib/model/cluster.ts";
+import type { Cluster } from "../../../../lib/model/backend/cluster.ts";
 import { eventually } from "../../../support/eventually.ts";
 import type { BackendUnderTest } from "./backend-under-test.ts";
 import { standInPlan } from "./stand-in/kind.ts";

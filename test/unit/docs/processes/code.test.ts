@@ -21,7 +21,10 @@ export default scenario("fragment")
 
 /** Resolves the relative imports in the recipe for a new check. */
 const amongChecks = (code: string) =>
-  code.replace(/"\.\/(kind|violations)\.ts"/g, `"${join(import.meta.dirname, "../../../../lib/expectations")}/$1.ts"`);
+  code.replace(
+    /"\.\/(kind|judging\/violations)\.ts"/g,
+    `"${join(import.meta.dirname, "../../../../lib/expectations")}/$1.ts"`,
+  );
 
 test("all TypeScript in README and docs compiles", async (t) => {
   const folder = scratch(t);

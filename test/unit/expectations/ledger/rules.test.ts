@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
 import { posix } from "node:path";
 import test from "node:test";
-import { ZERO_ID } from "../../../../lib/chain/types.ts";
 import { Replay } from "../../../../lib/expectations/ledger/replay.ts";
 import { genesisState, replayBlock } from "../../../../lib/expectations/ledger/rules.ts";
 import { balanceOf, type ModelState } from "../../../../lib/expectations/ledger/state.ts";
-import type { DecodedBlock, DecodedTx, Operation } from "../../../../lib/model/chain-ledger.ts";
+import { ZERO_ID } from "../../../../lib/model/chain/types.ts";
+import type { DecodedBlock, DecodedTx, Operation } from "../../../../lib/model/node/chain-ledger.ts";
 
 const note = (id: string, owner: string, value: number) => ({ id, owner, value: BigInt(value) });
 const GENESIS = genesisState("g", [
@@ -47,10 +47,10 @@ test("the model imports neither the embedded node nor the rules of its chain, no
       files.add(posix.join(posix.dirname(file), path));
     }
   }
-  const shared = [...files].filter((file) => /^lib\/(devnet|chain)\//.test(file));
-  assert.deepEqual(shared, ["lib/chain/types.ts"]);
+  const shared = [...files].filter((file) => /^lib\/(nodes\/embedded|model\/chain)\//.test(file));
+  assert.deepEqual(shared, ["lib/model/chain/types.ts"]);
   assert.doesNotMatch(
-    readFileSync("lib/nodes/reference/chain-ledger.ts", "utf8"),
+    readFileSync("lib/nodes/embedded/chain-ledger.ts", "utf8"),
     /devnet\/|chain\/(ledger|gas|verify-tx)\.ts/,
   );
 });

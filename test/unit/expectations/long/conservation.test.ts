@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { conservation } from "../../../../lib/expectations/conservation.ts";
-import { scenario } from "../../../../lib/scenario/scenario.ts";
+import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
 import { optionsOf, planOf, Recording } from "../../../support/recording.ts";
 import { runVirtually } from "../../../support/virtual-run.ts";
 

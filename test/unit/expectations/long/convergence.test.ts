@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { convergence } from "../../../../lib/expectations/convergence.ts";
-import { minority } from "../../../../lib/faults/targets.ts";
 import type { Plan } from "../../../../lib/model/plan.ts";
-import { scenario } from "../../../../lib/scenario/scenario.ts";
+import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
+import { minority } from "../../../../lib/workloads/faults/targets.ts";
 import { optionsOf, pieceOf, planOf, Recording } from "../../../support/recording.ts";
 import { simulate } from "../../../support/simulate.ts";
 import { runVirtually } from "../../../support/virtual-run.ts";

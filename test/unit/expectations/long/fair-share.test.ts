@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { randomStream } from "../../../../lib/core/random.ts";
 import { fairShare, shares } from "../../../../lib/expectations/fair-share.ts";
-import { scenario } from "../../../../lib/scenario/scenario.ts";
+import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
 import { optionsOf, planOf, Recording } from "../../../support/recording.ts";
 import { runVirtually } from "../../../support/virtual-run.ts";
 

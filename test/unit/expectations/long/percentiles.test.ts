@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import fc from "fast-check";
-import { aggregate } from "../../../../lib/evidence/folds/samples.ts";
-import { judgePercentile, percentileBounds, samplesFor } from "../../../../lib/expectations/percentiles.ts";
-import { scenario } from "../../../../lib/scenario/scenario.ts";
+import { judgePercentile, percentileBounds, samplesFor } from "../../../../lib/expectations/judging/percentiles.ts";
+import { aggregate } from "../../../../lib/model/evidence/folds/samples.ts";
+import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
 import { simulate } from "../../../support/simulate.ts";
 
 test("a percentile needs enough samples that it isn't simply the maximum", () => {

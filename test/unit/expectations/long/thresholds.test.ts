@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { aggregate } from "../../../../lib/evidence/folds/samples.ts";
 import { agreement } from "../../../../lib/expectations/agreement.ts";
 import { BUILT_IN_EXPECTATIONS } from "../../../../lib/expectations/built-in.ts";
 import { createThresholds } from "../../../../lib/expectations/thresholds.ts";
+import { aggregate } from "../../../../lib/model/evidence/folds/samples.ts";
 import type { PlannedPiece } from "../../../../lib/model/plan.ts";
-import { METRIC_NAMES } from "../../../../lib/nodes/reference/kind.ts";
-import { scenario } from "../../../../lib/scenario/scenario.ts";
-import { renderExposition } from "../../../../lib/telemetry/exposition.ts";
-import { parseExposition, parseSelector } from "../../../../lib/telemetry/parse-exposition.ts";
+import { renderExposition } from "../../../../lib/model/telemetry/exposition.ts";
+import { parseExposition, parseSelector } from "../../../../lib/model/telemetry/parse-exposition.ts";
+import { METRIC_NAMES } from "../../../../lib/nodes/embedded/kind.ts";
+import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
 import { optionsOf, pieceOf, planOf, Recording } from "../../../support/recording.ts";
 import { simulate } from "../../../support/simulate.ts";
 

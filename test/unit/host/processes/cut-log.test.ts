@@ -7,8 +7,8 @@ import { join } from "node:path";
 import type { TestContext } from "node:test";
 import test from "node:test";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
-import { cutNote } from "../../../../lib/model/log-limit.ts";
-import { cutLog } from "../../../../lib/run/guardian/log-watch.ts";
+import { cutNote } from "../../../../lib/model/logs/log-limit.ts";
+import { cutLog } from "../../../../lib/runner/guardian/log-watch.ts";
 
 const MIB = 2 ** 20;
 const MOST = 16 * MIB;

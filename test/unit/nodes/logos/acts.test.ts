@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { signerOf } from "../../../../lib/chain/keys.ts";
 import { genesisState, replayBlock } from "../../../../lib/expectations/ledger/rules.ts";
 import { notesOf } from "../../../../lib/expectations/ledger/state.ts";
+import { signerOf } from "../../../../lib/model/chain/keys.ts";
 import type { Act } from "../../../../lib/model/operations.ts";
-import { encodeAct } from "../../../../lib/nodes/logos/act-encoding.ts";
-import { decodeBlock } from "../../../../lib/nodes/logos/decode.ts";
-import { operationId, outputId } from "../../../../lib/nodes/logos/note-id.ts";
+import { decodeBlock } from "../../../../lib/nodes/logos/api/decode.ts";
+import { encodeAct } from "../../../../lib/nodes/logos/transactions/act-encoding.ts";
+import { operationId, outputId } from "../../../../lib/nodes/logos/transactions/note-id.ts";
 
 const id = (byte: string) => `${byte.repeat(31)}00`;
 const [pk, channel] = [id("01"), id("02")];

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { CodedError, must } from "../../../../lib/core/errors.ts";
-import { boundNode } from "../../../../lib/model/binding.ts";
-import type { Transport } from "../../../../lib/model/node-client.ts";
+import { boundNode } from "../../../../lib/model/backend/binding.ts";
+import type { Transport } from "../../../../lib/model/node/node-client.ts";
 import { type BenchProcess, FOLLOWER, LEADER } from "../../../../lib/nodes/logos/assumptions/bench.ts";
 import { tryAll } from "../../../../lib/nodes/logos/assumptions/try-all.ts";
 import { dialectsOf } from "../../../../lib/nodes/logos/dialect.ts";
-import { ownDefinition } from "../../../../lib/nodes/logos/files.ts";
+import { ownDefinition } from "../../../../lib/nodes/logos/files/files.ts";
 import { type LogosProgram, SAMPLE } from "../../../../lib/nodes/logos/program.ts";
 
 /** A node that answers its first request, and then exits as after a panic. */

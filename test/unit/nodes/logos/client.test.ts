@@ -4,9 +4,9 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import test, { type TestContext } from "node:test";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
-import type { NodeClient } from "../../../../lib/model/node-client.ts";
+import type { NodeClient } from "../../../../lib/model/node/node-client.ts";
 import { createUndiciTransport } from "../../../../lib/nodes/client/undici-transport.ts";
-import { createLogosClient } from "../../../../lib/nodes/logos/client.ts";
+import { createLogosClient } from "../../../../lib/nodes/logos/api/client.ts";
 import answers from "../../stand-in/recorded/answers.json" with { type: "json" };
 import blocks from "./recorded/blocks.json" with { type: "json" };
 

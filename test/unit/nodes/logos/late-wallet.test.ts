@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { ZERO_ID } from "../../../../lib/chain/types.ts";
-import type { NodeRequest, Transport } from "../../../../lib/model/node-client.ts";
+import { ZERO_ID } from "../../../../lib/model/chain/types.ts";
+import type { NodeRequest, Transport } from "../../../../lib/model/node/node-client.ts";
+import { createLogosClient } from "../../../../lib/nodes/logos/api/client.ts";
 import { PATIENCE_MS, patient } from "../../../../lib/nodes/logos/assumptions/bench.ts";
-import { createLogosClient } from "../../../../lib/nodes/logos/client.ts";
 
 const LATE = `Requested wallet state for unknown block: 0x${ZERO_ID}`;
 const { signal } = new AbortController();

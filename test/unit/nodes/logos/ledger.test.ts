@@ -4,11 +4,11 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import test, { type TestContext } from "node:test";
-import { ZERO_ID } from "../../../../lib/chain/types.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
-import type { TxDraft } from "../../../../lib/model/ledger.ts";
+import { ZERO_ID } from "../../../../lib/model/chain/types.ts";
+import type { TxDraft } from "../../../../lib/model/node/ledger.ts";
 import { createUndiciTransport } from "../../../../lib/nodes/client/undici-transport.ts";
-import { createLogosClient } from "../../../../lib/nodes/logos/client.ts";
+import { createLogosClient } from "../../../../lib/nodes/logos/api/client.ts";
 
 const { signal } = new AbortController();
 const hex = (number: number) => number.toString(16).padStart(64, "0");

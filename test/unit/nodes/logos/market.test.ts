@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { ZERO_ID } from "../../../../lib/chain/types.ts";
-import { createLogosClient } from "../../../../lib/nodes/logos/client.ts";
+import { ZERO_ID } from "../../../../lib/model/chain/types.ts";
+import { createLogosClient } from "../../../../lib/nodes/logos/api/client.ts";
 
 /** Returns the gas and bytes of a block with one operation. */
 async function used(opcode: number, payload: object = {}, proof: object = {}) {

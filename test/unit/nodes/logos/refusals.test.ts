@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { RefusedPlan } from "../../../../lib/plan/written.ts";
-import { type ScenarioBuilder, scenario } from "../../../../lib/scenario/scenario.ts";
+import { type ScenarioBuilder, scenario } from "../../../../lib/scenario/builder/scenario.ts";
 import { plannedForRealNodes } from "./planned.ts";
 
 type Write = (real: ScenarioBuilder) => ScenarioBuilder;

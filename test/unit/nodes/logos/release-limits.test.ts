@@ -6,7 +6,7 @@ import { dialectsOf, type MetricsForm } from "../../../../lib/nodes/logos/dialec
 import { releaseLimits } from "../../../../lib/nodes/logos/release-limits.ts";
 import { tracingOf } from "../../../../lib/nodes/real/tracing.ts";
 import { readEnvironment } from "../../../../lib/plan/environment.ts";
-import { scenario } from "../../../../lib/scenario/scenario.ts";
+import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
 import { plannedForRealNodes } from "./planned.ts";
 
 const URL = "http://127.0.0.1:4318/v1/metrics";

@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
-import { ZERO_ID } from "../../../../lib/chain/types.ts";
-import type { RunningNode } from "../../../../lib/model/cluster.ts";
-import type { NodeClient, Transport } from "../../../../lib/model/node-client.ts";
-import { logosOperations } from "../../../../lib/nodes/logos/acts.ts";
-import { createLogosClient } from "../../../../lib/nodes/logos/client.ts";
-import { givingUp } from "../../../../lib/nodes/logos/request-forms.ts";
+import type { RunningNode } from "../../../../lib/model/backend/cluster.ts";
+import { ZERO_ID } from "../../../../lib/model/chain/types.ts";
+import type { NodeClient, Transport } from "../../../../lib/model/node/node-client.ts";
+import { createLogosClient } from "../../../../lib/nodes/logos/api/client.ts";
+import { givingUp } from "../../../../lib/nodes/logos/api/request-forms.ts";
+import { logosOperations } from "../../../../lib/nodes/logos/transactions/acts.ts";
 import { replay } from "../../../support/doctor.ts";
 import { planOf } from "../../../support/recording.ts";
 

@@ -6,7 +6,7 @@ import { text } from "node:stream/consumers";
 import test, { type TestContext } from "node:test";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import { createUndiciTransport } from "../../../../lib/nodes/client/undici-transport.ts";
-import { createLogosServices } from "../../../../lib/nodes/logos/client.ts";
+import { createLogosServices } from "../../../../lib/nodes/logos/api/client.ts";
 
 const [A, B] = ["0a".repeat(32), "0b".repeat(32)];
 const BOUND = { name: "validator-0", host: "127.0.0.1", apiPort: 1, testingPort: 3400, peerPort: 1 };

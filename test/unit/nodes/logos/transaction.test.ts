@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
-import { headerId } from "../../../../lib/chain/suite.ts";
-import { inscriptionId, transactionHash } from "../../../../lib/nodes/logos/transaction.ts";
+import { headerId } from "../../../../lib/model/chain/suite.ts";
+import { inscriptionId, transactionHash } from "../../../../lib/nodes/logos/transactions/transaction.ts";
 
 /** Blocks that `logos-blockchain-node` served. */
 const BLOCKS = JSON.parse(readFileSync(join(import.meta.dirname, "recorded/blocks.json"), "utf8"));

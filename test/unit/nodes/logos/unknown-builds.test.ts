@@ -10,7 +10,7 @@ import { parseYaml, writeYaml } from "../../../../lib/nodes/logos/unknown/docume
 import { readFinished } from "../../../../lib/nodes/logos/unknown/finished.ts";
 import { finishedLimits, unknownBuildObjections } from "../../../../lib/nodes/logos/unknown/limits.ts";
 import { fillTemplate } from "../../../../lib/nodes/logos/unknown/template.ts";
-import { scenario } from "../../../../lib/scenario/scenario.ts";
+import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
 import { standInCheckout } from "../../../support/checkout.ts";
 import { scratch } from "../../../support/program.ts";
 import { plannedForRealNodes } from "./planned.ts";

@@ -3,7 +3,7 @@ import test from "node:test";
 import { builtIn } from "../../../../lib/cli/registry.ts";
 import { type Manifest, networkOfPlan } from "../../../../lib/model/snapshot.ts";
 import { resolve } from "../../../../lib/plan/resolve.ts";
-import { scenario } from "../../../../lib/scenario/scenario.ts";
+import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
 
 function planned(tokens: number) {
   const written = scenario("rich")

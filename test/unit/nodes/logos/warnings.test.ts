@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { unheardFork } from "../../../../lib/evidence/judgement/partition.ts";
-import { scenario } from "../../../../lib/scenario/scenario.ts";
+import { unheardFork } from "../../../../lib/model/evidence/judgement/partition.ts";
+import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
 import { warningsForRealNodes } from "./planned.ts";
 
 function warnings(fault: "kill" | "stop" | "pause", f: number, k = 10): string[] {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { bytesToHex, hexToBytes } from "../../../../lib/core/bytes.ts";
-import type { NodeRequest } from "../../../../lib/model/node-client.ts";
+import type { NodeRequest } from "../../../../lib/model/node/node-client.ts";
 import { type Common, createNomosClient } from "../../../../lib/nodes/nomos/client.ts";
 import { NO_PROOF } from "../../../../lib/nodes/nomos/genesis.ts";
 import { walletKeys } from "../../../../lib/nodes/nomos/keys.ts";

@@ -5,7 +5,7 @@ import { nomosObjections } from "../../../../lib/nodes/nomos/restrictions.ts";
 import { readEnvironment } from "../../../../lib/plan/environment.ts";
 import { resolve } from "../../../../lib/plan/resolve.ts";
 import { RefusedPlan } from "../../../../lib/plan/written.ts";
-import { scenario } from "../../../../lib/scenario/scenario.ts";
+import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
 import { registry } from "../../plan/registry.ts";
 
 test("planning rejects each setting that the December 2025 nodes don't support", () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { headerId } from "../../../../lib/chain/suite.ts";
 import { bytesToHex } from "../../../../lib/core/bytes.ts";
+import { headerId } from "../../../../lib/model/chain/suite.ts";
 import {
   encodeTransaction,
   type JsonMantleTx,

@@ -2,15 +2,15 @@ import assert from "node:assert/strict";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import test, { type TestContext } from "node:test";
-import { ZERO_ID } from "../../../../lib/chain/types.ts";
-import { signInscription } from "../../../../lib/chain/wallet.ts";
 import { CodedError } from "../../../../lib/core/errors.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
-import type { NodeClient } from "../../../../lib/model/node-client.ts";
+import { ZERO_ID } from "../../../../lib/model/chain/types.ts";
+import { signInscription } from "../../../../lib/model/chain/wallet.ts";
+import type { NodeClient } from "../../../../lib/model/node/node-client.ts";
 import { createNodeClient } from "../../../../lib/nodes/client/node-client.ts";
 import { createUndiciTransport } from "../../../../lib/nodes/client/undici-transport.ts";
 import { takesLessThan, timed } from "../../../support/takes-less-than.ts";
-import { layOut, type TestNode } from "../../devnet/processes/network.ts";
+import { layOut, type TestNode } from "../embedded/processes/network.ts";
 
 type Answer = (request: IncomingMessage, response: ServerResponse) => void;
 

@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import test, { type TestContext } from "node:test";
 import { must } from "../../../../lib/core/errors.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
-import type { NodeRequest } from "../../../../lib/model/node-client.ts";
+import type { NodeRequest } from "../../../../lib/model/node/node-client.ts";
 import { createUndiciTransport } from "../../../../lib/nodes/client/undici-transport.ts";
 
 const GET = { server: "api", method: "GET", path: "/stream", timeoutMs: 20_000 } as const;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { timeOfLine } from "../../../../lib/model/log-text.ts";
+import { timeOfLine } from "../../../../lib/model/logs/log-text.ts";
 import { proposalIn } from "../../../../lib/nodes/real/proposals.ts";
 
 const ID = "5e81b9bc35d5cd6697574a46d8fb4e6482f870bd8377b5eda4a0cb5b933b0004";

@@ -7,8 +7,8 @@ import {
   channelsFor,
   channelsOpened,
   sustainableBlobRate,
-} from "../../../../lib/traffic/data-availability/capacity.ts";
-import { sustainableTxRate, usersFor } from "../../../../lib/traffic/transactions/load.ts";
+} from "../../../../lib/workloads/traffic/data-availability/capacity.ts";
+import { sustainableTxRate, usersFor } from "../../../../lib/workloads/traffic/transactions/load.ts";
 import { shippedPlan } from "../../../support/scenario-file.ts";
 import { simulate } from "../../../support/simulate.ts";
 import { registry } from "../registry.ts";

@@ -1,13 +1,13 @@
 import { readFileSync } from "node:fs";
 import { transformSync } from "esbuild";
-import type { Genesis } from "../../../../../lib/chain/types.ts";
 import { CodedError } from "../../../../../lib/core/errors.ts";
-import type { Binding } from "../../../../../lib/model/binding.ts";
-import type { NodeClient, Transport } from "../../../../../lib/model/node-client.ts";
-import type { NodeKind } from "../../../../../lib/model/node-kind.ts";
-import type { RenderedNode } from "../../../../../lib/model/node-program.ts";
+import type { Binding } from "../../../../../lib/model/backend/binding.ts";
+import type { Genesis } from "../../../../../lib/model/chain/types.ts";
+import type { NodeClient, Transport } from "../../../../../lib/model/node/node-client.ts";
+import type { NodeKind } from "../../../../../lib/model/node/node-kind.ts";
+import type { RenderedNode } from "../../../../../lib/model/node/node-program.ts";
+import type { StartSettings } from "../../../../../lib/model/node/start-settings.ts";
 import type { Plan, PlannedNode } from "../../../../../lib/model/plan.ts";
-import type { StartSettings } from "../../../../../lib/model/start-settings.ts";
 
 /** The node's program, delivered as a file because not every backend can read this machine's disk. */
 const PROGRAM = "node.mjs";

@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { binomialAtLeast, binomialMass } from "../../../../../lib/core/statistics/binomial.ts";
-import { naturalConflict, sufficientSecurityParam } from "../../../../../lib/evidence/judgement/natural-conflict.ts";
-import { longestSafePartition, partitionConflict } from "../../../../../lib/evidence/judgement/partition.ts";
+import {
+  naturalConflict,
+  sufficientSecurityParam,
+} from "../../../../../lib/model/evidence/judgement/natural-conflict.ts";
+import { longestSafePartition, partitionConflict } from "../../../../../lib/model/evidence/judgement/partition.ts";
 import { clopperPearson } from "../../../../support/confidence-interval.ts";
 import { type Network, simulate } from "../network-simulator.ts";
 

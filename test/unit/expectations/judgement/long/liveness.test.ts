@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { binomialAtMost, binomialMass } from "../../../../../lib/core/statistics/binomial.ts";
-import { type ChainBlock, judgeLiveness } from "../../../../../lib/evidence/judgement/liveness.ts";
-import { livenessLimits, shortestWindow } from "../../../../../lib/evidence/judgement/liveness-limits.ts";
+import { type ChainBlock, judgeLiveness } from "../../../../../lib/model/evidence/judgement/liveness.ts";
+import { livenessLimits, shortestWindow } from "../../../../../lib/model/evidence/judgement/liveness-limits.ts";
 import { clopperPearson } from "../../../../support/confidence-interval.ts";
 import { type Network, simulate } from "../network-simulator.ts";
 

@@ -10,7 +10,7 @@ import { systemClock, wallNow } from "../../../../../lib/host/machine/system-clo
 import { lookAt, processesOf, signalProcess } from "../../../../../lib/host/processes/processes.ts";
 import { newRunId } from "../../../../../lib/host/run-folder/run-folder.ts";
 import { selfCommand } from "../../../../../lib/host/runtime/self.ts";
-import { cutNote, MOST_LOG_BYTES } from "../../../../../lib/model/log-limit.ts";
+import { cutNote, MOST_LOG_BYTES } from "../../../../../lib/model/logs/log-limit.ts";
 import { pause } from "../../../../support/pause.ts";
 
 const runId = `test-client-${process.pid}`;

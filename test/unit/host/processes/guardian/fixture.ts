@@ -5,7 +5,7 @@
 import process from "node:process";
 import { startGuardian } from "../../../../../lib/host/guardian/client.ts";
 import { systemClock } from "../../../../../lib/host/machine/system-clock.ts";
-import { runGuardian } from "../../../../../lib/run/guardian/main.ts";
+import { runGuardian } from "../../../../../lib/runner/guardian/main.ts";
 
 const [command, ...rest] = process.argv.slice(2);
 

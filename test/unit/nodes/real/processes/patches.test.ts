@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import test from "node:test";
-import type { NodeKind } from "../../../../../lib/model/node-kind.ts";
+import type { NodeKind } from "../../../../../lib/model/node/node-kind.ts";
 import type { Json } from "../../../../../lib/model/plan.ts";
 import { createLogosKind } from "../../../../../lib/nodes/logos/kind.ts";
 import { createNomosKind } from "../../../../../lib/nodes/nomos/kind.ts";

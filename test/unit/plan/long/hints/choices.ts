@@ -3,7 +3,7 @@ import fc from "fast-check";
 import type { Duration } from "../../../../../lib/core/duration.ts";
 import type { Settings } from "../../../../../lib/plan/inputs.ts";
 import type { WrittenPlan } from "../../../../../lib/plan/written.ts";
-import { scenario } from "../../../../../lib/scenario/scenario.ts";
+import { scenario } from "../../../../../lib/scenario/builder/scenario.ts";
 
 export interface Choices {
   readonly nodeKind: string;

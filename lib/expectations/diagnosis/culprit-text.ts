@@ -1,0 +1,73 @@
+import { atTime, counted, duration } from "../../model/evidence/text.ts";
+import type { Topic } from "../../model/verdict.ts";
+import { hopelessText } from "../transactions/healthy-latency.ts";
+import { causeText } from "./cause-text.ts";
+import type { Tally } from "./culprits.ts";
+import { nodeFate } from "./fates.ts";
+import type { History } from "./history.ts";
+import { lookUp } from "./lives.ts";
+import { slowAbove } from "./victims.ts";
+import { few } from "./words.ts";
+
+type Headline = (count: number, tally: Tally, history: History) => string;
+
+const took =
+  (noun: string): Headline =>
+  (count, { above }, history) =>
+    `${counted(count, noun)} took longer than ${duration(slowAbove(above, history))}`;
+const was = (count: number) => (count === 1 ? "was" : "were");
+const lostBlocks: Headline = (count) => `${counted(count, "block")} didn't reach the chain`;
+
+/** Null where there is nothing to count. */
+const HEADLINES: Readonly<Record<Topic, Headline | null>> = {
+  "slow-transactions": took("transaction"),
+  "slow-blobs": took("blob"),
+  "lost-transactions": (count) => `${counted(count, "transaction")} never reached the chain`,
+  refusals: (count) => `${counted(count, "transaction")} ${was(count)} never accepted`,
+  "lost-blobs": (count) => `${counted(count, "blob")} ${was(count)} lost`,
+  gaps: (count, { above }) => `${counted(count, "slot")}${(above ?? 0) >= 1 ? " in long gaps" : ""} had no block`,
+  lag: (count) => `${counted(count, "node")} fell behind`,
+  "lost-blocks": lostBlocks,
+  "unheard-nodes": lostBlocks,
+  stalls: null,
+  exits: null,
+  contradictions: null,
+  "unhealed-faults": null,
+};
+
+/** Maximum number of causes in a sentence. */
+const MAX_CAUSES = 4;
+
+/** Words a tally: one sentence that counts by cause, and one about the worst victim of the first cause. */
+export function tallyText(tally: Tally, history: History): readonly string[] {
+  const { topic, margin, healthyMs, culprits } = tally;
+  const headline = HEADLINES[topic];
+  const [first] = culprits;
+  if (topic === "stalls" && first) {
+    const who = few(culprits.map(({ subject }) => subject));
+    const since = Math.min(...culprits.map(({ firstAt }) => firstAt));
+    return [`${who} stopped following the chain ${atTime(since)}, and no fault explains that`];
+  }
+  if (!headline || !first) return [];
+  if (margin && healthyMs !== null) {
+    const others = tallyText({ ...tally, above: null, healthyMs: null, culprits: culprits.slice(1) }, history);
+    return [hopelessText(margin.figure, margin.limit, history.slotMs, healthyMs), ...others.slice(0, 1)];
+  }
+  const sum = (some: typeof culprits) => some.reduce((total, { count }) => total + count, 0);
+  const rest = sum(culprits.slice(MAX_CAUSES));
+  const each = culprits.slice(0, MAX_CAUSES).map((one) => `${one.count} ${causeText(one, history)}`);
+  const causes =
+    culprits.length === 1
+      ? ` ${causeText(first, history)}`
+      : `: ${[...each, ...(rest > 0 ? [`${rest} for other reasons`] : [])].join(", ")}`;
+  const counts = headline(sum(culprits), tally, history) + causes;
+  if (headline === lostBlocks) {
+    const forked = history.nodes.filter(
+      ({ name, fork }) => fork && culprits.some(({ node, cause }) => node === name && cause === "forked"),
+    );
+    return [...forked.slice(0, 1).map((node) => nodeFate(node, history)), counts];
+  }
+  // A slot without a block of the chain can have lost blocks, which come before the gap.
+  const example = lookUp(tally.extreme ?? first.subject, history).at(-1)?.fate;
+  return example === undefined ? [counts] : [counts, example];
+}

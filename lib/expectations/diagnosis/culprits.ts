@@ -1,0 +1,177 @@
+import { largest } from "../../core/statistics/extremes.ts";
+import type { Finding, Judgement, Margin, Topic } from "../../model/verdict.ts";
+import { BUILT_IN_EXPECTATIONS } from "../built-in.ts";
+import { healthyLatencyMs } from "../transactions/healthy-latency.ts";
+import { stepTroubles } from "./failed-step.ts";
+import type { Cause, History } from "./history.ts";
+import { tight, usedBy } from "./margin.ts";
+import { BLAMELESS, keyOf, slowAbove, VICTIMS, type Victim } from "./victims.ts";
+
+/** A fault, a node or another cause, with the damage that it did. */
+export interface Culprit {
+  readonly cause: Cause;
+  /** The node to blame, or the first target of the fault; null if the cause is neither. */
+  readonly node: string | null;
+  /** The name of the fault, such as `chaos 1`; null if no fault is to blame. */
+  readonly fault: string | null;
+  /** The number of transactions, blobs, slots, blocks or nodes that it harmed. */
+  readonly count: number;
+  /** The times at which it first and last did harm, in ms on the run's clock. */
+  readonly firstAt: number;
+  readonly lastAt: number;
+  /** Its worst victim, which `why` can look up: `transactions 78`, `validator-1`, `slot 31`. */
+  readonly subject: string;
+}
+
+/** Everything of one topic that went wrong, counted by cause. */
+export interface Tally {
+  readonly topic: Topic;
+  /** The figure and its limit; null if the topic has none. */
+  readonly margin: Margin | null;
+  /** The latency, lag or gap above which one counts; null if the limit is on something else. */
+  readonly above: number | null;
+  /** The figure that a healthy network reaches, in ms, if even that misses the limit; else null. */
+  readonly healthyMs: number | null;
+  /** The worst comes first. */
+  readonly culprits: readonly Culprit[];
+  /** The one victim whose size is the figure, as for a maximum. It is the example to show, whatever its cause. */
+  readonly extreme?: string | undefined;
+}
+
+/** A judgement, with the kind of its expectation. */
+type Judged = Judgement & { readonly kind: string };
+
+/** A culprit of a whole run. */
+export interface RunCulprit extends Culprit {
+  /** The expectation that it made fail. */
+  readonly expectation: string;
+  readonly topic: Topic | "step" | "rule";
+}
+
+/**
+ * Returns the culprits of the expectations that didn't pass, the worst first. The same node or fault appears once for
+ * each expectation and topic. Whatever concerned a failed step comes first, and blameless causes such as chance last.
+ */
+export function runCulprits(
+  expectations: readonly (Judged & { readonly expectation: string })[],
+  history: History,
+): readonly RunCulprit[] {
+  const ofStep = culpritsAmong(stepTroubles(history)).map((one) => ({
+    expectation: "steps",
+    topic: "step" as const,
+    ...one,
+  }));
+  const others = (["failed", "inconclusive"] as const)
+    .flatMap((wanted) => expectations.filter(({ outcome }) => outcome === wanted))
+    .flatMap((judged) =>
+      talliesOf(judged, () => history).flatMap(({ topic, culprits }) =>
+        culprits.map((one) => ({ expectation: judged.expectation, topic, ...one })),
+      ),
+    );
+  const ofRules = expectations.flatMap(({ expectation, outcome, violations = [] }) =>
+    culpritsAmong(outcome === "failed" ? violations.flatMap((one) => offenderOf(one, history)) : []).map((one) => ({
+      expectation,
+      topic: "rule" as const,
+      ...one,
+    })),
+  );
+  return [
+    ...ofStep,
+    ...ofRules,
+    ...others.toSorted((a, b) => Number(BLAMELESS.has(a.cause)) - Number(BLAMELESS.has(b.cause))),
+  ];
+}
+
+function offenderOf({ node, atMs }: Finding, { end }: History): readonly Victim[] {
+  return node === undefined
+    ? []
+    : [{ cause: "broke-rule", node, fault: null, at: atMs ?? end, subject: node, size: 0 }];
+}
+
+/** Pairs the figures of a recorded judgement with their limits. */
+export function marginsIn(judged: Judged): readonly Margin[] {
+  return BUILT_IN_EXPECTATIONS.get(judged.kind)?.results?.margins?.(judged) ?? [];
+}
+
+/**
+ * Counts by cause what made a judgement fail, or nearly fail.
+ * @param history called only if there is something to count
+ */
+export function talliesOf(judged: Judged, history: () => History): readonly Tally[] {
+  const hasFailed = judged.outcome === "failed";
+  // A figure that kept its limit has no share in a failure.
+  const margins = tight(marginsIn(judged)).filter((margin) => !hasFailed || usedBy(margin) >= 1);
+  const own = (hasFailed && BUILT_IN_EXPECTATIONS.get(judged.kind)?.results?.topics) || [];
+  const topics = new Set([...own, ...margins.flatMap(({ topic }) => topic ?? [])]);
+  return [...topics]
+    .map((topic) => tally(topic, margins.find((margin) => margin.topic === topic) ?? null, history()))
+    .filter(({ culprits }) => culprits.length > 0);
+}
+
+/** The topics whose victims have a size, which an upper limit restricts. */
+const SIZED: ReadonlySet<Topic> = new Set(["slow-transactions", "slow-blobs", "gaps", "lag"]);
+/** If a limit was only nearly missed, whatever is above this share of the figure counts. */
+const NEARLY = 0.99;
+
+function tally(topic: Topic, margin: Margin | null, history: History): Tally {
+  const limited = margin?.side === "at most" && SIZED.has(topic) ? margin : null;
+  const above = limited && (limited.value > limited.limit ? limited.limit : NEARLY * limited.value);
+  const healthyMs = limited && topic !== "gaps" ? healthyLatencyMs(limited.figure, history) : null;
+  const isHopeless = limited !== null && healthyMs !== null && limited.limit < healthyMs && usedBy(limited) >= 1;
+  const victims = VICTIMS[topic](history, above);
+  const atFigure = limited ? victims.filter(({ size }) => size >= Math.floor(limited.value)) : [];
+  const isMaximum = limited !== null && topic !== "gaps" && atFigure.every(({ size }) => size < limited.value + 1);
+  const extreme = isMaximum ? atFigure[0]?.subject : undefined;
+  if (!isHopeless) return { topic, margin, above, healthyMs: null, culprits: culpritsAmong(victims), extreme };
+  // The limit would have failed anyway, so faults and nodes count only for what is slow by any measure.
+  const slow = slowAbove(null, history);
+  const isNamed = ({ cause, size }: Victim) => size > slow && !BLAMELESS.has(cause);
+  const ofLimit = victims.map((one): Victim => ({ ...one, cause: "limit", node: null, fault: null }));
+  const culprits = [...culpritsAmong(ofLimit), ...culpritsAmong(victims.filter(isNamed))];
+  return { topic, margin, above, healthyMs, culprits };
+}
+
+/** Every run has bad luck, so a fault or node comes first unless chance did this many times its damage. */
+const LUCK = 3;
+
+/** Behaviour that a healthy node also shows now and then. */
+const CIRCUMSTANTIAL: ReadonlySet<Cause> = new Set(["dropped", "unheard", "slow"]);
+/** Such evidence names a node only if it has at least this share of the worst cause's victims. */
+const TELLING = 0.1;
+
+/** Takes the blame from nodes against which there is next to no evidence. */
+function acquitted(victims: readonly Victim[]): readonly Victim[] {
+  const groups = [...Map.groupBy(victims, keyOf).values()];
+  const least =
+    TELLING *
+    largest(
+      groups.map(({ length }) => length),
+      0,
+    );
+  return groups.flatMap((own) =>
+    own.length < least && own.every(({ cause }) => CIRCUMSTANTIAL.has(cause))
+      ? own.map((one): Victim => ({ ...one, cause: "unknown", node: null }))
+      : own,
+  );
+}
+
+/** Groups victims by their cause, the worst cause first. */
+function culpritsAmong(victims: readonly Victim[]): readonly Culprit[] {
+  const weightOf = (own: readonly Victim[]) => own.length / (own.every(({ cause }) => BLAMELESS.has(cause)) ? LUCK : 1);
+  return [...Map.groupBy(acquitted(victims), keyOf).values()]
+    .map((own) => ({ own, worst: own.reduce((a, b) => (b.size > a.size ? b : a)) }))
+    .sort((a, b) => weightOf(b.own) - weightOf(a.own) || b.worst.size - a.worst.size)
+    .map(({ own, worst }) => {
+      // One node can do harm in several ways.
+      const [commonest] = [...Map.groupBy(own, ({ cause }) => cause)].sort(([, a], [, b]) => b.length - a.length);
+      return {
+        cause: commonest?.[0] ?? worst.cause,
+        node: worst.node,
+        fault: worst.fault,
+        count: own.length,
+        firstAt: own.reduce((first, { at }) => Math.min(first, at), worst.at),
+        lastAt: own.reduce((last, { at }) => Math.max(last, at), worst.at),
+        subject: worst.subject,
+      };
+    });
+}

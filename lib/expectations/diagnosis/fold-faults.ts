@@ -1,0 +1,141 @@
+import type { EventOf, RunEvent } from "../../model/events/events.ts";
+import { foldFaults, isFaultEvent } from "../../model/evidence/folds/faults.ts";
+import { connectedGroups } from "../../model/evidence/folds/peering.ts";
+import { stakeOf } from "../../model/evidence/folds/stake-alive.ts";
+import type { Plan, PlannedNode } from "../../model/plan.ts";
+import { mostHops } from "../../plan/checks/late-blocks.ts";
+import type { FaultName } from "../../workloads/faults/kinds.ts";
+import type { FaultHistory, Harm } from "./history.ts";
+
+const FAULT_STEPS = {
+  "fault.planned": "was planned",
+  "fault.skipped": "was skipped",
+  "fault.started": "started",
+  "fault.effective": "took effect",
+  "fault.ineffective": "had no effect",
+  "fault.ended": "was undone",
+  "fault.healed": "healed",
+  "fault.unhealed": "didn't heal",
+} as const;
+
+/** Builds the history of each fault. @param end the time until which a fault lasts if it never healed */
+export function foldFaultHistories(events: readonly RunEvent[], plan: Plan, end: number): readonly FaultHistory[] {
+  const byFault = Map.groupBy(events.filter(isFaultEvent), ({ fault }) => fault);
+  const changes = events.filter((event) => event.type === "links.set");
+  return foldFaults(events).map(({ fault: name, kind, target, intended, state, seen, startedAt, healedAt }) => {
+    const own = byFault.get(name) ?? [];
+    const started = own.find((event) => event.type === "fault.started");
+    const ended = own.find((event) => event.type === "fault.ended");
+    const over = healedAt ?? (state === "ineffective" ? own.at(-1)?.t : undefined) ?? end;
+    const targets = started?.targets ?? [];
+    const from = started ? changes.findIndex(({ seq }) => seq > started.seq) : -1;
+    const active = from < 0 ? [] : changes.slice(from).filter(({ seq }) => !ended || seq < ended.seq);
+    const links = [changes[from - 1], ...active].map((change) => change?.conditions ?? []);
+    return {
+      name,
+      kind,
+      // Some faults don't choose their target until they start.
+      target: started?.target ?? target,
+      targets,
+      intended,
+      state,
+      seen,
+      inForce: startedAt === null ? null : { from: startedAt, to: over },
+      harm: { ...harmOf(kind, targets, links, plan), until: ended?.t ?? over },
+      steps: own.map((event) => {
+        const detail = "seen" in event ? `: ${event.seen}` : "why" in event ? `: ${event.why}` : "";
+        return { t: event.t, text: FAULT_STEPS[event.type] + detail };
+      }),
+    };
+  });
+}
+
+type Link = EventOf<"links.set">["conditions"][number];
+
+const EFFECTS: Readonly<Record<FaultName, Harm["effect"]>> = {
+  restart: "down",
+  "rolling-restart": "down",
+  upgrade: "down",
+  stop: "down",
+  kill: "down",
+  wipe: "wiped",
+  "disk-full": "down",
+  "power-cut": "down",
+  declare: "role",
+  withdraw: "role",
+  join: "joining",
+  pause: "paused",
+  "clock-offset": "clock",
+  partition: "cut",
+  flap: "cut",
+  loss: "loss",
+  delay: "delay",
+  bandwidth: "bandwidth",
+};
+
+/** The strength of an effect that a link has gained. The events list the links of all faults together, so this tells them apart. */
+const GAINS: Readonly<Partial<Record<Harm["effect"], (link: Link, before: Link | undefined) => number>>> = {
+  cut: ({ loss }) => Math.floor(loss),
+  loss: ({ loss }, before) => (before?.loss === 1 ? 0 : 1 - (1 - loss) / (1 - (before?.loss ?? 0))),
+  delay: ({ delayMs, jitterMs }, before) => delayMs + jitterMs - (before ? before.delayMs + before.jitterMs : 0),
+  bandwidth: ({ bandwidthKbit = 0 }, before) => (bandwidthKbit === before?.bandwidthKbit ? 0 : bandwidthKbit),
+};
+
+/** Returns the links of the targets that gained an effect in the first change that has any, as `from>to`. */
+function gained(
+  states: readonly (readonly Link[])[],
+  targets: readonly string[],
+  gainOf: (link: Link, before: Link | undefined) => number,
+): ReadonlyMap<string, number> {
+  const nameOf = ({ from, to }: Link) => `${from}>${to}`;
+  for (const [i, state] of states.slice(1).entries()) {
+    const before = new Map(states[i]?.map((link) => [nameOf(link), link]));
+    const gains = state
+      .filter(({ from, to }) => targets.includes(from) || targets.includes(to))
+      .map((link) => [nameOf(link), gainOf(link, before.get(nameOf(link)))] as const)
+      .filter(([, gain]) => gain > 0);
+    if (gains.length > 0) return new Map(gains);
+  }
+  return new Map();
+}
+
+/** Links with at least this bandwidth, in kbit/s, carry a full block within a fraction of a second. */
+const AMPLE_KBIT = 10_000;
+
+/** @param links the conditions of all links before the fault, and after each change while it was active */
+function harmOf(
+  kind: string,
+  targets: readonly string[],
+  links: readonly (readonly Link[])[],
+  plan: Plan,
+): Omit<Harm, "until"> {
+  const { nodes } = plan.topology;
+  const effect = Object.hasOwn(EFFECTS, kind) ? EFFECTS[kind as FaultName] : "down";
+  if (effect === "role") return { effect, nodes: [], severity: 0, delayMs: null };
+  const gainOf = GAINS[effect];
+  if (!gainOf) {
+    const up = nodes.filter(({ name }) => !targets.includes(name));
+    return { effect, nodes: [...targets, ...apart(up, new Set())], severity: 1, delayMs: null };
+  }
+  const own = gained(links, targets, gainOf);
+  const cutOff = apart(nodes, new Set(own.keys()));
+  const [amount = 0] = own.values();
+  const harm = { effect, nodes: cutOff, delayMs: null };
+  if (cutOff.length === 0) return { ...harm, severity: 0 };
+  if (effect === "delay") {
+    const delayMs = amount * mostHops(plan.topology);
+    return { ...harm, severity: Math.min(1, delayMs / plan.consensus.slotMs) / 2, delayMs };
+  }
+  if (effect === "bandwidth") return { ...harm, severity: amount < AMPLE_KBIT ? 1 / 2 : 0 };
+  // A message is lost only if every link of its node loses it.
+  const routes = nodes.filter(({ name }) => cutOff.includes(name)).map(({ neighbours }) => neighbours.length);
+  return { ...harm, severity: amount ** Math.min(...routes) };
+}
+
+/** Returns the nodes outside the group that has more than half of the stake. Without such a group, that is all. */
+function apart(up: readonly PlannedNode[], cut: ReadonlySet<string>): readonly string[] {
+  const half = stakeOf(up) / 2;
+  return connectedGroups(up, cut)
+    .filter((group) => stakeOf(group) <= half)
+    .flatMap((group) => group.map(({ name }) => name));
+}

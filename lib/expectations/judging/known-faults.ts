@@ -1,0 +1,115 @@
+import { getOrMake } from "../../core/get-or-make.ts";
+import type { Evidence } from "../../model/expectation.ts";
+import { type KnownFault, recognises } from "../../model/node/known-fault.ts";
+import type { Finding, Judgement, KnownOccurrence } from "../../model/verdict.ts";
+
+type Recorded = Pick<Evidence, "plan" | "events" | "knownFaults">;
+
+/** Returns the faults that an expectation knows: first those of the scenario, then those of the nodes' kind. */
+export function knownFaultsFor({ plan, knownFaults = [] }: Recorded, expectation: string): readonly KnownFault[] {
+  return [...(plan.knownFaults ?? []), ...knownFaults].filter((fault) => fault.expectation === expectation);
+}
+
+/** Tells the findings of known faults from new ones, and counts the former. */
+export class KnownFaults {
+  readonly #evidence: Recorded;
+  readonly #occurred = new Map<string, KnownOccurrence>();
+  readonly #builds = new Map<string | undefined, readonly Build[]>();
+
+  constructor(evidence: Recorded) {
+    this.#evidence = evidence;
+  }
+
+  get occurred(): readonly KnownOccurrence[] {
+    return [...this.#occurred.values()];
+  }
+
+  /** Returns the known fault that a finding shows, and counts it unless it is retired. Undefined if the finding is new. */
+  take(finding: Finding): KnownFault | undefined {
+    const fault = this.#evidence.knownFaults?.find(
+      (one) =>
+        recognises(one, finding) &&
+        (this.isRetired(one) || !this.#buildsAt(finding).some((build) => isFixed(one, build))),
+    );
+    if (!fault || this.isRetired(fault)) return fault;
+    const { id, title, upstream, confirmedIn } = fault;
+    const earlier = this.#occurred.get(id);
+    const builds = confirmedIn ? this.#buildsAt(finding) : [];
+    const isConfirmed = !confirmedIn || (builds.length > 0 && builds.every((build) => isOneOf(confirmedIn, build)));
+    this.#occurred.set(id, {
+      id,
+      title,
+      ...(upstream !== undefined && { upstream }),
+      count: (earlier?.count ?? 0) + (finding.count ?? 1),
+      ...((!isConfirmed || earlier?.unconfirmed) && { unconfirmed: true }),
+    });
+    return fault;
+  }
+
+  /**
+   * Returns true if the plan treats a known fault as fixed. Such a fault fails the run, even if it is only a warning.
+   */
+  isRetired({ id }: KnownFault): boolean {
+    return this.#evidence.plan.retiredFaults?.includes(id) === true;
+  }
+
+  /** Returns the builds that may have caused a finding. There are none if the run didn't start the nodes. */
+  #buildsAt({ node, atMs = Infinity }: Finding): readonly Build[] {
+    const all = getOrMake(this.#builds, node, () => buildsOf(this.#evidence, node));
+    const running = node === undefined ? undefined : all.findLast(({ since }) => since <= atMs);
+    return running && atMs !== Infinity ? [running] : all;
+  }
+}
+
+interface Build {
+  readonly since: number;
+  /** Such as `0.3.5`. Builds from source all report `0.0.0`. */
+  readonly release: string;
+  readonly commit: string | undefined;
+}
+
+/** Returns the builds that a node ran, or that any node ran. */
+function buildsOf({ events }: Recorded, node: string | undefined): readonly Build[] {
+  const named = events.flatMap((event) =>
+    event.type === "node.started" && event.program && (node === undefined || event.node === node)
+      ? [buildOf(event.program.version, event.t)]
+      : [],
+  );
+  if (named.length > 0) return named;
+  return events.flatMap((event) => (event.type === "build.found" ? [buildOf(event.version, event.t)] : []));
+}
+
+function buildOf(version: string, since: number): Build {
+  const [release = "", commit] = version.split("+");
+  return { since, release, commit };
+}
+
+/** Returns true if the table of known faults lists this fault as confirmed in this version. */
+export function isConfirmedIn({ confirmedIn = [] }: KnownFault, version: string): boolean {
+  return isOneOf(confirmedIn, buildOf(version, 0));
+}
+
+function isOneOf(builds: readonly string[], { release, commit }: Build): boolean {
+  const isCommit = (name: string) => commit !== undefined && (name.startsWith(commit) || commit.startsWith(name));
+  return builds.some((name) => name === release || isCommit(name));
+}
+
+/** A candidate of a release may lack the fix, and a build from source has no place in the order of releases. */
+function isFixed({ fixedIn, onlyInReleases }: KnownFault, { release }: Build): boolean {
+  if (onlyInReleases && release === "0.0.0") return true;
+  if (fixedIn === undefined || release.startsWith(`${fixedIn}-`)) return false;
+  return fixedIn.startsWith(`${release}-`) || release.localeCompare(fixedIn, "en", { numeric: true }) >= 0;
+}
+
+/** Warns about the scenario's known faults that an expectation looked for and didn't find. */
+export function withAbsentFaults(judgement: Judgement, { plan }: Recorded, expectation: string): Judgement {
+  if (judgement.notJudged || judgement.outcome === "inconclusive") return judgement;
+  const absent = (plan.knownFaults ?? [])
+    .filter((fault) => fault.expectation === expectation && !judgement.known?.some(({ id }) => id === fault.id))
+    .filter(({ id }) => !plan.retiredFaults?.includes(id))
+    .map(({ id }): Finding => {
+      const text = `the known fault ${id} didn't occur; if it is fixed, remove it from the scenario`;
+      return { kind: "known-fault-absent", text, fields: { id } };
+    });
+  return absent.length === 0 ? judgement : { ...judgement, warnings: [...absent, ...(judgement.warnings ?? [])] };
+}

@@ -1,0 +1,36 @@
+import type { Span } from "../../model/evidence/folds/away.ts";
+import { Excuses, type Lateness } from "../../model/evidence/judgement/excuses.ts";
+import type { Evidence } from "../../model/expectation.ts";
+import type { Finding, Judgement } from "../../model/verdict.ts";
+import { MAX_FINDINGS } from "./findings.ts";
+
+/** Says that something was late during a period. @param lateByMs the time that was missing, if it is known */
+export function lateIn({ from, to }: Span, lateByMs?: number): Lateness {
+  return { lateSinceMs: from, atMs: Math.max(from, to), ...(lateByMs !== undefined && { lateByMs }) };
+}
+
+/** Returns a finding about something late. Without a period, it is a proof. */
+export function violation(kind: string, text: string, late: Lateness = {}, node?: string): Finding {
+  return { kind, text, ...(node !== undefined && { node }), ...late, fields: {} };
+}
+
+/** Returns a judgement's `violations`. Those that the machine explains come last, so that they displace no other. */
+export function violated({ events }: Evidence, all: readonly Finding[]): Pick<Judgement, "violations"> {
+  if (all.length === 0) return {};
+  const excuses = new Excuses(events);
+  const { own = [], explained = [] } = Object.groupBy(all, (one) => (excuses.explains(one) ? "explained" : "own"));
+  return { violations: [...own, ...explained].slice(0, MAX_FINDINGS) };
+}
+
+/** A limit on a count of late things. */
+interface Counted {
+  readonly kind: string;
+  readonly text: string;
+  readonly cases: readonly Lateness[];
+  readonly allowed: number;
+}
+
+/** Returns the violation of a broken limit, dated by the case that decides whether the machine explains it. */
+export function tooMany(excuses: Excuses, { kind, text, cases, allowed }: Counted): Finding {
+  return violation(kind, text, excuses.decisive(cases, allowed));
+}

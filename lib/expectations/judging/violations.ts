@@ -1,0 +1,67 @@
+import type { Evidence } from "../../model/expectation.ts";
+import type { Finding, Judgement } from "../../model/verdict.ts";
+import { listed } from "./findings.ts";
+import { KnownFaults } from "./known-faults.ts";
+import { violated } from "./lateness.ts";
+
+/** What a check of rules has examined and found. */
+export interface Examined {
+  /** Says what was examined, such as `86 blocks on 5 nodes were replayed`. It is the summary if no rule is broken. */
+  readonly facts: string;
+  readonly figures: Judgement["figures"];
+  /** The worst first. List every kind that a node shows, or a known fault would hide a new one behind it. */
+  readonly violations: readonly Finding[];
+  readonly warnings?: readonly Finding[];
+}
+
+/**
+ * Returns a judgement that fails if any rule is broken. Known faults are only counted, unless the plan fails on them or
+ * has retired them.
+ */
+export function judgeViolations(evidence: Evidence, examined: Examined): Judgement {
+  const { facts, figures } = examined;
+  const faults = new KnownFaults(evidence);
+  const ofKnown: Finding[] = [];
+  const isNew = (finding: Finding) => {
+    const fault = faults.take(finding);
+    if (fault && faults.isRetired(fault))
+      ofKnown.push({ ...finding, text: `retired fault ${fault.id} is back: ${finding.text}` });
+    else if (fault && evidence.plan.failOnKnownFaults)
+      ofKnown.push({ ...finding, text: `known fault ${fault.id}: ${finding.text}` });
+    return !fault;
+  };
+  const fresh = examined.violations.filter(isNew);
+  const warnings = examined.warnings?.filter(isNew) ?? [];
+  const violations = [...fresh, ...ofKnown];
+  const known = faults.occurred;
+  const rest = { figures, limits: {}, ...(warnings.length > 0 && { warnings }), ...(known.length > 0 && { known }) };
+  const [worst] = violations;
+  if (!worst) return { outcome: "passed", summary: facts, findings: [], ...rest };
+  return {
+    outcome: "failed",
+    summary: violations.length === 1 ? worst.text : `${worst.text}, and ${violations.length - 1} more`,
+    findings: listed(violations.slice(1).map(({ text }) => text)),
+    ...violated(evidence, violations),
+    ...rest,
+  };
+}
+
+/** Keeps the first finding of each cause, with the number of all. A known fault never absorbs a new finding. */
+export function merged(
+  evidence: Evidence,
+  findings: readonly Finding[],
+  causeOf: (finding: Finding) => string,
+): Finding[] {
+  const faults = new KnownFaults(evidence);
+  const groups = Map.groupBy(findings, (one) => `${faults.take(one)?.id} ${causeOf(one)}`);
+  return [...groups.values()].flatMap(([first, ...more]) =>
+    first ? { ...first, ...(more.length > 0 && { count: more.length + 1 }) } : [],
+  );
+}
+
+/** Returns the kinds of a judgement's violations, each with the field that tells its bugs apart if it has that. */
+export function kindsBy(field?: string): (judgement: Judgement) => string[] {
+  return ({ violations = [] }) => [
+    ...new Set(violations.map(({ kind, fields }) => `${kind} ${(field && fields[field]) ?? ""}`.trim())),
+  ];
+}

@@ -1,0 +1,86 @@
+import { awayTimes, overlap } from "../../model/evidence/folds/away.ts";
+import type { ChainEvidence } from "../../model/evidence/folds/chain.ts";
+import { Forgetting, foldTraces } from "../../model/evidence/folds/traces.ts";
+import type { TxLife } from "../../model/evidence/folds/transactions.ts";
+import type { Window } from "../../model/evidence/folds/window.ts";
+import { atTime, counted } from "../../model/evidence/text.ts";
+import type { Evidence } from "../../model/expectation.ts";
+import type { Examined } from "../judging/violations.ts";
+import { unspread } from "./transaction-spread.ts";
+import type { Loss, Tracing } from "./transaction-tracing.ts";
+
+/**
+ * Counts the transactions that were sent again, and finds the losses that the protocol doesn't allow. It allows that a
+ * node ends or is cut off before it has passed a transaction on, and that a leader removes one that no longer applies.
+ * @param tolerated the percentage of its accepted transactions that a node may forget
+ */
+export function examineLosses(
+  evidence: Evidence,
+  window: Window,
+  { accepted, chain }: { readonly accepted: readonly TxLife[]; readonly chain: ChainEvidence },
+  tolerated: number,
+): Examined {
+  const { events } = evidence;
+  const resent = accepted.filter(({ acceptances }) => acceptances.length > 1);
+  const again = `${resent.length} sent again`;
+  const rules = events.find((event) => event.type === "mempool.rules");
+  if (!rules) {
+    const facts = resent.length === 0 ? "" : `${again}, for reasons that were not judged`;
+    return { facts, figures: { resent: resent.length }, violations: [] };
+  }
+  const traced = foldTraces(events, chain);
+  const tracing = { evidence, window, rules, traced, accepted, forgetting: new Forgetting(events, chain, rules) };
+  const losses = traced.length === 0 ? [] : [...forgotten(tracing, tolerated), ...unspread(tracing)];
+  const blamed = new Set(losses.flatMap(({ txs }) => txs));
+  const lossesAllowed = resent.filter(
+    ({ acceptances, tx }) => !acceptances.some(({ made }) => blamed.has(made ?? tx ?? "")),
+  ).length;
+  const notAllowed = resent.length - lossesAllowed;
+  return {
+    facts:
+      resent.length === 0
+        ? ""
+        : `${again}: ${lossesAllowed} as the protocol allows, ${notAllowed} because of a node's fault`,
+    figures: { resent: resent.length, lossesAllowed, lossesNotAllowed: notAllowed },
+    violations: losses.map(({ finding }) => finding),
+  };
+}
+
+/** Finds the nodes that accepted a transaction and later didn't know it, although they ran all the time. */
+function forgotten({ evidence, window, rules, traced, forgetting, accepted }: Tracing, tolerated: number): Loss[] {
+  const away = awayTimes(evidence.events, evidence.plan.topology.nodes, window.closedSeq);
+  // An attached node can restart unseen while it is silent.
+  const mayHaveEnded = (node: string, from: number, to: number) =>
+    away.get(node)?.some((one) => (one.cause === "ended" || one.cause === "silent") && overlap(one, { from, to })) ??
+    true;
+  const cases = traced.flatMap((one) => {
+    // A later attempt conflicts with an earlier one, and such a node removes the loser at any time.
+    if (one.isMade && !rules.evictsWhenLeading) return [];
+    const found = one.acceptances.flatMap(({ node, t }) => {
+      const trace = one.traces.find(({ askedAt, unknown }) => askedAt > t && unknown.includes(node));
+      if (!trace || mayHaveEnded(node, t - ANSWER_MS, trace.t) || forgetting.mayHaveEvicted(node, t, trace.t))
+        return [];
+      if (forgetting.mayHaveIncluded(node, one, trace.askedAt)) return [];
+      const abandoned = one.blocks.find((block) => block.t <= trace.askedAt);
+      return [{ tx: one.tx, node, acceptedAt: t, at: trace.askedAt, abandoned }];
+    });
+    return found.filter(({ node }, i) => found.findIndex((other) => other.node === node) === i);
+  });
+  const groups = Map.groupBy(cases, ({ node, abandoned }) => `${node} ${abandoned !== undefined}`);
+  return [...groups.values()].flatMap(([first, ...others]) => {
+    if (!first) return [];
+    const { tx, node, acceptedAt, at, abandoned } = first;
+    const txs = [tx, ...others.map((other) => other.tx)];
+    const taken = accepted.filter(({ acceptances }) => acceptances.some((one) => one.node === node)).length;
+    if (100 * txs.length <= tolerated * taken) return [];
+    const what = counted(txs.length, "accepted transaction");
+    const text = abandoned
+      ? `${node} lost ${what} in a reorganisation: ${tx} was in the abandoned block ${abandoned.block}, and unknown to it ${atTime(at)}`
+      : `${node} forgot ${what}: it took ${tx} ${atTime(acceptedAt)}, and didn't know it ${atTime(at)}`;
+    const kind = abandoned ? "transaction-lost-in-reorganisation" : "transaction-forgotten";
+    return [{ finding: { kind, text, node, atMs: at, fields: { lost: txs.length, accepted: taken } }, txs }];
+  });
+}
+
+/** A node's answer can be recorded this long after it was given, when the node has already ended. */
+const ANSWER_MS = 100;

@@ -1,0 +1,136 @@
+import { binomialAtLeast } from "../../core/statistics/binomial.ts";
+import { smallest } from "../../core/statistics/extremes.ts";
+import type { RunEvent } from "../../model/events/events.ts";
+import { type Traced, tracedFromMs } from "../../model/evidence/folds/traces.ts";
+import { foldUndisturbed } from "../../model/evidence/folds/undisturbed.ts";
+import { slotAt } from "../../model/evidence/folds/window.ts";
+import { Excuses } from "../../model/evidence/judgement/excuses.ts";
+import { atTime, counted, seconds } from "../../model/evidence/text.ts";
+import { lateIn } from "../judging/lateness.ts";
+import type { Loss, Tracing } from "./transaction-tracing.ts";
+
+/** A node that has started again gets this long to connect, in ms. */
+const CONNECT_MS = 10_000;
+/** With a longer backlog, the network is overloaded, and gossip may queue. */
+const MOST_WAITING = 200;
+/** Shorter delays count only if they hit far more than this share of the slots, and at least `LEAST_SLOTS`. */
+const USUAL_SHARE = 0.05;
+/** The share where leaders remove transactions that don't apply to their blocks, which looks like a delay. */
+const USUAL_SHARE_WITH_EVICTION = 0.1;
+const LEAST_SLOTS = 5;
+export const SPREAD_FALSE_ALARM = 1e-9;
+
+/** A transaction that didn't cross a working link. */
+interface Stuck {
+  readonly tx: string;
+  /** The node at fault: the one that had it, or the one that took it from none of several neighbours. */
+  readonly node: string;
+  readonly isDeaf: boolean;
+  /** The other end of the link. */
+  readonly peer: string;
+  /** False if the other end has led since, and so may have had the transaction and removed it. */
+  readonly isCertain: boolean;
+  readonly acceptedAt: number;
+  /** The period in which it was stuck. */
+  readonly from: number;
+  readonly to: number;
+}
+
+/** Finds the nodes that keep transactions to themselves, or take none from their neighbours. */
+export function unspread(tracing: Tracing): Loss[] {
+  const { evidence, window, rules, accepted } = tracing;
+  const restartBefore = restartFinder(evidence.events);
+  const all = tracing.traced.flatMap(stuckFinder(tracing, (node, t) => restartBefore(node, t) !== undefined));
+  const excuses = new Excuses(evidence.events);
+  const lifeOf = ({ node, to }: Pick<Stuck, "node" | "to">) => restartBefore(node, to);
+  return [...Map.groupBy(all, (one) => `${one.node} ${one.isDeaf} ${lifeOf(one)?.t}`).values()].flatMap((cases) => {
+    const long = cases.filter(({ from, to, isCertain }) => isCertain && to - from >= rules.spreadMs);
+    const dated = (long.length > 0 ? long : cases).map((one) => ({ ...one, ...lateIn(one) }));
+    const worst = excuses.decisive(dated, long.length > 0 ? 0 : cases.length / 2);
+    if (!worst) return [];
+    const { tx, node, isDeaf, peer, from, to } = worst;
+    const restart = lifeOf(worst);
+    const own = accepted
+      .flatMap(({ acceptances }) => acceptances)
+      .filter((one) => (isDeaf || one.node === node) && restartBefore(node, one.t)?.t === restart?.t);
+    // Transactions of one slot are delayed together, so slots are counted.
+    const slots = new Set(cases.map(({ acceptedAt }) => slotAt(window, acceptedAt))).size;
+    const allSlots = Math.max(slots, new Set(own.map(({ t }) => slotAt(window, t))).size);
+    const share = rules.evictsWhenLeading ? USUAL_SHARE_WITH_EVICTION : USUAL_SHARE;
+    const isFrequent = slots >= LEAST_SLOTS && binomialAtLeast(allSlots, share, slots) <= SPREAD_FALSE_ALARM;
+    if (long.length === 0 && !isFrequent) return [];
+    const txs = [...new Set(cases.map((one) => one.tx))];
+    const mute = restart ? "mute-after-restart" : "transactions-not-passed-on";
+    const kind = isDeaf ? "transactions-not-received" : mute;
+    const what = counted(txs.length, "transaction");
+    const when = `${atTime(from)}, and ${seconds(to - from)} later`;
+    const text = isDeaf
+      ? `${node} didn't take ${what} from its neighbours: ${peer} had ${tx} ${when} it didn't know it`
+      : `${node} didn't pass on ${what}${restart ? ` after its restart ${atTime(restart.t)}` : ""}: it had ${tx} ${when} its neighbour ${peer} didn't know it`;
+    const firstAt = smallest(cases.map(({ acceptedAt }) => acceptedAt));
+    const before = own.filter(({ t }) => t > (restart?.t ?? 0) + CONNECT_MS && t < firstAt);
+    const slotsBefore = new Set(before.map(({ t }) => slotAt(window, t))).size;
+    const fields = { transactions: txs.length, ...(restart && { downMs: restart.downMs, slotsBefore }) };
+    return [{ finding: { kind, text, node, ...lateIn(worst), fields }, txs }];
+  });
+}
+
+/** Returns a function that finds a node's last restart before a time, and how long the node had been down. */
+export function restartFinder(events: readonly RunEvent[]) {
+  const ends = events.filter((event) => event.type === "node.ended");
+  const restarts = events
+    .filter((event) => event.type === "node.started")
+    .filter(({ start }) => start > 1)
+    .map(({ node, t }) => {
+      const end = ends.findLast((one) => one.node === node && one.t <= t);
+      return { node, t, downMs: end ? Math.round(t - end.t) : null };
+    });
+  return (node: string, t: number) => restarts.findLast((one) => one.node === node && one.t <= t);
+}
+
+/** Returns a function that finds the working links which a transaction hasn't crossed. */
+function stuckFinder(
+  { evidence: { events, plan }, window, rules, forgetting, accepted }: Tracing,
+  wasRestarted: (node: string, t: number) => boolean,
+): (traced: Traced) => Stuck[] {
+  const undisturbed = foldUndisturbed(events, plan.topology.nodes, window);
+  const neighbours = new Map(plan.topology.nodes.map((node) => [node.name, node.neighbours]));
+  const resumed = events.filter((event) => event.type === "node.paused");
+  const refusals = Map.groupBy(
+    accepted.flatMap((life) => life.refusals),
+    ({ node }) => node,
+  );
+  const since = (t: number, ms: number) => Math.max(window.openedAt, t - ms);
+  return ({ tx, acceptances: [first], traces, blocks }) => {
+    if (!first || first.duplicate) return [];
+    const calmFrom = since(first.t, rules.reconnectMs);
+    const couldSend = (node: string, to: number) =>
+      undisturbed(node, since(first.t, CONNECT_MS), to) &&
+      !resumed.some((one) => one.node === node && one.t >= calmFrom && one.t <= to);
+    // A node that refuses clients, such as with a full mempool, refuses its neighbours too.
+    const couldTake = (node: string, to: number) =>
+      undisturbed(node, calmFrom, to) && !refusals.get(node)?.some(({ t }) => Math.abs(t - to) <= rules.reconnectMs);
+    const heldSince = new Map([[first.node, first.t]]);
+    return traces.flatMap(({ t, askedAt, waiting, pending, unknown }): Stuck[] => {
+      for (const node of pending) if (!heldSince.has(node)) heldSince.set(node, t);
+      // A block takes its transactions out of the mempools, and then nobody passes them on.
+      const isInBlock = blocks.some((block) => block.slot <= slotAt(window, t));
+      if (isInBlock || waiting > MOST_WAITING) return [];
+      const from = (node: string) => heldSince.get(node) ?? askedAt;
+      const holders = pending.filter(
+        (node) => askedAt - from(node) >= tracedFromMs(window.slotMs) && couldSend(node, t),
+      );
+      return unknown.flatMap((peer): Stuck[] => {
+        const near = holders.filter((node) => neighbours.get(peer)?.includes(node));
+        const [holder] = near;
+        if (holder === undefined || heldSince.has(peer) || !couldTake(peer, t)) return [];
+        const base = { tx, acceptedAt: first.t, to: askedAt, isCertain: !forgetting.mayHaveEvicted(peer, first.t, t) };
+        const node = near.find((one) => !wasRestarted(one, first.t)) ?? holder;
+        const trusted = pending.filter((one) => neighbours.get(peer)?.includes(one) && !wasRestarted(one, first.t));
+        if (trusted.length > 1 && trusted.includes(node))
+          return [{ ...base, node: peer, isDeaf: true, peer: node, from: from(node) }];
+        return [{ ...base, node, isDeaf: false, peer, from: from(node) }];
+      });
+    });
+  };
+}

@@ -1,0 +1,22 @@
+import type { EventOf } from "../../model/events/events.ts";
+import { Forgetting, type Traced } from "../../model/evidence/folds/traces.ts";
+import type { TxLife } from "../../model/evidence/folds/transactions.ts";
+import type { Window } from "../../model/evidence/folds/window.ts";
+import type { Evidence } from "../../model/expectation.ts";
+import type { Finding } from "../../model/verdict.ts";
+
+/** The traces of a run, and what is needed to read them. */
+export interface Tracing {
+  readonly evidence: Evidence;
+  readonly window: Window;
+  readonly rules: EventOf<"mempool.rules">;
+  readonly traced: readonly Traced[];
+  readonly forgetting: Forgetting;
+  readonly accepted: readonly TxLife[];
+}
+
+/** A broken rule, and the transactions that were lost because of it. */
+export interface Loss {
+  readonly finding: Finding;
+  readonly txs: readonly string[];
+}

@@ -1,0 +1,199 @@
+import type { LinkCondition } from "../conditions.ts";
+import type { EventData, NodeProcess } from "../events/events.ts";
+import type { NodeClient } from "../node/node-client.ts";
+import type { StartSettings } from "../node/start-settings.ts";
+import type { PlannedNode } from "../plan.ts";
+import type { Service } from "../service.ts";
+import type { BoundNode } from "./binding.ts";
+
+/** A node that was started and, as far as the runner knows, is still running. Only running nodes have a client. */
+export interface RunningNode {
+  /** Tells a running node from a stopped one. */
+  readonly state: "running";
+  /** Its name, role and stake in the plan. */
+  readonly planned: PlannedNode;
+  /** Its addresses in this run. */
+  readonly bound: BoundNode;
+  /** Calls its HTTP API. */
+  readonly client: NodeClient;
+  /** How many times the node has been started, including this time. */
+  readonly start: number;
+  /** The backend's name for the process: `pid 4711`, a container or a pod. */
+  readonly handle: string;
+  /** Absent if the node is simulated or its process is unknown. */
+  readonly process?: NodeProcess | undefined;
+}
+
+/** A node that isn't running: not started yet, stopped by the run, or dead. */
+export interface StoppedNode {
+  /** Tells a stopped node from a running one. */
+  readonly state: "stopped";
+  /** Its name, role and stake in the plan. */
+  readonly planned: PlannedNode;
+  /** Its addresses in this run. */
+  readonly bound: BoundNode;
+  /** Why the node stopped. Absent if it was never started. */
+  readonly why?: string;
+}
+
+export type Node = RunningNode | StoppedNode;
+
+/** Reports that a node's process exited. `expected` is true if a control call caused the exit. */
+export interface NodeEnd extends Pick<EventData<"node.ended">, "signal" | "code" | "cause"> {
+  readonly node: string;
+  readonly start: number;
+  readonly expected: boolean;
+  readonly why: string;
+}
+
+/**
+ * On a `full` disk, every write fails. A `volatile` one takes writes, but loses them if the node has ended by the time
+ * it becomes `sound` again.
+ */
+export type DiskCondition = "sound" | "full" | "volatile";
+
+/**
+ * Controls nodes and links. Each call resolves when the process has changed, not when the node answers again: callers
+ * wait for that themselves. A call rejects with a coded error when it takes no effect before its deadline.
+ */
+export interface NodeControl {
+  /**
+   * Stops the node, and starts it with the same files and addresses. It gets SIGTERM and 5 s, or SIGINT and 30 s if it is
+   * a `logos` node, and is then killed.
+   */
+  restart(name: string, signal?: AbortSignal): Promise<void>;
+  /** Shuts a node down. It keeps its files and addresses. */
+  stop(name: string, signal?: AbortSignal): Promise<void>;
+  /** Starts a node that isn't running. */
+  start(name: string, signal?: AbortSignal): Promise<void>;
+  /** Sends SIGKILL and doesn't restart the node. */
+  kill(name: string, signal?: AbortSignal): Promise<void>;
+  /** Freezes all threads, so the node still accepts connections but never answers. Does nothing to a paused node. */
+  pause(name: string, signal?: AbortSignal): Promise<void>;
+  /** Resumes a paused node. Does nothing to any other. `stop`, `kill` and `restart` resume the node themselves. */
+  resume(name: string, signal?: AbortSignal): Promise<void>;
+  /**
+   * Deletes a stopped node's on-disk state, but keeps its configuration and addresses. Rejects if the node is running.
+   */
+  wipe(name: string, signal?: AbortSignal): Promise<void>;
+  /**
+   * Replaces the conditions of all links; unlisted links return to normal. Resolves once every running, unpaused node
+   * has applied them. Nodes that start, restart, join or resume later apply them immediately.
+   */
+  setLinks(conditions: readonly LinkCondition[], signal?: AbortSignal): Promise<void>;
+  /** Offsets a node's clock: positive is ahead, negative is behind, and 0 resets it. The offset survives restarts. */
+  setClockOffset(name: string, offsetMs: number, signal?: AbortSignal): Promise<void>;
+  /** Sets the condition of a node's disk. A node may exit while its disk is full. Needs `disk.full` or `disk.power-cut`. */
+  readonly setDisk?: (name: string, condition: DiskCondition, signal?: AbortSignal) => Promise<void>;
+  /** Resumes paused nodes, and resets all links, clocks and disks. Stopped nodes stay stopped. */
+  release(signal?: AbortSignal): Promise<void>;
+}
+
+/** Decides how nodes start from now on, whoever starts them. */
+export interface NodeStarts {
+  settingsOf(name: string): StartSettings;
+  /** Replaces a node's settings. A running node gets them at its next start. */
+  choose(name: string, settings: StartSettings): void;
+  /** Counts an exit of the node as expected, until the returned function is called. Earlier panics still count. */
+  allowExit(name: string): () => void;
+}
+
+/** Copies the states of stopped nodes. The folders are on this machine, and laid out like a node's own. */
+export interface NodeStates {
+  save(name: string, folder: string): Promise<void>;
+  /** Replaces the node's whole state. */
+  restore(name: string, folder: string): Promise<void>;
+}
+
+/** The deployed network. */
+export interface Cluster {
+  /**
+   * Returns every planned node with its current state, validators first. Nodes that join late are stopped until
+   * `control.start` starts them for the first time.
+   */
+  nodes(): readonly Node[];
+  /** @throws CodedError NR-NODE-UNKNOWN for a name that the plan doesn't have. */
+  node(name: string): Node;
+  /** Returns the nodes that run now. */
+  running(): readonly RunningNode[];
+  /** Returns one of the plan's services. `nodes` and `running` don't list them. @throws CodedError NR-SERVICE-USE */
+  service(name: string): Service;
+  /** Stops and starts nodes, and sets the conditions of links. */
+  readonly control: NodeControl;
+  /** Appends text to a service's standard input. Returns false if it isn't running. */
+  write?(name: string, text: string): Promise<boolean>;
+  /** Returns true if a service accepts TCP connections on a port. */
+  listens?(name: string, port: number): Promise<boolean>;
+  /** Absent if the run doesn't start the nodes. */
+  readonly starts?: NodeStarts;
+  /** Absent if the backend can't reach the nodes' disks. */
+  readonly states?: NodeStates;
+  /** Calls `listener` whenever a node ends. Returns a function that unsubscribes it. */
+  onEnd(listener: (end: NodeEnd) => void): () => void;
+  /** Observes a node's process independently of the control calls, to verify that a fault took effect. */
+  observe(name: string): Promise<ProcessObservation>;
+  /** Returns a node's log lines so far, across all restarts. Absent if the backend has no logs. */
+  log?(name: string): Iterable<string>;
+  /** Checks whether a node has any state on disk. Absent if the backend can't check this. */
+  hasState?(name: string): Promise<boolean>;
+  /**
+   * Returns how the kernel has filtered a node's traffic with its peers since a fault installed the filters; null when
+   * the node isn't running. Absent when nodes apply link conditions themselves.
+   */
+  filtered?(name: string): Promise<readonly FilteredPeer[] | null>;
+  /** Counts the messages that link conditions have delayed or dropped so far. Only a simulation knows that. */
+  impaired?(from: string, to: string): { readonly delayed: number; readonly dropped: number };
+  /**
+   * Kills a node after its next write, before it sends the messages that follow from it. Returns false if it wrote
+   * nothing in time, and so still runs. Only a simulation can do that.
+   */
+  killAtWrite?(name: string, withinMs: number, signal: AbortSignal): Promise<boolean>;
+  /** Set if relays carry the links. The counts of `filtered` are then theirs, not the kernel's. */
+  readonly isRelayed?: true;
+  /** Returns the conditions of the links that are in force. Absent if the run didn't start the nodes' processes. */
+  links?(): readonly LinkCondition[];
+  /** Returns a node's CPU and memory usage, or null if it isn't running. Absent if the backend can't measure it. */
+  usage?(name: string): Promise<ProcessUsage | null>;
+}
+
+/** Packets between a node and one peer, as the kernel of the node or a relay counts them. */
+export interface FilteredPeer {
+  readonly peer: string;
+  /** The direction, from the node's point of view. */
+  readonly way: "in" | "out";
+  /** Packets that reached the filter. */
+  readonly seen: number;
+  readonly dropped: number;
+  /** Set if the link has a bandwidth limit: its rate in kbit/s, the bytes sent, and how often packets were queued. */
+  readonly line?: { readonly kbit: number; readonly bytes: number; readonly waited: number };
+  /** Set once a relay has delayed packets: their number, and the shortest time that it held one, in ms. */
+  readonly held?: { readonly packets: number; readonly shortestMs: number };
+}
+
+/** Resource use of one process. */
+export interface ProcessUsage {
+  /** CPU time since its start, user and system. */
+  readonly cpuSeconds: number;
+  readonly residentBytes: number;
+  /** Memory that no other process shares. */
+  readonly privateBytes: number;
+  /** The size of the node's state. Absent if the backend can't measure it. */
+  readonly diskBytes?: number;
+}
+
+export interface ProcessObservation {
+  readonly alive: boolean;
+  readonly paused: boolean;
+  /** Identifies the process, and changes with every start. */
+  readonly identity: string | null;
+  /** Absent if its disk is sound. */
+  readonly disk?: Exclude<DiskCondition, "sound">;
+  /** The file or image that the backend sees running, and whether it is the one that was rendered for this start. */
+  readonly executable?: { readonly seen: string; readonly isRendered: boolean };
+}
+
+/** Returns true if one of two neighbours in the layout dials the other. Both do, unless steps chose other peers. */
+export function isLinked({ starts }: Cluster, a: string, b: string): boolean {
+  const dials = (node: string, peer: string) => starts?.settingsOf(node).peers?.includes(peer) ?? true;
+  return dials(a, b) || dials(b, a);
+}

@@ -1,0 +1,128 @@
+import type { Clock } from "../../core/clock.ts";
+import type { CodedError } from "../../core/errors.ts";
+import type { Genesis } from "../chain/types.ts";
+import type { EventSink } from "../events/events.ts";
+import type { BlockOutline, SeenBlock } from "../feed.ts";
+import type { NodeKind } from "../node/node-kind.ts";
+import type { BindContext, BoundNodes, PreparedNodes, RunInImage } from "../node/node-program.ts";
+import type { Plan } from "../plan.ts";
+import type { Wallet } from "../sign-ahead.ts";
+import type { Binding } from "./binding.ts";
+import type { Capability } from "./capability.ts";
+import type { Cluster } from "./cluster.ts";
+import type { Inventory } from "./inventory.ts";
+import type { Spawner } from "./spawner.ts";
+
+/** A deployer's dependencies. It must access the outside world only through them. */
+export interface DeployContext {
+  readonly runId: string;
+  readonly plan: Plan;
+  readonly nodeKind: NodeKind;
+  readonly genesis: Genesis;
+  /** Absolute path of the run folder. */
+  readonly folder: string;
+  readonly clock: Clock;
+  readonly spawner: Spawner;
+  readonly inventory: Inventory;
+  readonly events: EventSink;
+  /** Capabilities that the plan's workloads need. */
+  readonly needs: readonly Capability[];
+  /** The folders with the states that nodes get before their first start, by node. */
+  readonly states?: ReadonlyMap<string, string> | undefined;
+}
+
+/** Something that a run created and that still exists. */
+export interface Leftover {
+  readonly kind: string;
+  readonly id: string;
+  /** Command that removes it by hand. */
+  readonly remove: string;
+}
+
+/** Describes a chain that existed before the run, as queried from its nodes. */
+export interface FoundChain {
+  /** A final block that all nodes have in their chains. */
+  readonly root: SeenBlock;
+  /** Blocks above the root that have been read already. */
+  readonly recent: ReadonlyMap<string, BlockOutline>;
+  /** Wallets that the run may use, each with an unspent note. */
+  readonly wallets: readonly Wallet[];
+}
+
+/** A run's resources on a backend. */
+export interface Deployment {
+  /** Prepares the nodes in the backend's own way. Absent if they are prepared on this machine, before the reservation. */
+  prepare?(signal: AbortSignal): Promise<PreparedNodes>;
+  /** Reserves addresses and everything else that must be known before files are rendered. */
+  reserve(nodes: PreparedNodes, signal: AbortSignal): Promise<Binding>;
+  /** Returns the address at which nodes reach their host. Valid after `reserve`; absent if it is loopback. */
+  gateway?(): string;
+  /** Overrides the services that the runner provides, for nodes that can't reach the runner's machine. */
+  readonly services?: Pick<BindContext, "timeServer" | "receiveMetrics">;
+  /** Writes all nodes' files and starts the nodes concurrently. Doesn't wait for them to respond. */
+  deploy(nodes: BoundNodes, signal: AbortSignal): Promise<Cluster>;
+  /** Resolves if something external removes the nodes, such as a Docker shutdown. Such a run can't be judged. */
+  readonly lost?: Promise<CodedError>;
+  /** Describes the existing chain, once addresses are reserved. Only for networks that existed before the run. */
+  found?(): FoundChain;
+  /** Hands off the work that this process does for the nodes, so that they can keep running after it exits. */
+  handOver?(): Promise<void>;
+  /** Removes the run's resources, repeating until two passes in a row find none. Returns those it couldn't remove. */
+  sweep(signal: AbortSignal): Promise<readonly Leftover[]>;
+}
+
+/** The kind of a busy loop: it sleeps for no time, schedules events for the present, or only reads the clock. */
+export type Standstill = "sleeps" | "events" | "reads";
+
+/** Virtual time of a simulated run. It passes only inside `drive`. */
+export interface SimulatedTime extends Clock {
+  /** Lets time pass until `work` has settled. */
+  drive<T>(work: Promise<T>): Promise<T>;
+  /**
+   * Reports code that keeps running while virtual time doesn't advance.
+   * @param listener called once, synchronously, from within that code
+   */
+  onStandstill(listener: (standstill: Standstill) => void): void;
+  /** Runs real I/O, such as writing a file, while virtual time is paused. */
+  outside<T>(work: () => Promise<T>): Promise<T>;
+}
+
+/** Runs a node's program in its image, to check it before the deployment. */
+export interface ImageChecks {
+  readonly runInImage: RunInImage;
+  /** Refuses further checks, and waits until nothing is left of the earlier ones. */
+  close(): Promise<void>;
+}
+
+/** A backend that runs nodes, such as local processes, Docker or Kubernetes. */
+export interface Deployer {
+  readonly name: string;
+  /** Returns the faults that the backend supports. */
+  capabilities(): readonly Capability[];
+  /** The capabilities that work only if the nodes can apply the fault themselves. */
+  readonly needsNodes: readonly Capability[];
+  /** The faults that it makes with relays, for nodes that work with those. These need nothing else from the nodes. */
+  readonly relayed?: readonly Capability[];
+  /** The only node kinds that it can run; absent when it can run all. */
+  readonly nodeKinds?: readonly string[];
+  /** Maximum number of nodes that it has addresses for; absent when it has no limit. */
+  readonly mostNodes?: number;
+  /** Set when it enforces the plan's limits on memory and CPU time. */
+  readonly holdsLimits?: true;
+  /** True if nodes are processes on a system without /proc, such as macOS, so their usage and sockets are unknown. */
+  readonly lacksProc?: boolean;
+  /** Set if nodes run in pods. Plans then have Kubernetes settings, and the deployment prepares the nodes itself. */
+  readonly hasPods?: true;
+  /** Set when nodes exist before the run and stay after it. Such a run starts nothing, so it needs no guardian. */
+  readonly attaches?: true;
+  /**
+   * Creates the virtual time of one run, which its deployment then gets as its clock. Only for backends whose nodes
+   * live in this process. They start no processes, so they need no guardian.
+   */
+  simulate?(): SimulatedTime;
+  /** Validates the backend's settings before the run folder is created. @throws CodedError */
+  checkSettings?(): void;
+  /** Absent if the backend runs no images, or if its deployment prepares the nodes. */
+  openImageChecks?(runId: string, spawner: Spawner): Promise<ImageChecks>;
+  open(context: DeployContext): Deployment;
+}

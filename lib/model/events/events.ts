@@ -1,0 +1,394 @@
+import * as v from "valibot";
+import { CHAIN_RULE_EVENTS } from "../node/chain-rules.ts";
+import { nodeStop } from "../node/node-stop.ts";
+import { figures, JudgementSchema } from "./judgement-schema.ts";
+import { LOG_EVENTS } from "./log-events.ts";
+import { TRAFFIC_EVENTS } from "./traffic-events.ts";
+
+const id = v.string();
+const ms = v.number();
+const int = v.pipe(v.number(), v.integer());
+
+const nodeProcess = v.object({ kind: v.picklist(["pid", "container"]), id });
+/** The process or container in which a node runs. */
+export type NodeProcess = v.InferOutput<typeof nodeProcess>;
+
+const programBuild = v.object({
+  name: v.string(),
+  version: v.string(),
+  sha256: v.optional(v.string()),
+  isUntried: v.optional(v.boolean()),
+});
+/** A named program, its version, and the checksum of its file or image. A simulation has no file to take one of. */
+export type ProgramBuild = v.InferOutput<typeof programBuild>;
+
+/** A message on a channel: an inscription, or a blob's reference. */
+const channelMessage = v.object({ channel: id, id, blob: v.nullable(id) });
+
+/**
+ * Data of every event type that a run can record. `events.ndjson` has one event a line; {@link RunEvent} adds the
+ * fields that all lines share. `t` is the run's clock in ms. Names under `workload` and `expectation` are those in the
+ * plan.
+ */
+export const EVENT_SCHEMAS = {
+  /** The first line, and the only one with wall-clock time. */
+  "run.started": v.object({
+    runId: v.string(),
+    wallTime: v.nullable(v.string()),
+    plan: v.string(),
+    seed: v.string(),
+    build: v.string(),
+  }),
+  "stage.started": v.object({ stage: v.string(), deadlineMs: ms }),
+  "stage.ended": v.object({ stage: v.string(), outcome: v.picklist(["done", "failed", "late", "cancelled"]), ms }),
+  /**
+   * A task of the plan started. `options` are the values in use. Simulations record no task events, except notes about
+   * the creation of many wallets.
+   */
+  "task.started": v.object({ task: v.string(), options: v.record(v.string(), v.string()) }),
+  /** The task's current step; at most one event every 2 s. */
+  "task.progress": v.object({ task: v.string(), text: v.string() }),
+  "task.note": v.object({ task: v.string(), text: v.string() }),
+  "task.ended": v.object({
+    task: v.string(),
+    outcome: v.picklist(["done", "skipped", "failed", "cancelled"]),
+    why: v.string(),
+    ms,
+  }),
+  /** The version of real nodes, with `+` and the commit if they name one. Known faults are looked up by it. */
+  "build.found": v.object({ version: v.string() }),
+  /** The time at which slot 0 starts, on the run's clock. */
+  "chain.scheduled": v.object({ chainStart: ms, slotMs: ms }),
+  /** A node's process started. `by` shows whether the deployment, a fault or something outside the run started it. */
+  "node.started": v.object({
+    node: id,
+    start: int,
+    handle: v.string(),
+    /** The process that `handle` names, as a value. Absent if the node is simulated or its process is unknown. */
+    process: v.optional(nodeProcess),
+    /** The machine of a cluster that runs the node's pod. */
+    machine: v.optional(id),
+    /** The program of this start, with its version and checksum. Set if the plan names programs. */
+    program: v.optional(programBuild),
+    by: v.picklist(["run", "fault", "foreign"]),
+  }),
+  /** A step gave the node these peers. With `atStart`, it dials no others. */
+  "node.dialled": v.object({ node: id, peers: v.array(id), atStart: v.boolean() }),
+  /** The stopped node got the state that `snapshot` has of the node `of`, which last showed `height`. */
+  "node.restored": v.object({
+    node: id,
+    snapshot: v.string(),
+    of: id,
+    height: int,
+    /** What the state is sure to have: a chain of this height, and this final block. */
+    stored: v.optional(v.object({ height: int, lib: id, libHeight: v.nullable(int) })),
+    /** Set if the state has only the notes of this other node. The node then makes no blocks. */
+    walletOf: v.optional(id),
+  }),
+  /** A step used the wallet that has the node's stake. From then on, the node may have none. */
+  "stake.used": v.object({ node: id }),
+  /** A step saved the states of these nodes. `path` is as the step gave it, or else relative to the run folder. */
+  "snapshot.saved": v.object({ name: v.string(), path: v.string(), nodes: v.array(id) }),
+  /** The node answered for the first time since that start. */
+  "node.answered": v.object({ node: id, start: int }),
+  /** The node has its peers and, if blobs are planned, its subnetwork membership. */
+  "node.ready": v.object({ node: id, start: int, peers: int }),
+  "node.ended": v.object({
+    node: id,
+    start: int,
+    expected: v.boolean(),
+    why: v.string(),
+    /** The signal that ended its process. Absent, like `code`, if the node is simulated or attached. */
+    signal: v.optional(v.nullable(v.string())),
+    code: v.optional(v.nullable(int)),
+    /** `memory` if the node exceeded its own memory limit, `backend` if the backend knows another cause. */
+    cause: v.optional(v.picklist(["memory", "backend"])),
+    /** Set if the node ended by itself while a step expected that, or while its disk was full. */
+    allowed: v.optional(v.literal(true)),
+    /** The panics that belong to an exit that a step expected. `time` is that of the line, in ms since 1970. */
+    panics: v.optional(
+      v.array(v.object({ location: v.optional(v.string()), message: v.string(), time: v.optional(v.number()) })),
+    ),
+  }),
+  /** A node that was asked to stop has ended after `ms`, or was killed then. Absent if the backend can't tell how. */
+  "node.stopped": nodeStop,
+  /** The machine ran out of memory and killed the node. It had used `bytes`, and no other node more than `peerBytes`. */
+  "node.outgrew": v.object({ node: id, bytes: v.number(), peerBytes: v.number() }),
+  /** The node stopped answering, or answers again. */
+  "node.reachable": v.object({ node: id, reachable: v.boolean(), why: v.string() }),
+  /** A control call paused or resumed the node. */
+  "node.paused": v.object({ node: id, paused: v.boolean() }),
+  /** A control call set the node's clock ahead, or behind when negative; 0 corrects it. */
+  "node.clock": v.object({ node: id, offsetMs: v.number() }),
+  /** A control call set the condition of the node's disk. A `volatile` one loses its newer writes with the node's end. */
+  "node.disk": v.object({ node: id, condition: v.picklist(["sound", "full", "volatile"]) }),
+  /** A service's process started. The fields are those of `node.started`. */
+  "service.started": v.object({
+    service: id,
+    start: int,
+    handle: v.string(),
+    process: v.optional(nodeProcess),
+    machine: v.optional(v.string()),
+    by: v.picklist(["run", "fault"]),
+  }),
+  /** The service passed its check for readiness for the first time since that start. */
+  "service.ready": v.object({ service: id, start: int }),
+  /** A service's process ended. The fields are those of `node.ended`. */
+  "service.ended": v.object({
+    service: id,
+    start: int,
+    expected: v.boolean(),
+    why: v.string(),
+    signal: v.nullable(v.string()),
+    code: v.nullable(int),
+    cause: v.optional(v.picklist(["memory", "backend"])),
+  }),
+  /** A control call paused or resumed the service. */
+  "service.paused": v.object({ service: id, paused: v.boolean() }),
+  /** A control call replaced the conditions of all links; those not listed are clear. */
+  "links.set": v.object({
+    conditions: v.array(
+      v.object({
+        from: id,
+        to: id,
+        delayMs: ms,
+        jitterMs: ms,
+        loss: v.number(),
+        bandwidthKbit: v.optional(v.number()),
+      }),
+    ),
+  }),
+  /** Resource use of the node's process since its start. */
+  "node.usage": v.object({
+    node: id,
+    start: int,
+    cpuSeconds: v.number(),
+    residentBytes: v.number(),
+    privateBytes: v.number(),
+    /** The size of its state, if the backend can measure that. */
+    diskBytes: v.optional(v.number()),
+  }),
+  /**
+   * Metrics that a node pushed, or that were scraped from `/metrics` for thresholds. Each value is the sum of the
+   * metric's samples.
+   */
+  "node.metrics": v.object({ node: id, values: v.record(v.string(), v.number()) }),
+  ...LOG_EVENTS,
+  /** An observer saw a block for the first time, on any node and any branch. */
+  "block.seen": v.object({
+    node: id,
+    block: id,
+    parent: id,
+    height: int,
+    slot: int,
+    txs: v.array(id),
+    messages: v.array(channelMessage),
+    /** The node that made the block; absent when the header doesn't show it. */
+    leader: v.optional(id),
+  }),
+  /**
+   * A node's log says that it made this block. Recorded for nodes whose headers don't show the leader, some time after
+   * the proposal. `at` is the time of the log's line, on the run's clock.
+   */
+  "block.proposed": v.object({ node: id, block: id, at: v.optional(ms), evicted: v.optional(int) }),
+  /** A node's view of the chain changed. `libHeight` is null until the feed has seen that block. */
+  "chain.view": v.object({
+    node: id,
+    tip: id,
+    height: int,
+    slot: int,
+    lib: id,
+    libHeight: v.nullable(int),
+    /** When the node was asked, if its answer and its blocks took more than a second to read. */
+    askedAt: v.optional(ms),
+  }),
+  /**
+   * A node reported something about its chain that can't be true: the `height` or `slot` of its tip doesn't match its
+   * blocks, its `lib` is not an ancestor of its tip, or it lacks a `block` of its own chain. `said` is what the node
+   * reported, and `seen` is what its blocks show.
+   */
+  "node.contradiction": v.object({
+    node: id,
+    about: v.picklist(["height", "slot", "lib", "block"]),
+    tip: id,
+    said: v.string(),
+    seen: v.string(),
+  }),
+  ...CHAIN_RULE_EVENTS,
+  /**
+   * The judged window in slots, including both ends. `window.opened` has the first judged slot and the canonical height
+   * at that time. `window.closed` has the last judged slot, which is old enough that observers have seen its block.
+   */
+  "window.opened": v.object({ slot: int, height: int }),
+  "window.closed": v.object({ slot: int, height: int }),
+  /** The run stops its workloads and waits no longer, because this expectation has failed for good. */
+  "window.cut": v.object({ expectation: v.string() }),
+  /**
+   * CPU usage of the runner's machine, in percent: the time that it was busy, and the time stolen by its hypervisor.
+   * Covers the drive, or the whole run if it ended earlier. Recorded only on Linux, and not in simulations.
+   */
+  "machine.load": v.object({
+    cores: int,
+    busyPercent: v.number(),
+    stolenPercent: v.number(),
+    /** Average share of the time that the nodes waited for a CPU; null if unknown. Absent in older runs. */
+    waitedPercent: v.optional(v.nullable(v.number())),
+    /** The run's CPU quota, and how long the quota throttled it. */
+    quotaCpus: v.optional(v.number()),
+    heldBackMs: v.optional(ms),
+  }),
+  /** The runner was neither running nor runnable for the last `ms`, because its machine was frozen or suspended. */
+  "machine.stalled": v.object({ ms, asleep: v.boolean() }),
+  /**
+   * The Kubernetes API server, or the pods on `machines`, didn't answer for the last `ms`, so the runner could neither
+   * see nor control the nodes. These periods may overlap.
+   */
+  "backend.away": v.object({ ms, machines: v.optional(v.array(id)) }),
+  /** The wall clock of this machine, or of a cluster's `machine`, has jumped by `stepMs` since the last such event. */
+  "machine.clock": v.object({ stepMs: v.number(), machine: v.optional(id) }),
+  /**
+   * Average share of the last `ms` that the nodes' processes waited for a CPU. For this machine it is omitted
+   * when it is small. For a cluster it is that of the `machine` on which they waited longest.
+   */
+  "machine.waits": v.object({ ms, percent: v.number(), machine: v.optional(id) }),
+  ...TRAFFIC_EVENTS,
+  "fault.planned": v.object({
+    fault: v.string(),
+    kind: v.string(),
+    target: v.string(),
+    at: ms,
+    /** The program that an upgrade or its rollback must change the target to. */
+    program: v.optional(v.string()),
+    /** Set if the upgrade repeats without an end, so that a whole round may be left out. It names the round's first fault. */
+    round: v.optional(v.string()),
+  }),
+  /** The fault was not started, because of its cooldown, the quorum or the judged window. */
+  "fault.skipped": v.object({ fault: v.string(), why: v.string() }),
+  "fault.started": v.object({
+    fault: v.string(),
+    kind: v.string(),
+    target: v.string(),
+    /** The nodes that `target` names. */
+    targets: v.optional(v.array(id)),
+    /** The program that an upgrade or its rollback changes them to. */
+    program: v.optional(v.string()),
+  }),
+  /** An observer saw the effect of the fault, independently of the call that caused it. */
+  "fault.effective": v.object({ fault: v.string(), seen: v.string() }),
+  "fault.ineffective": v.object({ fault: v.string(), seen: v.string() }),
+  /**
+   * The fault was undone: its processes were started again or its links cleared. From now on the network can recover.
+   */
+  "fault.ended": v.object({ fault: v.string() }),
+  /** The target answers, and its chain grows again. */
+  "fault.healed": v.object({ fault: v.string(), seen: v.string() }),
+  "fault.unhealed": v.object({ fault: v.string(), seen: v.string() }),
+  /** A sample of a metric that a custom workload or expectation declares. */
+  "metric.recorded": v.object({ by: v.string(), name: v.string(), value: v.number(), node: v.optional(id) }),
+  /**
+   * The answer to a PromQL query: the value of each series by its labels. `error` says why there is none, or why the
+   * answer is incomplete. `stale` counts the series that were left out, because their samples are from before the run.
+   */
+  "promql.answered": v.object({
+    query: v.string(),
+    values: v.record(v.string(), v.number()),
+    error: v.nullable(v.string()),
+    stale: v.optional(v.number()),
+  }),
+  /** The latencies of a round of requests to one endpoint of a node, or the failure that ended the round. */
+  "bench.measured": v.object({
+    node: id,
+    endpoint: v.string(),
+    phase: v.picklist(["load", "idle"]),
+    samplesMs: v.array(ms),
+    failure: v.nullable(v.string()),
+  }),
+  /** Free-form data that a custom workload or expectation records. */
+  observation: v.object({ by: v.string(), data: v.record(v.string(), v.unknown()) }),
+  "workload.ended": v.object({
+    workload: v.string(),
+    outcome: v.picklist(["done", "failed", "cancelled"]),
+    why: v.string(),
+    /** The place in the user's file that threw. Absent if the stack doesn't show it. */
+    source: v.optional(v.object({ file: v.string(), line: int, column: int })),
+    /** `why` without that place. */
+    unplaced: v.optional(v.string()),
+    figures,
+  }),
+  /** A step began. `step` counts from 1, and `parent` is the step that it is part of. */
+  "step.started": v.object({
+    step: int,
+    title: v.string(),
+    parent: v.optional(int),
+    /** The call in the user's file. Absent if the stack doesn't show it. */
+    source: v.optional(v.object({ file: v.string(), line: int, column: int })),
+    /** The nodes that the step acts on or watches. */
+    nodes: v.array(id),
+    /** The deadline of a wait, counted from now. */
+    withinMs: v.optional(ms),
+    /** Set if the step only gives other steps a title. */
+    isTitle: v.optional(v.literal(true)),
+  }),
+  /** A step still waits, and sees something new. `withinMs` is its deadline, counted from its start. */
+  "step.waiting": v.object({ step: int, seen: v.string(), withinMs: ms }),
+  "step.ended": v.object({
+    step: int,
+    outcome: v.picklist(["passed", "failed", "cancelled"]),
+    ms,
+    /** The failure. `nodes` are those that didn't do what was expected. */
+    failure: v.optional(v.object({ nodes: v.array(id), expected: v.string(), seen: v.string() })),
+    /** Set if a check without a deadline failed, which no trouble of the machine explains. */
+    isProof: v.optional(v.literal(true)),
+    /** Identifies the check that failed: a digest of the code that made it, and the user's words for it. */
+    check: v.optional(v.object({ code: v.string(), label: v.optional(v.string()) })),
+  }),
+  /** A custom workload's `settle` failed, so what it sent may not be ready to judge. */
+  "workload.unsettled": v.object({ workload: v.string(), why: v.string() }),
+  "expectation.judged": v.object({
+    expectation: v.string(),
+    kind: v.string(),
+    ...JudgementSchema.entries,
+    /** The place in the user's file at which the judgement threw. */
+    source: v.optional(v.object({ file: v.string(), line: int, column: int })),
+    /** `summary` without that place. */
+    unplaced: v.optional(v.string()),
+  }),
+  "inventory.created": v.object({ kind: v.string(), id, name: v.string(), by: v.string() }),
+  "inventory.removed": v.object({ id, removed: v.boolean(), by: v.optional(v.literal("foreign")) }),
+  /** A human-readable warning. It doesn't change the outcome of the run. */
+  warning: v.object({
+    text: v.string(),
+    /** Set if the run gave up on something. The verdict then repeats the text. */
+    gaveUp: v.optional(v.literal(true)),
+  }),
+  error: v.object({
+    code: v.string(),
+    message: v.string(),
+    hint: v.nullable(v.string()),
+    stage: v.string(),
+    /** The lines of a log or a command's output that the message ends with. */
+    quoted: v.optional(v.array(v.string())),
+  }),
+  "run.verdict": v.object({
+    verdict: v.picklist(["passed", "failed", "inconclusive", "error", "interrupted"]),
+    why: v.string(),
+  }),
+  /** The last line: the number of lines before it, and the SHA-256 of their bytes including newlines. */
+  "run.ended": v.object({ count: int, sha256: v.string() }),
+} as const;
+
+export type EventType = keyof typeof EVENT_SCHEMAS;
+/** The fields of one event type. */
+export type EventData<T extends EventType> = v.InferOutput<(typeof EVENT_SCHEMAS)[T]>;
+/** An event of any type, as readers get it. */
+export type RunEvent = {
+  [T in EventType]: { readonly v: 1; readonly seq: number; readonly t: number; readonly type: T } & EventData<T>;
+}[EventType];
+/** An event of one type. */
+export type EventOf<T extends EventType> = Extract<RunEvent, { type: T }>;
+
+/** Records events, and adds sequence number and time. */
+export interface EventSink {
+  /** Appends an event to `events.ndjson`. */
+  emit<T extends EventType>(type: T, data: EventData<T>): void;
+}

@@ -1,0 +1,67 @@
+import { getOrMake } from "../../../core/get-or-make.ts";
+import type { HeaderId } from "../../chain/types.ts";
+import type { RunEvent } from "../../events/events.ts";
+import type { PlannedNode } from "../../plan.ts";
+import type { ChainEvidence, SeenEvent } from "./chain.ts";
+import { foldLeaders } from "./leaders.ts";
+import { foldStakeAlive } from "./stake-alive.ts";
+import { slotStart, type Window } from "./window.ts";
+
+/** The way of one block to one node. Times are on the run's clock. */
+export interface Arrival {
+  readonly block: SeenEvent;
+  /** The nodes that made the block. If they are unknown, the one that showed it first. */
+  readonly from: readonly string[];
+  readonly node: string;
+  /** The time of the proposal, or else the start of the slot. */
+  readonly madeAt: number;
+  /** When the node first showed the block in its chain, or the end of the window if it never did. */
+  readonly t: number;
+}
+
+/**
+ * Returns when the window's canonical blocks reached each other node. It leaves out blocks with a rival at their
+ * height, which a node may have without showing them, and nodes that were down, paused or cut off meanwhile.
+ */
+export function foldArrivals(
+  events: readonly RunEvent[],
+  nodes: readonly PlannedNode[],
+  { blocks, canonical }: ChainEvidence,
+  window: Window,
+): readonly Arrival[] {
+  const shown = firstShown(events, blocks, window.closedSeq);
+  const made = foldLeaders(events);
+  const alive = foldStakeAlive(events, nodes, window);
+  const byHeight = Map.groupBy(blocks.values(), ({ height }) => height);
+  const isPresent = (node: string, fromSlot: number, to: number) => {
+    for (let slot = fromSlot; slotStart(window, slot) <= to; slot++) if (!alive.counts(slot, node)) return false;
+    return true;
+  };
+  return canonical.flatMap((block) => {
+    const { slot, height } = block;
+    if (slot < window.fromSlot || slot > window.toSlot || byHeight.get(height)?.length !== 1) return [];
+    const { leaders: from = [block.node], at = null } = made.get(block.block) ?? {};
+    if (!from.some((node) => alive.counts(slot, node))) return [];
+    const start = slotStart(window, slot);
+    // A time outside these bounds comes from a machine with another clock.
+    const madeAt = at !== null && at >= start && at <= block.t ? at : start;
+    return nodes.flatMap(({ name: node }) => {
+      const t = Math.max(madeAt, shown.get(node)?.get(block.block) ?? window.closedAt);
+      return from.includes(node) || !isPresent(node, slot, t) ? [] : [{ block, from, node, madeAt, t }];
+    });
+  });
+}
+
+/** Returns, for each node, when each block was first in its chain. */
+function firstShown(events: readonly RunEvent[], blocks: ChainEvidence["blocks"], untilSeq: number) {
+  const shown = new Map<string, Map<HeaderId, number>>();
+  for (const event of events) {
+    if (event.seq > untilSeq) break;
+    if (event.type !== "chain.view") continue;
+    const own = getOrMake(shown, event.node, () => new Map<HeaderId, number>());
+    for (let block = blocks.get(event.tip); block && !own.has(block.block); block = blocks.get(block.parent)) {
+      own.set(block.block, event.t);
+    }
+  }
+  return shown;
+}

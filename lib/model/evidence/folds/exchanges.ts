@@ -1,0 +1,123 @@
+/** Follows the blocks of each named program into the chains of the nodes that run another. */
+
+import type { HeaderId } from "../../chain/types.ts";
+import type { ProgramBuild, RunEvent } from "../../events/events.ts";
+import type { Evidence } from "../../expectation.ts";
+import { awayTimes, NOTICE_MS, overlap, type Span } from "./away.ts";
+import type { ChainEvidence, SeenEvent } from "./chain.ts";
+import { foldLeaders } from "./leaders.ts";
+import { connectedGroups, foldUnconnected } from "./peering.ts";
+import type { ProgramStart } from "./programs.ts";
+import { slotStart, type Window } from "./window.ts";
+
+type Blocks = ChainEvidence["blocks"];
+
+/** A block that no node of a program took into its chain, although it should have. */
+interface Missed {
+  readonly block: SeenEvent;
+  readonly leader: string;
+  readonly nodes: readonly string[];
+}
+
+/** The fate of one program's blocks on the nodes of another program that ran at the same time. */
+export interface Exchange {
+  readonly maker: ProgramBuild;
+  readonly taker: ProgramBuild;
+  /** The number of blocks that a node of the taker had in its chain. */
+  readonly accepted: number;
+  /** The missed blocks. An accepted block ends a streak. */
+  readonly streaks: readonly (readonly Missed[])[];
+}
+
+/** @param rejoinMs the time that a node needs to hear its peers again, and to be heard, after a start or a fault */
+export function foldExchanges(
+  evidence: Evidence,
+  window: Window,
+  { blocks, starts }: { readonly blocks: Blocks; readonly starts: readonly ProgramStart[] },
+  rejoinMs: number,
+): readonly Exchange[] {
+  const made = madeBlocks(evidence.events, window, blocks, starts);
+  const reachedFrom = reachOf(evidence, window, rejoinMs);
+  const chains = new Map(starts.map((start) => [start, everInChain(start, blocks)]));
+  // A node may learn of a block only from the next one.
+  const listensUntil = ({ to }: ProgramStart) => Math.min(to, window.closedAt) - NOTICE_MS - 2 * window.slotMs;
+
+  return sideBySide(starts).map(([maker, taker]) => {
+    const streaks: Missed[][] = [[]];
+    for (const { block, t, by, isAhead } of made.filter((one) => one.by.program.name === maker.name)) {
+      // A node that started later may have the block from its earlier program.
+      const running = starts.filter(({ program, from, to }) => program.name === taker.name && from <= t && t < to);
+      if (running.some((start) => chains.get(start)?.has(block.block))) streaks.push([]);
+      else if (running.length > 0 && isAhead) {
+        const reached = reachedFrom(by.node, t);
+        const due = running.filter((one) => reached.has(one.node) && t < listensUntil(one));
+        if (due.length > 0) streaks.at(-1)?.push({ block, leader: by.node, nodes: due.map(({ node }) => node) });
+      }
+    }
+    return { maker, taker, accepted: streaks.length - 1, streaks: streaks.filter(({ length }) => length > 0) };
+  });
+}
+
+/** Returns the pairs of programs that ran at the same time, in both orders. */
+function sideBySide(starts: readonly ProgramStart[]): readonly (readonly [ProgramBuild, ProgramBuild])[] {
+  const answered = starts.filter(({ views }) => views.length > 0);
+  const groups = [...Map.groupBy(answered, ({ program }) => program.name).values()];
+  return groups.flatMap((some) =>
+    groups.flatMap((others) => {
+      const one = some === others ? undefined : some.find((a) => others.some((b) => overlap(a, b)));
+      return one && others[0] ? [[one.program, others[0].program] as const] : [];
+    }),
+  );
+}
+
+/**
+ * Returns the blocks with a known maker, in the order of their slots. A block is ahead if it was higher than all others
+ * when it was made. Every node must then prefer it, whereas a rival may lose for good reasons.
+ */
+function madeBlocks(events: readonly RunEvent[], window: Window, blocks: Blocks, starts: readonly ProgramStart[]) {
+  const leaders = foldLeaders(events);
+  const byNode = Map.groupBy(starts, ({ node }) => node);
+  const bySlot = [...Map.groupBy(blocks.values(), ({ slot }) => slot)].sort(([a], [b]) => a - b);
+  let highest = 0;
+  return bySlot.flatMap(([slot, rivals]) => {
+    const t = slotStart(window, slot);
+    const before = highest;
+    highest = Math.max(highest, ...rivals.map(({ height }) => height));
+    return rivals.flatMap((block) => {
+      const [leader = "", second] = leaders.get(block.block)?.leaders ?? [];
+      // If a node restarted within the slot, either of its programs may have made the block.
+      const by = byNode.get(leader)?.find(({ from, to }) => from <= t && Math.min(block.t, t + window.slotMs) <= to);
+      const isAhead = block.height > before && rivals.every((rival) => rival === block || rival.height < block.height);
+      return by && second === undefined ? [{ block, t, by, isAhead }] : [];
+    });
+  });
+}
+
+function everInChain({ views }: ProgramStart, blocks: Blocks): ReadonlySet<HeaderId> {
+  const ids = new Set<HeaderId>();
+  for (const { tip } of views) {
+    for (let one = blocks.get(tip); one && !ids.has(one.block); one = blocks.get(one.parent)) ids.add(one.block);
+  }
+  return ids;
+}
+
+/** Returns a function that finds the nodes which a node's block could reach at a time, with no fault in its way. */
+function reachOf({ events, plan }: Evidence, { closedSeq, slotMs }: Window, rejoinMs: number) {
+  const { nodes } = plan.topology;
+  const away = awayTimes(events, nodes, closedSeq);
+  const changes = events.filter((event) => event.type === "links.set");
+  const cuts = [
+    ...foldUnconnected(events, nodes),
+    ...changes.map(({ t, conditions }, i) => ({
+      from: t,
+      to: changes[i + 1]?.t ?? Infinity,
+      cut: conditions.map(({ from, to }) => `${from}>${to}`),
+    })),
+  ];
+  return (node: string, t: number): ReadonlySet<string> => {
+    const isNear = (span: Span) => overlap(span, { from: t - rejoinMs, to: t + slotMs });
+    const up = nodes.filter(({ name }) => !away.get(name)?.some(isNear));
+    const groups = connectedGroups(up, new Set(cuts.filter(isNear).flatMap(({ cut }) => cut)));
+    return new Set(groups.find((group) => group.some(({ name }) => name === node))?.map(({ name }) => name));
+  };
+}

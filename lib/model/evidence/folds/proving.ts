@@ -1,0 +1,99 @@
+/** When the provers of real nodes were busy. One loop of a node makes its wallet's proofs and checks its lottery. */
+
+import { getOrMake } from "../../../core/get-or-make.ts";
+import type { RunEvent } from "../../events/events.ts";
+import { counted, duration } from "../text.ts";
+import type { Span } from "./away.ts";
+
+/** A proof that is quicker than this, in ms, delays nothing. */
+export const COSTLY_PROOF_MS = 100;
+/** Proofs may take this share of a node's time, and of the machine's cores. */
+export const MOST_PROVING = 0.5;
+/** The load is fitted to {@link MOST_PROVING} on average, so only a clear excess is trouble. */
+const TOO_BUSY = 0.6;
+
+/**
+ * A proof for a block or for Blend takes this many times as long as a wallet's proof, because its circuit is larger.
+ */
+export const BLOCK_PROOFS = 2.5;
+
+/**
+ * Returns the shortest slot in which a leader finishes its proof while one other prover runs. In ms, rounded up to
+ * seconds.
+ */
+export function slotForProofs(proofMs: number): number {
+  return 1_000 * Math.ceil((BLOCK_PROOFS * proofMs) / MOST_PROVING / 1_000);
+}
+
+const costlyProof = (events: readonly RunEvent[]) =>
+  events.filter((event) => event.type === "proof.timed").find(({ ms }) => ms >= COSTLY_PROOF_MS);
+
+/**
+ * Returns the times in which each node made proofs for transactions. They follow from the requests and the time of one
+ * proof, and not from how long an answer took: a wallet that hangs is no busy prover.
+ */
+export function foldProving(events: readonly RunEvent[]): ReadonlyMap<string, readonly Span[]> {
+  const spans = new Map<string, { from: number; to: number }[]>();
+  const proofMs = costlyProof(events)?.ms;
+  if (proofMs === undefined) return spans;
+  const refusedAt = new Map(events.filter((event) => event.type === "tx.refused").map(({ tx, t }) => [tx, t]));
+  const asked = events.flatMap((event) => {
+    if (event.type === "operation.proved")
+      return { node: event.node, t: event.t - event.proofs * proofMs, ms: event.proofs * proofMs };
+    if (event.type !== "tx.submitted") return [];
+    // A node that refuses at once has made no proof.
+    const isRefused = (refusedAt.get(event.tx) ?? Number.POSITIVE_INFINITY) - event.t < proofMs / 2;
+    return isRefused ? [] : { node: event.node, t: event.t, ms: proofMs };
+  });
+  for (const { node, t, ms } of asked.sort((a, b) => a.t - b.t)) {
+    const own = getOrMake(spans, node, () => []);
+    const last = own.at(-1);
+    if (last && last.to >= t) last.to += ms;
+    else own.push({ from: t, to: t + ms });
+  }
+  return spans;
+}
+
+export interface ProverTrouble {
+  readonly text: string;
+  /** The times in which some node made a proof. */
+  readonly spans: readonly Span[];
+}
+
+/** Describes how proofs have slowed the network; null if they had time enough. */
+export function foldProverTrouble(events: readonly RunEvent[]): ProverTrouble | null {
+  const timed = costlyProof(events);
+  const chain = events.find((event) => event.type === "chain.scheduled");
+  if (!timed || !chain) return null;
+  const { ms, cores } = timed;
+  const byNode = foldProving(events);
+  const ofTransactions = [...byNode.values()].flat();
+  const slots = new Map(
+    events.filter((event) => event.type === "block.seen").map(({ block, slot }) => [block, slot] as const),
+  );
+  const ofBlocks = [...slots.values()]
+    .map((slot) => chain.chainStart + slot * chain.slotMs)
+    .map((from) => ({ from, to: from + ms }));
+  const spans = [...ofTransactions, ...ofBlocks];
+  const trouble = (why: string) => ({
+    text: `the nodes' prover was slow: a proof takes ${duration(ms)}, ${why}`,
+    spans,
+  });
+
+  // The load ends with the drive, so the time after it would hide an overload.
+  const end = events.findLast(({ type }) => type === "tx.planned")?.t ?? events.at(-1)?.t ?? timed.t;
+  const shareOf = (some: readonly Span[]) =>
+    some.reduce((sum, { from, to }) => sum + Math.max(0, Math.min(end, to) - Math.max(timed.t, from)), 0) /
+    Math.max(end - timed.t, 10 * ms);
+  const percent = (share: number) => `${Math.round(100 * share)} %`;
+  const [busiest] = [...byNode].map(([node, own]) => ({ node, share: shareOf(own) })).sort((a, b) => b.share - a.share);
+  if (busiest && busiest.share > TOO_BUSY)
+    return trouble(`and proofs took ${percent(busiest.share)} of the time of ${busiest.node} (lower the rates)`);
+  if (ms >= chain.slotMs)
+    return trouble(`so no block is ready within its slot of ${duration(chain.slotMs)} (use longer slots)`);
+  const ofCores = cores === undefined ? 0 : shareOf(spans) / (timed.fillsCores ? 1 : cores);
+  if (ofCores <= TOO_BUSY) return null;
+  return trouble(
+    `and proofs took ${percent(ofCores)} of this machine's ${counted(cores ?? 0, "core")} (lower the rates)`,
+  );
+}

@@ -1,0 +1,92 @@
+import { getOrMake } from "../../../core/get-or-make.ts";
+import type { EventOf, RunEvent } from "../../events/events.ts";
+import type { Window } from "./window.ts";
+
+export const MIB = 1024 ** 2;
+
+/** The measures in each sample of a node's resource usage. */
+export const USAGE_MEASURES = ["cpuPercent", "residentMiB", "privateMiB"] as const;
+export type UsageMeasure = (typeof USAGE_MEASURES)[number];
+
+/** Returns a metric's samples on each node within the judged window, in chronological order. */
+export function metricSamples(
+  events: readonly RunEvent[],
+  metric: string,
+  window: Window,
+): ReadonlyMap<string, readonly number[]> {
+  const samples = new Map<string, number[]>();
+  for (const event of events) {
+    if (event.type !== "node.metrics" || event.t < window.openedAt || event.seq > window.closedSeq) continue;
+    const value = event.values[metric];
+    if (value !== undefined) getOrMake(samples, event.node, () => []).push(value);
+  }
+  return samples;
+}
+
+/**
+ * Returns samples of each node's resource use in the judged window: memory at each observation, or processor use
+ * between two observations of the same process.
+ */
+export function usageSamples(
+  events: readonly RunEvent[],
+  measure: UsageMeasure,
+  window: Window,
+): ReadonlyMap<string, readonly number[]> {
+  const samples = new Map<string, number[]>();
+  const before = new Map<string, EventOf<"node.usage">>();
+  for (const event of events) {
+    if (event.type !== "node.usage" || event.t < window.openedAt || event.seq > window.closedSeq) continue;
+    const own = getOrMake(samples, event.node, () => []);
+    const last = before.get(event.node);
+    if (measure === "residentMiB") own.push(event.residentBytes / MIB);
+    if (measure === "privateMiB") own.push(event.privateBytes / MIB);
+    if (measure === "cpuPercent" && last?.start === event.start && event.t > last.t) {
+      own.push((100 * (event.cpuSeconds - last.cpuSeconds)) / ((event.t - last.t) / 1_000));
+    }
+    before.set(event.node, event);
+  }
+  return samples;
+}
+
+/**
+ * Reduces samples to one value. Without samples, only `count` and `sum` have a value; `increase` needs two samples.
+ * Returns null when there is no value.
+ */
+export function aggregate(over: string, samples: readonly number[]): number | null {
+  if (over === "count") return samples.length;
+  const sum = samples.reduce((total, value) => total + value, 0);
+  if (over === "sum") return sum;
+  if (samples.length === 0) return null;
+  switch (over) {
+    case "min":
+      return samples.reduce((least, value) => Math.min(least, value));
+    case "max":
+      return samples.reduce((most, value) => Math.max(most, value));
+    case "mean":
+      return sum / samples.length;
+    case "last":
+      return samples.at(-1) ?? null;
+    case "increase":
+      return increase(samples);
+    default:
+      return percentile(samples, Number(over.slice(1)));
+  }
+}
+
+/** Returns how much a counter has grown. A decrease is treated as a reset to 0. */
+function increase(samples: readonly number[]): number | null {
+  if (samples.length < 2) return null;
+  let total = 0;
+  for (let i = 1; i < samples.length; i++) {
+    const now = samples[i] ?? 0;
+    const before = samples[i - 1] ?? 0;
+    total += now >= before ? now - before : now;
+  }
+  return total;
+}
+
+/** Returns the smallest sample that at least `percent` of the samples don't exceed (nearest rank). */
+function percentile(samples: readonly number[], percent: number): number | null {
+  const sorted = Float64Array.from(samples).sort();
+  return sorted[Math.max(0, Math.ceil((percent / 100) * sorted.length) - 1)] ?? null;
+}

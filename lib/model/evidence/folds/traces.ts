@@ -1,0 +1,107 @@
+import { getOrMake } from "../../../core/get-or-make.ts";
+import type { TxHash } from "../../chain/types.ts";
+import type { EventOf, RunEvent } from "../../events/events.ts";
+import { branchOf, type ChainEvidence, type SeenEvent } from "./chain.ts";
+import type { Acceptance } from "./transactions.ts";
+
+/** Returns the age from which a waiting transaction is traced, in ms. A younger one may still be on its way. */
+export function tracedFromMs(slotMs: number): number {
+  return Math.min(slotMs, 500);
+}
+
+/** A transaction about which the nodes were asked. One that a node builds has a new id each time it is sent. */
+export interface Traced {
+  readonly tx: TxHash;
+  /** True if a node built it. */
+  readonly isMade: boolean;
+  readonly acceptances: readonly Acceptance[];
+  readonly traces: readonly EventOf<"tx.traced">[];
+  /** The blocks of all branches that contain it. */
+  readonly blocks: readonly SeenEvent[];
+}
+
+export function foldTraces(events: readonly RunEvent[], chain: ChainEvidence): readonly Traced[] {
+  const traced = new Map(
+    [
+      ...Map.groupBy(
+        events.filter((event) => event.type === "tx.traced"),
+        ({ tx }) => tx,
+      ),
+    ].map(([tx, traces]) => [
+      tx,
+      { tx, isMade: false, acceptances: [] as Acceptance[], traces, blocks: [] as SeenEvent[] },
+    ]),
+  );
+  if (traced.size === 0) return [];
+  for (const { tx, made, node, t, duplicate = false } of events.filter((event) => event.type === "tx.accepted")) {
+    const one = traced.get(made ?? tx);
+    if (!one) continue;
+    one.isMade ||= made !== undefined;
+    one.acceptances.push({ node, t, duplicate });
+  }
+  for (const block of chain.blocks.values()) for (const tx of block.txs) traced.get(tx)?.blocks.push(block);
+  return [...traced.values()];
+}
+
+/** The runner's view of a node can be this far behind the node or ahead of its mempool, in ms. */
+const SLACK_MS = 5_000;
+
+/** Tells whether a healthy node could answer that it doesn't know a transaction which it has had. */
+export class Forgetting {
+  readonly #rules: EventOf<"mempool.rules">;
+  readonly #chain: ChainEvidence;
+  readonly #views: ReadonlyMap<string, readonly EventOf<"chain.view">[]>;
+  readonly #proposals: ReadonlyMap<string, readonly EventOf<"block.proposed">[]>;
+  readonly #branches = new Map<string, ReadonlySet<string>>();
+
+  constructor(events: readonly RunEvent[], chain: ChainEvidence, rules: EventOf<"mempool.rules">) {
+    this.#rules = rules;
+    this.#chain = chain;
+    this.#views = Map.groupBy(
+      events.filter((event) => event.type === "chain.view"),
+      ({ node }) => node,
+    );
+    this.#proposals = Map.groupBy(
+      events.filter((event) => event.type === "block.proposed"),
+      ({ node }) => node,
+    );
+  }
+
+  /** Returns true if the node may have removed a transaction in this period, because it didn't apply to its block. */
+  mayHaveEvicted(node: string, from: number, to: number): boolean {
+    if (!this.#rules.evictsWhenLeading) return false;
+    // The node's log may not show its blocks.
+    const own = this.#proposals.get(node);
+    return !own || own.some(({ t, at = t, evicted }) => evicted !== 0 && at >= from - SLACK_MS && at <= to + SLACK_MS);
+  }
+
+  /** Returns true if the node's own chain may have had the transaction at this time, without the node saying so. */
+  mayHaveIncluded(node: string, { blocks }: Traced, t: number): boolean {
+    if (this.#rules.reportsIncluded || blocks.length === 0) return false;
+    const views = this.#views.get(node) ?? [];
+    const first = Math.max(
+      0,
+      views.findLastIndex((view) => view.t <= t - SLACK_MS),
+    );
+    return views
+      .slice(first)
+      .filter((view) => view.t <= t + SLACK_MS)
+      .some(({ tip }) => !this.#chain.blocks.has(tip) || blocks.some(({ block }) => this.#branch(tip).has(block)));
+  }
+
+  #branch(tip: string): ReadonlySet<string> {
+    return getOrMake(
+      this.#branches,
+      tip,
+      () =>
+        new Set(
+          branchOf(this.#chain.blocks, tip)
+            .slice(-RECENT_BLOCKS)
+            .map(({ block }) => block),
+        ),
+    );
+  }
+}
+
+/** A transaction is sent again long before its block is this deep. */
+const RECENT_BLOCKS = 100;

@@ -1,0 +1,21 @@
+import type { RunEvent } from "../../events/events.ts";
+import { type FaultLife, foldFaults } from "./faults.ts";
+
+/** A planned change of program: one turn of an upgrade, or of its rollback. */
+export interface PlannedChange extends FaultLife {
+  readonly program: string;
+}
+
+/** Returns the planned changes of program that were never seen to happen. An optional round counts once it has begun. */
+export function foldUnfinishedUpgrades(events: readonly RunEvent[]): readonly PlannedChange[] {
+  const planned = new Map(events.flatMap((event) => (event.type === "fault.planned" ? [[event.fault, event]] : [])));
+  const faults = foldFaults(events);
+  const begun = new Set(
+    faults.flatMap(({ fault, startedAt }) => (startedAt === null ? [] : planned.get(fault)?.round)),
+  );
+  return faults.flatMap((life) => {
+    const { program, round } = planned.get(life.fault) ?? {};
+    const isDue = round === undefined || begun.has(round);
+    return program !== undefined && isDue && life.effectiveAt === null ? [{ ...life, program }] : [];
+  });
+}

@@ -1,0 +1,143 @@
+import { binomialAtLeast } from "../../../core/statistics/binomial.ts";
+import type { Evidence } from "../../expectation.ts";
+import { blendDelaySlots } from "../../node/chain-definition.ts";
+import type { Arrival } from "../folds/arrivals.ts";
+import type { BlockFate } from "../folds/block-fates.ts";
+import type { SeenEvent } from "../folds/chain.ts";
+import { foldLeaders, type Made } from "../folds/leaders.ts";
+import { aggregate } from "../folds/samples.ts";
+import { unexplainedMs } from "../folds/silence.ts";
+import { foldUndisturbed } from "../folds/undisturbed.ts";
+import { slotStart, type Window } from "../folds/window.ts";
+
+/** Two blocks tie if their slots are at most this far apart, or this many times the median way of other blocks. */
+const LEAST_TIE_MS = 1_000;
+const TIE_MEDIANS = 2;
+/** A node is suspect if it lost this many blocks outside ties and faults, and none got in since. */
+const SUSPECT_LOSSES = 2;
+/** The same for losses that include ties. A healthy node wins about every second one. */
+const SUSPECT_TIES = 15;
+
+export type Lost = BlockFate & { readonly loss: NonNullable<BlockFate["loss"]> };
+
+/** A node that lost too many of its blocks. */
+export interface Unheard {
+  readonly node: string;
+  readonly made: number;
+  readonly inChain: number;
+  readonly unexplained: readonly Lost[];
+  /** Set if only its last blocks prove it: none of them got in from this slot on. */
+  readonly sinceSlot: number | null;
+  /** True if it lost too many even while the machine was well. */
+  readonly isCertain: boolean;
+}
+
+interface Blocks {
+  readonly canonical: readonly SeenEvent[];
+  readonly fates: readonly BlockFate[];
+  /** A function, because most runs don't need them here. */
+  readonly arrivals: () => readonly Arrival[];
+}
+
+interface Limits {
+  readonly maxLostPercent: number;
+  readonly falseAlarm: number;
+  readonly afterFaultMs: number;
+}
+
+/**
+ * Finds the nodes that lost too many blocks without an explanation, the worst first: in the whole window, or since their
+ * last block in the chain. `suspects` are running nodes whose last blocks were lost, but too few to tell.
+ */
+export function judgeLostBlocks(
+  { events, plan }: Evidence,
+  window: Window,
+  { canonical, fates, arrivals }: Blocks,
+  { maxLostPercent, falseAlarm, afterFaultMs }: Limits,
+): { readonly unheard: readonly Unheard[]; readonly suspects: readonly string[] } {
+  const { nodes } = plan.topology;
+  const made = foldLeaders(events);
+  const undisturbed = foldUndisturbed(events, nodes, window);
+  // The winner counts too: a node that comes back with a longer branch displaces the blocks of healthy nodes.
+  const isFault = (node: string, { slot, loss: { rival, forkSlot } }: Lost, afterMs = afterFaultMs) => {
+    const from = Math.max(slotStart(window, window.fromSlot), slotStart(window, forkSlot) - afterMs);
+    const to = slotStart(window, Math.max(slot, rival.slot));
+    return [node, ...(made.get(rival.block)?.leaders ?? [])].some((name) => !undisturbed(name, from, to));
+  };
+  // A clock that was set shifts every later slot.
+  const wasClockSet = events.some(({ type }) => type === "machine.clock");
+  const isMachine = ({ slot, loss: { rival } }: Lost) => {
+    const from = slotStart(window, Math.min(slot, rival.slot));
+    const to = slotStart(window, Math.max(slot, rival.slot) + 1);
+    return wasClockSet || unexplainedMs(events, { from, to }) < to - from;
+  };
+  const tooMany = (lost: number, kept: number) =>
+    binomialAtLeast(lost + kept, maxLostPercent / 100, lost) <= falseAlarm / nodes.length;
+  // No leader can know of a block while Blend holds it back, so that time doesn't count.
+  const apartMs = ({ slot, loss }: Lost) =>
+    Math.max(0, Math.abs(loss.rival.slot - slot) - blendDelaySlots(plan)) * window.slotMs;
+  // If the smaller id wins ties, such a block had time to win until somebody built on its rival.
+  const unheardMs = (one: Lost) => {
+    const { rival, successor } = one.loss;
+    const shouldWin = plan.consensus.tieBreak === "smaller-id" && successor && one.id < rival.block;
+    return Math.max(apartMs(one), shouldWin ? (successor.slot - one.slot) * window.slotMs : 0);
+  };
+
+  // Real nodes keep the first block of a tie. Once one has restarted, healthy ones can lose many blocks in a row.
+  const wasRestarted = events.some((event) => event.type === "node.started" && event.start > 1);
+  const judgesStreaks = plan.consensus.tieBreak === "smaller-id" || !wasRestarted;
+  // With short slots, hardly any loss would count otherwise. One block in the chain clears a node that is merely slow.
+  const leastInStreakMs = Math.min(LEAST_TIE_MS, window.slotMs);
+
+  const byNode = Map.groupBy(
+    fates.flatMap((fate) => fate.leaders.map((node) => ({ node, fate }))),
+    ({ node }) => node,
+  );
+  const suspects: string[] = [];
+  const found = [...byNode].flatMap(([node, own]): Unheard[] => {
+    const lost = own.map(({ fate }) => fate).filter((fate): fate is Lost => fate.loss !== null);
+    const inChain = own.length - lost.length;
+    const lastIn = lastSlotIn(node, canonical, made);
+    const since = judgesStreaks ? lost.filter(({ slot }) => slot > lastIn) : [];
+    const last = since.filter((one) => unheardMs(one) > leastInStreakMs);
+    const isQuiet = last.length === 0 && since.length < SUSPECT_TIES;
+    // Few nodes get past this line, and the rest takes long in a large network.
+    if (isQuiet && !tooMany(lost.filter((one) => apartMs(one) > LEAST_TIE_MS).length, inChain)) return [];
+    const tie = tieMs(node, arrivals(), window);
+    const unexplained = lost.filter((one) => apartMs(one) > Math.max(LEAST_TIE_MS, tie) && !isFault(node, one));
+    // Ties, and losses soon after a fault, prove nothing. But they can be a reason to go on watching.
+    const odd = last.filter((one) => unheardMs(one) > tie && !isFault(node, one, 0));
+    const isSuspect =
+      odd.length >= SUSPECT_LOSSES || since.filter((one) => !isFault(node, one, 0)).length >= SUSPECT_TIES;
+    if (isSuspect && undisturbed(node, window.closedAt, window.closedAt)) suspects.push(node);
+    const streak = odd.filter((one) => !isFault(node, one));
+    const tests = [
+      { unexplained, kept: inChain, sinceSlot: null },
+      { unexplained: streak, kept: 0, sinceSlot: Math.max(window.fromSlot, lastIn + 1) },
+    ].filter((test) => tooMany(test.unexplained.length, test.kept));
+    const isCertain = tests.some((test) =>
+      tooMany(test.unexplained.filter((one) => !isMachine(one)).length, test.kept),
+    );
+    const [first] = tests;
+    if (!first) return [];
+    return [{ node, made: own.length, inChain, unexplained: first.unexplained, sinceSlot: first.sinceSlot, isCertain }];
+  });
+  return { unheard: found.sort((a, b) => b.unexplained.length - a.unexplained.length), suspects };
+}
+
+/**
+ * Returns the slot of a node's last block that another node built on; -1 if there is none. Its blocks at the very top
+ * prove nothing, because a chain that it keeps to itself can be the longest for a moment.
+ */
+function lastSlotIn(node: string, canonical: readonly SeenEvent[], made: ReadonlyMap<string, Made>): number {
+  const leaders = ({ block }: SeenEvent) => made.get(block)?.leaders ?? [];
+  const top = canonical.findLastIndex((block) => leaders(block).length !== 1 || !leaders(block).includes(node));
+  return canonical.findLast((block, i) => i <= top && leaders(block).includes(node))?.slot ?? -1;
+}
+
+/** Returns how far apart two blocks can be and still tie, at the pace at which blocks spread among the other nodes. */
+function tieMs(suspect: string, arrivals: readonly Arrival[], window: Window): number {
+  const others = arrivals.filter(({ from, node }) => node !== suspect && !from.includes(suspect));
+  const ways = others.map(({ t, block }) => t - slotStart(window, block.slot));
+  return TIE_MEDIANS * (aggregate("p50", ways) ?? 0);
+}

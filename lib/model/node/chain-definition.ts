@@ -1,0 +1,115 @@
+import * as v from "valibot";
+import type { Json } from "../json.ts";
+import { NodeSettingsSchema } from "./node-settings.ts";
+
+// The type is annotated because the inferred one would expand infinitely in declaration files.
+const patch: v.GenericSchema<unknown, Json> = v.custom<Json>(
+  (value) => typeof value === "object" && value !== null && !Array.isArray(value),
+  "an object",
+);
+
+const from = (least: number) => v.pipe(v.number(), v.integer(), v.minValue(least));
+
+/** Blend needs this many providers. With fewer, nodes spread their blocks by plain gossip. */
+export const LEAST_PROVIDERS = 2;
+/** Nodes refuse a shorter inactivity period, in epochs. */
+export const LEAST_INACTIVITY = 2;
+/** The latest genesis, in ms from the start: a day. */
+export const LATEST_GENESIS_MS = 86_400_000;
+
+const blend = v.object({
+  /** The number of nodes, from the first on, that the genesis declares as providers. Null for all. */
+  providers: v.nullable(from(0)),
+  /** The number of providers that a message passes. */
+  layers: from(1),
+  /** The longest time for which a provider holds a message back, in slots. */
+  maxDelaySlots: from(1),
+  /** With fewer providers than this, nodes fall back to plain gossip. */
+  minProviders: from(LEAST_PROVIDERS),
+  /** A provider that proves no activity for this many epochs is dropped. */
+  inactivityEpochs: from(LEAST_INACTIVITY),
+});
+export type BlendSettings = v.InferOutput<typeof blend>;
+
+/** The lengths of an epoch's three phases, each in units of k / f slots. */
+const epoch = v.object({ stakeStabilization: from(1), nonceBuffer: from(1), nonceStabilization: from(1) });
+export type EpochPhases = v.InferOutput<typeof epoch>;
+
+const mining = v.object({
+  /** The units of one reward in the first epoch. */
+  reward: from(1),
+  /** The number of such rewards that the pool holds at the genesis. */
+  rewards: from(1),
+  /** One of 2^difficulty attempts wins. */
+  difficulty: from(1),
+});
+export type MiningSettings = v.InferOutput<typeof mining>;
+
+/** Schema of the settings that `chainWith` makes. */
+export const ChainDefinitionSchema = v.object({
+  blend: v.optional(blend),
+  epoch: v.optional(epoch),
+  mining: v.optional(mining),
+  /** Time from the reservation of the addresses to slot 0. No profile scales it. */
+  genesisInMs: v.optional(v.pipe(v.number(), v.gtValue(0), v.maxValue(LATEST_GENESIS_MS))),
+  /** Time from slot 0 to the reservation of the addresses. No profile scales it. */
+  genesisAgoMs: v.optional(v.pipe(v.number(), v.gtValue(0), v.maxValue(LATEST_GENESIS_MS))),
+  settings: v.optional(NodeSettingsSchema),
+  /** Patch that is merged into the deployment file of all nodes. */
+  deploymentPatch: v.optional(patch),
+});
+export type ChainDefinition = v.InferOutput<typeof ChainDefinitionSchema>;
+
+export const DEFAULT_BLEND: BlendSettings = {
+  providers: null,
+  layers: 1,
+  maxDelaySlots: 1,
+  minProviders: LEAST_PROVIDERS,
+  inactivityEpochs: LEAST_INACTIVITY,
+};
+export const DEFAULT_MINING: MiningSettings = { reward: 1_000_000, rewards: 1_000, difficulty: 1 };
+export const DEFAULT_EPOCH: EpochPhases = { stakeStabilization: 3, nonceBuffer: 3, nonceStabilization: 4 };
+
+/** The parts of a plan that decide its chain's providers and times. */
+interface Network {
+  readonly chain?: ChainDefinition | undefined;
+  readonly consensus: { readonly k: number; readonly f: number };
+  readonly topology: { readonly nodes: readonly { readonly name: string }[] };
+}
+
+/** Returns the names of the nodes that the genesis declares as Blend providers. */
+export function providersOf({ chain, topology: { nodes } }: Network): readonly string[] {
+  return chain?.blend ? nodes.slice(0, chain.blend.providers ?? nodes.length).map(({ name }) => name) : [];
+}
+
+/**
+ * Returns the longest time for which Blend holds a block back, in slots; 0 without Blend. The block waits for its
+ * sender's next round, and then at each layer.
+ */
+export function blendDelaySlots(plan: Network): number {
+  const settings = plan.chain?.blend;
+  if (!settings || providersOf(plan).length < settings.minProviders) return 0;
+  return 1 + settings.layers * settings.maxDelaySlots;
+}
+
+/** Returns the number of slots in an epoch, for nodes that have epochs. */
+export function epochSlots({ chain, consensus: { k, f } }: Network): number {
+  const { stakeStabilization, nonceBuffer, nonceStabilization } = chain?.epoch ?? DEFAULT_EPOCH;
+  return (stakeStabilization + nonceBuffer + nonceStabilization) * Math.floor(k / f);
+}
+
+/** Returns how long the nodes have to wait for slot 0. @param leastMs what the backend needs */
+export function genesisDelayMs({ chain }: Pick<Network, "chain">, leastMs = 0): number {
+  return Math.max(leastMs, chain?.genesisInMs ?? 0);
+}
+
+/** Returns the time of slot 0, counted from the reservation of the addresses. It is negative for a past genesis. */
+export function genesisOffsetMs(plan: Pick<Network, "chain">, leastMs: number): number {
+  const agoMs = plan.chain?.genesisAgoMs;
+  return agoMs === undefined ? genesisDelayMs(plan, leastMs) : -agoMs;
+}
+
+/** Returns the time for which a node that starts in a running network may follow the chain without leading, in ms. */
+export function bootstrapMs({ chain }: Pick<Network, "chain">): number {
+  return chain?.settings?.bootstrapPeriodMs ?? 0;
+}

@@ -1,0 +1,154 @@
+/**
+ * The terms in which a node kind describes its chain to the model of the ledger. A kind only decodes: it says what a
+ * block does and what a node claims. Whether either is right is for the model to say.
+ */
+
+import type { RunningNode } from "../backend/cluster.ts";
+import type { ChannelId, HeaderId, MessageId, NoteId, NotePublicKey, TxHash, TxStatus } from "../chain/types.ts";
+import type { CallOptions } from "./node-client.ts";
+
+export interface NewNote {
+  readonly id: NoteId;
+  readonly owner: NotePublicKey;
+  readonly value: bigint;
+}
+
+/** The parts of a ledger that an operation can change. */
+export const LEDGER_PARTS = ["notes", "channels", "declarations"] as const;
+export type LedgerPart = (typeof LEDGER_PARTS)[number];
+
+export type Operation =
+  /** Spends and creates notes. `signer` is set if the proof shows whose notes they must be. */
+  | {
+      readonly type: "transfer";
+      readonly inputs: readonly NoteId[];
+      readonly outputs: readonly NewNote[];
+      readonly signer?: NotePublicKey;
+    }
+  /** Moves notes from their wallet into a channel. */
+  | {
+      readonly type: "deposit";
+      readonly inputs: readonly NoteId[];
+      /** Returns the id that an input has inside the channel. */
+      readonly heldAs?: (index: number, note: NewNote) => NoteId;
+    }
+  /** Replaces notes inside a channel. */
+  | { readonly type: "move"; readonly inputs: readonly NoteId[]; readonly outputs: readonly NewNote[] }
+  /** Gives notes of a channel back to their owners. They keep their ids. */
+  | { readonly type: "release"; readonly inputs: readonly NoteId[] }
+  /** Creates new notes from the balance of a channel that holds no notes. */
+  | { readonly type: "pay-out"; readonly outputs: readonly NewNote[] }
+  /** Creates value, as the genesis and rewards do. */
+  | { readonly type: "mint"; readonly outputs: readonly NewNote[] }
+  /** Makes a note unspendable for ever. */
+  | { readonly type: "lock"; readonly note: NoteId }
+  | {
+      readonly type: "message";
+      readonly channel: ChannelId;
+      readonly id: MessageId;
+      readonly parent: MessageId;
+      readonly signer: string;
+    }
+  /** Gives a channel other keys and a tip that the kind can't compute. */
+  | { readonly type: "configure"; readonly channel: ChannelId }
+  /** Declares a service, and locks a note until the declaration is withdrawn. */
+  | {
+      readonly type: "declare";
+      readonly declaration: string;
+      readonly note: NoteId;
+      /** Other ids that a build may give this declaration. */
+      readonly aliases?: readonly string[];
+    }
+  | { readonly type: "activity" | "withdraw"; readonly declaration: string; readonly nonce: number }
+  /** Something that the kind can't decode, such as `opcode 19`, and all that it might change. */
+  | { readonly type: "unknown"; readonly name: string; readonly touches: readonly LedgerPart[] };
+
+export interface DecodedTx {
+  readonly id: TxHash;
+  readonly operations: readonly Operation[];
+  /** The inputs of its transfers must exceed their outputs by this much: at least, or exactly. */
+  readonly fee: { readonly least: bigint; readonly isExact: boolean };
+}
+
+export interface DecodedBlock {
+  readonly id: HeaderId;
+  readonly parent: HeaderId;
+  /** What the block does before its transactions, such as paying rewards. */
+  readonly effects: readonly Operation[];
+  readonly txs: readonly DecodedTx[];
+  /** The prices that its transactions paid. Absent if the chain has none, or if the node no longer tells them. */
+  readonly prices?: { readonly execution: number; readonly storage: number };
+  /** Set if a limit of blocks may have kept a payment out. */
+  readonly mayBeFull?: true;
+}
+
+/** A key that nodes can be asked about. */
+export interface Account {
+  readonly name: string;
+  readonly key: NotePublicKey;
+  /** The only node that follows its notes; absent if all do. */
+  readonly keeper?: string;
+}
+
+/** What a node says that a key owns. */
+export interface Holdings {
+  /** The block that the answer is about; null if it names none. */
+  readonly tip: HeaderId | null;
+  readonly balance: bigint;
+  /** The values of its notes, if the answer lists them. */
+  readonly notes?: ReadonlyMap<NoteId, bigint>;
+}
+
+/** A node's wallet chose notes for a transaction. */
+export type Funding = { readonly node: string } & (
+  | { readonly type: "chosen"; readonly tip: HeaderId; readonly inputs: readonly NoteId[] }
+  /** The node submitted the transaction itself, and doesn't tell which notes it took. */
+  | { readonly type: "submitted"; readonly tx: TxHash; readonly payers: readonly NotePublicKey[] }
+);
+
+/** Asks one node. Methods throw as those of its client do. An absent method or a null means that it can't tell. */
+export interface LedgerReader {
+  /**
+   * Returns null if the node lacks the block.
+   * @param isLive true if the node still has the ledger of the block's parent
+   */
+  block(id: HeaderId, isLive: boolean, options: CallOptions): Promise<DecodedBlock | null>;
+  /** @param tip null for the node's own tip */
+  holdings(
+    key: NotePublicKey,
+    tip: HeaderId | null,
+    options: CallOptions,
+  ): Promise<Holdings | { readonly failure: string } | null>;
+  /** Lists a key's notes, if `holdings` doesn't. */
+  notes?(key: NotePublicKey, tip: HeaderId, options: CallOptions): Promise<Holdings | null>;
+  pending?(options: CallOptions): Promise<readonly TxHash[] | null>;
+  statuses?(txs: readonly TxHash[], options: CallOptions): Promise<readonly TxStatus[]>;
+  /** Returns the zero id for a channel without messages. */
+  channelTip?(channel: ChannelId, options: CallOptions): Promise<MessageId | null>;
+  declarations?(options: CallOptions): Promise<ReadonlyMap<string, { nonce: number; isWithdrawn: boolean }> | null>;
+  /** Returns why the kind can't decode this node's chain; null if it can. */
+  whyForeign?(options: CallOptions): Promise<string | null>;
+}
+
+/** The chain of one network. */
+export interface ChainLedger {
+  /** The effects of the genesis block. */
+  readonly genesis: readonly Operation[];
+  readonly accounts: readonly Account[];
+  /**
+   * True if a mempool looks at the chain. It then refuses a transaction that the chain has, and the status of such a
+   * transaction names its block.
+   */
+  readonly mempoolKnowsChain: boolean;
+  /** True if all routes of a node answer from one state, so that none of them can be a block behind. */
+  readonly answersFromOneState?: boolean;
+  /** True if a block without transactions can create notes. */
+  readonly hasRewards?: boolean;
+  /** True if nodes forget declarations that were never withdrawn. */
+  readonly declarationsLapse?: boolean;
+  /** Says what these nodes can't be asked, for the verdict. */
+  readonly limits?: string;
+  readerOf(node: RunningNode): LedgerReader;
+  /** Calls `listener` whenever a node's wallet has funded a transaction. Absent if nodes fund none. */
+  onFunded?(listener: (funding: Funding) => void): void;
+}

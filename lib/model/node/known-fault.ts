@@ -1,0 +1,62 @@
+import * as v from "valibot";
+import type { Figure, Finding } from "../verdict.ts";
+
+const condition = v.union([
+  v.string(),
+  v.number(),
+  v.boolean(),
+  v.null(),
+  /** Source and flags of a regular expression that the field's text must match. */
+  v.strictObject({ pattern: v.string(), flags: v.optional(v.string()) }),
+  v.strictObject({ atLeast: v.optional(v.number()), atMost: v.optional(v.number()) }),
+]);
+/** What one field of a finding must be: this value, a text that matches, or a number in a range. */
+export type FieldCondition = v.InferOutput<typeof condition>;
+
+export const KnownFaultSchema = v.object({
+  id: v.string(),
+  /** Says in one line what the node does wrong. */
+  title: v.string(),
+  /** The expectation that finds it, and the kind of its finding. */
+  expectation: v.string(),
+  kind: v.string(),
+  /** Conditions on the finding's fields, or on its `node`. All must hold, and a field that is missing fails. */
+  where: v.record(v.string(), condition),
+  /** The issue in which the node's makers track it. */
+  upstream: v.optional(v.string()),
+});
+
+/** A fault of a node that is already known, and how to tell its findings from those of new faults. */
+export interface KnownFault extends v.InferOutput<typeof KnownFaultSchema> {
+  /** A node kind's table names the releases and commits in which the fault was confirmed. A user's entry names none. */
+  readonly confirmedIn?: readonly string[];
+  /** Alternative sets of conditions, of which at least one must also hold. Only a node kind's table can use this. */
+  readonly anyOf?: readonly KnownFault["where"][];
+  /** The first release without it. There and later, the same finding is a new fault. */
+  readonly fixedIn?: string;
+  /** Set if only old releases have the fault. In a build from source, it counts as a new fault. */
+  readonly onlyInReleases?: true;
+}
+
+/** A row of a node kind's table. */
+export type BuildFault = KnownFault & Required<Pick<KnownFault, "confirmedIn">>;
+
+/** Returns true if a finding meets every condition of a known fault. */
+export function recognises({ kind, where, anyOf = [{}] }: KnownFault, finding: Finding): boolean {
+  if (kind !== finding.kind) return false;
+  const fields: Readonly<Record<string, Figure | undefined>> = { node: finding.node, ...finding.fields };
+  const holds = (conditions: KnownFault["where"]) =>
+    Object.entries(conditions).every(
+      ([name, condition]) => Object.hasOwn(fields, name) && meets(fields[name], condition),
+    );
+  return holds(where) && anyOf.some(holds);
+}
+
+function meets(value: Figure | undefined, condition: FieldCondition): boolean {
+  if (condition === null || typeof condition !== "object") return value === condition;
+  if ("pattern" in condition) {
+    return typeof value === "string" && new RegExp(condition.pattern, condition.flags).test(value);
+  }
+  const { atLeast = -Infinity, atMost = Infinity } = condition;
+  return typeof value === "number" && value >= atLeast && value <= atMost;
+}

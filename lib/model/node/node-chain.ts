@@ -1,0 +1,113 @@
+import type { BlobId, Block, Genesis, HeaderId, NotePublicKey, Share } from "../chain/types.ts";
+import type { RouteSample } from "../odd-requests.ts";
+import type { ChainOperations } from "../operations.ts";
+import type { Plan } from "../plan.ts";
+import type { ChainProtocol } from "./chain-rules.ts";
+import type { LedgerClient } from "./ledger.ts";
+import type { NodeClient, Transport } from "./node-client.ts";
+import type { ServiceClient } from "./node-services.ts";
+
+export type Consensus = Readonly<Plan["consensus"]>;
+
+/** Verifies the shares of a blob and reassembles it. */
+export interface BlobCode {
+  /** Returns true if a share belongs to its blob. */
+  isSound(share: Share): boolean;
+  /** Recovers a blob from sound shares. @throws CodedError if they are too few */
+  recover(shares: readonly Share[]): Uint8Array;
+  /** Returns the id of the blob with this data. Absent if the id also depends on the plan. */
+  idOf?(data: Uint8Array): BlobId;
+}
+
+/** Wallets whose private keys the nodes hold. Each node can pay from all of them. */
+export interface KeptWallets {
+  /** The plan's wallets in order. Deriving them is slow, so it waits until they are read. */
+  readonly keys: readonly NotePublicKey[];
+  /** How many messages can be in flight. Each one locks a note until it is included in a block. */
+  readonly messages: number;
+  /** True if the nodes follow the wallets' notes themselves, so that later runs can pay from them too. */
+  readonly serveLaterRuns: boolean;
+  /** Returns the key from which a node pays for messages. */
+  payerOf(node: string): NotePublicKey;
+}
+
+/** A chain's rules for the wallets of steps. */
+export interface NamedWallets {
+  readonly hasFees: boolean;
+  /** True if notes can be deposited in channels. */
+  readonly hasDeposits: boolean;
+  /** True if a node's pending transactions survive its restart. */
+  readonly keepsMempool: boolean;
+  /** The most notes that one transaction can spend. */
+  readonly maxInputs: number;
+  keyOf(wallet: string): NotePublicKey;
+  /** Returns a wallet's secret key in hex, for services. Anyone can derive it from the seed. */
+  secretOf?(wallet: string): string;
+  /** Returns the key from which a node pays its own fees. No other node knows its notes. Absent if nodes have none. */
+  feeKeyOf?(node: string): NotePublicKey;
+  at(client: NodeClient): LedgerClient;
+}
+
+/** What a node's mempool does with a transaction. Any node keeps one while it runs, and takes it back from an abandoned block. */
+export interface MempoolRules {
+  /** True if a leader removes the transactions that don't apply to its block. */
+  readonly evictsWhenLeading: boolean;
+  /** False if the status of a transaction in the node's chain is `unknown`. */
+  readonly reportsIncluded: boolean;
+  /** A transaction crosses a working link within this time, in ms, even on a busy machine. */
+  readonly spreadMs: number;
+  /** After a fault, a node receives its neighbours' transactions again within this time, in ms. */
+  readonly reconnectMs: number;
+}
+
+/** The blockchain that the nodes of a kind make. Everything here follows from the plan, without any program. */
+export interface NodeChain {
+  /** True if a client can predict a blob's message id. Then a channel can carry more than one blob per block. */
+  readonly predictableMessageIds: boolean;
+  /** Slot lengths must be a multiple of this, in ms: 1 for the embedded node, 1000 for real ones. */
+  readonly slotStepMs: number;
+  /** Sizes of blobs must be a multiple of this, in bytes. Absent if all sizes fit. */
+  readonly blobStep?: number;
+  /** How long a restarted node's blocks may fail to reach any peer, in ms. Absent if they propagate immediately. */
+  readonly unheardMs?: number;
+  /** What the rules of consensus and API need to know of these nodes. Without it, they are not judged. */
+  readonly protocol?: ChainProtocol;
+  /** Absent if the nodes promise too little to judge the loss of a transaction. */
+  readonly mempool?: MempoolRules;
+  /** The default consensus parameters. Absent if they are the same as the embedded node's. */
+  readonly consensus?: Consensus;
+  /**
+   * Returns the probability that a slot extends the canonical chain when nodes with these stakes are alive and
+   * connected.
+   * @param alive leader notes that can propose
+   * @param total all leader notes in the genesis
+   */
+  occupancy(consensus: Consensus, alive: readonly number[], total: number): number;
+  /** Returns a function that names the nodes which win a slot. Absent if the lottery doesn't follow from the plan alone. */
+  winners?(plan: Plan): (slot: number) => string[];
+  /** Returns the node that made a block, or null when no node of the plan did. Absent when blocks don't show it. */
+  leaderOf?(plan: Plan, block: Block): string | null;
+  /** Returns how blobs are coded and distributed over these nodes, or null when the nodes don't hold blobs. */
+  da(nodes: readonly { name: string }[]): Plan["da"];
+  /** Derives the chain's initial state from the plan and its seed. Equal plans give equal states. */
+  genesis(plan: Plan): Genesis;
+  /** Returns the wallets that the nodes keep. Absent when clients have the wallets and sign themselves. */
+  keptWallets?(plan: Plan): KeptWallets;
+  /** Returns the wallets of steps. Absent if steps can't use any on this chain. */
+  namedWallets?(plan: Plan): NamedWallets;
+  /** Returns all operations that the named wallets can send. Absent if clients can't write transactions. */
+  operations?(plan: Plan): ChainOperations;
+  /** Returns the routes of the nodes' API, for odd requests. Absent if they aren't described. */
+  routes?(): readonly RouteSample[];
+  /** Returns the calls of steps to a node's own wallet and services. Absent if nodes have none. */
+  readonly services?: (node: string, transport: Transport, signal: AbortSignal) => ServiceClient;
+  /** Maps the leader key in block headers to the node's name. Absent if headers don't identify the leader. */
+  leaders?(plan: Plan): ReadonlyMap<string, string>;
+  /**
+   * Returns the block that a node announces as its own in this line of its log; null for all other lines. Absent if
+   * headers identify the leader.
+   */
+  readonly proposalIn?: (line: string) => HeaderId | null;
+  /** Returns how many transactions the leader removed from its mempool, if the line of a proposal tells. */
+  readonly evictedIn?: (line: string) => number | undefined;
+}

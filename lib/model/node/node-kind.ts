@@ -1,0 +1,73 @@
+import type { RunningNode } from "../backend/cluster.ts";
+import { NO_GENESIS } from "../chain/genesis.ts";
+import type { Genesis } from "../chain/types.ts";
+import type { Objection } from "../objection.ts";
+import type { Plan } from "../plan.ts";
+import { blendDelaySlots } from "./chain-definition.ts";
+import type { BuildFault } from "./known-fault.ts";
+import type { NodeChain } from "./node-chain.ts";
+import type { NodeProgram } from "./node-program.ts";
+import type { SafeRange, VariedSettings } from "./node-settings.ts";
+
+/** The health check of services, and of nodes without a blockchain. */
+export interface ServiceCheck {
+  /** Returns why a node isn't ready yet, or null if it is. Rejects if the node doesn't respond. */
+  lacks(node: RunningNode, signal: AbortSignal): Promise<string | null>;
+}
+
+interface NamedProgram {
+  readonly name: string;
+  readonly program: NodeProgram;
+  /** The faults that builds of these nodes are known to have. */
+  readonly knownFaults?: readonly BuildFault[];
+  /** Finds settings that nodes of this kind don't support. Paths start at the plan's root. */
+  objections?(plan: Plan): readonly Objection[];
+  /** Finds settings that suit these nodes badly. Each is fitted if that is allowed, and otherwise left alone. */
+  suggestions?(plan: Plan): readonly Objection[];
+  /** Returns the secrets in files that the user gives the nodes. They are hidden like variables with these names. */
+  secretsOf?(plan: Plan): Promise<Readonly<Record<string, string>>>;
+}
+
+/** A kind of node that makes a blockchain. */
+export interface ChainKind extends NamedProgram {
+  readonly chain: NodeChain;
+  /** The settings of `chainWith` that these nodes take. Every chain can have a later genesis. */
+  readonly chainSettings?: readonly ("blend" | "epoch" | "mining" | "deploymentPatch")[];
+  /** The `settings` of `chainWith` that these nodes take. */
+  readonly variedSettings?: VariedSettings;
+  /** Returns the limits within which healthy nodes pass. `plan` warns outside them. */
+  safeRanges?(plan: Plan): readonly SafeRange[];
+  readonly service?: undefined;
+}
+
+/** A kind of node without a blockchain. Its health checks replace following the chain. */
+export interface ServiceKind extends NamedProgram {
+  readonly chain?: undefined;
+  readonly service: ServiceCheck;
+}
+
+/** A kind of node: a program, and either the chain that it makes or its health checks. */
+export type NodeKind = ChainKind | ServiceKind;
+
+/**
+ * Returns true if a kind's chain has other defaults than the embedded one. The durations of a scenario were probably
+ * not chosen for it, so they are fitted.
+ */
+export function hasOwnPace({ chain }: NodeKind): boolean {
+  return chain?.consensus !== undefined;
+}
+
+/** Returns the initial state of a plan's chain, which is empty for nodes without one. */
+export function genesisOf({ chain }: NodeKind, plan: Plan): Genesis {
+  return chain?.genesis(plan) ?? NO_GENESIS;
+}
+
+/** Returns the chance that a slot extends the chain, as a function of the stakes that are alive and the total stake. */
+export function lotteryOf({ chain }: NodeKind, plan: Plan): (alive: readonly number[], total: number) => number {
+  const delay = blendDelaySlots(plan);
+  return (alive, total) => {
+    const won = chain?.occupancy(plan.consensus, alive, total) ?? 0;
+    // While Blend holds a block back, other leaders only make rivals of it.
+    return won / (1 + won * delay);
+  };
+}

@@ -1,0 +1,121 @@
+import { HttpRefusal, refuse } from "../../../../model/chain/http/refusal.ts";
+import type { BlobId } from "../../../../model/chain/types.ts";
+import { renderExposition } from "../../../../model/telemetry/exposition.ts";
+import type { Handlers } from "./dispatch.ts";
+import { metricFamilies } from "./metric-families.ts";
+import type { NodeParts } from "./node-parts.ts";
+
+export function createHandlers(node: NodeParts): Handlers {
+  const { machine, loop, da, config } = node;
+  const commitments = ({ blob }: { readonly blob: BlobId }) => machine.shares(blob)[0]?.commitments ?? null;
+  const checkKnown = (peer: string) => {
+    if (config.peers.nodes.some((known) => known.name === peer)) return;
+    throw refuse("badBody", `${peer} is not a node of this network`);
+  };
+  return {
+    chainInfo: () => machine.info(),
+    headers: ({ from, to }) => machine.headers(from, to),
+    libStream: () => (send, signal) =>
+      node.finalBlocks.follow(({ id, height }) => {
+        for (let left = machine.timesStreamed?.(id) ?? 1; left > 0; left--) send({ height, header_id: id });
+      }, signal),
+    block: (id) => machine.block(id),
+    mempool: () => {
+      const { pendingItems, lastItemTimestamp } = machine.mempoolMetrics();
+      return { pendingItems, lastItemTimestamp: Math.floor(lastItemTimestamp / 1000) };
+    },
+    txStatus: (hashes) => machine.txStatus(hashes),
+    metrics: () => renderExposition(metricFamilies(node)),
+    networkInfo: () => {
+      const { peers, connections, pending } = node.connections();
+      const listenAddresses = [addressOf(config.peers)];
+      return { listenAddresses, peers, connections, pendingConnections: pending };
+    },
+
+    submit: async (tx) => {
+      const refusal = await loop.submit(tx);
+      if (refusal) throw new HttpRefusal(refusal.status, refusal.reason);
+      return null;
+    },
+    disperse: async ({ channel, parent, data }) => {
+      const result = await loop.disperse({ channel, parent, data });
+      if ("refusal" in result) throw new HttpRefusal(result.refusal.status, result.refusal.reason);
+      return result.blob;
+    },
+    balance: ({ pk, tip }) => {
+      if (!node.knownKeys.has(pk)) throw refuse("unknownKey", pk);
+      const block = tip ?? machine.info().tip;
+      const balance = machine.balance(pk, block);
+      if (balance === null) throw refuse("failed", `Ledger state of block ${block} not found`);
+      return { tip: block, balance: Number(balance), address: pk };
+    },
+
+    addShare: (share) => {
+      loop.handle({ type: "message", from: config.name, message: { type: "share", share } });
+      if (machine.share(share.blob, share.index)) return null;
+      throw refuse("failed", `share ${share.index} of blob ${share.blob} is invalid or doesn't belong on this node`);
+    },
+    commitments,
+    storedCommitments: commitments,
+    share: ({ blob, index }) => machine.share(blob, index),
+    samplingShares: ({ blob, requested, filter, returnAvailable }) => {
+      const wanted = (index: number) => requested.includes(index) || (returnAvailable && !filter.includes(index));
+      return async (send) => {
+        for (const share of machine.shares(blob)) if (wanted(share.index)) send(share);
+      };
+    },
+    balancerStats: () => balancerStats(config.da.members, node.connections().directions),
+    monitorStats: () => da.failureRates(),
+    blacklistedPeers: () => da.blocked(),
+    blockPeer: (peer) => da.block(peer),
+    unblockPeer: (peer) => da.unblock(peer),
+
+    membership: () => {
+      const nodes = [{ name: config.name, host: config.peers.host, port: config.peers.port }, ...config.peers.nodes];
+      return {
+        assignations: Object.fromEntries(config.da.members.map((members, i) => [String(i), [...members]])),
+        addressbook: Object.fromEntries(nodes.map((peer) => [peer.name, addressOf(peer)])),
+      };
+    },
+    roundTrips: ({ timeout_ms }) => node.roundTrips(timeout_ms),
+    branches: () => machine.branchTips(),
+    notes: ({ pk, tip = machine.info().tip }) => {
+      const notes = machine.notes(pk, tip);
+      if (notes === null) throw refuse("failed", `Ledger state of block ${tip} not found`);
+      return { tip, notes: Object.fromEntries([...notes].map(([id, value]) => [id, Number(value)])) };
+    },
+    channelTip: ({ id }) => machine.channelTip(id),
+    pending: () => machine.pending(),
+    links: () => node.links(),
+    setLinks: (links) => {
+      for (const peer of Object.keys(links)) checkKnown(peer);
+      node.setLinks(links);
+      return null;
+    },
+    dial: (peer) => {
+      checkKnown(peer);
+      return node.dial(peer);
+    },
+    clock: () => ({ offset_ms: node.clockOffset() }),
+    setClock: ({ offset_ms }) => {
+      node.setClockOffset(offset_ms);
+      return null;
+    },
+  };
+}
+
+/** Counts the connections to each subnetwork's members, by direction. */
+function balancerStats(
+  subnetworks: readonly (readonly string[])[],
+  directions: ReadonlyMap<string, "inbound" | "outbound">,
+) {
+  const stats = subnetworks.map((members, index) => {
+    const count = (direction: string) => members.filter((member) => directions.get(member) === direction).length;
+    return [String(index), { inbound: count("inbound"), outbound: count("outbound") }] as const;
+  });
+  return Object.fromEntries(stats);
+}
+
+function addressOf({ host, port }: { host: string; port: number }): string {
+  return `/${host.includes(":") ? "ip6" : "ip4"}/${host}/tcp/${port}`;
+}

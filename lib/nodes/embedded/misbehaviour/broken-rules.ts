@@ -1,0 +1,137 @@
+import type { Block, ChainInfo, HeaderId } from "../../../model/chain/types.ts";
+import type { Input, MachineConfig, Snapshot, Step } from "../machine/types.ts";
+import { Disguise } from "./disguise.ts";
+import type { Misbehaviour, MisbehaviourOf } from "./misbehaviour.ts";
+
+/* These nodes follow the chain and agree on it, but each breaks one rule of consensus or of the API. */
+
+/** A node that needs no overrides: {@link configOf} or {@link snapshotOf} does all the work. */
+export class StartsWrong<M extends Misbehaviour> extends Disguise<M> {}
+
+/** Returns the settings that a node really runs with. */
+export function configOf(config: MachineConfig, misbehave?: Misbehaviour): MachineConfig {
+  const { chainStart, consensus } = config;
+  switch (misbehave?.kind) {
+    case "misplace-final-block":
+      return { ...config, consensus: { ...consensus, k: Math.max(1, consensus.k + misbehave.by) } };
+    case "keep-first-branch":
+      return { ...config, consensus: { ...consensus, tieBreak: "first-seen" } };
+    case "run-ahead":
+      return { ...config, chainStart: chainStart - consensus.slotMs };
+    case "lead-rarely":
+      return { ...config, everyFifthSlot: "leads" };
+    case "build-on-old-block":
+      return { ...config, everyFifthSlot: "builds-on-parent" };
+    default:
+      return config;
+  }
+}
+
+/** Returns what a node really loads from its disk. */
+export function snapshotOf(snapshot: Snapshot | null, misbehave?: Misbehaviour): Snapshot | null {
+  if (misbehave?.kind === "stop-leading" && (!misbehave.afterRestart || snapshot?.tip)) {
+    // A node never proposes in or before the last slot in which it did.
+    const empty = { blocks: [], tip: null, lib: null, shares: [], sampled: [] };
+    return { ...(snapshot ?? empty), lastProposedSlot: Number.MAX_SAFE_INTEGER };
+  }
+  if (!snapshot || misbehave?.kind !== "forget-recent-blocks") return snapshot;
+  const end = snapshot.blocks.findIndex(({ id }) => id === snapshot.lib) + 1;
+  return { ...snapshot, blocks: snapshot.blocks.slice(0, end), tip: snapshot.lib };
+}
+
+/** The number of slots after a restart in which a node reports an earlier final block. */
+const FORGETFUL_SLOTS = 3;
+
+/** A node that takes back its last final blocks for a moment after a restart. */
+export class ForgetsFinalBlock extends Disguise<MisbehaviourOf<"forget-final-block">> {
+  #untilSlot = 0;
+
+  override start(now: number): Step {
+    const step = super.start(now);
+    this.#untilSlot = this.slot + FORGETFUL_SLOTS;
+    return step;
+  }
+
+  override info(): ChainInfo {
+    const info = this.machine.info();
+    return this.slot < this.#untilSlot ? { ...info, lib: this.config.genesis.id } : info;
+  }
+}
+
+/** A node that reports the chain of two blocks ago in every tenth slot. */
+export class StepsBack extends Disguise<MisbehaviourOf<"step-back">> {
+  override info(): ChainInfo {
+    const info = this.machine.info();
+    const [, , id] = this.machine.headers();
+    const block = this.active && this.slot % 10 === 0 && id !== undefined && this.machine.block(id);
+    return block ? { ...info, tip: block.id, height: info.height - 2, slot: block.header.slot } : info;
+  }
+}
+
+/** A node that shows slot 0 for the first block from some slot on, so that this block is older than its parent. */
+export class MisdatesBlock extends Disguise<MisbehaviourOf<"misdate-block">> {
+  override info(): ChainInfo {
+    const info = this.machine.info();
+    return { ...info, slot: this.block(info.tip)?.header.slot ?? info.slot };
+  }
+
+  override block(id: HeaderId): Block | null {
+    const block = this.machine.block(id);
+    const { fromSlot } = this.settings;
+    if (!block || block.header.slot < fromSlot) return block;
+    return (this.machine.block(block.header.parent)?.header.slot ?? 0) < fromSlot ? inSlot(block, 0) : block;
+  }
+}
+
+/** A node that leaves the oldest id out of each list of headers. */
+export class CutsHeaders extends Disguise<MisbehaviourOf<"cut-headers">> {
+  override headers(from?: HeaderId, to?: HeaderId): readonly HeaderId[] {
+    return this.machine.headers(from, to).slice(0, this.active ? -1 : undefined);
+  }
+}
+
+/** A node that serves a block wrongly, or not at all, once it is old. */
+abstract class SpoilsOldBlocks<M extends Misbehaviour> extends Disguise<M> {
+  protected abstract spoil(block: Block): Block | null;
+
+  override block(id: HeaderId): Block | null {
+    const block = this.machine.block(id);
+    const final = this.machine.block(this.machine.info().lib);
+    const isOld = block && final && block.header.slot < final.header.slot - this.config.consensus.k;
+    return isOld && this.active && this.affects(id) ? this.spoil(block) : block;
+  }
+}
+
+export class LosesOldBlocks extends SpoilsOldBlocks<MisbehaviourOf<"lose-old-blocks">> {
+  protected override spoil(): null {
+    return null;
+  }
+}
+
+export class ChangesOldBlocks extends SpoilsOldBlocks<MisbehaviourOf<"change-old-blocks">> {
+  protected override spoil(block: Block): Block {
+    return inSlot(block, block.header.slot + 1);
+  }
+}
+
+function inSlot(block: Block, slot: number): Block {
+  return { ...block, header: { ...block.header, slot } };
+}
+
+/** A node whose stream of final blocks has some blocks never, or twice. */
+export class GarblesFinalStream extends Disguise<MisbehaviourOf<"skip-final-blocks" | "repeat-final-blocks">> {
+  timesStreamed(id: HeaderId): number {
+    if (!this.active || !this.affects(id)) return 1;
+    return this.settings.kind === "skip-final-blocks" ? 0 : 2;
+  }
+}
+
+/** A node that does nothing for some slots, while its API still responds. */
+export class Dozes extends Disguise<MisbehaviourOf<"doze">> {
+  override handle(input: Input, now: number): Step {
+    this.now = Math.max(this.now, now);
+    const { chainStart, consensus } = this.config;
+    const wake = chainStart + (this.settings.fromSlot + this.settings.slots) * consensus.slotMs;
+    return this.active && this.now < wake ? this.finish({ outputs: [], wake }) : super.handle(input, now);
+  }
+}

@@ -1,0 +1,46 @@
+import { hexToBytes } from "../../core/bytes.ts";
+import { REFUSALS } from "../../model/chain/http/refusal.ts";
+import { ROUTES, type RouteName } from "../../model/chain/http/routes.ts";
+import { signedTxToJson } from "../../model/chain/json.ts";
+import { signInscription } from "../../model/chain/wallet.ts";
+import type { RequestMaterial, RouteSample, Value } from "../../model/odd-requests.ts";
+
+const refusesWith = REFUSALS.failed.status;
+const blobOf = ({ unknown }: RequestMaterial) => [...hexToBytes(unknown)];
+const commitments = (material: RequestMaterial) => ({ body: { blob_id: blobOf(material) } });
+
+const SAMPLES: Partial<Record<RouteName, Omit<RouteSample, "method" | "path">>> = {
+  headers: { sample: ({ tip }) => ({ url: { from: tip, to: tip } }) },
+  libStream: { onlyMalformed: true },
+  block: { sample: ({ tip }) => ({ body: tip }) },
+  // A valid one would open a channel, and one with a wrong parent would wait in the mempool for ever.
+  submit: {
+    onlyMalformed: true,
+    sample({ unknown }) {
+      const signed = signInscription({ channel: unknown, parent: unknown, inscription: Uint8Array.of(1) });
+      return { body: signedTxToJson(signed) as unknown as Value };
+    },
+  },
+  txStatus: { sample: ({ tx }) => ({ body: [tx] }) },
+  disperse: {
+    onlyMalformed: true,
+    sample: ({ unknown }) => ({ body: { channel_id: unknown, parent_msg_id: unknown, signer: unknown, data: [1] } }),
+  },
+  commitments: { sample: commitments },
+  storedCommitments: { sample: commitments },
+  share: { sample: (material) => ({ body: { blob_id: blobOf(material), share_idx: [0, 0] } }) },
+  addShare: { sample: () => ({ body: {} }) },
+  samplingShares: {
+    sample: (material) => ({
+      body: { blob_id: blobOf(material), requested_shares: [[0, 0]], filter_shares: [], return_available: true },
+    }),
+  },
+  blockPeer: { onlyMalformed: true, sample: () => ({ body: "nobody" }) },
+  unblockPeer: { sample: () => ({ body: "nobody" }) },
+  balance: { refusesWith, sample: ({ key, tip }) => ({ url: { pk: key, tip } }) },
+};
+
+/** The routes of the embedded node's main API. Those of its testing API are the runner's own controls. */
+export const EMBEDDED_SAMPLES: readonly RouteSample[] = Object.entries(ROUTES)
+  .filter(([, { port }]) => port === "api")
+  .map(([name, { method, path }]) => ({ method, path, ...SAMPLES[name as RouteName] }));

@@ -1,0 +1,69 @@
+/** A node whose API has another form hasn't failed. A run that can't speak to it ends with an error instead. */
+
+import { CodedError } from "../../../core/errors.ts";
+import type { NodeResponse, Transport } from "../../../model/node/node-client.ts";
+import { overlaid } from "../files/overlaid.ts";
+
+/** The node's router answers for a route that it lacks. A route that finds nothing says so in its body. */
+export function lacksRoute({ status, text }: NodeResponse): boolean {
+  return status === 405 || (status === 404 && text === "");
+}
+
+/**
+ * Matches the node's parse errors for a wrong request format. It excludes "floating point", which means a too large
+ * number.
+ */
+const OTHER_FORM =
+  /(?:(?:missing|unknown) field|unknown variant) `[^`]{1,80}`|invalid type: (?!floating).{1,120}|Invalid character '.'/;
+
+/** Describes a refusal that is about a route or the form of its request, and not about what was asked; else null. */
+export function refusedForm(response: NodeResponse): string | null {
+  if (lacksRoute(response)) return `the node has no such route (status ${response.status})`;
+  if (response.status === 415) return "it takes no JSON (status 415)";
+  const words = [400, 422].includes(response.status) && OTHER_FORM.exec(response.text);
+  return words ? `it can't read our request: ${words[0]}` : null;
+}
+
+/** Without these routes, a run would count transactions as refused. */
+const PAYING = new Set([
+  "POST /wallet/transactions/transfer-funds",
+  "POST /wallet/fund",
+  "POST /wallet/sign/zk",
+  "POST /mempool/add/tx",
+]);
+/** Without these, it would take blocks, rewards, notes and messages for lost. */
+const READING = new Set([
+  "GET /cryptarchia/blocks/{id}",
+  "GET /cryptarchia/blocks/{id}/events",
+  "GET /wallet/{pk}/balance",
+  "GET /channel/{id}",
+]);
+
+interface Speaker {
+  /** The program and its version. */
+  readonly label: string;
+  /** False for old releases, which also send an empty body if they find nothing. */
+  readonly explains404: boolean;
+}
+
+/** Returns a transport that gives up on an answer of an unknown form, and on a refusal that would mislead a judge. */
+export function givingUp(
+  transport: Transport,
+  node: string,
+  speaker: () => Speaker,
+  giveUp: (error: CodedError) => void,
+): Transport {
+  const onUnknownForm = (route: string, difference: string) => {
+    const message = `${speaker().label} answers ${route} in an unknown form: ${difference} (asked of ${node})`;
+    const hint = "This says nothing about the node. nomos-run doctor --node-bin FILE shows all that differs.";
+    giveUp(new CodedError("NR-NODE-FORM", message, { hint }));
+  };
+  return overlaid(transport, {
+    onUnknownForm,
+    onRefusal(route, response) {
+      const misleads = PAYING.has(route) || (READING.has(route) && speaker().explains404);
+      const difference = misleads && refusedForm(response);
+      if (difference) onUnknownForm(route, difference);
+    },
+  });
+}

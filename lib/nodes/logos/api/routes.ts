@@ -1,0 +1,111 @@
+import * as v from "valibot";
+import { count } from "../../../model/chain/http/routes.ts";
+import { hex32Schema, u64Schema } from "../../../model/chain/json.ts";
+import type { ChainInfo } from "../../../model/chain/types.ts";
+import type { BlockOutline } from "../../../model/feed.ts";
+import { get, post } from "../../real/client.ts";
+import { slotsSchema } from "../slots.ts";
+import { type InscribeOp, inscriptionId, type LogosOp } from "../transactions/transaction.ts";
+
+const tipSchema = v.object({ lib: hex32Schema, tip: hex32Schema, slot: u64Schema, height: u64Schema });
+const online = (isOnline: boolean): ChainInfo["mode"] => (isOnline ? "Online" : "Bootstrapping");
+
+/** Different releases report the chain's state in three different formats. */
+const infoSchema: v.GenericSchema<unknown, ChainInfo> = v.union([
+  v.pipe(
+    v.object({ cryptarchia_info: v.object({ ...tipSchema.entries, state: v.string() }) }),
+    v.transform(({ cryptarchia_info: { state, ...tip } }) => ({ ...tip, mode: online(state === "Online") })),
+  ),
+  v.pipe(
+    v.object({ cryptarchia_info: tipSchema, mode: v.union([v.string(), v.object({ Started: v.string() })]) }),
+    v.transform(({ cryptarchia_info: tip, mode }) => ({
+      ...tip,
+      mode: online(typeof mode === "object" && mode.Started === "Online"),
+    })),
+  ),
+  v.pipe(
+    v.object({ ...tipSchema.entries, mode: v.string() }),
+    v.transform(({ mode, ...tip }) => ({ ...tip, mode: online(mode === "Online") })),
+  ),
+]);
+
+/** The fields that no check reads are optional, so that a build without them can still be tested. */
+const networkSchema = v.object({
+  peer_id: v.string(),
+  n_peers: count,
+  listen_addresses: v.optional(v.array(v.string())),
+  n_connections: v.optional(count),
+  n_pending_connections: v.optional(count),
+});
+
+/** Inscriptions are the only operations that nomos-run reads. */
+const inscribeSchema = v.object({
+  opcode: v.literal(17),
+  payload: v.object({ channel_id: hex32Schema, inscription: v.string(), parent: hex32Schema, signer: hex32Schema }),
+});
+
+const blockSchema: v.GenericSchema<unknown, BlockOutline> = v.pipe(
+  v.object({
+    header: v.object({
+      id: hex32Schema,
+      parent_block: hex32Schema,
+      slot: u64Schema,
+      proof_of_leadership: v.object({ leader_key: hex32Schema }),
+    }),
+    transactions: v.array(
+      v.object({
+        mantle_tx: v.object({
+          hash: hex32Schema,
+          ops: v.array(v.object({ opcode: v.number(), payload: v.unknown() })),
+        }),
+      }),
+    ),
+  }),
+  v.transform(({ header, transactions }) => ({
+    id: header.id,
+    parent: header.parent_block,
+    slot: header.slot,
+    leaderKey: header.proof_of_leadership.leader_key,
+    txs: transactions.map(({ mantle_tx }) => mantle_tx.hash),
+    messages: transactions.flatMap(({ mantle_tx }) =>
+      mantle_tx.ops
+        .filter((op): op is InscribeOp => v.is(inscribeSchema, op))
+        .map((op) => ({ channel: op.payload.channel_id, id: inscriptionId(op), blob: null })),
+    ),
+  })),
+);
+
+/** A transaction to which the node has added a transfer that pays the fee, and the proof for that transfer. */
+export const fundedSchema = v.object({
+  funded_tx: v.looseObject({
+    fork_digest: v.optional(hex32Schema),
+    ops: v.array(v.any() as v.GenericSchema<unknown, LogosOp>),
+  }),
+  transfer_proof: v.unknown(),
+});
+
+/** The routes of `logos-blockchain-node` that differ from those of the embedded node. */
+export const LOGOS_ROUTES = {
+  info: get("/cryptarchia/info", infoSchema),
+  networkInfo: get("/network/info", networkSchema),
+  mempool: get("/mantle/metrics", v.object({ pending_items: count, last_item_timestamp: v.optional(count) })),
+  time: get("/time/info", slotsSchema),
+  /** Returns 404 if transactions have no fork digest. */
+  fork: get("/chain/fork", v.object({ fork_digest: v.nullable(hex32Schema) })),
+  slot: get("/time/info", v.object({ current_slot: u64Schema })),
+  peers: get("/network/info", v.object({ connected_peers: v.array(v.string()) })),
+  /** Responds with the peer's id once it is connected. */
+  dial: post("/network/dial_peer", v.string()),
+  block: get("/cryptarchia/blocks/{id}", blockSchema),
+  finalBlocks: get("/cryptarchia/blocks", v.array(v.object({ header: v.object({ id: hex32Schema }) }))),
+  /** Returns 404 for a channel without messages. */
+  channel: get("/channel/{id}", v.object({ tip_message: hex32Schema })),
+  /** Returns 404 for a key that isn't in the node's wallet. */
+  balance: get("/wallet/{pk}/balance", v.object({ balance: u64Schema })),
+  notes: get("/wallet/{pk}/balance", v.object({ notes: v.record(hex32Schema, u64Schema) })),
+  prices: get("/mantle/gas-prices", v.object({ execution_base_gas_price: u64Schema, storage_gas_price: u64Schema })),
+  sign: post("/wallet/sign/zk", v.object({ sig: v.unknown() })),
+  pay: post("/wallet/transactions/transfer-funds", v.object({ hash: hex32Schema })),
+  fund: post("/wallet/fund", fundedSchema),
+  submit: post("/mempool/add/tx", v.null()),
+} as const;

@@ -1,0 +1,171 @@
+import { must } from "../../../core/errors.ts";
+import { getOrMake } from "../../../core/get-or-make.ts";
+import { hasTrait } from "../../../expectations/built-in.ts";
+import { type Binding, boundNode } from "../../../model/backend/binding.ts";
+import type { RunningNode } from "../../../model/backend/cluster.ts";
+import type { Json } from "../../../model/json.ts";
+import type { ChainLedger, Funding } from "../../../model/node/chain-ledger.ts";
+import type { CallOptions } from "../../../model/node/node-client.ts";
+import type { BindContext, BoundNodes } from "../../../model/node/node-program.ts";
+import type { Plan } from "../../../model/plan.ts";
+import { programOf } from "../../../model/programs.ts";
+import { merge } from "../../merge.ts";
+import { peerId } from "../../real/keys.ts";
+import { quic } from "../../real/network.ts";
+import { timeServerFor } from "../../real/time.ts";
+import { type Tracing, tracingOfNode } from "../../real/tracing.ts";
+import { createLogosClient } from "../api/client.ts";
+import { correctedIds, feeMismatch, ledgerMismatch, providersMismatch, timeMismatch } from "../api/read-back.ts";
+import { givingUp } from "../api/request-forms.ts";
+import { type Build, labelOf } from "../builds.ts";
+import { logosLedger } from "../chain-ledger.ts";
+import { nodeKeys } from "../keys.ts";
+import { addressOf, blendAddressOf, dialConfig, downloadConfig, isConfined, peeringConfig } from "../peering.ts";
+import { patchesGas, patchesGenesis } from "../protocol.ts";
+import { withFundings } from "../transactions/fundings.ts";
+import { watchingWallet } from "../transactions/late-wallet.ts";
+import { clockConfig, machineConfig } from "./config.ts";
+import { START, USER_FILE } from "./files.ts";
+import { returnConfig, timersConfig } from "./settings.ts";
+
+/** A plan, and the programs that were found for it. */
+interface Prepared {
+  readonly plan: Plan;
+  readonly builds: readonly Build[];
+  readonly tracing: Tracing;
+}
+
+/** Starts the services that the nodes need from the runner, and returns the nodes at their addresses. */
+export async function bindLogos(prepared: Prepared, binding: Binding, context: BindContext): Promise<BoundNodes> {
+  const { plan, builds, tracing } = prepared;
+  const defined = await Promise.all(builds.map(async (build) => ({ build, chain: await build.define(plan, binding) })));
+  const first = must(defined[0], "the first program");
+  const { genesisId, startMs } = first.chain;
+  const timeServer = await timeServerFor(context);
+  const pushes = builds.some(({ metricsForm }) => metricsForm !== null);
+  const receiver = tracing.metricsUrl === undefined && pushes ? await context.receiveMetrics() : null;
+  const confined = isConfined(plan, binding);
+  const late = new Set(plan.topology.nodes.flatMap(({ name, joinsLate }) => (joinsLate ? [name] : [])));
+  const idOf = (name: string) => peerId(nodeKeys(plan.seed, name).peer.public);
+  const fullAddress = (name: string) => {
+    const { host, peerPort } = boundNode(binding, name);
+    return `${quic(host, peerPort)}/p2p/${idOf(name)}`;
+  };
+  let chainLedger: ChainLedger | undefined;
+  const listeners: ((funding: Funding) => void)[] = [];
+  const onFunded = (listener: (funding: Funding) => void) => void listeners.push(listener);
+  const tell = (funding: Funding) => {
+    for (const listener of listeners) listener(funding);
+  };
+  /** The build with which each node was last started. */
+  const running = new Map<string, Build>();
+  const declarationIds = new Map<string, string>();
+  const timed = startMs === undefined ? binding : { ...binding, chainStartMs: startMs };
+  const chainLedgerOf = () =>
+    (chainLedger ??= logosLedger({ plan, dialect: first.build.dialect, chain: first.chain, onFunded }));
+
+  const readBack: BoundNodes["readBack"] = async (node, isAtGenesis, call) => {
+    // If the time can't be read, check the ledger first, so that this error doesn't hide a mismatch there.
+    const time = timeMismatch(node, plan, { ...timed, isAtGenesis }, call);
+    return (await time.catch(() => null)) ?? (await readLedger(node, isAtGenesis, call)) ?? (await time);
+  };
+  const readLedger: NonNullable<BoundNodes["readBack"]> = async (node, isAtGenesis, call) => {
+    const { name } = node.planned;
+    const { chain } = defined.find(({ build }) => build === running.get(name)) ?? first;
+    if (chain.namesDeclarationIds) {
+      const fileOf = (one: string) => String(chain.filesOf(one).find(({ path }) => path === USER_FILE)?.content);
+      for (const [provider, id] of await correctedIds(node, plan, fileOf, call)) declarationIds.set(provider, id);
+    }
+    if (!isAtGenesis) return null;
+    const written = { chainLedger: chainLedgerOf(), knowsIds: genesisId !== null };
+    return (
+      (await ledgerMismatch(node, plan, written, call)) ??
+      (await providersMismatch(node, plan, call)) ??
+      (await readFee(node, call))
+    );
+  };
+  /** For each build, the one node that is asked for a fee. Asking costs a proof, so other nodes aren't asked. */
+  const quoting = new Map<Build | undefined, string>();
+  const readFee = async (node: RunningNode, call: CallOptions) => {
+    const { name } = node.planned;
+    if (patchesGas(plan) || getOrMake(quoting, running.get(name), () => name) !== name) return null;
+    const key = nodeKeys(plan.seed, name, first.build.dialect.keyRule).fees.public;
+    const areFeesJudged = genesisId !== null && plan.expectations.some(hasTrait("judgesFees"));
+    return await feeMismatch(node, plan, { key, areFeesJudged }, call);
+  };
+
+  return {
+    binding: timed,
+    ...(plan.nodeFiles === undefined && !patchesGenesis(plan) && { readBack }),
+    genesisId,
+    revision: () => declarationIds.size,
+
+    startSettings: ["peers", "downloadFrom", "args", "patch", "program"],
+
+    identityOf(name) {
+      const { stake, fees, blend, blendSigning } = nodeKeys(plan.seed, name, first.build.dialect.keyRule);
+      const keys = { stake: stake.public, fees: fees.public, blend: blend.public, blendSigning: blendSigning.public };
+      const blendAddress = blendAddressOf(boundNode(binding, name));
+      return { peerId: idOf(name), address: fullAddress(name), blendAddress, keys };
+    },
+
+    // A node that was started without peers has nobody to dial when it comes back.
+    ...((confined || plan.topology.startedBySteps) && {
+      contactOf: (node, neighbour) => ({ id: idOf(neighbour), address: addressOf(binding, node, neighbour) }),
+    }),
+
+    render(node, _conditions, settings = {}) {
+      const { name, neighbours, configPatch } = node;
+      const { peers, downloadFrom, args = [], patch } = settings;
+      const program = programOf(plan, node, settings);
+      const { build, chain } = defined.find((one) => one.build.named?.name === program?.name) ?? first;
+      running.set(name, build);
+      const bound = boundNode(binding, name);
+      const pushed = tracingOfNode(tracing, name, binding.runId, receiver);
+      const server = bound.timeServer ?? timeServer;
+      const varied = plan.chain?.settings ?? {};
+      const machine = merge(machineConfig(bound, server, pushed, build), clockConfig(server, build));
+      const own = merge(machine, timersConfig(varied, build.dialect));
+      const returning = returnConfig(varied, build.dialect, (peers ?? neighbours).map(idOf), settings.isImpatient);
+      const id = chain.namesDeclarationIds && declarationIds.get(name);
+      const declared = id ? { sdp: { declaration_id: id } } : undefined;
+      const files = (dialled: readonly string[], ofStart?: Json) => {
+        const peering = confined ? peeringConfig(binding, name, dialled) : peers && dialConfig(peers.map(fullAddress));
+        const download = downloadFrom && downloadConfig(downloadFrom.map(idOf));
+        return chain.filesOf(
+          name,
+          [ofStart, declared, peering, download, configPatch, program?.configPatch, patch].reduce(merge, own),
+        );
+      };
+      const dialled = peers ?? neighbours.filter((peer) => !late.has(peer));
+      // A node that comes back dials nobody: the run connects it once its neighbours have noticed that it was gone.
+      const isDialled = confined && !peers && !downloadFrom;
+      return {
+        files: files(dialled),
+        ...((isDialled || returning) && { later: { files: files(isDialled ? [] : dialled, returning), restMs: 0 } }),
+        program: build.executable,
+        ...(build.named && { build: build.named }),
+        args: [...START, ...args],
+        // Pass nothing else: many variables, such as LOG_LEVEL and HTTP_HOST, would override the configuration.
+        env: tracing.env,
+        state: ["state"],
+        stopSignal: "SIGINT",
+      };
+    },
+
+    connect({ name }, transport) {
+      const speaker = () => {
+        const build = running.get(name) ?? first.build;
+        const { dialect } = build;
+        const { hasUncles = false, hasRetention } = "layout" in dialect ? dialect.layout : { hasUncles: true };
+        // Nodes explain a 404 since release 0.2.1. An untested build with that release's file format may not do so yet.
+        return { label: labelOf(build), explains404: hasUncles || (!hasRetention && build.treatedAs === undefined) };
+      };
+      const counted = watchingWallet(transport, () => context.events?.emit("wallet.behind", { node: name }));
+      const watched = givingUp(withFundings(name, counted, tell), name, speaker, (error) => context.giveUp?.(error));
+      return createLogosClient(name, watched, idOf(name));
+    },
+
+    chainLedger: async () => chainLedgerOf(),
+  };
+}

@@ -1,0 +1,126 @@
+import type { BoundNode } from "../../../model/backend/binding.ts";
+import type { Json } from "../../../model/plan.ts";
+import { traceTarget } from "../../../model/telemetry/trace-target.ts";
+import { type KeyPair, peerId } from "../../real/keys.ts";
+import { quic } from "../../real/network.ts";
+import { SAMPLE_RATIO, type Tracing } from "../../real/tracing.ts";
+import { tagged } from "../../real/yaml.ts";
+import type { MetricsForm, NodeDialect } from "../dialect.ts";
+import { type NodeKeys, PADDING_KEY } from "../keys.ts";
+
+/** Nothing listens at this address, so the node counts slots with its own timer. */
+const NO_TIME_SERVER = "127.0.0.1:1";
+
+export interface KeyedNode {
+  readonly bound: BoundNode;
+  readonly keys: NodeKeys;
+}
+
+/**
+ * Returns the settings that give a node its place in a test network. Omitted settings keep the node's defaults.
+ * @param others all other nodes. A node only dials its peers at startup, so it must know all of them.
+ */
+export function placeConfig({ second }: NodeDialect, { bound, keys }: KeyedNode, others: readonly KeyedNode[]): Json {
+  const { host, listen = host, apiPort, testingPort, peerPort, reach } = bound;
+  return {
+    network: {
+      backend: {
+        swarm: {
+          host: listen,
+          port: peerPort,
+          node_key: keys.peer.secret,
+          // A long pause drops a node's connections, and only this search finds its peers again. In the default five
+          // minutes, the node can finalise blocks of its own.
+          kademlia: { periodic_bootstrap_interval_secs: 30 },
+          nat: { type: "static", external_address: quic(host, peerPort) },
+        },
+        initial_peers: others.map(
+          (peer) => `${quic(peer.bound.host, peer.bound.peerPort)}/p2p/${peerId(peer.keys.peer.public)}`,
+        ),
+      },
+    },
+    // These nodes have no testing API, so its port is free for Blend.
+    blend: { core: { backend: { listening_address: quic(listen, testingPort) } } },
+    // No block is finalised until this period ends, and the default is an hour.
+    cryptarchia: { service: { bootstrap: { prolonged_bootstrap_period: second } } },
+    time: { backend: { server: NO_TIME_SERVER, client: { listening_interface: "127.0.0.1" } } },
+    // Traffic to a published port arrives on a different address from the one that peers use.
+    api: { backend: { listen_address: `${reach ? "0.0.0.0" : host}:${apiPort}` } },
+    tracing: { logger: { stdout: true, stderr: false }, level: "INFO" },
+    state: { base_folder: "./state" },
+  };
+}
+
+/**
+ * Returns the settings that give a node its keys.
+ * @param wallets the wallets' keys. Every node gets all of them, so that it can pay from any wallet.
+ * @param hasPadding true if clients need proofs for operations without notes
+ */
+export function keysConfig(keys: NodeKeys, wallets: readonly KeyPair[], hasPadding: boolean): Json {
+  // The rewards of a Blend provider go to its Blend key.
+  const owned = [keys.blend, keys.stake, keys.fees, ...wallets];
+  const padding = { ...keys.fees, public: PADDING_KEY, secret: PADDING_KEY };
+  const stored = [keys.blendSigning, ...owned, ...(hasPadding ? [padding] : [])];
+  return {
+    blend: {
+      non_ephemeral_signing_key_id: keys.blendSigning.public,
+      core: { zk: { secret_key_kms_id: keys.blend.public } },
+    },
+    cryptarchia: { leader: { wallet: { funding_pk: keys.fees.public } } },
+    sdp: { wallet: { funding_pk: keys.fees.public } },
+    kms: { backend: { keys: Object.fromEntries(stored.map((key) => [key.public, tagged(key.type, key.secret)])) } },
+    wallet: {
+      known_keys: Object.fromEntries(owned.map((key) => [key.public, key.public])),
+      voucher_master_key_id: keys.stake.public,
+    },
+  };
+}
+
+/** The forms in which a program takes its settings. */
+export interface ProgramForms {
+  readonly dialect: NodeDialect;
+  /** Null if the program can't push metrics over HTTP. */
+  readonly metricsForm: MetricsForm | null;
+}
+
+/** Returns the settings that depend on this machine and its environment variables. */
+export function machineConfig(
+  { name, host, listen = host }: BoundNode,
+  server: string | null,
+  tracing: Tracing,
+  { dialect, metricsForm }: ProgramForms,
+): Json {
+  const { level, filters, tracesUrl, tracesProtocol, metricsUrl, metricsName = name } = tracing;
+  const target = tracesUrl && dialect.choosesProtocol ? traceTarget(tracesUrl, tracesProtocol) : null;
+  return {
+    ...(server !== null && { time: { backend: { server, client: { listening_interface: listen } } } }),
+    tracing: {
+      level,
+      ...(filters && { filter: tagged("Env", { filters }) }),
+      ...(tracesUrl && {
+        tracing: tagged("Otlp", {
+          // A node adds no path to the URL.
+          endpoint: target?.url ?? tracesUrl,
+          service_name: name,
+          ...(target && { protocol: target.isGrpc ? "Grpc" : "Http" }),
+          sample_ratio: SAMPLE_RATIO,
+        }),
+      }),
+      ...(metricsUrl && metricsForm && metricsConfig(metricsForm, metricsUrl, metricsName)),
+    },
+  };
+}
+
+/** Returns the `tracing` setting that makes a node push its metrics. */
+export function metricsConfig(form: MetricsForm, endpoint: string, node: string): { readonly metrics: Json } {
+  const otlp = { endpoint, service_name: node, protocol: "Http" };
+  return { metrics: form === "mapping" ? { otlp } : tagged("Otlp", otlp) };
+}
+
+/**
+ * A node asks for the time every 15 s by default. That is too seldom for a fault that shifts its clock. And on a busy
+ * machine, an answer that it reads late stops its clock until the next one.
+ */
+export function clockConfig(server: string | null, { dialect }: ProgramForms): Json | undefined {
+  return server === null ? undefined : { time: { backend: { update_interval: dialect.second } } };
+}

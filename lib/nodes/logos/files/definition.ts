@@ -1,0 +1,34 @@
+import type { Binding } from "../../../model/backend/binding.ts";
+import type { HeaderId } from "../../../model/chain/types.ts";
+import type { Json } from "../../../model/json.ts";
+import type { RenderedFile } from "../../../model/node/node-program.ts";
+import type { NetworkPlan } from "../../real/network.ts";
+import type { Dialect, NodeDialect } from "../dialect.ts";
+
+/** The files of one chain, for one program. */
+export interface ChainFiles {
+  /** Null if only the nodes can compute it. */
+  readonly genesisId: HeaderId | null;
+  /** The time of slot 0, if the files don't take it from the binding. */
+  readonly startMs?: number;
+  /** Set if a provider's configuration contains the id of its declaration. */
+  readonly namesDeclarationIds?: true;
+  /** The content of the deployment file. */
+  readonly deployment: string;
+  /** Renders the files of one node. `patch` is merged into its own file. */
+  filesOf(node: string, patch?: Json): readonly RenderedFile[];
+}
+
+/** One way to write a program's files: by this program, by a checkout's genesis tool, or from finished files. */
+export interface Definition {
+  readonly dialect: Dialect | NodeDialect;
+  define(plan: NetworkPlan, binding: Binding): Promise<ChainFiles>;
+}
+
+/** A checkout or a folder that defines the chain, so that the program's version needn't be known. */
+export interface ChainSource {
+  /** Names its files in messages. */
+  readonly label: string;
+  /** The forms to offer to a program, the most likely first. */
+  readonly definitions: readonly Definition[];
+}

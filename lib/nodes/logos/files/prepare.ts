@@ -1,0 +1,72 @@
+import { CodedError, must } from "../../../core/errors.ts";
+import { wallNow } from "../../../host/machine/system-clock.ts";
+import type { PreparedNodes, PrepareRequest } from "../../../model/node/node-program.ts";
+import type { Objection } from "../../../model/objection.ts";
+import type { Plan } from "../../../model/plan.ts";
+import { readEnvironment } from "../../../plan/environment.ts";
+import type { Variables } from "../../real/ask-program.ts";
+import { type Tracing, tracingOf } from "../../real/tracing.ts";
+import { type Build, findBuilds, labelOf } from "../builds.ts";
+import type { KeyRule } from "../dialect.ts";
+import { findProgram } from "../program.ts";
+import { type ReleaseLimits, releaseLimits } from "../release-limits.ts";
+import { logosSource, usualPlace } from "../source.ts";
+import { finishedLimits, unknownBuildObjections } from "../unknown/limits.ts";
+import { bindLogos } from "./bind.ts";
+import { chainObjections } from "./one-chain.ts";
+import { consensusRefusals, finishedFileObjections, logosChainObjections, logosPatchObjections } from "./patches.ts";
+
+/**
+ * Finds each `logos-blockchain-node` of a plan.
+ * @param path the program that the user named with a flag, which beats the environment
+ */
+export async function prepareLogos(
+  request: PrepareRequest,
+  env: Variables,
+  path: string | undefined,
+): Promise<PreparedNodes & { readonly keyRule: KeyRule }> {
+  const { plan } = request;
+  const tracing = tracingOf(readEnvironment(env), plan, env["OTEL_EXPORTER_OTLP_PROTOCOL"]);
+  const builds = await findBuilds(request, env, usualPlace(plan, env, path));
+  const first = must(builds[0], "the first program");
+  const limits = plan.nodeFiles === undefined ? [] : [finishedLimits(plan, first.sample, wallNow())];
+  for (const build of builds) limits.push(await limitsOf(plan, build, tracing));
+  const programs = builds.flatMap(({ named, executable }) => (named ? { build: named, executable } : []));
+  // Snapshots compare the plain version, but no run with an unknown genesis starts from one.
+  const version = first.sample.genesisId === null ? first.fullVersion : first.version;
+  return {
+    found: { program: first.executable.image ?? first.path, version, ...(first.treatedAs && { isUntried: true }) },
+    build: first.fullVersion,
+    ...(plan.programs && { programs }),
+    // A fork digest covers the genesis, and so its time.
+    keepsChainStart: builds.some(({ sample }) => sample.deployment.includes("fork_digest")),
+    keyRule: first.dialect.keyRule,
+    objections: distinct([...chainObjections(builds), ...limits.flatMap(({ objections }) => objections)]),
+    warnings: distinct(limits.flatMap(({ warnings }) => warnings)),
+    executableOf: ({ program }) => (builds.find(({ named }) => named?.name === program) ?? first).executable,
+    bind: (binding, context) => bindLogos({ plan, builds, tracing }, binding, context),
+  };
+}
+
+async function limitsOf(plan: Plan, build: Build, tracing: Tracing): Promise<ReleaseLimits> {
+  const { objections, warnings } = releaseLimits(plan, build, tracing);
+  const unknown = build.sample.genesisId === null ? unknownBuildObjections(plan, build.sample, labelOf(build)) : [];
+  const patches = await logosPatchObjections(plan, build, tracing);
+  const chain = [...(await consensusRefusals(plan, build)), ...(await logosChainObjections(plan, build))];
+  const files = await finishedFileObjections(plan, build);
+  return { objections: [...objections, ...unknown, ...patches, ...chain, ...files], warnings };
+}
+
+/** Several programs often have the same objection. */
+function distinct(objections: readonly Objection[]): Objection[] {
+  return [...new Map(objections.map((one) => [`${one.path} ${one.message}`, one])).values()];
+}
+
+/** Returns the task that downloads a release, if the user named no program and this machine has none. */
+export async function logosTasks(plan: Plan, env: Variables, path: string | undefined): Promise<string[]> {
+  if (logosSource(plan, env, path).type !== "search") return [];
+  return await findProgram({ path, image: undefined, version: undefined }, env).then(
+    () => [],
+    (thrown: unknown) => (thrown instanceof CodedError && thrown.code === "NR-NODE-MISSING" ? ["setup-node"] : []),
+  );
+}

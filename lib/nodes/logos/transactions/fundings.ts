@@ -1,0 +1,40 @@
+import * as v from "valibot";
+import { hex32Schema } from "../../../model/chain/json.ts";
+import type { Funding } from "../../../model/node/chain-ledger.ts";
+import type { NodeRequest, NodeResponse, Transport } from "../../../model/node/node-client.ts";
+import { LOGOS_ROUTES } from "../api/routes.ts";
+import { overlaid } from "../files/overlaid.ts";
+
+const json = <T>(schema: v.GenericSchema<unknown, T>) => v.pipe(v.string(), v.parseJson(), schema);
+/** A payment at an older tip is the caller's own risk. */
+const orderSchema = json(v.object({ tip: v.nullish(v.never()), funding_public_keys: v.array(hex32Schema) }));
+const paidSchema = json(v.object({ hash: hex32Schema }));
+const opSchema = v.object({ opcode: v.number(), payload: v.object({ inputs: v.optional(v.array(hex32Schema), []) }) });
+const fundedSchema = json(v.object({ tip: hex32Schema, funded_tx: v.object({ ops: v.array(opSchema) }) }));
+
+/** Returns a transport that tells what the node's wallet funds, whether a workload, a step or custom code asked it. */
+export function withFundings(node: string, transport: Transport, tell: (funding: Funding) => void): Transport {
+  const request: Transport["request"] = async (sent) => {
+    const response = await transport.request(sent);
+    const funding = response.status < 300 && !sent.isProbe && fundingIn(node, sent, response);
+    if (funding) tell(funding);
+    return response;
+  };
+  return overlaid(transport, { request });
+}
+
+function fundingIn(node: string, { path, body = "" }: NodeRequest, { text }: NodeResponse): Funding | null {
+  if (path !== LOGOS_ROUTES.pay.path && path !== LOGOS_ROUTES.fund.path) return null;
+  const asked = typeof body === "string" ? body : new TextDecoder().decode(body);
+  if (path === LOGOS_ROUTES.pay.path) {
+    const [order, paid] = [v.safeParse(orderSchema, asked), v.safeParse(paidSchema, text)];
+    if (!order.success || !paid.success) return null;
+    return { node, type: "submitted", tx: paid.output.hash, payers: order.output.funding_public_keys };
+  }
+  const funded = v.safeParse(fundedSchema, text);
+  if (!funded.success) return null;
+  const { tip, funded_tx } = funded.output;
+  const inputs = funded_tx.ops.flatMap(({ opcode, payload }) => (opcode === 0 ? payload.inputs : []));
+  // The caller may have supplied notes of its own.
+  return { node, type: "chosen", tip, inputs: inputs.filter((id) => !asked.includes(id)) };
+}

@@ -1,0 +1,40 @@
+import type { NodeRequest, NodeResponse, Transport } from "../../../model/node/node-client.ts";
+import { Caller } from "../../client/caller.ts";
+import { overlaid } from "../files/overlaid.ts";
+
+const ATTEMPTS = 3;
+
+function isBehind({ method }: NodeRequest, { status, text }: NodeResponse): boolean {
+  return method === "GET" && status === 500 && text.includes("wallet state for unknown block");
+}
+
+/** Wraps a transport, and calls `tell` whenever the node's wallet doesn't know a block that the node itself chose. */
+export function watchingWallet(transport: Transport, tell: () => void): Transport {
+  return overlaid(transport, {
+    async request(sent) {
+      const response = await transport.request(sent);
+      if (isBehind(sent, response) && !/[?&]tip=/.test(sent.path)) tell();
+      return response;
+    },
+  });
+}
+
+/**
+ * Returns a transport that asks for a balance again if a block arrived meanwhile. The wallet catches up with the tip, and
+ * then reads the tip once more, so it can find a block that it doesn't know yet. The check `ledger` doesn't use this.
+ */
+export function askingAgain(transport: Transport): Transport {
+  return overlaid(transport, {
+    async request(sent) {
+      for (let attempt = 1; ; attempt++) {
+        const response = await transport.request(sent);
+        if (!isBehind(sent, response) || attempt === ATTEMPTS) return response;
+      }
+    },
+  });
+}
+
+/** Returns the caller for what a wallet has at the node's latest block. */
+export function atLatestBlock({ node, transport }: Caller): Caller {
+  return new Caller(node, askingAgain(transport));
+}

@@ -1,0 +1,60 @@
+import * as v from "valibot";
+import { u64Schema } from "../../../model/chain/json.ts";
+import type { BlockUsage } from "../../../model/node/chain-rules.ts";
+import type { NodeClient } from "../../../model/node/node-client.ts";
+import type { Caller } from "../../client/caller.ts";
+import { get } from "../../real/client.ts";
+import { bytesOf, gasOf } from "./costs.ts";
+import { headBytes } from "./transaction.ts";
+
+const list = v.array(v.unknown());
+const signed = v.object({ ChannelMultiSigProof: v.object({ signatures: list }) });
+const opSchema = v.object({ opcode: v.number(), payload: v.optional(v.unknown()) });
+
+const signaturesIn = (proof: unknown) => (v.is(signed, proof) ? proof.ChannelMultiSigProof.signatures : undefined);
+
+function total(parts: readonly (number | null)[]): number | null {
+  return parts.every((part) => part !== null) ? parts.reduce((sum, part) => sum + part, 0) : null;
+}
+
+export const USAGE = get<BlockUsage>(
+  "/cryptarchia/blocks/{id}",
+  v.pipe(
+    v.object({
+      uncle_headers: v.optional(v.array(v.object({ header: v.object({ slot: u64Schema }) })), []),
+      transactions: v.array(
+        v.object({
+          mantle_tx: v.object({ fork_digest: v.optional(v.string()), ops: v.array(opSchema) }),
+          ops_proofs: v.fallback(list, []),
+        }),
+      ),
+    }),
+    v.transform(({ uncle_headers, transactions }) => ({
+      gas: total(
+        transactions.flatMap(({ mantle_tx, ops_proofs }) =>
+          mantle_tx.ops.map(({ opcode }, i) => gasOf(opcode, signaturesIn(ops_proofs[i]))),
+        ),
+      ),
+      bytes: total(transactions.flatMap(({ mantle_tx }) => [headBytes(mantle_tx), ...mantle_tx.ops.map(bytesOf)])),
+      uncleSlots: uncle_headers.map(({ header }) => header.slot),
+    })),
+  ),
+);
+
+const PRICES = get(
+  "/mantle/gas-prices",
+  v.object({ tip: v.string(), execution_base_gas_price: u64Schema, storage_gas_price: u64Schema }),
+);
+
+/** Returns the calls that show what a block has used, and what that did to the prices. */
+export function marketOf(caller: Caller): NonNullable<NodeClient["market"]> {
+  return {
+    usage: (id, options) => caller.find(USAGE, { id }, options),
+    async prices(tip, options) {
+      const found = await caller.find(PRICES, { tip }, options);
+      return found?.tip === tip
+        ? { execution: found.execution_base_gas_price, storage: found.storage_gas_price }
+        : null;
+    },
+  };
+}

@@ -1,0 +1,61 @@
+import { CodedError } from "../../core/errors.ts";
+import type { NodeKind } from "../../model/node/node-kind.ts";
+import type { FoundProgram, PreparedNodes } from "../../model/node/node-program.ts";
+import type { Plan } from "../../model/plan.ts";
+import { kindName } from "../../model/traits.ts";
+import { checkBuilds } from "../checks/programs.ts";
+import type { Problem } from "../problem.ts";
+import type { ResolvedPlan } from "../resolve.ts";
+import { shown } from "../shown.ts";
+import { checkSnapshotVersion } from "../snapshot.ts";
+import { RefusedPlan } from "../written.ts";
+
+type Located = Pick<ResolvedPlan, "plan" | "sources">;
+
+/**
+ * Traces what the nodes' program says about a plan to the plan's lines.
+ * @returns the warnings
+ * @throws RefusedPlan if the program objects
+ */
+export function checkPrepared(
+  { plan, sources }: Located,
+  { found, programs, objections: own = [], warnings = [] }: PreparedNodes,
+): Problem[] {
+  const objections = [...own, ...checkBuilds(plan, programs), ...checkSnapshotVersion(plan, found)];
+  if (objections.length > 0)
+    throw refusal(
+      plan,
+      objections.map((one) => sources.locate(one)),
+    );
+  return warnings.map((one) => sources.locate(one));
+}
+
+/**
+ * Checks a plan with the program whose file the user named. Does nothing if there is none, or if a task may still
+ * install it, so that a plan can be read on a machine without nodes.
+ * @throws RefusedPlan if the program can't run, or objects
+ */
+export async function withNamedProgram(
+  resolved: ResolvedPlan,
+  { program }: NodeKind,
+): Promise<ResolvedPlan & { readonly found?: FoundProgram | undefined }> {
+  const { plan, sources } = resolved;
+  if (plan.setup || program.source?.(plan).type !== "file") return resolved;
+  const prepared = await program.prepare({ plan, runId: "plan" }).catch((thrown: unknown) => {
+    if (!(thrown instanceof CodedError) || thrown instanceof RefusedPlan) throw thrown;
+    const { code, message, hint = "Name another program." } = thrown;
+    throw refusal(plan, [sources.locate({ code, path: "nodeKind", message, hint })]);
+  });
+  const warnings = [...resolved.warnings, ...checkPrepared(resolved, prepared)];
+  return { ...resolved, warnings, found: prepared.found };
+}
+
+function refusal({ name }: Plan, problems: readonly Problem[]): RefusedPlan {
+  return new RefusedPlan(`the plan ${shown(name)}`, problems);
+}
+
+/** Names the nodes of a run, such as `logos nodes, /usr/bin/logos-blockchain-node 0.3.6`. */
+export function nodesText(kind: string, found: FoundProgram | undefined): string {
+  if (!found) return `${kindName(kind)} nodes`;
+  return `${kindName(kind)} nodes, ${found.program} ${found.version}${found.isUntried ? " (an untried version)" : ""}`;
+}

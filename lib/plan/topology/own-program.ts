@@ -1,0 +1,33 @@
+/** The parts that run a user's own program, as a service or as the nodes of a custom kind. */
+
+import type { CodedError } from "../../core/errors.ts";
+import type { NodeClient, Transport } from "../../model/node/node-client.ts";
+import type { RenderedNode } from "../../model/node/node-program.ts";
+import type { StartSettings } from "../../model/node/start-settings.ts";
+
+/** Adds the arguments that steps chose for a start. No other setting applies to a program that we don't know. */
+export function withStartArgs(rendered: RenderedNode, { args = [] }: StartSettings = {}): RenderedNode {
+  return { ...rendered, args: [...rendered.args, ...args] };
+}
+
+/** Returns a client that carries HTTP, and refuses every call about a blockchain. */
+export function chainlessClient(transport: Transport, refusal: () => CodedError): NodeClient {
+  const refuse = () => Promise.reject(refusal());
+  return {
+    transport,
+    info: refuse,
+    headers: refuse,
+    block: refuse,
+    outline: refuse,
+    networkInfo: refuse,
+    submit: refuse,
+    mempool: refuse,
+    txStatus: refuse,
+    disperse: refuse,
+    share: refuse,
+    daMembership: refuse,
+    balance: refuse,
+    metrics: refuse,
+    close: () => transport.close(),
+  };
+}

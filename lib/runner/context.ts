@@ -1,0 +1,146 @@
+import * as v from "valibot";
+import { copyOf } from "../core/copy.ts";
+import { CodedError, errorText } from "../core/errors.ts";
+import { randomStream } from "../core/random.ts";
+import { EVENT_SCHEMAS, type EventData, type EventSink, type EventType } from "../model/events/events.ts";
+import type { RunContext } from "../model/run-context.ts";
+import type { SignAhead } from "../model/sign-ahead.ts";
+import { nearestOrAll } from "../plan/nearest.ts";
+import { isPlainObject } from "../plan/read.ts";
+import { shown } from "../plan/shown.ts";
+import { guardListeners } from "./own-listeners.ts";
+import type { Network, Run } from "./run.ts";
+import { runningKind } from "./running-kind.ts";
+import { prometheusAt } from "./telemetry/prometheus.ts";
+
+/**
+ * Creates the context of one workload or expectation, with its own random streams and metrics.
+ * @param isSteps true for steps, which record events as built-in workloads do
+ */
+export function contextFor(
+  run: Run,
+  network: Network,
+  driveEnds: number,
+  piece: string,
+  signal: AbortSignal,
+  isSteps = false,
+): RunContext {
+  const { clock, fetch, nodeKind, plan, recorder, runId } = run;
+  const { chainStart, cluster, feed, health, wallets } = network;
+  const own = [...plan.workloads, ...plan.expectations].filter(({ name }) => name === piece);
+  const declared = own.flatMap(({ metrics }) => metrics ?? []);
+  const custom = own.every((each) => each.custom) && !isSteps;
+  const isWorkload = plan.workloads.some(({ name }) => name === piece);
+  const queryUrl = plan.observability?.metricsQueryUrl;
+  let shell: RunContext["$"] | undefined;
+  return {
+    // Custom code gets a copy, so that it can't change the plan that expectations are judged against.
+    plan: custom ? copyOf(plan) : plan,
+    events: custom ? customEvents(piece, recorder) : recorder,
+    ...(!custom && { recorded: recorder.events }),
+    nodeKind: runningKind(nodeKind, network.access),
+    wallAtStart: run.wallAtStart,
+    chainStart,
+    driveEnds,
+    ...(custom ? guardListeners(network, { name: piece, isWorkload }, recorder) : { cluster, feed }),
+    health,
+    wallets,
+    signal,
+    clock: {
+      now: () => clock.now(),
+      sleep(ms, sleepSignal) {
+        // This is an easy mistake, because everywhere else in a scenario file durations are strings.
+        if (typeof ms !== "number" || Number.isNaN(ms)) {
+          throw new TypeError(`ctx.clock.sleep(${shown(ms)}): pass a number of milliseconds`);
+        }
+        const sleep = () => clock.sleep(ms, sleepSignal);
+        // Otherwise a loop that catches the abort and waits again would block everything else.
+        return custom && sleepSignal?.aborted ? clock.sleep(1).then(sleep) : sleep();
+      },
+    },
+    get $() {
+      shell ??= run.shell(signal);
+      return shell;
+    },
+    telemetry: { prometheus: fetch && queryUrl ? prometheusAt(queryUrl, { fetch, clock, runId, signal }) : null },
+    ...signingAhead(run),
+    metric: (name, value, node) => {
+      if (!declared.includes(name))
+        throw new TypeError(`ctx.metric(${shown(name)}): ${undeclared(piece, name, declared)}`);
+      if (!Number.isFinite(value)) {
+        throw new TypeError(`ctx.metric(${shown(name)}, ${shown(value)}): a sample must be a finite number`);
+      }
+      recorder.emit("metric.recorded", { by: piece, name, value, ...(node !== undefined && { node }) });
+    },
+    random: (name) => randomStream(plan.seed, piece, name),
+  };
+}
+
+/** Ends the signing thread with the run, even if its workload was abandoned. */
+function signingAhead({ signAhead, teardown }: Run): Pick<RunContext, "signAhead"> {
+  if (!signAhead) return {};
+  return {
+    signAhead(rows) {
+      let started: SignAhead | undefined;
+      teardown.pushWork("the transaction signer", async () => started?.close());
+      started = signAhead(rows);
+      return started;
+    },
+  };
+}
+
+function undeclared(piece: string, name: string, declared: readonly string[]): string {
+  if (declared.length === 0) return `${piece} declares no metrics; add metrics: [${shown(name)}]`;
+  return `${piece} declares no such metric. ${nearestOrAll(String(name), declared)}`;
+}
+
+/** Events that custom code may emit. Only the run itself may record the others. */
+const CUSTOM_EVENTS: Readonly<Partial<Record<EventType, v.GenericSchema>>> = {
+  observation: v.strictObject(EVENT_SCHEMAS.observation.entries),
+  warning: v.strictObject(EVENT_SCHEMAS.warning.entries),
+};
+
+/**
+ * Returns a sink for the events of a custom workload or expectation. It refuses data that would read back differently,
+ * because a recheck would mistake such a line for tampering.
+ */
+function customEvents(piece: string, events: EventSink): EventSink {
+  return {
+    emit<T extends EventType>(type: T, data: EventData<T>): void {
+      const refuse = (why: string) =>
+        new CodedError("NR-RUN-EMIT", `ctx.events.emit(${shown(type)}) of ${piece}: ${why}`, {
+          hint: `Write emit("observation", { by: "${piece}", data: { ... } }); record samples with ctx.metric(name, value).`,
+        });
+      const schema = Object.hasOwn(CUSTOM_EVENTS, type) ? CUSTOM_EVENTS[type] : undefined;
+      if (!schema) throw refuse(`custom code may emit only ${Object.keys(CUSTOM_EVENTS).join(" and ")}`);
+      let read: unknown;
+      try {
+        read = readBack(data);
+      } catch (thrown) {
+        throw refuse(errorText(thrown));
+      }
+      const [issue] = v.safeParse(schema, read).issues ?? [];
+      if (issue) throw refuse(`${v.getDotPath(issue) ?? "its data"}: ${issue.message}`);
+      events.emit(type, read as EventData<T>);
+    },
+  };
+}
+
+/**
+ * Returns the data after a round trip through JSON. Undefined properties are dropped, which is harmless.
+ * @throws TypeError for a value that JSON would change
+ */
+function readBack(data: unknown): unknown {
+  const text = JSON.stringify({ data }, function (this: Readonly<Record<string, unknown>>, key, value: unknown) {
+    const given = this[key]; // For a Date, `value` has already been converted to a string.
+    const isAbsent = given === undefined && !Array.isArray(this);
+    if (isAbsent || isJson(given)) return value;
+    throw new TypeError(`${key} is ${shown(given)}, which JSON can't represent`);
+  });
+  return (JSON.parse(text) as { readonly data?: unknown }).data;
+}
+
+function isJson(value: unknown): boolean {
+  if (typeof value === "object") return value === null || Array.isArray(value) || isPlainObject(value);
+  return typeof value === "string" || typeof value === "boolean" || Number.isFinite(value);
+}

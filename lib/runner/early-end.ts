@@ -1,0 +1,105 @@
+import { knownFaultsFor } from "../expectations/judging/known-faults.ts";
+import { Excuses } from "../model/evidence/judgement/excuses.ts";
+import { knownExpectations } from "../plan/pieces.ts";
+import type { Network, Run, SoughtFailure } from "./run.ts";
+import { evidenceSoFar } from "./stages/watch-suspects.ts";
+
+const LOOK_MS = 1_000;
+/** The run goes on for this long after an alarm, so that the evidence also has what follows from the failure. */
+const GRACE_MS = 15_000;
+const GRACE_SLOTS = 5;
+
+/** Ends the waits of a run whose failure is certain. */
+export interface EarlyEnd {
+  /** Aborts when the failure is certain. */
+  readonly signal: AbortSignal;
+  /** Stops watching, because the run has nothing left to wait for. */
+  stop(): void;
+}
+
+/** Watches the events for the expectations' alarms, and judges an expectation whose alarm went off. */
+export function watchForCertainFailure(run: Run, network: Network): EarlyEnd {
+  const certain = new AbortController();
+  const stopped = new AbortController();
+  run.teardown.background("the watch for a certain failure", async (over) => {
+    const ended = AbortSignal.any([over, run.signal, stopped.signal]);
+    const found = new AbortController();
+    const signal = AbortSignal.any([ended, found.signal]);
+    try {
+      const sought = run.endsAt ? [soughtFailure(run, network, run.endsAt, signal)] : [];
+      const expectation = await Promise.race([certainFailure(run, network, signal), ...sought]).finally(() =>
+        found.abort(),
+      );
+      ended.throwIfAborted();
+      run.recorder.emit("window.cut", { expectation });
+      run.recorder.emit("warning", { text: `the run ended early, because ${expectation} had failed`, gaveUp: true });
+      certain.abort();
+    } catch (thrown) {
+      if (!ended.aborted) throw thrown;
+    }
+  });
+  return { signal: certain.signal, stop: () => stopped.abort() };
+}
+
+/** Resolves with the name of the first expectation that has failed for good. */
+async function certainFailure(run: Run, network: Network, signal: AbortSignal): Promise<string> {
+  const { clock, plan, recorder, registry } = run;
+  const watched = knownExpectations(plan, registry).flatMap(({ kind, options }) =>
+    kind.observing?.alarm ? [{ kind, options, rings: kind.observing.alarm() }] : [],
+  );
+  for (let read = 0; ; ) {
+    await clock.sleep(LOOK_MS, signal);
+    const fresh = recorder.events.slice(read);
+    read += fresh.length;
+    const alarmed = watched.filter(({ rings }) => fresh.filter(rings).length > 0);
+    // A person who gives commands by hand wants to look at the broken network.
+    if (alarmed.length === 0 || network.commandFiles.size > 0) continue;
+    // A run that only looks for one failure skips the grace period, because it needn't record the consequences.
+    await clock.sleep((run.endsAt ? 0 : GRACE_MS) + GRACE_SLOTS * plan.consensus.slotMs, signal);
+    const evidence = evidenceSoFar(run, network);
+    const excuses = new Excuses(evidence.events);
+    const failed = alarmed.find(({ kind, options }) => {
+      const judgement = kind.judge({ ...evidence, knownFaults: knownFaultsFor(evidence, kind.kind) }, options);
+      return excuses.weigh(judgement, kind.dependsOnPace).outcome === "failed";
+    });
+    if (failed) return failed.kind.kind;
+  }
+}
+
+/**
+ * Resolves with the expectation's name once two polls in a row have seen the failure. A single poll may be premature.
+ */
+async function soughtFailure(run: Run, network: Network, sought: SoughtFailure, signal: AbortSignal): Promise<string> {
+  const { clock, plan, registry } = run;
+  const watched = knownExpectations(plan, registry).find(({ piece }) => piece.name === sought.expectation);
+  const isShown = ({ kind, options }: NonNullable<typeof watched>) => {
+    const evidence = evidenceSoFar(run, network);
+    const judgement = kind.judge({ ...evidence, knownFaults: knownFaultsFor(evidence, kind.kind) }, options);
+    const { outcome } = new Excuses(evidence.events).weigh(judgement, kind.dependsOnPace);
+    return (
+      outcome === "failed" && kind.results?.kindsOfFinding?.(judgement, evidence).includes(sought.finding) === true
+    );
+  };
+  // A broken rule stays broken, and a node that was behind for too long stays late even if it catches up.
+  const isFinal = ({ kind }: NonNullable<typeof watched>) =>
+    (kind.results?.hasKnownFaults === true || kind.traits?.includes("limitsLag") === true) && !kind.dependsOnPace;
+  for (let looks = 0; looks < 2; ) {
+    await clock.sleep(GRACE_SLOTS * plan.consensus.slotMs, signal);
+    looks = watched && isFinal(watched) && isShown(watched) ? looks + 1 : 0;
+  }
+  return sought.expectation;
+}
+
+/** Runs work with a signal that also aborts at an early end, which is no error. */
+export async function untilEarlyEnd(
+  early: EarlyEnd | undefined,
+  signal: AbortSignal,
+  work: (signal: AbortSignal) => Promise<unknown>,
+): Promise<void> {
+  if (early?.signal.aborted) return;
+  try {
+    await work(early ? AbortSignal.any([signal, early.signal]) : signal);
+  } catch (thrown) {
+    if (signal.aborted || !early?.signal.aborted) throw thrown;
+  }
+}

@@ -1,0 +1,97 @@
+import type { Clock } from "../../core/clock.ts";
+import { errorText } from "../../core/errors.ts";
+import { getOrMake } from "../../core/get-or-make.ts";
+import { pause } from "../../core/wait.ts";
+import type { Cluster } from "../../model/backend/cluster.ts";
+import type { HeaderId } from "../../model/chain/types.ts";
+import type { EventSink } from "../../model/events/events.ts";
+import { timeOfLine } from "../../model/logs/log-text.ts";
+import type { NodeChain } from "../../model/node/node-chain.ts";
+
+export interface ProposalOptions {
+  readonly cluster: Cluster;
+  readonly clock: Clock;
+  readonly events: EventSink;
+  /** Absent if the nodes' blocks name their leader, so that no log has to be read. */
+  readonly logged?: Logged | undefined;
+}
+
+interface Logged {
+  readonly proposalIn: NonNullable<NodeChain["proposalIn"]>;
+  readonly evictedIn?: NodeChain["evictedIn"];
+  /** The time at which the run's clock was 0, in ms since 1970. */
+  readonly wallAtStart: number;
+}
+
+/** Each pass reads the logs from their start, so the pause after it grows with them. */
+const LEAST_PAUSE_MS = 2_000;
+const PAUSE_MS_PER_LINE = 0.5;
+
+/** Knows who proposed each block: from its header, or else from the nodes' logs, whose proposals it records. */
+export class Proposals {
+  readonly #options: ProposalOptions;
+  readonly #proposers = new Map<HeaderId, Set<string>>();
+  readonly #unreadable = new Set<string>();
+
+  constructor(options: ProposalOptions) {
+    this.#options = options;
+  }
+
+  /** Reads the logs until the signal aborts. */
+  async follow(signal: AbortSignal): Promise<void> {
+    const { clock, cluster, logged } = this.#options;
+    if (!logged || !cluster.log) return;
+    while (!signal.aborted) await pause(clock, Math.max(LEAST_PAUSE_MS, PAUSE_MS_PER_LINE * this.read()), signal);
+  }
+
+  /** Notes the leader that a block's header names. */
+  signed(block: HeaderId, node: string): void {
+    this.#proposers.set(block, new Set([node]));
+  }
+
+  /** Returns the node that proposed a block, or the first of several; null if that is unknown so far. */
+  leaderOf(block: HeaderId): string | null {
+    if (!this.#proposers.has(block)) this.read();
+    const [first = null] = this.#proposers.get(block) ?? [];
+    return first;
+  }
+
+  /** Records the proposals that are new in the logs. Returns the number of lines read. */
+  read(): number {
+    const { cluster, events, logged } = this.#options;
+    if (!logged || !cluster.log) return 0;
+    let lines = 0;
+    for (const { name } of cluster.nodes().map(({ planned }) => planned)) {
+      try {
+        for (const line of cluster.log(name)) {
+          lines++;
+          this.#note(name, line, logged);
+        }
+      } catch (thrown) {
+        if (this.#unreadable.has(name)) continue;
+        this.#unreadable.add(name);
+        events.emit("warning", { text: `the proposals in the log of ${name} can't be read: ${errorText(thrown)}` });
+      }
+    }
+    return lines;
+  }
+
+  #note(node: string, line: string, { proposalIn, evictedIn, wallAtStart }: Logged): void {
+    const block = proposalIn(line);
+    if (block === null) return;
+    const time = timeOfLine(line);
+    const at = time === null ? undefined : Math.round(time - wallAtStart);
+    // The log of an attached node goes back further than this run.
+    if (at !== undefined && at < 0) return;
+    const proposers = getOrMake(this.#proposers, block, () => new Set<string>());
+    if (proposers.has(node)) return;
+    proposers.add(node);
+    const evicted = evictedIn?.(line);
+    this.#options.events.emit("block.proposed", {
+      node,
+      block,
+      ...(at !== undefined && { at }),
+      ...(evicted !== undefined && { evicted }),
+    });
+  }
+}

@@ -1,0 +1,42 @@
+import { errorText } from "../core/errors.ts";
+import { withDeadline } from "../core/wait.ts";
+import type { Cluster } from "../model/backend/cluster.ts";
+import type { StopKind } from "../model/expectation.ts";
+import { hasCode } from "./coded.ts";
+import { overriding } from "./own-listeners.ts";
+import type { Network, Run } from "./run.ts";
+
+/** A look delays a kill by at most this long. Before a stop, it may also wait some slots for a second answer. */
+const LOOK_MS = { kill: 1_000, stop: 5_000 } as const;
+const STOP_SLOTS = 2;
+
+/** Returns the cluster for steps. It lets the expectations look at a node before the node is stopped. */
+export function withLastLooks({ clock, plan, recorder, signal: over }: Run, { cluster, lastLooks }: Network): Cluster {
+  const looking = new Set<Promise<unknown>>();
+  const look = async (name: string, stop: StopKind, signal: AbortSignal) => {
+    const node = cluster.running().find(({ planned }) => planned.name === name);
+    const paused = recorder.events.findLast((event) => event.type === "node.paused" && event.node === name);
+    if (!node || (paused?.type === "node.paused" && paused.paused)) return;
+    const timeoutMs = LOOK_MS[stop] + (stop === "stop" ? STOP_SLOTS * plan.consensus.slotMs : 0);
+    try {
+      await withDeadline({ clock, what: "the look", timeoutMs, signal }, (inner) =>
+        Promise.all(lastLooks.map((lastLook) => lastLook(node, stop, inner))),
+      );
+    } catch (thrown) {
+      // Other expectations judge a node that doesn't answer.
+      if (signal.aborted || hasCode(thrown, "NR-CORE-DEADLINE")) return;
+      recorder.emit("warning", {
+        text: `the look at ${name} before its ${stop} failed: ${errorText(thrown)}`,
+        gaveUp: true,
+      });
+    }
+  };
+  const after = (stop: StopKind) => async (name: string, signal?: AbortSignal) => {
+    const own = look(name, stop, signal ?? over).finally(() => looking.delete(own));
+    looking.add(own);
+    // Nodes that steps stop together must still go down together.
+    while (looking.size > 0) await Promise.all(looking);
+    await cluster.control[stop](name, signal);
+  };
+  return overriding(cluster, { control: { ...cluster.control, stop: after("stop"), kill: after("kill") } });
+}

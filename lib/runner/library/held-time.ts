@@ -1,0 +1,51 @@
+import type { Node } from "../../model/backend/cluster.ts";
+import type { Run } from "../run.ts";
+
+/**
+ * Lets a simulation's time pass only while a call of the program is under way. Otherwise the network would race ahead
+ * between two calls, by a different amount in each run. On other backends, it does nothing.
+ */
+export class HeldTime {
+  readonly #outside: Run["outside"];
+  readonly #over: AbortSignal;
+  #calls = 0;
+  #release = (): void => undefined;
+
+  /** @param over aborts when the program is done. Time then passes freely */
+  constructor({ outside }: Run, over: AbortSignal) {
+    this.#outside = outside;
+    this.#over = over;
+    over.addEventListener("abort", () => this.#release(), { once: true });
+    this.#hold();
+  }
+
+  async during<T>(call: () => Promise<T>): Promise<T> {
+    this.#calls++;
+    this.#release();
+    try {
+      return await call();
+    } finally {
+      if (--this.#calls === 0) this.#hold();
+    }
+  }
+
+  /** Returns the node with a client whose requests let time pass. */
+  node<Some extends Node>(node: Some): Some {
+    if (!this.#outside || node.state === "stopped") return node;
+    const client = new Proxy(node.client, {
+      get: (target, key) => {
+        const member: unknown = Reflect.get(target, key);
+        if (typeof member !== "function") return member;
+        return (...args: unknown[]) => this.during(async () => Reflect.apply(member, target, args) as unknown);
+      },
+    });
+    return { ...node, client };
+  }
+
+  #hold(): void {
+    if (!this.#outside || this.#over.aborted) return;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#release = resolve;
+    void this.#outside(() => promise);
+  }
+}

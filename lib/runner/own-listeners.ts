@@ -1,0 +1,47 @@
+import type { EventSink } from "../model/events/events.ts";
+import type { RunContext } from "../model/run-context.ts";
+import { ownError } from "./own-error-text.ts";
+
+type Sources = Pick<RunContext, "cluster" | "feed">;
+
+/**
+ * Returns the feed and the cluster for custom code. Both call their listeners while they watch a node, so a listener's
+ * error would otherwise look like the node's.
+ */
+export function guardListeners(
+  { cluster, feed }: Sources,
+  piece: { readonly name: string; readonly isWorkload: boolean },
+  events: EventSink,
+): Sources {
+  let hasThrown = false;
+  const guarded =
+    <Value>(listener: (value: Value) => void) =>
+    (value: Value) => {
+      try {
+        listener(value);
+      } catch (thrown) {
+        if (hasThrown) return;
+        hasThrown = true;
+        const { text, ...place } = ownError(thrown, "its listener threw: ");
+        if (piece.isWorkload) {
+          events.emit("workload.ended", { workload: piece.name, outcome: "failed", why: text, figures: {}, ...place });
+        } else {
+          events.emit("warning", { text: `expectation ${piece.name} missed evidence: ${text}`, gaveUp: true });
+        }
+      }
+    };
+  return {
+    feed: overriding(feed, { subscribe: (listener) => feed.subscribe(guarded(listener)) }),
+    cluster: overriding(cluster, { onEnd: (listener) => cluster.onEnd(guarded(listener)) }),
+  };
+}
+
+/** Returns a view of an object with other methods. Its own methods stay bound, since they use private fields. */
+export function overriding<Target extends object>(target: Target, methods: Partial<Target>): Target {
+  return new Proxy(target, {
+    get(_, key) {
+      const value: unknown = Reflect.get(Object.hasOwn(methods, key) ? methods : target, key);
+      return typeof value === "function" ? value.bind(target) : value;
+    },
+  });
+}

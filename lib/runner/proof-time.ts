@@ -1,0 +1,167 @@
+/** Real nodes make a proof for each transaction, one at a time. So the run times a proof before it sends any load. */
+
+import { availableParallelism } from "node:os";
+import { CodedError, errorText } from "../core/errors.ts";
+import { listedActions } from "../model/actions.ts";
+import type { NotePublicKey } from "../model/chain/types.ts";
+import type { RunEvent } from "../model/events/events.ts";
+import { BLOCK_PROOFS, COSTLY_PROOF_MS, MOST_PROVING } from "../model/evidence/folds/proving.ts";
+import { counted, duration } from "../model/evidence/text.ts";
+import { providersOf } from "../model/node/chain-definition.ts";
+import type { NodeClient } from "../model/node/node-client.ts";
+import type { Fitted, PlannedPiece } from "../model/plan.ts";
+import { isWorkloadThat } from "../model/traits.ts";
+import { knownExpectations, knownWorkloads } from "../plan/pieces.ts";
+import { figure } from "../plan/shown.ts";
+import type { Network, Run } from "./run.ts";
+
+/** The quickest of these proofs counts, because whatever else the machine does can only slow one down. */
+const TRIALS = 4;
+/** Transactions keep this share of the cores, even if the proofs of blocks need all the rest. */
+const LEAST_CORES = 0.1;
+
+const proves = (piece: PlannedPiece) =>
+  (["pays", "inscribes", "sendsOperations"] as const).some((trait) => isWorkloadThat(trait)(piece));
+
+/** Times a proof, and lowers the rates of the workloads to what the provers carry. Warns where a rate must stay. */
+export async function fitToProofs(run: Run, network: Network): Promise<void> {
+  const { deployer, forecast, plan, recorder, registry, sources } = run;
+  const loads = knownWorkloads(plan, registry).filter(({ piece }) => proves(piece));
+  // The nodes of a foreign network have other keys, and other machines.
+  if (deployer.attaches || (loads.length === 0 && providersOf(plan).length === 0)) return;
+  const ms = await timeProof(run, network);
+  if (ms === null) return;
+  const cores = deployer.hasPods ? undefined : availableParallelism();
+  const fillsCores = cores !== undefined && ms >= COSTLY_PROOF_MS && (await proofsCompete(run, network, ms));
+  recorder.emit("proof.timed", { ms, ...(cores && { cores }), ...(fillsCores && { fillsCores }) });
+  if (ms < COSTLY_PROOF_MS) return;
+
+  const sent = loads.reduce(
+    (sum, { kind, options }) => sum + (kind.volume?.(options, plan, forecast).transactions ?? 0),
+    0,
+  );
+  const { share, of } = shareCarried({
+    proofMs: ms,
+    txsPerMs: sent / plan.durationMs,
+    blocksPerMs: BLOCK_PROOFS / forecast.blockIntervalMs,
+    nodes: plan.topology.nodes.length,
+    cores,
+    fillsCores,
+  });
+  if (share >= 1) return;
+  const reason = `a proof takes ${duration(ms)}, so the planned load needs more than half of ${of}`;
+  // As in a plan, a rate stays if a flag set it, or if it is what the scenario judges.
+  const isMeant =
+    run.isStrict ||
+    knownExpectations(plan, registry).some(({ kind, options }) => kind.planning?.judgesThroughput?.(options)) ||
+    loads.some(({ piece }) => sources.overrideOf(ratePath(piece)) !== undefined);
+  if (isMeant) {
+    const text = `${reason}. Busy provers delay the nodes' own blocks; they carry ${figure(100 * share)} % of this load`;
+    return recorder.emit("warning", { text });
+  }
+  for (const { piece } of loads) {
+    if (listedActions(piece.options)) continue;
+    const rate = Number(piece.options["rate"]);
+    const [from, to] = hasStages(piece) ? ["100 %", `${figure(100 * share)} %`] : [rate, Number(figure(rate * share))];
+    recorder.emit("load.fitted", { workload: piece.name, share, path: ratePath(piece), from, to, reason });
+  }
+}
+
+const hasStages = ({ options: { stages } }: PlannedPiece) => Array.isArray(stages) && stages.length > 0;
+const ratePath = (piece: PlannedPiece) => `workloads.${piece.name}.options.${hasStages(piece) ? "stages" : "rate"}`;
+
+/** Returns the changes that a run made to its plan's rates. */
+export function fittedLoads(events: readonly RunEvent[]): Fitted[] {
+  return events
+    .filter((event) => event.type === "load.fitted")
+    .map(({ path, from, to, reason }) => ({ path, from, to, reason }));
+}
+
+interface Demand {
+  readonly proofMs: number;
+  readonly txsPerMs: number;
+  /** The proving work for blocks per ms, in units of one wallet proof. */
+  readonly blocksPerMs: number;
+  readonly nodes: number;
+  /** Undefined if the nodes run on other machines. */
+  readonly cores: number | undefined;
+  /** True if one proof keeps all cores busy. */
+  readonly fillsCores?: boolean;
+}
+
+/** Returns the share of the transactions that the provers carry, and what limits it. */
+export function shareCarried({ proofMs, txsPerMs, blocksPerMs, nodes, cores, fillsCores }: Demand): {
+  share: number;
+  of: string;
+} {
+  const ofNodes = MOST_PROVING * nodes;
+  const atOnce = fillsCores ? 1 : cores;
+  const ofCores =
+    atOnce === undefined ? ofNodes : Math.max(LEAST_CORES * atOnce, MOST_PROVING * atOnce - blocksPerMs * proofMs);
+  const exact = Math.min(ofNodes, ofCores) / (txsPerMs * proofMs);
+  const of = ofCores < ofNodes ? `this machine's ${counted(cores ?? 0, "core")}` : "each node's time";
+  if (exact >= 1) return { share: 1, of };
+  // One digit, so that most runs on one machine get the same rates.
+  const scale = 10 ** -Math.floor(Math.log10(exact));
+  return { share: Math.floor(exact * scale) / scale, of };
+}
+
+/** Returns the time of one proof in ms; null if the nodes make none, or if none succeeded. */
+async function timeProof(run: Run, { cluster }: Network) {
+  const { deployer, nodeKind, plan, recorder, signal } = run;
+  const kept = nodeKind.chain?.keptWallets?.(plan);
+  const nodes = cluster.running();
+  let least: number | null = null;
+  for (let trial = 0; trial < TRIALS && (least ?? COSTLY_PROOF_MS) >= COSTLY_PROOF_MS; trial++) {
+    const node = nodes[trial % nodes.length];
+    if (!kept || !node?.client.wallet?.prove) return null;
+    try {
+      const ms = await proofTime(run, node.client, kept.payerOf(node.planned.name), deployer.hasPods === true);
+      least = Math.min(least ?? ms, ms);
+    } catch (thrown) {
+      signal.throwIfAborted();
+      if (!(thrown instanceof CodedError)) throw thrown;
+      const text = `the time of a proof is unknown, so the load isn't fitted to it: ${errorText(thrown)}`;
+      if (least === null && plan.nodeFiles === undefined) recorder.emit("warning", { text });
+      return least;
+    }
+  }
+  return least;
+}
+
+/** Two simultaneous proofs compete for cores if one takes more than this many times as long as a proof alone. */
+const COMPETING = 1.4;
+
+/** Returns true if the proofs of two nodes slow each other down, in two attempts. */
+async function proofsCompete(run: Run, { cluster }: Network, aloneMs: number): Promise<boolean> {
+  const kept = run.nodeKind.chain?.keptWallets?.(run.plan);
+  const pair = cluster.running().slice(0, 2);
+  if (!kept || pair.length < 2) return false;
+  const areSlow = async () => {
+    // Ignore errors here. The run's checks judge a node that fails.
+    const times = await Promise.allSettled(
+      pair.map(({ client, planned }) => proofTime(run, client, kept.payerOf(planned.name), false)),
+    );
+    return times.some((time) => time.status === "fulfilled" && time.value > COMPETING * aloneMs);
+  };
+  return (await areSlow()) && (await areSlow());
+}
+
+/** Times one proof, in ms. @param isFar true if the way to the node may take as long as a proof, and must be left out */
+export async function proofTime(
+  { clock, signal }: Pick<Run, "clock" | "signal">,
+  client: NodeClient,
+  key: NotePublicKey,
+  isFar: boolean,
+): Promise<number> {
+  const timed = async (call: () => Promise<unknown> | undefined) => {
+    const start = clock.now();
+    await call();
+    return Math.round(clock.now() - start);
+  };
+  const ms = await timed(() => client.wallet?.prove?.(key, { signal }));
+  if (!isFar || ms < COSTLY_PROOF_MS) return ms;
+  let wayMs = ms;
+  for (let trial = 0; trial < TRIALS; trial++) wayMs = Math.min(wayMs, await timed(() => client.info({ signal })));
+  return ms - wayMs;
+}

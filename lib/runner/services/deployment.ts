@@ -1,0 +1,119 @@
+/**
+ * A backend needs no code of its own for services. It gets each as one more node that joins late, and so gives it
+ * addresses, a folder and a log, and removes it. This module keeps the two apart for the rest of the run.
+ */
+
+import { CodedError, must } from "../../core/errors.ts";
+import type { Binding } from "../../model/backend/binding.ts";
+import type { Cluster } from "../../model/backend/cluster.ts";
+import type { DeployContext, Deployment } from "../../model/backend/deployer.ts";
+import type { EventData, EventSink, EventType } from "../../model/events/events.ts";
+import type { BoundNodes, PreparedNodes } from "../../model/node/node-program.ts";
+import type { Plan } from "../../model/plan.ts";
+import { asMember, isService, serviceNames } from "../../model/service.ts";
+import { chainlessClient, withStartArgs } from "../../plan/topology/own-program.ts";
+import type { Run } from "../run.ts";
+import { DeployedService } from "./deployed-service.ts";
+import { findProgram, type ServiceProgram } from "./programs.ts";
+import { named, type RenderedService, renderService } from "./render.ts";
+
+/** Opens the run's deployment, with the plan's services if it has any. */
+export function openWithServices(run: Run, context: DeployContext): Deployment {
+  const { plan } = context;
+  const { services } = plan;
+  if (!services) return run.deployer.open(context);
+  const names = serviceNames(plan);
+  const backend = run.deployer.open({ ...context, plan: backendPlan(plan), events: renaming(context.events, names) });
+  const split = (binding: Binding): Binding => ({
+    ...binding,
+    nodes: binding.nodes.filter(({ name }) => !names.includes(name)),
+    services: binding.nodes.filter(({ name }) => names.includes(name)),
+  });
+  const programs = new Map<string, ServiceProgram>();
+  let prepared: PreparedNodes | undefined;
+  const executableOf = (name: string, binding: Binding) => {
+    const program = programs.get(name) ?? { of: name };
+    if (!("of" in program)) return program;
+    return must(prepared, "the nodes' program").executableOf(named("node", program.of, plan.topology.nodes), binding);
+  };
+
+  return {
+    ...backend,
+
+    async reserve(nodes, signal) {
+      prepared = nodes;
+      for (const service of services) programs.set(service.name, await findProgram(run, service));
+      const all: PreparedNodes = { ...nodes, executableOf: ({ name }, draft) => executableOf(name, split(draft)) };
+      return split(await backend.reserve(all, signal));
+    },
+
+    async deploy(nodes, signal) {
+      const { binding } = nodes;
+      const rendered = new Map<string, RenderedService>();
+      for (const service of services) {
+        rendered.set(service.name, await renderService(run, service, binding, executableOf(service.name, binding)));
+      }
+      const all = await backend.deploy(boundWith(nodes, rendered), signal);
+      const deployed = services.map((one) => new DeployedService(run, all, one, rendered.get(one.name)?.input ?? null));
+      return clusterWith(all, deployed);
+    },
+  };
+}
+
+function backendPlan(plan: Plan): Plan {
+  const { nodes } = plan.topology;
+  const members = serviceNames(plan).map((name, i) => asMember(name, nodes.length + i));
+  return { ...plan, topology: { ...plan.topology, nodes: [...nodes, ...members] } };
+}
+
+const SERVICE_EVENTS: Readonly<Partial<Record<EventType, EventType>>> = {
+  "node.started": "service.started",
+  "node.ended": "service.ended",
+  "node.paused": "service.paused",
+};
+
+/** Gives the events of services their own types, so that no judgement of the chain takes a service for a node. */
+function renaming(events: EventSink, services: readonly string[]): EventSink {
+  return {
+    emit(type, data) {
+      const renamed = SERVICE_EVENTS[type];
+      if (!renamed && type !== "node.wiped") return events.emit(type, data);
+      const { node, ...rest } = data as { readonly node: string };
+      if (!services.includes(node)) return events.emit(type, data);
+      // Only the rules of the chain ask whether a disk was wiped.
+      if (renamed) events.emit(renamed, { service: node, ...rest } as EventData<EventType>);
+    },
+  };
+}
+
+function boundWith(nodes: BoundNodes, services: ReadonlyMap<string, RenderedService>): BoundNodes {
+  const { binding } = nodes;
+  return {
+    ...nodes,
+    binding: { ...binding, nodes: [...binding.nodes, ...(binding.services ?? [])] },
+    render(node, conditions, settings) {
+      const service = services.get(node.name);
+      return service ? withStartArgs(service, settings) : nodes.render(node, conditions, settings);
+    },
+    connect(node, transport) {
+      if (!services.has(node.name)) return nodes.connect(node, transport);
+      const hint = `Use cluster.service("${node.name}").`;
+      return chainlessClient(transport, () => new CodedError("NR-SERVICE-USE", `${node.name} is no node`, { hint }));
+    },
+  };
+}
+
+/** Returns a cluster that lists only nodes, but takes the name of a service wherever it takes that of a node. */
+function clusterWith(all: Cluster, services: readonly DeployedService[]): Cluster {
+  const find = (name: string) => services.find((service) => service.name === name);
+  const pass = (call: Parameters<DeployedService["control"]>[0]) => (name: string, signal?: AbortSignal) =>
+    find(name)?.control(call, signal) ?? all.control[call](name, signal);
+  return {
+    ...all,
+    nodes: () => all.nodes().filter(({ planned }) => !isService(planned)),
+    running: () => all.running().filter(({ planned }) => !isService(planned)),
+    service: (name) => named("service", name, services),
+    control: { ...all.control, start: pass("start"), restart: pass("restart"), stop: pass("stop"), kill: pass("kill") },
+    onEnd: (listener) => all.onEnd((end) => (find(end.node) ? undefined : listener(end))),
+  };
+}

@@ -1,0 +1,226 @@
+import * as v from "valibot";
+import { copyOf } from "../../core/copy.ts";
+import { errorText, must } from "../../core/errors.ts";
+import { tallyText } from "../../expectations/diagnosis/culprit-text.ts";
+import { talliesOf } from "../../expectations/diagnosis/culprits.ts";
+import { foldHistory } from "../../expectations/diagnosis/fold-history.ts";
+import type { History } from "../../expectations/diagnosis/history.ts";
+import { versionTexts } from "../../expectations/diagnosis/versions.ts";
+import { cutShort } from "../../expectations/judging/cut-short.ts";
+import { knownFaultsFor, withAbsentFaults } from "../../expectations/judging/known-faults.ts";
+import { withFirst } from "../../model/details.ts";
+import type { EventSink, RunEvent } from "../../model/events/events.ts";
+import { JudgementSchema } from "../../model/events/judgement-schema.ts";
+import { foldMachineTrouble } from "../../model/evidence/folds/machine-trouble.ts";
+import { Excuses } from "../../model/evidence/judgement/excuses.ts";
+import { counted } from "../../model/evidence/text.ts";
+import type { Evidence, Expectation } from "../../model/expectation.ts";
+import { lotteryOf } from "../../model/node/node-kind.ts";
+import { standingOf } from "../../model/standing.ts";
+import { isExpectationThat } from "../../model/traits.ts";
+import { type Judgement, type Verdict, worstVerdict } from "../../model/verdict.ts";
+import type { Conducted, JudgedExpectation } from "../judged.ts";
+import { ownError } from "../own-error-text.ts";
+import type { PlannedExpectation } from "../pieces.ts";
+import type { Network, Run } from "../run.ts";
+import type { Window } from "../window.ts";
+import { stopNodes, stopsNodes } from "./stop-nodes.ts";
+
+/**
+ * Judges a snapshot of the events so far, so that no expectation sees the events of earlier judgements. A recheck sees
+ * the same snapshot.
+ */
+export async function judge(run: Run, { cluster }: Network, window: Window): Promise<Conducted> {
+  const { expectations } = window;
+  const { nodeKind, plan, recorder, stages } = run;
+  const occupancy = lotteryOf(nodeKind, plan);
+  const { knownFaults } = nodeKind;
+  const judged = await stages.run("judge", async (signal) => {
+    if (stopsNodes(run, cluster)) await stopNodes(run, cluster, signal);
+    signal.throwIfAborted();
+    readLogs(window, recorder, signal);
+    return judgeAll(expectations, { plan, events: eventsToJudge(recorder.events), occupancy, knownFaults }, recorder);
+  });
+  return { ...verdictOf(judged, recorder.events), expectations: judged };
+}
+
+function readLogs({ context, expectations }: Window, events: EventSink, signal: AbortSignal): void {
+  for (const planned of expectations) {
+    const { name } = planned.expectation;
+    try {
+      planned.readLogs?.(context(name, signal));
+    } catch (thrown) {
+      events.emit("warning", {
+        text: `expectation ${name} failed to read the logs: ${errorText(thrown)}`,
+        gaveUp: true,
+      });
+    }
+  }
+}
+
+const FROM_LOGS: readonly RunEvent["type"][] = ["log.read", "log.panicked", "log.searched"];
+const AFTER_THE_RUN: readonly RunEvent["type"][] = [
+  ...FROM_LOGS,
+  "node.stopped",
+  "machine.stalled",
+  "machine.waits",
+  "backend.away",
+];
+
+/**
+ * Returns the events up to the judge stage. Of the last stops, it adds only how they went, what may have slowed them
+ * and what the logs then had, so that no expectation takes them for an outage.
+ */
+export function eventsToJudge(events: readonly RunEvent[]): readonly RunEvent[] {
+  const start = judgeStart(events);
+  const later = events.slice(start);
+  const end = later.findIndex(({ type }) => type === "expectation.judged" || type === "stage.ended");
+  const stops = later.slice(0, end < 0 ? undefined : end).filter(({ type }) => AFTER_THE_RUN.includes(type));
+  return [...events.slice(0, start), ...stops];
+}
+
+/** Returns the number of events up to and including the start of the judge stage; 0 if it never started. */
+function judgeStart(events: readonly RunEvent[]): number {
+  return events.findIndex((event) => event.type === "stage.started" && event.stage === "judge") + 1;
+}
+
+/**
+ * Lets every expectation judge the recorded evidence once. An expectation is inconclusive if it throws, or if the
+ * machine may have made it fail.
+ */
+export function judgeAll(
+  expectations: readonly PlannedExpectation[],
+  recorded: Omit<Evidence, "judgementOf">,
+  events: EventSink,
+): readonly JudgedExpectation[] {
+  const judgements = new Map<string, Judgement | undefined>();
+  const excuses = new Excuses(recorded.events);
+  const cut = recorded.events.find((event) => event.type === "window.cut");
+  let history: History | undefined;
+  const judgementOf = (name: string): Judgement | undefined => {
+    const found = expectations.find(({ expectation }) => expectation.name === name);
+    if (!found || judgements.has(name)) return judgements.get(name);
+    judgements.set(name, undefined);
+    const evidence = { ...recorded, knownFaults: knownFaultsFor(recorded, name), judgementOf };
+    const bare = judgeOne(found.expectation, found.custom ? copyOfEvidence(evidence) : evidence);
+    const judged = found.custom ? bare : withCulprits(bare, found.kind, () => (history ??= foldHistory(recorded)));
+    const weighed = excuses.weigh(judged, found.dependsOnPace);
+    // Such a failure doesn't come from a lack of time.
+    const isProof = weighed.outcome === "failed" && !weighed.violations && !found.dependsOnPace;
+    const judgement =
+      cut && cut.expectation !== name && !isProof
+        ? cutShort(weighed, cut, judgementOf(cut.expectation)?.outcome === "failed")
+        : weighed;
+    judgements.set(name, cut ? judgement : withAbsentFaults(judgement, recorded, name));
+    return judgements.get(name);
+  };
+  return expectations.map(({ kind, expectation: { name } }) => {
+    const judged = { expectation: name, kind, ...must(judgementOf(name), `the judgement of ${name}`) };
+    events.emit("expectation.judged", {
+      ...judged,
+      figures: { ...judged.figures },
+      limits: { ...judged.limits },
+      findings: [...judged.findings],
+    });
+    return judged;
+  });
+}
+
+/** Puts the counted causes before the findings of a judgement that didn't pass. */
+function withCulprits(judgement: Judgement, kind: string, history: () => History): Judgement {
+  if (judgement.outcome === "passed") return judgement;
+  const culprits = talliesOf({ ...judgement, kind }, history).flatMap((tally) => tallyText(tally, history()));
+  return withFirst(judgement, "cause", culprits);
+}
+
+/** Copies the evidence for custom code, which may sort and change it without affecting other judgements. */
+function copyOfEvidence({ plan, events, occupancy, judgementOf }: Evidence): Evidence {
+  // For custom code, the events end where the stage begins. What the logs had comes just before that.
+  const end = judgeStart(events) || events.length;
+  const fromLogs = events.slice(end).filter(({ type }) => FROM_LOGS.includes(type));
+  const before = events.slice(0, end).toSpliced(-1, 0, ...fromLogs);
+  return { plan: copyOf(plan), events: copyOf(before), occupancy, judgementOf: (name) => copyOf(judgementOf(name)) };
+}
+
+function judgeOne(expectation: Expectation, evidence: Evidence): Judgement {
+  try {
+    const { success, output, issues } = v.safeParse(JudgementSchema, expectation.judge(evidence));
+    // The output is a copy, so custom code may reuse the same object for several judgements.
+    if (success) return output;
+    const [issue] = issues;
+    throw new TypeError(`it did not return a judgement: ${v.getDotPath(issue) ?? "it"}: ${issue.message}`);
+  } catch (thrown) {
+    const { text: summary, ...place } = ownError(thrown, "the judgement itself failed: ");
+    return { outcome: "inconclusive", summary, figures: {}, limits: {}, findings: [], ...place };
+  }
+}
+
+/** Returns the verdict of a run that was judged. It can't pass unless an expectation has examined something. */
+export function verdictOf(
+  judged: Conducted["expectations"],
+  events: readonly RunEvent[],
+): Omit<Conducted, "expectations"> {
+  const worst = worstOf(judged, events);
+  if (worst.verdict !== "passed" || judged.some((one) => standingOf(one) === "passed")) return worst;
+  const reasons = judged.map(({ expectation, summary }) => `${expectation}: ${summary}`);
+  return { verdict: "inconclusive", why: `nothing was judged: ${reasons.join("; ") || "the plan has no expectation"}` };
+}
+
+/** Counts the judgements of a run that passed: `8 expectations passed, 2 not judged, 1 warning`. */
+export function passedText(judged: readonly Judgement[]): string {
+  const passed = judged.filter((one) => standingOf(one) === "passed").length;
+  const known = new Set(judged.flatMap((one) => one.known ?? []).map(({ id }) => id)).size;
+  const warnings = judged.flatMap((one) => one.warnings ?? []).length;
+  return [
+    `${counted(passed, "expectation")} passed`,
+    ...(passed < judged.length ? [`${judged.length - passed} not judged`] : []),
+    ...(known > 0 ? [counted(known, "known fault")] : []),
+    ...(warnings > 0 ? [counted(warnings, "warning")] : []),
+  ].join(", ");
+}
+
+/** Nothing records how long a workload waited before it failed, so trouble counts from this long before. */
+const WORKLOAD_WAIT_MS = 30_000;
+
+function wasSlowed({ t }: RunEvent, events: readonly RunEvent[]): boolean {
+  return new Excuses(events).explains({ lateSinceMs: t - WORKLOAD_WAIT_MS, atMs: t, lateByMs: 0 });
+}
+
+/**
+ * Returns the worst outcome of the expectations and workloads. An abandoned or unsettled workload makes the run
+ * inconclusive. For an inconclusive run, any problems on the host are listed first. Whatever a stage gave up on comes
+ * last, in every verdict.
+ */
+export function worstOf(
+  judged: Conducted["expectations"],
+  events: readonly RunEvent[],
+): Omit<Conducted, "expectations"> {
+  const trouble = foldMachineTrouble(events);
+  const ended = events.filter((event) => event.type === "workload.ended");
+  const failed = ended.filter(({ outcome }) => outcome === "failed");
+  const abandoned = ended.filter(({ outcome }) => outcome === "cancelled");
+  const unsettled = events.filter((event) => event.type === "workload.unsettled");
+  const blame = (list: readonly { workload: string; why: string }[], what: string, outcome: Verdict) =>
+    list.map(({ workload, why }) => ({ outcome, text: `workload ${workload} ${what}: ${why}` }));
+  const reasons = [
+    ...failed.flatMap((end) => blame([end], "failed", wasSlowed(end, events) ? "inconclusive" : "failed")),
+    ...blame(abandoned, "was abandoned", "inconclusive"),
+    ...blame(unsettled, "did not settle", "inconclusive"),
+    ...judged.map(({ outcome, expectation, summary }) => ({ outcome, text: `${expectation}: ${summary}` })),
+  ];
+  const verdict = worstVerdict(reasons.map(({ outcome }) => outcome));
+  const givenUp = events.flatMap((event) => (event.type === "warning" && event.gaveUp ? [event.text] : []));
+  if (verdict === "passed") {
+    const untested = judged.filter(
+      ({ kind, figures }) =>
+        isExpectationThat("countsSkippedFaults")({ kind }) && (figures["skipped"] || figures["outages"]),
+    );
+    const why = [passedText(judged), ...untested.map(({ summary }) => summary), ...givenUp].join("; ");
+    return { verdict, why };
+  }
+  const decisive = reasons.filter(({ outcome }) => outcome === verdict).map(({ text }) => text);
+  return {
+    verdict,
+    why: [...(verdict === "inconclusive" ? trouble : []), ...decisive, ...versionTexts(events), ...givenUp].join("; "),
+  };
+}

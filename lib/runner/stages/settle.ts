@@ -1,0 +1,103 @@
+import { errorText } from "../../core/errors.ts";
+import { withDeadline } from "../../core/wait.ts";
+import { hasOwnPace } from "../../model/node/node-kind.ts";
+import { slotsToJudge } from "../../plan/checks/window.ts";
+import { knownExpectations } from "../../plan/pieces.ts";
+import { type EarlyEnd, untilEarlyEnd } from "../early-end.ts";
+import { currentSlot, type Network, type Run } from "../run.ts";
+import type { Window } from "../window.ts";
+import { watchSuspects } from "./watch-suspects.ts";
+
+/**
+ * Waits until the drive's blocks are final, and until no workload has anything in flight. Then lets expectations collect evidence
+ * from the running nodes, and closes the judged window.
+ */
+export async function settle(
+  run: Run,
+  network: Network,
+  window: Window,
+  plannedMs: number,
+  early?: EarlyEnd,
+): Promise<void> {
+  const { recorder, signal, stages } = run;
+  let waitingFor = "the workloads, so no expectation collected its evidence";
+  const work = async (inner: AbortSignal, timeoutMs: number) => {
+    await window.stopResending();
+    await untilEarlyEnd(early, inner, (waiting) =>
+      Promise.all([untilFinal(run, network, plannedMs, waiting), settleWorkloads(run, window, timeoutMs, waiting)]),
+    );
+    early?.stop();
+    if (early?.signal.aborted) for (const one of window.workloads) one.abandon?.(window.context(one.name, inner));
+    waitingFor = "the expectations to collect their evidence";
+    await collect(run, window, inner);
+  };
+  await stages.runForEvidence("settle", work, () => waitingFor);
+  early?.stop();
+  if (!early?.signal.aborted) await watchSuspects(run, network, plannedMs > 0);
+  const slot = currentSlot(run, network) - 1;
+  await network.health.catchUp(signal);
+  recorder.emit("window.closed", { slot, height: network.feed.head().height });
+}
+
+/**
+ * Waits for the time in which the drive's last block all but surely becomes final. Real nodes make blocks so unevenly
+ * that this is far longer than most runs need, so for them it ends when every node shows that block as final.
+ */
+async function untilFinal(run: Run, { feed }: Network, plannedMs: number, signal: AbortSignal): Promise<void> {
+  const { clock, forecast, nodeKind, plan, registry } = run;
+  const countsSlots = knownExpectations(plan, registry).some(({ kind }) => kind.observing?.countsSlots);
+  if (!hasOwnPace(nodeKind) || countsSlots) return await clock.sleep(plannedMs, signal);
+  const { slotMs } = plan.consensus;
+  const until = clock.now() + plannedMs;
+  const { height } = feed.head();
+  const spareSlots = Math.max(0, forecast.windowSlots - slotsToJudge(plan, forecast, registry));
+  const earliest = until - spareSlots * slotMs;
+  const isFinal = () => feed.views().every(({ lib }) => (feed.block(lib)?.height ?? 0) >= height);
+  while (clock.now() < until && !(clock.now() >= earliest && isFinal())) {
+    await clock.sleep(Math.min(slotMs / 2, until - clock.now()), signal);
+  }
+}
+
+/** @param customMs time limit for a custom workload, in ms; built-in ones may use the whole stage */
+async function settleWorkloads(
+  { clock, customs, recorder }: Run,
+  window: Window,
+  customMs: number,
+  signal: AbortSignal,
+): Promise<void> {
+  const { context, workloads } = window;
+  await Promise.all(
+    workloads.map(async (workload) => {
+      const { name } = workload;
+      const work = async (inner: AbortSignal) => workload.settle?.(context(name, inner));
+      const custom = customs.workloads.has(name);
+      try {
+        if (custom) await withDeadline({ clock, what: "settle", timeoutMs: customMs, signal }, work);
+        else await work(signal);
+      } catch (thrown) {
+        signal.throwIfAborted();
+        const why = errorText(thrown);
+        // A built-in workload's pending items show in the events, so expectations can still judge them.
+        if (custom) recorder.emit("workload.unsettled", { workload: name, why });
+        else recorder.emit("warning", { text: `workload ${name} did not settle: ${why}`, gaveUp: true });
+      }
+    }),
+  );
+}
+
+async function collect({ recorder }: Run, { context, observers }: Window, signal: AbortSignal): Promise<void> {
+  await Promise.all(
+    observers.map(async (expectation) => {
+      const { name } = expectation;
+      try {
+        await expectation.collect?.(context(name, signal));
+      } catch (thrown) {
+        signal.throwIfAborted();
+        recorder.emit("warning", {
+          text: `expectation ${name} failed to collect its evidence: ${errorText(thrown)}`,
+          gaveUp: true,
+        });
+      }
+    }),
+  );
+}

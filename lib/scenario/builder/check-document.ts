@@ -1,0 +1,50 @@
+import { BUILT_IN_EXPECTATIONS } from "../../expectations/built-in.ts";
+import type { Objection } from "../../model/objection.ts";
+import { checkNames, checkWithout } from "../../plan/checks/expectations.ts";
+import { checkFunds, checkNodeCount, checkNodeIndices } from "../../plan/checks/network.ts";
+import { knownWorkloads } from "../../plan/pieces.ts";
+import { within } from "../../plan/problem.ts";
+import { roster } from "../../plan/topology/topology.ts";
+import type { Draft } from "./draft.ts";
+import { checkMarks } from "./marks.ts";
+import { checkStepsJudged } from "./steps.ts";
+import { BUILT_IN_WORKLOADS } from "./workloads.ts";
+
+export const BUILT_IN = { workloads: BUILT_IN_WORKLOADS, expectations: BUILT_IN_EXPECTATIONS };
+
+/** Finds the problems that a written plan has on every backend. Skips checks that rely on a refused value. */
+export function checkDocument(draft: Draft): Objection[] {
+  const { document } = draft;
+  const { topology, wallets } = document;
+  const accepted = (...paths: readonly string[]) => !paths.some((path) => draft.log.isRefused(path));
+  const hasCounts = accepted("topology.validators", "topology.executors");
+  return [
+    ...(hasCounts ? [...checkNodeCount(topology), ...checkNodeIndices(topology)] : []),
+    ...(accepted("wallets") ? checkFunds(wallets) : []),
+    ...checkNames(document, BUILT_IN),
+    ...checkWithout(document, BUILT_IN),
+    ...checkStepsJudged(draft),
+    ...checkMarks(draft),
+    ...(accepted("nodeControl") ? checkNodeControl(draft) : []),
+    ...knownWorkloads(document, BUILT_IN)
+      .filter(({ kind }) => accepted(...kind.reads))
+      .flatMap(({ path, kind, options }) =>
+        within(
+          path,
+          kind.checkWritten(options, { nodes: roster(topology), services: document.services, wallets: wallets.count }),
+        ),
+      ),
+  ];
+}
+
+function checkNodeControl({ document, customWorkloads }: Draft): Objection[] {
+  if (document.nodeControl) return [];
+  return document.workloads.flatMap(({ kind, name, custom }): Objection[] => {
+    const needs = customWorkloads.get(name)?.needs ?? [];
+    const own = needs.length > 0 ? `the workload ${name} needs ${needs.join(", ")}` : undefined;
+    const who = custom ? own : BUILT_IN_WORKLOADS.get(kind)?.controlsNodes;
+    if (who === undefined) return [];
+    const message = `${who}, but node control is off`;
+    return [{ code: "NR-PLAN-NODE-CONTROL", path: `workloads.${name}`, message, hint: "Call enableNodeControl()." }];
+  });
+}

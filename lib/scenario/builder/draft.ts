@@ -1,0 +1,112 @@
+import type { Objection } from "../../model/objection.ts";
+import type { Json } from "../../model/plan.ts";
+import type { ServiceCode } from "../../model/service.ts";
+import type { Task } from "../../model/task.ts";
+import { type Marks, NO_MARKS } from "../../plan/marks.ts";
+import type { Problem } from "../../plan/problem.ts";
+import { asText, shown } from "../../plan/shown.ts";
+import { Sources } from "../../plan/sources.ts";
+import type { CustomNodeKind } from "../../plan/topology/custom-node-kind.ts";
+import {
+  type CustomExpectation,
+  type Customs,
+  type CustomWorkload,
+  RefusedPlan,
+  refusedPlan,
+  type WrittenDocument,
+  type WrittenPiece,
+  type WrittenPlan,
+  writtenPlan,
+} from "../../plan/written.ts";
+import { CallLog, Part, type Site } from "./part.ts";
+
+type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
+
+/** A mutable version of the document, which builder calls fill in. */
+interface DraftDocument extends Mutable<WrittenDocument> {
+  topology: Mutable<WrittenDocument["topology"]>;
+  workloads: DraftPiece[];
+  expectations: DraftPiece[];
+  setup: Mutable<WrittenDocument["setup"]>;
+  without: string[];
+}
+
+export interface DraftPiece extends WrittenPiece {
+  options: Record<string, Json>;
+}
+
+/** The state that all builders of a scenario share. A refused value leaves the document unchanged. */
+export class Draft {
+  readonly document: DraftDocument;
+  readonly customWorkloads = new Map<string, CustomWorkload>();
+  readonly customExpectations = new Map<string, CustomExpectation>();
+  readonly customTasks = new Map<string, Task>();
+  readonly customServices = new Map<string, ServiceCode>();
+  customNodeKind: CustomNodeKind | undefined;
+  steps: Customs["steps"];
+  readonly marks: Mutable<Marks> = { ...NO_MARKS };
+  readonly log = new CallLog();
+  /** How a refusal refers to this plan. */
+  readonly #title: string;
+
+  constructor(name: string) {
+    this.#title = `the plan ${shown(name)}`;
+    this.document = {
+      // A name of another type is refused later, but the document must be cloneable until then.
+      name: asText(name),
+      seed: null,
+      durationMs: null,
+      topology: { layout: "star", validators: 0, executors: 0, stakes: {}, configPatches: {}, limits: {} },
+      consensus: {},
+      wallets: { count: 0, totalFunds: 0 },
+      nodeControl: false,
+      observability: {},
+      workloads: [],
+      expectations: [],
+      setup: [],
+      without: [],
+    };
+  }
+
+  /** Returns a handle through which the builder call at `at` sets the part at `path`. */
+  part(path: string, at: Site): Part {
+    return new Part(this.log, path, at);
+  }
+
+  /** Returns the plan. It is marked as refused if a call was refused or `objections` isn't empty. */
+  finish(objections: readonly Objection[]): WrittenPlan {
+    const sources = new Sources(this.log.sites);
+    const problems = [...this.log.problems, ...objections.map((objection) => sources.locate(objection))].sort(byPlace);
+    const written = writtenPlan({
+      document: structuredClone(this.document),
+      sites: new Map(this.log.sites),
+      warnings: new Map(this.log.warnings),
+      marks: { ...this.marks },
+      customs: {
+        workloads: new Map(this.customWorkloads),
+        expectations: new Map(this.customExpectations),
+        tasks: new Map(this.customTasks),
+        nodeKind: this.customNodeKind,
+        ...(this.customServices.size > 0 && { services: new Map(this.customServices) }),
+        steps: this.steps,
+      },
+    });
+    if (problems.length === 0) return written;
+    // The empty path is the scenario(...) call itself, where only the name can be wrong.
+    const wrong = [...[...this.log.refused].map((path) => path || "name"), ...objections.map(({ path }) => path)];
+    return refusedPlan(written, new RefusedPlan(this.#title, problems, { written, wrong }));
+  }
+}
+
+/** Orders problems by file and line. */
+function byPlace(a: Problem, b: Problem): number {
+  const [fileA, lineA] = placeOf(a);
+  const [fileB, lineB] = placeOf(b);
+  if (fileA !== fileB) return fileA < fileB ? -1 : 1;
+  return lineA - lineB;
+}
+
+function placeOf({ at = "" }: Problem): [file: string, line: number] {
+  const colon = at.lastIndexOf(":");
+  return [at.slice(0, colon), Number(at.slice(colon + 1))];
+}

@@ -1,0 +1,225 @@
+import type { Duration } from "../../core/duration.ts";
+import type { Json } from "../../model/plan.ts";
+import { callSite } from "../../plan/call-site.ts";
+import { available } from "../../plan/nearest.ts";
+import { isNot, type Read, readDuration, refusal } from "../../plan/read.ts";
+import { asText, shown } from "../../plan/shown.ts";
+import { OddRequestsOptionsSchema } from "../../workloads/traffic/odd-requests/options.ts";
+import { OperationSchema } from "../../workloads/traffic/operations/action.ts";
+import { AGES } from "../../workloads/traffic/operations/action-run.ts";
+import { CHANNEL_ACTS, FLAWS, type Flaw } from "../../workloads/traffic/operations/flaws.ts";
+import { ORDERS } from "../../workloads/traffic/operations/kind.ts";
+import { OPERATION_KINDS, type OperationKind } from "../../workloads/traffic/operations/kinds.ts";
+import { OperationsOptionsSchema } from "../../workloads/traffic/operations/options.ts";
+import type { DraftPiece } from "./draft.ts";
+import type { Part } from "./part.ts";
+import { readOption, WorkloadBuilder } from "./workload-builder.ts";
+
+const { rate, maxBytes } = OperationsOptionsSchema.entries;
+
+/** Reads a list of at least one name. @param known absent if only the plan can tell */
+function readNames(method: string, given: unknown, known?: readonly string[]): Read<Json> {
+  const call = `${method}(${shown(given)})`;
+  if (!Array.isArray(given) || given.length === 0 || given.some((name) => typeof name !== "string")) {
+    const example = known?.[0] ?? "GET /cryptarchia/info";
+    return refusal(`${call} needs a list of at least one name`, `Write a list such as [${shown(example)}].`);
+  }
+  const names: string[] = [...new Set(given)];
+  const unknown = known && names.find((name) => !known.includes(name));
+  if (!known || unknown === undefined) return { value: names };
+  return refusal(`${call}: there is no ${shown(unknown)}`, available(unknown, known), "NR-PLAN-UNKNOWN");
+}
+
+/** The start time and node of an action. */
+interface ActionOptions {
+  /** Its time, counted from the start of the drive. Without it, the action begins when all earlier ones are over. */
+  readonly at?: Duration;
+  /** The name of the node that gets it; by default the first node. */
+  readonly node?: string;
+}
+
+/** The options of one operation. Each size is by default the least that the kind takes. */
+export interface OperationOptions extends ActionOptions {
+  /** What is wrong with an operation of the kind `wrong`. */
+  readonly flaw?: Flaw;
+  /** The operation on a channel that gets the flaw; by default each that can have it. */
+  readonly in?: "deposit" | "withdraw" | "move" | "configure";
+  /** Whether the wrong transaction comes before its valid twin, or while that is pending; `"before"` by default. */
+  readonly order?: "before" | "after";
+  /** How old the notes or the channel are when it uses them. With `"restarted"`, it waits for a restart of its node. */
+  readonly age?: "pending" | "included" | "final" | "restarted";
+  /** The number of its outputs, inputs, payments, messages, keys or notes. */
+  readonly count?: number;
+  /** The size of each of its messages. */
+  readonly bytes?: number;
+  /** The tokens of a `payment`. */
+  readonly amount?: number;
+  /** One of the workload's wallets, from 0 to 7; 0 by default. A wallet carries one operation at a time. */
+  readonly wallet?: number;
+  /** Randomises unspecified choices, such as the keys of a channel. Without it, each choice is the simplest. */
+  readonly seed?: number;
+}
+
+/** The options of one odd request. */
+export interface OddRequestOptions extends ActionOptions {
+  /** The field to change, such as `deposit.inputs`; by default the whole request. */
+  readonly field?: string;
+  /** The change to make, such as `empty` or `all ones`. Without it, the route's sample is sent unchanged. */
+  readonly oddity?: string;
+}
+
+type Reader = (call: string, value: unknown) => Read<Json>;
+
+const readText: Reader = (call, value) =>
+  typeof value === "string" ? { value } : isNot(call, value, "text", "Write it in quotes.");
+
+const oneOf =
+  (known: readonly string[]): Reader =>
+  (call, value) =>
+    typeof value === "string" && known.includes(value)
+      ? { value }
+      : refusal(`${call}: there is no ${shown(value)}`, available(asText(value), known), "NR-PLAN-UNKNOWN");
+
+const number =
+  (key: keyof typeof OperationSchema.entries): Reader =>
+  (call, value) =>
+    readOption(call, key, OperationSchema.entries[key], value);
+
+const OF_PLACES = { at: readDuration, node: readText };
+const OF_OPERATIONS: Readonly<Record<keyof OperationOptions, Reader>> = {
+  flaw: oneOf(FLAWS),
+  in: oneOf(CHANNEL_ACTS),
+  order: oneOf(ORDERS),
+  age: oneOf(AGES),
+  count: number("count"),
+  bytes: number("bytes"),
+  amount: number("amount"),
+  ...OF_PLACES,
+  wallet: number("wallet"),
+  seed: number("seed"),
+};
+const OF_REQUESTS: Readonly<Record<keyof OddRequestOptions, Reader>> = {
+  field: readText,
+  oddity: readText,
+  ...OF_PLACES,
+};
+
+/** Adds an action to a workload's list. @param first the call's first argument, with its key in the plan */
+function addAction(
+  { options }: DraftPiece,
+  ofOptions: Part,
+  first: { readonly key: string; readonly value: unknown; readonly read: Reader },
+  written: object,
+  readers: Readonly<Record<string, Reader>>,
+): void {
+  const earlier: readonly Json[] = Array.isArray(options["actions"]) ? options["actions"] : [];
+  const part = ofOptions.child("actions").child(earlier.length);
+  const call = `send(${shown(first.value)})`;
+  const given = part.options(call, written as Record<string, unknown>, Object.keys(readers));
+  const action: Record<string, Json> = {};
+  part.wrote();
+  part.set(action, first.key, first.read(call, first.value));
+  for (const [name, read] of Object.entries(readers)) {
+    if (given[name] !== undefined)
+      part.set(action, name === "at" ? "atMs" : name, read(`${call} ${name}`, given[name]));
+  }
+  if (first.key in action) options["actions"] = [...earlier, action];
+}
+
+/** Configures transactions of every kind and size, and wrong ones. */
+export class OperationsBuilder extends WorkloadBuilder {
+  /**
+   * Adds one operation to a list. The workload then sends only that list, in its order, and draws nothing. Each
+   * operation first sends what it needs, such as a channel.
+   * @example .send("split", { count: 200 }).send("wrong", { flaw: "no-fee", node: "validator-1" })
+   */
+  send(kind: OperationKind, options: OperationOptions = {}): this {
+    const first = { key: "kind", value: kind, read: oneOf(OPERATION_KINDS) };
+    addAction(this.piece, this.optionsPart(callSite(this.send)), first, options, OF_OPERATIONS);
+    return this;
+  }
+
+  /**
+   * Sets the number of operations per block. One operation can have several transactions.
+   * @param perBlock above 0, can be a fraction; 1 by default
+   */
+  rate(perBlock: number): this {
+    return this.set(this.rate, "rate", rate, perBlock);
+  }
+
+  /**
+   * Chooses the kinds of operation, which take turns.
+   * @param kinds by default all that the chain has, except the two bursts
+   */
+  kinds(kinds: readonly OperationKind[]): this {
+    this.optionsPart(callSite(this.kinds)).set(this.piece.options, "kinds", readNames("kinds", kinds, OPERATION_KINDS));
+    return this;
+  }
+
+  /**
+   * Chooses what is wrong with the transactions of the kind `wrong`.
+   * @param flaws by default all that the chain can have
+   */
+  flaws(flaws: readonly Flaw[]): this {
+    this.optionsPart(callSite(this.flaws)).set(this.piece.options, "flaws", readNames("flaws", flaws, FLAWS));
+    return this;
+  }
+
+  /**
+   * Limits the size of valid messages.
+   * @param bytes at least 1; by default the node's own limit
+   */
+  maxBytes(bytes: number): this {
+    return this.set(this.maxBytes, "maxBytes", maxBytes, bytes);
+  }
+
+  /** Gives kinds, nodes and ages very uneven random weights, and begins several operations at once. */
+  uneven(): this {
+    return this.turnOn(this.uneven, "uneven");
+  }
+
+  /**
+   * Adds a time in which no operation begins. Without `at`, it is at the start of the drive.
+   * @example .idle({ at: "30s", for: "2m" })
+   */
+  idle(time: { readonly at?: Duration; readonly for: Duration }): this {
+    const earlier = this.piece.options["idle"];
+    const times: readonly Json[] = Array.isArray(earlier) ? earlier : [];
+    const part = this.optionsPart(callSite(this.idle)).child("idle").child(times.length);
+    const given = part.options("idle", time, ["at", "for"]);
+    const atMs = given.at === undefined ? 0 : part.child("atMs").take(readDuration("idle at", given.at));
+    const forMs = part.child("forMs").take(readDuration("idle for", given.for));
+    if (atMs !== undefined && forMs !== undefined) this.piece.options["idle"] = [...times, { atMs, forMs }];
+    return this;
+  }
+}
+
+/** Configures odd requests to the nodes' routes. */
+export class OddRequestsBuilder extends WorkloadBuilder {
+  /**
+   * Adds one request to a list. The workload then sends only that list, in its order, and draws nothing.
+   * @example .send("POST /mantle/status", { oddity: "256 times" })
+   */
+  send(route: string, options: OddRequestOptions = {}): this {
+    const first = { key: "route", value: route, read: readText };
+    addAction(this.piece, this.optionsPart(callSite(this.send)), first, options, OF_REQUESTS);
+    return this;
+  }
+
+  /**
+   * Sets the number of requests per second over all nodes.
+   * @param perSecond above 0 and at most 1,000; 5 by default
+   */
+  ratePerSecond(perSecond: number): this {
+    return this.set(this.ratePerSecond, "rate", OddRequestsOptionsSchema.entries.rate, perSecond);
+  }
+
+  /**
+   * Chooses the routes to ask.
+   * @param routes such as `POST /mantle/status`; by default all
+   */
+  routes(routes: readonly string[]): this {
+    this.optionsPart(callSite(this.routes)).set(this.piece.options, "routes", readNames("routes", routes));
+    return this;
+  }
+}

@@ -1,0 +1,105 @@
+import type { ErrorCode } from "../../core/error-codes.ts";
+import { didYouMean } from "../../plan/nearest.ts";
+import type { Problem } from "../../plan/problem.ts";
+import type { Read } from "../../plan/read.ts";
+import { asText, shown } from "../../plan/shown.ts";
+
+/** The location of a call, as `file:line`. Undefined if the stack trace doesn't show it. */
+export type Site = string | undefined;
+
+/** What the builder calls of one scenario have recorded so far. */
+export class CallLog {
+  /** The line that set each part, by path in the plan. */
+  readonly sites = new Map<string, string>();
+  readonly problems: Problem[] = [];
+  /** Warnings about values that were accepted, by path in the plan. */
+  readonly warnings = new Map<string, Problem>();
+  /** Paths of refused values. Checks must not rely on these parts. */
+  readonly refused = new Set<string>();
+
+  /** Returns true if a value was refused at `path` or below it. */
+  isRefused(path: string): boolean {
+    return [...this.refused].some((refused) => refused === path || refused.startsWith(`${path}.`));
+  }
+}
+
+/** A part of the plan that one builder call sets. Records the call's line, or why its arguments were refused. */
+export class Part {
+  readonly #log: CallLog;
+  readonly #path: string;
+  readonly #at: Site;
+
+  /** @param path dotted path in the plan; empty for the scenario itself */
+  constructor(log: CallLog, path: string, at: Site) {
+    this.#log = log;
+    this.#path = path;
+    this.#at = at;
+  }
+
+  get isRefused(): boolean {
+    return this.#log.isRefused(this.#path);
+  }
+
+  child(key: string | number): Part {
+    return new Part(this.#log, this.#path === "" ? asText(key) : `${this.#path}.${asText(key)}`, this.#at);
+  }
+
+  /** Records that this call set the part. */
+  wrote(): void {
+    if (this.#at === undefined) this.#log.sites.delete(this.#path);
+    else this.#log.sites.set(this.#path, this.#at);
+  }
+
+  /** Returns the value that was read from an argument. If it was refused, records why and returns undefined. */
+  take<T>(read: Read<T>): T | undefined {
+    if ("refusal" in read) return this.refuse(read.refusal.message, read.refusal.hint, read.refusal.code);
+    this.#log.refused.delete(this.#path);
+    if (read.warning) this.#log.warnings.set(this.#path, { ...read.warning, ...(this.#at && { at: this.#at }) });
+    else this.#log.warnings.delete(this.#path);
+    this.wrote();
+    return read.value;
+  }
+
+  /** Stores a value in `target[key]` and records the call's line. Records the problem instead if it was refused. */
+  set<Target, Key extends keyof Target & (string | number)>(target: Target, key: Key, read: Read<Target[Key]>): void {
+    const value = this.child(key).take(read);
+    if (value !== undefined) target[key] = value;
+  }
+
+  refuse(message: string, hint: string, code: ErrorCode = "NR-PLAN-VALUE"): undefined {
+    this.#log.refused.add(this.#path);
+    this.#log.problems.push({ code, message, hint, ...(this.#at !== undefined && { at: this.#at }) });
+  }
+
+  /**
+   * Returns a call's options, or `{}` if they aren't an object. Refuses unknown keys, because scenario files also run
+   * without a type check.
+   */
+  options<T extends object>(call: string, options: T, known: readonly (keyof T & string)[]): Partial<T> {
+    const list = `Options: ${known.join(", ")}.`;
+    if (typeof options !== "object" || options === null) {
+      this.refuse(`${call} needs an options object, not ${shown(options)}`, list);
+      return {};
+    }
+    for (const key of Object.keys(options).filter((name) => !(known as readonly string[]).includes(name))) {
+      const hint = known.length === 0 ? "It has no options." : `${didYouMean(key, known)}${list}`;
+      this.refuse(`${call} has no option ${JSON.stringify(key)}`, hint, "NR-PLAN-OPTION");
+    }
+    return options;
+  }
+
+  /**
+   * Passes a builder to the author's closure. Builder calls take effect immediately, so the return value is ignored.
+   * Async closures are refused, because calls after the first `await` would be too late.
+   */
+  configure<Builder>(call: string, builder: Builder, closure: (builder: Builder) => unknown): void {
+    if (typeof closure !== "function") {
+      return this.refuse(`${call} needs a function, not ${shown(closure)}`, "Write a function such as (t) => t.");
+    }
+    this.wrote();
+    if (closure(builder) instanceof Promise) {
+      const message = `${call} was given an async function, but builder calls must be synchronous`;
+      this.refuse(message, "Await the result before you build the scenario.");
+    }
+  }
+}

@@ -1,0 +1,186 @@
+import * as v from "valibot";
+import type { Duration } from "../../core/duration.ts";
+import type { Consensus } from "../../model/node/node-chain.ts";
+import { fraction, type Json, TIE_BREAKS } from "../../model/plan.ts";
+import { MAX_NODES } from "../../plan/bounds.ts";
+import { callSite } from "../../plan/call-site.ts";
+import { type Read, readDuration, readJsonObject, readWhole, refusal } from "../../plan/read.ts";
+import { shown } from "../../plan/shown.ts";
+import type { Layout } from "../../plan/written.ts";
+import type { Draft } from "./draft.ts";
+import { type Limits, takeLimits } from "./limits.ts";
+import type { Site } from "./part.ts";
+import type { ScenarioBuilder } from "./scenario.ts";
+
+/**
+ * Configures the network: its nodes, their connections and their consensus parameters. `build()` reports any problem, with
+ * the line of its call.
+ */
+export class TopologyBuilder {
+  readonly #draft: Draft;
+  readonly #scenario: ScenarioBuilder;
+
+  /** @internal */
+  constructor(draft: Draft, scenario: ScenarioBuilder) {
+    this.#draft = draft;
+    this.#scenario = scenario;
+  }
+
+  /** Connects all nodes to the first one, and to no other. The default. */
+  networkStar(): this {
+    return this.#layout("star", callSite(this.networkStar));
+  }
+
+  /** Connects each node to the one before it and the one after it. */
+  networkChain(): this {
+    return this.#layout("chain", callSite(this.networkChain));
+  }
+
+  /** Connects all nodes to each other. */
+  networkFull(): this {
+    return this.#layout("full", callSite(this.networkFull));
+  }
+
+  /** Starts no node by itself: steps start each one, and choose its peers. The layout then has no effect. */
+  startedBySteps(): this {
+    this.#draft.part("topology.startedBySteps", callSite(this.startedBySteps)).wrote();
+    this.#draft.document.topology.startedBySteps = true;
+    return this;
+  }
+
+  /**
+   * Sets the number of validators, the nodes that make blocks: `validator-0`, `validator-1` ...
+   * @param count 0 to 65,000; 0 by default, but a network has at least one node
+   */
+  validators(count: number): this {
+    return this.#nodes("validators", count, callSite(this.validators));
+  }
+
+  /**
+   * Sets the number of executors, validators that also disperse blobs: `executor-0`, `executor-1` ...
+   * @param count 0 to 65,000; 0 by default
+   */
+  executors(count: number): this {
+    return this.#nodes("executors", count, callSite(this.executors));
+  }
+
+  /** A former name of `validators`. */
+  nodes(count: number): this {
+    return this.#nodes("validators", count, callSite(this.nodes), "nodes");
+  }
+
+  /**
+   * Changes one node's configuration file: the patch is merged into it, objects key by key.
+   * @param index position among all nodes: validators first, then executors
+   * @param patch a plain JSON object
+   */
+  nodeConfigPatch(index: number, patch: { readonly [key: string]: Json }): this {
+    const read = readJsonObject(`nodeConfigPatch(${shown(index)}, ...)`, patch);
+    const part = this.#draft.part("topology.configPatch", callSite(this.nodeConfigPatch));
+    part.set(this.#draft.document.topology.configPatches, index, forNode("nodeConfigPatch", index, read));
+    return this;
+  }
+
+  /**
+   * Sets a node's stake, which determines how often it wins the lottery relative to the others.
+   * @param index position among all nodes: validators first, then executors
+   * @param value the value of its leader note, at least 1; 1,000 by default
+   */
+  stake(index: number, value: number): this {
+    const read = readWhole(`stake(${shown(index)}, ${shown(value)})`, value, 1);
+    const part = this.#draft.part("topology.stake", callSite(this.stake));
+    part.set(this.#draft.document.topology.stakes, index, forNode("stake", index, read));
+    return this;
+  }
+
+  /**
+   * Limits the resources of each node. Only compose and k8s can enforce this; with the others, `plan` warns.
+   * @param limits memory, CPUs or both; a second call replaces the first
+   * @example .limits({ memory: "512MiB", cpus: 0.5 })
+   */
+  limits(limits: Limits): this {
+    const value = takeLimits(this.#draft.part("topology.limits", callSite(this.limits)), "limits", limits);
+    if (value) this.#draft.document.topology.limits = value;
+    return this;
+  }
+
+  /**
+   * Sets the slot length, `"2s"` by default. Real nodes need whole seconds. CONSENSUS_SLOT_TIME and `--profile fast`
+   * override it.
+   */
+  slotDuration(length: Duration): this {
+    return this.#consensus("slotMs", callSite(this.slotDuration), readSlot(length));
+  }
+
+  /**
+   * Sets the security parameter k: the depth at which a block is final, and the longest possible fork.
+   * @param k at least 1; 10 by default. CONSENSUS_SECURITY_PARAM and `--profile fast` override it
+   */
+  securityParam(k: number): this {
+    return this.#consensus("k", callSite(this.securityParam), readWhole("securityParam", k, 1));
+  }
+
+  /**
+   * Sets the active slot coefficient f: the probability that the whole stake wins a slot.
+   * @param f above 0, at most 1; 0.9 by default. CONSENSUS_ACTIVE_SLOT_COEFF overrides it
+   */
+  activeSlotCoeff(f: number): this {
+    return this.#consensus("f", callSite(this.activeSlotCoeff), readCoefficient(f));
+  }
+
+  /**
+   * Sets which of two equally long chains an embedded node keeps.
+   * @param rule `"smaller-id"`, the default, makes nodes agree immediately; `"first-seen"` is the real node's rule
+   */
+  tieBreak(rule: Consensus["tieBreak"]): this {
+    return this.#consensus("tieBreak", callSite(this.tieBreak), readTieBreak(rule));
+  }
+
+  /** Returns the scenario's builder. Calling this is optional. */
+  apply(): ScenarioBuilder {
+    return this.#scenario;
+  }
+
+  #layout(layout: Layout, at: Site): this {
+    this.#draft.part("topology.layout", at).wrote();
+    this.#draft.document.topology.layout = layout;
+    return this;
+  }
+
+  #nodes(role: "validators" | "executors", count: number, at: Site, call: string = role): this {
+    const read = readWhole(`${call}(${shown(count)})`, count, 0, MAX_NODES);
+    this.#draft.part("topology", at).set(this.#draft.document.topology, role, read);
+    return this;
+  }
+
+  #consensus<K extends keyof Consensus>(key: K, at: Site, read: Read<Consensus[K]>): this {
+    this.#draft.part("consensus", at).set(this.#draft.document.consensus, key, read);
+    return this;
+  }
+}
+
+/** Returns `read`, or a refusal if `index` can't be the index of a node. */
+function forNode<T>(call: string, index: unknown, read: Read<T>): Read<T> {
+  const position = readWhole(`${call}(${shown(index)}, ...)`, index, 0, MAX_NODES - 1);
+  return "refusal" in position ? position : read;
+}
+
+/** Refuses fractions of a millisecond, because nodes count time in whole milliseconds. */
+function readSlot(length: unknown): Read<number> {
+  const read = readDuration("slotDuration", length);
+  if ("refusal" in read || Number.isInteger(read.value)) return read;
+  const message = `slotDuration: ${read.value} ms is not a whole number of milliseconds`;
+  return refusal(message, `Write "${Math.max(1, Math.round(read.value))}ms".`, "NR-PLAN-SLOT");
+}
+
+function readCoefficient(f: unknown): Read<number> {
+  if (v.is(fraction, f)) return { value: f };
+  const message = `activeSlotCoeff(${shown(f)}): the active slot coefficient must be above 0 and at most 1`;
+  return refusal(message, "Write a number such as 0.9, the default.", "NR-PLAN-CONSENSUS");
+}
+
+function readTieBreak(rule: Consensus["tieBreak"]): Read<Consensus["tieBreak"]> {
+  if (TIE_BREAKS.includes(rule)) return { value: rule };
+  const hint = 'Write "smaller-id", the default, or "first-seen".';
+  return refusal(`tieBreak(${shown(rule)}): there is no such rule`, hint, "NR-PLAN-CONSENSUS");
+}

@@ -1,0 +1,186 @@
+import { atSite } from "../../plan/call-site.ts";
+import { nearestOrAll } from "../../plan/nearest.ts";
+import type { JsonObject } from "../../plan/written.ts";
+import type { ScenarioBuilder } from "../builder/scenario.ts";
+import type { Sentence } from "./parse.ts";
+import { type Given, wrongSentence } from "./sentence.ts";
+
+/** What a scenario needs of a run. */
+export type Need = "logos" | "local" | "compose" | "k8s";
+
+/** The wallets that each `logos` node has, by the endings of their names in features. */
+export const NODE_WALLETS = { FUNDING: "wallet", VOUCHER_MASTER: "stakeWallet", BLEND_ZK: "blendWallet" } as const;
+
+/** A wallet that a feature names, and the node that it belongs to. */
+export type WalletRole = { readonly node: string } & (
+  | { readonly account: number }
+  | { readonly own: (typeof NODE_WALLETS)[keyof typeof NODE_WALLETS] }
+);
+
+/** A value, and the `file:line` of the sentence that set it. */
+export interface Sited<Value> {
+  readonly value: Value;
+  readonly at: string;
+}
+
+export interface Notes {
+  readonly count: number;
+  readonly value: number;
+}
+
+/** The settings with which sentences start nodes from now on. */
+interface StartRules {
+  downloads: boolean;
+  onlineSeconds: number | undefined;
+  patch: Sited<JsonObject> | undefined;
+  from: { readonly snapshot: string; readonly node: string } | undefined;
+}
+
+/**
+ * All that the sentences of one scenario have declared so far. Nodes and wallets are planned before any step runs, so a
+ * scenario is read twice: into its cast, and then on the stage.
+ */
+export class Cast {
+  readonly needs = new Set<Need>();
+  /** The nodes in the order of their first starts, which is their order in the plan. */
+  readonly nodes: string[] = [];
+  /** The nodes that were started since the last stop of all nodes. */
+  readonly members = new Set<string>();
+  /** The nodes that Blend has as providers by default, and that have stake. */
+  capacity: Sited<number> | undefined;
+  providers: Sited<number> | undefined;
+  /** True if a sentence needs Blend even without providers. */
+  usesBlend = false;
+  slotSeconds: Sited<number> | undefined;
+  k: Sited<number> | undefined;
+  readonly slotCoefficient = { numerator: 1, denominator: 10 };
+  /** Their quotient, once a sentence has changed one of them. */
+  f: Sited<number> | undefined;
+  /** The patch of each node at its first start, by its position. */
+  readonly patches = new Map<number, Sited<JsonObject>>();
+  deploymentPatch: JsonObject = {};
+  hasGenesisTime = false;
+  readonly accounts = new Map<number, Sited<Notes>>();
+  sponsor: Sited<Notes> | undefined;
+  /** True if a sentence sends a transaction that belongs to no wallet. */
+  hasStranger = false;
+  readonly wallets = new Map<string, WalletRole>();
+  /** The group of each node, whose majority decides what a wallet holds. */
+  readonly groups = new Map<string, string>();
+  readonly aliases = new Set<string>();
+  /** The nodes that each snapshot has. */
+  readonly snapshots = new Map<string, readonly string[]>();
+  snapshotAtStop: string | undefined;
+  readonly starts: StartRules = { downloads: false, onlineSeconds: undefined, patch: undefined, from: undefined };
+  /** The parts of a timed run that were named. Such a scenario has no steps. */
+  readonly timedRun = new Set<"topology" | "duration" | "run">();
+  hasGasRecord = false;
+  drainsNodes = false;
+
+  readonly #scenario: ScenarioBuilder;
+  #sentence: Sentence | undefined;
+  #isArgumentTaken = false;
+
+  constructor(scenario: ScenarioBuilder) {
+    this.#scenario = scenario;
+  }
+
+  /** The `file:line` of the present sentence. */
+  get at(): string {
+    return `${this.#sentence?.place.file}:${this.#sentence?.place.line}`;
+  }
+
+  /** Checks the names of a sentence, and lets its phrase read it. */
+  read<T>(sentence: Sentence, given: readonly Given[], read: () => T): T {
+    this.#sentence = sentence;
+    this.#isArgumentTaken = false;
+    for (const { type, value } of given) this.#check(type, String(value));
+    const result = read();
+    if (this.#isArgumentTaken || (!sentence.table && sentence.docString === undefined)) return result;
+    throw wrongSentence(`this phrase takes no ${sentence.table ? "table" : "doc string"}`, "Remove it.");
+  }
+
+  #check(type: string, name: string): void {
+    if (type === "node") this.node(name);
+    else if (type === "wallet" || (type === "recipient" && !isKey(name))) this.wallet(name);
+    else if (type === "transaction") known("transaction", name, [...this.aliases]);
+    else if (type === "alias") this.aliases.add(name);
+  }
+
+  /** Calls the builder. Problems of the call get the line of the present sentence. */
+  build(call: (scenario: ScenarioBuilder) => unknown): void {
+    atSite(this.at, () => call(this.#scenario));
+  }
+
+  sited<Value>(value: Value): Sited<Value> {
+    return { value, at: this.at };
+  }
+
+  /** Refuses to change the genesis or the shared settings of a network that has begun. */
+  checkUnstarted(): void {
+    if (this.nodes.length === 0) return;
+    throw wrongSentence(
+      "this sentence defines the chain, but a node has already started",
+      "Move it before the first start.",
+    );
+  }
+
+  node(name: string): string {
+    return known("running node", name, [...this.members]);
+  }
+
+  wallet(name: string): WalletRole {
+    const role = this.wallets.get(known("wallet", name, [...this.wallets.keys()])) as WalletRole;
+    if ("own" in role) this.needs.add("logos");
+    return role;
+  }
+
+  /** Refuses a node's own wallet, whose notes only the node may choose. */
+  userWallet(name: string): string {
+    if ("account" in this.wallet(name)) return name;
+    throw wrongSentence(`${name} is a node's own wallet, but this phrase needs a user's`, "Name a wallet of a table.");
+  }
+
+  /** Returns the names of the users' wallets, sorted. */
+  userWallets(least: number): readonly string[] {
+    const names = [...this.wallets].flatMap(([name, role]) => ("account" in role ? [name] : [])).sort();
+    if (names.length >= least) return names;
+    const hint = 'Name more with "I start nodes with wallet resources:".';
+    throw wrongSentence(`this phrase needs ${least} or more user wallets, but there are ${names.length}`, hint);
+  }
+
+  takeArgument(): Pick<Sentence, "table" | "docString"> {
+    this.#isArgumentTaken = true;
+    return { table: this.#sentence?.table, docString: this.#sentence?.docString };
+  }
+
+  /** Returns the rows of the sentence's table. @param unique the columns in which no value may repeat */
+  table<const Column extends string>(
+    columns: readonly Column[],
+    unique: readonly NoInfer<Column>[] = [],
+  ): readonly Readonly<Record<Column, string>>[] {
+    const [header = [], ...rows] = this.takeArgument().table ?? [];
+    if (header.toSorted().join("|") !== columns.toSorted().join("|") || rows.length === 0) {
+      const hint = `Put | ${columns.join(" | ")} | under the sentence, and a row under that.`;
+      const has = header.length === 0 ? "none" : `the columns ${header.join(", ")} and ${rows.length} rows`;
+      throw wrongSentence(`this phrase needs a table, but the sentence has ${has}`, hint);
+    }
+    const records = rows.map((row) => Object.fromEntries(header.map((column, i) => [column, row[i]])));
+    for (const column of unique) {
+      const twice = records.find((row, i) => records.findIndex((other) => other[column] === row[column]) < i);
+      if (twice) throw wrongSentence(`two rows have the ${column} ${twice[column]}`, "Give each row its own.");
+    }
+    return records as Record<Column, string>[];
+  }
+}
+
+export function isKey(text: string): boolean {
+  return /^[0-9a-f]{64}$/i.test(text);
+}
+
+/** Refuses a name that no earlier sentence has given. */
+export function known(what: string, name: string, names: readonly string[]): string {
+  if (names.includes(name)) return name;
+  const hint = names.length > 0 ? nearestOrAll(name, names) : `No earlier sentence has named a ${what}.`;
+  throw wrongSentence(`there is no ${what} ${JSON.stringify(name)} at this point`, hint);
+}

@@ -1,0 +1,105 @@
+import type { StepNode } from "../../workloads/steps/nodes/step-node.ts";
+import type { KnownTransaction } from "../../workloads/steps/wallets/transaction.ts";
+import type { Cast } from "./cast.ts";
+import { type Given, wrongSentence } from "./sentence.ts";
+import type { Holder, Stage } from "./stage.ts";
+
+/** The work of a sentence during the run. */
+export type Action = (stage: Stage) => Promise<unknown>;
+
+/** A kind of sentence. */
+export interface Phrase {
+  /** Its Cucumber expression. */
+  readonly text: string;
+  /** Set if no run can honour it. It completes "the scenario is skipped, because ...". */
+  readonly skips?: string;
+  /**
+   * Adds what a sentence declares to the cast, before anything starts. Returns its work, if it has any.
+   * @throws CodedError NR-FEATURE-SENTENCE
+   */
+  read(cast: Cast, given: readonly Given[]): Action | undefined;
+}
+
+/** The values of parameters while a scenario is planned. */
+interface Written {
+  int: number;
+  string: string;
+  node: string;
+  wallet: string;
+  recipient: string;
+  transaction: string;
+  alias: string;
+}
+
+/** The values of parameters during the run. */
+interface Found extends Omit<Written, "node" | "wallet" | "transaction"> {
+  node: StepNode;
+  wallet: Holder;
+  transaction: KnownTransaction;
+}
+
+type Values<Text, Types> = Text extends `${string}{${infer Type}}${infer Rest}`
+  ? [Types[Type & keyof Types], ...Values<Rest, Types>]
+  : [];
+
+/** Defines a phrase that declares something, or whose work depends on what was declared before it. */
+export function planning<const Text extends string>(
+  text: Text,
+  read: (cast: Cast, ...values: Values<Text, Written>) => Action | void,
+): Phrase {
+  return { text, read: (cast, given) => read(cast, ...(written(given) as Values<Text, Written>)) ?? undefined };
+}
+
+/** Defines a phrase that only acts on the network. */
+export function acting<const Text extends string>(
+  text: Text,
+  act: (stage: Stage, ...values: Values<Text, Found>) => Promise<unknown>,
+): Phrase {
+  return {
+    text,
+    read(_, given) {
+      written(given);
+      return (stage) => act(stage, ...(given.map((one) => stage.find(one)) as Values<Text, Found>));
+    },
+  };
+}
+
+/** Marks phrases that only `logos` nodes can honour. */
+export function onLogos(...phrases: readonly Phrase[]): Phrase[] {
+  return phrases.map((phrase) => ({
+    text: phrase.text,
+    read(cast, given) {
+      cast.needs.add("logos");
+      return phrase.read(cast, given);
+    },
+  }));
+}
+
+/** Defines a phrase that no run can honour. */
+export function skipping(text: string, skips: string): Phrase {
+  return { text, skips, read: () => undefined };
+}
+
+/** Reads a whole number that isn't negative. */
+export function whole(what: string, value: string | number): number {
+  if (/^\d+$/.test(String(value)) && Number.isSafeInteger(Number(value))) return Number(value);
+  const hint = `Write digits only, up to ${Number.MAX_SAFE_INTEGER}.`;
+  throw wrongSentence(`${what} must be a whole number from 0, not ${JSON.stringify(value)}`, hint);
+}
+
+/** Refuses a decimal number that JavaScript would round. */
+export function checkExact(text: string): void {
+  const digitsOf = (number: string) => number.replace(/e.*|\D/gi, "").replace(/^0+|0+$/g, "");
+  const value = Number(text);
+  // JavaScript prints only the first digits of a large whole number.
+  if (digitsOf(text) === digitsOf(String(/^[+-]?\d+$/.test(text) && Number.isInteger(value) ? BigInt(value) : value)))
+    return;
+  const hint = "Use fewer digits. Your own phrase gets the exact value with {biginteger} or {bigdecimal}.";
+  throw wrongSentence(`${text} has too many digits and would be rounded`, hint);
+}
+
+function written(given: readonly Given[]): unknown[] {
+  return given.map(({ value, text }) =>
+    typeof value === "number" ? whole("each number of this sentence", text) : value,
+  );
+}

@@ -1,0 +1,98 @@
+import { must } from "../../../core/errors.ts";
+import { total } from "../../../workloads/steps/wallets/funding.ts";
+import type { KnownTransaction } from "../../../workloads/steps/wallets/transaction.ts";
+import type { Recipient } from "../../../workloads/steps/wallets/wallet.ts";
+import { acting, onLogos, type Phrase, planning } from "../phrase.ts";
+import { within, wrongSentence } from "../sentence.ts";
+import type { Holder, Stage } from "../stage.ts";
+import { transferFunds } from "./funding.ts";
+
+/** No transaction has this many outputs, so the step refuses it. */
+const TOO_MANY = 256;
+/** The time that the transactions of a drain get to be included, in seconds. */
+const DRAIN_SECONDS = 600;
+
+export const PAYMENT_PHRASES: readonly Phrase[] = [
+  acting(
+    "I send {int} transactions of {int} LGO each from wallet {wallet} to wallet {recipient}",
+    async (stage, count, amount, from, to) => {
+      for (let i = 0; i < count; i++) await send(stage, from, stage.recipient(to), 1, amount);
+    },
+  ),
+  acting(
+    "I send one transaction with {int} outputs of {int} LGO each from wallet {wallet} to wallet {recipient}",
+    (stage, count, amount, from, to) => send(stage, from, stage.recipient(to), count, amount),
+  ),
+  acting(
+    "I do a coin split for {wallet} of {int} UTXOs valued at {int} LGO tokens each",
+    (stage, holder, count, amount) => send(stage, holder, holder.wallet, count, amount),
+  ),
+  planning(
+    "I perform {int} coin split transactions for each user wallet with {int} outputs of {int} LGO each",
+    (cast, splits, count, amount) => {
+      const names = cast.userWallets(2);
+      return async (stage) => {
+        for (const holder of names.map((name) => stage.holder(name))) {
+          for (let i = 0; i < splits; i++) await send(stage, holder, holder.wallet, count, amount);
+        }
+      };
+    },
+  ),
+
+  planning("I drain wallet {wallet} into {recipient}", (_, from, to) => {
+    if (from === to) throw wrongSentence(`${from} can't be drained into itself`, "Name another wallet.");
+    return (stage) => drain(stage, stage.holder(from), stage.recipient(to));
+  }),
+
+  ...onLogos(
+    planning("I drain all node {node} wallets into {recipient}", (cast, node, to) => {
+      cast.drainsNodes = true;
+      // The stake stays, because the node needs it to lead, and a provider has locked it.
+      const names = [`${node}_WALLET_FUNDING`, `${node}_WALLET_BLEND_ZK`].filter((name) => name !== to);
+      return async (stage) => {
+        for (const name of names) await drain(stage, stage.holder(name), stage.recipient(to));
+      };
+    }),
+    acting(
+      "wallet {wallet} sends {int} notes of {int} LGO to node {node} funding wallet as {alias}",
+      async (stage, from, count, amount, node, alias) => {
+        stage.transactions.set(alias, await send(stage, from, node.wallet, count, amount));
+      },
+    ),
+  ),
+];
+
+/** Pays `count` outputs in one transaction. A node pays from its own wallet with a transaction for each. */
+export async function send(
+  stage: Stage,
+  from: Holder,
+  to: Recipient,
+  count: number,
+  amount: number,
+): Promise<KnownTransaction> {
+  const before = from.sent.length;
+  if (from.isOwn && count > 0) {
+    for (let i = 0; i < count; i++) from.sent.push(await transferFunds(from.home, [from.wallet], to, amount));
+  } else {
+    const outputs = Array.from({ length: Math.min(count, TOO_MANY) }, () => ({ to, amount }));
+    from.sent.push(await from.wallet.pay(outputs, await stage.terms(from)));
+  }
+  return from.sent[before] as KnownTransaction;
+}
+
+/** Moves the free notes to another owner, and waits until the chain has that. Notes that can't pay their fee stay. */
+async function drain(stage: Stage, holder: Holder, to: Recipient): Promise<void> {
+  const { ctx, expect, record } = stage.steps;
+  const { wallet } = holder;
+  const via = holder.isOwn ? holder.home : await stage.bestNode(holder);
+  const notes = await wallet.notes({ on: via, promised: false });
+  const { maxInputs, hasFees } = must(ctx.nodeKind.chain?.namedWallets?.(ctx.plan), "the rules of wallets");
+  const sweeps: KnownTransaction[] = [];
+  for (const spend of Map.groupBy(notes, (_, index) => Math.floor(index / maxInputs)).values()) {
+    const fee = hasFees ? (await wallet.prepare.sweep(to, { via, spend, fee: 0 })).minFee : 0;
+    if (fee < total(spend)) sweeps.push(await wallet.sweep(to, { via, spend, fee }));
+  }
+  if (sweeps.length === 0) return record(`the LGO that stay with ${holder.name}`, total(notes));
+  holder.sent.push(...sweeps);
+  await expect(sweeps).toBeIncluded({ on: via, ...within(DRAIN_SECONDS) });
+}

@@ -1,0 +1,75 @@
+import { must } from "../../../core/errors.ts";
+import { wrongUse } from "../../../workloads/steps/failure.ts";
+import type { StepNode } from "../../../workloads/steps/nodes/step-node.ts";
+import type { Cast } from "../cast.ts";
+import { acting, onLogos, type Phrase, planning } from "../phrase.ts";
+import { within } from "../sentence.ts";
+import type { Stage } from "../stage.ts";
+import { send } from "./payments.ts";
+
+const TOOL = "logos-blockchain-tools-api";
+/** The deadlines of the node's own tests, in seconds. */
+const PAYMENT_SECONDS = 120;
+const DECLARATION_SECONDS = 30;
+
+export const PROVIDER_PHRASES: readonly Phrase[] = [
+  planning("the first {int} nodes are declared as blend providers", setProviders),
+  planning("no nodes are declared as blend providers", (cast) => setProviders(cast, 0)),
+
+  ...onLogos(
+    acting(
+      "I send {int} transactions of {int} LGO each from wallet {wallet} to blend core zk key of node {node}",
+      async (stage, count, amount, from, node) => {
+        for (let i = 0; i < count; i++) {
+          const payment = await send(stage, from, node.blendKey, 1, amount);
+          await stage.steps.expect(payment).toBeIncluded({ on: from.home, ...within(PAYMENT_SECONDS) });
+        }
+      },
+    ),
+    planning("I declare node {node} as blend core node via the API", (cast, name) => {
+      cast.usesBlend = true;
+      return async (stage) => {
+        await noteToLock(stage, stage.node(name));
+        await stage.node(name).declare();
+      };
+    }),
+    planning("I declare node {node} as blend core node via the CLI binary", (cast, name) => {
+      cast.usesBlend = true;
+      cast.needs.add("local");
+      return (stage) => declareByTool(stage, stage.node(name));
+    }),
+    acting("blend core SDP declaration for node {node} is included on node {node}", ({ steps }, node, on) =>
+      steps.expect(node).toBeDeclared({ on, ...within(DECLARATION_SECONDS) }),
+    ),
+    planning("I submit prepared transaction {transaction} through Blend on node {node}", (cast, alias, node) => {
+      cast.usesBlend = true;
+      return (stage) => stage.signed(stage.transaction(alias)).submit({ via: stage.node(node), blend: true });
+    }),
+  ),
+];
+
+function setProviders(cast: Cast, count: number): void {
+  cast.checkUnstarted();
+  if (count > 0) cast.needs.add("logos");
+  cast.providers = cast.sited(count);
+}
+
+async function noteToLock({ steps }: Stage, node: StepNode): Promise<string> {
+  await steps.expect(node.blendWallet).toHaveNotes({ atLeast: 1 }, within(DECLARATION_SECONDS));
+  return must((await node.blendWallet.notes()).at(-1), "a note of the Blend key").id;
+}
+
+async function declareByTool(stage: Stage, node: StepNode): Promise<void> {
+  const { ctx, expect } = stage.steps;
+  const options = [
+    ["--user-config-path", `${node.folder}/user.yaml`],
+    ["--blend-addr", node.blendAddress],
+    ["--locked-note-id", await noteToLock(stage, node)],
+    ["--node-address", node.apiUrl],
+  ].flat();
+  const $ = ctx.$({ quiet: true, nothrow: true, timeout: "2m" });
+  const { exitCode, stdall } = await $`${TOOL} sdp post-blend-declaration ${options}`;
+  if (exitCode === 127)
+    throw wrongUse(`${TOOL} is not in PATH`, "Build it with cargo build -p logos-blockchain-tools.");
+  expect({ exitCode, output: stdall }, `the result of ${TOOL}`).toMatchObject({ exitCode: 0 });
+}

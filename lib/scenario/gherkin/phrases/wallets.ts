@@ -1,0 +1,144 @@
+import type { Sight } from "../../../workloads/steps/sight.ts";
+import { amountOf } from "../../../workloads/steps/wallets/arguments.ts";
+import { total } from "../../../workloads/steps/wallets/funding.ts";
+import { StepTransaction } from "../../../workloads/steps/wallets/transaction.ts";
+import { known } from "../cast.ts";
+import { SPONSOR } from "../network.ts";
+import { acting, type Phrase, planning } from "../phrase.ts";
+import { within, wrongSentence } from "../sentence.ts";
+import { type Holder, READY_SECONDS, type Stage } from "../stage.ts";
+
+type Relation = "at least" | "at most" | "exactly";
+
+/** The notes that a check counts, as options of `notes`. */
+const STATES = {
+  "on-chain": {},
+  encumbered: { promised: true },
+  reserved: { promised: true },
+  available: { promised: false },
+} as const;
+
+interface Holdings {
+  readonly outputs?: number;
+  readonly units?: number;
+  readonly state?: keyof typeof STATES;
+}
+
+/** The time that the transactions of a check of fees get to be included, in seconds. */
+const FEES_SECONDS = 120;
+
+export const WALLET_PHRASES: readonly Phrase[] = [
+  ...(
+    [
+      ["{int} or more", "at least"],
+      ["{int} or less", "at most"],
+      ["exactly {int}", "exactly"],
+    ] as const
+  ).flatMap(([amount, relation]) => [
+    acting(`wallet {wallet} has ${amount} outputs in {int} seconds`, (stage, holder, outputs, seconds) =>
+      holds(stage, holder, relation, { outputs }, seconds),
+    ),
+    acting(`wallet {wallet} has ${amount} LGO in {int} seconds`, (stage, holder, units, seconds) =>
+      holds(stage, holder, relation, { units }, seconds),
+    ),
+  ]),
+  acting("wallet {wallet} has {int} or more outputs and {int} or more LGO in {int} seconds", both("at least")),
+  acting("wallet {wallet} has {int} or less outputs and {int} or less LGO in {int} seconds", both("at most")),
+  acting("wallet {wallet} has exactly {int} outputs and {int} LGO in {int} seconds", both("exactly")),
+  acting("wallet {wallet} has {int} or less encumbered outputs in {int} seconds", (stage, holder, outputs, seconds) =>
+    holds(stage, holder, "at most", { outputs, state: "encumbered" }, seconds),
+  ),
+
+  planning(
+    "I verify each wallet has minimum {int} outputs {string} in {int} seconds",
+    (cast, outputs, text, seconds) => {
+      const state = known("state of outputs", text.trim().toLowerCase(), Object.keys(STATES)) as keyof typeof STATES;
+      const names = cast.userWallets(1);
+      return async (stage) => {
+        for (const name of names) await holds(stage, stage.holder(name), "at least", { outputs, state }, seconds);
+      };
+    },
+  ),
+
+  planning(
+    "wallet {wallet} has all submitted transactions settled/included in {int} seconds",
+    (_, name, seconds) => async (stage) => {
+      const { sent, home } = stage.holder(name);
+      if (sent.length === 0) return stage.steps.record(`the transactions of ${name}`, 0);
+      await stage.steps.expect(sent).toBeIncluded({ on: home, ...within(seconds) });
+    },
+  ),
+
+  planning("tracked wallet fees equal sponsored fee account spent fees", (cast) => {
+    if (!cast.sponsor)
+      throw wrongSentence("the scenario has no sponsored fee account", "Declare one before the cluster.");
+    const { count, value } = cast.sponsor.value;
+    const names = cast.userWallets(1);
+    return async (stage) => {
+      const holders = names.map((name) => stage.holder(name));
+      const sent = [...new Set(holders.flatMap((holder) => holder.sent))].filter((tx) => tx instanceof StepTransaction);
+      const on = await stage.bestNode(holders[0] as Holder);
+      if (sent.length > 0) await stage.steps.expect(sent).toBeIncluded({ on, ...within(FEES_SECONDS) });
+      const fees = sent.reduce((sum, { fee }) => sum + fee, 0);
+      // A node's wallet follows its chain a moment later.
+      await stage.steps
+        .expect(stage.planned(SPONSOR))
+        .toHaveBalance(count * value - fees, { on, ...within(FEES_SECONDS) });
+    };
+  }),
+
+  planning("I log wallet balances for all wallets", (cast) => {
+    // Once a step has touched a stake, the run no longer counts on that node to lead.
+    const names = [...cast.wallets].flatMap(([name, role]) =>
+      "own" in role && role.own === "stakeWallet" ? [] : name,
+    );
+    return async (stage) => {
+      // Embedded nodes have no wallets of their own.
+      const hasOwn = stage.steps.ctx.nodeKind.chain?.services !== undefined;
+      for (const holder of names.map((name) => stage.holder(name))) {
+        if (holder.isOwn && !(hasOwn && holder.home.shouldRun)) continue;
+        const notes = await holder.wallet.notes({ on: holder.isOwn ? holder.home : await stage.bestNode(holder) });
+        stage.steps.record(holder.name, { outputs: notes.length, LGO: total(notes) });
+      }
+    };
+  }),
+];
+
+function both(relation: Relation) {
+  return (stage: Stage, holder: Holder, outputs: number, units: number, seconds: number) =>
+    holds(stage, holder, relation, { outputs, units }, seconds);
+}
+
+/** Waits until a wallet has these holdings at a tip that most of its nodes share. */
+async function holds(
+  stage: Stage,
+  holder: Holder,
+  relation: Relation,
+  wanted: Holdings,
+  seconds: number,
+): Promise<void> {
+  const { outputs, units, state = "on-chain" } = wanted;
+  const noun = state === "on-chain" ? "output" : `${state} output`;
+  const fits = (found: number, limit = found) =>
+    (relation === "at most" || found >= limit) && (relation === "at least" || found <= limit);
+  const look = async (): Promise<Sight> => {
+    const majority = stage.majority(holder);
+    // Only a look at a shared tip can fail the check, so the nodes get their time to agree at every look.
+    if (!majority.node) return { ...majority, graceMs: 1_000 * READY_SECONDS };
+    const on = holder.isOwn ? holder.home : majority.node;
+    const notes = await holder.wallet.notes({ on, ...STATES[state] });
+    const seen = `on ${stage.nameOf(on)}, it has ${amountOf(notes.length, noun)} with ${total(notes)} LGO`;
+    const holds = fits(notes.length, outputs) && fits(total(notes), units);
+    return { holds, seen, nodes: [on.name], needs: "transaction" };
+  };
+  const parts = [
+    ...(outputs === undefined ? [] : [amountOf(outputs, noun)]),
+    ...(units === undefined ? [] : [`${units} LGO`]),
+  ];
+  // The time for the nodes to agree doesn't count, so that a deadline of two seconds is about the wallet.
+  await stage.bestNode(holder);
+  await stage.steps.until(
+    { subject: holder.name, verb: `have ${relation} ${parts.join(" and ")}`, look },
+    within(seconds),
+  );
+}

@@ -1,0 +1,70 @@
+import { readFileSync, realpathSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { CodedError } from "../../core/errors.ts";
+import { attempt } from "../../host/files/attempt.ts";
+import { foldersAbove } from "../../host/files/paths.ts";
+import { decodeText, LINE_BREAK } from "../../host/files/text-file.ts";
+import { Glossary } from "../gherkin/glossary.ts";
+import type { Phrases } from "../gherkin/own-phrases.ts";
+import { featurePlans, isForeign } from "../gherkin/plans.ts";
+import type { Exports } from "./exported-plans.ts";
+import type { ScenarioModules } from "./modules.ts";
+import type { Opening } from "./opening.ts";
+import { PROJECT_FILE } from "./project/config.ts";
+import { pointedProject, pointerOf } from "./project/pointer.ts";
+
+/** Returns the plans of a feature file by their names. The only one of a file is its default. */
+export async function openFeature(opening: Opening): Promise<Exports> {
+  const { path, modules } = opening;
+  const text = modules.read(realpathSync(path));
+  const plans = featurePlans(path, text, await glossaryFor(opening));
+  return plans.size === 1 ? { default: [...plans.values()][0] } : Object.fromEntries(plans);
+}
+
+export async function whyForeign(opening: Opening): Promise<string | null> {
+  const bytes = attempt(() => readFileSync(opening.path));
+  // Opening the file says why it can't be read.
+  if (bytes === null) return null;
+  const text = anyText(bytes, opening.path).replaceAll(LINE_BREAK, "\n");
+  const glossary = await glossaryFor({ ...opening, modules: opening.otherModules() });
+  return isForeign(opening.path, text, glossary) ? "none of its sentences matches a phrase" : null;
+}
+
+/** Another tool's file may have an encoding that scenario files can't have. */
+function anyText(bytes: Buffer, path: string): string {
+  try {
+    return decodeText(bytes, path);
+  } catch (thrown) {
+    if (thrown instanceof CodedError) return bytes.toString("latin1");
+    throw thrown;
+  }
+}
+
+/** The phrases are those of the project file that the user has named. If that has none, they are those of the nearest. */
+async function glossaryFor({ path, namedProject, modules, importScript, otherModules }: Opening): Promise<Glossary> {
+  const feature = attempt(() => realpathSync(path)) ?? path;
+  const pointed = isTrusted(pointerOf(feature), feature) ? pointedProject(feature) : undefined;
+  const nearest = foldersAbove(feature)
+    .map((folder) => join(folder, PROJECT_FILE))
+    .find((file) => isTrusted(file, feature));
+  const projects = [pointed ?? namedProject, nearest].filter((file) => file !== undefined);
+  for (const project of projects) {
+    const phrasesIn = async (into: ScenarioModules) =>
+      ((await importScript(project, into))["default"] as { phrases?: Phrases } | undefined)?.phrases;
+    // A project file without phrases is no part of the feature's digest.
+    if ((await phrasesIn(otherModules())) !== undefined) return new Glossary((await phrasesIn(modules)) || {}, project);
+  }
+  return new Glossary({}, projects[0] ?? `${PROJECT_FILE}, in the feature's folder or above`);
+}
+
+/** The file leads to code, and anybody can put one into a shared folder such as /tmp. So its owner must be a known one. */
+function isTrusted(file: string, feature: string): boolean {
+  const found = attempt(() => statSync(file));
+  const owners = [0, process.getuid?.(), attempt(() => statSync(feature))?.uid];
+  return !!found?.isFile() && owners.includes(found.uid);
+}
+
+/** Returns the expressions of all phrases by subject, with those of the project file first. */
+export async function phrasesFor(opening: Opening): Promise<Readonly<Record<string, readonly string[]>>> {
+  return (await glossaryFor(opening)).subjects();
+}

@@ -1,0 +1,29 @@
+/**
+ * No flag names the project file of a feature's copy, in a run folder or a bundle. So if `--config` has named it, the copy
+ * gets a pointer beside it: a file with the path from there to the copy of the project file.
+ */
+
+import { readFileSync, realpathSync } from "node:fs";
+import { dirname, relative, resolve } from "node:path";
+import { attempt } from "../../../host/files/attempt.ts";
+
+export function pointerOf(feature: string): string {
+  return `${feature}.project`;
+}
+
+/** Returns the project file that a feature's pointer names; undefined without a pointer. */
+export function pointedProject(feature: string): string | undefined {
+  const path = attempt(() => readFileSync(pointerOf(feature), "utf8"))?.trim();
+  return path ? resolve(dirname(feature), path) : undefined;
+}
+
+/** Returns the texts of the pointers that copies of these loaded files need, by their paths. */
+export function pointersFor(files: readonly string[], namedProject: string | undefined): ReadonlyMap<string, string> {
+  const pointers = new Map<string, string>();
+  for (const feature of files.filter((file) => file.endsWith(".feature"))) {
+    const project = pointedProject(feature) ?? namedProject;
+    const real = project && attempt(() => realpathSync(project));
+    if (real && files.includes(real)) pointers.set(pointerOf(feature), `${relative(dirname(feature), real)}\n`);
+  }
+  return pointers;
+}

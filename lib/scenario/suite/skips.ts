@@ -1,0 +1,70 @@
+/** Decides which of the selected tests a command skips. */
+
+import { getOrMake } from "../../core/get-or-make.ts";
+import type { Registry } from "../../model/registry.ts";
+import type { Settings } from "../../plan/inputs.ts";
+import { choiceOf, resolve } from "../../plan/resolve.ts";
+import { RefusedPlan, type WrittenPlan } from "../../plan/written.ts";
+import { factsOf, missingNeeds, skipReason, waitsForVersion } from "./conditions.ts";
+import type { Candidate } from "./test.ts";
+
+interface Selected extends Candidate {
+  readonly loaded: { readonly plan: WrittenPlan };
+}
+
+/** Why a test can't or shouldn't run. */
+export interface Obstacle {
+  readonly reason: string;
+  /** True if it lacks something. Otherwise it is only marked, and runs if the user names it. */
+  readonly isNeed: boolean;
+}
+
+export class Skips {
+  readonly #settings: Settings;
+  readonly #registry: Registry;
+  readonly #versions = new Map<string, Promise<string | undefined>>();
+
+  constructor(settings: Settings, registry: Registry) {
+    this.#settings = settings;
+    this.#registry = registry;
+  }
+
+  /** Looks at all that is known without a plan. A version that isn't given skips nothing. */
+  known({ marks, loaded, hasWrongMarks }: Selected, version?: string): Obstacle | undefined {
+    if (hasWrongMarks || marks.skips.length + marks.needs.length === 0) return undefined;
+    const choice = choiceOf(loaded.plan, this.#settings, this.#registry);
+    if (!choice) return undefined;
+    const missing = missingNeeds(marks, choice, version);
+    const reason = missing ?? skipReason(marks, factsOf(choice, version));
+    return reason === undefined ? undefined : { reason, isNeed: missing !== undefined };
+  }
+
+  /** Also asks the nodes' program for its version, if that decides. */
+  async of(test: Selected): Promise<Obstacle | undefined> {
+    const obstacle = this.known(test);
+    const { marks, loaded } = test;
+    if (obstacle || marks.skips.length + marks.needs.length === 0) return obstacle;
+    const choice = choiceOf(loaded.plan, this.#settings, this.#registry);
+    if (!choice || !waitsForVersion(marks, factsOf(choice))) return undefined;
+    const plan = this.#planOf(test);
+    const { program } = choice.nodeKind;
+    // Nothing may start or be pulled yet, so the version of an image, or of what a task installs, stays unknown.
+    if (!plan || plan.setup || program.source?.(plan).type === "image") return undefined;
+    const ask = () =>
+      program.prepare({ plan, runId: "" }).then(
+        ({ found }) => found?.version,
+        // The run reports why the program can't be used.
+        () => undefined,
+      );
+    return this.known(test, await getOrMake(this.#versions, JSON.stringify([plan.nodeKind, plan.programs]), ask));
+  }
+
+  #planOf({ loaded }: Selected) {
+    try {
+      return resolve(loaded.plan, this.#settings, this.#registry).plan;
+    } catch (thrown) {
+      if (thrown instanceof RefusedPlan) return undefined;
+      throw thrown;
+    }
+  }
+}

@@ -1,0 +1,151 @@
+/** Measures a run in its worker, for a comparison of builds. It judges nothing and records no events. */
+
+import { CodedError } from "../../core/errors.ts";
+import { meanOf } from "../../core/statistics/student.ts";
+import { jsonOrNull } from "../../host/files/attempt.ts";
+import type { ProcessUsage } from "../../model/backend/cluster.ts";
+import { ZERO_ID } from "../../model/chain/types.ts";
+import type { RunEvent } from "../../model/events/events.ts";
+import type { Plan } from "../../model/plan.ts";
+import type { RunContext } from "../../model/run-context.ts";
+import { keyFigures } from "../../report/figures.ts";
+import type { RunReport } from "../../runner/run-report.ts";
+import type { Fact, Observed } from "../../search/observed.ts";
+import { oddRequestsTo } from "../../workloads/traffic/odd-requests/oddities.ts";
+import { routeName, UNCHANGED } from "../../workloads/traffic/odd-requests/options.ts";
+import { materialFor } from "../../workloads/traffic/odd-requests/workload.ts";
+import { factsOfAnswer } from "./answers.ts";
+import type { FigureName } from "./figures.ts";
+
+const ANSWER_MS = 5_000;
+const MOST_TIMEOUTS = 3;
+/** The cost per block is measured only over at least this many blocks. */
+const FEWEST_BLOCKS = 5;
+
+interface Sample {
+  readonly height: number;
+  readonly slot: number;
+  /** The resource usage by node and start, so that samples from different processes are never compared. */
+  readonly usage: ReadonlyMap<string, ProcessUsage>;
+}
+
+export class ComparisonObserver {
+  readonly name = "comparison";
+  readonly #answers: Fact[] = [];
+  #first: Sample | undefined;
+  #last: Sample | undefined;
+
+  async observe(ctx: RunContext): Promise<void> {
+    this.#first = await takeSample(ctx);
+  }
+
+  async collect(ctx: RunContext): Promise<void> {
+    this.#last = await takeSample(ctx);
+    this.#answers.push(...(await askRoutes(ctx)));
+  }
+
+  observed(plan: Plan, report: RunReport, events: readonly RunEvent[]): Observed {
+    const facts = [...this.#answers, ...factsIn(events), ...depthIn(events, plan)];
+    const repairs = events.filter(
+      (event) => event.type === "peer.redialled" || (event.type === "operation.offered" && event.handedOver),
+    );
+    const figures: Partial<Record<FigureName, number | undefined>> = {
+      ...(this.#first && this.#last && costsBetween(this.#first, this.#last)),
+      "inclusion time": keyFigures(report, events).find(({ id }) => id === "p50")?.value,
+      repairs: repairs.length,
+    };
+    return {
+      build: events.find((event) => event.type === "node.started")?.program ?? null,
+      error: report.errors[0]?.code ?? null,
+      facts: [...new Map(facts.map((fact) => [JSON.stringify(fact), fact])).values()],
+      figures: Object.fromEntries(
+        Object.entries(figures).filter((entry): entry is [string, number] => Number.isFinite(entry[1])),
+      ),
+    };
+  }
+}
+
+async function takeSample({ cluster, feed }: RunContext): Promise<Sample> {
+  const usage = new Map<string, ProcessUsage>();
+  for (const { planned, start } of cluster.running()) {
+    const used = await cluster.usage?.(planned.name);
+    if (used) usage.set(`${planned.name} ${start}`, used);
+  }
+  const { height, slot } = feed.head();
+  return { height, slot, usage };
+}
+
+/** Returns the costs between two samples. A figure that the backend can't measure is NaN. */
+function costsBetween(first: Sample, last: Sample): Partial<Record<FigureName, number>> {
+  const blocks = last.height - first.height;
+  if (blocks < FEWEST_BLOCKS) return {};
+  const lived = [...last.usage].flatMap(([life, after]) => {
+    const before = first.usage.get(life);
+    return before ? { before, after } : [];
+  });
+  const grown = (measure: keyof ProcessUsage) =>
+    meanOf(lived.map(({ before, after }) => (after[measure] ?? NaN) - (before[measure] ?? NaN)));
+  return {
+    "CPU per block": (1_000 * grown("cpuSeconds")) / blocks,
+    "disk per block": Math.max(0, grown("diskBytes")) / 1_024 / blocks,
+    memory: meanOf(lived.map(({ after }) => after.privateBytes)) / 2 ** 20,
+    "blocks per 100 slots": (100 * blocks) / (last.slot - first.slot),
+  };
+}
+
+/** Sends one node the unmodified sample request of each GET route. */
+async function askRoutes(ctx: RunContext): Promise<Fact[]> {
+  const { cluster, nodeKind, signal } = ctx;
+  const [node] = cluster.running();
+  const routes = nodeKind.chain?.routes?.().filter(({ method }) => method === "GET") ?? [];
+  if (!node || routes.length === 0) return [];
+  const material = materialFor(ctx, node, ctx.wallets[0]?.pk ?? ZERO_ID);
+  const facts: Fact[] = [];
+  let timeouts = 0;
+  for (const route of routes) {
+    const request = oddRequestsTo(route, material).find(({ oddity }) => oddity === UNCHANGED)?.();
+    if (!request || request.isFatal) continue;
+    const sent = { method: request.method, path: request.path, server: "api", timeoutMs: ANSWER_MS, signal } as const;
+    try {
+      const { status, text } = await node.client.transport.request(sent);
+      facts.push({ topic: "status", subject: routeName(route), value: String(status) });
+      // Some routes answer with a value on each line.
+      const answer = jsonOrNull(text) ?? jsonOrNull(text.split("\n", 1)[0] ?? "");
+      if (status < 300) facts.push(...factsOfAnswer(routeName(route), answer));
+    } catch (thrown) {
+      if (signal.aborted || !(thrown instanceof CodedError)) throw thrown;
+      facts.push({ topic: "status", subject: routeName(route), value: "no answer" });
+      // Each further route would probably time out too. The checks report a node that doesn't answer.
+      if (thrown.code === "NR-NODE-TIMEOUT" && ++timeouts === MOST_TIMEOUTS) break;
+    }
+  }
+  return facts;
+}
+
+function factsIn(events: readonly RunEvent[]): Fact[] {
+  const made = new Map(events.filter((event) => event.type === "operation.made").map((one) => [one.tx, one]));
+  return events.flatMap((event): Fact[] => {
+    if (event.type === "request.answered" && event.status !== null) {
+      const change = event.oddity === UNCHANGED ? "" : ` (${`${event.field} ${event.oddity}`.trim()})`;
+      return [{ topic: "status", subject: event.route + change, value: String(event.status) }];
+    }
+    if (event.type === "operation.offered" && !event.again && !["busy", "none"].includes(event.answer)) {
+      const { flaw, in: operation } = made.get(event.tx) ?? {};
+      const value = `${event.answer}${event.status === undefined ? "" : ` with ${event.status}`}`;
+      return flaw ? [{ topic: "flaw", subject: operation ? `${flaw} in ${operation}` : flaw, value }] : [];
+    }
+    if (event.type !== "log.read") return [];
+    // Only usual errors become facts. Other errors are reported as leads.
+    return event.groups.flatMap(({ usual }) => (usual ? { topic: "error", subject: usual, value: "" } : []));
+  });
+}
+
+/** Returns how far a node's last final block usually lies below its tip. */
+function depthIn(events: readonly RunEvent[], { consensus: { k } }: Plan): Fact[] {
+  const depths = events
+    .filter((event) => event.type === "chain.view")
+    .flatMap(({ height, libHeight }) => (libHeight ? height - libHeight : []))
+    .sort((a, b) => a - b);
+  const median = depths[Math.floor(depths.length / 2)];
+  return median === undefined ? [] : [{ topic: "depth", subject: `of finality with k ${k}`, value: String(median) }];
+}

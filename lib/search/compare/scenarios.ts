@@ -1,0 +1,137 @@
+/** The scenarios that a comparison adds to those of its search. */
+
+import { BUILT_IN_EXPECTATIONS } from "../../expectations/built-in.ts";
+import { roster } from "../../plan/topology/topology.ts";
+import type { WrittenDocument, WrittenProgram } from "../../plan/written.ts";
+import {
+  automaticExpectations,
+  chaosOf,
+  type FixedFault,
+  faultsOf,
+  fixedFault,
+  withFaults,
+} from "../generate/document.ts";
+import { driveFor, RECONNECT_MS } from "../generate/episodes.ts";
+import { type Planner, resolvedIfValid } from "../generate/planner.ts";
+import { TRANSFER_WALLETS } from "../generate/themes/basic.ts";
+import { throughEpochs } from "../generate/themes/settings.ts";
+import { withDrive, withWallets, withWorkload } from "../generate/themes/theme.ts";
+import type { Job } from "../workers/protocol.ts";
+import { Experiment } from "./hypothesis.ts";
+
+/** The two builds, as named programs. */
+export type Builds = Readonly<Record<"old" | "new", WrittenProgram>>;
+
+const CALM_BLOCKS = 10;
+/** A mixed network runs for this many blocks, so that each build makes enough of them for the check `compatibility`. */
+const MIXED_BLOCKS = 30;
+/** Each build runs for this many blocks after an upgrade or a rollback. */
+const TURN_BLOCKS = 5;
+/** The upgrade starts after at most this many blocks, because waiting for finality takes too long with a large k. */
+const MOST_BLOCKS_BEFORE = 30;
+
+export class Scenarios {
+  /** A short run without traffic and faults. */
+  readonly calm: WrittenDocument;
+  /** A short run with transfers and all checks, for a network with both builds. */
+  readonly #busy: WrittenDocument;
+  readonly #builds: Builds;
+  readonly #planner: Planner;
+  readonly #blockMs: number;
+  readonly #k: number;
+
+  constructor(base: WrittenDocument, builds: Builds, planner: Planner) {
+    this.#builds = builds;
+    this.#planner = planner;
+    const { startedBySteps: _, ...topology } = base.topology;
+    const empty = { ...base, topology, workloads: [], expectations: [], without: [] };
+    const { plan, forecast } = planner.resolve(empty);
+    this.#blockMs = Math.max(plan.consensus.slotMs, forecast.blockIntervalMs);
+    this.#k = plan.consensus.k;
+    const short = { ...withWallets(empty, TRANSFER_WALLETS), durationMs: this.#timeOf(CALM_BLOCKS) };
+    // Leave out the checks that wait for finality, because they would take most of this often repeated run.
+    const patient = automaticExpectations(short).filter(
+      ({ kind }) => BUILT_IN_EXPECTATIONS.get(kind)?.observing?.awaitsFinality,
+    );
+    const valid = (document: WrittenDocument) => (resolvedIfValid(document, planner) ? document : empty);
+    this.calm = valid({ ...short, without: patient.map(({ name }) => name) });
+    this.#busy = valid(withWorkload(short, "transactions", { rate: 1 }));
+  }
+
+  /** Returns the mean time for this many blocks, in ms, rounded up to whole seconds. */
+  #timeOf(blocks: number): number {
+    return 1_000 * Math.ceil((blocks * this.#blockMs) / 1_000);
+  }
+
+  /** Returns an experiment that runs a scenario on each build separately. */
+  alone(document: WrittenDocument, number?: number): Experiment {
+    return new Experiment((side) => ({ type: "document", document, programs: this.programsOf(side) }), number);
+  }
+
+  programsOf(side: "old" | "new" | "mixed"): readonly WrittenProgram[] {
+    return [side === "old" ? this.#builds.old : this.#builds.new];
+  }
+
+  /** Gives every second node the new build. Returns null if the resulting plan is invalid. */
+  mixed(document = withDrive(this.#busy, this.#timeOf(MIXED_BLOCKS))): Experiment | null {
+    const nodes = roster(document.topology).flatMap(({ name }, i) => (i % 2 === 1 ? name : []));
+    return nodes.length === 0 ? null : this.#together(document, nodes, document);
+  }
+
+  /**
+   * Mixes the builds for several epochs, because another nonce, stake estimate or price splits them only then. The new
+   * build makes most blocks. Returns null if the length of these nodes' epochs can't be set.
+   */
+  acrossEpochs(): Experiment | null {
+    const resolved = this.#planner.resolve(this.#busy);
+    const nodeKind = this.#planner.kindOf(resolved);
+    if (!nodeKind.chain || !nodeKind.chainSettings?.includes("epoch")) return null;
+    return this.mixed(throughEpochs(this.#busy, resolved.plan, 1));
+  }
+
+  /** Upgrades all nodes at once, so that each must recover from its own disk instead of from a peer. */
+  upgradeOfAll(rollback: boolean): Experiment | null {
+    const targets = roster(this.#busy.topology).map(({ name }) => name);
+    const atMs = this.#timeOf(Math.min(this.#k + TURN_BLOCKS, MOST_BLOCKS_BEFORE));
+    return this.#upgrade(this.#busy, { targets, atOnce: true, rollback }, atMs);
+  }
+
+  /** Upgrades one node amid the traffic and faults of a trial, and rolls it back. */
+  upgradeWithin(document: WrittenDocument): Experiment | null {
+    const hit = faultsOf(document).flatMap(({ targets }) => (Array.isArray(targets) ? targets : []));
+    const spared = roster(document.topology).findLast(({ name }) => !hit.includes(name));
+    const options = { targets: spared ? [spared.name] : [], atOnce: false, rollback: true };
+    return spared ? this.#upgrade(document, options, this.#timeOf(TURN_BLOCKS)) : null;
+  }
+
+  #upgrade(plain: WrittenDocument, options: { targets: string[]; atOnce: boolean; rollback: boolean }, atMs: number) {
+    const { targets, rollback } = options;
+    const { old, new: mine } = this.#builds;
+    const given = faultsOf(plain);
+    const plan = resolvedIfValid({ ...plain, programs: [old] }, this.#planner)?.plan;
+    if (!plan) return null;
+    const pauseMs = this.#timeOf(TURN_BLOCKS) + RECONNECT_MS;
+    const upgrade = fixedFault({ kind: "upgrade", to: mine.name, pauseMs, ...options }, atMs);
+    const mostDown = targets.length + (given.length > 0 ? chaosOf(plain).maxUnavailable : 0);
+    const driveMs = driveFor([upgrade], plan) + this.#timeOf(TURN_BLOCKS);
+    const having = (faults: readonly FixedFault[]) =>
+      withDrive(withFaults(plain, [...given, ...faults], mostDown), driveMs);
+    // The control run restarts the old build instead, so that a general restart bug isn't blamed on the upgrade.
+    const restart = (ms: number) => fixedFault({ kind: "restart", targets }, ms);
+    const restarts = [restart(atMs), ...(rollback ? [restart(driveFor([restart(atMs)], plan) + pauseMs)] : [])];
+    const control = withDrive(having(restarts), driveFor(restarts, plan));
+    return this.#together(having([upgrade]), [], control);
+  }
+
+  /**
+   * Returns an experiment with both builds in one network; null if its plan is invalid.
+   * @param nodes the nodes that start with the new build
+   * @param control the scenario for the old build alone
+   */
+  #together(document: WrittenDocument, nodes: readonly string[], control: WrittenDocument): Experiment | null {
+    const programs = [this.#builds.old, { ...this.#builds.new, nodes }];
+    if (!resolvedIfValid({ ...document, programs }, this.#planner)) return null;
+    const both: Job = { type: "document", document, programs };
+    return new Experiment((side) => (side === "mixed" ? both : this.alone(control).jobFor(side)));
+  }
+}

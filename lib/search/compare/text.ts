@@ -1,0 +1,132 @@
+/** Formats the outcome of a comparison for the terminal and for a pull request. */
+
+import { counted } from "../../model/evidence/text.ts";
+import { printable } from "../../report/printable.ts";
+import type { Screen } from "../../report/screen.ts";
+import { type ExploreResult, type Row, rowsText } from "../explore/results.ts";
+import { neverReached } from "../generate/coverage.ts";
+import { code, prose } from "../triage/markdown.ts";
+import { changedCodeText } from "./changed-code.ts";
+import { compareFigures } from "./figures.ts";
+import { isAccepted } from "./observations.ts";
+import { comparedVerdict, type Entry, entriesOf, type Outcome, type State } from "./outcome.ts";
+
+type Searched = Pick<ExploreResult, "trials" | "themes">;
+
+const HEADINGS: Readonly<Record<State, string>> = {
+  new: "New",
+  undecided: "Undecided",
+  differs: "Differences",
+  "open lead": "Leads that too few runs have shown",
+  unconfirmed: "Differences that too few runs have shown",
+  fixed: "Fixed",
+  accepted: "Accepted",
+  "in both": "In both builds",
+};
+const IN_ORDER = Object.keys(HEADINGS) as State[];
+const MOST_ROWS = 6;
+const MOST_ITEMS = 30;
+
+/** Formats a comparison for the terminal. The most important rows come last, just above the verdict. */
+export function comparisonText(outcome: Outcome, screen: Screen): string {
+  const { against, builds, together, runs } = outcome;
+  const entries = entriesOf(outcome);
+  const rowsOf = (state: State): Row[] => {
+    const all = entries[state];
+    const isBrief = ["in both", "accepted", "unconfirmed", "open lead"].includes(state);
+    if (isBrief) return [[state, all.map(({ name }) => name).join("; ")]];
+    const rows = all.slice(0, MOST_ROWS).flatMap(({ name, what, evidence, path }): Row[] => [
+      [state, what && !path ? `${name}: ${what}` : name],
+      ["", state === "differs" ? null : evidence],
+      ["", path, "whole"],
+    ]);
+    return [...rows, ["", all.length > MOST_ROWS ? `and ${all.length - MOST_ROWS} more, which --json lists` : null]];
+  };
+  const rows: Row[] = [
+    ["builds", `old ${builds.old}, new ${builds.new}`],
+    ["runs", `${runs.old} of the old build, ${runs.new} more of the new one, ${runs.mixed} of both together`],
+    ["together", together.join(", ")],
+    ["not compared", uncompared(outcome).join("; ")],
+    [
+      "unmatched",
+      unmatched(outcome)
+        .map((name) => `--accept ${name}`)
+        .join("; "),
+    ],
+    ...changedRows(outcome),
+    ...IN_ORDER.toReversed().flatMap(rowsOf),
+  ];
+  return `Compared with ${printable(against)}\n${rowsText(rows, screen)}`;
+}
+
+/** Returns the accepted names that no entry has. They are misspelt, or no longer needed. */
+function unmatched(outcome: Outcome): string[] {
+  const entries = Object.values(entriesOf(outcome)).flat();
+  return outcome.accept.filter((one) => !entries.some(({ name }) => isAccepted(name, [one])));
+}
+
+function changedRows({ changed }: Outcome): Row[] {
+  if (changed === undefined) return [];
+  const { summary, places } = changedCodeText(changed);
+  return [["changed code", summary], ...places.slice(0, MOST_ROWS).map((place): Row => ["", place, "whole"])];
+}
+
+function changedSection({ changed }: Outcome): string[] {
+  if (changed === undefined) return [];
+  const { summary, places } = changedCodeText(changed);
+  const rest = places.length - MOST_ITEMS;
+  const items = [...places.slice(0, MOST_ITEMS).map(code), ...(rest > 0 ? [`and ${rest} more`] : [])];
+  return ["### Changed code", [prose(summary), ...items.map((item) => `- ${item}`)].join("\n")];
+}
+
+function uncompared({ pairs, uncompared: answers }: Outcome): string[] {
+  const few = compareFigures(pairs).filter(({ outcome }) => outcome === "too few runs");
+  const figures = pairs.length === 0 ? "all figures" : few.map(({ name }) => name).join(", ");
+  return [
+    ...(figures ? [`${figures} (too few runs)`] : []),
+    ...(answers > 0 ? [`${counted(answers, "answer")} of the new build (too few repeats)`] : []),
+  ];
+}
+
+const PRIVATE = "a finding that may need a private report";
+
+/** Returns the paragraphs of a Markdown page that is safe to publish. */
+export function comparisonPage(outcome: Outcome, { trials, themes }: Searched): string[] {
+  const { against, builds, together, runs, pairs } = outcome;
+  const entries = entriesOf(outcome);
+  const { verdict, why } = comparedVerdict(outcome, ({ name, isPrivate }) => (isPrivate ? PRIVATE : name));
+  const item = ({ name, what, evidence, path, isPrivate }: Entry) => {
+    // Hide the whole entry, because even its evidence can quote a panic.
+    if (isPrivate) return `- ${PRIVATE}`;
+    const title = `${code(name)}${what ? `: ${prose(what)}` : ""}`;
+    return `- ${[title, evidence && prose(evidence), path && code(path)].filter(Boolean).join("  \n  ")}`;
+  };
+  const sections = IN_ORDER.filter((state) => entries[state].length > 0).flatMap((state) => {
+    const rest = entries[state].length - MOST_ITEMS;
+    const items = [...entries[state].slice(0, MOST_ITEMS).map(item), ...(rest > 0 ? [`- and ${rest} more`] : [])];
+    return [`### ${HEADINGS[state]}`, items.join("\n")];
+  });
+  const table = compareFigures(pairs).map(
+    ({ name, before, after, pairs: count, outcome: result }) =>
+      `| ${name} | ${before} | ${after} | ${count} | ${result} |`,
+  );
+  const unused = unmatched(outcome);
+  const never = neverReached(Object.entries(themes));
+  const missing = [...(never.length > 0 ? [`the themes ${never.join(", ")}`] : []), ...uncompared(outcome)];
+  return [
+    `## ${verdict.toUpperCase()}: ${prose(why)}`,
+    `The new build ${code(builds.new)} was compared with ${code(against)}, which is ${code(builds.old)}. ` +
+      `The new build had ${counted(trials, "trial")} and ${counted(runs.new, "other run")}, the old one ${counted(runs.old, "run")}, ` +
+      `and both together ${runs.mixed}.${together.length > 0 ? ` The builds are compatible in these tests: ${together.join(", ")}.` : ""}`,
+    ...sections,
+    ...(unused.length > 0 ? [`These accepted names match nothing: ${unused.map(code).join(", ")}.`] : []),
+    ...(table.length > 0
+      ? [
+          "### Figures",
+          ["| Figure | Old | New | Pairs of runs | Result |", "|---|--:|--:|--:|---|", ...table].join("\n"),
+        ]
+      : []),
+    ...changedSection(outcome),
+    ...(missing.length > 0 ? ["### Not reached", missing.map((text) => `- ${prose(text)}`).join("\n")] : []),
+  ];
+}

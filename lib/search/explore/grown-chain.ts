@@ -1,0 +1,90 @@
+/** Real nodes need many minutes for a long chain. So a search grows one once, and later trials start from its snapshot. */
+
+import { cpSync } from "node:fs";
+import { join } from "node:path";
+import { writeError } from "../../host/files/disk-errors.ts";
+import { isTaken } from "../../host/files/own-files.ts";
+import type { Planner } from "../generate/planner.ts";
+import type { Space } from "../generate/space.ts";
+import { transfers } from "../generate/themes/basic.ts";
+import { carriedThemes } from "../generate/themes/carried.ts";
+import { longChain, spaceAfter, spaceToGrow } from "../generate/themes/long-chain.ts";
+import type { Trial } from "../trial.ts";
+import type { DrawJob } from "../workers/protocol.ts";
+
+interface Places {
+  /** A folder that is removed when the search ends. */
+  readonly scratch: string;
+  /** The folder of the findings. */
+  readonly saved: string;
+  shown(path: string): string;
+}
+
+/** Nodes that fail this many trials without faults have a bug that would fail the next one too. */
+const MOST_TRIES = 2;
+const FRESH_EVERY = 4;
+
+export class GrownChain {
+  readonly #planner: Planner;
+  readonly #places: Places;
+  readonly #path: string;
+  #tries = 0;
+  #later = 0;
+  #isGrowing = false;
+  #grown: { readonly space: Space; readonly themes: readonly string[] } | undefined;
+  #copy: string | undefined;
+
+  constructor(planner: Planner, places: Places) {
+    this.#planner = planner;
+    this.#places = places;
+    this.#path = join(places.scratch, longChain.name);
+  }
+
+  /** Makes a trial. One with a long chain grows the snapshot, or starts from it if all its themes can. */
+  async trial(job: DrawJob, run: (job: DrawJob) => Promise<Trial>): Promise<Trial> {
+    const grown = this.#grown;
+    if (!job.mix?.includes(longChain.name)) return await run(job);
+    if (!grown) return await this.#grow(job, run);
+    // A process that starts from the snapshot lives too briefly for `growth`, so some chains still begin at the genesis.
+    const fits =
+      job.mix.every((theme) => theme === longChain.name || grown.themes.includes(theme)) &&
+      ++this.#later % FRESH_EVERY > 0;
+    return await run(fits ? { ...job, space: grown.space } : job);
+  }
+
+  /** Returns a trial whose scenario still runs after the search has removed its snapshot. */
+  lasting(trial: Trial): Trial {
+    if (!this.#grown || trial.run?.document.snapshot === undefined) return trial;
+    const snapshot = (this.#copy ??= this.#keep());
+    return { ...trial, run: { ...trial.run, document: { ...trial.run.document, snapshot } } };
+  }
+
+  async #grow(job: DrawJob, run: (job: DrawJob) => Promise<Trial>): Promise<Trial> {
+    const space = !this.#isGrowing && this.#tries < MOST_TRIES && spaceToGrow(job.space, this.#planner);
+    if (!space) return await run(job);
+    this.#tries++;
+    this.#isGrowing = true;
+    const trial = await run({ ...job, space, mix: [longChain.name, transfers.name], snapshotTo: this.#path });
+    this.#isGrowing = false;
+    if (trial.run && isTaken(this.#path)) {
+      const after = spaceAfter(space, trial.run.document, this.#path);
+      this.#grown = { space: after, themes: carriedThemes(after, this.#planner).themes.map(({ name }) => name) };
+    }
+    return trial;
+  }
+
+  /** Copies the snapshot beside the findings, whose scenarios outlive the search. Returns its path there. */
+  #keep(): string {
+    const places = this.#places;
+    for (let n = 1; ; n++) {
+      const path = join(places.saved, `${longChain.name}-${n}`);
+      if (isTaken(path)) continue;
+      try {
+        cpSync(this.#path, path, { recursive: true, force: false, errorOnExist: true });
+      } catch (thrown) {
+        throw writeError(path, thrown, "file");
+      }
+      return places.shown(path);
+    }
+  }
+}

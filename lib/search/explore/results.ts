@@ -1,0 +1,377 @@
+/** The results of `explore` and `shrink`, as data and as text. */
+
+import { counted, duration, names } from "../../model/evidence/text.ts";
+import type { Verdict } from "../../model/verdict.ts";
+import { chance } from "../../plan/shown.ts";
+import { linesRows } from "../../report/lines-rows.ts";
+import { printable, printableJson } from "../../report/printable.ts";
+import { paintFor, type Screen } from "../../report/screen.ts";
+import { clamp, shortIds } from "../../report/shorten.ts";
+import { actName } from "../../workloads/traffic/operations/plainest.ts";
+import { neverReached, pairsOf } from "../generate/coverage.ts";
+import type { Rate } from "../shrink/shrink.ts";
+import { sizeOf, sizeText } from "../store/failure-file.ts";
+import { bugOf, identityOf } from "../triage/failure.ts";
+import { HARMS, isPrivate, WORST_FIRST } from "../triage/harm.ts";
+import { type LeadResult, openLeadsText } from "../triage/inquiry.ts";
+import { leastRate } from "../trial.ts";
+import type { Exploration } from "./exploring.ts";
+import type { Findings } from "./findings.ts";
+import type { Group } from "./group.ts";
+import type { Shrunk } from "./shrinking.ts";
+
+/** A row with empty text is left out. A row that the user may copy stays in one line. */
+export type Row = readonly [label: string, text: string | null | undefined, copied?: "whole"];
+
+const LABEL_COLUMNS = 15;
+const MOST_LINES = 3;
+const MOST_REASONS = 3;
+const MOST_WARNINGS = 6;
+
+export function rowsText(rows: readonly Row[], screen: Screen): string {
+  const columns = Math.max(40, screen.columns()) - LABEL_COLUMNS;
+  const lines = rows.flatMap(([label, text, copied]) => {
+    if (!text) return [];
+    const parts = copied ? [printable(text)] : clamp(shortIds(printable(text)), columns, MOST_LINES);
+    return parts.map((part, i) => `${(i === 0 ? `  ${label}` : "").padEnd(LABEL_COLUMNS)}${part}\n`);
+  });
+  return lines.join("");
+}
+
+const ENDS = {
+  smallest: "",
+  budget: "; the budget ran out, so it may shrink further",
+  interrupted: "; interrupted, so it may shrink further",
+  lost: "; not shrunk, because the failure didn't repeat",
+} as const;
+
+export function shrunkRows({ from, to, end, rate, rateBefore, rateOverSeeds, undecided }: Shrunk): Row[] {
+  const text = ({ failed, runs }: Rate) => `in ${failed} of ${counted(runs, "run")}`;
+  const before = rateBefore.runs > 1 && end !== "lost" ? `; before shrinking ${text(rateBefore)}` : "";
+  return [
+    ["from", end === "lost" ? null : sizeText(from)],
+    [end === "lost" ? "size" : "to", sizeText(to) + ENDS[end]],
+    ["fails", (rate.runs === 0 ? "not measured" : `${text(rate)} with its seed`) + before],
+    ["other seeds", rate.failed === 0 ? null : seedsText(rateOverSeeds)],
+    ["undecided", rate.failed === 0 ? undecided : null],
+  ];
+}
+
+export type ExploreResult = ReturnType<typeof exploreResult>;
+
+/** Returns the document that `explore --json` prints. */
+export function exploreResult(search: Exploration) {
+  const { coverage, options } = search;
+  const { space, seed, shard, session, carried, memory } = options;
+  const themes = carried?.themes.map(({ name }) => name) ?? [];
+  const verdict = verdictOf(search);
+  const leads = search.leads.results;
+  const { operations, counts: guided, corpus } = search.guide;
+  const all = (keys: readonly string[], counts: ReadonlyMap<string, number>) =>
+    Object.fromEntries(keys.map((key) => [key, counts.get(key) ?? 0]));
+  return {
+    v: 1,
+    name: space.base.name,
+    ...verdict,
+    why: verdict.why + openLeadsText(leads),
+    seed,
+    shard,
+    seconds: session.seconds,
+    trials: search.trials,
+    verdicts: Object.fromEntries(search.verdicts),
+    saved: Object.fromEntries(search.saved),
+    themes: all(themes, coverage.themes),
+    mixed: all(pairsOf(themes), coverage.mixed),
+    leftOut: carried?.leftOut ?? {},
+    differences: options.differences ?? {},
+    untested: Object.fromEntries(coverage.untested),
+    earlier: { trials: memory?.earlier.trials ?? 0, themes: themes.filter((name) => memory?.earlier.themes[name]) },
+    known: Object.fromEntries(coverage.known),
+    warnings: Object.fromEntries(coverage.warnings),
+    faults: all([...new Set([...space.faults, ...coverage.faults.keys()])], coverage.faults),
+    pairs: all(pairsOf(space.faults), coverage.pairs),
+    states: Object.fromEntries(coverage.states),
+    sometimes: Object.fromEntries(coverage.sometimes),
+    operations: all([...new Set([...operations, ...coverage.operations.keys()])], coverage.operations),
+    rules: Object.fromEntries(coverage.rules),
+    guidance: { ...guided, avoided: Object.fromEntries(guided.avoided), kept: corpus.trials.length },
+    leads,
+    repeats: search.followUps.runs,
+    undecided: Object.fromEntries(coverage.undecided),
+    reasons: Object.fromEntries(coverage.reasons),
+    refused: Object.fromEntries(coverage.refused),
+    falseAlarm: coverage.falseAlarm,
+    lines: session.workers.lines?.report,
+    firstError: search.firstError,
+    index: search.findings.index,
+    failures: [...search.findings.groups.values()].map((group) => groupResult(group, search.findings)),
+  };
+}
+
+function groupResult(group: Group, findings: Findings) {
+  const { file, document, trial, seconds, runs, naturalConflict, folder, shrunk, isNew } = group;
+  const { title, harm } = findings.summaryOf(group);
+  const symptoms = [...group.symptoms.values()].map((failure) => identityOf(failure));
+  const found = { trial, isNew, seconds, runs, naturalConflict, size: sizeOf(document), shrunk: shrunk ?? null };
+  return {
+    ...file.failure,
+    folder,
+    ...shrunk?.shownBy,
+    bug: bugOf(file.failure),
+    title,
+    harm,
+    symptoms,
+    file: file.shown,
+    page: file.page,
+    command: file.command,
+    ...found,
+  };
+}
+
+function verdictOf(search: Exploration): { verdict: Verdict; why: string } {
+  const {
+    findings: { groups },
+    firstError,
+    coverage,
+    verdicts,
+    saved,
+    trials,
+    options,
+  } = search;
+  const never = neverReached(coverage.sometimes);
+  const [unsure] = [...saved].find(([, verdict]) => verdict === "inconclusive") ?? [];
+  const none = `no failure in ${counted(trials, "trial")}`;
+  const inconclusive = (why: string) => ({ verdict: "inconclusive", why }) as const;
+  const fresh = [...groups.values()].filter(({ isNew }) => isNew).length;
+  const news = saved.size > 0 ? `, ${fresh || "none"} new` : "";
+  const differing = Object.keys(options.differences ?? {});
+  const doubt = differing.length > 0 ? `; the build also breaks assumptions of nomos-run: ${names(differing)}` : "";
+  if (groups.size > 0) return { verdict: "failed", why: counted(groups.size, "finding") + news + doubt };
+  if (options.session.interrupted.aborted) return { verdict: "interrupted", why: none };
+  if (firstError !== null) return { verdict: "error", why: "not every run could be completed" };
+  if (search.isSpare) return { verdict: "passed", why: "the other shards make all trials" };
+  if (trials === 0) return inconclusive("no trial ended in time; use a larger --budget");
+  if (2 * (verdicts.get("passed") ?? 0) < trials) return inconclusive("most trials couldn't be judged");
+  if (never.length > 0 && options.shard.count === 1) return inconclusive(`no trial reached ${names(never)}`);
+  if (unsure) return inconclusive(`${unsure} couldn't be judged`);
+  const untested = [...coverage.untested.keys()].map(actName);
+  if (untested.length > 0) return inconclusive(`${none}, but this stays untested: ${names(untested)}`);
+  if (differing.length > 0)
+    return inconclusive(`${none}, but the build breaks assumptions of nomos-run: ${names(differing)}`);
+  const early = search.isOutOfChance ? "; it ended early, because more would make a false alarm too likely" : "";
+  const open = never.length > 0 ? `; nomos-run summary judges whether another shard reached ${names(never)}` : "";
+  return { verdict: "passed", why: none + early + open };
+}
+
+/**
+ * Formats the result of a search.
+ * @param more blocks of text that come just before the verdict
+ */
+export function exploreOutput(result: ExploreResult, isJson: boolean, screen: Screen, more: string[] = []): string {
+  return isJson ? `${printableJson(result, 2)}\n` : exploreText(result, screen, more);
+}
+
+const ADVICE: Readonly<Partial<Record<ExploreResult["saved"][string], string>>> = {
+  "passed unexpectedly": "didn't show its bug; if that is fixed, remove the mark, which would hide its return",
+  skipped: "didn't run, because its snapshot doesn't suit these nodes",
+};
+
+function exploreText(result: ExploreResult, screen: Screen, more: readonly string[]): string {
+  const { name, seed, seconds, verdict, why, saved, failures, earlier, leftOut } = result;
+  const savedBy = Map.groupBy(Object.values(saved), (one) => one);
+  const rows: Row[] = [
+    ["saved", [...savedBy].map(([outcome, { length }]) => `${length} ${outcome}`).join(", ")],
+    ...Object.entries(saved).map(([file, state]): Row => ["", ADVICE[state] && `${file} ${ADVICE[state]}`]),
+    ["", savedBy.has("failed") ? 'to let a bug that you track pass, add .fail("its issue") to its scenario' : null],
+    ["index", result.index, "whole"],
+    ["earlier", earlier.trials > 0 ? `${counted(earlier.trials, "trial")} of other searches guided this one` : null],
+    ...guidanceRows(result.guidance),
+    ...coverageRows(result, earlier.themes),
+    ...[...Map.groupBy(Object.keys(leftOut), (theme) => leftOut[theme])].map(
+      ([why, themes], i): Row => [i === 0 ? "left out" : "", `${themes.join(", ")}: ${why}`],
+    ),
+    ...Object.entries(result.differences).map(([what, how], i): Row => [i === 0 ? "differs" : "", `${what}: ${how}`]),
+    ...Object.values(result.untested).map((text, i): Row => [i === 0 ? "untested" : "", text]),
+    ...(result.lines ? linesRows(result.lines) : []),
+    ["first error", result.firstError?.why],
+    ["repeat", result.firstError?.command, "whole"],
+  ];
+  const blocks = [
+    `Explored ${name} for ${duration(1_000 * seconds)} with the seed ${printable(seed)}\n${rowsText(rows, screen)}`,
+    ...(result.leads.length > 0 ? [leadsText(result.leads, screen)] : []),
+    ...failures
+      .toSorted((a, b) => WORST_FIRST.indexOf(a.harm) - WORST_FIRST.indexOf(b.harm))
+      .map((failure) => failureText(failure, screen)),
+    ...more,
+    verdictLine(verdict, why, screen),
+  ];
+  return `\n${blocks.join("\n")}`;
+}
+
+type Counted =
+  | "themes"
+  | "mixed"
+  | "known"
+  | "warnings"
+  | "verdicts"
+  | "undecided"
+  | "reasons"
+  | "faults"
+  | "pairs"
+  | "states"
+  | "sometimes"
+  | "operations"
+  | "rules"
+  | "refused";
+
+/** @param covered the themes that earlier searches have tried on this build */
+export function coverageRows(
+  result: Pick<ExploreResult, Counted | "trials" | "falseAlarm" | "leads">,
+  covered: readonly string[] = [],
+): Row[] {
+  const reached = (counts: Counts) => Object.fromEntries(Object.entries(counts).filter(([, trials]) => trials > 0));
+  const hasThemes = Object.keys(result.themes).length > 0;
+  const never = neverReached(Object.entries({ ...result.themes, ...result.faults })).filter(
+    (name) => !covered.includes(name),
+  );
+  const total = (counts: Counts) => Object.values(counts).reduce((sum, one) => sum + one, 0);
+  return [
+    [
+      "trials",
+      Object.entries(result.verdicts)
+        .map(([outcome, trials]) => `${trials} ${outcome}`)
+        .join(", "),
+    ],
+    ["undecided", countsText(result.undecided)],
+    ...Object.entries(result.reasons)
+      .sort(([, a], [, b]) => b - a)
+      .slice(0, MOST_REASONS)
+      .map(([reason, trials], i): Row => [i === 0 ? "because" : "", `${reason} (${counted(trials, "trial")})`]),
+    ["themes", countsText(reached(result.themes))],
+    ["faults", result.trials > 0 ? countsText(hasThemes ? reached(result.faults) : result.faults) : null],
+    [
+      "pairs",
+      result.trials === 0 ? null : hasThemes ? pairsText(result.mixed, "themes") : pairsText(result.pairs, "kinds"),
+    ],
+    ["not reached", hasThemes ? never.join(", ") : null],
+    ["operations", outcomesText(result.operations, "kinds succeeded")],
+    ["rules", outcomesText(result.rules, "judged something")],
+    ["known faults", countsText(result.known)],
+    // Omit the warnings if there are leads, which describe them in more detail.
+    ...(result.leads.length > 0 ? [] : warningRows(result.warnings)),
+    ["states", countsText({ ...result.states, ...result.sometimes })],
+    [
+      "refused",
+      total(result.refused) > 0
+        ? `${counted(total(result.refused), "drawn plan")}: ${countsText(result.refused)}`
+        : null,
+    ],
+    ["false alarm", result.trials > 0 ? `probability at most ${chance(result.falseAlarm)} for the whole search` : null],
+  ];
+}
+
+/** The rarest come first, because a warning of most trials is seldom a bug. */
+function warningRows(warnings: Counts): Row[] {
+  const all = Object.entries(warnings)
+    .sort(([a, inA], [b, inB]) => inA - inB || (a < b ? -1 : 1))
+    .map(([warning, trials]) => `${warning} (${counted(trials, "trial")})`);
+  const more = all.length > MOST_WARNINGS ? [`and ${all.length - MOST_WARNINGS} more, which --json lists`] : [];
+  return [...all.slice(0, MOST_WARNINGS), ...more].map((text, i) => [i === 0 ? "warnings" : "", text]);
+}
+
+export function verdictLine(verdict: Verdict, why: string, screen: Screen): string {
+  const paint = paintFor(screen);
+  return `${paint(verdict === "passed" ? "green" : verdict === "failed" ? "red" : "yellow", verdict.toUpperCase())}  ${printable(why)}\n`;
+}
+
+function failureText(failure: ExploreResult["failures"][number], screen: Screen): string {
+  const { trial, runs, summary, shrunk, size, naturalConflict, folder, command, bug, page, harm } = failure;
+  const first = trial === null ? "a saved scenario" : `trial ${trial}`;
+  const rows: Row[] = [
+    ["finding", failure.title],
+    ["seen", summary],
+    ["also fails", [...new Set(failure.symptoms)].join(", ")],
+    ["private", isPrivate(harm) ? `${HARMS[harm]}, so don't publish it` : null],
+    ["cause", bug === identityOf(failure) ? null : bug],
+    ...(shrunk ? shrunkRows(shrunk) : [["size", sizeText(size)] as const]),
+    [
+      "by chance",
+      naturalConflict >= NOTABLE ? `healthy nodes disagree in ${chance(naturalConflict)} of such runs` : null,
+    ],
+    ["page", page, "whole"],
+    ["evidence", folder, "whole"],
+    ["repeat", command, "whole"],
+  ];
+  const title = paintFor(screen)("bold", printable(identityOf(failure)));
+  return `${title}: ${counted(runs, "run")}, first in ${first}\n${rowsText(rows, screen)}`;
+}
+
+/** A smaller probability of disagreement is no help in judging a failure. */
+const NOTABLE = 1e-9;
+
+type Counts = Readonly<Record<string, number>>;
+
+function countsText(counts: Counts): string {
+  return Object.entries(counts)
+    .sort(([, a], [, b]) => b - a)
+    .map(([name, count]) => `${name} ${count}`)
+    .join(", ");
+}
+
+function outcomesText(counts: Counts, did: string): string {
+  const { length } = Object.keys(counts);
+  const never = neverReached(Object.entries(counts));
+  return length === 0
+    ? ""
+    : `${length - never.length} of ${length} ${did}${never.length > 0 ? `; never ${never.join(", ")}` : ""}`;
+}
+
+function guidanceRows({ varied, aimed, avoided, kept }: ExploreResult["guidance"]): Row[] {
+  const parts = [
+    ...(varied > 0 ? [`${counted(varied, "trial")} varied one of the ${kept} that reached new coverage`] : []),
+    ...(aimed > 0 ? [`${counted(aimed, "trial")} aimed at gaps in the coverage`] : []),
+  ];
+  const spared = Object.entries(avoided).sort(([, a], [, b]) => b - a);
+  return [
+    ["guidance", parts.join("; ")],
+    ["steered from", spared.map(([part, trials]) => `${part} (${counted(trials, "trial")})`).join(", ")],
+  ];
+}
+
+const MOST_OPEN_LEADS = 4;
+
+/**
+ * Formats the leads of a search.
+ * @param leads the leads, most urgent first
+ */
+export function leadsText(leads: readonly LeadResult[], screen: Screen): string {
+  const { open = [], finding = [], explained = [] } = Object.groupBy(leads, ({ state }) => state);
+  const more = open.length - MOST_OPEN_LEADS;
+  const rows = open.slice(0, MOST_OPEN_LEADS).flatMap(({ id, why, trials, folder, file }): Row[] => [
+    [trials > 0 ? counted(trials, "trial") : "earlier", `${id}: ${why}`],
+    ["", folder ?? file, "whole"],
+  ]);
+  const states = [
+    `${open.length} open`,
+    ...(finding.length > 0 ? [`${finding.length} in findings`] : []),
+    ...(explained.length > 0 ? [`${explained.length} explained`] : []),
+  ];
+  const rest: Row = ["", more > 0 ? `and ${more} more, which the index lists` : null];
+  return `${paintFor(screen)("bold", "Leads")}: ${states.join(", ")}\n${rowsText([...rows, rest], screen)}`;
+}
+
+function pairsText(pairs: Counts, of: string): string {
+  const all = Object.keys(pairs);
+  const missing = all.filter((pair) => pairs[pair] === 0);
+  const never = missing.length > 0 && missing.length <= 3 ? `; never ${missing.join(", ")}` : "";
+  return all.length === 0
+    ? ""
+    : `${all.length - missing.length} of ${all.length} pairs of ${of} met in a trial${never}`;
+}
+
+function seedsText(rate: Rate): string {
+  if (rate.runs === 0) return "not measured, so the rate above holds only for this seed";
+  const counts = `${rate.failed} of ${rate.runs} failed`;
+  if (rate.failed === 0) return `${counts}, so bisect may miss this failure on another build`;
+  return `${counts}; give bisect --rate ${Math.max(1, Math.floor(100 * leastRate(rate)))}%`;
+}

@@ -1,0 +1,75 @@
+/** The network that a search without a file begins with. */
+
+import { statSync } from "node:fs";
+import { must } from "../../core/errors.ts";
+import { attempt } from "../../host/files/attempt.ts";
+import { BUILD } from "../../host/runtime/build-stamp.ts";
+import type { NodeKind } from "../../model/node/node-kind.ts";
+import type { Plan } from "../../model/plan.ts";
+import type { Registry } from "../../model/registry.ts";
+import { nodeKindHas, runsIn } from "../../model/traits.ts";
+import type { Settings } from "../../plan/inputs.ts";
+import { type ResolvedPlan, resolve } from "../../plan/resolve.ts";
+import type { WrittenPlan } from "../../plan/written.ts";
+import { prepareEarly } from "../../runner/node-program.ts";
+import type { Parts } from "../../runner/start.ts";
+import { scenario } from "../../scenario/builder/scenario.ts";
+
+/** Returns a scenario without traffic or faults. Nodes in real time get the profile `fast`, unless the user names one. */
+export function calmNetwork(given: Settings, registry: Registry): { written: WrittenPlan; settings: Settings } {
+  const saved = given.snapshot === undefined ? null : attempt(() => registry.readSnapshot?.(given.snapshot ?? ""));
+  const ofSize = (size: number) =>
+    scenario("nodes")
+      .topologyWith((t) => {
+        const nodes = saved?.manifest.network.nodes;
+        const executors = nodes?.filter(({ name }) => name.startsWith("executor")).length ?? 0;
+        t.validators((nodes?.length ?? size) - executors).executors(executors);
+        for (const [i, { stake }] of nodes?.entries() ?? []) t.stake(i, stake);
+      })
+      .expectConsensusLiveness();
+  const { plan, sources } = resolve(ofSize(4).build(), given, registry);
+  const isEmbedded = nodeKindHas(plan.nodeKind, "isEmbedded");
+  const isSimulated = isEmbedded && (!sources.overrideOf("deployer") || runsIn(plan.deployer, "virtual time"));
+  if (isSimulated) {
+    const written = ofSize(5).expectConvergence().expect("promptness").build();
+    return { written, settings: { ...given, deployer: "sim" } };
+  }
+  // A snapshot brings the pace of its chain.
+  const profile = sources.overrideOf("profile") || saved ? given.profile : "fast";
+  return { written: ofSize(4).build(), settings: { ...given, profile } };
+}
+
+/** Returns a text that changes whenever the nodes' program does. Builds from source all report the same version. */
+export async function buildMark(
+  resolved: ResolvedPlan,
+  { registry, deployers }: Pick<Parts, "registry" | "deployers">,
+) {
+  const { plan } = resolved;
+  const nodeKind = must(registry.nodeKinds.get(plan.nodeKind), `node kind ${plan.nodeKind}`);
+  const deployer = must(deployers.get(plan.deployer), `backend ${plan.deployer}`);
+  const { prepared, program } = await prepareEarly(resolved, nodeKind, deployer, new AbortController().signal);
+  // A program that can't run is refused before the first trial.
+  await prepared;
+  if (nodeKindHas(plan.nodeKind, "isEmbedded")) return BUILD;
+  // Nothing has looked into an image yet, so its name stands for it.
+  if (!program) return [BUILD, JSON.stringify(nodeKind.program.source?.(plan))].join(" ");
+  const file = attempt(() => statSync(program.program));
+  return [program.version, file?.size, file?.mtimeMs].join(" ");
+}
+
+/** Returns the settings that a search would vary, but that this build of the node refuses. */
+export async function settingsRefusedBy(nodeKind: NodeKind, plan: Plan): Promise<string[]> {
+  const varied = Object.entries((nodeKind.chain && nodeKind.variedSettings) ?? {});
+  const refuses = async (some: typeof varied) => {
+    const settings = Object.fromEntries(some.map(([name, [value]]) => [name, value]));
+    const { objections = [] } = await nodeKind.program.prepare({
+      plan: { ...plan, chain: { ...plan.chain, settings } },
+      runId: "",
+    });
+    return objections.some(({ path }) => path === "chain.settings");
+  };
+  if (!(await refuses(varied))) return [];
+  const refused: string[] = [];
+  for (const one of varied) if (await refuses([one])) refused.push(one[0]);
+  return refused;
+}

@@ -1,0 +1,229 @@
+import { BUILT_IN_EXPECTATIONS, hasTrait } from "../../expectations/built-in.ts";
+import type { RunEvent } from "../../model/events/events.ts";
+import { foldChain } from "../../model/evidence/folds/chain.ts";
+import { foldFaults } from "../../model/evidence/folds/faults.ts";
+import { foldReorganisations } from "../../model/evidence/folds/reorganisations.ts";
+import { fingerprint, wholeWords } from "../../model/evidence/text.ts";
+import type { Evidence } from "../../model/expectation.ts";
+import type { Customs } from "../../plan/written.ts";
+import type { JudgedExpectation } from "../../runner/judged.ts";
+import { chaosIn } from "../../workloads/faults/foresee.ts";
+import { chaosOf } from "./document.ts";
+import type { Theme } from "./themes/theme.ts";
+import { THEMES } from "./themes/themes.ts";
+
+/** The faults and states that one trial has tested. */
+export interface Coverage {
+  /** The themes that it had. One that is about faults counts only if one took effect. */
+  readonly themes: readonly string[];
+  /** The known faults that it met. */
+  readonly known: readonly string[];
+  /** The trial's warnings, without numbers and names. */
+  readonly warnings: readonly string[];
+  /** The types of operation that the build didn't accept even in their simplest form, each with what happened. */
+  readonly untested?: Readonly<Record<string, string>>;
+  /** The types of operation that the trial probed. */
+  readonly probed?: readonly string[];
+  /** For each kind of operation that the trial began, whether one succeeded. */
+  readonly operations: Readonly<Record<string, boolean>>;
+  /** For each check and rule, whether it had anything to judge. */
+  readonly rules: Readonly<Record<string, boolean>>;
+  /** True if a failure ended it early, or one of its workloads. */
+  readonly isCut: boolean;
+  /** The kind of each fault that took effect. */
+  readonly faults: readonly string[];
+  /** The states that every search counts, if this trial reached them. */
+  readonly states: readonly string[];
+  /** The states of `sometimes`, and whether this trial reached them. */
+  readonly sometimes: Readonly<Record<string, boolean>>;
+  /** The other expectations that couldn't decide. */
+  readonly undecided: readonly string[];
+  /** Why they couldn't, without numbers and names, so that equal reasons add up. */
+  readonly reasons: readonly string[];
+  /** The code of each problem for which a drawn plan was refused. */
+  readonly refused: readonly string[];
+  /** An upper bound on the probability that healthy nodes fail this trial by chance. */
+  readonly falseAlarm: number;
+}
+
+/** One busy machine leaves many expectations undecided, and their doubts would crowd out the other reasons. */
+const TROUBLED = "the machine had trouble, such as too little CPU time; fewer --jobs may help";
+
+export const isExcused = ({ details = [] }: Pick<JudgedExpectation, "details">) =>
+  details.some(({ kind }) => kind === "machine");
+
+/** Returns true if an expectation only asks for states, so that it is judged over the whole search. */
+function isAboutStates({ kind, expectation }: JudgedExpectation, customs: Customs): boolean {
+  // Only the trials that draw an upgrade can show that programs are compatible.
+  return hasTrait("namesStates")({ kind }) || customs.expectations.get(expectation)?.isState === true;
+}
+
+/** Returns true if a trial counts although this judgement is inconclusive. Its coverage lacks what wasn't tested. */
+export function leavesTrialDecided(judged: JudgedExpectation, customs: Customs): boolean {
+  const testedLess =
+    judged.outcome === "inconclusive" && BUILT_IN_EXPECTATIONS.get(judged.kind)?.results?.testedLess?.(judged);
+  // A failure that the machine excuses isn't just a test that was left out.
+  return (testedLess === true && !isExcused(judged)) || isAboutStates(judged, customs);
+}
+
+export function coverageOf(
+  judged: readonly JudgedExpectation[],
+  { plan, events }: Pick<Evidence, "plan" | "events">,
+  customs: Customs,
+  themes: readonly string[] = [],
+): Omit<Coverage, "refused" | "falseAlarm"> {
+  const faults = foldFaults(events).filter(({ effectiveAt }) => effectiveAt !== null);
+  // The events call each part of a rolling restart a restart.
+  const written = new Map(chaosIn(plan, chaosOf(plan)).schedule.map(({ fault, options }) => [fault, options?.kind]));
+  const { blocks } = foldChain(events, events.length);
+  const states = {
+    fork: new Set([...blocks.values()].map(({ height }) => height)).size < blocks.size,
+    reorganisation: foldReorganisations(events, blocks, events.length).length > 0,
+    "overlapping faults": faults.some(({ healedAt }, i) => (healedAt ?? 0) > (faults[i + 1]?.startedAt ?? Infinity)),
+  };
+  const included = new Set([...blocks.values()].flatMap(({ txs }) => txs));
+  const probedBy = (event: RunEvent) => {
+    if (event.type === "operation.claimed") return included.has(event.tx ?? "") ? "claim" : [];
+    return event.type === "operation.probed" && event.outcome === "taken" ? event.act : [];
+  };
+  const asked = judged.filter((one) => isAboutStates(one, customs));
+  const open = judged.filter((one) => one.outcome === "inconclusive" && !leavesTrialDecided(one, customs));
+  const kinds: readonly string[] = faults.map(({ fault, kind }) => written.get(fault) ?? kind);
+  const tookEffect = ({ add, needs, faults: drawn }: Theme) =>
+    add || !drawn ? !needs || kinds.length > 0 : drawn.some((kind) => kinds.includes(kind));
+  return {
+    themes: THEMES.filter((theme) => themes.includes(theme.name) && tookEffect(theme)).map(({ name }) => name),
+    known: [...new Set(judged.flatMap(({ known = [] }) => known.map(({ id }) => id)))],
+    warnings: [...new Set(judged.flatMap(warningsOf))],
+    untested: Object.fromEntries(judged.flatMap(untestedIn)),
+    probed: [...new Set([...events.flatMap(probedBy), ...judged.flatMap(untestedIn).map(([act]) => act)])],
+    operations: operationsIn(events, included),
+    rules: Object.fromEntries(judged.filter((one) => !asked.includes(one)).flatMap(rulesIn)),
+    isCut: events.some(cutsShort),
+    faults: kinds,
+    states: Object.entries(states).flatMap(([state, isReached]) => (isReached ? [state] : [])),
+    sometimes: Object.fromEntries(asked.flatMap(statesIn)),
+    undecided: open.map(({ expectation }) => expectation),
+    reasons: [...new Set(open.map((one) => (isExcused(one) ? TROUBLED : reasonOf(one))))],
+  };
+}
+
+/**
+ * Tells which kinds of operation succeeded. An operation must finish, and have an included or an invalid transaction.
+ */
+function operationsIn(events: readonly RunEvent[], included: ReadonlySet<string>): Record<string, boolean> {
+  const effective = new Set(
+    events.flatMap((event) => {
+      if (event.type !== "operation.made" && event.type !== "operation.claimed") return [];
+      const isWrong = event.type === "operation.made" && event.role === "wrong";
+      return isWrong || included.has(event.tx ?? "") ? event.n : [];
+    }),
+  );
+  const kinds: Record<string, boolean> = {};
+  for (const { n, action, outcome } of events.filter((event) => event.type === "action.ended")) {
+    const { kind } = action;
+    if (kind !== undefined) kinds[kind] ||= outcome === "done" && effective.has(n);
+  }
+  return kinds;
+}
+
+function rulesIn({ expectation, outcome, notJudged, cases = {} }: JudgedExpectation): [string, boolean][] {
+  return [
+    [expectation, outcome !== "inconclusive" && !notJudged],
+    ...Object.entries(cases).map(([rule, judged]): [string, boolean] => [rule, judged > 0]),
+  ];
+}
+
+export function cutsShort(event: RunEvent): boolean {
+  if (event.type === "workload.ended" || event.type === "step.ended") return event.outcome === "failed";
+  return event.type === "window.cut";
+}
+
+function untestedIn({ warnings = [] }: JudgedExpectation): [string, string][] {
+  return warnings
+    .filter(({ kind }) => kind === "untested" || kind === "unknown-form")
+    .map(({ fields, text }) => [String(fields["act"] ?? fields["operation"]), text]);
+}
+
+function warningsOf({ expectation, warnings = [] }: JudgedExpectation): string[] {
+  // Most trials don't meet a given known fault.
+  return warnings
+    .filter(({ kind }) => kind !== "known-fault-absent")
+    .map(({ kind, fields }) => `${expectation}: ${wholeWords(String(fields["template"] ?? kind), 150)}`);
+}
+
+const NODE_LIST = /(?:validator|executor)-\d+(?:(?:, | and )(?:validator|executor)-\d+)+/g;
+
+/** Says why a judgement is inconclusive, without the names and numbers that differ from trial to trial. */
+export function reasonOf({
+  expectation,
+  summary,
+  doubt = summary,
+}: Pick<JudgedExpectation, "expectation" | "summary" | "doubt">): string {
+  return `${expectation}: ${wholeWords(fingerprint(doubt.replace(NODE_LIST, "nodes")), 99)}`;
+}
+
+function statesIn({ kind, expectation, outcome, figures, limits }: JudgedExpectation): [string, boolean][] {
+  if (!hasTrait("hasSeveralStates")({ kind })) return [[expectation, outcome === "passed"]];
+  return Object.entries(limits).map(([name, least]) => [name, Number(figures[name]) >= Number(least)]);
+}
+
+const MOST_WARNINGS = 200;
+
+/** Counts what the trials of a search have tested. Its size doesn't grow with their number. */
+export class CoverageTotals {
+  readonly themes = new Map<string, number>();
+  /** The trials that had both of two themes. */
+  readonly mixed = new Map<string, number>();
+  readonly known = new Map<string, number>();
+  readonly warnings = new Map<string, number>();
+  readonly faults = new Map<string, number>();
+  /** The trials that had both of two kinds of fault. */
+  readonly pairs = new Map<string, number>();
+  readonly states = new Map<string, number>();
+  readonly sometimes = new Map<string, number>();
+  /** The number of trials in which each kind of operation succeeded, and in which each rule had something to judge. */
+  readonly operations = new Map<string, number>();
+  readonly rules = new Map<string, number>();
+  readonly undecided = new Map<string, number>();
+  readonly reasons = new Map<string, number>();
+  readonly refused = new Map<string, number>();
+  /** The types of operation that no trial could test. */
+  readonly untested = new Map<string, string>();
+  readonly #tested = new Set<string>();
+  falseAlarm = 0;
+
+  add(coverage: Coverage): void {
+    for (const list of ["themes", "known", "faults", "states", "undecided", "reasons", "refused"] as const) {
+      for (const name of coverage[list]) count(this[list], name);
+    }
+    for (const name of coverage.warnings)
+      count(this.warnings, this.warnings.has(name) || this.warnings.size < MOST_WARNINGS ? name : "others");
+    for (const list of ["sometimes", "operations", "rules"] as const) {
+      for (const [name, isReached] of Object.entries(coverage[list])) count(this[list], name, Number(isReached));
+    }
+    for (const pair of pairsOf(coverage.faults)) count(this.pairs, pair);
+    for (const pair of pairsOf(coverage.themes)) count(this.mixed, pair);
+    for (const act of coverage.probed ?? []) {
+      const why = coverage.untested?.[act];
+      if (why === undefined) this.#tested.add(act);
+      else this.untested.set(act, why);
+    }
+    for (const act of this.#tested) this.untested.delete(act);
+    this.falseAlarm += coverage.falseAlarm;
+  }
+}
+
+/** Returns the states that no trial has reached. */
+export function neverReached(counts: Iterable<readonly [string, number]>): readonly string[] {
+  return [...counts].filter(([, reached]) => reached === 0).map(([name]) => name);
+}
+
+export function pairsOf(kinds: readonly string[]): readonly string[] {
+  const sorted = [...new Set(kinds)].sort();
+  return sorted.flatMap((first, i) => sorted.slice(i + 1).map((second) => `${first} + ${second}`));
+}
+
+export function count<Key>(counts: Map<Key, number>, key: Key, more = 1): void {
+  counts.set(key, (counts.get(key) ?? 0) + more);
+}

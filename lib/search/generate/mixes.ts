@@ -1,0 +1,140 @@
+/** Chooses the themes of each trial of a search without a file. */
+import { type Random, randomStream } from "../../core/random.ts";
+import { count, pairsOf } from "./coverage.ts";
+import type { PlacedTheme } from "./themes/opening.ts";
+import type { Theme } from "./themes/theme.ts";
+
+/** What trials have covered. */
+export interface Covered {
+  /** The decided trials with each theme, on this build of the nodes. */
+  readonly themes: Readonly<Record<string, number>>;
+  /** Those of them that only met a fault again which was known or found before. */
+  readonly repeats: Readonly<Record<string, number>>;
+  /** The decided trials with both of two themes, on any build. */
+  readonly pairs: Readonly<Record<string, number>>;
+}
+
+export const NOTHING_COVERED: Covered = { themes: {}, repeats: {}, pairs: {} };
+
+/** A mix is the best of this many. */
+const CANDIDATES = 8;
+/** More themes than this get in each other's way. */
+const MOST_THEMES = 6;
+
+/** Returns a theme with all that it builds on. Null if one of those is not among `themes`. */
+export function withFoundations(theme: Theme, themes: readonly Theme[]): readonly Theme[] | null {
+  const below = (theme.buildsOn ?? []).map((name) => {
+    const found = themes.find((one) => one.name === name);
+    return found ? withFoundations(found, themes) : null;
+  });
+  return below.every((one) => one !== null) ? [...new Set([...below.flat(), theme])] : null;
+}
+
+/**
+ * Gives each theme that this build hasn't met a first trial. Then it mixes them: each mix leaves most themes out,
+ * because one can hide the bugs of another, and favours the pairs that have met least often.
+ */
+export class Mixes {
+  readonly #themes: readonly Theme[];
+  readonly #seed: string;
+  readonly #firstTrials: (readonly Theme[])[];
+  /** The themes that have shared their first trial, until a trial has tested them to its end. */
+  readonly #unproven = new Set<Theme>();
+  /** Counts the mixes that were handed out, so that the choice doesn't depend on which trial ends first. */
+  readonly #pairs: Map<string, number>;
+  readonly #trials: Map<string, number>;
+  readonly #repeats: Map<string, number>;
+  #number = 0;
+
+  constructor(themes: readonly PlacedTheme[], seed: string, earlier: Covered) {
+    this.#themes = themes;
+    this.#seed = seed;
+    const untried = themes.filter(({ name }) => !earlier.themes[name]);
+    const inOrder = untried.toSorted((a, b) => (a.opening ?? themes.length) - (b.opening ?? themes.length));
+    this.#firstTrials = [...Map.groupBy(inOrder, ({ name, opening }) => opening ?? name).values()];
+    this.#pairs = new Map(Object.entries(earlier.pairs));
+    this.#trials = new Map(Object.entries(earlier.themes));
+    this.#repeats = new Map(Object.entries(earlier.repeats));
+  }
+
+  /** True while some theme waits for its first trial. */
+  get isOpening(): boolean {
+    return this.#firstTrials.length > 0;
+  }
+
+  /**
+   * Returns the themes of a trial. Trial numbers must increase, but a shard may skip some.
+   * @param running the themes of the trials in progress, which may still cover them
+   * @param wanted the themes that the mix must have, unless a theme still waits for its first trial
+   */
+  of(number: number, running: readonly string[] = [], wanted?: readonly string[]): readonly string[] {
+    let mix: readonly Theme[] = [];
+    while (this.#number < number) {
+      const random = randomStream(`${this.#seed}-${++this.#number}`, "explore", "mix");
+      const first = this.#nextFirst(running) ?? (wanted && this.#themes.filter(({ name }) => wanted.includes(name)));
+      mix = first?.reduce<readonly Theme[]>((some, theme) => this.#joined(some, theme), []) ?? this.#best(random);
+      for (const pair of pairsOf(namesOf(mix))) count(this.#pairs, pair);
+    }
+    return namesOf(this.#themes.filter((theme) => mix.includes(theme)));
+  }
+
+  /**
+   * Notes a trial that was decided. Themes whose trials keep meeting old faults become rarer, but never vanish.
+   * @param isCut true if a failure ended it early, which may have hidden the bugs of its other themes
+   */
+  note(themes: readonly string[], isRepeat: boolean, isCut = false): void {
+    for (const theme of isCut ? [] : this.#unproven) if (themes.includes(theme.name)) this.#unproven.delete(theme);
+    for (const name of themes) {
+      count(this.#trials, name);
+      count(this.#repeats, name, Number(isRepeat));
+    }
+  }
+
+  /** After the first trials, each theme whose shared trial didn't test it gets one of its own. */
+  #nextFirst(running: readonly string[]): readonly Theme[] | undefined {
+    const first = this.#firstTrials.shift();
+    for (const theme of first && first.length > 1 ? first : []) this.#unproven.add(theme);
+    if (first) return first;
+    const again = [...this.#unproven].find(({ name }) => !running.includes(name));
+    return again && this.#unproven.delete(again) ? [again] : undefined;
+  }
+
+  #best(random: Random): readonly Theme[] {
+    const size = random.int(2, Math.min(MOST_THEMES, Math.max(2, Math.ceil((2 * this.#themes.length) / 3))));
+    const mixes = Array.from({ length: CANDIDATES }, () => this.#drawn(size, random));
+    return mixes.reduce((best, mix) => (this.#novelty(mix) > this.#novelty(best) ? mix : best));
+  }
+
+  #drawn(size: number, random: Random): readonly Theme[] {
+    const isWanted = (theme: Theme) => random.float() < this.#weight(theme);
+    const order = random.shuffle(this.#themes);
+    const wanted = order.filter(isWanted);
+    // A theme that is spared still comes with those that build on it.
+    return (wanted.length > 0 ? wanted : order).reduce<readonly Theme[]>(
+      (mix, theme) => (mix.length < size ? this.#joined(mix, theme) : mix),
+      [],
+    );
+  }
+
+  #joined(mix: readonly Theme[], theme: Theme): readonly Theme[] {
+    const more = [...new Set([...mix, ...(withFoundations(theme, this.#themes) ?? [])])];
+    const clashes = more.some(({ excludes = [] }) => more.some(({ name }) => excludes.includes(name)));
+    return clashes ? mix : more;
+  }
+
+  #weight({ name, share = 1 }: Theme): number {
+    return share * (1 - (this.#repeats.get(name) ?? 0) / (1 + (this.#trials.get(name) ?? 0)));
+  }
+
+  #novelty(mix: readonly Theme[]): number {
+    const pairs = pairsOf(namesOf(mix));
+    const rarity = pairs.reduce((sum, pair) => sum + 1 / (1 + (this.#pairs.get(pair) ?? 0)), 0);
+    // A spared theme has the rarest pairs, which must not bring it back. As a foundation, it doesn't count.
+    const chosen = mix.filter(({ name }) => !mix.some(({ buildsOn }) => buildsOn?.includes(name)));
+    return (rarity / Math.max(1, pairs.length)) * Math.min(...chosen.map((theme) => this.#weight(theme)));
+  }
+}
+
+function namesOf(themes: readonly Theme[]): readonly string[] {
+  return themes.map(({ name }) => name);
+}

@@ -1,0 +1,64 @@
+/** The theme of long chains, and the plans that grow such a chain or go on from its snapshot. */
+
+import type { WrittenDocument } from "../../../plan/written.ts";
+import { RefusedPlan } from "../../../plan/written.ts";
+import { REQUEST_WALLET } from "../../../workloads/traffic/odd-requests/options.ts";
+import { OPERATION_WALLETS } from "../../../workloads/traffic/operations/options.ts";
+import { withOwnWallets } from "../../../workloads/traffic/own-wallets.ts";
+import { checked, type Planner } from "../planner.ts";
+import type { Space } from "../space.ts";
+import { TRANSFER_WALLETS } from "./basic.ts";
+import { FEW, possible, Story } from "./story.ts";
+import { type Theme, withDrive, withExpectation, withWallets } from "./theme.ts";
+
+/** `growth` judges 300 blocks. The rest is for chance, and for forks. */
+const LONG_BLOCKS = 380;
+
+export const longChain: Theme = {
+  name: "long-chain",
+  about: "memory and disk use per block level off while the chain gets long, or a node downloads such a chain",
+  lacks({ isSimulated, resolved }) {
+    if (isSimulated) return "simulated nodes have no process to measure";
+    return resolved.isUnmeasured ? "local processes are measured only on Linux" : null;
+  },
+  share: 0.5,
+  add(document, draw) {
+    if (!draw.isGrown)
+      return withDrive(withExpectation(document, "growth"), LONG_BLOCKS * draw.resolved.forecast.blockIntervalMs);
+    if (possible(draw, ["wipe"]).length === 0) return document;
+    const story = new Story(document, draw, FEW);
+    return story
+      .wait(5 * story.blockMs)
+      .hit("wipe", story.blockMs)
+      .end();
+  },
+  *cut({ snapshot, ...fresh }) {
+    if (snapshot !== undefined) yield ["no snapshot", fresh];
+  },
+};
+
+/** Returns the plans whose chain suits later trials; null if these nodes can't save such a chain. */
+export function spaceToGrow(space: Space, planner: Planner): Space | null {
+  const lengthens = { lengthens: space.lengthens };
+  const calm = planner.resolve(space.base, lengthens);
+  const { snapshots } = planner.kindOf(calm).program;
+  if (!snapshots || calm.plan.snapshot || calm.plan.nodeFiles || calm.plan.nodeSource) return null;
+  // The genesis can't change later, so it has the wallets of all themes.
+  const { chain, wallets, ...rest } = withWallets(space.base, TRANSFER_WALLETS);
+  // The epochs between two trials are empty, which must not make the lottery easier.
+  const steady = snapshots.infersStake ? { ...chain, settings: { ...chain?.settings, learningRate: 0 } } : chain;
+  const base = {
+    ...rest,
+    ...(steady && { chain: steady }),
+    wallets: withOwnWallets(wallets, [...OPERATION_WALLETS, REQUEST_WALLET]),
+  };
+  return checked(() => planner.resolve(base, lengthens), calm) instanceof RefusedPlan ? null : { ...space, base };
+}
+
+/** Returns the plans that go on from the snapshot of a trial which was drawn from `space`. */
+export function spaceAfter(space: Space, grown: WrittenDocument, snapshot: string): Space {
+  const { seed, topology, consensus, wallets } = grown;
+  const size = topology.validators + topology.executors;
+  const base = { ...space.base, seed, topology, consensus, wallets, snapshot };
+  return { ...space, base, nodes: [size, size], stakes: null, isGrown: true };
+}

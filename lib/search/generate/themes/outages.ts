@@ -1,0 +1,190 @@
+/** The themes of a node's life with its operator: it joins, is away, returns, and fails at a bad moment. */
+
+import { epochSlots, providersOf } from "../../../model/node/chain-definition.ts";
+import { isWorkloadThat } from "../../../model/traits.ts";
+import { FAULT_KINDS } from "../../../workloads/faults/kinds.ts";
+import { momentsFor } from "../../../workloads/faults/moments.ts";
+import { faultsOf, withFaults } from "../document.ts";
+import { RECONNECT_MS } from "../episodes.ts";
+import { lacksSetting, withSettings } from "./settings.ts";
+import { ANY, FEW, possible, Story } from "./story.ts";
+import type { Theme } from "./theme.ts";
+
+/** A node with a third of the stake that makes none of this many blocks is suspect, and the run then watches it. */
+const LEADING_BLOCKS = 35;
+
+/** The range for how long a node stays cut off. It is wide, because nodes' timeouts range from seconds to minutes. */
+const ALONE_MS = [5_000, 130_000] as const;
+
+const DOWN = { stop: 3, kill: 3, "power-cut": 1 } as const;
+const BAD_LINKS = { delay: 1, loss: 1, bandwidth: 1 } as const;
+
+export const initialDownload: Theme = {
+  name: "initial-download",
+  about: "nodes download the chain before they go online: with no blocks, with old ones, or with a branch of their own",
+  needs: ["node.stop", "link.partition", "disk.wipe", "node.join"],
+  lacks: (subject) => lacksSetting(subject, "initialDownload"),
+  add(document, draw) {
+    const { random, resolved } = draw;
+    const story = new Story(withSettings(document, draw, ["initialDownload", "downloadGivesUp"]), draw, FEW);
+    const { blockMs } = story;
+    story.wait(blockMs * random.int(4, resolved.plan.consensus.k + 5));
+    for (let left = random.int(1, 2); left > 0; left--) {
+      const inside = { partition: 8, nothing: 2, ...BAD_LINKS };
+      story.outage({ by: { ...DOWN, wipe: 3 }, inside, forMs: story.absenceMs(12 * blockMs) }).recover();
+    }
+    return story.end(5 * blockMs);
+  },
+};
+
+export const bootstrap: Theme = {
+  name: "bootstrap",
+  about: "new or long absent nodes have a real bootstrap period, and must lead after it",
+  needs: ["node.stop", "disk.wipe", "node.join"],
+  lacks: (subject) => lacksSetting(subject, "bootstrapPeriodMs"),
+  add(document, draw) {
+    const set = withSettings(document, draw, ["bootstrapPeriodMs", "offlineGraceMs"]);
+    const story = new Story(set, draw, FEW);
+    const forMs = (set.chain?.settings?.offlineGraceMs ?? 0) + 5 * story.blockMs;
+    story.wait(story.blockMs * draw.random.int(4, 2 * draw.resolved.plan.consensus.k));
+    if (draw.random.int(0, 2) === 0) story.outage({ by: DOWN, inside: { nothing: 3, partition: 1 }, forMs });
+    else story.hit(story.arrival, story.blockMs);
+    return story.end(LEADING_BLOCKS * story.blockMs);
+  },
+};
+
+export const longAbsence: Theme = {
+  name: "long-absence",
+  about: "nodes with final blocks are away for anything from a slot to several epochs, and must lead again",
+  needs: ["node.stop", "node.kill"],
+  add(document, draw) {
+    const story = new Story(document, draw, ANY);
+    const { finalityMs } = story;
+    const inside = { nothing: 8, partition: 2, "clock-offset": 1, ...BAD_LINKS };
+    story.wait(finalityMs).outage({ by: DOWN, inside, forMs: story.absenceMs(2.5 * finalityMs) });
+    return story.end(LEADING_BLOCKS * story.blockMs);
+  },
+};
+
+export const blackout: Theme = {
+  name: "blackout",
+  about: "all nodes go down at once, for seconds or whole epochs, and must go on from their own disks",
+  needs: ["node.stop", "node.kill"],
+  // With their settings, each node would wait for the others.
+  excludes: ["initial-download", "bootstrap", "lone-start"],
+  add(document, draw) {
+    const { random, resolved } = draw;
+    const { plan } = resolved;
+    // Empty epochs make the lottery easier, unless the nodes keep their estimate of the stake.
+    const skipsEpochs = plan.chain?.epoch && !plan.chain.blend && !lacksSetting(draw, "learningRate");
+    const settings = { ...document.chain?.settings, learningRate: 0 };
+    const set = skipsEpochs ? { ...document, chain: { ...document.chain, settings } } : document;
+    const story = new Story(set, draw, { all: 1 });
+    const epochMs = epochSlots(plan) * plan.consensus.slotMs;
+    // Nobody sends shares again, so a blob is lost if all disks lose it.
+    const hasBlobs = document.workloads.some(isWorkloadThat("sendsBlobs"));
+    const kind = random.pick(possible(draw, hasBlobs ? ["stop", "kill"] : ["stop", "kill", "power-cut"]));
+    const forMs = skipsEpochs ? epochMs * random.pick([0.5, 1.5, 2.5]) : story.blockMs * random.int(1, 15);
+    story.wait(story.finalityMs).hit(kind, forMs);
+    return story.end(LEADING_BLOCKS * story.blockMs);
+  },
+};
+
+export const loneStart: Theme = {
+  name: "lone-start",
+  about: "nodes start while they are cut off, wait for seconds or minutes to download the chain, and must then lead",
+  needs: ["node.stop", "link.partition"],
+  lacks: (subject) => lacksSetting(subject, "initialDownload"),
+  add(document, draw) {
+    const { random } = draw;
+    const story = new Story(withSettings(document, draw, ["initialDownload", "downloadGivesUp"]), draw, FEW);
+    const { blockMs } = story;
+    const outlastedMs = Math.max(random.int(...ALONE_MS), random.int(...ALONE_MS));
+    return story
+      .wait(blockMs * random.int(4, 10))
+      .outage({ by: DOWN, inside: { partition: 1 }, forMs: story.absenceMs(3 * blockMs), outlastedMs })
+      .end(LEADING_BLOCKS * blockMs);
+  },
+};
+
+export const troubledDownload: Theme = {
+  name: "troubled-download",
+  about: "a node that fetches the whole chain is stopped, dies, freezes, or has a bad link meanwhile",
+  needs: ["node.stop", "node.kill", "disk.wipe", "node.join"],
+  add(document, draw) {
+    const isInitial = !lacksSetting(draw, "initialDownload") && draw.random.int(0, 1) === 0;
+    const set = isInitial ? withSettings(document, draw, ["initialDownload"]) : document;
+    // Target a leaf node, because the run skips a fault that would split an already split network.
+    const story = new Story(set, draw, { leaf: 1 });
+    const { blockMs } = story;
+    const kind = draw.random.pick(possible(draw, ["kill", "stop", "pause", "bandwidth", "delay", "loss"]));
+    story.wait(blockMs * draw.random.int(15, 40));
+    // A link that is bad from before the wipe can't miss even the shortest download. A node that is down has no links.
+    if (FAULT_KINDS[kind].links) {
+      story.hit(kind, (draw.isSimulated ? 0 : RECONNECT_MS) + 6 * blockMs);
+      story.wait(1_000).hit("wipe", blockMs);
+    } else
+      story
+        .hit(story.arrival, blockMs)
+        .wait(1_000)
+        .hit(kind, 2 * blockMs, { when: "downloading" });
+    return story.end((draw.isSimulated ? 0 : RECONNECT_MS) + 5 * blockMs);
+  },
+};
+
+export const badMoments: Theme = {
+  name: "bad-moments",
+  about:
+    "a node fails just after it proposed, at a change of epoch, while it stops, or between a write and its messages",
+  needs: ["node.kill"],
+  lacks: ({ nodeKind }) => (nodeKind.chain ? null : "these nodes have no chain"),
+  add(document, draw) {
+    const { isSimulated, nodeKind, random, resolved } = draw;
+    const { plan } = resolved;
+    const epochMs = epochSlots(plan) * plan.consensus.slotMs;
+    const story = new Story(document, draw, { any: 1 }).wait(5_000);
+    const gapMs = (isSimulated ? 0 : RECONNECT_MS) + 20 * story.blockMs;
+    for (let left = random.int(2, 3); left > 0; left--) {
+      const kind = random.pick(possible(draw, ["kill", "kill", "kill", "restart", "pause", "power-cut"]));
+      const moments = momentsFor(kind, { isService: false, joins: false }, plan, nodeKind);
+      const when = random.pick(
+        moments.filter((one) => one !== "downloading" && (one !== "epoch-change" || epochMs <= gapMs)),
+      );
+      story.hit(kind, 2 * story.blockMs, { when }).wait(gapMs);
+    }
+    return story.end(gapMs);
+  },
+  *cut(document) {
+    const faults = faultsOf(document);
+    for (const [i, { when, ...plain }] of faults.entries()) {
+      if (when) yield [`${i} on time`, withFaults(document, faults.with(i, plain))];
+    }
+  },
+};
+
+export const providers: Theme = {
+  name: "providers",
+  about: "providers of Blend come, go and fail",
+  buildsOn: ["blend"],
+  faults: ["declare", "withdraw", "stop", "kill", "partition"],
+  add(document, draw) {
+    const { plan } = draw.resolved;
+    const epochMs = epochSlots(plan) * plan.consensus.slotMs;
+    const declared = providersOf(plan);
+    const others = plan.topology.nodes.map(({ name }) => name).filter((name) => !declared.includes(name));
+    const comes = others.length > 0;
+    const node = draw.random.pick(comes ? others : declared.slice(1));
+    const story = new Story(document, draw, [node]).wait(draw.random.float() * epochMs + 1_000);
+    if (comes) story.hit("declare", 0).wait(draw.random.int(1, 3) * epochMs);
+    if (!comes || draw.random.int(0, 1) === 0) {
+      story.hit("withdraw", 0, { targets: [draw.random.pick([...declared.slice(1), node])] });
+    }
+    return story.end(3 * epochMs);
+  },
+};
+
+export const badDisks: Theme = {
+  name: "bad-disks",
+  about: "disks fill up, or lose their newest writes in a power cut",
+  faults: ["disk-full", "power-cut"],
+};

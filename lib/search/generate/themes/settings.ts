@@ -1,0 +1,133 @@
+/** The themes that change how the chain and the nodes are set up. Their cuts restore the defaults. */
+import type { Random } from "../../../core/random.ts";
+import { type ChainDefinition, DEFAULT_BLEND, epochSlots } from "../../../model/node/chain-definition.ts";
+import type { NodeKind } from "../../../model/node/node-kind.ts";
+import type { NodeSettings, SettingName } from "../../../model/node/node-settings.ts";
+import type { Plan } from "../../../model/plan.ts";
+import { DEFAULT_STAKE } from "../../../plan/bounds.ts";
+import type { WrittenDocument } from "../../../plan/written.ts";
+import type { Candidate } from "../../shrink/candidate.ts";
+import { type Subject, type Theme, type ThemeDraw, withDrive } from "./theme.ts";
+
+const SHORTEST_EPOCH = { stakeStabilization: 1, nonceBuffer: 1, nonceStabilization: 1 };
+/** Stakes, providers and rewards all take effect two epochs later, and their effects show after two more. */
+const EPOCHS = 5;
+
+export const shortEpochs: Theme = {
+  name: "short-epochs",
+  about: "five epochs or more pass",
+  lacks: (subject) => lacksFeature(subject, "epoch", "epochs"),
+  add(document, { isSimulated, random, resolved: { plan } }) {
+    // With the plan's own k, the stakes can stay as they are, but a trial takes three times as long.
+    const keepsK = random.int(1, isSimulated ? 4 : 8) === 1;
+    if (!keepsK) return throughEpochs(document, plan, random.int(0, plan.topology.nodes.length - 1));
+    const epochal = withChain(document, { epoch: SHORTEST_EPOCH });
+    return withDrive(epochal, EPOCHS * epochMs(epochal, plan));
+  },
+  cut: (document) => without(document, "epoch"),
+};
+
+export const blend: Theme = {
+  name: "blend",
+  about: "blocks travel through Blend, with providers and edge nodes",
+  lacks: (subject) => lacksFeature(subject, "blend", "Blend"),
+  add(document, { random, resolved: { plan } }) {
+    const providers = random.int(2, plan.topology.nodes.length);
+    const settings = { ...DEFAULT_BLEND, providers, layers: random.pick([1, 1, 2]) };
+    const blended = withChain(withQuickEpochs(document, plan, 0), { blend: settings });
+    return withDrive(blended, (EPOCHS + 1) * epochMs(blended, plan));
+  },
+  cut: (document) => without(document, "blend"),
+};
+
+export const oddGenesis: Theme = {
+  name: "odd-genesis",
+  about: "the nodes start before the genesis, or long after it",
+  lacks: ({ nodeKind, resolved: { plan } }) =>
+    plan.snapshot ? "the snapshot has its own genesis" : nodeKind.chain ? null : "these nodes have no genesis",
+  add(document, { random, resolved: { plan } }) {
+    const { slotMs } = plan.consensus;
+    if (random.int(0, 2) === 0) return withChain(document, { genesisInMs: slotMs * random.pick([10, 40, 70]) });
+    const slots = Math.ceil(epochSlots(plan) * random.pick([0.1, 0.5, 0.9, 1]));
+    return withChain(document, { genesisAgoMs: slotMs * slots });
+  },
+  cut: (document) => [...without(document, "genesisInMs"), ...without(document, "genesisAgoMs")],
+};
+
+/** The themes of a node's start draw the other settings. */
+const TUNED = ["peerSearchMs", "timeRequestMs", "uncleWindow", "learningRate"] as const;
+
+export const otherSettings: Theme = {
+  name: "other-settings",
+  about: "timers and parameters take other safe values, while nodes restart and lose their links",
+  lacks: (subject) => (TUNED.some((name) => !lacksSetting(subject, name)) ? null : "these nodes list no such settings"),
+  faults: ["restart", "kill", "pause", "partition"],
+  add(document, draw) {
+    // A short epoch has too few blocks for a quick correction of the stake's estimate.
+    const names = TUNED.filter((name) => name !== "learningRate" || !document.chain?.epoch);
+    return withSettings(document, draw, draw.random.shuffle(names).slice(0, draw.random.int(1, names.length)));
+  },
+  *cut(document) {
+    const settings = Object.entries(document.chain?.settings ?? {});
+    if (settings.length > 0) yield* without(document, "settings");
+    for (const [name] of settings.length > 1 ? settings : []) {
+      const others = Object.fromEntries(settings.filter(([other]) => other !== name));
+      yield [`default ${name}`, withChain(document, { settings: others })];
+    }
+  },
+};
+
+function lacksFeature({ nodeKind }: Subject, feature: "blend" | "epoch", name: string): string | null {
+  return nodeKind.chain && nodeKind.chainSettings?.includes(feature) ? null : `these nodes have no ${name}`;
+}
+
+export function lacksSetting({ nodeKind }: Subject, name: SettingName): string | null {
+  return valuesOf(nodeKind, name).length > 0 ? null : "these nodes have no such setting";
+}
+
+function valuesOf(nodeKind: NodeKind, name: SettingName): readonly (number | boolean)[] {
+  return (nodeKind.chain && nodeKind.variedSettings?.[name]) ?? [];
+}
+
+/** Gives these settings values that the nodes' kind lists. */
+export function withSettings(
+  document: WrittenDocument,
+  { nodeKind, random }: Pick<ThemeDraw, "nodeKind"> & { readonly random: Random },
+  names: readonly SettingName[],
+): WrittenDocument {
+  const listed = names.filter((name) => valuesOf(nodeKind, name).length > 0);
+  const drawn: NodeSettings = Object.fromEntries(listed.map((name) => [name, random.pick(valuesOf(nodeKind, name))]));
+  return withChain(document, { settings: { ...document.chain?.settings, ...drawn } });
+}
+
+function withChain(document: WrittenDocument, chain: ChainDefinition): WrittenDocument {
+  return { ...document, chain: { ...document.chain, ...chain } };
+}
+
+const QUICK_K = 6;
+/** One node gets this many times the stake of each other one. */
+const MAIN_STAKE = 12;
+
+/** An epoch lasts at least 3 k blocks. So small a k is safe only if one node makes most blocks, so that forks stay short. */
+function withQuickEpochs(document: WrittenDocument, { topology }: Plan, main: number): WrittenDocument {
+  const stakes = { [main]: MAIN_STAKE * DEFAULT_STAKE * Math.max(1, topology.nodes.length - 1) };
+  const quick = { consensus: { ...document.consensus, k: QUICK_K }, topology: { ...document.topology, stakes } };
+  return withChain({ ...document, ...quick }, { epoch: SHORTEST_EPOCH });
+}
+
+/** Lets a scenario last several quick epochs. The node with the index `main` makes most blocks. */
+export function throughEpochs(document: WrittenDocument, plan: Plan, main: number): WrittenDocument {
+  const epochal = withQuickEpochs(document, plan, main);
+  return withDrive(epochal, EPOCHS * epochMs(epochal, plan));
+}
+
+function epochMs({ chain, consensus: { k } }: WrittenDocument, plan: Plan): number {
+  const consensus = { ...plan.consensus, ...(k && { k }) };
+  return epochSlots({ ...plan, consensus, ...(chain && { chain }) }) * consensus.slotMs;
+}
+
+function without({ chain, ...plain }: WrittenDocument, setting: keyof ChainDefinition): readonly Candidate[] {
+  if (chain?.[setting] === undefined) return [];
+  const others = Object.entries(chain).filter(([key]) => key !== setting);
+  return [[`default ${setting}`, others.length === 0 ? plain : { ...plain, chain: Object.fromEntries(others) }]];
+}

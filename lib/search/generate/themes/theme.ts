@@ -1,0 +1,95 @@
+/**
+ * A theme is one way to strain a network. `explore` without a file gives each theme a trial, and then mixes them.
+ *
+ * To add one, write a {@link Theme} in a file of this folder, and list it in `THEMES` of `themes.ts` and in `OPENING`.
+ * - Use only what a scenario can say, so that a failing trial can be printed and run again.
+ * - Expect other themes before and after yours: add to the document, and don't replace what it has.
+ * - Don't check the result. A draw that `plan` refuses, or warns about, is drawn again.
+ * - Healthy nodes must pass every draw. Real trials take real time, so ask for no more of it than the theme needs.
+ */
+import type { Random } from "../../../core/random.ts";
+import type { Capability } from "../../../model/backend/capability.ts";
+import type { NodeKind } from "../../../model/node/node-kind.ts";
+import { DEFAULT_FUNDS_PER_WALLET } from "../../../plan/bounds.ts";
+import type { ResolvedPlan } from "../../../plan/resolve.ts";
+import type { WrittenDocument, WrittenPiece } from "../../../plan/written.ts";
+import type { FaultName } from "../../../workloads/faults/kinds.ts";
+import type { Cut } from "../../shrink/candidate.ts";
+import type { Space } from "../space.ts";
+
+/** The nodes that a search tests. */
+export interface Subject {
+  readonly nodeKind: NodeKind;
+  /** The plan of a calm network of these nodes, with its forecast. */
+  readonly resolved: ResolvedPlan;
+  readonly isSimulated: boolean;
+  /** The allowed number of nodes and their stakes. Flags and snapshots can fix either. */
+  readonly bounds: Pick<Space, "nodes" | "stakes">;
+}
+
+/** In `add`, `resolved` is the plan of the document so far. */
+export interface ThemeDraw extends Subject {
+  /** The theme's own stream, so that its draws don't shift those of others. */
+  readonly random: Random;
+  /** True if the trial starts from a long chain that the search has grown. */
+  readonly isGrown: boolean;
+  readonly untried?: Space["untried"];
+}
+
+export interface Theme {
+  /** Lower-case words with hyphens. Coverage is remembered under this name. */
+  readonly name: string;
+  /** What a trial with it does, in a few words for the docs. */
+  readonly about: string;
+  /** What both the backend and the nodes must be able to do. */
+  readonly needs?: readonly Capability[];
+  /** Returns why these nodes can't carry it, such as "these nodes have no Blend", or null if they can. */
+  lacks?(subject: Subject): string | null;
+  /** The themes that a trial must have too. They stand before it in `THEMES`. */
+  readonly buildsOn?: readonly string[];
+  /** The themes that can't share a trial with it. One of the two has to say so. */
+  readonly excludes?: readonly string[];
+  /** The share of its usual mixes that it gets. Only a theme whose trials take very long has less than 1. */
+  readonly share?: number;
+  /** The kinds of fault that are drawn for its trials, after all themes have added themselves. */
+  readonly faults?: readonly FaultName[];
+  /** Adds its settings, workloads, expectations or fixed faults (`withFaults`) to a trial. Drawn faults come after these. */
+  add?(document: WrittenDocument, draw: ThemeDraw): WrittenDocument;
+  /** Takes its settings back, for `shrink`. Workloads, expectations and faults have their own cuts. */
+  readonly cut?: Cut;
+}
+
+/** Adds a built-in workload. If the document has one of this kind, the options join its own. */
+export function withWorkload(
+  document: WrittenDocument,
+  kind: string,
+  options: WrittenPiece["options"],
+): WrittenDocument {
+  return { ...document, workloads: withPiece(document.workloads, kind, options) };
+}
+
+/** Adds a built-in expectation. If the document has one of this kind, the options join its own. */
+export function withExpectation(
+  document: WrittenDocument,
+  kind: string,
+  options: WrittenPiece["options"] = {},
+): WrittenDocument {
+  return { ...document, expectations: withPiece(document.expectations, kind, options) };
+}
+
+function withPiece(pieces: readonly WrittenPiece[], kind: string, options: WrittenPiece["options"]): WrittenPiece[] {
+  const same = pieces.find((one) => one.kind === kind && !one.custom);
+  if (!same) return [...pieces, { kind, name: kind, options, custom: false }];
+  return pieces.map((one) => (one === same ? { ...one, options: { ...one.options, ...options } } : one));
+}
+
+/** Gives a trial at least this many funded wallets. */
+export function withWallets(document: WrittenDocument, least: number): WrittenDocument {
+  if (document.wallets.count >= least) return document;
+  return { ...document, wallets: { ...document.wallets, count: least, totalFunds: least * DEFAULT_FUNDS_PER_WALLET } };
+}
+
+/** Makes the drive of a trial at least this long. */
+export function withDrive(document: WrittenDocument, leastMs: number): WrittenDocument {
+  return { ...document, durationMs: Math.max(document.durationMs ?? 0, 1_000 * Math.ceil(leastMs / 1_000)) };
+}

@@ -1,0 +1,202 @@
+/** The themes of varied and wrong traffic. All but the odd requests add their kinds to one workload. */
+import * as v from "valibot";
+import type { Random } from "../../../core/random.ts";
+import { liveness } from "../../../expectations/liveness.ts";
+import { hasOwnPace } from "../../../model/node/node-kind.ts";
+import type { ChainFeature } from "../../../model/operations.ts";
+import { isWorkloadThat } from "../../../model/traits.ts";
+import type { WrittenDocument } from "../../../plan/written.ts";
+import { REQUEST_WALLET, routeName } from "../../../workloads/traffic/odd-requests/options.ts";
+import { FLAW_KINDS } from "../../../workloads/traffic/operations/flaws.ts";
+import { KINDS, OPERATION_KINDS, type OperationKind } from "../../../workloads/traffic/operations/kinds.ts";
+import { carried, OPERATION_WALLETS, OperationsOptionsSchema } from "../../../workloads/traffic/operations/options.ts";
+import { withOwnWallets } from "../../../workloads/traffic/own-wallets.ts";
+import { FEW, possible, Story } from "./story.ts";
+import { type Subject, type Theme, type ThemeDraw, withDrive, withExpectation, withWorkload } from "./theme.ts";
+
+/** In this many blocks, each of a theme's kinds has some turns. */
+const DRIVE_BLOCKS = 40;
+/**
+ * The size of a trial's longest message, as a power of two; null means the chain's limit. A size limit in gossip,
+ * download or storage shows only with a block just above it. Large sizes are rare, because they keep a debug build busy
+ * for many slots and dominate a simulation's CPU time.
+ */
+const POWERS = { real: [16, 16, 17, 17, 18, 18, 19, 20, null, null], simulated: [16, 16, 16, 17, 17, 18, 19] };
+const LEAST_SLOW_POWER = 19;
+/** The workload's wallets can't begin more operations than this in a block. */
+const MAX_RATE = 3;
+
+const featuresOf = ({ nodeKind, resolved }: Subject) => nodeKind.chain?.operations?.(resolved.plan).features;
+
+const lacking =
+  (feature?: ChainFeature, what = "") =>
+  (subject: Subject) => {
+    const features = featuresOf(subject);
+    if (!features) return "clients can't write the transactions of these nodes";
+    return feature && !features.includes(feature) ? `these nodes have no ${what}` : null;
+  };
+
+function withKinds(
+  document: WrittenDocument,
+  draw: ThemeDraw,
+  added: readonly OperationKind[],
+  own: { readonly rate?: number; readonly maxBytes?: number } = {},
+) {
+  const earlier = document.workloads.find(isWorkloadThat("sendsOperations"))?.options;
+  const before = v.parse(OperationsOptionsSchema, earlier ?? {});
+  const carriedKinds = carried(KINDS, featuresOf(draw) ?? []);
+  const all = [...(before.kinds ?? []), ...added];
+  const kinds = carriedKinds.filter((kind) => all.includes(kind));
+  const funded = { ...document, wallets: withOwnWallets(document.wallets, OPERATION_WALLETS) };
+  const longer = withDrive(funded, DRIVE_BLOCKS * draw.resolved.forecast.blockIntervalMs);
+  // Real trials are few, so a kind must not get fewer turns for sharing its trial.
+  const shared = earlier && !draw.isSimulated && { rate: Math.min(MAX_RATE, before.rate + (own.rate ?? 1)) };
+  const uneven = !earlier && draw.random.int(0, 1) === 0 && { uneven: true };
+  return withWorkload(longer, "operations", { kinds, ...own, ...shared, ...uneven });
+}
+
+/** A debug build can need this long for a full block, in ms. */
+const DIGESTION_MS = 180_000;
+
+/** Lets real nodes be slow under megabytes. A chain that stops, or a node that stays behind, still fails `keep-up`. */
+function withPatience(document: WrittenDocument, { nodeKind }: ThemeDraw): WrittenDocument {
+  if (!hasOwnPace(nodeKind)) return document;
+  const unpaced = { ...document, expectations: document.expectations.filter(({ kind }) => kind !== liveness.kind) };
+  const silent = withExpectation(unpaced, "no-unexpected-exit", { maxSilenceMs: DIGESTION_MS });
+  return withExpectation(silent, "keep-up", { withinMs: DIGESTION_MS });
+}
+
+/** Half of the trials have all kinds. The others leave some out, so that each of the rest comes more often. */
+function someOf(random: Random, kinds: readonly OperationKind[]): readonly OperationKind[] {
+  return random.int(0, 1) === 0 ? kinds : random.shuffle(kinds).slice(0, random.int(2, kinds.length));
+}
+
+/** The theme `payments` sends every other kind, so a new kind needs no theme of its own. */
+const OF_OTHER_THEMES: readonly OperationKind[] = [
+  "message",
+  "configuration",
+  "deposit",
+  "withdrawal",
+  "large-message",
+  "declaration",
+  "funded",
+  "claim",
+  "wrong",
+  "byte-burst",
+  "count-burst",
+];
+const PLAIN_KINDS = OPERATION_KINDS.filter((kind) => !OF_OTHER_THEMES.includes(kind));
+
+export const payments: Theme = {
+  name: "payments",
+  about: "splits, joins, chains of payments, rivals for one note, and transactions that are sent twice",
+  lacks: lacking(),
+  add: (document, draw) => withKinds(document, draw, someOf(draw.random, PLAIN_KINDS)),
+};
+
+export const rivalsAcrossCuts: Theme = {
+  name: "rivals-across-cuts",
+  about: "both sides of a partition spend one note",
+  lacks: lacking(),
+  faults: ["partition"],
+  add: (document, draw) => withKinds(document, draw, ["rivals", "repeat"], { rate: 0.5 }),
+};
+
+export const channels: Theme = {
+  name: "channels",
+  about: "channels get messages, other keys, deposits and withdrawals",
+  lacks: lacking("channels", "configurations of channels"),
+  add: (document, draw) =>
+    withKinds(document, draw, someOf(draw.random, ["message", "configuration", "deposit", "withdrawal"])),
+};
+
+const BESIDE_PAYMENTS = ["deposit", "claim"] as const;
+
+export const nodeWallets: Theme = {
+  name: "node-wallets",
+  about: "nodes fund payments from wallets with locked, deposited and fresh notes, and claim rewards",
+  lacks: lacking("node-wallet", "wallets of their own"),
+  add(document, draw) {
+    // A reward can be claimed only after its epoch, so short epochs are the chance for claims.
+    const more = document.chain?.epoch ? BESIDE_PAYMENTS : [draw.random.pick(BESIDE_PAYMENTS)];
+    return withKinds(document, draw, ["funded", "declaration", "chain", ...more]);
+  },
+};
+
+export const largeMessages: Theme = {
+  name: "large-messages",
+  about: "long messages, which nodes that join or lose their state must download",
+  lacks: lacking(),
+  add(document, draw) {
+    const power = draw.random.pick(draw.isSimulated ? POWERS.simulated : POWERS.real);
+    const isSlow = power === null || power >= LEAST_SLOW_POWER;
+    const options = { rate: isSlow ? 0.25 : 0.5, ...(power !== null && { maxBytes: 2 ** power + 2 ** 10 }) };
+    const busy = withKinds(
+      isSlow ? withPatience(document, draw) : document,
+      draw,
+      ["message", "large-message"],
+      options,
+    );
+    const story = new Story(busy, draw, FEW);
+    const { arrival, blockMs } = story;
+    if (possible(draw, [arrival]).length === 0) return busy;
+    // A node that comes early has no long message to download.
+    return story
+      .wait(blockMs * draw.random.int(25, DRIVE_BLOCKS))
+      .hit(arrival, blockMs)
+      .end(5 * blockMs);
+  },
+};
+
+export const bursts: Theme = {
+  name: "bursts",
+  about: "more bytes or transactions at once than a block holds",
+  lacks: lacking(),
+  // Full blocks delay steady traffic beyond what its checks allow.
+  excludes: ["transfers", "messages"],
+  add(document, draw) {
+    const { nodeKind, random, untried = [] } = draw;
+    // So many notes keep real nodes busy for long, and slow the trials beside them. So a build gets them until they succeed.
+    const isCounted = hasOwnPace(nodeKind) ? untried.includes("count-burst") : random.int(0, 2) === 0;
+    return withKinds(withPatience(document, draw), draw, ["payment", isCounted ? "count-burst" : "byte-burst"]);
+  },
+};
+
+export const idleTimes: Theme = {
+  name: "idle-times",
+  about: "traffic stops for half of the trial, so that short epochs stay empty",
+  lacks: lacking(),
+  excludes: ["transfers", "messages"],
+  add(document, draw) {
+    const busy = withKinds(document, draw, ["payment", "message"]);
+    const quarterMs = 1_000 * Math.ceil((busy.durationMs ?? 0) / 4_000);
+    return withWorkload(busy, "operations", { idle: [{ atMs: quarterMs, forMs: 2 * quarterMs }] });
+  },
+};
+
+export const wrongTransactions: Theme = {
+  name: "wrong-transactions",
+  about: "transactions with one flaw each, such as a wrong signature or a size beyond a limit",
+  lacks: lacking(),
+  add(document, draw) {
+    // The wallets try about one flaw per block.
+    const blocks = 1.5 * carried(FLAW_KINDS, featuresOf(draw) ?? []).length;
+    return withKinds(withDrive(document, blocks * draw.resolved.forecast.blockIntervalMs), draw, ["wrong"], {
+      rate: 2,
+    });
+  },
+};
+
+export const oddRequests: Theme = {
+  name: "odd-requests",
+  about: "requests to every route, with values that are empty, repeated, or at or past a bound",
+  lacks: ({ nodeKind }) => (nodeKind.chain?.routes ? null : "the routes of these nodes aren't described"),
+  add(document, { nodeKind, isSimulated, resolved }) {
+    // `shrink` can only narrow a list that the scenario has.
+    const routes = nodeKind.chain?.routes?.().map(routeName) ?? null;
+    const funded = { ...document, wallets: withOwnWallets(document.wallets, [REQUEST_WALLET]) };
+    // The requests that are known to end a real node come last, and `liveness` then gets fewer blocks.
+    const longer = isSimulated ? funded : withDrive(funded, 1.5 * DRIVE_BLOCKS * resolved.forecast.blockIntervalMs);
+    return withWorkload(longer, "odd-requests", { rate: isSimulated ? 2 : 10, routes });
+  },
+};

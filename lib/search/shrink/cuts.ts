@@ -1,0 +1,237 @@
+/** The ways to make a scenario smaller. Each lists its boldest changes first. */
+
+import type { Plan } from "../../model/plan.ts";
+import { hasSteps } from "../../model/steps.ts";
+import type { ResolvedPlan } from "../../plan/resolve.ts";
+import { roster } from "../../plan/topology/topology.ts";
+import type { WrittenDocument } from "../../plan/written.ts";
+import { RETURN_MS } from "../../workloads/faults/checks/cuts.ts";
+import { kindOf } from "../../workloads/faults/kinds.ts";
+import { FIRST_WAIT_MS } from "../../workloads/faults/moments.ts";
+import { actionsOf, withActions } from "../generate/actions.ts";
+import { afterFinality, atLatest } from "../generate/after-finality.ts";
+import {
+  automaticExpectations,
+  type FixedFault,
+  faultsOf,
+  fixedFault,
+  isChaos,
+  reliesOnNodes,
+  withFaults,
+  withNodes,
+  withoutWorkload,
+} from "../generate/document.ts";
+import { CALM_BLOCKS, driveFor, endOf } from "../generate/episodes.ts";
+import { TRIAL_FALSE_ALARM } from "../generate/false-alarms.ts";
+import { THEMES } from "../generate/themes/themes.ts";
+import { ownOptions, searched } from "../generate/workloads.ts";
+import type { Failure } from "../triage/failure.ts";
+import {
+  drivesFor,
+  FEW_ACTIONS,
+  fewerActions,
+  simplerActions,
+  tellingActions,
+  without,
+  withoutPeriod,
+} from "./action-cuts.ts";
+import { type Candidate, type Cut, partsOf, unitOf } from "./candidate.ts";
+
+/** Other expectations go first, because some of them need a long run. Less traffic makes all later runs cheaper. */
+export const CUTS: readonly Cut[] = [
+  fewerExpectations,
+  tellingActions,
+  earlierEnd,
+  lessTraffic,
+  fewerFaults,
+  fewerActions,
+  simplerActions,
+  lessWaiting,
+  simplerFaults,
+  simplerTraffic,
+  ...THEMES.flatMap(({ cut }) => cut ?? []),
+  fewerNodes,
+  plainerNetwork,
+  fewerPatches,
+  rounderTimes,
+  afterFinality,
+];
+
+/** The cuts that gain enough to be tried with many seeds. */
+export const BOLD_CUTS: readonly Cut[] = [fewerFaults, lessTraffic, lessWaiting];
+
+export function* fewerExpectations(document: WrittenDocument, _: ResolvedPlan, failure: Failure): Generator<Candidate> {
+  const automatic = automaticExpectations(document).map(({ name }) => name);
+  const usual = document.expectations.flatMap((piece) => {
+    const { falseAlarm, ...options } = piece.options;
+    if (piece.custom || falseAlarm !== TRIAL_FALSE_ALARM) return [piece];
+    return automatic.includes(piece.name) && Object.keys(options).length === 0 ? [] : [{ ...piece, options }];
+  });
+  // `divergence` changes what the other expectations demand.
+  const needed = [...automatic, failure.expectation, "divergence"];
+  for (const part of partsOf(usual.filter(({ name, custom }) => !custom && !needed.includes(name)))) {
+    yield [JSON.stringify(part), { ...document, expectations: usual.filter((piece) => !part.includes(piece)) }];
+  }
+  yield ["usual false alarms", { ...document, expectations: usual }];
+}
+
+/** Ends the drive earlier, without the faults and actions that no longer fit. */
+function* earlierEnd(document: WrittenDocument, resolved: ResolvedPlan): Generator<Candidate> {
+  const { plan } = resolved;
+  if (hasSteps(plan)) return;
+  const faults = faultsOf(document);
+  const actions = actionsOf(document);
+  const drives = drivesFor(actions, resolved);
+  const step = 5 * unitOf(plan);
+  const driveOf = (some: readonly FixedFault[]) =>
+    driveFor(
+      some.map((fault) => atLatest(fault, resolved)),
+      plan,
+    );
+  const leastMs = drives.reduce((most, ms) => Math.max(most, ms), driveOf(faults));
+  const ends = [plan.durationMs / 2, leastMs, (3 * plan.durationMs) / 4];
+  for (const durationMs of ends.map((ms) => step * Math.ceil(ms / step)).filter((ms) => ms < plan.durationMs)) {
+    const kept = faults.filter((fault) => driveOf([fault]) <= durationMs);
+    const change = kept.length < faults.length ? `keep ${kept.length} faults` : `end at ${durationMs}`;
+    const fitting = actions.filter((_, i) => (drives[i] ?? 0) <= durationMs);
+    yield [change, withActions(withFaults({ ...document, durationMs }, kept), fitting)];
+  }
+}
+
+export function* lessTraffic(document: WrittenDocument): Generator<Candidate> {
+  for (const { name } of document.workloads.filter((one) => !one.custom && !isChaos(one))) {
+    yield [name, withoutWorkload(document, name)];
+  }
+}
+
+function* simplerTraffic(document: WrittenDocument): Generator<Candidate> {
+  for (const [i, workload] of document.workloads.entries()) {
+    for (const [change, options] of workload.custom ? [] : searched(workload).cut(ownOptions(workload))) {
+      const workloads = document.workloads.with(i, { ...workload, options });
+      yield [`${workload.name} ${change}`, { ...document, workloads }];
+    }
+  }
+}
+
+function* fewerFaults(document: WrittenDocument): Generator<Candidate> {
+  const faults = faultsOf(document);
+  for (const part of partsOf(faults)) {
+    yield [
+      JSON.stringify(part),
+      withFaults(
+        document,
+        faults.filter((fault) => !part.includes(fault)),
+      ),
+    ];
+  }
+}
+
+/** Shortens the idle time before each fault and action, and after the last one, without making any of them overlap. */
+export function* lessWaiting(document: WrittenDocument, resolved: ResolvedPlan): Generator<Candidate> {
+  const { plan, forecast } = resolved;
+  const faults = faultsOf(document);
+  const step = 5 * unitOf(plan);
+  const blocksMs = CALM_BLOCKS * Math.max(forecast.blockIntervalMs, plan.consensus.slotMs);
+  // Treat a long list like steady traffic: keep no time for its actions, and drop those in the period that is cut.
+  const actions = actionsOf(document).length > FEW_ACTIONS ? [] : actionsOf(document);
+  for (const [change, shorter] of earlierEnd(document, resolved)) {
+    if (faultsOf(shorter).length === faults.length && actionsOf(shorter).length >= actions.length)
+      yield [change, shorter];
+  }
+  const periods = [
+    ...faults.map((fault) => ({ atMs: fault.atMs, calmFromMs: endOf(fault, plan) + RETURN_MS + blocksMs })),
+    ...actions.flatMap(({ action: { atMs } }) => (atMs === undefined ? [] : { atMs, calmFromMs: atMs + blocksMs })),
+  ].toSorted((a, b) => a.atMs - b.atMs);
+  for (const [i, { atMs }] of periods.entries()) {
+    const earliest = Math.max(step, ...periods.slice(0, i).map(({ calmFromMs }) => calmFromMs));
+    const steps = Math.floor((atMs - earliest) / step);
+    for (const saved of [steps, steps >> 1].filter((count) => count > 0)) {
+      const moved = faults.map((fault) => (fault.atMs < atMs ? fault : { ...fault, atMs: fault.atMs - saved * step }));
+      const durationMs = plan.durationMs - (hasSteps(plan) ? 0 : saved * step);
+      const shorter = withoutPeriod({ ...document, durationMs }, atMs - saved * step, atMs);
+      yield [`wait ${steps - saved} before ${i}`, withFaults(shorter, moved)];
+    }
+  }
+}
+
+function* simplerFaults(document: WrittenDocument, { plan }: ResolvedPlan): Generator<Candidate> {
+  const faults = faultsOf(document);
+  for (const [i, fault] of faults.entries()) {
+    for (const [change, simpler] of simplerForms(fault, plan))
+      yield [`${i} ${change}`, withFaults(document, faults.with(i, simpler))];
+  }
+}
+
+function* simplerForms(fault: FixedFault, plan: Plan): Generator<readonly [string, FixedFault]> {
+  const { targets, atMs } = fault;
+  const names = Array.isArray(targets) ? targets : [];
+  for (const part of [...partsOf(names)].slice(1)) {
+    yield [part.join(), { ...fault, targets: names.filter((name) => !part.includes(name)) }];
+  }
+  const [turn, second] = kindOf(fault).turns?.(fault, names, new Map()) ?? [];
+  if (turn?.kind && !second) yield ["alone", fixedFault({ kind: turn.kind, targets }, atMs)];
+  if ("rollback" in fault && fault.rollback) yield ["no rollback", { ...fault, rollback: false }];
+  if ("oneWay" in fault && fault.oneWay) yield ["both ways", { ...fault, oneWay: false }];
+  if (!("forMs" in fault)) return;
+  const forMs = unitOf(plan) * Math.ceil(fault.forMs / 2 / unitOf(plan));
+  if (forMs < fault.forMs && forMs >= plan.consensus.slotMs) yield [`for ${forMs}`, { ...fault, forMs }];
+}
+
+/**
+ * Removes nodes that no fault names. The others move up, and faults and actions follow them to their new names.
+ * The first node gets the actions of those that are gone.
+ */
+export function* fewerNodes(document: WrittenDocument): Generator<Candidate> {
+  // Steps take their nodes by position, so with fewer nodes the same line can fail for another reason.
+  if (hasSteps(document)) return;
+  const nodes = roster(document.topology);
+  const faults = JSON.stringify(faultsOf(document));
+  for (const part of partsOf(nodes.filter(({ name }) => !faults.includes(`"${name}"`)))) {
+    const kept = nodes.filter((node) => !part.includes(node));
+    const indexes = (wanted: string) => kept.filter(({ role }) => role === wanted).map(({ index }) => index);
+    const topology = withNodes(document.topology, indexes("validator"), indexes("executor"));
+    const names = new Map<unknown, string>(roster(topology).map(({ name }, i) => [kept[i]?.name, name]));
+    if (kept.length === 0 || (reliesOnNodes(document) && [...names].some(([old, name]) => old !== name))) continue;
+    const renamed: FixedFault[] = JSON.parse(faults, (_, value: unknown) => names.get(value) ?? value);
+    const moved = actionsOf(document).map(({ workload, action }) => {
+      const node = names.get(action.node);
+      return { workload, action: node ? { ...action, node } : without(action, "node") };
+    });
+    const smaller = withActions(withFaults({ ...document, topology }, renamed), moved);
+    yield [`${part.map(({ name }) => name).join()} of ${nodes.length}`, smaller];
+  }
+}
+
+export function* plainerNetwork(document: WrittenDocument): Generator<Candidate> {
+  const { topology, workloads, expectations } = document;
+  yield ["equal stakes", { ...document, topology: { ...topology, stakes: {} } }];
+  yield ["one down", withFaults(document, faultsOf(document), 1)];
+  if (workloads.every(isChaos) && !expectations.some(({ custom }) => custom)) {
+    yield ["no wallets", { ...document, wallets: { count: 0, totalFunds: 0 } }];
+  }
+}
+
+/** Gives one node at a time the usual configuration. */
+function* fewerPatches(document: WrittenDocument): Generator<Candidate> {
+  const { topology } = document;
+  for (const index of Object.keys(topology.configPatches)) {
+    const configPatches = Object.fromEntries(
+      Object.entries(topology.configPatches).filter(([other]) => other !== index),
+    );
+    yield [`no patch ${index}`, { ...document, topology: { ...topology, configPatches } }];
+  }
+}
+
+function* rounderTimes(document: WrittenDocument, { plan }: ResolvedPlan): Generator<Candidate> {
+  const faults = faultsOf(document);
+  for (const step of [5 * unitOf(plan), unitOf(plan)]) {
+    for (const part of partsOf(faults.filter(({ atMs }) => atMs % step !== 0 && atMs !== FIRST_WAIT_MS))) {
+      for (const round of [Math.floor, Math.ceil]) {
+        const rounded = faults.map((fault) =>
+          part.includes(fault) ? { ...fault, atMs: step * Math.max(1, round(fault.atMs / step)) } : fault,
+        );
+        yield [`${round.name} ${step} ${JSON.stringify(part)}`, withFaults(document, rounded)];
+      }
+    }
+  }
+}

@@ -1,0 +1,159 @@
+/** Each run that shrinking makes is an experiment. Together they show what a failure needs, and what comes with it. */
+
+import { canonicalJson } from "../../core/canonical-json.ts";
+import { listedActions } from "../../model/actions.ts";
+import { counted } from "../../model/evidence/text.ts";
+import type { WrittenDocument, WrittenPiece } from "../../plan/written.ts";
+import { kindOf } from "../../workloads/faults/kinds.ts";
+import { faultsOf, isChaos } from "../generate/document.ts";
+import { searched } from "../generate/workloads.ts";
+import { type Failure, isSame } from "../triage/failure.ts";
+import type { Trigger } from "../triage/story.ts";
+import { isDecided, type Trial } from "../trial.ts";
+
+/** A part of a scenario that an experiment can leave out. */
+interface Part {
+  readonly type: "fault" | "traffic" | "node";
+  readonly name: string;
+  /** A readable description. Set only for an action, whose `name` isn't meant for people. */
+  readonly words?: string | undefined;
+}
+
+/** A part without which the failure didn't show. `text` completes "it fails in 0 of 5 runs ...". */
+export interface Need {
+  readonly type: Part["type"];
+  readonly text: string;
+  readonly runs: number;
+}
+
+interface Experiment {
+  readonly parts: readonly Part[];
+  readonly durationMs: number;
+  readonly failures: readonly Failure[];
+  /** True if the run ended at a failure, so that later failures couldn't show. */
+  readonly isCut: boolean;
+  /** The failure as this run showed it. */
+  readonly shown: Failure | undefined;
+}
+
+/** An event that also happens by chance counts as a trigger only if it preceded this many failures. */
+const ENOUGH_RUNS = 4;
+
+export class Experiments {
+  readonly #failure: Failure;
+  readonly #all: Experiment[] = [];
+
+  constructor(failure: Failure) {
+    this.#failure = failure;
+  }
+
+  add(trial: Trial): void {
+    const { run, failures } = trial;
+    const shown = failures.find((one) => isSame(one, this.#failure));
+    if (!run || !isDecided(trial)) return;
+    // Another failure may have ended the run before this one could show.
+    if (!shown && (run.coverage.isCut || failures.some(({ trace }) => trace?.role === "crash"))) return;
+    const { document, coverage } = run;
+    const durationMs = document.durationMs ?? 0;
+    this.#all.push({ parts: partsOf(document), durationMs, failures, isCut: coverage.isCut, shown });
+  }
+
+  /** Returns what came before the failure in each of these runs. */
+  triggers(): readonly Trigger[] {
+    const all = [this.#failure, ...this.#all.flatMap(({ shown }) => shown ?? [])];
+    const lists = all.map(({ trace }) => trace?.story?.triggers ?? []);
+    const notByChance = (lists.at(-1) ?? []).filter(({ isCommon }) => !isCommon || lists.length >= ENOUGH_RUNS);
+    return notByChance.filter(({ name }) => lists.every((list) => list.some((one) => one.name === name)));
+  }
+
+  /** Returns the parts of the smallest scenario without which no run has shown the failure. */
+  needs(smallest: WrittenDocument): readonly Need[] {
+    const parts = partsOf(smallest);
+    return [...this.#controls(smallest)].map(([part, { length: runs }]) => {
+      const left = parts.filter((one) => isEqual(one, part)).length - 1;
+      const without = part.type === "fault" ? `without the ${part.name}` : `without ${part.name}`;
+      const fewer = left === 0 ? without : `with only ${counted(left, part.name)}`;
+      const step = `without ${left === 0 ? "the step" : "one of the steps like"} "${part.words}"`;
+      return { type: part.type, text: part.words === undefined ? fewer : step, runs };
+    });
+  }
+
+  /**
+   * Returns true if every failure followed a restart, and no run failed once the fault that stops a node was removed.
+   */
+  needsRestart(smallest: WrittenDocument): boolean {
+    const all = [this.#failure, ...this.#all.flatMap(({ shown }) => shown ?? [])];
+    const stopping: string[] = faultsOf(smallest).flatMap((fault) =>
+      kindOf(fault).takesDown === "stopped" ? fault.kind : [],
+    );
+    const isNeeded = [...this.#controls(smallest).keys()].some(({ name }) => stopping.includes(name));
+    return isNeeded && all.every(({ trace }) => trace?.story?.isAfterRestart);
+  }
+
+  /**
+   * Returns true if another failure comes and goes with this one: the smallest scenario always shows both, neither
+   * shows without one of its parts, and no run shows the other alone. A bug that shows in every run would otherwise belong to every finding.
+   */
+  comesWith(other: Failure, smallest: WrittenDocument): boolean {
+    const hasOther = ({ failures, shown }: Experiment) => failures.some((one) => one !== shown && isSame(one, other));
+    if (this.#all.some((one) => !one.shown && hasOther(one))) return false;
+    const parts = partsOf(smallest);
+    const own = this.#all
+      .filter((one) => one.shown && lacking(one.parts, parts).length === 0)
+      .filter((one) => !one.isCut || hasOther(one));
+    const hasControl = [...this.#controls(smallest).keys()].some(({ type }) => type !== "node");
+    return own.length > 1 && own.every(hasOther) && hasControl;
+  }
+
+  /** Returns the runs that had all of the smallest scenario except one part, if none of them failed. */
+  #controls(smallest: WrittenDocument): Map<Part, readonly Experiment[]> {
+    const parts = partsOf(smallest);
+    const longEnough = this.#all.filter(({ durationMs }) => durationMs >= (smallest.durationMs ?? 0));
+    const kinds = parts.filter((part, i) => parts.findIndex((one) => isEqual(one, part)) === i);
+    return new Map(
+      kinds.flatMap((part) => {
+        const runs = longEnough.filter((run) => {
+          const [first, second] = lacking(parts, run.parts);
+          return first && !second && isEqual(first, part);
+        });
+        return runs.length > 0 && !runs.some(({ shown }) => shown) ? [[part, runs] as const] : [];
+      }),
+    );
+  }
+}
+
+/** Shrinking moves times and renames nodes, so a part is known only by its kind. */
+function partsOf(document: WrittenDocument): Part[] {
+  const { workloads, topology } = document;
+  return [
+    ...faultsOf(document).map(({ kind }): Part => ({ type: "fault", name: kind })),
+    ...workloads.filter((one) => !isChaos(one)).flatMap(trafficOf),
+    ...Array.from({ length: topology.validators + topology.executors }, (): Part => ({ type: "node", name: "node" })),
+  ];
+}
+
+function trafficOf(workload: WrittenPiece): Part[] {
+  const actions = workload.custom ? undefined : listedActions(workload.options);
+  if (!actions) return [{ type: "traffic", name: workload.name }];
+  return actions.map(({ node: _node, ...action }) => {
+    const kind = Object.entries(action).filter(([, value]) => typeof value === "string");
+    return {
+      type: "traffic",
+      name: canonicalJson(Object.fromEntries(kind)),
+      words: searched(workload).list?.inWords(action),
+    };
+  });
+}
+
+function isEqual(a: Part, b: Part): boolean {
+  return a.type === b.type && a.name === b.name;
+}
+
+/** Returns those of the wanted parts that a run didn't have. */
+function lacking(wanted: readonly Part[], had: readonly Part[]): Part[] {
+  const left = [...had];
+  return wanted.filter((part) => {
+    const at = left.findIndex((one) => isEqual(one, part));
+    return at < 0 || left.splice(at, 1).length === 0;
+  });
+}

@@ -1,0 +1,101 @@
+/** A run on real nodes takes minutes, so shrinking first tries guesses: small scenarios that the evidence suggests. */
+
+import { hasSteps } from "../../model/steps.ts";
+import type { ResolvedPlan } from "../../plan/resolve.ts";
+import type { WrittenDocument } from "../../plan/written.ts";
+import { actionsOf, type Listed, withActions } from "../generate/actions.ts";
+import { afterFinality } from "../generate/after-finality.ts";
+import { type FixedFault, faultsOf, withFaults } from "../generate/document.ts";
+import { driveFor } from "../generate/episodes.ts";
+import type { Failure } from "../triage/failure.ts";
+import { isOfStart } from "../triage/start-failure.ts";
+import { drivesFor, FEW_ACTIONS, namedAction, plainest, withoutPeriod } from "./action-cuts.ts";
+import type { Candidate, Cut } from "./candidate.ts";
+import { fewerExpectations, fewerNodes, lessTraffic, lessWaiting, plainerNetwork } from "./cuts.ts";
+import { copiesOf, inQuickSuccession, inTurnAt, latestActions, suspectsAmong } from "./suspects.ts";
+
+/** Returns the plan of a candidate, or null if it can't run or can't show the failure. */
+export type Accept = (document: WrittenDocument) => ResolvedPlan | null;
+
+/** Most checks compare a node with others, so a guess keeps this many nodes. */
+const LEAST_NODES = 3;
+
+const MOST_ALIKE = 2;
+
+const fewNodes: Cut = (document) =>
+  [...fewerNodes(document)].filter(([, { topology }]) => topology.validators + topology.executors >= LEAST_NODES);
+
+const otherTraffic: Cut = (document) =>
+  [...lessTraffic(document)].filter(([name]) => !actionsOf(document).some(({ workload }) => workload === name));
+
+const byTime = (a: Listed, b: Listed) => (a.action.atMs ?? 0) - (b.action.atMs ?? 0);
+
+/** Returns the guesses, the boldest first. There are none if the failure occurred at an unknown time of the drive. */
+export function guesses(document: WrittenDocument, failure: Failure, accept: Accept): Candidate[] {
+  const { node, atMs: seenMs, driveAtMs = 0, role } = failure.trace ?? {};
+  const original = accept(document);
+  if (!original || hasSteps(document)) return [];
+  if (isOfStart(failure)) {
+    // The drive never began, so only the network can matter.
+    const idle = cutAll(withFaults(document, []), [fewerExpectations, lessTraffic], failure, accept);
+    return [
+      ["plain", cutAll(idle, [plainerNetwork, fewNodes], failure, accept)],
+      ["idle", idle],
+    ];
+  }
+  if (seenMs === undefined) return [];
+  const atMs = Math.max(0, seenMs - driveAtMs);
+  const earlier = faultsOf(document).filter((fault) => fault.atMs <= atMs);
+  const own = earlier.filter(({ targets }) => [targets].flat().some((target) => target === node));
+
+  const guess = (base: WrittenDocument, faults: readonly FixedFault[], cuts: readonly Cut[], leastMs = atMs) => {
+    const plain = cutAll(withFaults(base, faults), [fewerExpectations], failure, accept);
+    const actions = actionsOf(plain);
+    const ofFew = actions.length > FEW_ACTIONS ? [] : drivesFor(actions, original);
+    // Keep the whole drive for a symptom, because its check may need the rest of the run to be sure of it.
+    const endMs = role === "symptom" ? Infinity : Math.max(leastMs, driveFor(faults, original.plan), ...ofFew);
+    const durationMs = Math.min(1_000 * Math.ceil(endMs / 1_000), original.plan.durationMs);
+    const short = withoutPeriod({ ...plain, durationMs }, durationMs - 1, Infinity);
+    return cutAll(accept(short) ? short : plain, cuts, failure, accept);
+  };
+  const calm = [otherTraffic, plainerNetwork, fewNodes];
+  const small = [lessTraffic, plainerNetwork, fewNodes];
+  const named = namedAction(document, failure);
+  const alike = failure.actions?.alike?.slice(0, MOST_ALIKE) ?? [];
+  const latest = latestActions(document, failure, atMs);
+  const soon = (actions: readonly Listed[]) => withActions(document, inQuickSuccession(actions));
+  const suspected = soon(suspectsAmong(latest));
+  const inTurn = inTurnAt(node, latest);
+  const ofActions = named
+    ? [...[named, ...alike].map((one) => [plainest(one)]), [named], copiesOf(named)].map((some) =>
+        guess(soon(some), [], calm, 0),
+      )
+    : latest.length > 0 && role !== "symptom"
+      ? [
+          guess(suspected, [], calm, 0),
+          ...(inTurn.length > 1 ? [guess(withActions(document, inTurn), [], calm, 0)] : []),
+          guess(withActions(document, latest.slice(0, FEW_ACTIONS).toSorted(byTime)), [], [...calm, lessWaiting]),
+        ]
+      : [];
+  const base = named ? withActions(document, [named]) : document;
+  const last = own.slice(-1);
+  const onTime = guess(base, last, small);
+  const whenFinal = [...afterFinality(onTime, original)].map(([, one]) => one);
+  const ofFault = [guess(base, last, [...small, lessWaiting]), ...whenFinal, onTime];
+  const ofBoth = latest.length > 0 ? [guess(suspected, own.length > 0 ? last : earlier.slice(-1), calm)] : [];
+  return [
+    ...(named || own.length === 0 ? [...ofActions, ...ofFault] : [...ofFault, ...ofActions]),
+    ...ofBoth,
+    guess(document, own, [fewNodes]),
+    guess(document, earlier, []),
+  ].map((one, i) => [`guess ${i}`, one]);
+}
+
+/** Applies these cuts for as long as the plan stays valid. It doesn't run the results. */
+function cutAll(document: WrittenDocument, cuts: readonly Cut[], failure: Failure, accept: Accept): WrittenDocument {
+  const now = accept(document);
+  if (!now) return document;
+  const changes = ([, candidate]: Candidate) => (accept(candidate) ?? now).digest !== now.digest;
+  const smaller = cuts.flatMap((cut) => [...cut(document, now, failure)]).find(changes);
+  return smaller ? cutAll(smaller[1], cuts, failure, accept) : document;
+}

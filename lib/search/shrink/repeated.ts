@@ -1,0 +1,30 @@
+import type { Plan } from "../../model/plan.ts";
+import { hasSteps } from "../../model/steps.ts";
+import type { WrittenDocument } from "../../plan/written.ts";
+import { kindOf } from "../../workloads/faults/kinds.ts";
+import { actionsOf, withActions } from "../generate/actions.ts";
+import { faultsOf, withFaults } from "../generate/document.ts";
+
+/**
+ * Repeats the drive with its faults and actions, so that a failure has several chances in one run. Returns null if the
+ * scenario has steps.
+ */
+export function repeated(document: WrittenDocument, plan: Plan, times: number): WrittenDocument | null {
+  if (hasSteps(plan)) return null;
+  const faults = faultsOf(document);
+  // A node joins only once.
+  const repeatable = faults.filter((fault) => !kindOf(fault).joins);
+  const later = Array.from({ length: times - 1 }, (_, i) =>
+    repeatable.map((fault) => ({ ...fault, atMs: fault.atMs + (i + 1) * plan.durationMs })),
+  );
+  const actions = actionsOf(document);
+  const again = Array.from({ length: times - 1 }, (_, i) =>
+    actions.map(({ workload, action }, n) => {
+      // The first action of a list has the time 0, even if it names none.
+      const atMs = action.atMs ?? (actions[n - 1]?.workload === workload ? undefined : 0);
+      return { workload, action: atMs === undefined ? action : { ...action, atMs: atMs + (i + 1) * plan.durationMs } };
+    }),
+  );
+  const longer = withActions({ ...document, durationMs: times * plan.durationMs }, [...actions, ...again.flat()]);
+  return withFaults(longer, [...faults, ...later.flat()]);
+}

@@ -1,0 +1,288 @@
+import { mkdirSync, readFileSync, realpathSync, rmSync } from "node:fs";
+import { dirname, join, relative } from "node:path";
+import { must } from "../../core/errors.ts";
+import { BUILT_IN_EXPECTATIONS } from "../../expectations/built-in.ts";
+import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
+import { attempt } from "../../host/files/attempt.ts";
+import { writeError } from "../../host/files/disk-errors.ts";
+import { isOwnFile, isTaken } from "../../host/files/own-files.ts";
+import { counted, duration } from "../../model/evidence/text.ts";
+import { hasSteps } from "../../model/steps.ts";
+import { knownExpectations } from "../../plan/pieces.ts";
+import type { ResolvedPlan } from "../../plan/resolve.ts";
+import type { WrittenDocument } from "../../plan/written.ts";
+import { isScript } from "../../scenario/loader/formats.ts";
+import { type LoadedScenario, tasksFileBeside } from "../../scenario/loader/loader.ts";
+import { hasLastingName } from "../../scenario/suite/identity.ts";
+import type { SearchSession, SearchSetting } from "../explore/context.ts";
+import { faultsOf, isChaos } from "../generate/document.ts";
+import { resolvedIfValid } from "../generate/planner.ts";
+import { type Lender, scenarioSource } from "../generate/print.ts";
+import { comment } from "../generate/source-text.ts";
+import { Experiments } from "../shrink/experiments.ts";
+import type { Rate } from "../shrink/shrink.ts";
+import { type Failure, identityOf, withFormerName } from "../triage/failure.ts";
+import { type FindingFacts, findingPage } from "../triage/finding-page.ts";
+import { titleOf } from "../triage/finding-title.ts";
+import { harmOf } from "../triage/harm.ts";
+import { isUnedited } from "../triage/markdown.ts";
+import type { Move } from "../triage/requests.ts";
+import { stepsInWords } from "../triage/steps-in-words.ts";
+import { BodyFiles, curlLines, hasOnlyRequests } from "./curl-lines.ts";
+
+export interface PageFacts extends Pick<FindingFacts, "build" | "folder" | "symptoms" | "joined" | "otherRuns"> {
+  readonly shrunk?:
+    | {
+        readonly end: "smallest" | "budget" | "interrupted" | "lost";
+        readonly rate: Rate;
+        readonly rateOverSeeds: Rate;
+        readonly shownBy: {
+          readonly finding: string;
+          readonly summary: string;
+          readonly folder: string;
+          readonly trace: Failure["trace"];
+        } | null;
+      }
+    | undefined;
+}
+
+export function pageOf(scenario: string): string {
+  return scenario.replace(/(\.scenario)?\.\w+$/, ".md");
+}
+
+/** Returns the heading that a search writes, and the one that earlier versions wrote. */
+function headingsOf(failure: Failure): readonly [string, string] {
+  const variant = failure.trace?.variant;
+  const plain = `Fails ${identityOf(failure)}:`;
+  if (variant === undefined) return [plain, plain];
+  return [
+    variant.startsWith(failure.expectation) ? `Fails ${variant}:` : `Fails ${failure.expectation} with ${variant}:`,
+    plain,
+  ];
+}
+
+/**
+ * Returns the failures that a file's opening comment names, or all failures if no search wrote the file. That comment
+ * is the only record of the finding once the file is renamed, or copied without coverage.json.
+ */
+export function namedInHeading(path: string, failures: readonly Failure[]): readonly Failure[] {
+  const text = attempt(() => readFileSync(path, "utf8")) ?? "";
+  if (!/^\/\/ Fails .*:\r?\n\/\/ .*nomos-run run /m.test(text)) return failures;
+  return failures.filter((failure) =>
+    withFormerName(failure)
+      .flatMap(headingsOf)
+      .some((heading) => text.includes(comment(heading))),
+  );
+}
+
+/** The scenario file that shows a failure. */
+export class FailureFile {
+  readonly failure: Failure;
+  /** The path as the user would type it. */
+  readonly shown: string;
+  readonly command: string;
+  readonly path: string;
+  /** Records every run that shrinking makes. */
+  readonly experiments: Experiments;
+  readonly #setting: SearchSetting;
+  readonly #session: SearchSession;
+  #written:
+    | { readonly document: WrittenDocument; readonly smallest: WrittenDocument; readonly source: string }
+    | undefined;
+  /** The first scenario written to the file, which is the one that failed in the trial. */
+  #first: WrittenDocument | undefined;
+  /** The file's original text, if the file already existed. */
+  readonly #found: string | undefined;
+
+  constructor(path: string, failure: Failure, setting: SearchSetting, session: SearchSession) {
+    this.failure = failure;
+    this.shown = session.shown(path);
+    this.command = session.commandLine(["run", this.shown, ...setting.flags]);
+    this.path = path;
+    this.experiments = new Experiments(failure);
+    this.#setting = setting;
+    this.#session = session;
+    this.#found = this.#text();
+  }
+
+  #text(): string | undefined {
+    return attempt(() => readFileSync(this.path, "utf8")) ?? undefined;
+  }
+
+  /** True if somebody else has changed the file meanwhile. It must not be written then. */
+  get isEdited(): boolean {
+    const text = this.#text();
+    return text !== undefined && text !== (this.#written?.source ?? this.#found);
+  }
+
+  /**
+   * Writes the scenario file.
+   * @param smallest the shrunk scenario, if `document` repeats it to fail more often
+   * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE
+   */
+  write(document: WrittenDocument, smallest = document): void {
+    const folder = dirname(this.path);
+    try {
+      mkdirSync(folder, { recursive: true });
+    } catch (thrown) {
+      throw writeError(folder, thrown, "file");
+    }
+    const [{ hide }, { original }] = [this.#session, this.#setting];
+    const heading = [headingsOf(this.failure)[0], this.command];
+    const lender = original && lenderOf(original, realpathSync(folder));
+    const source = scenarioSource(hide(document), hide(heading), hide(lender));
+    writeFileAtomicallySync(this.path, source);
+    this.#session.workers.forget(this.shown);
+    this.#written = { document, smallest, source };
+    this.#first ??= document;
+  }
+
+  /** The scenario that was last written; undefined before the first write. */
+  get written() {
+    return this.#written;
+  }
+
+  /** Removes the scenario and its page, and returns true. It leaves both if the user has changed one. */
+  remove(): boolean {
+    if (!isOwnFile(this.path, (text) => text === this.#written?.source) || !this.mayWritePage) return false;
+    rmSync(this.path, { force: true });
+    this.#changePage(() => rmSync(pageOf(this.path), { force: true }));
+    return true;
+  }
+
+  /** False if the user has edited the page, or has a file of that name. */
+  get mayWritePage(): boolean {
+    return !isTaken(pageOf(this.path)) || isOwnFile(pageOf(this.path), isUnedited);
+  }
+
+  /** The path of the finding's page as the user would type it; null if there is none. */
+  get page(): string | null {
+    return isTaken(pageOf(this.path)) ? pageOf(this.shown) : null;
+  }
+
+  /** Returns the title and the harm of the finding, based on the experiments so far. */
+  describe(document: WrittenDocument, { symptoms, shrunk }: Pick<PageFacts, "symptoms" | "shrunk">) {
+    const { finding, summary, trace } = { ...this.failure, ...shrunk?.shownBy };
+    const failure = { ...this.failure, finding, summary, trace };
+    const needs = this.experiments.needs(this.#written?.smallest ?? document);
+    const isShrunk = shrunk?.end === "smallest" || needs.length > 0;
+    const all = [failure, ...symptoms];
+    return {
+      failure,
+      needs,
+      title: this.#session.hide(titleOf(failure, this.experiments.triggers(), document, isShrunk)),
+      harm: harmOf(all, needs, faultsOf(document).length > 0),
+    };
+  }
+
+  /** Writes the page beside the written scenario. A page that the user has edited stays. @throws as `write` */
+  writePage(given: PageFacts): void {
+    const { build, folder, symptoms, joined = {}, otherRuns, shrunk } = given;
+    if (!this.mayWritePage) {
+      if (shrunk)
+        this.#session.note(`${pageOf(this.shown)} contains your own text, so the search doesn't update the page`);
+      return;
+    }
+    const { document, source } = must(this.#written, "the written scenario");
+    const { needs, ...described } = this.describe(document, given);
+    const resolved = resolvedIfValid(document, this.#setting.planner);
+    const own = shrunk?.shownBy?.folder ?? folder;
+    const first = folder === null || folder === own ? [] : [{ folder, summary: this.failure.summary }];
+    const facts = {
+      ...described,
+      symptoms,
+      joined,
+      steps: stepsInWords(document),
+      expected: resolved ? demandsOf(described.failure, resolved) : [],
+      shrunk: shrunk
+        ? { isSmallest: shrunk.end === "smallest", own: shrunk.rate, overSeeds: shrunk.rateOverSeeds, needs }
+        : null,
+      build,
+      source,
+      file: this.shown,
+      command: this.command,
+      folder: own,
+      otherRuns: [...first, ...otherRuns],
+      snapshot: document.snapshot,
+    };
+    const { moves = [] } = described.failure.trace?.story ?? {};
+    // Show the requests only if they were recorded from this scenario. Others may name nodes and notes that it lacks.
+    const isRepeatable = resolved && hasOnlyRequests(document) && (shrunk?.shownBy || document === this.#first);
+    this.#changePage((files) => {
+      const requests = isRepeatable ? this.#requestLines(moves, resolved, files) : [];
+      writeFileAtomicallySync(pageOf(this.path), findingPage(this.#session.hide({ ...facts, requests })));
+    });
+  }
+
+  /** Returns the commands that start the network and send the requests of a failure. */
+  #requestLines(moves: readonly Move[], resolved: ResolvedPlan, files: BodyFiles): string[] {
+    const [{ flags, planner }, { plan }] = [this.#setting, resolved];
+    // `up` can't keep simulated nodes running, so use the local backend instead.
+    const backend = this.#setting.isSimulated(plan) ? flags.indexOf("--backend") : -1;
+    const up = this.#session.commandLine([
+      "up",
+      this.shown,
+      ...(backend < 0 ? flags : flags.with(backend + 1, "local")),
+    ]);
+    return curlLines(moves, { plan, nodeKind: planner.kindOf(resolved), up }, files);
+  }
+
+  /** Changes the page, and then removes the request body files that it no longer refers to. */
+  #changePage(change: (files: BodyFiles) => void): void {
+    const page = pageOf(this.path);
+    const earlier = attempt(() => readFileSync(page, "utf8")) ?? "";
+    const files = new BodyFiles(page, pageOf(this.shown), this.#session.hide);
+    change(files);
+    files.removeOthers(earlier);
+  }
+}
+
+/** Returns the requirements of the failed check, as `nomos-run plan` prints them. */
+function demandsOf({ expectation }: Failure, { plan, forecast }: ResolvedPlan): readonly string[] {
+  return knownExpectations(plan, { expectations: BUILT_IN_EXPECTATIONS })
+    .filter(({ piece }) => piece.name === expectation)
+    .flatMap(({ kind, options }) => kind.planning?.describe?.(options, plan, forecast) ?? kind.rule);
+}
+
+function lenderOf({ plan: { document, customs, marks }, path, name }: LoadedScenario, folder: string): Lender {
+  const specifier = (file: string) => relative(folder, realpathSync(file)).replace(/^(?!\.\.\/)/, "./");
+  const hasTasks = document.setup.some(({ task }) => customs.tasks.has(task));
+  const taskPaths = hasTasks ? [path, tasksFileBeside(path) ?? []].flat().map(specifier) : [];
+  // A feature file has one export, which holds its plans by name.
+  const exported = isScript(path) || name === "default" ? name : `default[${name}]`;
+  const mayMove = !hasLastingName({ file: path, name, title: marks?.title ?? document.name });
+  return { document, path: specifier(path), exported, title: marks?.title, mayMove, taskPaths };
+}
+
+/** Returns the path for a new scenario file. Neither it nor its page exists yet. */
+export function freePath(folder: string, words: string): string {
+  const stem = words
+    .replace(/[^\w]+/g, "-")
+    .slice(0, 80)
+    .replace(/^-|-$/g, "");
+  for (let n = 1; ; n++) {
+    const path = join(folder, `${stem}${n === 1 ? "" : `-${n}`}.scenario.ts`);
+    if (!isTaken(path) && !isTaken(pageOf(path))) return path;
+  }
+}
+
+export type Size = ReturnType<typeof sizeOf>;
+
+export function sizeOf(document: WrittenDocument) {
+  const { topology, workloads, durationMs } = document;
+  return {
+    faults: faultsOf(document).map(({ kind }) => kind),
+    nodes: topology.validators + topology.executors,
+    workloads: workloads.filter((one) => !isChaos(one)).map(({ name }) => name),
+    durationMs: hasSteps(document) ? null : durationMs,
+  };
+}
+
+/** The text names the kinds of at most this many faults. */
+const MOST_NAMED = 4;
+
+export function sizeText({ faults, nodes, workloads, durationMs }: Size): string {
+  const kinds = faults.length > 0 && faults.length <= MOST_NAMED ? ` (${faults.join(", ")})` : "";
+  const time = durationMs === null ? [] : [duration(durationMs)];
+  return [counted(faults.length, "fault") + kinds, counted(nodes, "node"), ...workloads, ...time].join(", ");
+}

@@ -1,0 +1,224 @@
+/** Stores the result of each shard of a search, so that `summary` can judge the whole search. */
+
+import { basename, dirname, join } from "node:path";
+import * as v from "valibot";
+import { must } from "../../core/errors.ts";
+import { withoutUrlPasswords } from "../../core/redaction.ts";
+import { valueError } from "../../core/refusals.ts";
+import type { Hide } from "../../core/secrets.ts";
+import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
+import { jsonOrNull } from "../../host/files/attempt.ts";
+import { isOwnFile, type Proof, removeOwnFile, replaceable } from "../../host/files/own-files.ts";
+import { counted, names } from "../../model/evidence/text.ts";
+import { VERDICTS_WORST_FIRST, type Verdict, worstVerdict } from "../../model/verdict.ts";
+import { linesRows } from "../../report/lines-rows.ts";
+import { printable } from "../../report/printable.ts";
+import type { Screen } from "../../report/screen.ts";
+import { readRunFile } from "../../runner/run-report.ts";
+import type { Shard } from "../../suites/shard.ts";
+import { absentShards, smallCount } from "../../suites/shard-record.ts";
+import { comparedVerdict, entriesOf, joinOutcomes, type Outcome, OutcomeSchema } from "../compare/outcome.ts";
+import { comparisonPage, comparisonText } from "../compare/text.ts";
+import { joinLines } from "../explore/lines.ts";
+import { coverageRows, type ExploreResult, leadsText, type Row, rowsText, verdictLine } from "../explore/results.ts";
+import { count, neverReached } from "../generate/coverage.ts";
+import { identityOf } from "../triage/failure.ts";
+import { LEAD_STATES, type LeadResult, openLeadsText } from "../triage/inquiry.ts";
+import { LEAD_KINDS } from "../triage/lead.ts";
+
+const counts = v.record(v.string(), v.number());
+const COUNTS = {
+  verdicts: counts,
+  themes: v.optional(counts, {}),
+  mixed: v.optional(counts, {}),
+  known: v.optional(counts, {}),
+  warnings: v.optional(counts, {}),
+  faults: counts,
+  pairs: counts,
+  states: counts,
+  sometimes: counts,
+  operations: v.optional(counts, {}),
+  rules: v.optional(counts, {}),
+  undecided: counts,
+  reasons: v.optional(counts, {}),
+  refused: counts,
+};
+const lead = v.object({
+  id: v.string(),
+  kind: v.picklist(LEAD_KINDS),
+  text: v.string(),
+  state: v.picklist(LEAD_STATES),
+  why: v.string(),
+  trials: v.number(),
+  file: v.string(),
+  command: v.string(),
+  folder: v.nullable(v.string()),
+});
+const schema = v.object({
+  v: v.literal(1),
+  name: v.string(),
+  verdict: v.picklist(VERDICTS_WORST_FIRST),
+  why: v.string(),
+  shard: v.object({ index: smallCount, count: smallCount }),
+  /** The digest of the whole search, which is equal for all its shards. Older versions stored none. */
+  of: v.optional(v.string()),
+  trials: v.number(),
+  falseAlarm: v.number(),
+  failures: v.array(v.object({ expectation: v.string(), finding: v.string(), summary: v.string(), file: v.string() })),
+  leads: v.optional(v.array(lead), []),
+  keptRuns: v.optional(v.array(v.string()), []),
+  comparison: v.optional(OutcomeSchema),
+  lines: v.optional(v.object({ builds: v.array(v.object({ file: v.string() })), problems: v.array(v.string()) })),
+  ...COUNTS,
+});
+type ShardResult = v.InferOutput<typeof schema> & { readonly path: string };
+
+const isRecord: Proof = (text) => v.is(schema, jsonOrNull(text));
+
+function pathOf(out: string, name: string, shard: Shard): string {
+  return join(out, `search-${name}-${shard.index}-of-${shard.count}.json`);
+}
+
+/**
+ * Removes an earlier result, so that it isn't mistaken for the result of this search if that is killed. Returns the
+ * names of the runs that it had weighed, because they stay in the folder.
+ */
+export function forgetShardResult(out: string, name: string, shard: Shard): readonly string[] {
+  const path = pathOf(out, name, shard);
+  const weighed = isOwnFile(path, isRecord) ? weighedRuns(path) : [];
+  removeOwnFile(path, isRecord);
+  return weighed.map((folder) => basename(folder));
+}
+
+/**
+ * Stores the result of one shard.
+ * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE
+ */
+export function writeShardResult(
+  out: string,
+  result: ExploreResult & { readonly of: string; readonly keptRuns: readonly string[] },
+  hide: Hide,
+): void {
+  const text = withoutUrlPasswords(JSON.stringify(hide(result), null, 2));
+  writeFileAtomicallySync(replaceable(pathOf(out, result.name, result.shard), isRecord), `${text}\n`);
+}
+
+/**
+ * Joins these stored results into one for each scenario.
+ * @param folder gets the lcov file of all shards
+ * @throws CodedError NR-CLI-VALUE, NR-EVIDENCE-ALTERED
+ */
+export function joinSearches(paths: readonly string[], screen: Screen, folder: string) {
+  const all = paths.map(readShardResult).sort((a, b) => a.shard.index - b.shard.index);
+  const searches = [...Map.groupBy(all, ({ name }) => name)];
+  return searches.map(([name, shards], i) => {
+    // Line coverage is summed over all scenarios, so it is shown only once, with the last scenario.
+    const lines = i === searches.length - 1 ? linesRows(joinLines(all, folder)) : [];
+    const totals = totalsOf(shards);
+    const [first, ...others] = shards.flatMap(({ comparison }) => comparison ?? []);
+    if (first) return joinedComparison(name, shards, joinOutcomes([first, ...others]), lines, screen);
+    const { verdict, why } = verdictOf(shards, totals);
+    const failures = shards.flatMap(({ shard, failures }) =>
+      failures.map((one): Row => [`shard ${shard.index}`, `${identityOf(one)}: ${one.file}`, "whole"]),
+    );
+    const title = `Explored ${printable(name)} in ${counted(shards.length, "shard")}`;
+    const leads = totals.leads.length > 0 ? `\n${leadsText(totals.leads, screen)}` : "";
+    const rows = rowsText([...coverageRows(totals), ...lines, ...failures], screen) + leads;
+    const open = totals.leads.filter(({ state }) => state === "open").map(({ id, file }) => `open lead ${id}: ${file}`);
+    const found = [...failures.map(([shard, text]) => `${shard}: ${text}`), ...open];
+    return { name, verdict, why, failures: found, text: `\n${title}\n${rows}\n${verdictLine(verdict, why, screen)}` };
+  });
+}
+
+/**
+ * Returns the folders of the kept runs whose own verdicts must not count, because their search has weighed them. Such a
+ * run may show a bug of both builds, or only a lead. The runs of a failed search without `--against` still count.
+ * @throws CodedError NR-CLI-VALUE, NR-EVIDENCE-ALTERED
+ */
+export function weighedRuns(path: string): readonly string[] {
+  const { comparison, verdict, keptRuns } = readShardResult(path);
+  return comparison || verdict !== "failed" ? keptRuns.map((run) => join(dirname(path), "runs", run)) : [];
+}
+
+function joinedComparison(
+  name: string,
+  shards: readonly ShardResult[],
+  joined: Outcome,
+  more: readonly Row[],
+  screen: Screen,
+) {
+  const totals = totalsOf(shards);
+  const comparison = { ...joined, trouble: absenceAmong(shards) ?? joined.trouble };
+  const { verdict, why } = comparedVerdict(comparison);
+  const title = `Explored ${printable(name)} in ${counted(shards.length, "shard")}`;
+  const blocks = [rowsText([...coverageRows(totals), ...more], screen), comparisonText(comparison, screen)];
+  const text = `\n${title}\n${blocks.join("\n")}\n${verdictLine(verdict, why, screen)}`;
+  const failures = entriesOf(comparison).new.map((entry) => entry.name);
+  return { name, verdict, why, failures, text, page: comparisonPage(comparison, totals) };
+}
+
+/** Returns an error verdict if a shard left no result; otherwise null. */
+function absenceAmong(shards: readonly ShardResult[]) {
+  const absent = absentShards(shards.map(({ path, shard, name, of = name }) => ({ path, ...shard, of })));
+  return absent.length > 0 ? ({ verdict: "error", why: `${names(absent)} left no result` } as const) : null;
+}
+
+function readShardResult(path: string): ShardResult {
+  const result = v.safeParse(schema, readRunFile(path));
+  if (result.success) return { ...result.output, path };
+  throw valueError(`${path} is not the result of a search`, "Copy the shard's folder again, or run the shard again.");
+}
+
+function totalsOf(shards: readonly ShardResult[]) {
+  const sum = (key: "trials" | "falseAlarm") => shards.reduce((total, shard) => total + shard[key], 0);
+  const sums = (key: keyof typeof COUNTS) => {
+    const totals = new Map<string, number>();
+    for (const [name, more] of shards.flatMap((shard) => Object.entries(shard[key]))) count(totals, name, more);
+    return Object.fromEntries(totals);
+  };
+  return {
+    trials: sum("trials"),
+    falseAlarm: sum("falseAlarm"),
+    verdicts: sums("verdicts"),
+    themes: sums("themes"),
+    mixed: sums("mixed"),
+    known: sums("known"),
+    warnings: sums("warnings"),
+    faults: sums("faults"),
+    pairs: sums("pairs"),
+    states: sums("states"),
+    sometimes: sums("sometimes"),
+    operations: sums("operations"),
+    rules: sums("rules"),
+    leads: joinedLeads(shards.flatMap(({ leads }) => leads)),
+    undecided: sums("undecided"),
+    reasons: sums("reasons"),
+    refused: sums("refused"),
+  };
+}
+
+/** Merges the leads of shards. A lead stays open if it is open in any shard. */
+function joinedLeads(all: readonly LeadResult[]): readonly LeadResult[] {
+  const openFirst = all.toSorted((a, b) => LEAD_STATES.indexOf(a.state) - LEAD_STATES.indexOf(b.state));
+  return [...Map.groupBy(openFirst, ({ id }) => id).values()].map((same) =>
+    same.reduce((first, { trials }) => ({ ...first, trials: first.trials + trials })),
+  );
+}
+
+function verdictOf(
+  shards: readonly ShardResult[],
+  { sometimes, trials, leads }: ReturnType<typeof totalsOf>,
+): { verdict: Verdict; why: string } {
+  const absence = absenceAmong(shards);
+  if (absence) return absence;
+  const verdict = worstVerdict(shards.map((one) => one.verdict));
+  const worst = must(
+    shards.find((one) => one.verdict === verdict),
+    "the worst shard",
+  );
+  if (verdict !== "passed") return { verdict, why: `shard ${worst.shard.index}/${worst.shard.count}: ${worst.why}` };
+  const never = neverReached(Object.entries(sometimes));
+  if (never.length > 0)
+    return { verdict: "inconclusive", why: `no trial reached ${names(never)}${openLeadsText(leads)}` };
+  return { verdict, why: `no failure in ${counted(trials, "trial")}${openLeadsText(leads)}` };
+}

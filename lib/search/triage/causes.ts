@@ -1,0 +1,271 @@
+/** Looks for the cause of each failure of a run, so that a search can tell bugs apart that fail the same expectation. */
+import { getOrMake } from "../../core/get-or-make.ts";
+import { BUILT_IN_EXPECTATIONS, hasTrait } from "../../expectations/built-in.ts";
+import { talliesOf } from "../../expectations/diagnosis/culprits.ts";
+import type { Cause, History } from "../../expectations/diagnosis/history.ts";
+import type { Logged } from "../../expectations/diagnosis/warnings.ts";
+import type { EventOf, RunEvent } from "../../model/events/events.ts";
+import { findWindow } from "../../model/evidence/folds/window.ts";
+import { complaintIn } from "../../model/evidence/log-groups.ts";
+import { fingerprint, wholeWords } from "../../model/evidence/text.ts";
+import type { UsualError } from "../../model/node/node-program.ts";
+import type { Plan } from "../../model/plan.ts";
+import type { Finding } from "../../model/verdict.ts";
+import type { JudgedExpectation } from "../../runner/judged.ts";
+import { busyBefore, cluesOf } from "../generate/actions.ts";
+import { type Failure, identityOf, type Trace, violationsOf } from "./failure.ts";
+import { storyOf } from "./story.ts";
+
+/** What a failed run has left. */
+export interface Remains {
+  readonly expectations: readonly JudgedExpectation[];
+  readonly plan: Plan;
+  readonly events: readonly RunEvent[];
+  readonly history: History;
+  /** The warnings and errors of all nodes. */
+  readonly complaints: Iterable<Logged>;
+  readonly usualErrors: readonly UsualError[];
+}
+
+/** A node's warning is unusual if it logs it this many times as often as the others do. */
+const UNUSUAL = 3;
+/** A warning is near the start of the trouble if it is logged at most this long before or after it. */
+const NEAR_MS = 20_000;
+/** A panic that lies further back than this didn't end the node. */
+const DYING_MS = 30_000;
+/** A bug's name uses only this many characters of a message, because the rest often has values that vary. */
+const NAME_CHARACTERS = 42;
+const MOST_SIGNS = 20;
+const MOST_DETAILS = 5;
+
+/** A node that doesn't stay with the others fails whichever expectation notices it first. */
+const ASTRAY: readonly Cause[] = ["forked", "behind", "unheard"];
+/** These causes name a node only because a fault hit it. */
+const INNOCENT: readonly Cause[] = ["fault", "away", "ahead", "not-joined"];
+
+type Panic = EventOf<"log.panicked">;
+
+/** Adds its trace to each failure. One failure becomes several if it has several causes. */
+export function traced(failures: readonly Failure[], remains: Remains): readonly Failure[] {
+  let unusual: ReturnType<typeof unusualWarnings> | undefined;
+  const warningsOf = (node: string) => (unusual ??= unusualWarnings(remains))(node);
+  const known = remains.expectations.flatMap((one) => one.known ?? []);
+  const knownFaults = [...new Set(known.map(({ id, title }) => `${id}: ${title}`))];
+  const all = failures.flatMap((failure): Failure[] => {
+    const judged = remains.expectations.find(({ expectation }) => expectation === failure.expectation);
+    const traces = judged ? tracesOf(failure, judged, remains, warningsOf) : [];
+    if (traces.length === 0) return [{ ...failure, trace: { bug: identityOf(failure), role: "proof" } }];
+    const violations = judged ? violationsOf(judged, failure.finding, remains) : [];
+    const texts = judged?.violations ? violations.map(({ text }) => text) : judged?.findings;
+    const details = texts?.filter((text) => !failure.summary.includes(text)).slice(0, MOST_DETAILS) ?? [];
+    const began = remains.events.find((event) => event.type === "run.started")?.wallTime ?? undefined;
+    const driveAtMs = remains.events.find((event) => event.type === "window.opened")?.t;
+    // Use the first finding as the symptom, because the summary of a check without violations only has counts.
+    const found = judged?.findings.find((line) => !judged.details?.some(({ text }) => text === line));
+    return traces.map((trace) => {
+      const alike = violations.filter(
+        (one) => trace.role !== "proof" || variantOf(one, failure, judged) === trace.variant,
+      );
+      const violation = alike.find(({ node }) => node === trace.node) ?? alike[0];
+      const flaw = violation?.fields["flaw"];
+      const isNamed = trace.role === "proof" && trace.node !== undefined && found?.startsWith(trace.node);
+      const symptom = trace.symptom ?? violation?.text ?? (isNamed ? found : undefined);
+      const story = storyOf(trace, violation, remains.events, remains.history);
+      // `failure.actions` describes only the first variant, so later variants need their own hints.
+      const isLater = violation !== undefined && !alike.includes(violations[0] ?? violation);
+      const actions = isLater ? cluesOf(failure.expectation, violation, remains) : failure.actions;
+      const siblings = (judged?.violations ?? []).filter(
+        (one) => one !== violation && trace.variant !== undefined && variantOf(one, failure, judged) === trace.variant,
+      );
+      const others = siblings.flatMap((one) => cluesOf(failure.expectation, one, remains)?.named ?? []);
+      const busy = busyBefore(trace.atMs ?? Infinity, remains.events);
+      return {
+        ...failure,
+        ...(isLater && { summary: violation.text }),
+        ...((actions || busy.length > 0) && { actions: { ...actions, alike: others, busy } }),
+        trace: {
+          ...trace,
+          ...(typeof flaw === "string" && { flaw }),
+          ...(violation?.fields["endsService"] === true && { endsService: true as const }),
+          rule: violation?.kind,
+          symptom,
+          story,
+          details,
+          began,
+          driveAtMs,
+          knownFaults,
+        },
+      };
+    });
+  });
+  return [...new Map(all.map((one) => [`${identityOf(one)} ${one.trace?.bug} ${one.trace?.known}`, one])).values()];
+}
+
+function tracesOf(
+  failure: Failure,
+  judged: JudgedExpectation,
+  remains: Remains,
+  warningsOf: (node: string) => Warnings,
+): readonly Trace[] {
+  const bug = identityOf(failure);
+  const own = BUILT_IN_EXPECTATIONS.get(judged.kind)?.results?.kindsOfFinding;
+  const violations = violationsOf(judged, failure.finding, remains);
+  if (hasTrait("forbidsExits")(judged)) {
+    const exits = remains.events.filter((event) => event.type === "node.ended").filter(({ expected }) => !expected);
+    const ofKind = exits.filter((exit) =>
+      own?.(judged, { plan: remains.plan, events: [exit] }).includes(failure.finding),
+    );
+    const traces = ofKind.map((exit) => exitTrace(bug, exit, remains));
+    // A node can exit before it has logged its panic. Then one that ended with it speaks for both.
+    const isEcho = ({ atMs = 0 }: Trace) =>
+      traces.some((other) => other.bug !== bug && !other.known && Math.abs((other.atMs ?? 0) - atMs) <= DYING_MS);
+    if (traces.length > 0) return traces.filter((trace) => trace.bug !== bug || !isEcho(trace));
+  }
+  const panics = violations.filter(({ kind }) => kind === "panic");
+  if (panics.length > 0) {
+    return panics.map(({ node, atMs, fields: { location, message } }) => ({
+      bug: panicName(location ? String(location) : undefined, String(message)),
+      role: "crash",
+      node,
+      atMs,
+      symptom: panicText(node, location ? String(location) : undefined, String(message)),
+    }));
+  }
+  const [first] = violations;
+  const isSymptom = hasTrait("seesSymptoms")(judged) && (first?.lateSinceMs !== undefined || !first);
+  if (isSymptom) return [symptomTrace(bug, judged, first, remains, warningsOf)];
+  if (first) {
+    return [...Map.groupBy(violations, (one) => variantOf(one, failure, judged))].map(
+      ([variant, [{ node, atMs } = first]]) => ({
+        role: "proof",
+        node,
+        atMs,
+        ...(variant === undefined ? { bug } : { bug: variant, variant }),
+      }),
+    );
+  }
+  // Some checks report no structured violations, so take the node from the diagnosis of causes.
+  const culprit = culpritOf(judged, remains);
+  return [{ bug, role: "proof", node: culprit?.node ?? undefined, atMs: culprit?.firstAt }];
+}
+
+/**
+ * Distinguishes bugs that share an identity: by the node's error for a built-in check, and by rule for a custom one.
+ */
+function variantOf(violation: Finding, failure: Failure, judged: JudgedExpectation | undefined): string | undefined {
+  if (!judged || BUILT_IN_EXPECTATIONS.has(judged.kind)) return answerOf(violation);
+  return violation.kind === failure.finding ? undefined : `${identityOf(failure)}: ${violation.kind}`;
+}
+
+/** Names a bug by the node's error message, which points to one place in its code, whichever request triggered it. */
+function answerOf({ fields: { status, said } }: Finding): string | undefined {
+  if (typeof status !== "number" || status < 400 || typeof said !== "string") return undefined;
+  // A quoted body may be cut off, so it needn't be valid JSON.
+  const message = (/"message":\s*"((?:[^"\\]|\\.)*)/.exec(said)?.[1] ?? said).trim();
+  if (message === "" || /^internal server error$/i.test(message)) return undefined;
+  return `the answer ${status} "${wholeWords(fingerprint(message.replace(/0x[\da-f]+/gi, "N")), NAME_CHARACTERS)}"`;
+}
+
+function culpritOf(judged: JudgedExpectation, { history }: Pick<Remains, "history">) {
+  const culprits = talliesOf(judged, () => history).flatMap((tally) => tally.culprits);
+  return culprits.find(({ node, cause }) => node !== null && !INNOCENT.includes(cause));
+}
+
+function panicName(location: string | undefined, message: string): string {
+  return `panic${location === undefined ? "" : ` in ${location}`}: ${wholeWords(fingerprint(message), NAME_CHARACTERS)}`;
+}
+
+function panicText(node: string | undefined, location: string | undefined, message: string): string {
+  return `${node ?? "a node"} panicked${location === undefined ? "" : ` in ${location}`}: ${message}`;
+}
+
+/** An exit has the name of the panic that ended this life of the node, and is known if that panic is. */
+function exitTrace(bug: string, exit: EventOf<"node.ended">, { events, expectations }: Remains): Trace {
+  const { node, t: atMs } = exit;
+  const born = events.find((one) => one.type === "node.started" && one.node === node && one.start === exit.start);
+  const from = Math.max(born?.t ?? 0, atMs - DYING_MS);
+  const isFatal = ({ at, lastAt = at, message }: Panic) =>
+    at === undefined ? exit.why.includes(message) : [at, lastAt].some((t = at) => t >= from && t <= atMs);
+  const panics = events.filter((event) => event.type === "log.panicked").filter((one) => one.node === node);
+  const fatal = panics.filter(isFatal).sort((a, b) => (a.at ?? Infinity) - (b.at ?? Infinity));
+  const logs = expectations.find(hasTrait("readsPanics"));
+  const isNew = ({ message }: Panic) =>
+    !logs?.known || logs.violations?.some((one) => one.node === node && one.fields["message"] === message);
+  const panic = fatal.find(isNew) ?? fatal[0];
+  if (!panic) return { bug, role: "crash", node, atMs };
+  return {
+    bug: panicName(panic.location, panic.message),
+    role: "crash",
+    node,
+    atMs,
+    symptom: panicText(node, panic.location, panic.message),
+    ...(!isNew(panic) && { known: true }),
+  };
+}
+
+function symptomTrace(
+  bug: string,
+  judged: JudgedExpectation,
+  violation: Finding | undefined,
+  { history }: Remains,
+  warningsOf: (node: string) => Warnings,
+): Trace {
+  const culprit = culpritOf(judged, { history });
+  const node = violation?.node ?? culprit?.node ?? undefined;
+  if (node === undefined) return { bug, role: "symptom", atMs: violation?.lateSinceMs };
+  const ofNode = culprit?.node === node ? culprit : undefined;
+  const fork = history.nodes.find(({ name }) => name === node)?.fork;
+  const atMs = fork?.t ?? ofNode?.firstAt ?? violation?.lateSinceMs ?? history.end;
+  const warnings = warningsOf(node);
+  const warning = tellingWarning(warnings, atMs);
+  const fault = history.faults.findLast(
+    ({ targets, inForce }) => inForce && inForce.from <= atMs && targets.includes(node),
+  );
+  const what = fork || (ofNode && ASTRAY.includes(ofNode.cause)) ? "a node goes astray" : bug;
+  const after = warning === undefined ? fault && AFTER[fault.harm.effect] : `"${warning}"`;
+  const signs = [...new Set([warning ?? [], ...warnings.keys()].flat())].slice(0, MOST_SIGNS);
+  return { bug: after ? `${what} after ${after}` : what, role: "symptom", node, atMs, warning, signs };
+}
+
+const AFTER: Readonly<Partial<Record<History["faults"][number]["harm"]["effect"], string>>> = {
+  down: "a restart",
+  wiped: "a fresh start",
+  joining: "a fresh start",
+  paused: "a pause",
+  clock: "a wrong clock",
+  cut: "trouble on its links",
+  loss: "trouble on its links",
+  delay: "trouble on its links",
+  bandwidth: "trouble on its links",
+};
+
+/** The times at which a node logged each of its unusual warnings, by the message without numbers and ids. */
+type Warnings = ReadonlyMap<string, readonly number[]>;
+
+function unusualWarnings({ complaints, usualErrors, events, history }: Remains): (node: string) => Warnings {
+  const byNode = new Map<string, Map<string, number[]>>();
+  for (const { node, t, text } of complaints) {
+    const line = complaintIn(text);
+    if (!line || usualErrors.some(({ pattern }) => pattern.test(line.message))) continue;
+    const own = getOrMake(byNode, node, () => new Map<string, number[]>());
+    getOrMake(own, line.template.slice(0, 100), () => []).push(t);
+  }
+  const search = findWindow(events);
+  // What a node says before anything has happened to it explains nothing.
+  const openedAt = "window" in search ? search.window.openedAt : 0;
+  return (node) => {
+    const usual = (template: string) =>
+      [...byNode].reduce((sum, [other, own]) => sum + (other === node ? 0 : (own.get(template)?.length ?? 0)), 0) /
+      Math.max(1, history.nodes.length - 1);
+    const isUnusual = ([template, times]: [string, number[]]) =>
+      (times[0] ?? 0) >= openedAt && times.length > UNUSUAL * usual(template);
+    return new Map([...(byNode.get(node) ?? [])].filter(isUnusual));
+  };
+}
+
+/** Returns the oldest warning that is logged near the start of the trouble, or else the last one before it. */
+function tellingWarning(warnings: Warnings, since: number): string | undefined {
+  const all = [...warnings];
+  const near = all.find(([, times]) => times.some((t) => Math.abs(t - since) <= NEAR_MS));
+  return (near ?? all.findLast(([, [first = 0]]) => first < since))?.[0];
+}

@@ -1,0 +1,199 @@
+import { BUILT_IN_EXPECTATIONS } from "../../expectations/built-in.ts";
+import { failedCheck } from "../../model/evidence/folds/steps.ts";
+import { Excuses } from "../../model/evidence/judgement/excuses.ts";
+import { ownFingerprint } from "../../model/evidence/text.ts";
+import type { Evidence } from "../../model/expectation.ts";
+import { isExpectationThat } from "../../model/traits.ts";
+import type { Finding } from "../../model/verdict.ts";
+import { brokenLimits } from "../../report/figures.ts";
+import type { JudgedExpectation } from "../../runner/judged.ts";
+import type { RunReport } from "../../runner/run-report.ts";
+import { type ActionClues, cluesOf } from "../generate/actions.ts";
+import type { LogClues } from "./log-clues.ts";
+import { NOTICE_MS, type Story } from "./story.ts";
+
+/** One way in which a run failed. The expectation and the kind of finding are its identity. */
+export interface Failure {
+  /** The name of the expectation, or of a workload that threw. */
+  readonly expectation: string;
+  /** The kind of finding, such as the figure that broke its limit. Empty if the expectation has only one. */
+  readonly finding: string;
+  /** The finding's name in earlier versions, which their runs and saved scenarios still use. */
+  readonly formerly?: string | undefined;
+  readonly summary: string;
+  /** Tells `shrink` which actions to try first. Absent if the run says nothing about them. */
+  readonly actions?: ActionClues | undefined;
+  /** Absent if nobody has looked for its cause. */
+  readonly trace?: Trace | undefined;
+}
+
+/** Where a failure comes from. */
+export interface Trace {
+  /** Names the bug. Failures with the same name are one finding, even if they fail different expectations. */
+  readonly bug: string;
+  /** A proof is a broken rule. A symptom, such as a late node, can follow from a crash or from another symptom. */
+  readonly role: "crash" | "proof" | "symptom";
+  /** Set for the exit that a known panic caused. */
+  readonly known?: true;
+  /** The node at fault, and when its trouble began. */
+  readonly node?: string | undefined;
+  readonly atMs?: number | undefined;
+  /** The unusual warning that the node logged then, and all that it logged in the run, without numbers and ids. */
+  readonly warning?: string | undefined;
+  readonly signs?: readonly string[];
+  /** Distinguishes bugs with the same identity: the node's error message, or the rule of a custom check. */
+  readonly variant?: string | undefined;
+  /** The flaw of the invalid transaction that caused the failure. */
+  readonly flaw?: string | undefined;
+  /** Set if the failure is a service that ended while its node ran on. */
+  readonly endsService?: true;
+  /** The kind of the first violation, and the most specific description of it. */
+  readonly rule?: string | undefined;
+  readonly symptom?: string | undefined;
+  readonly story?: Story;
+  /** The known faults that the run has met, in words. They explain some lines of its logs. */
+  readonly knownFaults?: readonly string[];
+  readonly clues?: LogClues;
+  /** The node's last log lines before the failure. */
+  readonly logLines?: readonly string[];
+  /** The stack frames of the node's own code. Absent unless the node panicked. */
+  readonly backtrace?: readonly string[];
+  /** The further findings of this kind. */
+  readonly details?: readonly string[];
+  /** The time of day from which the run's times count, as the logs write it. */
+  readonly began?: string | undefined;
+  /** The start of the drive on the run's clock. A scenario's times are relative to it. */
+  readonly driveAtMs?: number | undefined;
+}
+
+export function bugOf(failure: Failure): string {
+  return failure.trace?.bug ?? identityOf(failure);
+}
+
+/** Returns a failure under its current name and, if it had one, under its name in earlier versions. */
+export function withFormerName(failure: Failure): readonly Failure[] {
+  const { finding, formerly, trace } = failure;
+  if (formerly === undefined) return [failure];
+  return [
+    failure,
+    { ...failure, finding: formerly, trace: trace && { ...trace, bug: trace.bug.replace(finding, formerly) } },
+  ];
+}
+
+/** Returns true if a failure reproduces the wanted one. The crash, the variant and the typical warning must match. */
+export function isSame(failure: Failure, wanted: Failure): boolean {
+  if (wanted.trace && failure.trace?.variant !== wanted.trace.variant) return false;
+  // The same error message means the same bug, even if another request triggered it.
+  if (wanted.trace?.variant !== undefined) return failure.expectation === wanted.expectation;
+  if (!withFormerName(failure).map(identityOf).includes(identityOf(wanted))) return false;
+  if (wanted.trace?.role === "crash") return bugOf(failure) === bugOf(wanted);
+  const warning = wanted.trace?.warning;
+  return warning === undefined || failure.trace?.signs?.includes(warning) === true;
+}
+
+/** Returns one failure for each new bug of a run. It leaves out known crashes, and symptoms that another failure explains. */
+export function mainFailures(failures: readonly Failure[]): readonly Failure[] {
+  const { symptom = [], crash = [] } = Object.groupBy(failures, ({ trace }) => trace?.role ?? "proof");
+  const forks = symptom.filter(({ expectation: kind }) => isExpectationThat("forbidsForks")({ kind }));
+  const followsCrash = ({ trace }: Failure) =>
+    crash.some(
+      ({ trace: end }) =>
+        (trace?.node ?? end?.node) === end?.node && (trace?.atMs ?? Infinity) >= (end?.atMs ?? 0) - NOTICE_MS,
+    );
+  // No crash makes nodes disagree about a final block.
+  const open = [...forks, ...symptom.filter((one) => !forks.includes(one) && !followsCrash(one))];
+  const placed = open.filter(({ trace }) => trace?.node !== undefined);
+  const ofNodes = placed.filter((one, i) => placed.findIndex(({ trace }) => trace?.node === one.trace?.node) === i);
+  // The trouble of one node explains no trouble of the whole network that began well before it.
+  const comesFirst = ({ trace }: Failure) =>
+    placed.every((other) => (trace?.atMs ?? Infinity) < (other.trace?.atMs ?? 0) - NOTICE_MS);
+  const kept = [...ofNodes, open.find(comesFirst), ...forks];
+  const leads = failures.filter((one) => (symptom.includes(one) ? kept.includes(one) : !one.trace?.known));
+  return leads.filter((one, i) => leads.findIndex((other) => bugOf(other) === bugOf(one)) === i);
+}
+
+/** Rust has these messages for a panic on any line, so only the line tells two such bugs apart. */
+export const GENERIC_PANIC =
+  /::unwrap\(|index out of bounds|range \w+ index|: attempt to |entered unreachable|assertion .left|explicit panic|not (yet )?implemented/;
+
+/** Removes line numbers, library versions and leading folders from a bug's name, because they differ between builds. */
+export function portable(bug: string): string {
+  return bug.replace(/[\w./@+-]+\.\w+(?::\d+){1,2}/g, (place) =>
+    place
+      .replace(/(:\d+)+$/, "")
+      .replace(/-\d[^/]*/g, "")
+      .split("/")
+      .slice(-3)
+      .join("/"),
+  );
+}
+
+/** Returns the identity of a failure, in words. */
+export function identityOf({ expectation, finding }: Failure): string {
+  return finding === "" ? expectation : `${expectation} (${finding})`;
+}
+
+/** Returns the failures of a run. Proofs such as a crash come first, because late nodes often only follow from them. */
+export function failuresOf(
+  { verdict, expectations }: Pick<RunReport, "verdict" | "expectations">,
+  recorded: Pick<Evidence, "plan" | "events">,
+): readonly Failure[] {
+  if (verdict !== "failed") return [];
+  const rank = ({ kind }: JudgedExpectation) => Number(BUILT_IN_EXPECTATIONS.get(kind)?.dependsOnPace ?? false);
+  const check = failedCheck(recorded.events);
+  const judged = expectations
+    .filter(({ outcome }) => outcome === "failed")
+    .toSorted((a, b) => rank(a) - rank(b))
+    .flatMap((one) =>
+      findingsOf({ ...one, ...(one.violations && { violations: unexplained(one, recorded) }) }, recorded).map(
+        (finding, i) => {
+          // The summary of a judgement describes only its first violation.
+          const [first] = violationsOf(one, finding, recorded);
+          const ofAll = i > 0 && !first ? `${finding} fails too; ${one.summary}` : one.summary;
+          const summary = first && first !== one.violations?.[0] && namesKinds(one) ? first.text : ofAll;
+          const actions = cluesOf(one.expectation, first, recorded);
+          return {
+            ...(actions && { actions }),
+            expectation: one.expectation,
+            finding,
+            summary,
+            ...(finding === check?.name && { formerly: check.byLine }),
+          };
+        },
+      ),
+    );
+  const thrown = recorded.events
+    .filter((event) => event.type === "workload.ended")
+    .filter(({ outcome }) => outcome === "failed")
+    .map(({ workload, why }) => ({ expectation: workload, finding: ownFingerprint(why), summary: why }));
+  return [...judged, ...thrown];
+}
+
+const namesKinds = ({ kind }: JudgedExpectation) => BUILT_IN_EXPECTATIONS.get(kind)?.results?.hasKnownFaults === true;
+
+/** One proof fails a judgement. Its other violations may still be the machine's doing, and so no bugs. */
+function unexplained({ violations = [] }: JudgedExpectation, { events }: Pick<Evidence, "events">): readonly Finding[] {
+  const excuses = new Excuses(events);
+  const own = violations.filter((one) => !excuses.explains(one));
+  return own.length > 0 ? own : violations;
+}
+
+/** Returns the violations of a judgement that show one kind of finding. */
+export function violationsOf(
+  judged: JudgedExpectation,
+  finding: string,
+  recorded: Pick<Evidence, "plan" | "events">,
+): readonly Finding[] {
+  const kindsOf = BUILT_IN_EXPECTATIONS.get(judged.kind)?.results?.kindsOfFinding;
+  return unexplained(judged, recorded).filter(
+    (one) => kindsOf?.({ ...judged, violations: [one] }, recorded).includes(finding) ?? true,
+  );
+}
+
+function findingsOf(judged: JudgedExpectation, recorded: Pick<Evidence, "plan" | "events">): readonly string[] {
+  const { kind, figures, limits } = judged;
+  const forbidden = Object.keys(limits).filter((name) => limits[name] === 0 && Number(figures[name]) > 0);
+  const own = BUILT_IN_EXPECTATIONS.get(kind)?.results?.kindsOfFinding?.(judged, recorded);
+  const found = own ?? [...brokenLimits(judged).map(({ name }) => name), ...forbidden];
+  return found.length === 0 ? [""] : [...new Set(found)];
+}

@@ -1,0 +1,201 @@
+/** Writes a finding as Markdown that can be pasted into an issue tracker. */
+import { shortIds } from "../../expectations/diagnosis/words.ts";
+import { counted, few, seconds } from "../../model/evidence/text.ts";
+import type { Need } from "../shrink/experiments.ts";
+import type { Rate } from "../shrink/shrink.ts";
+import { bugOf, type Failure, identityOf, type Trace } from "./failure.ts";
+import { HARMS, type Harm, isPrivate } from "./harm.ts";
+import type { Quote } from "./log-clues.ts";
+import { block, code, prose, sealed } from "./markdown.ts";
+
+/** A further run that showed the failure. */
+export interface OtherRun {
+  readonly summary: string;
+  readonly folder: string;
+}
+
+export interface FindingFacts {
+  readonly title: string;
+  readonly harm: Harm;
+  readonly failure: Failure;
+  /** The further failures with the same cause. */
+  readonly symptoms: readonly Failure[];
+  /** The scenarios of the findings that experiments have joined to this one, by their bugs. */
+  readonly joined?: Readonly<Record<string, string>>;
+  readonly steps: readonly string[];
+  /** What the failed check demands. */
+  readonly expected: readonly string[];
+  /** Null until the scenario is shrunk. */
+  readonly shrunk: {
+    /** False if the scenario may still have needless parts. */
+    readonly isSmallest: boolean;
+    readonly own: Rate;
+    readonly overSeeds: Rate;
+    readonly needs: readonly Need[];
+  } | null;
+  /** The nodes' kind, program and version. */
+  readonly build: string;
+  readonly source: string;
+  readonly file: string;
+  readonly command: string;
+  /** The shell commands that reproduce the bug with HTTP requests. Empty if requests alone aren't enough. */
+  readonly requests: readonly string[];
+  readonly folder: string | null;
+  readonly otherRuns: readonly OtherRun[];
+  /** The folder of the snapshot from which the scenario starts. */
+  readonly snapshot?: string | undefined;
+}
+
+export function findingPage(facts: FindingFacts): string {
+  const { title, failure, steps, expected, shrunk, build } = facts;
+  const { trace } = failure;
+  return sealed([
+    `# ${prose(title)}`,
+    ...warning(facts),
+    steps.map((step, i) => `${i + 1}. ${prose(step)}`).join("\n"),
+    ...(expected.length > 0 ? [`**Expected:** ${prose(expected.join("; "))}.`] : []),
+    // The evidence comes from a run of the written file if one has failed.
+    shrunk?.own.failed === 0 ? "**Actual, before shrinking:**" : "**Actual:**",
+    block(shortIds(actual(failure).join("\n"))),
+    [
+      `- Rate: ${rateText(shrunk)}`,
+      ...needLines(shrunk),
+      `- Check that failed: ${code(identityOf(failure))}`,
+      `- Build: ${code(build)}`,
+    ].join("\n"),
+    ...(trace ? [...backtrace(trace), ...timeline(trace), ...logs(trace)] : []),
+    ...symptoms(facts),
+    ...repeating(facts),
+    ...runs(facts),
+  ]);
+}
+
+const MOST_DETAILS = 3;
+
+function actual({ summary, trace }: Failure): string[] {
+  const { symptom = summary, details = [], backtrace: frames } = trace ?? {};
+  // Each report of a panic repeats its message.
+  const more = frames ? [] : [summary, ...details].filter((text) => !text.startsWith(symptom));
+  return [symptom, ...more.slice(0, MOST_DETAILS)];
+}
+
+function warning({ harm, shrunk }: FindingFacts): string[] {
+  if (isPrivate(harm)) {
+    const send = "Send this page to the node's team, and not to a public tracker.";
+    return [`> **This belongs in a private report:** the evidence shows that ${HARMS[harm]}. ${send}`];
+  }
+  const isOpen = (harm === "crash" || harm === "standstill") && !shrunk?.isSmallest;
+  return isOpen
+    ? [
+        "> It isn't known yet whether an attacker could cause this with traffic alone. Shrink the scenario before you publish this page.",
+      ]
+    : [];
+}
+
+function rateText(shrunk: FindingFacts["shrunk"]): string {
+  if (!shrunk || shrunk.own.runs === 0) return "not measured yet";
+  const { own, overSeeds } = shrunk;
+  const text = ({ failed, runs }: Rate) => `${failed} of ${counted(runs, "run")}`;
+  return `fails in ${text(own)} with its seed${overSeeds.runs === 0 ? "" : `, and in ${text(overSeeds)} with other seeds`}`;
+}
+
+function needLines(shrunk: FindingFacts["shrunk"]): string[] {
+  const needs = (shrunk?.needs ?? []).map(({ text, runs }) => `0 of ${counted(runs, "run")} ${prose(text)}`);
+  return [
+    ...(needs.length > 0 ? [`- Necessary: it fails in ${needs.join(", in ")}`] : []),
+    ...(shrunk?.isSmallest
+      ? []
+      : [`- Some steps may be needless, because shrinking ${shrunk ? "didn't finish" : "hasn't begun"}`]),
+  ];
+}
+
+function backtrace({ backtrace: frames }: Trace): string[] {
+  if (!frames) return [];
+  const none = "The log has no stack frame of the node's own code. Use a build with debug symbols to get them.";
+  return ["## Backtrace", frames.length > 0 ? block(frames.join("\n")) : none];
+}
+
+function timed(t: number, text: string): string {
+  return `${`${(Math.max(0, t) / 1_000).toFixed(1)}s`.padStart(7)}  ${text}`;
+}
+
+function timeline({ story, atMs, node, role, began }: Trace): string[] {
+  if (!story || story.timeline.length === 0) return [];
+  const text = `>> the trouble ${role === "symptom" ? "begins" : "shows"}${node ? ` at ${node}` : ""}`;
+  const moments = [...story.timeline, ...(atMs === undefined ? [] : [{ t: atMs, text }])].sort((a, b) => a.t - b.t);
+  const { revived } = story;
+  return [
+    "## What happened",
+    ...(began ? [`Times count from the start of the run, at ${code(began)}.`] : []),
+    block(shortIds(moments.map(({ t, text }) => timed(t, text)).join("\n"))),
+    ...(revived ? [`A known panic caused that restart of ${code(revived.node)}.`] : []),
+  ];
+}
+
+function logs({ node, knownFaults = [], clues, logLines = [], atMs, role }: Trace): string[] {
+  const name = code(node ?? "");
+  const quoted = (quotes: readonly Quote[] = [], isNamed = false) =>
+    quotes.map(({ t, text, nodes, count }) => {
+      const notes = [...(count > 1 ? [`${count} times`] : []), ...(isNamed ? [few(nodes)] : [])];
+      return timed(t, notes.length > 0 ? `${text}  [${notes.join(", ")}]` : text);
+    });
+  const when = role === "crash" || atMs === undefined ? "" : ` before ${seconds(Math.max(0, atMs))}`;
+  const lists = [
+    [`Where ${name} differs from its healthy peers, with the first line of each kind:`, quoted(clues?.own)],
+    [
+      `Lines that healthy peers log, but that ${name} hasn't logged since its last start:`,
+      quoted(clues?.missing, true),
+    ],
+    ["Lines whose numbers after the node's restart differ from those at a first start:", quoted(clues?.changed)],
+    [`${clues?.own.length ? "Other unusual" : "Unusual"} warnings and errors:`, quoted(clues?.others, true)],
+    [`The last lines of ${name}${when}:`, logLines],
+  ] as const;
+  const parts = lists.flatMap(([words, lines]) => (lines.length > 0 ? [words, block(lines.join("\n"))] : []));
+  const isPlain = clues && clues.own.length + clues.missing.length + clues.others.length === 0 && role !== "crash";
+  const known = [
+    "The run also met these known faults, which may explain some of those lines:",
+    block(knownFaults.join("\n")),
+  ];
+  if (knownFaults.length > 0 && parts.length > 0) parts.push(...known);
+  return ["## Logs", ...(isPlain || parts.length === 0 ? ["No log has an unusual line."] : []), ...parts];
+}
+
+function symptoms(facts: FindingFacts): string[] {
+  const all = facts.symptoms.filter((failure) => bugOf(failure) !== bugOf(facts.failure));
+  const lines = all.map((failure) => `${identityOf(failure)}: ${failure.trace?.symptom ?? failure.summary}`);
+  const scenarios = Object.entries(facts.joined ?? {}).flatMap(([bug, source]) => [
+    `This scenario shows ${code(bug)}:`,
+    block(source, "ts"),
+  ]);
+  if (lines.length + scenarios.length === 0) return [];
+  return [
+    "## Other symptoms",
+    "These failures came with this bug, in this run or in others. One that occurs alone becomes a finding of its own.",
+    ...(lines.length > 0 ? [block(shortIds(lines.join("\n")))] : []),
+    ...scenarios,
+  ];
+}
+
+function repeating({ requests, file, snapshot, source, command }: FindingFacts): string[] {
+  return [
+    "## To repeat it",
+    `Save this scenario as ${code(file)}.`,
+    ...(snapshot === undefined ? [] : [`It starts from the snapshot in ${code(snapshot)}, so attach that folder.`]),
+    block(source, "ts"),
+    block(command, "sh"),
+    ...(requests.length === 0
+      ? []
+      : [
+          "Or start the network, and send the requests yourself. If a request names a block, use the id of a block in the new chain.",
+          block(requests.join("\n"), "sh"),
+        ]),
+  ];
+}
+
+function runs({ folder, otherRuns }: FindingFacts): string[] {
+  const lines = [
+    ...(folder === null ? [] : [`- ${code(folder)} is the run that this page describes`]),
+    ...otherRuns.map((run) => `- ${code(run.folder)}: ${code(shortIds(run.summary))}`),
+  ];
+  return lines.length > 0 ? ["## Runs", lines.join("\n")] : [];
+}

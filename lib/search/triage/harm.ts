@@ -1,0 +1,73 @@
+/** Rates the harm of a finding, using only what the evidence shows. */
+
+import { isExpectationThat } from "../../model/traits.ts";
+import type { Flaw } from "../../workloads/traffic/operations/flaws.ts";
+import type { Need } from "../shrink/experiments.ts";
+import type { Failure } from "./failure.ts";
+
+/** The kinds of harm with their descriptions, worst first. */
+export const HARMS = {
+  money: "a stranger could make money",
+  attack: "a stranger could stop nodes",
+  fork: "nodes disagree about final blocks",
+  crash: "a node crashes",
+  standstill: "the chain stops",
+  rule: "a node breaks a rule",
+  lateness: "a node or a transaction is held up",
+} as const;
+export type Harm = keyof typeof HARMS;
+export const WORST_FIRST = Object.keys(HARMS) as Harm[];
+
+/** These violations mean that the chain has accepted a transaction that spends money the sender doesn't own. */
+const MONEY = [
+  "value-created",
+  "fee-too-low",
+  "spent-twice",
+  "spent-unknown-note",
+  "spent-foreign-note",
+  "spent-locked-note",
+  "note-created-twice",
+  "included-twice",
+  "both-rivals-included",
+  "wrong-included",
+];
+/** These flaws only make a transaction malformed. It spends no money that the sender doesn't own. */
+const FLAWS_OF_FORM: readonly string[] = [
+  "no-inputs",
+  "zero-output",
+  "too-many-outputs",
+  "too-many-messages",
+  "message-too-long",
+  "larger-than-block",
+  "zero-threshold",
+  "no-keys",
+  "no-notes",
+  "unknown-parent",
+  "unknown-channel",
+  "unknown-declaration",
+] satisfies Flaw[];
+const FATAL_REQUEST = ["exit-on-request", "silent-after-request"];
+const STANDSTILL = ["chain-stalled", "chain-stood-still", "gap-too-long"];
+
+/**
+ * Returns the worst harm among a finding's failures.
+ * @param needs the parts that shrinking has shown to be necessary
+ * @param hasFaults true if the scenario still has faults
+ */
+export function harmOf(symptoms: readonly Failure[], needs: readonly Need[], hasFaults: boolean): Harm {
+  const isSent = !hasFaults && needs.some(({ type }) => type === "traffic");
+  const harms = symptoms.map(({ expectation: kind, trace }): Harm => {
+    const { role = "proof", rule = "", flaw = "", story } = trace ?? {};
+    const stops = role === "crash" || STANDSTILL.includes(rule);
+    if (MONEY.includes(rule) && !FLAWS_OF_FORM.includes(flaw)) return "money";
+    if (FATAL_REQUEST.includes(rule) || (stops && (isSent || story?.isAfterRequest))) return "attack";
+    if (stops) return role === "crash" ? "crash" : "standstill";
+    if (isExpectationThat("forbidsForks")({ kind })) return "fork";
+    return role === "proof" ? "rule" : "lateness";
+  });
+  return WORST_FIRST.find((harm) => harms.includes(harm)) ?? "rule";
+}
+
+export function isPrivate(harm: Harm): boolean {
+  return harm === "money" || harm === "attack";
+}

@@ -1,0 +1,182 @@
+/** Finds leads: suspicious behaviour in a run that fails none of its checks. */
+
+import { hasTrait } from "../../expectations/built-in.ts";
+import { CLOCK_SLACK_MS } from "../../expectations/log-errors/moments.ts";
+import { FAILED_WRITE } from "../../expectations/log-errors/read.ts";
+import { foldMachineTrouble } from "../../model/evidence/folds/machine-trouble.ts";
+import { foldSilences } from "../../model/evidence/folds/silence.ts";
+import { Timeline } from "../../model/evidence/folds/timeline.ts";
+import { findWindow } from "../../model/evidence/folds/window.ts";
+import { stemOf } from "../../model/evidence/log-groups.ts";
+import { atTime, seconds } from "../../model/evidence/text.ts";
+import type { Evidence } from "../../model/expectation.ts";
+import type { Finding, Verdict } from "../../model/verdict.ts";
+import type { JudgedExpectation } from "../../runner/judged.ts";
+import { cutsShort, isExcused, reasonOf } from "../generate/coverage.ts";
+
+/**
+ * The kinds of lead. `error`: a line that healthy nodes don't log. `undecided`: a check couldn't decide. `tolerance`: a
+ * check passed only because of its generous limit. `repair`: the runner helped a node. `chance`: bad luck in the
+ * lottery may explain it. `warning`: any other.
+ */
+export const LEAD_KINDS = ["error", "undecided", "tolerance", "repair", "chance", "warning"] as const;
+
+/** Suspicious behaviour in a run that fails no check. */
+export interface Lead {
+  /** A description without numbers, ids or node names, which identifies the lead across runs and builds. */
+  readonly id: string;
+  readonly kind: (typeof LEAD_KINDS)[number];
+  /** The full description from this run. */
+  readonly text: string;
+  /** How often the lead occurred in this run. For an error, it is the count of the node that logs it most. */
+  readonly count: number;
+  /** The time of the first occurrence, from the start of the drive. */
+  readonly atMs?: number | undefined;
+  /** The start of an error's message, as the option `failOn` of `log-errors` takes it. */
+  readonly stem?: string | undefined;
+  /** Set if an error first came while a fault was in force, and ended soon after a fault. */
+  readonly isDuringFault?: true | undefined;
+  /** Set if the machine had trouble in this run. */
+  readonly wasBusy?: true | undefined;
+}
+
+type Recorded = Pick<Evidence, "plan" | "events">;
+
+/** Maps each kind of warning to a kind of lead. Null if it isn't about the nodes, or is already in the verdict. */
+const OF_WARNING: Readonly<Record<string, Lead["kind"] | null>> = {
+  "log-error": "error",
+  "connection-lost": "repair",
+  "wallet-behind": "repair",
+  "handed-over": "tolerance",
+  "stopped-leading": "chance",
+  "leads-too-rarely": "chance",
+  "provider-inactive": "chance",
+  "known-fault-absent": null,
+  "empty-group": null,
+  "unsent-actions": null,
+  "unknown-form": null,
+  unsupported: null,
+  untested: null,
+};
+/** The fields that distinguish warnings of the same kind. */
+const TELLING = ["route", "status", "usualError", "operation"];
+/** A silence or lag of this many ms becomes a lead, even if its check allows more. */
+const LONG = { silenceMs: 15_000, lagMs: 30_000 };
+/** A fault can cause errors for this long after its nodes have recovered, in ms. */
+const LINGERS_MS = 30_000;
+
+type Doubt = Pick<JudgedExpectation, "expectation" | "summary" | "doubt" | "details">;
+
+/** Returns a run's undecided checks. They are reported even if the run failed, unless the failure ended it early. */
+export function doubtsOf(
+  { verdict, why }: { readonly verdict: Verdict; readonly why: string },
+  judged: readonly JudgedExpectation[],
+  events: Recorded["events"],
+): readonly Doubt[] {
+  const open = judged.filter(({ outcome }) => outcome === "inconclusive");
+  if (verdict === "failed") return events.some(cutsShort) ? [] : open;
+  if (verdict !== "inconclusive") return [];
+  return open.length > 0 ? open : [{ expectation: "the run", summary: why, doubt: why }];
+}
+
+/** Returns the leads of a run, each once. */
+export function leadsIn(
+  judged: readonly JudgedExpectation[],
+  undecided: readonly Doubt[],
+  recorded: Recorded,
+): readonly Lead[] {
+  const { events } = recorded;
+  const passed = judged.filter(({ outcome }) => outcome === "passed");
+  const all: Lead[] = [
+    ...judged.flatMap(({ expectation, warnings = [] }) =>
+      warnings.filter((one) => !isOfFullDisk(one, events)).flatMap((one) => ofWarning(expectation, one, recorded)),
+    ),
+    ...undecided.map(ofDoubt),
+    ...passed.filter(hasTrait("limitsLag")).flatMap(longLag),
+    ...(passed.some(hasTrait("forbidsExits")) ? longSilences(recorded) : []),
+    ...givenUp(recorded),
+  ];
+  if (all.length === 0) return all;
+  const driveAt = events.find((event) => event.type === "window.opened")?.t ?? 0;
+  const wasBusy = foldMachineTrouble(events, events.at(-1)).length > 0;
+  return [...Map.groupBy(all, ({ id }) => id).values()].map((same) => {
+    const first = same.reduce((a, b) => ((b.atMs ?? Infinity) < (a.atMs ?? Infinity) ? b : a));
+    return {
+      ...first,
+      count: same.reduce((sum, { count }) => sum + count, 0),
+      ...(first.atMs !== undefined && { atMs: Math.round(first.atMs - driveAt) }),
+      ...(wasBusy && { wasBusy }),
+    };
+  });
+}
+
+/** Returns true for a write error that is expected, because a fault has filled the node's disk. */
+function isOfFullDisk({ node, atMs = 0, fields }: Finding, events: Recorded["events"]): boolean {
+  if (!FAILED_WRITE.test(String(fields["message"] ?? ""))) return false;
+  const disks = events.filter((event) => event.type === "node.disk").filter(({ t }) => t <= atMs + CLOCK_SLACK_MS);
+  const isFull = (one: (typeof disks)[number]) =>
+    one.condition === "full" &&
+    !disks.some((later) => later.node === one.node && later.seq > one.seq && later.t < atMs - CLOCK_SLACK_MS);
+  return disks.some((one) => (node ?? one.node) === one.node && isFull(one));
+}
+
+function ofWarning(expectation: string, finding: Finding, recorded: Recorded): Lead[] {
+  const { kind: warning, text, atMs, count = 1, fields } = finding;
+  const kind = OF_WARNING[warning];
+  if (kind === null) return [];
+  if (kind === "error") {
+    const stem = stemOf(String(fields["template"]));
+    return [{ id: `${expectation}: ${stem}`, kind, text, atMs, stem, ...courseOf(finding, recorded) }];
+  }
+  const id = [`${expectation}:`, warning, ...TELLING.flatMap((field) => fields[field] ?? [])].join(" ");
+  return [{ id, kind: kind ?? "warning", text, count, atMs }];
+}
+
+/** Turns an undecided check into a lead. Its id omits the summary, whose figures differ from run to run. */
+function ofDoubt(one: Doubt): Lead {
+  const doubt = isExcused(one) ? "it fails, but the machine had trouble" : (one.doubt ?? "it can't decide");
+  return { id: reasonOf({ ...one, doubt }), kind: "undecided", text: one.summary, count: 1 };
+}
+
+function longLag({ figures, summary }: JudgedExpectation): Lead[] {
+  if (Number(figures["longestLagMs"] ?? 0) < LONG.lagMs) return [];
+  return [{ id: "a node stays behind for long", kind: "tolerance", text: summary, count: 1 }];
+}
+
+function longSilences({ events, plan }: Recorded): Lead[] {
+  const search = findWindow(events);
+  if (!("window" in search)) return [];
+  return foldSilences(events, plan.topology.nodes, search.window)
+    .filter(({ from, to }) => to - from >= LONG.silenceMs)
+    .map(({ node, from, to }) => ({
+      id: "a node is silent for long",
+      kind: "tolerance",
+      text: `${node} didn't answer for ${seconds(to - from)}, beginning ${atTime(from)}`,
+      count: 1,
+      atMs: from,
+    }));
+}
+
+/** Returns a lead for each thing that the run gave up. A check then lacks evidence, and may pass for that reason. */
+function givenUp({ events }: Recorded): Lead[] {
+  if (events.some(cutsShort)) return [];
+  return events.flatMap((event): Lead[] => {
+    if (event.type !== "warning" || !event.gaveUp) return [];
+    const { text } = event;
+    return [{ id: reasonOf({ expectation: "the run gave up", summary: text }), kind: "warning", text, count: 1 }];
+  });
+}
+
+/** Returns how often the node that logged an error most did so, and whether the error ended with its fault. */
+function courseOf({ count = 1, fields }: Finding, recorded: Recorded): Pick<Lead, "count" | "isDuringFault"> {
+  const groups = recorded.events
+    .flatMap((event) => (event.type === "log.read" ? event.groups : []))
+    .filter(({ module, template }) => module === fields["module"] && template === fields["template"]);
+  if (groups.length === 0) return { count };
+  const lastAt = Math.max(...groups.map(({ at, lastAt = at }) => lastAt));
+  const endedInTime = () => new Timeline(recorded).explains("stale-state", { from: lastAt - LINGERS_MS, to: lastAt });
+  return {
+    count: Math.max(...groups.flatMap(({ counts }) => Object.values(counts))),
+    ...(fields["fault"] && endedInTime() && { isDuringFault: true as const }),
+  };
+}

@@ -1,0 +1,143 @@
+/** Tells what a scenario does, as the steps that a person would follow. */
+
+import { formatDuration } from "../../core/duration.ts";
+import { listedActions } from "../../model/actions.ts";
+import { counted, names } from "../../model/evidence/text.ts";
+import { isSteps } from "../../model/steps.ts";
+import { roster } from "../../plan/topology/topology.ts";
+import type { WrittenDocument, WrittenPiece } from "../../plan/written.ts";
+import { type FaultName, kindOf } from "../../workloads/faults/kinds.ts";
+import { FIRST_WAIT_MS } from "../../workloads/faults/moments.ts";
+import type { FaultOptions } from "../../workloads/faults/options.ts";
+import { chaosOf, isChaos } from "../generate/document.ts";
+import { searched } from "../generate/workloads.ts";
+
+const FAULT_WORDS: Readonly<Record<FaultName, (whom: string) => string>> = {
+  restart: (whom) => `restart ${whom}`,
+  "rolling-restart": (whom) => `restart ${whom}, one after the other`,
+  stop: (whom) => `stop ${whom}`,
+  kill: (whom) => `kill ${whom}`,
+  pause: (whom) => `freeze ${whom}`,
+  wipe: (whom) => `delete the state of ${whom}, and keep it down`,
+  join: (whom) => `start ${whom} for the first time`,
+  partition: (whom) => `cut ${whom} off from the other nodes`,
+  delay: (whom) => `delay the links of ${whom}`,
+  loss: (whom) => `drop packets on the links of ${whom}`,
+  flap: (whom) => `cut the links of ${whom} again and again`,
+  bandwidth: (whom) => `slow down the links of ${whom}`,
+  "clock-offset": (whom) => `shift the clock of ${whom}`,
+  upgrade: (whom) => `upgrade ${whom}`,
+  "disk-full": (whom) => `fill the disk of ${whom}`,
+  "power-cut": (whom) => `cut the power of ${whom}`,
+  declare: (whom) => `declare ${whom} as a Blend provider`,
+  withdraw: (whom) => `withdraw ${whom} as a Blend provider`,
+};
+
+const PICKS = {
+  one: "one node",
+  minority: "a minority of the nodes",
+  majority: "a majority of the nodes",
+  all: "all nodes",
+  leaders: "the newest leader",
+  share: "a share of the nodes",
+};
+
+const MOMENTS: Readonly<Record<NonNullable<FaultOptions["when"]>, string>> = {
+  downloading: "while it downloads the chain",
+  proposed: "just after it has made a block",
+  finalized: "as soon as it has a final block",
+  "epoch-change": "at a change of epoch",
+  stopping: "while it shuts down",
+  writing: "while it writes to its disk",
+};
+
+/** A longer list of actions becomes one step, because it would bury the faults. */
+const MOST_TOLD = 12;
+
+interface Step {
+  readonly atMs: number;
+  readonly text: string;
+}
+
+/** Returns one sentence, without a full stop, for the network and for each workload, action and fault, in their order. */
+export function stepsInWords(document: WrittenDocument): string[] {
+  const steps = [
+    ...document.workloads.filter((one) => !isChaos(one)).flatMap(stepsOfWorkload),
+    ...chaosOf(document).faults.map(stepOfFault),
+    ...(chaosOf(document).restart ? [{ atMs: 0, text: "restart nodes at random times" }] : []),
+  ];
+  return [networkText(document), ...steps.toSorted((a, b) => a.atMs - b.atMs).map(({ text }) => text)].map(
+    (text) => text.charAt(0).toUpperCase() + text.slice(1),
+  );
+}
+
+function networkText(document: WrittenDocument): string {
+  const { topology, snapshot, chain } = document;
+  const late = chaosOf(document).faults.flatMap((fault) => (kindOf(fault).joins ? [fault.targets].flat() : []));
+  const first = roster(topology).filter(({ name }) => !late.includes(name));
+  const roles = [...Map.groupBy(first, ({ role }) => role)].map(([role, nodes]) => counted(nodes.length, role));
+  const settings = [
+    ...(chain?.blend ? ["Blend"] : []),
+    ...(chain?.epoch ? ["changed epochs"] : []),
+    ...(chain?.genesisInMs ? [`a genesis that is ${formatDuration(chain.genesisInMs)} away`] : []),
+    ...(chain?.genesisAgoMs ? [`a genesis ${formatDuration(chain.genesisAgoMs)} ago`] : []),
+    ...Object.entries(chain?.settings ?? {}).map(([name, value]) => `${name} set to ${value}`),
+    ...(Object.keys(topology.stakes).length > 0 ? ["changed stakes"] : []),
+    ...first.filter(({ configPatch }) => configPatch).map(({ name }) => `a changed configuration of ${name}`),
+  ];
+  const origin = snapshot === undefined ? "" : " from a snapshot";
+  return `start ${names(roles)}${origin}${settings.length > 0 ? `, with ${names(settings)}` : ""}`;
+}
+
+function stepsOfWorkload(workload: WrittenPiece): Step[] {
+  if (isSteps(workload)) return [{ atMs: 0, text: "run the scenario's own steps" }];
+  if (workload.custom) return [{ atMs: 0, text: `run the workload ${workload.name}` }];
+  const { about, list } = searched(workload);
+  const actions = listedActions(workload.options);
+  if (!actions || !list) return [{ atMs: 0, text: about }];
+  if (actions.length > MOST_TOLD) {
+    const lastMs = actions.findLast(({ atMs }) => atMs !== undefined)?.atMs;
+    const period = lastMs ? `during the first ${formatDuration(1_000 * Math.ceil(lastMs / 1_000))}, ` : "";
+    return [
+      {
+        atMs: 0,
+        text: `${period}send the ${actions.length} ${workload.name.replace("-", " ")} that the scenario lists`,
+      },
+    ];
+  }
+  let latestMs = 0;
+  return actions.map((action) => {
+    latestMs = action.atMs ?? latestMs;
+    return { atMs: latestMs, text: timed(action.atMs, list.inWords(action)) };
+  });
+}
+
+function stepOfFault(fault: FaultOptions): Step {
+  const { atMs, everyMs, maxDelayMs, when } = fault;
+  const size = kindOf(fault).size?.(fault);
+  const lasts = "forMs" in fault ? ` for ${formatDuration(fault.forMs)}` : "";
+  const details = [
+    ...(size ? [size] : []),
+    ...("to" in fault ? [`to ${fault.to}`] : []),
+    ...("oneWay" in fault && fault.oneWay ? ["in one direction"] : []),
+  ];
+  const text = [
+    whatHappens(fault) + (details.length > 0 ? ` (${details.join(", ")})` : "") + lasts,
+    ...(when ? [MOMENTS[when]] : []),
+    ...(everyMs ? [`every ${formatDuration(everyMs)}`] : maxDelayMs ? ["at random times"] : []),
+  ].join(", ");
+  return { atMs: atMs ?? 0, text: when && atMs === FIRST_WAIT_MS ? text : timed(atMs, text) };
+}
+
+function whatHappens(fault: FaultOptions): string {
+  const { kind, targets } = fault;
+  if ("groups" in fault && fault.groups) {
+    return `split the network into ${fault.groups.map((side) => side.join(" and ")).join(" | ")}`;
+  }
+  if ("links" in fault && fault.links) return FAULT_WORDS[kind](names(fault.links.map((ends) => ends.join(" with "))));
+  return FAULT_WORDS[kind](Array.isArray(targets) ? names(targets) : PICKS[targets.pick]);
+}
+
+function timed(atMs: number | null | undefined, text: string): string {
+  return atMs ? `at ${formatDuration(atMs)}, ${text}` : text;
+}

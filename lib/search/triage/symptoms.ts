@@ -1,0 +1,72 @@
+/** Groups the failures of a run by their cause, because one bug often fails several checks. */
+
+import { hasTrait } from "../../expectations/built-in.ts";
+import { bugOf, type Failure, mainFailures } from "./failure.ts";
+import { NOTICE_MS } from "./story.ts";
+
+/** The failures of one bug in one run. */
+export interface Bundle {
+  readonly lead: Failure;
+  readonly symptoms: Failure[];
+}
+
+/** Checks poll a node at this interval, so they can notice the same problem this far apart. */
+const LOOK_MS = 15_000;
+const EXIT_MS = 5_000;
+
+/** Ranks a failure by how directly it shows its cause. Panics and logged errors rank first, as they point to code. */
+export function distanceOf(failure: Failure): number {
+  const role = failure.trace?.role ?? "proof";
+  return role === "crash" ? 0 : isLogged(failure) ? 1 : role === "proof" ? 2 : 3;
+}
+
+function isLogged({ expectation: kind }: Failure): boolean {
+  return hasTrait("readsPanics")({ kind });
+}
+
+/** Returns true if a single run shows that a failure has the same cause as the more direct failure `lead`. */
+export function beginsWith(failure: Failure, lead: Failure): boolean {
+  const [own, other] = [failure.trace, lead.trace];
+  if (own?.atMs === undefined || other?.atMs === undefined || own.role === "crash") return false;
+  const apartMs = Math.abs(own.atMs - other.atMs);
+  // The nodes may differ here, because one node can log an error that delays another.
+  if (isLogged(lead) && other.role === "proof" && own.role === "symptom") return apartMs <= NOTICE_MS;
+  if (other.role === "crash") return (own.node ?? other.node) === other.node && apartMs <= EXIT_MS;
+  if (own.node === undefined || own.node !== other.node) return false;
+  // Requests wait for an ended service until the node restarts.
+  const isSameStart = own.story?.restartedAt === other.story?.restartedAt;
+  if (other.endsService && own.rule === "no-answer" && isSameStart && own.atMs >= other.atMs) return true;
+  // Require a common trigger, because two unrelated bugs can both show at the start of a run.
+  const hits = (one: typeof own) =>
+    one.story?.triggers.filter(({ of, isCommon }) => of === "node" && !isCommon).map(({ name }) => name) ?? [];
+  return apartMs <= LOOK_MS && hits(own).some((name) => hits(other).includes(name));
+}
+
+/**
+ * Groups a run's failures by bug.
+ * @param isOwn returns true for a failure that is already a finding, and so must head its group
+ */
+export function bundlesOf(
+  failures: readonly Failure[],
+  belongs = beginsWith,
+  isOwn: (failure: Failure) => boolean = () => false,
+): readonly Bundle[] {
+  const own = mainFailures(failures);
+  const leads = own.toSorted((a, b) => Number(isOwn(b)) - Number(isOwn(a)) || distanceOf(a) - distanceOf(b));
+  const bundles: Bundle[] = [];
+  for (const failure of leads) {
+    const home = bundles.find(({ lead }) => belongs(failure, lead));
+    if (home) home.symptoms.push(failure);
+    else bundles.push({ lead: failure, symptoms: [] });
+  }
+  const hasKnownCrash = failures.some(({ trace }) => trace?.known);
+  for (const failure of failures.filter((one) => !own.includes(one) && !one.trace?.known)) {
+    const node = failure.trace?.node;
+    const explains = ({ trace }: Failure) => trace?.role !== "proof" && (node ?? trace?.node) === trace?.node;
+    const home =
+      bundles.find(({ lead }) => bugOf(lead) === bugOf(failure)) ??
+      bundles.find(({ lead, symptoms }) => !hasKnownCrash && [lead, ...symptoms].some(explains));
+    home?.symptoms.push(failure);
+  }
+  return bundles.sort((a, b) => own.indexOf(a.lead) - own.indexOf(b.lead));
+}

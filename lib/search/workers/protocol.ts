@@ -1,0 +1,90 @@
+/** The messages between a search and its workers. Each is one line of JSON. */
+
+import type { Problem } from "../../plan/problem.ts";
+import type { WrittenDocument, WrittenProgram } from "../../plan/written.ts";
+import type { SoughtFailure } from "../../runner/run.ts";
+import type { TrialSeeds } from "../generate/families.ts";
+import type { Space } from "../generate/space.ts";
+import type { Part } from "../generate/triggers.ts";
+import type { Trial } from "../trial.ts";
+
+/** The values that all runs of a search share. */
+export interface Setting {
+  /** The flags of `run` that choose the backend and the nodes. */
+  readonly flags: readonly string[];
+  /** The scenario that has the custom code, as `FILE#NAME`; null if the runs need none. */
+  readonly original: string | null;
+  /** True if a network that doesn't form fails its run. Otherwise that is an error, as the scenario may be wrong. */
+  readonly judgesStart?: boolean;
+  /** True if each run also collects the data for a comparison of builds. */
+  readonly isCompared?: boolean;
+}
+
+export type Job = Work & {
+  /** Replaces the builds that the flags and the scenario name. */
+  readonly programs?: readonly WrittenProgram[];
+};
+
+type Work =
+  | {
+      readonly type: "document";
+      readonly document: WrittenDocument;
+      readonly endsAt?: SoughtFailure | undefined;
+      /** Set to treat the run like a generated trial: it collects coverage signals, and keeps its folder for a lead. */
+      readonly asTrial?: { readonly themes: readonly string[] };
+    }
+  | {
+      readonly type: "draw";
+      readonly space: Space;
+      readonly seeds: TrialSeeds;
+      readonly mix?: readonly string[] | undefined;
+      /** The faults and actions to leave out, because they have ended earlier trials. */
+      readonly avoid?: readonly Part[];
+      /** The folder in which to save a snapshot if the trial finds no failure. */
+      readonly snapshotTo?: string;
+    }
+  /** Each round after the first has another seed. */
+  | { readonly type: "file"; readonly file: string; readonly round: number; readonly bisect?: BisectJob };
+
+export type DrawJob = Extract<Job, { type: "draw" }>;
+
+export type TrialJob = Exclude<Job, { type: "file" }>;
+
+interface BisectJob {
+  /** The only expectation whose failures count. */
+  readonly expectation: string | undefined;
+}
+
+export interface Request {
+  readonly setting: Setting;
+  readonly job: Job;
+  /** The folder in which to make the run folder. */
+  readonly out: string;
+  /** True if the search collects line coverage. */
+  readonly countsLines?: boolean | undefined;
+}
+
+/** The line that interrupts a worker's run. */
+export const CANCEL = "cancel";
+/** The line that ends a worker. */
+export const END = "end";
+
+export type Reply =
+  /** `isSpent` is true if the run may have left state in the worker. */
+  | {
+      readonly trial: Trial;
+      readonly isSpent: boolean;
+      /** Set if a cluster has taken away the worker or a node. The run says nothing then, and is made again. */
+      readonly isLost?: boolean;
+      /** The folder with the line coverage data. The search removes it. */
+      readonly counts?: string | undefined;
+    }
+  | { readonly refused: string; readonly problems: readonly Problem[] };
+
+/** Comes before a reply, because a scenario's code may print too. */
+export const REPLY_MARK = "\u001enomos-run reply ";
+
+/** JSON leaves two characters as they are that `readline` takes for line breaks. */
+export function asLine(message: Request | Reply): string {
+  return JSON.stringify(message).replaceAll("\u2028", "\\u2028").replaceAll("\u2029", "\\u2029");
+}

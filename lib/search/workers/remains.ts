@@ -1,0 +1,103 @@
+/** Reads failures, logs and coverage signals from the folder of a finished run. */
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { nodeFolder } from "../../deployers/managed/node-files.ts";
+import { foldHistory } from "../../expectations/diagnosis/fold-history.ts";
+import { attempt } from "../../host/files/attempt.ts";
+import { logLines } from "../../host/run-folder/log-lines.ts";
+import { logNames } from "../../host/run-folder/node-logs.ts";
+import type { RunEvent } from "../../model/events/events.ts";
+import { lotteryOf, type NodeKind } from "../../model/node/node-kind.ts";
+import type { Plan } from "../../model/plan.ts";
+import { isExpectationThat, kindName, nodeKindHas } from "../../model/traits.ts";
+import type { RunReport } from "../../runner/run-report.ts";
+import { complaintsIn } from "../../suites/recorded/culprit-warnings.ts";
+import { logSignals } from "../generate/signals.ts";
+import { traced } from "../triage/causes.ts";
+import { type Failure, failuresOf, type Trace } from "../triage/failure.ts";
+import { type Logs, lastWords, logClues } from "../triage/log-clues.ts";
+
+interface FailedRun {
+  readonly folder: string;
+  readonly plan: Plan;
+  readonly events: readonly RunEvent[];
+  readonly report: Pick<RunReport, "verdict" | "expectations">;
+  /** Set if the run failed because its network didn't start. */
+  readonly unstarted?: Failure | null;
+}
+
+/** Returns the failures of a run, each with its trace and the lines of the logs that belong to it. */
+export function tracedFailures(
+  { folder, plan, events, report, unstarted }: FailedRun,
+  nodeKind: NodeKind,
+): readonly Failure[] {
+  const failures = unstarted ? [unstarted] : failuresOf(report, { plan, events });
+  if (failures.length === 0) return failures;
+  const complaints = [...complaintsIn(folder, events)];
+  const history = foldHistory({ plan, events, occupancy: lotteryOf(nodeKind, plan) });
+  const { usualErrors = [] } = nodeKind.program;
+  const remains = { plan, events, expectations: report.expectations, history, complaints, usualErrors };
+  const all = unstarted ? failures : traced(failures, remains);
+  const logs = logsOf(folder, events, usualErrors);
+  return all.map(({ trace, ...failure }) => (trace ? { ...failure, trace: withLogs(trace, all, logs) } : failure));
+}
+
+function logsOf(folder: string, events: readonly RunEvent[], usualErrors: Logs["usualErrors"]): Logs {
+  const wallTime = events.find((event) => event.type === "run.started")?.wallTime;
+  const timeOf = (wanted: RunEvent["type"]) => events.find(({ type }) => type === wanted)?.t;
+  return {
+    nodes: logNames(folder).filter((name) => events.some((one) => one.type === "node.started" && one.node === name)),
+    linesOf: (node) => logLines(join(folder, "logs", `${node}.log`)),
+    // A simulated run begins at the Unix epoch.
+    startedAt: wallTime ? Date.parse(wallTime) : 0,
+    openedAt: timeOf("window.opened") ?? 0,
+    closedAt: timeOf("window.closed") ?? Infinity,
+    usualErrors,
+  };
+}
+
+/** The tolerance for log timestamps, because a node on another machine has a different clock. */
+const CLOCK_SLACK_MS = 2_000;
+
+function withLogs(trace: Trace, all: readonly Failure[], logs: Logs): Trace {
+  const { node, role, atMs = logs.closedAt, story } = trace;
+  const others = logs.nodes.filter((name) => name !== node);
+  const unblamed = others.filter((name) => !all.some((one) => one.trace?.node === name));
+  // A delay can last until the end of the run, so later log lines may explain it too.
+  const until = role === "symptom" ? Math.max(atMs, logs.closedAt) : atMs + CLOCK_SLACK_MS;
+  const healthy = unblamed.length > 0 ? unblamed : others;
+  const clues = logClues(logs, { node, healthy, until, restartedAt: story?.restartedAt });
+  const isCrash = role === "crash";
+  return {
+    ...trace,
+    // Don't report missing log lines for a crashed node, because it lacks all later lines anyway.
+    clues: isCrash ? { ...clues, missing: [] } : clues,
+    ...(node !== undefined && role !== "symptom" && lastWords(logs, node, isCrash ? until : atMs, isCrash)),
+  };
+}
+
+export function loggedSignals(folder: string): readonly string[] {
+  return logSignals(logNames(folder).map((name) => logLines(join(folder, "logs", `${name}.log`))));
+}
+
+/** Describes the build of the nodes that a run has tested. */
+export function testedBuild({ nodeKind, nodeProgram, build }: RunReport, events: readonly RunEvent[]): string {
+  if (!nodeProgram || nodeKindHas(nodeKind, "isEmbedded"))
+    return `${kindName(nodeKind)} nodes, run by nomos-run ${build}`;
+  // Prefer the version from the running node, because only that includes the commit of a build from source.
+  const { version } = events.find((event) => event.type === "build.found") ?? nodeProgram;
+  return `${nodeKind} node ${version}, ${nodeProgram.program}`;
+}
+
+/**
+ * Deletes the state of the nodes that no failure blames. It keeps all state if a failure blames no node, or if nodes
+ * disagree, because the evidence is then on both sides.
+ */
+export function dropIdleState(folder: string, plan: Plan, failures: readonly Failure[]): void {
+  const suspects = failures.map(({ trace }) => trace?.node);
+  const disagree = failures.some(({ expectation: kind }) => isExpectationThat("forbidsForks")({ kind }));
+  if (disagree || suspects.includes(undefined)) return;
+  for (const { name } of plan.topology.nodes.filter((node) => !suspects.includes(node.name))) {
+    attempt(() => rmSync(join(nodeFolder(folder, name), "state"), { recursive: true }));
+  }
+}

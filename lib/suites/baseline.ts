@@ -1,0 +1,143 @@
+import { existsSync } from "node:fs";
+import { basename, join } from "node:path";
+import { valueError } from "../core/refusals.ts";
+import { few } from "../expectations/diagnosis/words.ts";
+import { readEventsSoFar } from "../host/run-folder/event-file.ts";
+import { counted } from "../model/evidence/text.ts";
+import { type Comparison, compareRuns, outcomeOf, type Sample, type Tolerances } from "../report/comparison.ts";
+import { keyFigures, stepsTime } from "../report/figures.ts";
+import { printable } from "../report/printable.ts";
+import { readReport } from "../runner/run-report.ts";
+import { hasLastingName } from "../scenario/suite/identity.ts";
+import { readRunDocuments } from "./recorded/recorded-run.ts";
+
+/** One side of a comparison: a run, or all runs in a folder. */
+export interface Side {
+  /** The run folders, oldest first. */
+  readonly folders: readonly string[];
+  /** True if the user named a single run rather than a folder of runs. */
+  readonly isRun: boolean;
+}
+
+type Warn = (text: string) => void;
+
+export interface StoredSample extends Sample {
+  readonly folder: string;
+}
+
+/**
+ * Reads the key figures of runs. Leaves out runs that broke off, because their figures cover only a part of the plan.
+ * @throws CodedError NR-EVIDENCE-*, NR-PLAN-LOCK-*
+ */
+export function samplesOf({ folders, isRun }: Side, warn: Warn): StoredSample[] {
+  const left: string[] = [];
+  const leave = (folder: string): StoredSample[] => {
+    left.push(basename(folder));
+    return [];
+  };
+  const samples = folders.flatMap((folder): StoredSample[] => {
+    if (!isRun && readReport(folder) === null) return leave(folder);
+    const { lock, report } = readRunDocuments(folder);
+    const { runId, verdict } = report;
+    if (verdict === "error" || verdict === "interrupted") return leave(folder);
+    const { scenario, scenarioDigest: digest } = lock.environment;
+    const [, file = scenario, name = "default"] = /^(.*\.(?:[cm]?[jt]s|feature))#([^/]+)$/s.exec(scenario ?? "") ?? [];
+    const test = file === undefined ? undefined : { file, name, title: report.title ?? lock.plan.name, digest };
+    // A committed baseline may omit the large event file. It then has fewer figures.
+    const stream = join(folder, "events.ndjson");
+    const events = existsSync(stream) ? readEventsSoFar(stream).events : [];
+    return [
+      { folder, runId, verdict, test, plan: lock.plan, figures: [...keyFigures(report, events), ...stepsTime(report)] },
+    ];
+  });
+  if (left.length > 0 && !isRun) {
+    warn(printable(`the comparison leaves out ${counted(left.length, "run")} that broke off: ${few(left)}`));
+  }
+  warnOfTwins(samples, warn);
+  return samples;
+}
+
+/** Warns about tests that have the same title and network, because only their positions in a list tell them apart. */
+function warnOfTwins(samples: readonly Sample[], warn: Warn): void {
+  const keyOf = ({ plan, test }: Sample) =>
+    JSON.stringify([{ ...plan, name: "", seed: "" }, test?.title, test?.digest]);
+  for (const runs of Map.groupBy(samples, keyOf).values()) {
+    const tests = new Set(
+      runs.flatMap(({ test }) => (test && !hasLastingName(test) ? `${basename(test.file)}#${test.name}` : [])),
+    );
+    if (tests.size < 2) continue;
+    const fact = `${few([...tests].sort())} have the same title, so they are matched with the baseline by position`;
+    warn(printable(`${fact}, which can hide a regression; give each its own title`));
+  }
+}
+
+/** The earlier runs that a command compares its new runs with. */
+export interface Baseline {
+  /** The seed of the baseline's runs, if they all have the same seed. */
+  readonly seed: string | undefined;
+  /**
+   * Checks that the baseline has a run of at least one of these scenarios.
+   * @param isShared true if other shards make some of the runs of these scenarios
+   * @throws CodedError NR-CLI-VALUE if the baseline has none of them
+   */
+  check(names: readonly string[], isShared: boolean): void;
+  /** Compares the runs of the command. Returns nothing if the baseline has none of them. */
+  compare(runs: readonly { readonly folder: string }[]): readonly Comparison[];
+  /** Returns the runs that keep these comparisons from passing. */
+  fallenShort<Run extends { readonly folder: string }>(runs: readonly Run[], comparisons: readonly Comparison[]): Run[];
+  /** Returns the `--baseline` and tolerance flags for a scenario; undefined if the baseline has no run of it. */
+  flagsFor(name: string, title?: string): readonly string[] | undefined;
+}
+
+/**
+ * Creates a baseline from stored runs.
+ * @param toleranceFlags the flags that give these tolerances to a later command
+ */
+export function baselineOf(
+  samples: readonly StoredSample[],
+  tolerances: Tolerances,
+  toleranceFlags: readonly string[],
+  warn: Warn,
+): Baseline {
+  const seeds = new Set(samples.map(({ plan }) => plan.seed));
+  const known = new Set(samples.map(({ plan }) => plan.name));
+  let elsewhere = new Set<string>();
+  return {
+    seed: seeds.size === 1 ? [...seeds][0] : undefined,
+    check(names, isShared) {
+      if (isShared) elsewhere = new Set(names);
+      if (names.some((name) => known.has(name))) return;
+      const message = `the baseline has runs of ${[...known].join(", ")}, but none of ${[...new Set(names)].join(", ")}`;
+      throw valueError(
+        printable(message),
+        "Give --baseline runs of the same scenario. To compare any two runs, use nomos-run diff.",
+      );
+    },
+    compare(ended) {
+      const runs = samplesOf({ folders: ended.map(({ folder }) => folder), isRun: false }, warn);
+      // A shard may have only scenarios that are newer than the baseline.
+      if (!runs.some(({ plan }) => known.has(plan.name))) {
+        if (runs.length > 0) warn("the baseline has none of these scenarios, so nothing was compared");
+        return [];
+      }
+      // Don't report a scenario as missing if another shard runs it.
+      const shared = new Set(samples.filter(({ plan }) => elsewhere.has(plan.name)).map(({ runId }) => runId));
+      return compareRuns(samples, runs, tolerances).filter(
+        ({ runs: { before, after } }) => after.length > 0 || !before.some((runId) => shared.has(runId)),
+      );
+    },
+    fallenShort(runs, comparisons) {
+      const outcome = outcomeOf(comparisons);
+      const short = outcome === "passed" ? [] : comparisons.filter((one) => outcomeOf([one]) === outcome);
+      const ids = new Set(short.flatMap((one) => one.runs.after));
+      return ids.size === 0 ? [] : runs.filter(({ folder }) => ids.has(readReport(folder)?.runId ?? ""));
+    },
+    flagsFor(name, title = name) {
+      // Name each run folder, because `latest` or a folder of runs may later include the run that regressed.
+      const own = samples
+        .filter(({ plan, test }) => plan.name === name || test?.title === title)
+        .map(({ folder }) => `--baseline=${folder}`);
+      return own.length === 0 ? undefined : [...own, ...toleranceFlags];
+    },
+  };
+}

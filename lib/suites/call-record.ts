@@ -1,0 +1,114 @@
+import { existsSync } from "node:fs";
+import { basename, join } from "node:path";
+import { errorText } from "../core/errors.ts";
+import { unlessRefused } from "../core/refusals.ts";
+import type { Hide } from "../core/secrets.ts";
+import { writeFileAtomically } from "../host/files/atomic-files.ts";
+import { attempt } from "../host/files/attempt.ts";
+import { isSummaryPage, removeOwnFile, replaceable } from "../host/files/own-files.ts";
+import { makeFolderSync } from "../host/files/paths.ts";
+import type { CommandResult, Ended } from "../report/command-result.ts";
+import { summaryHtml } from "../report/summary.ts";
+import type { Skipped } from "../scenario/suite/test.ts";
+import type { Baseline } from "./baseline.ts";
+import { earlierComparisons, earlierRepeats, type JobRecord, saveJobRecord } from "./job-record.ts";
+import { forgetLastFailed, readLastFailed, SUMMARY_FILE, writeLastFailed } from "./last-call.ts";
+import type { Schedule } from "./schedule.ts";
+import type { ChosenShard } from "./shard.ts";
+import { type ShardRecord, writeShardRecord } from "./shard-record.ts";
+
+/** The files that cover all runs of a command. A failure to write them is only a warning: it changes no verdict. */
+export interface CallRecord {
+  /** Saves the runs that haven't passed so far, for `--last-failed`, and adds a run to the shard's record. */
+  save(ended?: Ended & { readonly title: string }): void;
+  /** Saves the result. Resolves with the path of the summary page, if there is more to show than one run. */
+  finish(result: CommandResult): Promise<string | undefined>;
+}
+
+interface Circumstances {
+  /** True if other processes make the run folders. */
+  readonly hasJobs: boolean;
+  readonly baseline: Baseline | undefined;
+  readonly skipped: readonly Skipped[];
+  readonly shard: ChosenShard | undefined;
+  /** Returns true for a file that this command leaves out. Its runs that haven't passed stay in the record. */
+  readonly leavesOut?: ((file: string) => boolean) | undefined;
+  readonly hide: Hide;
+  warn(text: string): void;
+}
+
+/** Replaces the previous command's record with one in which no run has passed yet. */
+export function openCallRecord(
+  { out, page }: { readonly out: string; readonly page: boolean },
+  schedule: Schedule,
+  { hasJobs, baseline, shard, skipped, leavesOut, hide, warn }: Circumstances,
+): CallRecord {
+  const summary = join(out, SUMMARY_FILE);
+  const runs: ShardRecord["runs"] = [];
+  let comparisons: JobRecord["comparisons"] = baseline ? null : undefined;
+  const earlier = earlierComparisons(out);
+  const withEarlier = (own: JobRecord["comparisons"]) => {
+    const kept = earlier.filter(({ title }) => !own?.some((one) => one.title === title));
+    return own === null || kept.length === 0 ? own : [...kept, ...(own ?? [])];
+  };
+  const repeated = [...earlierRepeats(out)];
+  const stillOwed = (leavesOut ? (unlessRefused(() => readLastFailed(out)) ?? []) : []).filter(
+    ({ origin }) => origin && existsSync(origin.file) && leavesOut?.(origin.file),
+  );
+  const write = () => {
+    const more = { ...(skipped.length > 0 && { skipped }), ...(repeated.length > 0 && { repeated }) };
+    try {
+      // The folder of a single run shows by itself whether the run has finished.
+      const unfinished = shard || schedule.planned > 1 ? schedule.unfinished() : [];
+      if (shard) writeShardRecord(out, { v: 1, ...shard, runs, unfinished, comparisons, ...more }, hide);
+      writeLastFailed(out, [...stillOwed, ...schedule.owed(baseline)], hide);
+      saveJobRecord(
+        out,
+        shard ? { v: 1, unfinished: [] } : { v: 1, unfinished, comparisons: withEarlier(comparisons), ...more },
+        hide,
+      );
+      return null;
+    } catch (thrown) {
+      // An outdated list would leave out runs.
+      forgetLastFailed(out);
+      return errorText(thrown);
+    }
+  };
+  removeOwnFile(summary, isSummaryPage);
+  // A shard without runs must leave its record too.
+  if (hasJobs || shard) attempt(() => makeFolderSync(out));
+  // A command that is refused leaves no folder behind. If the folder can't be written, the first run says so.
+  if (existsSync(out)) write();
+  let hasWarned = false;
+  const writeOrWarn = () => {
+    const failure = write();
+    if (failure === null || hasWarned) return;
+    hasWarned = true;
+    warn(failure);
+  };
+  return {
+    save(ended) {
+      if (ended?.marked?.state === "repeated") repeated.push(basename(ended.folder));
+      else if (ended && shard) {
+        const { folder, title, fields, command } = ended;
+        runs.push({ run: basename(folder), title, fields: fields.map((field) => [...field]), command });
+      }
+      writeOrWarn();
+    },
+    async finish(result) {
+      if (baseline && existsSync(out)) {
+        comparisons = result.comparisons;
+        writeOrWarn();
+      }
+      const isOneRun = schedule.planned + skipped.length === 1 && result.comparisons.length === 0;
+      if (isOneRun || result.ended.length === 0 || !page) return undefined;
+      try {
+        await writeFileAtomically(replaceable(summary, isSummaryPage), summaryHtml(hide(result), out));
+        return summary;
+      } catch (thrown) {
+        warn(errorText(thrown));
+        return undefined;
+      }
+    },
+  };
+}

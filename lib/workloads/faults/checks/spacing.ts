@@ -1,0 +1,129 @@
+import * as v from "valibot";
+import { formatDuration } from "../../../core/duration.ts";
+import type { Fit, Objection } from "../../../model/objection.ts";
+import type { Plan } from "../../../model/plan.ts";
+import { aNodeOf, isWorkloadThat } from "../../../model/traits.ts";
+import { longerDrive } from "../../../plan/fit.ts";
+import { within } from "../../../plan/problem.ts";
+import { kindOf } from "../kinds.ts";
+import { ChaosOptionsSchema, type FaultOptions, type RandomRestarts } from "../options.ts";
+import { faultSchedule, type PlannedFault, stopsNodes } from "../schedule.ts";
+import { hitsServices, writtenNames } from "../services.ts";
+import { healAllowanceMs } from "../span.ts";
+import { heldMs } from "./faults.ts";
+
+/**
+ * Suggests more room for restarts that follow each other faster than real nodes come back. The run would skip most of
+ * them, and be inconclusive.
+ * @param restartMs the usual time from the stop of a node until it follows the chain again
+ */
+export function spaceRestarts(plan: Plan, restartMs: number): Objection[] {
+  const workload = plan.workloads.find(isWorkloadThat("injectsFaults"));
+  const read = v.safeParse(ChaosOptionsSchema, workload?.options);
+  if (!workload || !read.success) return [];
+  const { restart, faults, maxUnavailable } = read.output;
+  // Such a scenario wants its outages to overlap.
+  if (maxUnavailable > 1) return [];
+  const room = new Room(plan, restartMs);
+  const close = [
+    ...(restart ? within("options.restart", room.forRandom(restart)) : []),
+    ...faults.flatMap((fault, i) =>
+      within(`options.faults.${i}`, restartsNodes(fault, plan) ? room.forRepeated(fault) : []),
+    ),
+    ...room.forSingle(faults),
+  ];
+  const found = close.length > 0 ? close : room.inDrive(restart, faultSchedule(plan, read.output));
+  return within(`workloads.${workload.name}`, found);
+}
+
+function restartsNodes(fault: FaultOptions, { topology }: Plan): boolean {
+  return stopsNodes(fault) && !hitsServices({ targets: writtenNames(fault) }, topology.nodes);
+}
+
+/** The time that restarts need in a plan. */
+class Room {
+  readonly #plan: Plan;
+  readonly #restartMs: number;
+
+  constructor(plan: Plan, restartMs: number) {
+    this.#plan = plan;
+    this.#restartMs = restartMs;
+  }
+
+  forRandom({ minDelayMs, maxDelayMs, targetCooldownMs }: RandomRestarts): Objection[] {
+    const needed = this.#restartMs;
+    if (minDelayMs >= needed || maxDelayMs < minDelayMs) return [];
+    const cooldown = targetCooldownMs < needed ? [{ path: "targetCooldownMs", to: needed }] : [];
+    return [this.#tooClose(minDelayMs, needed, [...delays(minDelayMs, maxDelayMs, needed), ...cooldown])];
+  }
+
+  forRepeated(fault: FaultOptions): Objection[] {
+    const { everyMs, minDelayMs, maxDelayMs } = fault;
+    const needed = this.#cycleMs(fault);
+    if (minDelayMs !== null && maxDelayMs !== null) {
+      const isClose = minDelayMs < needed && minDelayMs <= maxDelayMs;
+      return isClose ? [this.#tooClose(minDelayMs, needed, delays(minDelayMs, maxDelayMs, needed))] : [];
+    }
+    if (everyMs === null || everyMs >= needed) return [];
+    return [this.#tooClose(everyMs, needed, [{ path: "everyMs", to: needed }])];
+  }
+
+  /** Moves the first single fault that is due while an earlier one's node must still rest and catch up. */
+  forSingle(faults: readonly FaultOptions[]): Objection[] {
+    if (this.#plan.topology.restMs === undefined) return [];
+    const single = faults
+      .flatMap((fault, index) => {
+        const isSingle = fault.everyMs === null && fault.minDelayMs === null && !kindOf(fault).inTurn?.(fault);
+        return isSingle && restartsNodes(fault, this.#plan) && fault.atMs !== null
+          ? [{ fault, index, at: fault.atMs }]
+          : [];
+      })
+      .toSorted((a, b) => a.at - b.at);
+    for (const [place, { at, index }] of single.entries()) {
+      const before = single[place - 1];
+      const needed = before ? this.#cycleMs(before.fault) : 0;
+      if (!before || at >= before.at + needed) continue;
+      const objection = this.#tooClose(at - before.at, needed, [{ path: "atMs", to: before.at + needed }]);
+      return within(`options.faults.${index}`, [objection]);
+    }
+    return [];
+  }
+
+  /** Suggests a drive that has room for one random restart with every seed, and for every restart of a sequence. */
+  inDrive(restart: RandomRestarts | null, schedule: readonly PlannedFault[]): Objection[] {
+    const { consensus, durationMs, nodeKind, topology } = this.#plan;
+    const lastMs = (topology.restMs ?? 0) + healAllowanceMs(consensus.slotMs);
+    const starts = new Map<string, number>();
+    for (const { fault, at, follows, options } of schedule) {
+      if (follows) starts.set(fault, (starts.get(follows.fault) ?? at) + this.#restartMs + follows.pauseMs);
+      // Later rounds of a repeated sequence would grow with the drive.
+      if (options && (options.everyMs !== null || options.minDelayMs !== null)) starts.delete(fault);
+    }
+    const needed = Math.max(restart?.maxDelayMs ?? 0, ...starts.values()) + lastMs;
+    if ((!restart && starts.size === 0) || durationMs >= needed) return [];
+    const fit = longerDrive(needed);
+    const message = `the restarts need ${formatDuration(needed)}, because ${aNodeOf(nodeKind)} takes up to ${formatDuration(this.#restartMs)} to come back`;
+    const hint = `Use --duration ${formatDuration(Number(fit.to))} or more.`;
+    return [{ code: "NR-PLAN-DELAYS", path: "", message, hint, fits: [fit] }];
+  }
+
+  /** Returns the time from the start of a fault until its node follows the chain again. */
+  #cycleMs(fault: FaultOptions): number {
+    return this.#restartMs + Math.max(0, heldMs(fault) - (this.#plan.topology.restMs ?? 0));
+  }
+
+  #tooClose(gapMs: number, neededMs: number, fits: readonly Fit[]): Objection {
+    const { nodeKind } = this.#plan;
+    const message = `restarts can be ${formatDuration(gapMs)} apart, but ${aNodeOf(nodeKind)} takes up to ${formatDuration(neededMs)} to come back`;
+    const hint = `Leave at least ${formatDuration(neededMs)} between them.`;
+    return { code: "NR-PLAN-DELAYS", path: fits[0]?.path ?? "", message, hint, fits };
+  }
+}
+
+/** Moves a range of delays up, and keeps its width. */
+function delays(minDelayMs: number, maxDelayMs: number, neededMs: number): Fit[] {
+  return [
+    { path: "minDelayMs", to: neededMs },
+    { path: "maxDelayMs", to: neededMs + maxDelayMs - minDelayMs },
+  ];
+}

@@ -1,0 +1,39 @@
+import type { RunContext } from "../../../model/run-context.ts";
+import type { Moment } from "../moments.ts";
+
+/** A node writes with every block, so it should get to a write in this many slots. */
+const WRITE_SLOTS = 5;
+/** A kill follows the request to stop within this time, in ms. Nodes take a little longer to stop. */
+const STOPPING_MS = 30;
+
+/** Kills a node, at its moment if the kill has one. Returns the words that say where it fell. */
+export async function killNode(ctx: RunContext, target: string, when: Moment | undefined): Promise<string> {
+  const { cluster, plan, signal } = ctx;
+  if (when === "stopping") return await killWhileStopping(ctx, target);
+  if (when === "writing" && (await cluster.killAtWrite?.(target, WRITE_SLOTS * plan.consensus.slotMs, signal))) {
+    return ", and died between a write and its messages";
+  }
+  await cluster.control.kill(target, signal);
+  return when === "writing" ? `, but wrote nothing in the ${WRITE_SLOTS} slots before` : "";
+}
+
+async function killWhileStopping(ctx: RunContext, target: string): Promise<string> {
+  const { clock, cluster, signal } = ctx;
+  const ms = ctx.random(`kill ${target} at ${Math.round(clock.now())}`).int(1, STOPPING_MS);
+  const impatient = new AbortController();
+  const stopping = cluster.control
+    .stop(target, AbortSignal.any([signal, impatient.signal]))
+    .catch((thrown: unknown) => {
+      if (!impatient.signal.aborted) throw thrown;
+    });
+  await Promise.race([stopping, clock.sleep(ms, signal)]);
+  impatient.abort();
+  await stopping;
+  try {
+    await cluster.control.kill(target, signal);
+    return `, and was killed ${ms} ms after the request to stop`;
+  } catch (thrown) {
+    if (signal.aborted || cluster.node(target).state === "running") throw thrown;
+    return `, but had stopped within ${ms} ms, before the kill`;
+  }
+}

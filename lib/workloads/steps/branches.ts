@@ -1,0 +1,93 @@
+import { AsyncLocalStorage } from "node:async_hooks";
+import type { RunContext } from "../../model/run-context.ts";
+
+/** A step that has begun. */
+export interface Branch {
+  readonly parent: Branch | undefined;
+  readonly isGroup?: boolean;
+}
+
+/** The members of the context with which the user's code can act on the network, or learn of its changes, unseen. */
+const FAR_REACHING = ["$", "cluster", "feed", "health", "wallets"] as const;
+
+/** Knows which step the present code belongs to, and whether any branch of the steps can still act. */
+export class Branches<Step extends Branch = Branch> {
+  /** The steps that have not ended, in the order of their start. */
+  readonly open = new Set<Step>();
+  /** Null stands for the user's code outside of any step. */
+  readonly #present = new AsyncLocalStorage<Step | null | undefined>();
+  readonly #stuck = new Set<Step>();
+  #sleeping = 0;
+  #acts = 0;
+  #isShared = false;
+
+  run<T>(step: Step | null, work: () => T): T {
+    this.#acts++;
+    return this.#present.run(step, work);
+  }
+
+  /** Runs work whose timers are not the steps' own. */
+  apart<T>(work: () => T): T {
+    return this.#present.run(undefined, work);
+  }
+
+  /** Returns the innermost step that the present code runs in. */
+  present(): Step | undefined {
+    return this.#present.getStore() ?? undefined;
+  }
+
+  /** Returns true outside of steps and directly in a group, where the user's own code runs. */
+  isInOwnCode(): boolean {
+    const step = this.#present.getStore();
+    return step === null || step?.isGroup === true;
+  }
+
+  /** Notes whether the present step can go on only if another one acts. */
+  setStuck(isStuck: boolean): void {
+    const step = this.present();
+    if (step && isStuck) this.#stuck.add(step);
+    else if (step) this.#stuck.delete(step);
+  }
+
+  /** Notes that the present code asks a node. A loop of such calls is a branch that goes on without any step. */
+  noteRead(): void {
+    if (this.isInOwnCode()) this.#acts++;
+  }
+
+  /** Notes that the network may change at any time from now on, without a step. */
+  share(): void {
+    this.#isShared = true;
+  }
+
+  /** Returns null while some branch can act. Otherwise it returns a number that stays the same until one has. */
+  standstill(): number | null {
+    if (this.#isShared || this.#sleeping > 0) return null;
+    const held = new Set<Branch>();
+    for (const stuck of this.#stuck) {
+      if (!this.open.has(stuck)) this.#stuck.delete(stuck);
+      else for (let step: Branch | undefined = stuck; step; step = step.parent) held.add(step);
+    }
+    return [...this.open].every((step) => held.has(step)) ? this.#acts : null;
+  }
+
+  /** Returns the context for the user's code, which tells what that code may be doing between steps. */
+  lend(ctx: RunContext): RunContext {
+    const clock: RunContext["clock"] = {
+      now: () => ctx.clock.now(),
+      sleep: (ms, signal) => {
+        const sleep = ctx.clock.sleep(ms, signal);
+        this.#sleeping++;
+        return sleep.finally(() => this.#sleeping--);
+      },
+    };
+    const lent: RunContext = Object.create(ctx, { clock: { value: clock } });
+    for (const name of FAR_REACHING) {
+      const get = () => {
+        this.share();
+        return ctx[name];
+      };
+      Object.defineProperty(lent, name, { get });
+    }
+    return lent;
+  }
+}

@@ -1,0 +1,224 @@
+import * as v from "valibot";
+import { formatDuration } from "../../core/duration.ts";
+import { DISK_FAULTS } from "../../model/backend/capability.ts";
+import { foldFaults } from "../../model/evidence/folds/faults.ts";
+import { NO_LEADER } from "../../model/evidence/folds/leaders.ts";
+import type { Objection } from "../../model/objection.ts";
+import { programsIn } from "../../model/programs.ts";
+import { STEPS } from "../../model/steps.ts";
+import { faultHas, isExpectationThat, kindName } from "../../model/traits.ts";
+import { checkCuts, checkSilence } from "../faults/checks/cuts.ts";
+import { checkNames } from "../faults/checks/faults.ts";
+import type { LastingFault, NodeFault } from "../faults/fields.ts";
+import { missingFor, whyNoChange } from "../faults/fit.ts";
+import type { FaultTimes, Field } from "../faults/kind.ts";
+import type { Bandwidth } from "../faults/kinds/bandwidth.ts";
+import type { ClockOffset } from "../faults/kinds/clock-offset.ts";
+import type { Delay } from "../faults/kinds/delay.ts";
+import type { Flap } from "../faults/kinds/flap.ts";
+import type { Join } from "../faults/kinds/join.ts";
+import type { Loss } from "../faults/kinds/loss.ts";
+import type { Partition } from "../faults/kinds/partition.ts";
+import type { PowerCut } from "../faults/kinds/power-cut.ts";
+import type { ProviderChange } from "../faults/kinds/providers.ts";
+import type { RollingRestart } from "../faults/kinds/rolling-restart.ts";
+import type { Upgrade } from "../faults/kinds/upgrade.ts";
+import { FAULT_KINDS, type FaultMethod, type FaultName, faultMethod, kindOf } from "../faults/kinds.ts";
+import { type FaultOptions, FaultSchema } from "../faults/options.ts";
+import { FaultRun, type Meanwhile } from "../faults/run/fault-run.ts";
+import { linkFaultsOf } from "../faults/run/links.ts";
+import { newestLeader } from "../faults/run/workload.ts";
+import { occurrence, type PlannedFault } from "../faults/schedule.ts";
+import { checkServiceTargets } from "../faults/services.ts";
+import { checkKeys } from "./check.ts";
+import { argument, StepFailure, wrongUse } from "./failure.ts";
+import { Launch } from "./nodes/launch.ts";
+import { isStepNode } from "./nodes/node.ts";
+import { settingsWith, startsOf } from "./nodes/start-options.ts";
+import type { StartOptions, StepNode } from "./nodes/step-node.ts";
+import { nodesText, runningNode } from "./nodes/views.ts";
+import { isStepService, type StepService } from "./service.ts";
+import type { StepTools } from "./tools.ts";
+
+/** Allows nodes wherever a fault's options have their names. */
+type WithNodes<T> = T extends string
+  ? T | StepNode | StepService
+  : T extends readonly unknown[]
+    ? { [I in keyof T]: WithNodes<T[I]> }
+    : T;
+type InStep<Options> = {
+  [Name in keyof Options as Exclude<Name, keyof FaultTimes>]: Name extends "targets" | "groups" | "links" | "rollback"
+    ? WithNodes<Options[Name]> | StepNode
+    : Options[Name];
+};
+
+/** Injects a fault, verifies it, ends it and waits until the nodes have recovered. */
+type Inject<Options> = (options?: InStep<Options>) => Promise<void>;
+/** @param meanwhile steps that run once the fault has taken effect. It lasts until they end, and at least `for` */
+type Hold<Options> = (options?: InStep<Options>, meanwhile?: () => Promise<unknown>) => Promise<void>;
+
+/** The faults of `chaosWith`, with the same options except for their times. */
+export interface StepFaults extends Record<FaultMethod, unknown> {
+  /** Restarts nodes with the same files and addresses. */
+  readonly restart: Inject<NodeFault>;
+  /** Restarts nodes one by one, each after the previous one has recovered. */
+  readonly rollingRestart: Inject<RollingRestart>;
+  /** Starts nodes with an empty disk. */
+  readonly join: Inject<Join & Pick<StartOptions, "peers">>;
+  /** Restarts nodes with another program, on the state that the old one left. */
+  readonly upgrade: Inject<Upgrade>;
+  /** Shuts nodes down, and starts them again. */
+  readonly stop: Hold<LastingFault>;
+  /** Kills nodes, and starts them again. */
+  readonly kill: Hold<LastingFault>;
+  /** Freezes nodes: they still accept connections but don't respond. */
+  readonly pause: Hold<LastingFault>;
+  /** Stops nodes, deletes their state, and starts them again. */
+  readonly wipe: Hold<LastingFault>;
+  /** Makes every write of nodes fail, and then restarts them with room on their disks. Needs `allowFaults`. */
+  readonly diskFull: Hold<LastingFault>;
+  /** Kills nodes, takes their newest writes, and starts them again. Needs `allowFaults`. */
+  readonly powerCut: Hold<PowerCut>;
+  /** Lets nodes declare themselves as providers of Blend. */
+  readonly declare: Inject<ProviderChange>;
+  /** Lets providers of Blend withdraw. */
+  readonly withdraw: Inject<ProviderChange>;
+  /** Splits the network into sides that can't communicate. Needs `allowFaults`. */
+  readonly partition: Hold<Partition>;
+  /** Delays messages. Needs `allowFaults`. */
+  readonly delay: Hold<Delay>;
+  /** Loses a share of the messages. Needs `allowFaults`. */
+  readonly loss: Hold<Loss>;
+  /** Cuts and restores links repeatedly. Needs `allowFaults`. */
+  readonly flap: Hold<Flap>;
+  /** Limits the bits per second of links. Needs `allowFaults`. */
+  readonly bandwidth: Hold<Bandwidth>;
+  /** Sets clocks ahead or behind. Needs `allowFaults`. */
+  readonly clockOffset: Hold<ClockOffset>;
+}
+
+export function stepFaults(tools: StepTools): StepFaults {
+  let count = 0;
+  const method =
+    (kind: FaultName) =>
+    (written: object = {}, meanwhile?: () => Promise<unknown>) => {
+      const id = `${STEPS} ${++count}`;
+      const options = readFault(tools, kind, written);
+      const faults = drawFaults(tools, id, options);
+      // Without `for`, only the steps decide how long the fault lasts.
+      const isOpen = meanwhile !== undefined && !("for" in written) && !faultHas(kind, "endsByItself");
+      if (!isOpen) refuse(tooLong(tools, faults));
+      const nodes = [...new Set(faults.flatMap(({ targets }) => targets))];
+      const time = !isOpen && "forMs" in options ? ` for ${formatDuration(options.forMs)}` : "";
+      const title = `inject ${kind} of ${nodes.length > 0 ? nodesText(nodes) : "the newest leader"}${time}`;
+      return tools.step({ title, nodes, isGroup: meanwhile !== undefined }, async () => {
+        for (const [i, fault] of faults.entries()) {
+          if (i > 0 && "pauseMs" in options) await tools.ctx.clock.sleep(options.pauseMs, tools.ctx.signal);
+          if (kindOf(fault).joins) admit(tools, fault.targets, written);
+          await inject(tools, fault, meanwhile && { run: meanwhile, isOpen });
+        }
+      });
+    };
+  const kinds = Object.keys(FAULT_KINDS) as FaultName[];
+  return Object.fromEntries(kinds.map((kind) => [faultMethod(kind), method(kind)])) as unknown as StepFaults;
+}
+
+function readFault(tools: StepTools, kind: FaultName, written: object): FaultOptions {
+  const { nodeKind, plan } = tools.ctx;
+  const call = `faults.${faultMethod(kind)}`;
+  const { needs, fields, joins, checkWritten, check } = kindOf({ kind });
+  if (!needs.every((need) => nodeKind.program.capabilities.includes(need))) {
+    throw wrongUse(
+      `${kindName(nodeKind.name)} nodes can't take the fault ${kind}`,
+      "Remove it, or use another node kind.",
+    );
+  }
+  // The network may need relays or packet filters for these, and it gets them before it starts.
+  if (
+    needs.some((need) => (/^(link|clock)\./.test(need) || DISK_FAULTS.includes(need)) && !tools.needs.includes(need))
+  ) {
+    throw wrongUse(
+      `the network was not prepared for ${call}`,
+      `Add .allowFaults("${faultMethod(kind)}") to the scenario.`,
+    );
+  }
+  checkKeys(call, written, [...Object.keys(fields), ...(joins ? ["peers"] : [])]);
+  const entries = Object.entries<Field>(fields).flatMap(([name, { key, read, schema }]) => {
+    const given = (written as Readonly<Record<string, unknown>>)[name];
+    if (given !== undefined) return [[key, argument(read(`${call} ${name}`, withNames(given)))]];
+    if (schema.type === "optional") return [];
+    throw wrongUse(`${call}: ${name} is missing`, `Add the option ${name}.`);
+  });
+  const options = v.parse(FaultSchema, { kind, ...Object.fromEntries(entries) });
+  refuse(checkServiceTargets(options, plan.services) ?? checkNames(options, plan.topology.nodes, plan.services));
+  refuse([...(checkWritten?.(options, plan.topology.nodes) ?? []), ...(check?.(options, plan) ?? [])]);
+  return options;
+}
+
+function withNames(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withNames);
+  return isStepNode(value) || isStepService(value) ? value.name : value;
+}
+
+function refuse([first]: readonly Objection[]): void {
+  if (first) throw wrongUse(first.message, first.hint);
+}
+
+/** Chooses the targets among the nodes that run now. */
+function drawFaults({ ctx }: StepTools, id: string, options: FaultOptions): readonly PlannedFault[] {
+  const { nodes } = ctx.plan.topology;
+  const stopped = ctx.cluster.nodes().filter(({ state }) => state === "stopped");
+  const absent = new Set(stopped.map(({ planned }) => planned.name));
+  const drawn = occurrence(options, id, 0, { nodes, absent, programs: programsIn(ctx.cluster) }, ctx.random(id));
+  return drawn.map(({ sequence: _sequence, ...fault }, i) => {
+    return { ...fault, fault: drawn.length === 1 ? id : `${id}.${i + 1}` };
+  });
+}
+
+function tooLong({ ctx: { nodeKind, plan } }: StepTools, faults: readonly PlannedFault[]): readonly Objection[] {
+  if (plan.expectations.some(isExpectationThat("expectsForks"))) return [];
+  return [...checkSilence(faults, plan, nodeKind), ...checkCuts(faults, plan, nodeKind)];
+}
+
+/** Gives the nodes that are about to join the same peers as `node.start` would. */
+function admit(tools: StepTools, targets: readonly string[], options: Pick<StartOptions, "peers">): void {
+  for (const name of targets.filter((target) => tools.ctx.cluster.node(target).state === "stopped")) {
+    const settings = settingsWith(tools, "faults.join", name, options);
+    startsOf(tools, "faults.join").choose(name, settings);
+    new Launch(tools, name, settings).join();
+  }
+}
+
+async function inject(tools: StepTools, drawn: PlannedFault, meanwhile: Meanwhile | undefined): Promise<void> {
+  const { ctx, leftDown } = tools;
+  const planned = drawn.targets.length > 0 ? drawn : { ...drawn, targets: [await leader(tools, drawn)] };
+  const { fault, kind, options, targets } = planned;
+  const down = ctx.cluster.nodes().filter(({ state }) => state === "stopped");
+  const stopped = new Set(down.map((node) => node.planned.name));
+  const { joins } = kindOf(planned);
+  const missing = joins ? null : missingFor(planned, { stopped, toJoin: new Set() }, ctx.plan.topology.nodes);
+  for (const name of missing ?? []) runningNode(tools, name);
+  if (missing) throw wrongUse(`no link of this ${kind} has a running node at both ends`, "Start the nodes first.");
+  const same = whyNoChange(planned, programsIn(ctx.cluster));
+  if (same !== null) throw wrongUse(`faults.${kind}: ${same}`, "Choose other nodes or another program.");
+  ctx.events.emit("fault.planned", { fault, kind, target: targets.join(", "), at: ctx.clock.now() });
+  const act = kindOf(planned).act(options, targets, linkFaultsOf(ctx.cluster), planned.program);
+  // A node that the steps have stopped can't recover.
+  const affected: typeof act.affected = (now) => act.affected(now).filter((name) => !leftDown.has(name));
+  await new FaultRun(planned, { ...act, affected }, () => new Set(), meanwhile).run(ctx);
+  const life = foldFaults(tools.recorded).find((one) => one.fault === fault);
+  if (life?.state === "ineffective" && planned.program !== undefined) {
+    throw new StepFailure({ nodes: [...targets], expected: `the nodes to run ${planned.program}`, seen: life.seen });
+  }
+  if (life?.state !== "unhealed") return;
+  throw new StepFailure({ nodes: [...targets], expected: `the nodes to recover from the ${kind}`, seen: life.seen });
+}
+
+async function leader({ ctx }: StepTools, { kind, options }: PlannedFault): Promise<string> {
+  if (!options || Array.isArray(options.targets) || options.targets.pick !== "leaders") {
+    throw wrongUse(`no running node can be the target of this ${kind}`, "Name its targets.");
+  }
+  const name = await newestLeader(ctx);
+  if (name === null) throw wrongUse(`the leader of the newest block is unknown (${NO_LEADER})`, "Name the targets.");
+  return name;
+}

@@ -1,0 +1,17 @@
+import { shown } from "../../../plan/shown.ts";
+import { wrongUse } from "../failure.ts";
+
+/** The nodes that steps were given, with their names. An object that only looks like one isn't here. */
+export const STEP_NODES = new WeakMap<object, string>();
+
+/** Returns the names of a node or of a list of nodes. @param option the option that the user passed them as */
+export function nodeNames(option: string, value: unknown): readonly string[] {
+  return [value].flat().map((node) => {
+    const name = STEP_NODES.get(node as object);
+    if (name !== undefined) return name;
+    throw wrongUse(
+      `${option}: ${shown(node)} is not a node`,
+      "Pass one of the steps' nodes. Is the network too small?",
+    );
+  });
+}

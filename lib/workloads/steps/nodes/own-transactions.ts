@@ -1,0 +1,171 @@
+import type { Duration } from "../../../core/duration.ts";
+import { epochSlots } from "../../../model/node/chain-definition.ts";
+import { occupancyOf } from "../../../plan/forecast.ts";
+import { readFlag, readWhole } from "../../../plan/read.ts";
+import { shown } from "../../../plan/shown.ts";
+import { checkKeys } from "../check.ts";
+import { slotsForBlocks, timeForBlocks } from "../deadline.ts";
+import { argument, wrongUse } from "../failure.ts";
+import type { StepTools } from "../tools.ts";
+import { amountOf, HEX_32 } from "../wallets/arguments.ts";
+import { claimsOf } from "../wallets/claims.ts";
+import { total } from "../wallets/funding.ts";
+import type { Account, Purpose } from "../wallets/issue.ts";
+import type { Issued } from "../wallets/issued.ts";
+import { blocksToInclude, NotYet, notesOn } from "../wallets/reading.ts";
+import { KnownTransaction, StepTransaction, submit } from "../wallets/transaction.ts";
+import { type Content, inscription, payment } from "../wallets/verbs.ts";
+import { checkKnownOn, nodeWallet, type Recipient, recipientOf } from "../wallets/wallet.ts";
+import { whyNoClaim } from "./claim-time.ts";
+import { onceAble, readWithin, servicesFor } from "./service-calls.ts";
+import { viewOf } from "./views.ts";
+
+export interface FundingOptions {
+  /** The wallets or public keys whose notes the node takes; by default `node.wallet`. The first gets the change. */
+  readonly from?: Recipient | readonly Recipient[];
+  /** The percentage to pay beyond the least fee. The default of 100 covers the next epoch's prices. */
+  readonly reservePercent?: number;
+  /** With false, the transaction is only prepared. */
+  readonly submit?: boolean;
+  /** The deadline for finding free notes. By default, it is what the lottery all but surely allows. */
+  readonly within?: Duration;
+}
+
+/** Transactions that a node makes itself. */
+export interface OwnTransactions {
+  /** Returns the transaction with this hash, whoever made it, for `expect`. */
+  transaction(hash: string): KnownTransaction;
+  /** Claims the reward for a block that the node made. It waits until the node has one to claim. */
+  claimReward(options?: { readonly within?: Duration }): Promise<KnownTransaction>;
+  /** Lets the node choose the notes for a payment and prove it, and then submits it. */
+  fundPayment(to: Recipient, amount: number, options?: FundingOptions): Promise<StepTransaction>;
+  /** Lets the node add and prove the fee of a channel's next message, and then signs and submits it. */
+  fundInscription(content: Content, options?: FundingOptions & { readonly channel?: string }): Promise<StepTransaction>;
+}
+
+const FUNDING_OPTIONS = ["from", "reservePercent", "submit", "within"];
+/** A price of 1 can double at the end of an epoch. */
+const RESERVE_PERCENT = 100;
+
+export function ownTransactions(tools: StepTools, name: string): OwnTransactions {
+  // A wallet derives its key once. Doing so for each of many payments would block the run.
+  const from = nodeWallet(tools, name, "fees");
+  return {
+    transaction(hash) {
+      if (typeof hash !== "string" || !HEX_32.test(hash)) {
+        throw wrongUse(`${shown(hash)} is not the hash of a transaction`, "Pass 64 hex digits in lower case.");
+      }
+      return new KnownTransaction(tools, hash, `transaction ${hash.slice(0, 8)}`);
+    },
+
+    claimReward(options = {}) {
+      const at = servicesFor(tools, "claimReward");
+      checkKeys("claimReward", options, ["within"]);
+      const withinMs = readWithin(options.within) ?? timeForReward(tools, name);
+      const verb = "claim a leader's reward";
+      return tools.step({ title: `let ${name} ${verb}`, nodes: [name], withinMs }, async () => {
+        const claim = async () => badTimeToClaim(tools, name) ?? (await at(name).claimReward());
+        const hash = await onceAble(tools, { node: name, verb, withinMs }, claim);
+        return new KnownTransaction(tools, hash, `${name}'s claim of a reward`);
+      });
+    },
+
+    fundPayment(to, amount, options = {}) {
+      checkKeys("fundPayment", options, FUNDING_OPTIONS);
+      return fund(tools, name, "fundPayment", { from, ...options }, () => payment([{ to: recipientOf(to), amount }]));
+    },
+
+    fundInscription(content, options = {}) {
+      checkKeys("fundInscription", options, [...FUNDING_OPTIONS, "channel"]);
+      const purposeOf = (sender: Account) => inscription(tools, content, options.channel ?? sender.name);
+      return fund(tools, name, "fundInscription", { from, ...options }, purposeOf);
+    },
+  };
+}
+
+function badTimeToClaim(tools: StepTools, name: string): NotYet | null {
+  const { chainStart, clock, feed, plan } = tools.ctx;
+  const { slotMs } = plan.consensus;
+  const view = viewOf(tools, name);
+  if ("holds" in view) return new NotYet(view.seen);
+  const why = whyNoClaim({
+    slot: Math.max(0, Math.floor((clock.now() - chainStart) / slotMs)),
+    tipSlot: feed.block(view.tip)?.slot ?? 0,
+    epochSlots: epochSlots(plan),
+    slotsToInclude: timeForBlocks(tools, [name], blocksToInclude(tools)) / slotMs,
+  });
+  return why === null ? null : new NotYet(why);
+}
+
+/** The node must make a block, whose reward it can claim at most two epochs later. That epoch may be too far gone. */
+function timeForReward(tools: StepTools, name: string): number {
+  const { cluster, nodeKind, plan } = tools.ctx;
+  // Half of its blocks may be lost to forks.
+  const toLead = slotsForBlocks(1, occupancyOf([cluster.node(name).planned], plan, nodeKind) / 2);
+  return (toLead + 3 * epochSlots(plan)) * plan.consensus.slotMs + timeForBlocks(tools, [name], 1);
+}
+
+function fund(
+  tools: StepTools,
+  node: string,
+  call: string,
+  options: FundingOptions,
+  purposeOf: (sender: Account) => Purpose,
+): Promise<StepTransaction> {
+  const at = servicesFor(tools, call);
+  const payers = payersOf(node, options.from);
+  const [sender] = payers;
+  const { noun, outputs, message } = purposeOf(sender);
+  const reservePercent = argument(readWhole("reservePercent", options.reservePercent ?? RESERVE_PERCENT, 0));
+  const isSent = argument(readFlag("submit", options.submit ?? true));
+  const within = readWithin(options.within);
+  const label = `${sender.name}'s ${noun}`;
+  const claims = claimsOf(tools);
+
+  const ask = async () => {
+    const order = { from: sender.key, alsoFrom: payers.slice(1).map(({ key }) => key), outputs, reservePercent };
+    if (!message) return await at(node).fund(order);
+    const parent = claims.parentIn(message.channel, node);
+    return parent instanceof NotYet ? parent : await at(node).fund({ ...order, message: { ...message, parent } });
+  };
+  const finish = async (answer: typeof ask) => {
+    // The node may keep the notes of an earlier transaction reserved until that is final.
+    const withinMs = within ?? timeForBlocks(tools, [node], blocksToInclude(tools) + tools.ctx.plan.consensus.k);
+    const funded = await onceAble(tools, { node, verb: `fund ${label}`, withinMs }, async () => {
+      const reply = await answer();
+      if (!("refusal" in reply) || !reply.isEarly) return reply;
+      return (await lackOfMoney(tools, node, payers, total(outputs), reply.refusal)) ?? reply;
+    });
+    const tx: Issued = { ...funded, fee: total(funded.draft.inputs) - total(funded.draft.outputs), label, via: node };
+    claims.add(tx);
+    if (isSent) await submit(tools, tx, node);
+    return new StepTransaction(tools, tx);
+  };
+  const title = `let ${node} fund ${isSent ? "and submit " : ""}${label}`;
+  const turns = [...payers.map(({ key }) => key), ...(message ? [message.channel] : [])];
+  return tools.step({ title, nodes: [node] }, async () => {
+    // A few payments reach the node together, so that a test can race its wallet. The others take turns.
+    const first = message ? undefined : await claims.outOfTurn(node, ask);
+    const isEarly = !first || first instanceof NotYet || ("refusal" in first && first.isEarly);
+    return await (isEarly ? claims.inTurn(turns, () => finish(ask)) : finish(async () => first));
+  });
+}
+
+/** A node refuses alike whether the money is missing or only reserved, and doesn't say how much it has. */
+async function lackOfMoney(tools: StepTools, node: string, payers: readonly Account[], amount: number, said: string) {
+  const notes = await Promise.all(payers.map(({ key }) => notesOn(tools, node, key))).catch(() => undefined);
+  // Without the notes, the node's own answer is all that is known.
+  if (!notes || total(notes.flat()) > amount) return undefined;
+  const has = `the notes hold ${amountOf(total(notes.flat()))}, and must cover ${amountOf(amount)} and the fee`;
+  return new NotYet(`it refused: ${said}; ${has}`, "transaction");
+}
+
+function payersOf(node: string, from: unknown): readonly [Account, ...Account[]] {
+  const read = (wallet: unknown) => {
+    const account = recipientOf(wallet);
+    checkKnownOn(account, [node]);
+    return account;
+  };
+  const [first, ...others] = Array.isArray(from) && from.length > 0 ? new Set<unknown>(from) : [from];
+  return [read(first), ...others.map(read)];
+}

@@ -1,0 +1,85 @@
+import { CodedError } from "../../core/errors.ts";
+import { hasLoad } from "../../model/steps.ts";
+import { countsAsFailure } from "./failure.ts";
+import type { Need } from "./sight.ts";
+import type { StepTools } from "./tools.ts";
+import { restingLedger } from "./wallets/under-way.ts";
+
+/** A wait asks this often whether it can still come true, in ms. */
+const ASK_MS = 1_000;
+/** Wallets, mempools and logs can lag behind a node, so the answer must stay the same for this long, in ms. */
+const STEADY_MS = 5_000;
+
+const REASONS: Readonly<Record<Need, string>> = {
+  step: "no other step is under way that could change that",
+  transaction: "no transaction or other step is under way that could change that",
+};
+
+/** Follows one wait: it reports what the wait sees, and tells when it can no longer come true. */
+export class Outlook {
+  readonly #tools: StepTools;
+  readonly #deadline: number;
+  #askedAt: number;
+  #reported: string | undefined;
+  #steady: { readonly state: string; readonly since: number } | undefined;
+
+  constructor(tools: StepTools, deadline: number) {
+    this.#tools = tools;
+    this.#deadline = deadline;
+    this.#askedAt = tools.ctx.clock.now();
+  }
+
+  /** Reports what the wait sees. Returns false instead if its last turn was only a moment ago. */
+  note(seen: string): boolean {
+    const now = this.#tools.ctx.clock.now();
+    if (now - this.#askedAt < ASK_MS) return false;
+    this.#askedAt = now;
+    if (seen !== this.#reported) this.#tools.report(seen, this.#deadline);
+    this.#reported = seen;
+    return true;
+  }
+
+  /**
+   * Takes a look that didn't end the wait. Returns the reason if waiting any longer is pointless.
+   * @param needs those of the parts that are not as wanted; undefined for a part that can change by itself
+   */
+  async whyHopeless(seen: string, needs: readonly (Need | undefined)[]): Promise<string | null> {
+    const { branches, ctx } = this.#tools;
+    const now = ctx.clock.now();
+    const need = needs.includes("step") ? "step" : needs.find((one) => one !== undefined);
+    if (!need) this.end();
+    if (!this.note(seen) || !need) return null;
+
+    const world = await this.#world(need);
+    branches.setStuck(world !== null);
+    const steps = world === null || this.#tools.hasOwnWork() ? null : branches.standstill();
+    const state = `${need} ${world} ${steps}`;
+    if (steps === null) this.#steady = undefined;
+    else if (this.#steady?.state !== state) this.#steady = { state, since: ctx.clock.now() };
+    return this.#steady && now - this.#steady.since >= STEADY_MS ? REASONS[need] : null;
+  }
+
+  /** Notes that the wait is over, or can go on by itself. */
+  end(): void {
+    this.#steady = undefined;
+    this.#tools.branches.setStuck(false);
+  }
+
+  /** Returns null if anything but steps can meet the need. Otherwise the result stays the same while nothing happens. */
+  async #world(need: Need): Promise<string | null> {
+    const tools = this.#tools;
+    const { cluster, plan, signal } = tools.ctx;
+    if (!tools.ownsNodes) return null;
+    if (need === "step") return "";
+    // Blend hides transactions on their way, and rewards come without any.
+    if (hasLoad(plan) || plan.chain?.blend || plan.chain?.mining) return null;
+    if (plan.services?.some(({ name }) => cluster.node(name).state === "running")) return null;
+    try {
+      return await restingLedger(tools);
+    } catch (thrown) {
+      signal.throwIfAborted();
+      if (thrown instanceof CodedError && countsAsFailure(thrown)) return null;
+      throw thrown;
+    }
+  }
+}

@@ -1,0 +1,158 @@
+import { type Duration, formatDuration } from "../../core/duration.ts";
+import { orAbort } from "../../core/wait.ts";
+import type { RunContext } from "../../model/run-context.ts";
+import { readDuration } from "../../plan/read.ts";
+import { type ByHand, byHand } from "./by-hand.ts";
+import { checkKeys } from "./check.ts";
+import { createExpect, type Expect } from "./expect.ts";
+import { argument, wrongUse } from "./failure.ts";
+import { type StepFaults, stepFaults } from "./faults.ts";
+import { Journal } from "./journal.ts";
+import { stepNode } from "./nodes/node.ts";
+import type { StepNode } from "./nodes/step-node.ts";
+import { type StepService, stepService } from "./service.ts";
+import { type Snapshots, stepSnapshots } from "./snapshots.ts";
+import type { OwnWork, StepHost, StepTools } from "./tools.ts";
+import { type Until, until } from "./until.ts";
+import { valueText } from "./values.ts";
+import { namedWallets } from "./wallets/wallet.ts";
+
+type Four = readonly [StepNode, StepNode, StepNode, StepNode];
+
+/** The options of `step`. */
+export interface GroupOptions {
+  /** The place that the group and all its steps are reported at, instead of the lines that call them. */
+  readonly source?: { readonly file: string; readonly line: number; readonly column: number };
+  /** With true, a group without steps gets no warning. */
+  readonly mayBeEmpty?: boolean;
+}
+
+/** The argument of a scenario's steps. */
+export interface Steps<Wallets extends object = object> {
+  /** All nodes, validators first. The type has sixteen, so that `nodes: [a, b, c]` needs no further checks. */
+  readonly nodes: readonly [...Four, ...Four, ...Four, ...Four, ...StepNode[]];
+  /** The wallets that `.wallet` named. */
+  readonly wallets: Wallets;
+  /** Returns a service that `.service` declared. */
+  readonly service: (name: string) => StepService;
+  /** Waits for nodes, transactions and wallets, or checks a value. */
+  readonly expect: Expect;
+  /** Injects the faults of `chaosWith`, one call at a time. */
+  readonly faults: StepFaults;
+  /** Saves the nodes' states, for `node.restore` or a later run. */
+  readonly snapshots: Snapshots;
+  /** Gives several steps one title in the evidence. */
+  readonly step: <T>(title: string, steps: () => Promise<T>, options?: GroupOptions) => Promise<T>;
+  /** Waits for a condition in your own words. */
+  readonly until: Until;
+  /** Lets time pass, also in a simulation. A wait for a condition is quicker and safer. */
+  readonly sleep: (time: Duration) => Promise<void>;
+  /** Shows a value as a step in the terminal and the report, without judging it. */
+  readonly record: (label: string, value: unknown) => void;
+  /** Keeps the network up while a person appends commands to a file, until a line `end`. */
+  readonly byHand: ByHand;
+  /** The context that custom workloads get: the plan, the clock, random numbers and commands. */
+  readonly ctx: RunContext;
+}
+
+/** The steps of a scenario. */
+export type StepsFunction<Wallets extends object = object, Result = unknown> = (
+  steps: Steps<Wallets>,
+) => Promise<Result>;
+
+/** Runs steps on one network. After a failed step, it runs no more. */
+export class StepRunner {
+  readonly #host: StepHost;
+  readonly #journal: Journal;
+  readonly #steps: Steps;
+  #ownWork: OwnWork | undefined;
+  #scope: Record<string, unknown> | undefined;
+
+  constructor(host: StepHost) {
+    const journal = new Journal(host);
+    // The context has a getter that opens a shell, so it must not be copied.
+    const ctx: RunContext = Object.create(host.ctx, { signal: { value: journal.signal } });
+    const tools: StepTools = {
+      ...host,
+      ctx,
+      step: (about, work) => journal.step(about, work),
+      instant: (about, work) => journal.instant(about, work),
+      promiseCheck: () => journal.promiseCheck(),
+      report: (seen, deadline) => journal.report(seen, deadline),
+      branches: journal.branches,
+      hasOwnWork: () => this.#ownWork?.isUnderWay() ?? false,
+    };
+    const nodes = ctx.plan.topology.nodes.map(({ name }) => stepNode(tools, name));
+    this.#host = host;
+    this.#journal = journal;
+    this.#steps = {
+      nodes: nodes as unknown as Steps["nodes"],
+      wallets: namedWallets(tools),
+      service: (name) => stepService(tools, name),
+      expect: createExpect(tools),
+      faults: stepFaults(tools),
+      snapshots: stepSnapshots(tools),
+      step(title, steps, options = {}) {
+        checkKeys("step", options, ["source", "mayBeEmpty"]);
+        const { source, mayBeEmpty } = options;
+        const about = { title: String(title), nodes: [], isGroup: true, isTitle: !mayBeEmpty };
+        return journal.step({ ...about, sourceOfAll: source }, steps);
+      },
+      until: until(tools),
+      sleep(time) {
+        const ms = argument(readDuration("sleep", time));
+        return tools.step({ title: `sleep for ${formatDuration(ms)}`, nodes: [] }, () =>
+          ctx.clock.sleep(ms, ctx.signal),
+        );
+      },
+      record(label, value) {
+        if (value instanceof Promise) {
+          value.catch(() => undefined); // The mistake ends the steps, which may reject this promise too.
+          throw wrongUse("record was given a promise", "Await it first.");
+        }
+        tools.instant({ title: `record ${label}: ${valueText(value)}`, nodes: [] }, () => undefined);
+      },
+      byHand: byHand(tools, () => ({ ...this.#steps.wallets, ...this.#steps })),
+      ctx: journal.branches.lend(ctx),
+    };
+  }
+
+  /** @throws CodedError NR-STEP-FAILED if a step fails; any other if the steps can't be run */
+  async run<Result>(steps: StepsFunction<object, Result>): Promise<Result> {
+    const journal = this.#journal;
+    journal.signal.throwIfAborted();
+    const { branches } = journal;
+    const ownWork = this.#host.watchOwnWork?.(() => branches.isInOwnCode());
+    this.#ownWork = ownWork;
+    try {
+      const running = branches.run(null, async () => await steps(this.#steps));
+      const result = await orAbort(running, journal.signal);
+      journal.signal.throwIfAborted();
+      journal.checkAllEnded();
+      return result;
+    } catch (thrown) {
+      if (this.#host.ctx.signal.aborted) this.#breakOff();
+      throw journal.thrown(thrown);
+    } finally {
+      ownWork?.stop();
+    }
+  }
+
+  /** Runs a line that a person typed during a pause. The lines share their names. */
+  command<Result>(run: (scope: Record<string, unknown>) => Promise<Result>): Promise<Result> {
+    this.#scope ??= { ...this.#steps.wallets, ...this.#steps };
+    const scope = this.#scope;
+    return this.#journal.step({ title: "run a command", nodes: [], isGroup: true }, () => run(scope));
+  }
+
+  #breakOff(): void {
+    const { clock, driveEnds, plan } = this.#host.ctx;
+    // A timer can fire a moment early.
+    if (clock.now() < driveEnds - 10) return this.#journal.breakOff();
+    this.#journal.breakOff(({ title, nodes }) => ({
+      nodes: [...nodes],
+      expected: `all steps to end within ${formatDuration(plan.durationMs)}, the limit that withRunDuration sets`,
+      seen: `this one was still running: ${title}`,
+    }));
+  }
+}

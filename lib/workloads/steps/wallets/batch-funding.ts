@@ -1,0 +1,62 @@
+import type { Fees, Output, OwnedNote, TxDraft } from "../../../model/node/ledger.ts";
+import { type Funded, fund, type Order, type Shortage, total } from "./funding.ts";
+
+type Price = (draft: TxDraft) => Fees;
+type Terms = Pick<Order, "sender" | "fee" | "inputs">;
+
+/** Stands for the change of the transaction before, whose id is known only once that one is signed. */
+export const EARLIER_CHANGE = "earlier change";
+
+/**
+ * Pays for each list of outputs with one note of its own, the smallest that is enough.
+ * @param free smallest first
+ * @returns fewer transactions than asked for if the notes run out
+ */
+export function fundApart(
+  terms: Terms,
+  parts: readonly (readonly Output[])[],
+  free: readonly OwnedNote[],
+  price: Price,
+): readonly Funded[] {
+  const all: Funded[] = [];
+  for (const note of free) {
+    const outputs = parts[all.length];
+    if (!outputs) break;
+    const funded = fund({ ...terms, outputs, inputs: [note] }, [], price);
+    if ("draft" in funded) all.push(funded);
+  }
+  return all;
+}
+
+/** Lets the first transaction spend enough notes for all, and each further one the change of the one before. */
+export function fundChained(
+  terms: Terms,
+  parts: readonly (readonly Output[])[],
+  free: readonly OwnedNote[],
+  price: Price,
+): readonly Funded[] | Shortage {
+  const { sender: pk } = terms;
+  const [first = [], ...later] = parts;
+  const change = (value: number) => [{ id: EARLIER_CHANGE, pk, value }];
+  const costs = later.map((outputs) => {
+    const ample = fund({ ...terms, outputs, inputs: change(Number.MAX_SAFE_INTEGER) }, [], price);
+    return "draft" in ample ? { value: total(outputs) + ample.fee, fee: ample.fee } : { value: ample.needs, fee: 0 };
+  });
+  // These fees include a note of change, so the last transaction needs a unit to put into it.
+  const lastChange = costs.at(-1)?.fee ? 1 : 0;
+  const reserve = later.length > 0 ? [{ pk, value: total(costs) + lastChange }] : [];
+  // This only chooses the inputs, so a small rest must not spoil it as it would spoil an exact fee.
+  const fee = terms.fee === "exact" ? { reservePercent: 0 } : terms.fee;
+  const whole = fund({ ...terms, fee, outputs: [...first, ...reserve] }, free, price);
+  if ("needs" in whole) return whole;
+
+  const all: Funded[] = [];
+  let { inputs } = whole.draft;
+  for (const outputs of parts) {
+    const funded = fund({ ...terms, outputs, inputs }, [], price);
+    if ("needs" in funded) return funded;
+    all.push(funded);
+    inputs = change(total(inputs) - total(outputs) - funded.fee);
+  }
+  return all;
+}

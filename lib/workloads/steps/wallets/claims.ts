@@ -1,0 +1,114 @@
+import { getOrMake } from "../../../core/get-or-make.ts";
+import { type ChannelId, type MessageId, type NoteId, ZERO_ID } from "../../../model/chain/types.ts";
+import { viewOf } from "../nodes/views.ts";
+import type { StepTools } from "../tools.ts";
+import type { Issued } from "./issued.ts";
+import { NotYet } from "./reading.ts";
+import { hasOutlivedNodes } from "./transaction.ts";
+import { blocksFrom, blocksWith, spentBy } from "./under-way.ts";
+
+/** A node proves one transaction at a time, so a longer queue would make its other answers time out. */
+const MOST_RACING = 4;
+
+/**
+ * Remembers which notes and which places in channels the steps' transactions use, so that no two conflict. A claim
+ * outlasts the inclusion of its transaction, because a reorganisation can bring the notes back for a while.
+ */
+export class Claims {
+  readonly #tools: StepTools;
+  readonly #notes = new Map<NoteId, readonly Issued[]>();
+  #transactions: Issued[] = [];
+  readonly #turns = new Map<string, Promise<unknown>>();
+  readonly #racing = new Map<string, Set<Promise<unknown>>>();
+
+  constructor(tools: StepTools) {
+    this.#tools = tools;
+  }
+
+  /** Returns the transaction that spends a note. */
+  holderOf(note: NoteId): Issued | undefined {
+    return this.#notes.get(note)?.findLast((tx) => !isVoid(tx));
+  }
+
+  add(tx: Issued): void {
+    this.#transactions.push(tx);
+    for (const id of spentBy(tx)) this.#notes.set(id, [...(this.#notes.get(id) ?? []), tx]);
+  }
+
+  /** Runs `work` after all earlier work that shares a wallet or a channel with it. */
+  inTurn<T>(keys: readonly string[], work: () => Promise<T>): Promise<T> {
+    const { branches } = this.#tools;
+    branches.setStuck(true);
+    const result = Promise.allSettled(keys.flatMap((key) => this.#turns.get(key) ?? [])).then(() => {
+      branches.setStuck(false);
+      return work();
+    });
+    for (const key of keys) this.#turns.set(key, result);
+    return result;
+  }
+
+  /** Asks a node without waiting for a turn. Returns undefined instead if it has enough such requests already. */
+  async outOfTurn<T>(node: string, ask: () => Promise<T>): Promise<T | undefined> {
+    const racing = getOrMake(this.#racing, node, () => new Set<Promise<unknown>>());
+    if (racing.size >= MOST_RACING) return undefined;
+    const answer = ask();
+    racing.add(answer);
+    return await answer.finally(() => racing.delete(answer));
+  }
+
+  /** Returns the parent for a channel's next message: the steps' last one, or else the last in a node's chain. */
+  parentIn(channel: ChannelId, node: string): MessageId | NotYet {
+    const own = this.#transactions.findLast((tx) => tx.draft.message?.channel === channel && !isVoid(tx));
+    if (own?.sealed.message !== undefined) return own.sealed.message;
+    const view = viewOf(this.#tools, node);
+    if ("holds" in view) return new NotYet(view.seen);
+    for (const { messages } of blocksFrom(this.#tools, view.tip)) {
+      const last = messages.findLast((message) => message.channel === channel);
+      if (last) return last.id;
+    }
+    return ZERO_ID;
+  }
+
+  /**
+   * Drops the claims of transactions that the network has forgotten, as after a snapshot was restored: every node has
+   * started again since they were sent, and none has them in its chain or mempool.
+   */
+  async dropForgotten(): Promise<void> {
+    const tools = this.#tools;
+    const running = tools.ctx.cluster.running();
+    let lost = this.#transactions.filter((tx) => hasOutlivedNodes(tools, tx));
+    for (const { planned, client } of running) {
+      const view = viewOf(tools, planned.name);
+      if (lost.length === 0 || "holds" in view) return;
+      const included = blocksWith(
+        tools,
+        view.tip,
+        lost.map(({ sealed }) => sealed.id),
+      );
+      lost = lost.filter(({ sealed }) => !included.has(sealed.id));
+      if (lost.length === 0) return;
+      const options = { signal: tools.ctx.signal };
+      const statuses = await client.txStatus(
+        lost.map(({ sealed }) => sealed.id),
+        options,
+      );
+      // If a block has come meanwhile, it may have taken them from the mempool.
+      if ((await client.info(options)).tip !== view.tip) return;
+      lost = lost.filter((_, index) => statuses[index]?.type === "unknown");
+    }
+    const gone = new Set(lost);
+    const isKept = (tx: Issued) => !gone.has(tx);
+    this.#transactions = this.#transactions.filter(isKept);
+    for (const id of lost.flatMap(spentBy)) this.#notes.set(id, this.#notes.get(id)?.filter(isKept) ?? []);
+  }
+}
+
+function isVoid({ wasRefused, sentDuring }: Issued): boolean {
+  return wasRefused === true && !sentDuring;
+}
+
+const all = new WeakMap<StepTools, Claims>();
+
+export function claimsOf(tools: StepTools): Claims {
+  return getOrMake(all, tools, () => new Claims(tools));
+}

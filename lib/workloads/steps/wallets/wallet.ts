@@ -1,0 +1,288 @@
+import { type Duration, formatDuration } from "../../../core/duration.ts";
+import type { OwnedNote } from "../../../model/node/ledger.ts";
+import { readDuration, readFlag } from "../../../plan/read.ts";
+import { shown } from "../../../plan/shown.ts";
+import { checkKeys } from "../check.ts";
+import { timeForBlocks } from "../deadline.ts";
+import { argument, wrongUse } from "../failure.ts";
+import type { StepTools } from "../tools.ts";
+import { HEX_32, NEEDS_LOGOS, type NodeRef, oneNode, readFee, runningNames } from "./arguments.ts";
+import { asLast, asList, issueBatch, type StepTransactions } from "./batch.ts";
+import { claimsOf } from "./claims.ts";
+import { type Fee, total } from "./funding.ts";
+import { type Account, DEFECTS, issue, type Purpose, type Request } from "./issue.ts";
+import { notesOn, patiently, walletChain } from "./reading.ts";
+import type { StepTransaction } from "./transaction.ts";
+import { type Content, chainFor, deposit, inscription, join, manyPayments, payment, split, sweep } from "./verbs.ts";
+
+/** A note of a wallet. Its value is in the chain's smallest units. */
+export interface WalletNote {
+  /** The note's id, in hex. */
+  readonly id: string;
+  /** Its amount. */
+  readonly value: number;
+}
+
+/** A wallet, or any public key as 64 hex digits. */
+export type Recipient = StepWallet | string;
+
+export interface TransactionOptions {
+  /** The node whose chain it is built on, and that gets it; by default the first one that runs. */
+  readonly via?: NodeRef;
+  /** Pays the fee instead of the sender. */
+  readonly feePayer?: StepWallet;
+  /** By default, the fee is enough even after the next epoch has raised the prices. */
+  readonly fee?: Fee;
+  /** Spends exactly these notes of the sender, even if another transaction spends them too. */
+  readonly spend?: readonly WalletNote[];
+  /** Spends the largest free notes first, instead of the smallest one that is enough. */
+  readonly largestFirst?: boolean;
+  /** The deadline for finding free notes. By default, it is what the lottery all but surely allows. */
+  readonly within?: Duration;
+}
+
+export interface PaymentOptions extends TransactionOptions {
+  /** Makes a payment that no chain may include. */
+  readonly invalid?: (typeof DEFECTS)[number];
+}
+
+export interface ManyOptions extends Pick<TransactionOptions, "via" | "fee" | "within"> {
+  /** Lets each payment spend the change of the one before. By default, each spends a note of its own. */
+  readonly chained?: boolean;
+}
+
+export interface ChannelOptions extends TransactionOptions {
+  /** Any name, or an id of 64 hex digits. By default, it is the wallet's name. */
+  readonly channel?: string;
+}
+
+export interface NotesOptions {
+  /** The node to ask; by default the first one that runs. */
+  readonly on?: NodeRef;
+  /** With true, only the notes that a transaction of the steps spends count. With false, only the others do. */
+  readonly promised?: boolean;
+}
+
+type Payments = readonly { readonly to: Recipient; readonly amount: number }[];
+
+/** Makes the transactions of one wallet. Each call is a step, which waits until the wallet has free notes for it. */
+export class Spender {
+  readonly #tools: StepTools;
+  readonly #account: () => Account;
+  readonly #isSent: boolean;
+
+  /** @internal */
+  constructor(tools: StepTools, account: () => Account, isSent: boolean) {
+    this.#tools = tools;
+    this.#account = account;
+    this.#isSent = isSent;
+  }
+
+  /** Pays an amount, which arrives as one note. */
+  pay(to: Recipient, amount: number, options?: PaymentOptions): Promise<StepTransaction>;
+  /** Pays several amounts in one transaction. */
+  pay(payments: Payments, options?: PaymentOptions): Promise<StepTransaction>;
+  pay(to: Recipient | Payments, second?: number | PaymentOptions, third?: PaymentOptions): Promise<StepTransaction> {
+    const [list, options] = Array.isArray(to) ? [to as Payments, second] : [[{ to, amount: second }], third];
+    const payments = list.map((one) => {
+      checkKeys("a payment", one, ["to", "amount"]);
+      return { to: recipientOf(one.to), amount: one.amount };
+    });
+    return this.#issue("pay", payment(payments), options as PaymentOptions | undefined, ["invalid"]);
+  }
+
+  /** Pays an amount `count` times, each in a transaction of its own, as one step. */
+  payMany(count: number, to: Recipient, amount: number, options: ManyOptions = {}): Promise<StepTransactions> {
+    checkKeys("payMany", options, ["via", "fee", "within", "chained"]);
+    const { chained: isChained = false, ...others } = options;
+    if (typeof isChained !== "boolean") {
+      throw wrongUse(`chained needs true or false, not ${shown(isChained)}`, "Write { chained: true }.");
+    }
+    const purpose = manyPayments(count, recipientOf(to), amount, isChained);
+    const parts = purpose.outputs.map((output) => [output]);
+    return issueBatch(this.#tools, this.#request("payMany", purpose, others), { parts, isChained }, asList);
+  }
+
+  /**
+   * Pays the wallet itself `count` notes of this value. More than 254 notes take several chained transactions. The
+   * result is then the last one, with the `fee` of all, and its `submit` sends all.
+   */
+  split(count: number, value: number, options?: TransactionOptions): Promise<StepTransaction> {
+    const request = this.#request("split", split(this.#account(), count, value), options);
+    const batch = chainFor(request);
+    if (batch.parts.length === 1) return issue(this.#tools, request);
+    if (!request.payer) return issueBatch(this.#tools, request, batch, asLast);
+    throw wrongUse("a split that takes several transactions can't have a feePayer", "Split at most 254 notes at once.");
+  }
+
+  /** Turns all notes, or those of `spend`, into one. */
+  join(options?: TransactionOptions): Promise<StepTransaction> {
+    return this.#issue("join", join(this.#account()), options);
+  }
+
+  /** Pays all notes, or those of `spend`, as one note. */
+  sweep(to: Recipient, options?: TransactionOptions): Promise<StepTransaction> {
+    return this.#issue("sweep", sweep(recipientOf(to)), options);
+  }
+
+  /** Writes the next message of a channel. The first one opens the channel. */
+  inscribe(content: Content, options?: ChannelOptions): Promise<StepTransaction> {
+    const purpose = inscription(this.#tools, content, options?.channel ?? this.#account().name);
+    return this.#issue("inscribe", purpose, options, ["channel"]);
+  }
+
+  /** Moves a note of exactly this value into an open channel. Only `logos` nodes can do this. */
+  deposit(value: number, options?: ChannelOptions): Promise<StepTransaction> {
+    const purpose = deposit(this.#tools, value, options?.channel ?? this.#account().name);
+    return this.#issue("deposit", purpose, options, ["channel"]);
+  }
+
+  #issue(call: string, purpose: Purpose, options?: PaymentOptions, own?: readonly string[]) {
+    return issue(this.#tools, this.#request(call, purpose, options, own));
+  }
+
+  #request(call: string, purpose: Purpose, options: PaymentOptions = {}, own: readonly string[] = []): Request {
+    const tools = this.#tools;
+    checkKeys(call, options, ["via", "feePayer", "fee", "spend", "largestFirst", "within", ...own]);
+    const { invalid, spend, within } = options;
+    const sender = this.#account();
+    const payer = "feePayer" in options ? payerOf(sender, options.feePayer) : undefined;
+    if (invalid !== undefined && !DEFECTS.includes(invalid)) {
+      throw wrongUse(`invalid: there is no defect ${shown(invalid)}`, `Write "${DEFECTS.join('" or "')}".`);
+    }
+    const usual = sender.keeper ?? payer?.keeper ?? runningNames(tools)[0];
+    return {
+      ...purpose,
+      sender,
+      payer,
+      via: "via" in options ? oneNode(tools, "via", options.via as NodeRef) : usual,
+      fee: readFee(tools, options.fee),
+      inputs: spend === undefined ? undefined : inputsOf(sender, spend),
+      largestFirst: argument(readFlag("largestFirst", options.largestFirst ?? false)),
+      defect: invalid,
+      withinMs: within === undefined ? undefined : argument(readDuration("within", within)),
+      isSent: this.#isSent,
+    };
+  }
+}
+
+const accounts = new WeakMap<object, () => Account>();
+
+/** A wallet of the steps. Its transactions are submitted at once, and its notes are read from a node's chain. */
+export class StepWallet extends Spender {
+  /** Its name in messages and reports. */
+  readonly name: string;
+  /** Makes the same transactions, but doesn't submit them. */
+  readonly prepare: Spender;
+  readonly #tools: StepTools;
+
+  /** @internal */
+  constructor(tools: StepTools, name: string, keyOf: () => string, keeper?: string) {
+    let made: Account | undefined;
+    // A key costs time, and most steps use no node's wallet.
+    const account = () => (made ??= { name, key: keyOf(), keeper });
+    super(tools, account, true);
+    this.name = name;
+    this.prepare = new Spender(tools, account, false);
+    this.#tools = tools;
+    accounts.set(this, account);
+  }
+
+  /** The public key that owns its notes. */
+  get key(): string {
+    return accountOf(this).key;
+  }
+
+  /** Returns its notes at a node's tip, smallest first. By default, the first running node is asked. */
+  async notes(options: NotesOptions = {}): Promise<readonly WalletNote[]> {
+    const tools = this.#tools;
+    checkKeys("reading a wallet", options, ["on", "promised"]);
+    const { key, keeper, name } = accountOf(this);
+    const node = "on" in options ? oneNode(tools, "on", options.on as NodeRef) : (keeper ?? runningNames(tools)[0]);
+    checkKnownOn(accountOf(this), [node]);
+    const withinMs = timeForBlocks(tools, [node], 0);
+    const expected = `${node} to list the notes of ${name} within ${formatDuration(withinMs)}`;
+    const notes = await patiently(tools, { node, expected, withinMs }, () => notesOn(tools, node, key));
+    const promised = options.promised === undefined ? undefined : argument(readFlag("promised", options.promised));
+    const counts = ({ id }: OwnedNote) => promised === undefined || promised === !!claimsOf(tools).holderOf(id);
+    return notes.filter(counts).map(({ id, value }) => ({ id, value }));
+  }
+
+  /** Returns the sum of its notes at a node's tip. */
+  async balance(options: NotesOptions = {}): Promise<number> {
+    return total(await this.notes(options));
+  }
+}
+
+export function accountOf(wallet: StepWallet): Account {
+  return (accounts.get(wallet) as () => Account)();
+}
+
+/** Refuses to ask a node for a wallet that it doesn't know, because it would answer as for an empty one. */
+export function checkKnownOn({ name, keeper }: Account, nodes: readonly string[]): void {
+  const other = nodes.find((node) => keeper !== undefined && node !== keeper);
+  if (other !== undefined)
+    throw wrongUse(`${other} doesn't know the notes of ${name}`, `Ask ${keeper}, or leave out on.`);
+}
+
+/** Returns the wallets that the plan names. Copies of a wallet come as a list. */
+export function namedWallets(tools: StepTools): Readonly<Record<string, StepWallet | readonly StepWallet[]>> {
+  const { named = [] } = tools.ctx.plan.wallets;
+  const open = (name: string) => new StepWallet(tools, name, () => walletChain(tools).keyOf(name));
+  return Object.fromEntries(
+    [...Map.groupBy(named, ({ name, copyOf }) => copyOf ?? name)].map(([name, copies]) => [
+      name,
+      copies[0]?.copyOf === undefined ? open(name) : copies.map((copy) => open(copy.name)),
+    ]),
+  );
+}
+
+const NODE_WALLETS = { fees: "wallet", stake: "stakeWallet", blend: "blendWallet" } as const;
+
+/** Returns the wallet of one of a node's own keys. */
+export function nodeWallet(tools: StepTools, node: string, role: keyof typeof NODE_WALLETS): StepWallet {
+  const name = `${node}.${NODE_WALLETS[role]}`;
+  let isUsed = false;
+  const keyOf = () => {
+    const fees = walletChain(tools).feeKeyOf?.(node);
+    if (fees === undefined) {
+      throw wrongUse(`${node} has no wallet of its own, because embedded nodes pay no fees`, NEEDS_LOGOS);
+    }
+    const key = role === "fees" ? fees : tools.bound.identityOf?.(node).keys[role];
+    if (key === undefined) {
+      throw wrongUse(`this run doesn't know the key of ${name}`, "Run the scenario on a network of its own.");
+    }
+    if (role === "stake" && !isUsed) tools.ctx.events.emit("stake.used", { node });
+    isUsed = true;
+    return key;
+  };
+  return new StepWallet(tools, name, keyOf, node);
+}
+
+export function recipientOf(to: unknown): Account {
+  if (to instanceof StepWallet) return accountOf(to);
+  if (typeof to === "string" && HEX_32.test(to)) return { name: `the key ${to.slice(0, 8)}`, key: to };
+  const hint = "Pass a wallet that the scenario names with .wallet(...), or a public key of 64 hex digits.";
+  throw wrongUse(`${shown(to)} is neither a wallet nor a key`, hint);
+}
+
+function payerOf(sender: Account, wallet: unknown): Account | undefined {
+  if (!(wallet instanceof StepWallet)) {
+    throw wrongUse(
+      `feePayer: ${shown(wallet)} is not a wallet`,
+      "Pass a wallet that the scenario names with .wallet(...).",
+    );
+  }
+  const payer = accountOf(wallet);
+  if (payer.key === sender.key) return undefined;
+  if (payer.keeper === undefined || sender.keeper === undefined) return payer;
+  throw wrongUse(`no node has the keys of both ${sender.name} and ${payer.name}`, "Let a named wallet pay the fee.");
+}
+
+function inputsOf({ key }: Account, notes: readonly WalletNote[]): readonly OwnedNote[] {
+  const isNote = (note: WalletNote) => HEX_32.test(note?.id) && Number.isSafeInteger(note.value) && note.value > 0;
+  if (Array.isArray(notes) && notes.length > 0 && notes.every(isNote)) {
+    return notes.map(({ id, value }) => ({ id, value, pk: key }));
+  }
+  throw wrongUse(`spend needs a list of notes, not ${shown(notes)}`, "Pass at least one note of await wallet.notes().");
+}

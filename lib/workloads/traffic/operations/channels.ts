@@ -1,0 +1,183 @@
+/** The operations on channels. Each opens a channel of its own, so that none depends on another wallet. */
+
+import { must } from "../../../core/errors.ts";
+import type { Signer } from "../../../model/chain/keys.ts";
+import type { ChannelId } from "../../../model/chain/types.ts";
+import { counted } from "../../../model/evidence/text.ts";
+import type { OwnedNote } from "../../../model/node/ledger.ts";
+import type { Act, ChainLimits, ChannelSignature } from "../../../model/operations.ts";
+import { type ActionRun, sumOf, times } from "./action-run.ts";
+import type { ChannelAct } from "./flaws.ts";
+import type { KindOfOperation } from "./kind.ts";
+import { ownNotes } from "./payments.ts";
+
+/** A message up to this size is no `large-message`. */
+const SMALL_BYTES = 4_096;
+const MOST_KEYS = 64;
+/** A burst has at most this many transactions, so a small `maxBytes` makes it smaller than a block. */
+const LONGEST_BURST = 64;
+const LEAST_BURST_BYTES = 2 ** 17;
+
+/** A channel, and the keys of its latest configuration. */
+export interface Channel {
+  readonly channel: ChannelId;
+  readonly signers: readonly Signer[];
+  /** The number of signatures needed to reconfigure the channel, and to move its notes. */
+  readonly threshold: number;
+  readonly transferThreshold: number;
+  readonly configured?: Act;
+}
+
+/** Returns a message size at which `count` messages together are still small. */
+export function shortBytes({ messageBytes }: ChainLimits, count: number): number {
+  return Math.min(messageBytes, Math.ceil(SMALL_BYTES / count));
+}
+
+/** Returns messages that follow each other in a new channel. */
+export function thread(action: ActionRun, count: number, bytes: number): Act[] {
+  const acts = [action.opening(bytes)];
+  for (let last = acts[0]; last && acts.length < count; last = acts.at(-1)) {
+    acts.push({ ...last, parent: action.chain.tipAfter(last) });
+  }
+  return acts;
+}
+
+/** Sends many short messages in one transaction, and one more in the next. */
+export const message: KindOfOperation = {
+  needs: null,
+  sizes: { count: { least: 1, most: ({ messages }) => messages }, bytes: { least: 0, most: shortBytes } },
+  words: ({ count, bytes }) =>
+    `open a channel with ${counted(count, "message")} of ${counted(bytes, "byte")} in one transaction, and add one more`,
+  async run(action, { count, bytes }) {
+    const acts = thread(action, count + 1, bytes);
+    await action.send(`${counted(count, "message")} of ${counted(bytes, "byte")}`, { acts: acts.slice(0, count) });
+    await action.perhapsIncluded();
+    await action.send(`a further message of ${counted(bytes, "byte")}`, { acts: acts.slice(count) });
+  },
+};
+
+export const largeMessage: KindOfOperation = {
+  needs: null,
+  sizes: { bytes: { least: SMALL_BYTES, most: ({ messageBytes }) => messageBytes } },
+  words: ({ bytes }) => `send a message of ${counted(bytes, "byte")}`,
+  async run(action, { bytes }) {
+    await action.aged();
+    await action.send(`a message of ${counted(bytes, "byte")}`, { acts: [action.opening(bytes)] });
+  },
+};
+
+/** Sends more bytes at once than a block holds. All are signed first, so that no block takes a part meanwhile. */
+export const byteBurst: KindOfOperation = {
+  needs: null,
+  sizes: { bytes: { least: LEAST_BURST_BYTES, most: ({ messageBytes }) => messageBytes } },
+  isBurst: true,
+  words: ({ bytes }) => `send a burst of messages of ${counted(bytes, "byte")} each`,
+  async run(action, { bytes }) {
+    const { blockBytes } = action.chain.limits;
+    const count = Math.min(LONGEST_BURST, Math.ceil((1.5 * blockBytes) / bytes));
+    const messages = times(count, () => action.opening(bytes));
+    const { note } = action;
+    const fare =
+      1 + (await action.fee([...messages.slice(0, 1), { type: "transfer", inputs: [note], outputs: [note] }]));
+    const notes = await ownNotes(action, count, fare);
+    const txs = [];
+    for (const [index, act] of messages.entries()) {
+      txs.push(await action.build(await action.paid({ acts: [act] }, notes[index], action.unknownId())));
+    }
+    await action.included();
+    await action.postAll(`one of ${count} messages of ${counted(bytes, "byte")} in a burst`, txs);
+  },
+};
+
+/** Returns as many signatures as the channel needs, by keys that are drawn. */
+export function signaturesOf({ random }: ActionRun, channel: Channel, type: ChannelAct): ChannelSignature[] {
+  const { signers } = channel;
+  const threshold = type === "configure" ? channel.threshold : channel.transferThreshold;
+  const all = random.shuffle(signers.map((signer, index) => ({ signer, index })));
+  return all.slice(0, threshold).sort((a, b) => a.index - b.index);
+}
+
+/** Opens a channel with a message. Half of the channels then get other keys. */
+export async function openChannel(action: ActionRun, isConfigured = action.perhaps()): Promise<Channel> {
+  const first = action.opening(8);
+  await action.send("the first message of a channel", { acts: [first] });
+  const opened = { channel: first.channel, signers: [first.signer], threshold: 1, transferThreshold: 1 };
+  return isConfigured && action.canSend("configure") ? await configure(action, opened) : opened;
+}
+
+/** Gives a channel new keys. @param both the value of both thresholds, which are otherwise drawn */
+export async function configure(
+  action: ActionRun,
+  old: Channel,
+  count = action.size(1, MOST_KEYS),
+  both?: number,
+): Promise<Channel> {
+  const { channel } = old;
+  const signers = times(count, () => action.newSigner());
+  const threshold = both ?? action.size(1, count);
+  const transferThreshold = both ?? action.size(1, count);
+  const keys = signers.map(({ key }) => key);
+  const act = {
+    type: "configure",
+    channel,
+    keys,
+    threshold,
+    transferThreshold,
+    signatures: signaturesOf(action, old, "configure"),
+    after: old.configured,
+  } as const;
+  await action.send(`a configuration with ${threshold} of ${counted(keys.length, "key")}`, { acts: [act] });
+  return { channel, signers, threshold, transferThreshold, configured: act };
+}
+
+export const configuration: KindOfOperation = {
+  needs: "channels",
+  sizes: { count: { least: 1, most: () => MOST_KEYS } },
+  words: ({ count }) => `open a channel and change its keys twice, the second time to ${counted(count, "key")}`,
+  async run(action, { count }) {
+    const channel = await openChannel(action, true);
+    await action.perhapsIncluded();
+    await configure(action, channel, count);
+  },
+};
+
+/** Moves new notes into a channel. Returns them with the ids that they have there. */
+export async function depositInto(action: ActionRun, { channel }: Channel, count: number): Promise<OwnedNote[]> {
+  const inputs = await ownNotes(action, count, action.size(2, 1_000));
+  const acts = [{ type: "deposit", channel, inputs } as const];
+  const { tx } = await action.send(`a deposit of ${counted(count, "note")}`, { acts });
+  return times(count, (index) => tx.noteOf(0, index));
+}
+
+export const deposit: KindOfOperation = {
+  needs: "channels",
+  sizes: { count: { least: 1, most: ({ inputs }) => inputs } },
+  words: ({ count }) => `open a channel, and deposit ${counted(count, "note")}`,
+  async run(action, { count }) {
+    const opened = await openChannel(action);
+    await action.aged();
+    await depositInto(action, opened, count);
+  },
+};
+
+/** Deposits notes, perhaps joins them inside the channel, withdraws them and spends them. */
+export const withdrawal: KindOfOperation = {
+  needs: "channels",
+  sizes: { count: { least: 1, most: ({ inputs }) => inputs - 1 } },
+  words: ({ count }) => `open a channel, and deposit, withdraw and spend ${counted(count, "note")}`,
+  async run(action, { count }) {
+    const opened = await openChannel(action);
+    const signed = () => ({ channel: opened.channel, signatures: signaturesOf(action, opened, "withdraw") });
+    let inputs = await depositInto(action, opened, count);
+    await action.perhapsIncluded();
+    if (action.perhaps() && action.canSend("move")) {
+      const outputs = [{ value: sumOf(inputs), pk: must(inputs[0], "a deposited note").pk }];
+      const acts = [{ type: "move", inputs, outputs, ...signed() } as const];
+      inputs = [(await action.send("a transfer inside a channel", { acts })).tx.noteOf(0, 0)];
+    }
+    const acts = [{ type: "withdraw", inputs, ...signed() } as const];
+    const { tx } = await action.send(`a withdrawal of ${counted(inputs.length, "note")}`, { acts });
+    await action.perhapsIncluded();
+    await action.send("inputs that left a channel", { inputs: times(inputs.length, (index) => tx.noteOf(0, index)) });
+  },
+};

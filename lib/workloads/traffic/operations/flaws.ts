@@ -1,0 +1,81 @@
+import type { ChainFeature } from "../../../model/operations.ts";
+
+/** The operations on a channel, ordered so that the valid copies (twins) for one flaw don't invalidate each other. */
+export const CHANNEL_ACTS = ["deposit", "withdraw", "move", "configure"] as const;
+export type ChannelAct = (typeof CHANNEL_ACTS)[number];
+
+interface KindOfFlaw {
+  readonly needs: ChainFeature | null;
+  /** Text that completes "a transaction that ...". */
+  readonly words: string;
+  /**
+   * Set if the flaw is visible without the ledger, so a node must refuse it. Other flaws only have to stay out of
+   * blocks.
+   */
+  readonly mustRefuse?: true;
+  /**
+   * The operations that can have this flaw. Each is tested separately, because a node validates each with different
+   * code.
+   */
+  readonly in?: readonly ChannelAct[];
+}
+
+const mustRefuse = true;
+const OF_SIGNATURES = { needs: "channels", in: ["withdraw", "move", "configure"] } as const;
+const OF_NOTES = { needs: "channel-notes", in: ["deposit", "withdraw", "move"] } as const;
+const OF_DEPOSITS = { needs: "channel-notes", in: ["deposit"] } as const;
+const OF_MOVES = { needs: "channel-notes", in: ["move"] } as const;
+
+const TABLE = {
+  "wrong-owner": { needs: null, words: "is signed by another key than that of its input" },
+  overspend: { needs: null, words: "pays more than it spends" },
+  "input-twice": { needs: null, words: "has the same input twice" },
+  "spent-input": { needs: null, words: "spends a note which is already spent" },
+  "unknown-input": { needs: null, words: "spends a note which doesn't exist" },
+  "no-inputs": { needs: null, mustRefuse, words: "has no inputs" },
+  "zero-output": { needs: null, mustRefuse, words: "has an output of 0 tokens" },
+  "forged-message": { needs: null, mustRefuse, words: "has a message with a forged signature" },
+  "foreign-author": { needs: null, words: "writes into the channel of another key" },
+  "unknown-parent": { needs: null, words: "has a message whose parent doesn't exist" },
+  "stale-parent": { needs: null, words: "has a message whose parent already has a successor" },
+  "overflowing-outputs": { needs: "excess", words: "has outputs whose sum only fits after an overflow" },
+  "no-fee": { needs: "fees", words: "pays no fee" },
+  "too-many-outputs": { needs: "excess", mustRefuse, words: "has one output too many" },
+  "too-many-messages": { needs: "excess", mustRefuse, words: "has one operation too many" },
+  "message-too-long": { needs: "excess", mustRefuse, words: "has a message which is one byte too long" },
+  "larger-than-block": { needs: "excess", mustRefuse, words: "is larger than a block" },
+  "zero-threshold": { needs: "channels", mustRefuse, words: "gives a channel the threshold 0" },
+  "zero-transfer-threshold": {
+    needs: "channels",
+    mustRefuse,
+    words: "lets a channel's notes move without a signature",
+  },
+  "no-keys": { needs: "channels", mustRefuse, words: "gives a channel no keys" },
+  "too-few-signatures": { ...OF_SIGNATURES, words: "has one signature too few" },
+  "too-many-signatures": { ...OF_SIGNATURES, words: "has one signature too many" },
+  "former-keys": { ...OF_SIGNATURES, words: "is signed by a key which the channel no longer has" },
+  "foreign-signature": { ...OF_SIGNATURES, words: "is signed by a key which the channel doesn't have" },
+  "index-twice": { ...OF_SIGNATURES, mustRefuse, words: "has the same signature twice" },
+  "index-beyond-keys": { ...OF_SIGNATURES, words: "has a signature whose index is beyond the channel's keys" },
+  "unknown-channel": { needs: "channels", words: "deposits into a channel which doesn't exist" },
+  "spend-deposit": { needs: "channels", words: "spends a note which is in a channel" },
+  "no-notes": { ...OF_NOTES, mustRefuse, words: "names no note" },
+  "note-twice": { ...OF_NOTES, words: "names the same note twice" },
+  "foreign-notes": { ...OF_NOTES, words: "names a note from another place" },
+  "unknown-note": { ...OF_NOTES, words: "names a note which doesn't exist" },
+  "spent-note": { ...OF_DEPOSITS, words: "names a note which is already spent" },
+  "wrong-depositor": { ...OF_DEPOSITS, words: "is signed by another key than that of its note" },
+  "channel-underspend": { ...OF_MOVES, words: "pays less than it spends" },
+  "channel-zero-output": { ...OF_MOVES, mustRefuse, words: "has an output of 0 tokens" },
+  "channel-overspend": { ...OF_MOVES, words: "pays more than it spends" },
+  "unknown-declaration": { needs: "declarations", words: "withdraws a declaration which doesn't exist" },
+  "forged-declaration": { needs: "declarations", mustRefuse, words: "has a declaration with a forged signature" },
+  "declared-unknown-note": { needs: "declarations", words: "locks a note which doesn't exist" },
+  "declared-deposit": { needs: "declarations", words: "locks a note which is in a channel" },
+  "locked-input": { needs: "declarations", words: "spends a note which a declaration has locked" },
+} as const satisfies Record<string, KindOfFlaw>;
+
+export type Flaw = keyof typeof TABLE;
+/** The flaws: the ways in which a workload makes a transaction invalid on purpose. */
+export const FLAW_KINDS: Readonly<Record<Flaw, KindOfFlaw>> = TABLE;
+export const FLAWS = Object.keys(TABLE) as Flaw[];

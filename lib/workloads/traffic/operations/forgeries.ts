@@ -1,0 +1,295 @@
+/** Builds invalid transactions that no block may include. Each has exactly one flaw. */
+
+import { hexToBytes } from "../../../core/bytes.ts";
+import { must } from "../../../core/errors.ts";
+import { signerOf } from "../../../model/chain/keys.ts";
+import type { Output, OwnedNote } from "../../../model/node/ledger.ts";
+import type { Act, ChannelSignature } from "../../../model/operations.ts";
+import { Abandoned, type ActionRun, type Order, times } from "./action-run.ts";
+import { type Channel, configure, depositInto, openChannel, shortBytes, signaturesOf, thread } from "./channels.ts";
+import type { ChannelAct, Flaw } from "./flaws.ts";
+import { gift, ownNotes } from "./payments.ts";
+
+/** The operations of a deliberately invalid transaction. */
+export interface Forgery {
+  readonly acts: readonly Act[];
+  /** Prepares the same transaction without the flaw. Null if no valid version exists. */
+  readonly twin: (() => Promise<Order>) | null;
+  /** The operation on a channel that has the flaw. */
+  readonly in?: ChannelAct;
+}
+
+/**
+ * Builds the invalid transactions for one flaw.
+ * @param types the channel operations that get the flaw
+ */
+type Forge = (action: ActionRun, types: readonly ChannelAct[]) => Promise<Forgery | readonly Forgery[]>;
+
+/**
+ * Builds an invalid transaction. Its change goes to a random key, so that its id differs from its twin's even if only
+ * the proof is wrong.
+ */
+async function forgery(action: ActionRun, wrong: Order, twin: Order | Forgery["twin"], from = action.note) {
+  const acts = await action.paid(wrong, from, action.unknownId());
+  return { acts, twin: twin === null || typeof twin === "function" ? twin : async () => twin };
+}
+
+/** A transfer that pays no fee, or that doesn't balance. */
+function bareTransfer(action: ActionRun, inputs: readonly OwnedNote[], value: number): Forgery {
+  const pk = action.unknownId();
+  return {
+    acts: [{ type: "transfer", inputs, outputs: [{ value, pk }] }],
+    twin: async () => ({ outputs: [{ value: 1, pk }] }),
+  };
+}
+
+const configuring =
+  (flaw: Partial<Extract<Act, { type: "configure" }>>): Forge =>
+  (action) => {
+    const { channel } = action.opening(0);
+    const right = { type: "configure", channel, keys: [action.newSigner().key], threshold: 1, signatures: [] } as const;
+    return forgery(action, { acts: [{ ...right, ...flaw }] }, { acts: [right] });
+  };
+
+/**
+ * Builds oversized messages. The valid twin is small, because megabytes would stall a slow node and fail other checks.
+ */
+function tooLong(action: ActionRun, count: number, bytes: number): Promise<Forgery> {
+  const twin = { acts: thread(action, count, shortBytes(action.limits, count)) };
+  return forgery(action, { acts: thread(action, count, bytes) }, twin);
+}
+
+type InChannel = Extract<Act, { type: ChannelAct }>;
+type WithNotes = Extract<InChannel, { inputs: unknown }>;
+
+/** Returns a valid operation on a channel, after creating the notes that it needs. */
+async function rightIn(action: ActionRun, opened: Channel, type: ChannelAct): Promise<InChannel> {
+  const { channel, configured: after } = opened;
+  if (type === "deposit") return { type, channel, inputs: await ownNotes(action, 1, 2) };
+  const signed = { channel, signatures: signaturesOf(action, opened, type) };
+  if (type === "configure") return { type, keys: [action.newSigner().key], threshold: 1, after, ...signed };
+  const inputs = await depositInto(action, opened, 1);
+  return type === "move" ? { type, inputs, outputs: inputs, ...signed } : { type, inputs, ...signed };
+}
+
+async function inEach(
+  action: ActionRun,
+  opened: Channel,
+  types: readonly ChannelAct[],
+  spoil: (right: InChannel) => Promise<readonly InChannel[]>,
+): Promise<Forgery[]> {
+  const pairs = [];
+  for (const type of types.filter(action.canSend)) {
+    if (type !== "configure" && !action.canSend("deposit")) continue;
+    const right = await rightIn(action, opened, type);
+    pairs.push({ right, wrongs: await spoil(right) });
+  }
+  // Build the forgeries only now, because they all spend the note that the preparations left in the wallet.
+  const forgeries = [];
+  for (const { right, wrongs } of pairs) {
+    const twin = async () => ({ acts: [right] });
+    for (const wrong of wrongs) forgeries.push({ ...(await forgery(action, { acts: [wrong] }, twin)), in: wrong.type });
+  }
+  return forgeries;
+}
+
+const missigned =
+  (
+    spoil: (right: readonly ChannelSignature[], action: ActionRun, channel: Channel) => ChannelSignature[],
+    open: (action: ActionRun) => Promise<Channel> = openChannel,
+  ): Forge =>
+  async (action, types) => {
+    const opened = await open(action);
+    return await inEach(action, opened, types, async (right) =>
+      "signatures" in right ? [{ ...right, signatures: spoil(right.signatures, action, opened) }] : [],
+    );
+  };
+
+const withNotes =
+  (spoil: (right: WithNotes, action: ActionRun) => Promise<(readonly OwnedNote[])[]>): Forge =>
+  async (action, types) =>
+    inEach(action, await openChannel(action, false), types, async (right) =>
+      "inputs" in right
+        ? (await spoil(right, action)).map((inputs) => ({
+            ...right,
+            inputs,
+            ...("outputs" in right && { outputs: inputs }),
+          }))
+        : [],
+    );
+
+const withOutputs =
+  (spoil: (right: readonly Output[]) => Output[]): Forge =>
+  async (action, types) =>
+    inEach(action, await openChannel(action, false), types, async (right) =>
+      "outputs" in right ? [{ ...right, outputs: spoil(right.outputs) }] : [],
+    );
+
+/** Opens a channel in which a signature can be added or repeated without a second flaw. */
+const twoOfThree = async (action: ActionRun) => configure(action, await openChannel(action, false), 3, 2);
+
+/** Returns a valid declaration. The wallet must not have declared before, or a forgery would have a second flaw. */
+async function declaring(action: ActionRun) {
+  if (action.wallet.hasDeclared) throw new Abandoned("the wallet has already declared a provider", "not-started");
+  const note = must((await ownNotes(action, 1, 2))[0], "a note");
+  return { type: "declare", note, provider: signerOf(hexToBytes(note.id)), at: action.node.bound } as const;
+}
+
+/** Builds an invalid declaration. It has no valid twin, which would use up the wallet's only declaration. */
+const misdeclared =
+  (spoil: (right: Awaited<ReturnType<typeof declaring>>, action: ActionRun) => Promise<Act>): Forge =>
+  async (action) =>
+    forgery(action, { acts: [await spoil(await declaring(action), action)] }, null);
+
+/** Two values that add up to 2^64 + `rest`. Each is exact as a JavaScript number, and JSON prints all its digits. */
+const OVERFLOW = { values: [1e19, 8_446_744_073_709_568_000], rest: 16_384 };
+
+const lastOf = (signatures: readonly ChannelSignature[]) => must(signatures.at(-1), "a signature");
+const otherChannelsNotes = async (action: ActionRun) => depositInto(action, await openChannel(action, false), 1);
+const ownInput = (action: ActionRun) => async () => ({ inputs: await ownNotes(action, 1, 2) });
+
+export const FORGES: Readonly<Record<Flaw, Forge>> = {
+  "wrong-owner": (action) => forgery(action, {}, {}, { ...action.note, pk: action.random.pick(action.others) }),
+  async overspend(action) {
+    const { note } = action;
+    return bareTransfer(action, [note], action.random.pick([note.value + 1, 2 * note.value, Number.MAX_SAFE_INTEGER]));
+  },
+  "input-twice": (action) => forgery(action, { inputs: [action.note] }, ownInput(action)),
+  // This transaction depends on the payment that spent its input, so it is invalid on every branch.
+  async "spent-input"(action) {
+    const spent = action.note;
+    await action.send("a payment", { outputs: [gift(action)] });
+    await action.perhapsIncluded();
+    return await forgery(action, { inputs: [spent] }, ownInput(action));
+  },
+  "unknown-input": (action) => forgery(action, {}, {}, { ...action.note, id: action.unknownId() }),
+  // With fees, a transaction can have several transfers, so a second transfer pays for the one without inputs.
+  async "no-inputs"(action) {
+    if (!action.chain.features.includes("fees")) return bareTransfer(action, [], 1);
+    const alone = (inputs: readonly OwnedNote[]) => ({ acts: [{ type: "transfer", inputs, outputs: [] } as const] });
+    return await forgery(action, alone([]), async () => alone(await ownNotes(action, 1, 2)));
+  },
+  "zero-output"(action) {
+    const pk = action.wallet.key;
+    return forgery(action, { outputs: [{ value: 0, pk }] }, { outputs: [{ value: 1, pk }] });
+  },
+  "forged-message"(action) {
+    const [right, forger] = [action.opening(8), action.newSigner()];
+    const signer = { key: right.signer.key, sign: (bytes: Uint8Array) => forger.sign(bytes) };
+    return forgery(action, { acts: [{ ...right, signer }] }, { acts: [right] });
+  },
+  async "foreign-author"(action) {
+    const first = action.opening(8);
+    await action.send("the first message of a channel", { acts: [first] });
+    const right = { ...first, parent: action.chain.tipAfter(first) };
+    return await forgery(action, { acts: [{ ...right, signer: action.newSigner() }] }, { acts: [right] });
+  },
+  "unknown-parent"(action) {
+    const right = action.opening(8);
+    return forgery(action, { acts: [{ ...right, parent: action.unknownId() }] }, { acts: [right] });
+  },
+  async "stale-parent"(action) {
+    const acts = thread(action, action.size(2, 4), 8);
+    const right = must(acts.pop(), "a message");
+    await action.send("the first messages of a channel", { acts });
+    const stale = { ...action.random.pick(acts), inscription: action.random.bytes(8) };
+    return await forgery(action, { acts: [stale] }, { acts: [right] });
+  },
+  async "overflowing-outputs"(action) {
+    const pk = action.unknownId();
+    const right = { outputs: OVERFLOW.values.map(() => ({ value: OVERFLOW.rest / 2, pk })) };
+    const { acts, twin } = await forgery(action, right, right);
+    const huge = (output: Output, index: number) => ({ ...output, value: OVERFLOW.values[index] ?? output.value });
+    return { acts: acts.map((act) => ("outputs" in act ? { ...act, outputs: act.outputs.map(huge) } : act)), twin };
+  },
+  "no-fee": async (action) => bareTransfer(action, [action.note], action.note.value),
+  // The change adds one output, so the forgery is one above the limit and its twin exactly at it.
+  "too-many-outputs"(action) {
+    const output = { value: 1, pk: action.unknownId() };
+    const outputs = times(action.chain.limits.outputs, () => output);
+    return forgery(action, { outputs }, { outputs: outputs.slice(1) });
+  },
+  "too-many-messages"(action) {
+    const acts = thread(action, action.chain.limits.messages + 1, 1);
+    return forgery(action, { acts }, { acts: acts.slice(0, -1) });
+  },
+  "message-too-long": (action) => tooLong(action, 1, action.chain.limits.messageBytes + 1),
+  "larger-than-block": (action) => tooLong(action, 2, action.chain.limits.blockBytes / 2),
+  "zero-threshold": configuring({ threshold: 0, transferThreshold: 1 }),
+  "zero-transfer-threshold": configuring({ transferThreshold: 0 }),
+  "no-keys": configuring({ keys: [] }),
+  "too-few-signatures": missigned((right) => right.slice(1)),
+  "too-many-signatures": missigned(
+    (_right, _action, { signers }) => signers.map((signer, index) => ({ signer, index })),
+    twoOfThree,
+  ),
+  async "former-keys"(action, types) {
+    const first = await openChannel(action, false);
+    const signatures = signaturesOf(action, first, "configure");
+    return await missigned(
+      () => signatures,
+      () => configure(action, first, action.size(1, 3), 1),
+    )(action, types);
+  },
+  "foreign-signature": missigned((right, action) => [
+    ...right.slice(0, -1),
+    { ...lastOf(right), signer: action.newSigner() },
+  ]),
+  "index-twice": missigned((right) => [lastOf(right), lastOf(right)], twoOfThree),
+  "index-beyond-keys": missigned((right, { random }, { signers }) => [
+    ...right.slice(0, -1),
+    { ...lastOf(right), index: random.pick([signers.length, 65_535]) },
+  ]),
+  async "unknown-channel"(action) {
+    const wrong = { type: "deposit", channel: action.unknownId(), inputs: await ownNotes(action, 1, 2) } as const;
+    const twin = async () => ({ acts: [{ ...wrong, channel: (await openChannel(action, false)).channel }] });
+    return await forgery(action, { acts: [wrong] }, twin);
+  },
+  "spend-deposit": async (action) => forgery(action, { inputs: await otherChannelsNotes(action) }, ownInput(action)),
+  "no-notes": withNotes(async () => [[]]),
+  "note-twice": withNotes(async ({ inputs }) => [[...inputs, ...inputs]]),
+  "foreign-notes": withNotes(async ({ type }, action) => [
+    await otherChannelsNotes(action),
+    ...(type === "deposit" ? [] : [await ownNotes(action, 1, 2)]),
+  ]),
+  "unknown-note": withNotes(async ({ inputs }, action) => [
+    inputs.map((note) => ({ ...note, id: action.unknownId() })),
+  ]),
+  "spent-note": withNotes(async (_right, action) => {
+    const inputs = await ownNotes(action, 1, 2);
+    await action.send("2 inputs", { inputs });
+    return [inputs];
+  }),
+  "wrong-depositor": withNotes(async ({ inputs }, { random, others }) => [
+    inputs.map((note) => ({ ...note, pk: random.pick(others) })),
+  ]),
+  "channel-underspend": withOutputs((right) => right.map(({ value, pk }) => ({ value: value - 1, pk }))),
+  "channel-zero-output": withOutputs((right) =>
+    right.flatMap(({ value, pk }) => [value, 0].map((one) => ({ value: one, pk }))),
+  ),
+  "channel-overspend": withOutputs((right) => right.map(({ value, pk }) => ({ value: value + 1, pk }))),
+  // A key can declare only once, so a twin would use up the wallet's declaration.
+  async "unknown-declaration"(action) {
+    const note = must((await ownNotes(action, 1, 2))[0], "a note");
+    const declared = { note, provider: action.newSigner(), at: action.node.bound };
+    return await forgery(action, { acts: [{ type: "retire", ...declared, isUndeclared: true }] }, null);
+  },
+  "forged-declaration": misdeclared(async (right, action) => {
+    const forger = action.newSigner();
+    return { ...right, provider: { key: right.provider.key, sign: (bytes) => forger.sign(bytes) } };
+  }),
+  "declared-unknown-note": misdeclared(async (right, action) => ({
+    ...right,
+    note: { ...right.note, id: action.unknownId() },
+  })),
+  "declared-deposit": misdeclared(async (right, action) => ({
+    ...right,
+    note: must((await otherChannelsNotes(action))[0], "a note"),
+  })),
+  async "locked-input"(action) {
+    const declared = await declaring(action);
+    action.wallet.hasDeclared = true;
+    await action.send("a declaration", { acts: [declared] });
+    return await forgery(action, { inputs: [declared.note] }, ownInput(action));
+  },
+};

@@ -1,0 +1,39 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import type { RegistryLogin } from "../../../../lib/deployers/kubernetes/registry/credentials.ts";
+import { hasTag } from "../../../../lib/deployers/kubernetes/registry/push.ts";
+import { Repository } from "../../../../lib/deployers/kubernetes/registry/repository.ts";
+import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
+
+const BEARER = 'Bearer realm="https://registry.test/token",service="test"';
+const ADA = { username: "ada", password: "secret" };
+
+/** Asks a registry that lacks the repository. @param statusFor its answer to a request with this authorization */
+function ask(statusFor: (authorization: string) => number, login: RegistryLogin | null = ADA, challenge = BEARER) {
+  const answer: typeof fetch = async (url, request) => {
+    const { href } = url as URL;
+    if (href.includes("/token")) return Response.json({ token: href.includes("push") ? "push" : "pull" });
+    const authorization = new Headers(request?.headers).get("authorization");
+    const status = authorization === null ? 401 : statusFor(authorization);
+    return new Response(null, { status, headers: { "www-authenticate": challenge } });
+  };
+  const access = { fetch: answer, clock: systemClock, login: async () => login };
+  return hasTag(new Repository("registry.test/team/node", access), "new");
+}
+
+test("a tag counts as missing if the registry denies it until the first push", async () => {
+  assert.equal(await ask((authorization) => (authorization === "Bearer push" ? 404 : 401)), false);
+  assert.equal(await ask(() => 401), false);
+  assert.equal(await ask(() => 403), false);
+});
+
+test("a missing or wrong login is still an error", async () => {
+  await assert.rejects(
+    ask(() => 401, null),
+    /needs a login/,
+  );
+  await assert.rejects(
+    ask(() => 401, ADA, 'Basic realm="test"'),
+    /rejects your login/,
+  );
+});

@@ -1,0 +1,431 @@
+import assert from "node:assert/strict";
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { must } from "../../../../../lib/core/errors.ts";
+import { nodeFolder } from "../../../../../lib/deployers/managed/node-files.ts";
+import { scenario } from "../../../../../lib/index.ts";
+import { Findings } from "../../../../../lib/search/explore/findings.ts";
+import { savedRun } from "../../../../../lib/search/explore/saved-scenarios.ts";
+import { coverageOf } from "../../../../../lib/search/generate/coverage.ts";
+import { faultsOf, fixedFault, withFaults } from "../../../../../lib/search/generate/document.ts";
+import { Experiments } from "../../../../../lib/search/shrink/experiments.ts";
+import { repeated } from "../../../../../lib/search/shrink/repeated.ts";
+import { FailureFile } from "../../../../../lib/search/store/failure-file.ts";
+import { Memory } from "../../../../../lib/search/store/memory.ts";
+import type { Failure, Trace } from "../../../../../lib/search/triage/failure.ts";
+import type { Trial } from "../../../../../lib/search/trial.ts";
+import { dropIdleState } from "../../../../../lib/search/workers/remains.ts";
+import { scratch } from "../../../../support/program.ts";
+import { openSearch } from "../../../../support/search-session.ts";
+import { plannerOf } from "../../support.ts";
+
+const written = scenario("three")
+  .topologyWith((t) => t.validators(3))
+  .build();
+const { plan, customs } = plannerOf(written).resolve(written.document);
+
+function failure(expectation: string, more: Partial<Trace> = {}): Failure {
+  const trace = { bug: expectation, role: "proof", node: "validator-1", ...more } as const;
+  return { expectation, finding: "", summary: `${expectation} is broken`, trace };
+}
+
+function failing(seed: string, bugs: readonly (string | Failure)[] = ["ledger"], document = written.document): Trial {
+  const coverage = { ...coverageOf([], { plan, events: [] }, customs), refused: [], falseAlarm: 0 };
+  const run = { document: { ...document, seed }, coverage, naturalConflict: 0, build: "", folder: null };
+  return {
+    verdict: "failed",
+    why: "",
+    failures: bugs.map((one) => (typeof one === "string" ? failure(one) : one)),
+    run,
+  };
+}
+
+/** Returns the findings of a new search, after an earlier one has saved `ledger.scenario.ts`. */
+async function secondSearch(t: TestContext) {
+  const opened = await openSearch(t, written);
+  const { saved } = opened;
+  const options = { ...opened, memory: new Memory(saved, "nodes", "build") };
+  new Findings(options).add(failing("old"), 1);
+  const findings = new Findings(options);
+  const addSaved = (trials: Record<string, Trial>) =>
+    findings.addSaved(Object.entries(trials).map(([file, trial]) => savedRun(join(saved, file), trial, options)));
+  const files = () => [...findings.groups].map(([bug, { file }]) => `${bug} in ${file.shown}`);
+  return { ...options, findings, addSaved, files };
+}
+
+test("a failing trial gets a new file if the file saved earlier for the same bug no longer fails", async (t) => {
+  const { saved, findings } = await secondSearch(t);
+  findings.add(failing("new"), 1);
+  assert.equal(findings.groups.get("ledger")?.file.shown, "found/ledger-2.scenario.ts");
+  assert.match(readFileSync(join(saved, "ledger-2.scenario.ts"), "utf8"), /seed\("new"\)/);
+  assert.match(readFileSync(join(saved, "ledger.scenario.ts"), "utf8"), /seed\("old"\)/);
+});
+
+test("the lowest-numbered trial represents its bug, whichever ends first, and the first three trials are kept", async (t) => {
+  const { saved, findings } = await secondSearch(t);
+  const wanted = [6, 3, 5, 4, 7].map((number) => {
+    const trial = failing(`trial-${number}`);
+    const isWanted = findings.wants(trial, number);
+    findings.add(trial, number);
+    return isWanted;
+  });
+  assert.deepEqual(wanted, [true, true, true, true, false]);
+  assert.deepEqual([findings.groups.get("ledger")?.trial, findings.groups.get("ledger")?.runs], [3, 5]);
+  assert.deepEqual(
+    findings.groups.get("ledger")?.kept.map(({ trial }) => trial),
+    [3, 4, 5],
+  );
+  for (const name of ["ledger-2.scenario.ts", "ledger-2.md"])
+    assert.match(readFileSync(join(saved, name), "utf8"), /seed\("trial-3"\)/);
+});
+
+for (const [file, shrunk] of [
+  ["ledger.scenario.ts", 1],
+  ["mine/ledger.scenario.ts", 0],
+] as const) {
+  test(`a search ${shrunk ? "goes on shrinking its own" : "never replaces the user's"} ${file}`, async (t) => {
+    const { findings, addSaved } = await secondSearch(t);
+    addSaved({ [file]: failing("old") });
+    assert.equal(findings.unshrunk.length, shrunk);
+  });
+}
+
+test("a run keeps the state of the node at fault, and of all nodes if they disagree", (t) => {
+  const keptAfter = (expectation: string) => {
+    const folder = scratch(t);
+    const homes = plan.topology.nodes.map(({ name }) => nodeFolder(folder, name));
+    for (const home of homes) {
+      mkdirSync(join(home, "state"), { recursive: true });
+      writeFileSync(join(home, "state/blocks"), "");
+    }
+    dropIdleState(folder, plan, [failure(expectation)]);
+    return homes.map((home) => readdirSync(home).includes("state"));
+  };
+  assert.deepEqual(keptAfter("ledger"), [false, true, false]);
+  assert.deepEqual(keptAfter("agreement"), [true, true, true]);
+});
+
+test("a second bug in a saved scenario gets a new file only if the bug's existing file has passed", async (t) => {
+  const filesAfter = async (own: string[]) => {
+    const { memory, addSaved, files } = await secondSearch(t);
+    memory.addFinding("a.scenario.ts", "logs", true);
+    addSaved({ "a.scenario.ts": failing("a", ["ledger"]), "ledger.scenario.ts": failing("old", own) });
+    return files();
+  };
+  assert.deepEqual(await filesAfter(["ledger"]), ["ledger in found/ledger.scenario.ts"]);
+  assert.deepEqual(await filesAfter([]), ["ledger in found/ledger-2.scenario.ts"]);
+});
+
+test("a bug keeps its name even if its shrunk scenario fails under another name", async (t) => {
+  const { memory, addSaved, files } = await secondSearch(t);
+  memory.addFinding("ledger.scenario.ts", "ledger", true, "smaller");
+  addSaved({ "ledger.scenario.ts": failing("old", ["smaller"]) });
+  assert.deepEqual(files(), ["ledger in found/ledger.scenario.ts"]);
+});
+
+test("an intermittent bug isn't new if a trial shows it after its saved scenario has passed", async (t) => {
+  const { findings, addSaved } = await secondSearch(t);
+  addSaved({ "ledger.scenario.ts": { ...failing("old", []), verdict: "passed" } });
+  findings.add(failing("new", ["ledger", "logs"]), 1);
+  assert.deepEqual(
+    [...findings.groups.values()].map(({ isNew }) => isNew),
+    [false, true],
+  );
+});
+
+test("a .fail mark covers only the file's own bug, and is reported as unneeded if the file shows only another bug", async (t) => {
+  const search = await secondSearch(t);
+  const trial = { ...failing("old", ["logs"]), expectedFailure: { reason: "tracked" } };
+  const { known, state } = savedRun(join(search.saved, "ledger.scenario.ts"), trial, search);
+  assert.deepEqual([known, state], [["ledger"], "passed unexpectedly"]);
+});
+
+const RESTARTING = withFaults(written.document, [fixedFault({ kind: "restart", targets: ["validator-1"] }, 5_000)]);
+
+function afterRestart(expectation: string, atMs: number): Failure {
+  const story = { triggers: [{ name: "a restart", of: "node" }], timeline: [], isAfterRestart: true } as const;
+  return failure(expectation, { atMs, story });
+}
+
+const PLAIN = failure("ledger", { atMs: 9_000, story: { triggers: [], timeline: [], isAfterRestart: false } });
+
+/** Opens searches in one folder. Each begins with these results of the saved files, by their names. */
+async function searches(t: TestContext) {
+  const opened = await openSearch(t, written);
+  const options = { ...opened, memory: new Memory(opened.saved, "nodes", "build") };
+  const begin = (trials: Record<string, Trial> = {}) => {
+    const findings = new Findings(options);
+    const runs = Object.entries(trials).map(([name, trial]) =>
+      savedRun(join(opened.saved, `${name}.scenario.ts`), trial, options),
+    );
+    findings.addSaved(runs);
+    return findings;
+  };
+  return { ...opened, begin, read: (name: string) => readFileSync(join(opened.saved, name), "utf8") };
+}
+
+/** Adds two experiments that show the failures `shown`, and one without the restart that shows `without`. */
+function experiment(findings: Findings, bug: string, shown: readonly Failure[], without: readonly Failure[] = []) {
+  const trials = [failing("a", shown, RESTARTING), failing("b", shown, RESTARTING), failing("c", without)];
+  for (const trial of trials) findings.groups.get(bug)?.file.experiments.add(trial);
+}
+
+test("failures that begin together after a restart share a page, and a .fail mark hides only those on that page", async (t) => {
+  const { begin, read } = await searches(t);
+  const [lead, follower, later] = [
+    afterRestart("ledger", 6_000),
+    afterRestart("logs", 9_000),
+    afterRestart("growth", 50_000),
+  ];
+  const first = begin();
+  first.add(failing("1", [lead, follower, later]), 1);
+  assert.deepEqual([...first.groups.keys()], ["ledger", "growth"]);
+  assert.match(read("ledger.md"), /^# After a restart, ledger is broken\n.*## Other symptoms.*logs: logs is broken/s);
+
+  const second = begin({ ledger: { ...failing("1", [lead, follower]), expectedFailure: { reason: "tracked" } } });
+  const bugsOf = (...failures: Failure[]) =>
+    second.mainFailures(failing("2", failures)).map(({ expectation }) => expectation);
+  assert.deepEqual(
+    [bugsOf(lead, follower), bugsOf(follower), bugsOf(lead, afterRestart("resources", 7_000))],
+    [[], ["logs"], ["resources"]],
+  );
+});
+
+test("findings that always occur together in experiments are merged, unless the user has edited a page", async (t) => {
+  const { begin, read, saved } = await searches(t);
+  const all = ["ledger", "logs", "growth", "resources"].map((name, i) => afterRestart(name, 6_000 + 20_000 * i));
+  const findings = begin();
+  findings.add(failing("1", all, RESTARTING), 1);
+  writeFileSync(join(saved, "resources.md"), "my notes");
+  // The bug of `growth` needs no restart.
+  experiment(findings, "ledger", all, all.slice(2, 3));
+  await findings.shrink({ eachMs: 1 }, true);
+  assert.deepEqual([...findings.groups.keys()], ["ledger", "growth", "resources"]);
+  assert.deepEqual(
+    readdirSync(saved).filter((name) => name.startsWith("logs")),
+    [],
+  );
+  assert.match(read("ledger.md"), /0 of 1 run without the restart.*logs: logs is broken/s);
+  assert.equal(read("resources.md"), "my notes");
+});
+
+test("the same failure without a restart is a second finding, which the first finding's .fail mark doesn't hide", async (t) => {
+  const { begin } = await searches(t);
+  const restarted = afterRestart("ledger", 6_000);
+  const first = begin();
+  for (const number of [1, 2, 3]) first.add(failing("1", [restarted], RESTARTING), number);
+  assert.ok(first.wants(failing("9", [PLAIN]), 9));
+  first.add(failing("9", [PLAIN]), 9);
+  experiment(first, "ledger", [restarted]);
+  await first.shrink({ eachMs: 1 }, true);
+  assert.deepEqual([...first.groups.keys()], ["ledger", "ledger, without a restart"]);
+
+  const marked = { ...failing("1", [restarted]), expectedFailure: { reason: "tracked" } };
+  const second = begin({ ledger: marked, "ledger-2": failing("9", [PLAIN]) });
+  second.add(failing("2", [PLAIN]), 1);
+  assert.deepEqual(
+    [...second.groups.values()].map(({ file, isNew, runs }) => [file.shown, isNew, runs]),
+    [["found/ledger-2.scenario.ts", false, 2]],
+  );
+});
+
+test("the index lists the worst findings first, as new, known or gone, until the user edits it", async (t) => {
+  const { begin, read, saved } = await searches(t);
+  const crash = failure("no-unexpected-exit", { role: "crash" });
+  begin().add(failing("1", ["logs", "growth", crash]), 1);
+  const second = begin({
+    logs: failing("1", ["logs"]),
+    growth: { ...failing("1", []), verdict: "inconclusive" },
+    "no-unexpected-exit": { ...failing("1", []), verdict: "passed" },
+  });
+  second.add(failing("2", [failure("ledger", { rule: "value-created" })]), 1);
+  assert.deepEqual(read("index.md").split("\n").slice(6, 10), [
+    "| **new** | a stranger could make money (**private**) | [In a calm network, ledger is broken](ledger.md) |",
+    "| known | a node breaks a rule | [In a calm network, logs is broken](logs.md) |",
+    "| undecided | a node breaks a rule | [In a calm network, growth is broken](growth.md) |",
+    "| gone | a node crashes | [In a calm network, no-unexpected-exit is broken](no-unexpected-exit.md) |",
+  ]);
+  writeFileSync(join(saved, "index.md"), "mine");
+  second.add(failing("3", ["resources"]), 2);
+  assert.equal(read("index.md"), "mine");
+});
+
+test("a bug that returns after its scenario has passed has one row in the index", async (t) => {
+  const { begin, read } = await searches(t);
+  begin().add(failing("1"), 1);
+  begin({ ledger: { ...failing("1", []), verdict: "passed" } }).add(failing("2"), 1);
+  assert.deepEqual(read("index.md").match(/\(ledger.*\.md\)/g), ["(ledger-2.md)"]);
+});
+
+test("a scenario that the user edits during a search is neither replaced nor shrunk", async (t) => {
+  const { begin, read, saved } = await searches(t);
+  const findings = begin();
+  findings.add(failing("late"), 2);
+  writeFileSync(join(saved, "ledger.scenario.ts"), "// mine");
+  findings.add(failing("early"), 1);
+  await findings.shrink({ eachMs: 1 }, true);
+  assert.equal(read("ledger.scenario.ts"), "// mine");
+});
+
+test("an earlier finding doesn't absorb a new failure as a symptom, and its mark doesn't hide a bug with its own file", async (t) => {
+  const { begin } = await searches(t);
+  const [lead, follower] = [afterRestart("ledger", 6_000), afterRestart("logs", 9_000)];
+  const first = begin();
+  first.add(failing("1", [lead, follower]), 1);
+  const bugsOf = (findings: Findings, other: Failure) =>
+    findings.mainFailures(failing("3", [lead, other])).map(({ expectation }) => expectation);
+  assert.deepEqual(bugsOf(begin({ ledger: failing("1", [lead]) }), afterRestart("growth", 7_000)), [
+    "ledger",
+    "growth",
+  ]);
+
+  first.add(failing("2", [follower]), 2);
+  const marked = { ...failing("1", [lead, follower]), expectedFailure: { reason: "tracked" } };
+  assert.deepEqual(bugsOf(begin({ ledger: marked, logs: failing("2", [lead, follower]) }), follower), ["logs"]);
+});
+
+test("a bug marked with .fail isn't listed as gone if a trial shows it after its scenario has passed", async (t) => {
+  const { begin, read } = await searches(t);
+  begin().add(failing("1"), 1);
+  const second = begin({ ledger: { ...failing("1", []), verdict: "passed", expectedFailure: { reason: "tracked" } } });
+  second.add(failing("2"), 1);
+  assert.match(read("index.md"), /^\| known, marked \|/m);
+});
+
+const PAUSE = fixedFault({ kind: "pause", targets: ["validator-1"], forMs: 3_000 }, 30_000);
+const PAUSING = withFaults(written.document, [PAUSE]);
+const CRASH = failure("no-unexpected-exit", { role: "crash", atMs: 40_000 });
+
+function addExperiments(findings: Findings, bug: string, trials: readonly Trial[]) {
+  for (const trial of trials) findings.groups.get(bug)?.file.experiments.add(trial);
+}
+
+test("two bugs that fail the same check stay two findings after their experiments", async (t) => {
+  const findings = (await searches(t)).begin();
+  const astray = (bug: string) => failure("convergence", { role: "symptom", bug, atMs: 9_000 });
+  findings.add(failing("1", [astray("after a restart")], RESTARTING), 1);
+  const paused = failing("2", [astray("after a pause")], PAUSING);
+  findings.add(paused, 2);
+  addExperiments(findings, "after a pause", [paused, paused, failing("calm", [])]);
+  await findings.shrink({ eachMs: 1 }, true);
+  assert.deepEqual([...findings.groups.keys()], ["after a restart", "after a pause"]);
+});
+
+test("a failure that occurs alone in one experiment stays a separate finding", async (t) => {
+  const findings = (await searches(t)).begin();
+  const low = afterRestart("ledger", 6_000);
+  const both = failing("1", [CRASH, low], withFaults(written.document, [...faultsOf(RESTARTING), PAUSE]));
+  findings.add(both, 1);
+  addExperiments(findings, "no-unexpected-exit", [
+    both,
+    both,
+    failing("c", [low], RESTARTING),
+    failing("d", [], PAUSING),
+  ]);
+  await findings.shrink({ eachMs: 1 }, true);
+  assert.deepEqual([...findings.groups.keys()], ["no-unexpected-exit", "ledger"]);
+});
+
+test("a .fail mark doesn't hide a listed symptom that occurs much later on another node", async (t) => {
+  const { begin } = await searches(t);
+  const lead = afterRestart("ledger", 6_000);
+  begin().add(failing("1", [lead, afterRestart("logs", 9_000)]), 1);
+  const second = begin({ ledger: { ...failing("1", [lead]), expectedFailure: { reason: "tracked" } } });
+  const other = failure("logs", { node: "validator-2", atMs: 300_000 });
+  assert.deepEqual(second.mainFailures(failing("2", [lead, other])), [other]);
+});
+
+test("a later search keeps merged findings merged, and keeps the merged scenario on the page", async (t) => {
+  const { begin, read } = await searches(t);
+  const all = [CRASH, afterRestart("ledger", 6_000)];
+  const first = begin();
+  first.add(failing("1", all, RESTARTING), 1);
+  experiment(first, "no-unexpected-exit", all);
+  await first.shrink({ eachMs: 1 }, true);
+
+  const second = begin({ "no-unexpected-exit": failing("1", all, RESTARTING) });
+  await second.shrink({ eachMs: 1 }, true);
+  assert.deepEqual([...second.groups.keys()], ["no-unexpected-exit"]);
+  assert.match(read("no-unexpected-exit.md"), /This scenario shows `ledger`/);
+  const elsewhere = failure("ledger", { node: "validator-2", atMs: 300_000 });
+  assert.deepEqual(second.mainFailures(failing("2", [CRASH, elsewhere])), [CRASH, elsewhere]);
+});
+
+test("no experiment removes the files of an earlier search", async (t) => {
+  const { begin, read } = await searches(t);
+  const low = afterRestart("ledger", 6_000);
+  begin().add(failing("1", [low], RESTARTING), 1);
+  const second = begin({ ledger: failing("1", [low], RESTARTING) });
+  second.add(failing("2", [CRASH], RESTARTING), 1);
+  experiment(second, "ledger", [CRASH, low]);
+  await second.shrink({ eachMs: 1 }, true);
+  assert.match(read("ledger.scenario.ts"), /\.restart\(/);
+});
+
+test("a run that another failure ended early doesn't prove that a removed part is necessary", () => {
+  const experiments = new Experiments(afterRestart("ledger", 6_000));
+  const { run, ...cut } = failing("calm", ["agreement"]);
+  experiments.add({ ...cut, ...(run && { run: { ...run, coverage: { ...run.coverage, isCut: true } } }) });
+  assert.deepEqual(experiments.needs(RESTARTING), []);
+});
+
+test("a crash caused by traffic alone stays private when its scenario is repeated to fail more often", async (t) => {
+  const { setting, session, saved } = await searches(t);
+  const { document } = scenario("one")
+    .topologyWith((t) => t.validators(3))
+    .operationsWith((ops) => ops.send("payment"))
+    .withRunDuration("60s")
+    .build();
+  const file = new FailureFile(join(saved, "crash.scenario.ts"), CRASH, setting, session);
+  file.experiments.add(failing("calm", [], { ...document, workloads: [] }));
+  const longer = must(repeated(document, { ...plan, durationMs: 60_000 }, 4), "the longer scenario");
+  file.write(longer, document);
+  assert.equal(file.describe(longer, { symptoms: [] }).harm, "attack");
+});
+
+test("a saved bug is renamed after the node's error message only if an earlier version recorded it", async (t) => {
+  const { saved, memory, ...search } = await secondSearch(t);
+  const answered = failing("old", [failure("ledger", { bug: "closed", variant: "closed" })]);
+  const bugs = () => savedRun(join(saved, "ledger.scenario.ts"), answered, { ...search, saved, memory }).bugs;
+  assert.deepEqual(bugs(), ["ledger"]);
+  const earlier = { "nomos-run": "coverage 1", subjects: {}, findings: { "ledger.scenario.ts": { bug: "ledger" } } };
+  writeFileSync(join(saved, "coverage.json"), JSON.stringify(earlier));
+  assert.deepEqual(bugs(), ["closed"]);
+});
+
+test("a scenario file that was written again runs in its new form, although a worker has loaded the old one", async (t) => {
+  const { session, setting, saved } = await openSearch(t, written);
+  const file = new FailureFile(join(saved, "a.scenario.ts"), failure("ledger"), setting, session);
+  const driveOfRun = async (durationMs: number) => {
+    file.write({ ...written.document, durationMs });
+    const trial = await session.workers.run({ type: "file", file: file.shown, round: 1 }, session.interrupted);
+    return trial.run?.document.durationMs;
+  };
+  assert.deepEqual([await driveOfRun(20_000), await driveOfRun(30_000)], [20_000, 30_000]);
+});
+
+test("the index lists the findings of two searches that share a folder", async (t) => {
+  const opened = await openSearch(t, written);
+  const search = () => new Findings({ ...opened, memory: new Memory(opened.saved, "nodes", "build") });
+  const [first, second] = [search(), search()];
+  first.add(failing("1", ["ledger"]), 1);
+  second.add(failing("2", ["agreement"]), 1);
+  assert.match(readFileSync(join(opened.saved, "index.md"), "utf8"), /agreement\.md.*ledger\.md/s);
+});
+
+test("a saved finding follows its panic to another line, unless the message could come from any line", async (t) => {
+  const search = await openSearch(t, written);
+  const isFollowed = (message: string) => {
+    const saved = scratch(t);
+    const options = { ...search, saved, memory: new Memory(saved, "nodes", "build") };
+    const bugAt = (line: number) => `panic in metrics/src/lib.rs:${line}:9: ${message}`;
+    const panicAt = (line: number) => failing("1", [failure("ledger", { bug: bugAt(line) })]);
+    new Findings(options).add(panicAt(41), 1);
+    return savedRun(join(saved, "ledger.scenario.ts"), panicAt(42), options).bugs.includes(bugAt(42));
+  };
+  assert.deepEqual(["the queue is closed", "called `Option::unwrap()` on a `None` value"].map(isFollowed), [
+    true,
+    false,
+  ]);
+});

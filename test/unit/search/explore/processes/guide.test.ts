@@ -1,0 +1,111 @@
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { scenario } from "../../../../../lib/index.ts";
+import { Guide, type GuideOptions } from "../../../../../lib/search/explore/guide.ts";
+import { coverageOf } from "../../../../../lib/search/generate/coverage.ts";
+import { faultsOf, fixedFault, withFaults } from "../../../../../lib/search/generate/document.ts";
+import { families } from "../../../../../lib/search/generate/families.ts";
+import { badTime, restarts } from "../../../../../lib/search/generate/themes/basic.ts";
+import { Memory } from "../../../../../lib/search/store/memory.ts";
+import { inParallel, type Trial } from "../../../../../lib/search/trial.ts";
+import type { TrialJob } from "../../../../../lib/search/workers/protocol.ts";
+import { openSearch } from "../../../../support/search-session.ts";
+import { plannerOf } from "../../support.ts";
+
+const written = scenario("three")
+  .topologyWith((t) => t.validators(3))
+  .enableNodeControl()
+  .withRunDuration("90s")
+  .seed("1")
+  .build();
+const { plan, customs } = plannerOf(written).resolve(written.document);
+const SHARD = { index: 1, count: 1 };
+
+/**
+ * Returns a trial's result. Every third trial ends early because of a kill, and each other one reaches new coverage.
+ */
+function outcomeOf(number: number): Trial {
+  const isCut = number % 3 === 0;
+  const fault = fixedFault({ kind: isCut ? "kill" : "pause", targets: ["validator-1"] }, 10_000 + 100 * number);
+  const coverage = { ...coverageOf([], { plan, events: [] }, customs), isCut, refused: [], falseAlarm: 0 };
+  const run = {
+    document: withFaults(written.document, [fault]),
+    coverage,
+    naturalConflict: 0,
+    build: "",
+    folder: null,
+  };
+  return { verdict: isCut ? "failed" : "passed", why: "", failures: [], signals: [`signal ${number}`], run };
+}
+
+async function optionsFor(t: TestContext): Promise<GuideOptions> {
+  const opened = await openSearch(t, written);
+  const carried = { themes: [restarts, badTime], leftOut: {} };
+  return { ...opened, seed: "s", shard: SHARD, carried, memory: new Memory(opened.saved, "nodes", "one") };
+}
+
+/** Returns the jobs of 64 trials. With several workers, later trials end before earlier ones. */
+async function jobsOf(guide: Guide, lanes: number): Promise<TrialJob[]> {
+  const waiting = families(64, true, SHARD);
+  const jobs: TrialJob[] = [];
+  await inParallel(lanes, async () => {
+    for (const family of waiting) {
+      for (const [number, job] of await guide.jobsOf(family, () => [])) {
+        jobs[number - 1] = job;
+        for (let turns = (number * 7) % 11; turns > 0; turns--) await new Promise(setImmediate);
+        guide.add(outcomeOf(number), number);
+      }
+    }
+  });
+  guide.close();
+  return jobs;
+}
+
+test("simulated trials vary the corpus and avoid a trigger, in the same way with any number of workers", async (t) => {
+  const guide = new Guide(await optionsFor(t));
+  const jobs = await jobsOf(guide, 1);
+  assert.ok(jobs.some(({ type }) => type === "document"));
+  assert.deepEqual([...guide.counts.avoided.keys()], ["fault kill"]);
+  assert.deepEqual(await jobsOf(new Guide(await optionsFor(t)), 6), jobs);
+});
+
+test("without guidance, and in a shard, every trial is generated from scratch", async (t) => {
+  for (const more of [{ isUnguided: true }, { shard: { index: 1, count: 2 } }]) {
+    const jobs = await jobsOf(new Guide({ ...(await optionsFor(t)), ...more }), 1);
+    assert.ok(jobs.every((job) => job.type === "draw" && !job.avoid));
+  }
+});
+
+test("a search first reruns the corpus trials that have the wanted coverage signals, unchanged", async (t) => {
+  const options = await optionsFor(t);
+  const first = new Guide(options);
+  for (const number of [1, 2, 4]) first.add(outcomeOf(number), number);
+  first.close();
+  const next = new Guide({ ...options, memory: new Memory(options.saved, "nodes", "two") });
+  assert.equal(next.beginWith(["signal 2", "unknown"]), 1);
+  const [one, two] = await jobsOf(next, 1);
+  assert.deepEqual(one?.type === "document" && faultsOf(one.document).map(({ atMs }) => atMs), [10_200]);
+  assert.equal(two?.type, "draw");
+});
+
+test("the next search loads the corpus, a new build resets its coverage, and a damaged corpus file is refused", async (t) => {
+  const options = await optionsFor(t);
+  const first = new Guide(options);
+  first.add(outcomeOf(1), 1);
+  first.close();
+  const sizes = (build: string) => {
+    const { seen, trials } = new Guide({ ...options, memory: new Memory(options.saved, "nodes", build) }).corpus;
+    return [seen.length, trials.length];
+  };
+  assert.deepEqual(
+    [sizes("one"), sizes("two")],
+    [
+      [1, 1],
+      [0, 1],
+    ],
+  );
+  writeFileSync(join(options.saved, "corpus.json"), "<<<<<<< ours");
+  assert.throws(() => sizes("one"), { code: "NR-HOST-WRITE" });
+});

@@ -1,0 +1,88 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { pairsOf } from "../../../../lib/search/generate/coverage.ts";
+import { Mixes, NOTHING_COVERED } from "../../../../lib/search/generate/mixes.ts";
+import type { Theme } from "../../../../lib/search/generate/themes/theme.ts";
+
+const THEMES: readonly Theme[] = [
+  { name: "epochs", about: "" },
+  { name: "blend", about: "", buildsOn: ["epochs"] },
+  { name: "idle", about: "", excludes: ["bursts"] },
+  ...["bursts", "kills", "cuts", "disk"].map((name) => ({ name, about: "" })),
+];
+const NAMES = THEMES.map(({ name }) => name);
+const ONCE = Object.fromEntries(NAMES.map((name) => [name, 1]));
+
+function first(length: number, mixes: Mixes) {
+  return Array.from({ length }, (_, i) => mixes.of(i + 1));
+}
+
+test("each theme gets a trial first, then mixes leave themes out until all pairs that may meet have met", () => {
+  const all = first(30, new Mixes(THEMES, "1", NOTHING_COVERED));
+  assert.deepEqual(all.slice(0, 7), [["epochs"], ["epochs", "blend"], ...NAMES.slice(2).map((name) => [name])]);
+  assert.ok(all.slice(7).every(({ length }) => length >= 2 && length < NAMES.length));
+  const met = new Set(all.flatMap((mix) => pairsOf(mix)));
+  assert.deepEqual(
+    pairsOf(NAMES).filter((pair) => !met.has(pair)),
+    ["bursts + idle"],
+  );
+});
+
+test("themes with one place in the opening share their first trial, unless this build has met them", () => {
+  const places: Record<string, number> = { disk: 0, kills: 1, cuts: 1, blend: 2 };
+  const themes = THEMES.map((one) => ({ ...one, ...(one.name in places && { opening: places[one.name] ?? 0 }) }));
+  const all = first(4, new Mixes(themes, "1", NOTHING_COVERED));
+  assert.deepEqual(all, [["disk"], ["kills", "cuts"], ["epochs", "blend"], ["epochs"]]);
+  assert.deepEqual(new Mixes(themes, "1", { ...NOTHING_COVERED, themes: { disk: 1, kills: 1 } }).of(1), ["cuts"]);
+});
+
+test("themes get a trial of their own if a crash ended their shared one, or if it wasn't decided", () => {
+  const themes = ["a", "b", "c", "d", "e", "f"].map((name, i) => ({ name, about: "", opening: i >> 1 }));
+  const mixes = new Mixes(themes, "1", NOTHING_COVERED);
+  const [crashed = [], whole = []] = first(3, mixes);
+  mixes.note(crashed, false, true);
+  mixes.note(whole, false);
+  assert.deepEqual(
+    [4, 5, 6, 7].map((number) => mixes.of(number)),
+    [["a"], ["b"], ["e"], ["f"]],
+  );
+  assert.ok(mixes.of(8).length > 1);
+});
+
+test("a theme with a small share gets fewer mixes", () => {
+  const themes = THEMES.map((theme) => (theme.name === "disk" ? { ...theme, share: 0.5 } : theme));
+  const all = first(200, new Mixes(themes, "1", { ...NOTHING_COVERED, themes: ONCE })).flat();
+  const times = (name: string) => all.filter((one) => one === name).length;
+  assert.ok(times("disk") > 10 && times("disk") < times("cuts") * 0.75, `${times("disk")} of ${times("cuts")}`);
+});
+
+test("a shard that skips trials gives the others the same themes", () => {
+  assert.deepEqual(
+    new Mixes(THEMES, "1", NOTHING_COVERED).of(20),
+    first(20, new Mixes(THEMES, "1", NOTHING_COVERED))[19],
+  );
+});
+
+test("a later search begins with the themes and pairs that earlier ones missed", () => {
+  const pairs = Object.fromEntries(pairsOf(NAMES).map((pair) => [pair, pair === "cuts + kills" ? 0 : 50]));
+  const [single, ...mixes] = first(4, new Mixes(THEMES, "1", { themes: { ...ONCE, disk: 0 }, repeats: {}, pairs }));
+  assert.deepEqual(single, ["disk"]);
+  assert.ok(mixes.some((mix) => mix.includes("cuts") && mix.includes("kills")));
+});
+
+test("a theme that keeps meeting an old fault becomes rare, but still comes with those that build on it", () => {
+  const mixes = new Mixes(THEMES, "1", { ...NOTHING_COVERED, themes: ONCE });
+  for (let i = 0; i < 30; i++) mixes.note(["kills", "epochs"], true);
+  const all = first(200, mixes);
+  const having = (name: string) => all.filter((mix) => mix.includes(name));
+  assert.ok(having("kills").length < having("cuts").length / 4);
+  assert.ok(having("blend").length > 10);
+  assert.ok(having("blend").every((mix) => mix.includes("epochs")));
+});
+
+test("a theme gets no second trial while its first is still running", () => {
+  const themes = ["a", "b", "c", "d"].map((name, i) => ({ name, about: "", opening: i >> 1 }));
+  const mixes = new Mixes(themes, "1", NOTHING_COVERED);
+  first(2, mixes);
+  assert.deepEqual([mixes.of(3, ["a", "b"]), mixes.of(4)], [["c"], ["a"]]);
+});

@@ -1,0 +1,290 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
+import { randomStream } from "../../../../lib/core/random.ts";
+import { scenario } from "../../../../lib/index.ts";
+import type { WrittenDocument } from "../../../../lib/plan/written.ts";
+import { faultsOf } from "../../../../lib/search/generate/document.ts";
+import { guesses } from "../../../../lib/search/shrink/guesses.ts";
+import { measureRate, Shrinker } from "../../../../lib/search/shrink/shrink.ts";
+import { stepsInWords } from "../../../../lib/search/triage/steps-in-words.ts";
+import { runsToRuleOut, type Trial } from "../../../../lib/search/trial.ts";
+import { plannerOf } from "../support.ts";
+
+const failure = { expectation: "keep-up", finding: "node behind", summary: "" };
+const FAILED: Trial = { verdict: "failed", why: "", failures: [failure] };
+const PASSED: Trial = { verdict: "passed", why: "", failures: [] };
+
+/** Shrinks twenty faults under a rule that says whether a run fails if it has both the wipe and the pause. */
+async function shrunk(outcome: (hasBoth: boolean) => Trial, { isExact = true, jobs = 2, onLuck = () => {} } = {}) {
+  const written = scenario("twenty")
+    .topologyWith((t) => t.networkFull().validators(8))
+    .enableNodeControl()
+    .chaosWith((chaos) => {
+      for (let i = 0; i < 20; i++) {
+        chaos[i === 6 ? "wipe" : i === 15 ? "pause" : "kill"]({
+          at: 10_123 + 30_007 * i,
+          targets: `validator-${i % 8}`,
+        });
+      }
+    })
+    .withRunDuration("12m")
+    .build();
+  let best = written.document;
+  const shrinker = new Shrinker(best, {
+    failure,
+    isExact,
+    jobs,
+    onLuck,
+    planner: plannerOf(written),
+    signal: new AbortController().signal,
+    run: async (document) => outcome(faultsOf(document).filter(({ kind }) => kind !== "kill").length === 2),
+    onSmaller(smaller) {
+      best = smaller;
+    },
+  });
+  await shrinker.shrink(await shrinker.reproduce());
+  return { ...best, kinds: faultsOf(best).map(({ kind }) => kind) };
+}
+
+test("shrinking leaves the needed faults at round times, whatever the number of workers", async () => {
+  const best = await shrunk((hasBoth) => (hasBoth ? FAILED : PASSED));
+  assert.deepEqual(
+    faultsOf(best).map(({ kind, atMs, targets }) => [kind, atMs, targets]),
+    [
+      ["wipe", 5_000, ["validator-1"]],
+      ["pause", 20_000, ["validator-2"]],
+    ],
+  );
+  assert.deepEqual([best.topology.validators, best.durationMs], [3, 35_000]);
+  assert.deepEqual(await shrunk((hasBoth) => (hasBoth ? FAILED : PASSED), { jobs: 5 }), best);
+});
+
+test("shrinking doesn't slide to another finding of the same expectation", async () => {
+  const other = { ...FAILED, failures: [{ ...failure, finding: "standstill" }] };
+  assert.deepEqual((await shrunk((hasBoth) => (hasBoth ? FAILED : other))).kinds, ["wipe", "pause"]);
+});
+
+test("a failure that shows every second time shrinks, even among inconclusive runs", async () => {
+  const random = randomStream("coin");
+  const outcome = (hasBoth: boolean) =>
+    random.pick<Trial>([hasBoth ? FAILED : PASSED, PASSED, { ...PASSED, verdict: "inconclusive" }]);
+  assert.deepEqual((await shrunk(outcome, { isExact: false })).kinds, ["wipe", "pause"]);
+});
+
+test("shrinking notices an intermittent failure, even if its first runs all fail", async (t) => {
+  const [steady, lucky] = [t.mock.fn(), t.mock.fn()];
+  await shrunk((hasBoth) => (hasBoth ? FAILED : PASSED), { isExact: false, onLuck: steady });
+  let runs = 0;
+  await shrunk((hasBoth) => (hasBoth && ++runs % 7 > 0 ? FAILED : PASSED), { isExact: false, onLuck: lucky });
+  assert.deepEqual([steady.mock.callCount(), lucky.mock.callCount() > 0], [0, true]);
+});
+
+test("a rarer failure needs more passes to be ruled out", () => {
+  assert.deepEqual(
+    [1, 0.5, 0.2].map((rate) => runsToRuleOut(rate)),
+    [1, 5, 14],
+  );
+});
+
+test("a failure that always occurs is repeated only four times, however many workers are free", async () => {
+  const options = { failure, isExact: false, jobs: 16, signal: new AbortController().signal };
+  assert.deepEqual(await measureRate(async () => FAILED, options), { failed: 4, runs: 4 });
+  assert.deepEqual(await measureRate(async () => PASSED, options), { failed: 0, runs: 20 });
+});
+
+test("outside the simulation, shrinking tries the blamed node's last fault before it repeats the original scenario", async () => {
+  const written = scenario("three")
+    .topologyWith((t) => t.networkFull().validators(6))
+    .enableNodeControl()
+    .chaosWith((chaos) =>
+      chaos
+        .kill({ at: "30s", targets: "validator-1" })
+        .wipe({ at: "90s", targets: "validator-4" })
+        .pause({ at: "5m", targets: "validator-4" }),
+    )
+    .withRunDuration("8m")
+    .build();
+  const ran: [string, number, boolean][] = [];
+  await new Shrinker(written.document, {
+    failure: { ...failure, trace: { bug: "behind", role: "proof", node: "validator-4", atMs: 100_000 } },
+    isExact: false,
+    jobs: 1,
+    planner: plannerOf(written),
+    signal: new AbortController().signal,
+    async run(document) {
+      ran.push([
+        faultsOf(document)
+          .map(({ kind }) => kind)
+          .join(),
+        document.topology.validators,
+        Number(document.durationMs) < 60_000,
+      ]);
+      return FAILED;
+    },
+    onSmaller: () => undefined,
+  }).reproduce();
+  assert.deepEqual(ran, [
+    ["wipe", 3, true],
+    ["wipe", 3, true],
+  ]);
+});
+
+test("shrinking picks the last fault before the failure by drive time, and tries it after the first final blocks", async () => {
+  const written = scenario("late")
+    .topologyWith((t) => t.networkFull().validators(3).securityParam(10))
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.kill({ at: "3m", targets: "validator-1" }).wipe({ at: "5m", targets: "validator-1" }))
+    .withRunDuration("8m")
+    .build();
+  const planner = plannerOf(written);
+  const trace = { bug: "behind", role: "proof", node: "validator-1", atMs: 330_000, driveAtMs: 140_000 } as const;
+  const guessed = guesses(written.document, { ...failure, trace }, (document) => planner.resolve(document));
+  assert.deepEqual(
+    guessed
+      .slice(0, 3)
+      .map(([, document]) => faultsOf(document).map(({ kind, atMs, when }) => `${kind} ${when ?? atMs}`)),
+    [["kill 5000"], ["kill finalized"], ["kill 180000"]],
+  );
+});
+
+test("a fault that needs a final block waits for one, and the drive keeps room for it", async () => {
+  const written = scenario("final")
+    .topologyWith((t) => t.networkFull().validators(3).securityParam(20))
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.kill({ at: "3m", targets: "validator-1" }))
+    .withRunDuration("8m")
+    .build();
+  const planner = plannerOf(written);
+  const finalMs = 21 * planner.resolve(written.document).forecast.blockIntervalMs;
+  let best = written.document;
+  const shrinker = new Shrinker(best, {
+    failure,
+    isExact: true,
+    jobs: 1,
+    planner,
+    signal: new AbortController().signal,
+    run: async (document) => (faultsOf(document).some(({ atMs, when }) => when || atMs > finalMs) ? FAILED : PASSED),
+    onSmaller(smaller) {
+      best = smaller;
+    },
+  });
+  await shrinker.shrink(await shrinker.reproduce());
+  assert.match(stepsInWords(best)[1] ?? "", /^Kill validator-\d for \S+, as soon as it has a final block$/);
+  assert.ok(Number(best.durationMs) > 1.5 * finalMs, `the drive has ${best.durationMs} ms`);
+});
+
+/**
+ * Returns a real-time shrinker for a scenario in which only a wipe matters. Each run takes one turn of the event loop.
+ */
+function ofWipe(jobs: number, onSmaller: (document: WrittenDocument) => void) {
+  const written = scenario("much")
+    .topologyWith((t) => t.networkFull().validators(8).stake(0, 3_000))
+    .wallets(20)
+    .transactionsWith((txs) => txs.rate(1))
+    .inscriptionsWith((texts) => texts.rate(1))
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.join({ at: "20s", targets: "validator-1" }).wipe({ at: "50s", targets: "validator-0" }))
+    .withRunDuration("8m")
+    .build();
+  return new Shrinker(written.document, {
+    failure,
+    isExact: false,
+    jobs,
+    planner: plannerOf(written),
+    signal: new AbortController().signal,
+    async run(document) {
+      await setImmediate();
+      return faultsOf(document).some(({ kind }) => kind === "wipe") ? FAILED : PASSED;
+    },
+    onSmaller,
+  });
+}
+
+test("outside the simulation, shrinking combines the parallel changes that each kept the failure into one step", async () => {
+  const steps: WrittenDocument[] = [];
+  await ofWipe(12, (smaller) => steps.push(smaller)).shrink({ failed: 4, runs: 4 });
+  const second = steps[1];
+  assert.deepEqual(
+    [second?.workloads.map(({ name }) => name), second && faultsOf(second).map(({ kind }) => kind)],
+    [["chaos"], ["wipe"]],
+  );
+});
+
+/** Returns the sizes of the accepted guesses, if the first one fails and the budget ends with its second run. */
+async function guessedAtEnd(verdict: Trial["verdict"]): Promise<number[]> {
+  const written = scenario("slow")
+    .topologyWith((t) => t.networkFull().validators(6))
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.kill({ at: "30s", targets: "validator-1" }))
+    .withRunDuration("8m")
+    .build();
+  const late = { ...failure, trace: { bug: "late", role: "symptom", node: "validator-1", atMs: 60_000 } } as const;
+  const budget = new AbortController();
+  const trials: Trial[] = [{ ...FAILED, failures: [late] }];
+  const nodes: number[] = [];
+  await new Shrinker(written.document, {
+    failure: late,
+    isExact: false,
+    jobs: 1,
+    planner: plannerOf(written),
+    signal: budget.signal,
+    async run() {
+      if (trials.length === 0) budget.abort();
+      return trials.pop() ?? { ...PASSED, verdict };
+    },
+    onSmaller: ({ topology }) => nodes.push(topology.validators),
+  }).reproduce();
+  return nodes;
+}
+
+test("a guess that has failed once stays if the budget ends its second run, but not if that run has passed", async () => {
+  assert.deepEqual([await guessedAtEnd("interrupted"), await guessedAtEnd("passed")], [[3], []]);
+});
+
+test("a rare failure's faults are repeated several times in one run, but a node joins only once", () => {
+  const likelier = ofWipe(1, () => undefined).likelier({ failed: 4, runs: 12 });
+  assert.deepEqual(likelier && faultsOf(likelier).map(({ kind, atMs }) => `${kind} ${atMs / 1_000}`), [
+    "join 20",
+    "wipe 50",
+    "wipe 530",
+    "wipe 1010",
+    "wipe 1490",
+    "wipe 1970",
+  ]);
+});
+
+test("if a network doesn't form, shrinking first removes its traffic and faults", async () => {
+  const written = scenario("stuck")
+    .topologyWith((t) => t.networkFull().validators(6).stake(0, 3_000))
+    .operationsWith((ops) => ops.rate(1))
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.kill({ at: "30s", targets: "validator-1" }))
+    .withRunDuration("8m")
+    .build();
+  const stuck = { expectation: "start", finding: "", summary: "", trace: { bug: "start", role: "crash" } } as const;
+  const steps: WrittenDocument[] = [];
+  await new Shrinker(written.document, {
+    failure: stuck,
+    isExact: false,
+    jobs: 1,
+    planner: plannerOf(written),
+    signal: new AbortController().signal,
+    run: async () => ({ ...FAILED, failures: [stuck] }),
+    onSmaller: (smaller) => steps.push(smaller),
+  }).reproduce();
+  assert.deepEqual(steps.map(stepsInWords), [["Start 3 validators"]]);
+});
+
+test("a rare failure of an idle network gets several times the blocks of a whole run, however short its drive", () => {
+  const written = scenario("idle")
+    .topologyWith((t) => t.validators(3))
+    .withRunDuration("5s")
+    .build();
+  const planner = plannerOf(written);
+  const { signal } = new AbortController();
+  const options = { failure, isExact: false, jobs: 1, planner, signal, run: async () => PASSED, onSmaller() {} };
+  const likelier = new Shrinker(written.document, options).likelier({ failed: 1, runs: 2 });
+  const blocks = Number(likelier?.durationMs) / planner.resolve(written.document).forecast.blockIntervalMs;
+  assert.ok(blocks >= 75, `the drive has ${blocks} blocks`);
+});

@@ -1,0 +1,195 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { foldHistory } from "../../../../lib/expectations/diagnosis/fold-history.ts";
+import { scenario } from "../../../../lib/index.ts";
+import type { RunEvent } from "../../../../lib/model/events/events.ts";
+import type { JudgedExpectation } from "../../../../lib/runner/judged.ts";
+import { CoverageTotals, coverageOf } from "../../../../lib/search/generate/coverage.ts";
+import { traced } from "../../../../lib/search/triage/causes.ts";
+import {
+  bugOf,
+  type Failure,
+  failuresOf,
+  isSame,
+  mainFailures,
+  type Trace,
+} from "../../../../lib/search/triage/failure.ts";
+import { Recording } from "../../../support/recording.ts";
+import { plannerOf } from "../support.ts";
+
+const written = scenario("three")
+  .topologyWith((t) => t.validators(3))
+  .build();
+const { plan } = plannerOf(written).resolve(written.document);
+const node = "validator-1";
+
+function judged(kind: string, more: Partial<JudgedExpectation> = {}): JudgedExpectation {
+  return { kind, expectation: kind, outcome: "failed", summary: kind, figures: {}, limits: {}, findings: [], ...more };
+}
+
+/** Returns the bugs of a run in which a node panics at 50 s for a known reason, starts again at 51 s, and exits once. */
+function bugsAfterKnownPanic(exit: { start: number; t: number }, ...others: JudgedExpectation[]) {
+  const events = [
+    { type: "node.started", node, start: 1, handle: "", by: "run", t: 0 },
+    { type: "node.started", node, start: 2, handle: "", by: "fault", t: 51_000 },
+    { type: "node.ended", node, expected: false, why: "exit code 1", code: 1, signal: null, ...exit },
+    { type: "log.panicked", node, location: "a.rs:1", message: "zero", at: 50_000, count: 1, t: 60_000 },
+  ].map((event, seq) => ({ ...event, seq })) as RunEvent[];
+  const logs = judged("log-errors", { outcome: "passed", known: [{ id: "zero", title: "", count: 1 }] });
+  const expectations = [judged("no-unexpected-exit"), logs, ...others];
+  const history = foldHistory({ plan, events: [], occupancy: () => 0.9 });
+  const failures = failuresOf({ verdict: "failed", expectations }, { plan, events });
+  return mainFailures(traced(failures, { plan, events, expectations, history, complaints: [], usualErrors: [] })).map(
+    bugOf,
+  );
+}
+
+test("a known panic explains the exit that it caused and the node's lateness, but no disagreement", () => {
+  const exit = { start: 1, t: 50_100 };
+  assert.deepEqual(bugsAfterKnownPanic(exit, judged("fault-recovery")), []);
+  assert.deepEqual(bugsAfterKnownPanic(exit, judged("fault-recovery"), judged("agreement")), ["agreement"]);
+});
+
+test("a known panic doesn't explain an exit in the node's next life", () => {
+  assert.deepEqual(bugsAfterKnownPanic({ start: 2, t: 52_000 }), ["no-unexpected-exit (exit code 1)"]);
+});
+
+function failure(expectation: string, trace: Trace): Failure {
+  return { expectation, finding: "", summary: "", trace };
+}
+
+test("the symptoms of one node are one finding, and a broken rule hides neither them nor another node's", () => {
+  const all = [
+    failure("ledger", { bug: "ledger", role: "proof", node }),
+    failure("keep-up", { bug: "first", role: "symptom", node }),
+    failure("convergence", { bug: "follows", role: "symptom", node }),
+    failure("liveness", { bug: "follows too", role: "symptom" }),
+    failure("leadership", { bug: "second", role: "symptom", node: "validator-2" }),
+  ];
+  assert.deepEqual(mainFailures(all).map(bugOf), ["ledger", "first", "second"]);
+});
+
+test("shrinking doesn't slide to the same symptom with another cause", () => {
+  const after = (...signs: string[]) => failure("agreement", { bug: "", role: "symptom", warning: signs[0], signs });
+  assert.deepEqual(
+    [after("noise", "rare"), after("common")].map((one) => isSame(one, after("rare"))),
+    [true, false],
+  );
+});
+
+test("each kind of finding has its own symptom, and one that the machine explains is no bug", () => {
+  const violation = (kind: string, more = {}) => ({
+    kind,
+    text: `${kind} seen`,
+    node,
+    atMs: 40_000,
+    fields: {},
+    ...more,
+  });
+  const violations = [violation("first"), violation("second"), violation("late", { lateSinceMs: 35_000 })];
+  const expectations = [judged("chain-rules", { summary: "first seen, and 2 more", violations })];
+  const symptoms = (percent: number) => {
+    const { events } = new Recording(plan)
+      .boot()
+      .opened(1, 0)
+      .at(45_000, "machine.waits", { ms: 30_000, percent })
+      .closed(50, 1);
+    return failuresOf({ verdict: "failed", expectations }, { plan, events }).map(({ summary }) => summary);
+  };
+  assert.deepEqual(symptoms(1), ["first seen, and 2 more", "second seen", "late seen"]);
+  assert.deepEqual(symptoms(95), ["first seen, and 2 more", "second seen"]);
+});
+
+test("trouble of the whole network is a finding of its own if it began well before that of a node", () => {
+  const bugs = (atMs: number) =>
+    mainFailures([
+      failure("keep-up", { bug: "late node", role: "symptom", node, atMs: 100_000 }),
+      failure("operations", { bug: "left out", role: "symptom", atMs }),
+    ]).map(bugOf);
+  assert.deepEqual([bugs(10_000), bugs(90_000)], [["late node", "left out"], ["late node"]]);
+});
+
+test("a node that ends without a word, together with one that panics, shows no second bug", () => {
+  const bugs = (t: number) => {
+    const exit = { start: 1, expected: false, why: "exit code 1", code: 1, signal: null };
+    const { events } = new Recording(plan)
+      .boot()
+      .at(50_100, "node.ended", { node, ...exit })
+      .at(t, "node.ended", { node: "validator-2", ...exit })
+      .at(200_000, "log.panicked", { node, message: "zero", at: 50_000, count: 1 });
+    const expectations = [judged("no-unexpected-exit")];
+    const history = foldHistory({ plan, events: [], occupancy: () => 0.9 });
+    const failures = failuresOf({ verdict: "failed", expectations }, { plan, events });
+    return traced(failures, { plan, events, expectations, history, complaints: [], usualErrors: [] }).map(bugOf);
+  };
+  assert.deepEqual(
+    [bugs(54_000), bugs(150_000)],
+    [["panic: zero"], ["panic: zero", "no-unexpected-exit (exit code 1)"]],
+  );
+});
+
+test("wrong transactions with different flaws are different findings", () => {
+  const violations = ["a", "b"].map((flaw) => ({ kind: "wrong-included", text: "", fields: { flaw } }));
+  const report = { verdict: "failed", expectations: [judged("operations", { violations })] } as const;
+  assert.equal(failuresOf(report, { plan, events: [] }).length, 2);
+});
+
+test("a trial whose workload sent nothing is undecided, and a trial that passes still reports its warnings", () => {
+  const warnings = [{ kind: "log-error", text: "", fields: { template: "block # is lost" } }];
+  const idle = { outcome: "inconclusive", figures: { included: 0, wrong: 0 } } as const;
+  const all = [
+    judged("operations", idle),
+    judged("odd-requests", idle),
+    judged("log-errors", { outcome: "passed", warnings }),
+  ];
+  const totals = new CoverageTotals();
+  totals.add({ ...coverageOf(all, { plan, events: [] }, written.customs), refused: [], falseAlarm: 0 });
+  assert.deepEqual([...totals.undecided.keys()], ["operations", "odd-requests"]);
+  assert.deepEqual([...totals.warnings], [["log-errors: block # is lost", 1]]);
+});
+
+test("a node's error message identifies its bug, whichever check sees it", () => {
+  const answered = (kind: string, said: string, atMs: number) =>
+    ({ kind, text: said, node, atMs, fields: { route: "POST /x", status: 500, said } }) as const;
+  const expectations = [
+    judged("operations", {
+      violations: [
+        answered("status-5xx", "Item 12 is already there", 1),
+        answered("status-5xx", "channel closed", 2),
+        answered("status-5xx", "Internal server error", 3),
+        answered("resend-refused", "Item 0xab12cd is already there", 4),
+      ],
+    }),
+    judged("odd-requests", {
+      violations: [answered("status-5xx", '{"code":500,"message":"Item 3 is already there"}', 5)],
+    }),
+  ];
+  const history = foldHistory({ plan, events: [], occupancy: () => 0.9 });
+  const remains = { plan, events: [], expectations, history, complaints: [], usualErrors: [] };
+  const leads = mainFailures(traced(failuresOf({ verdict: "failed", expectations }, remains), remains));
+  assert.deepEqual(
+    leads.map((one) => [bugOf(one), one.trace?.symptom]),
+    [
+      ['the answer 500 "Item N is already there"', "Item 12 is already there"],
+      ['the answer 500 "channel closed"', "channel closed"],
+      ["operations (status-5xx)", "Internal server error"],
+    ],
+  );
+  assert.deepEqual(
+    leads.map((one) => leads.filter((other) => isSame(one, other)).length),
+    [1, 1, 1],
+  );
+  const again = traced(failuresOf({ verdict: "failed", expectations }, remains), remains).find(
+    ({ finding }) => finding === "resend-refused",
+  );
+  assert.ok(again && leads[0] && isSame(again, leads[0]), "shrinking may keep any request that gets this answer");
+});
+
+test("each rule of a custom check is a bug of its own", () => {
+  const violations = ["index-lost", "cache-stale"].map((kind) => ({ kind, text: kind, fields: {} }));
+  const expectations = [judged("mine", { violations, figures: { broken: 2 }, limits: { broken: 0 } })];
+  const history = foldHistory({ plan, events: [], occupancy: () => 0.9 });
+  const remains = { plan, events: [], expectations, history, complaints: [], usualErrors: [] };
+  const leads = mainFailures(traced(failuresOf({ verdict: "failed", expectations }, remains), remains));
+  assert.deepEqual(leads.map(bugOf), ["mine (broken): index-lost", "mine (broken): cache-stale"]);
+});

@@ -1,0 +1,235 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { foldHistory } from "../../../../lib/expectations/diagnosis/fold-history.ts";
+import { scenario } from "../../../../lib/index.ts";
+import type { Finding } from "../../../../lib/model/verdict.ts";
+import { faultsOf } from "../../../../lib/search/generate/document.ts";
+import type { Need } from "../../../../lib/search/shrink/experiments.ts";
+import { withPlannedRestart } from "../../../../lib/search/shrink/planned-restart.ts";
+import type { Failure, Trace } from "../../../../lib/search/triage/failure.ts";
+import { type FindingFacts, findingPage } from "../../../../lib/search/triage/finding-page.ts";
+import { titleOf } from "../../../../lib/search/triage/finding-title.ts";
+import { harmOf } from "../../../../lib/search/triage/harm.ts";
+import { type Logs, lastWords, logClues } from "../../../../lib/search/triage/log-clues.ts";
+import { isUnedited } from "../../../../lib/search/triage/markdown.ts";
+import { storyOf } from "../../../../lib/search/triage/story.ts";
+import { Recording } from "../../../support/recording.ts";
+import { plannerOf } from "../support.ts";
+
+const written = scenario("three")
+  .topologyWith((t) => t.validators(3))
+  .build();
+const planner = plannerOf(written);
+const { plan } = planner.resolve(written.document);
+const node = "validator-1";
+
+function failure(expectation: string, trace: Partial<Trace> = {}, summary = ""): Failure {
+  return { expectation, finding: "", summary, trace: { bug: expectation, role: "proof", node, ...trace } };
+}
+
+function pageOf(more: Partial<FindingFacts>): string {
+  const shrunk = { isSmallest: true, own: { failed: 1, runs: 1 }, overSeeds: { failed: 4, runs: 9 }, needs: [] };
+  const lists = { symptoms: [], steps: [], expected: [], requests: [], otherRuns: [] };
+  const texts = { title: "t", build: "b", source: "// s", file: "f", command: "c", folder: null };
+  return findingPage({ ...lists, ...texts, shrunk, harm: "rule", failure: failure("ledger"), ...more });
+}
+
+test("a finding's page escapes text from nodes, and shows whether the user has edited it", () => {
+  const page = pageOf({
+    title: "`x` <b> [a](b) @all\n# more",
+    failure: failure("ledger", { logLines: ["```", "# no heading"] }),
+  });
+  assert.equal(page.split("\n")[0], "# \\`x\\` \\<b\\> \\[a\\](b) `@all` \\# more");
+  assert.ok(page.includes("````text\n```\n# no heading\n````"));
+  assert.match(page, /4 of 9 runs with other seeds/);
+  assert.deepEqual([page, `${page}my notes\n`, page.replace("Actual", "Seen"), ""].map(isUnedited), [
+    true,
+    false,
+    false,
+    false,
+  ]);
+});
+
+test("a page asks for a private report only if the evidence shows that a stranger could stop nodes or make money", () => {
+  const sent: Need[] = [{ type: "traffic", text: "", runs: 3 }];
+  const crash = failure("no-unexpected-exit", { role: "crash" });
+  const harms = [
+    harmOf([failure("ledger", { rule: "spent-twice" })], [], true),
+    harmOf([crash], sent, false),
+    harmOf([failure("log-errors"), failure("keep-up", { role: "symptom", rule: "chain-stalled" })], sent, false),
+    harmOf([crash], sent, true),
+    harmOf([crash], [], false),
+    harmOf([failure("ledger", { rule: "wrong-status" })], sent, false),
+  ];
+  assert.deepEqual(harms, ["money", "attack", "attack", "crash", "crash", "rule"]);
+  assert.deepEqual(
+    harms.map((harm) => pageOf({ harm }).includes("private report")),
+    [true, true, true, false, false, false],
+  );
+  assert.match(pageOf({ harm: "crash", shrunk: null }), /Shrink the scenario before you publish this page/);
+});
+
+test("a finding's title has the trigger and the symptom, without the names, ids and times of one run", () => {
+  const said = `validator-1 reported the height of its tip ${"ab".repeat(32)} as 6 at 1m20.5s, but its blocks show 24; and more`;
+  const triggers = ["a pause", "a restart"].map((name) => ({ name, of: "node" }) as const);
+  const title = (isShrunk: boolean) => titleOf(failure("x", {}, said), triggers, written.document, isShrunk);
+  const symptom = "a node reported the height of its tip as 6, but its blocks show 24";
+  assert.deepEqual(
+    [title(false), title(true)],
+    [`After a restart, ${symptom}`, `After a pause and a restart, ${symptom}`],
+  );
+});
+
+test("a finding's title replaces a repeated node name and a transaction's id with words", () => {
+  const said = `${node} accepted what ${node} made, which ${"ab".repeat(32)} had spent`;
+  assert.equal(
+    titleOf(failure("x", {}, said), [], written.document, true),
+    "In a calm network, a node accepted what the same node made, which another had spent",
+  );
+});
+
+test("the title of a logged error has its message, without the count and the ids of peers", () => {
+  const said = `79 errors of validator-0 and ${node}, first at 59.1s: Can't send to peer 12D3KooW${"x".repeat(44)}: too large`;
+  assert.equal(
+    titleOf(failure("x", {}, said), [], written.document, true),
+    "In a calm network, several nodes logged: Can't send to peer: too large",
+  );
+  const counted = failure("x", {}, "125 errors of 3 nodes, first at 50.4s: too large");
+  assert.equal(titleOf(counted, [], written.document, true), "In a calm network, several nodes logged: too large");
+});
+
+test("a finding's title doesn't name its trigger twice", () => {
+  const name = "the flaw no-notes in a deposit";
+  const included = failure("x", {}, `a block has the wrong transaction (wrong: ${name})`);
+  assert.equal(
+    titleOf(included, [{ name, of: "traffic" }], written.document, true),
+    `After ${name}, a block has the wrong transaction`,
+  );
+});
+
+test("a finding's title stays a whole sentence without its ids and lists of nodes", () => {
+  const id = "ab".repeat(16);
+  const titles = [
+    `its next block ${id} lacks 1 transaction, such as ${id}`,
+    `${node} reported ${id} as its tip at 23.8s, but the node has no block ${id}`,
+    "its ledger has the members validator-2, validator-0 and validator-3",
+    `a service ended: 2 errors of ${node}, first at 9s during kill of ${node}: no parent`,
+    `validator-0 was mute: it had ${id} at 112s, and 13.7s later its neighbour validator-2 didn't know it`,
+    `${node} listed nothing among its final blocks, but its chain has ${id} (at 142.4s)`,
+    `${node} listed ${id} among its final blocks, but its blocks show ${id} (at 2m3s)`,
+  ].map((said) => titleOf(failure("x", {}, said), [], written.document, true).replace("In a calm network, ", ""));
+  assert.deepEqual(titles, [
+    "its next block lacks 1 transaction",
+    "a node reported a block as its tip, but the node has no such block",
+    "its ledger has other members",
+    "a service ended: no parent",
+    "a node was mute",
+    "a node listed nothing among its final blocks, but its chain has another block",
+    "a node listed a block among its final blocks, but its blocks show another block",
+  ]);
+});
+
+function storyAt(atMs: number, { events }: Recording, violation?: Finding) {
+  return storyOf({ role: "proof", node, atMs }, violation, events, foldHistory({ plan, events, occupancy: () => 0.9 }));
+}
+
+test("a full disk counts as a trigger, although its node doesn't restart", () => {
+  const run = new Recording(plan)
+    .boot()
+    .opened(1, 0)
+    .at(3_000, "fault.planned", { fault: "chaos 1", kind: "disk-full", target: node, at: 19_000 })
+    .at(19_000, "fault.started", { fault: "chaos 1", kind: "disk-full", target: node, targets: [node] })
+    .at(19_100, "fault.effective", { fault: "chaos 1", seen: "" })
+    .at(42_000, "fault.ended", { fault: "chaos 1" });
+  assert.deepEqual(storyAt(24_000, run).triggers, [{ name: "a full disk", of: "node" }]);
+});
+
+test("a restart caused by a known panic counts as a trigger, and the saved scenario gets a kill in its place", () => {
+  const asked = { route: "POST /a", field: "", oddity: "zero", request: "POST /a", status: null, said: "" };
+  const end = { start: 1, expected: true, allowed: true, why: "exit code 1", panics: [{ message: "zero" }] };
+  const story = storyAt(
+    115_000,
+    new Recording(plan)
+      .boot()
+      .opened(1, 0)
+      .at(100_100, "request.answered", { node, ...asked, sentAt: 100_000, isUpAfter: false })
+      .at(100_200, "node.ended", { node, ...end, allowed: true })
+      .at(112_200, "node.started", { node, start: 2, handle: "", by: "fault" }),
+  );
+  assert.deepEqual(story.triggers, [{ name: "a restart", of: "node" }]);
+  const planned = withPlannedRestart(written.document, failure("ledger", { story }), planner);
+  assert.deepEqual(
+    faultsOf(planned).map((fault) => [fault.kind, fault.targets, "forMs" in fault && fault.forMs]),
+    [["kill", [node], 12_000]],
+  );
+});
+
+/**
+ * Returns the logs of some nodes.
+ * @param lines for each node, the time in seconds and the text of each line
+ */
+function logsOf(...lines: (readonly (readonly [number, string])[])[]): Logs {
+  const nodes = lines.map((_, i) => `validator-${i}`);
+  return {
+    nodes,
+    linesOf: (name) =>
+      (lines[nodes.indexOf(name)] ?? []).map(([s, text]) => `${new Date(1_000 * s).toISOString()} ${text}`),
+    startedAt: 0,
+    openedAt: 10_000,
+    closedAt: 900_000,
+    usualErrors: [{ name: "dial", pattern: /^dial failed/ }],
+  };
+}
+
+test("log clues are the lines in which a node differs from its healthy peers, however early, but not routine lines", () => {
+  const routine = [
+    [1, "INFO chain: recovered height=0"],
+    [2, "INFO leader: starting proposals"],
+    [3, "WARN time: no NTP server"],
+    [590, "WARN time: no NTP server"],
+  ] as const;
+  const own = [
+    ...routine.slice(0, 3),
+    [4, "ERROR leader: service 7 timed out"],
+    [50, "INFO chain: recovered height=3"],
+    [595, "ERROR net: dial failed"],
+  ] as const;
+  const logs = logsOf(routine, own, [...routine, [591, "ERROR sync: message too large"]]);
+  const clues = logClues(logs, { node, healthy: ["validator-0", "validator-2"], until: 600_000, restartedAt: 49_000 });
+  assert.deepEqual(
+    Object.entries(clues).map(([name, quotes]) => [name, quotes.map(({ text }: { text: string }) => text)]),
+    [
+      ["own", ["ERROR leader: service 7 timed out"]],
+      ["missing", ["INFO leader: starting proposals"]],
+      ["changed", ["INFO chain: recovered height=3"]],
+      ["others", ["ERROR sync: message too large"]],
+    ],
+  );
+});
+
+test("a backtrace has the node's own frames, from a field of the panic's line or from Rust's report", () => {
+  const frames = [
+    "   0: node::panic::log_and_exit_hook",
+    "   1: core::panicking::panic_bounds_check",
+    "             at /rustc/library/core/src/panicking.rs:280:5",
+    "   2: <ledger::Config as ledger::Operation>::verify",
+    "             at ./ledger/src/config.rs:88:20",
+    "   3: <unknown>",
+    "   4: leader::propose_block::{{closure}}",
+  ];
+  const field = `ERROR node: A panic occurred panic_payload="x" panic_backtrace=${JSON.stringify(frames.join("\n"))}`;
+  const report = ["thread 'main' panicked at a.rs:1:2:", "x", "stack backtrace:", ...frames];
+  for (const logs of [logsOf([[1, field]]), { ...logsOf([]), linesOf: () => report }]) {
+    assert.deepEqual(lastWords(logs, "validator-0", 2_000, true).backtrace, [
+      "<ledger::Config as ledger::Operation>::verify at ./ledger/src/config.rs:88:20",
+      "leader::propose_block::{{closure}}",
+    ]);
+  }
+});
+
+test("an invalid transaction in a block is rated as a way to make money, unless it is only malformed", () => {
+  const harms = ["overspend", "zero-output"].map((flaw) =>
+    harmOf([failure("operations", { rule: "wrong-included", flaw })], [], false),
+  );
+  assert.deepEqual(harms, ["money", "rule"]);
+});

@@ -1,0 +1,13 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import type { StepTools } from "../../../../lib/workloads/steps/tools.ts";
+import { Claims } from "../../../../lib/workloads/steps/wallets/claims.ts";
+
+test("each node gets at most four requests out of turn at a time", async () => {
+  // Turns need nothing of a run.
+  const claims = new Claims({} as StepTools);
+  const ask = (node: string) => claims.outOfTurn(node, async () => node);
+  const answers = await Promise.all(["a", "a", "a", "a", "a", "b"].map(ask));
+  assert.deepEqual(answers, ["a", "a", "a", "a", undefined, "b"]);
+  assert.equal(await ask("a"), "a");
+});

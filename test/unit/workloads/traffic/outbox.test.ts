@@ -1,0 +1,27 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import type { ChainOperations } from "../../../../lib/model/operations.ts";
+import type { RunContext } from "../../../../lib/model/run-context.ts";
+import { nodeOfRound, Outbox } from "../../../../lib/workloads/traffic/operations/outbox.ts";
+
+test("a missing transaction is resent to the node with the most stake before it counts as left out", () => {
+  for (let leader = 0; leader < 7; leader++) {
+    const nodes = Array.from({ length: 7 }, (_, index) => ({ planned: { stake: index === leader ? 100 : 1 } }));
+    assert.ok(
+      [3, 4, 5].some((round) => nodeOfRound(nodes, round) === nodes[leader]),
+      `leader ${leader}`,
+    );
+  }
+});
+
+test("a wallet reports no missing transactions once the chain has one of its invalid ones, however late", () => {
+  const chain = new Map<string, number>();
+  const ctx = { feed: { txDepth: (tx: string) => chain.get(tx) } } as RunContext;
+  const outbox = new Outbox({} as ChainOperations);
+  const twin = { id: "twin", body: null, noteOf: () => assert.fail() };
+  outbox.addWrong("wrong");
+  outbox.add([{ tx: twin, node: "validator-0", takers: new Set() }]);
+  assert.deepEqual([outbox.missing(ctx).length, outbox.isSpoilt(ctx)], [1, false]);
+  chain.set("wrong", 0);
+  assert.deepEqual([outbox.missing(ctx).length, outbox.isSpoilt(ctx)], [0, true]);
+});
