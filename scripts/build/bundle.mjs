@@ -1,7 +1,8 @@
-import { basename } from "node:path";
+import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build, transform } from "esbuild";
 import { textOf } from "./files.mjs";
+import { assetFiles } from "./inputs.mjs";
 import { lazyParts } from "./lazy-parts.mjs";
 import { loadOf, partsOf } from "./loads.mjs";
 import { leftOut, onlyMembers, wholeParts } from "./plugins.mjs";
@@ -152,6 +153,7 @@ const PART_URL = "__nomos_run_url";
  * @typedef {object} Bundle
  * @property {string} main source that Node starts; it loads the entry
  * @property {string} page script of the report's page
+ * @property {Map<string, string>} assets full path of each file in `assets/`, by its path in the checkout
  * @property {string} entry name of the part that starts the program
  * @property {string} commandLine name of the part that exports the command line's `main`
  * @property {Map<string, string>} texts source of each part, a function expression
@@ -199,6 +201,7 @@ export async function bundle({ root, stamp }) {
   const page = await pageScript(root);
   return {
     page: page.text,
+    assets: new Map(assetFiles(root).map((path) => [path, join(root, path)])),
     main: textOf(main),
     entry: ENTRY,
     commandLine: basename(started(COMMAND_LINE)[0][0]),

@@ -82,7 +82,7 @@ export function makeExecutable({ folder, target, node, program, scenario, files 
   const run = (/** @type {string[]} */ ...args) => execFileSync(process.execPath, args, { cwd: folder, stdio: "pipe" });
   const { main, texts, page } = program;
   writeFileSync(join(folder, PAGE_SCRIPT), page);
-  const assets = [...files];
+  const assets = [...files, ...program.assets];
   for (const name of [PAGE_SCRIPT, ...texts.keys()]) assets.push([name, name]);
   if (target.isHost) {
     // Compiled code works only with one version of V8 on one kind of processor.

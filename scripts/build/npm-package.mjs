@@ -63,7 +63,7 @@ export async function makePackage({ root, folder, stamp, types }) {
   writeFileSync(join(out, "dist/declarations.br"), types);
   writeFileSync(join(out, "dist", PAGE_SCRIPT), (await pageScript(root)).text);
   writeFileSync(join(out, "dist/nodes.json"), `${JSON.stringify(pinnedNodes(root), null, 2)}\n`);
-  const texts = ["README.md", "LICENSE-APACHE", "LICENSE-MIT", "docs", "scenarios"];
+  const texts = ["README.md", "LICENSE-APACHE", "LICENSE-MIT", "assets", "docs", "scenarios"];
   for (const path of texts) cpSync(join(root, path), join(out, path), { recursive: true });
   writeFileSync(join(out, "package.json"), `${JSON.stringify(manifest(root), null, 2)}\n`);
   return out;

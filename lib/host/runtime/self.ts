@@ -65,3 +65,9 @@ export function builtFile(name: string): Uint8Array | null {
   const path = fileURLToPath(new URL(`../../../dist/${name}`, import.meta.url));
   return existsSync(path) ? readFileSync(path) : null;
 }
+
+/** Returns the text of a file in `assets/`. The executable embeds that folder, and the npm package has a copy. */
+export function assetText(path: string): string {
+  const name = `assets/${path}`;
+  return new TextDecoder().decode(embeddedFile(name) ?? readFileSync(new URL(`../../../${name}`, import.meta.url)));
+}

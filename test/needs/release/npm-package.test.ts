@@ -42,6 +42,7 @@ describe("the npm package", () => {
       "LICENSE-APACHE",
       "LICENSE-MIT",
       "README.md",
+      "assets",
       "cli.d.ts",
       "cli.js",
       "dist",

@@ -3,7 +3,17 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, realpathSync } from "node
 import { join } from "node:path";
 import { REPOSITORY } from "./installed.ts";
 
-const SOURCES = ["cli.ts", "lib", "package.json", "package-lock.json", "build.mjs", "scripts", "scenarios", "docs"];
+const SOURCES = [
+  "cli.ts",
+  "lib",
+  "assets",
+  "package.json",
+  "package-lock.json",
+  "build.mjs",
+  "scripts",
+  "scenarios",
+  "docs",
+];
 
 /** Copies what a build needs. Links the packages to this checkout's, because installing them takes minutes. */
 export function copyCheckout(checkout: string): void {
