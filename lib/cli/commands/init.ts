@@ -6,10 +6,11 @@ import { invalidFlag, valueError } from "../../core/refusals.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { orWriteError, writeError } from "../../host/files/disk-errors.ts";
 import { foldersAbove, makeFolder } from "../../host/files/paths.ts";
+import { INPUTS } from "../../nodes/logos/unknown/checkout.ts";
 import { DECLARATIONS_FOLDER, writeDeclarations } from "../../scenario/loader/declarations.ts";
 import { folderContent } from "../../scenario/loader/folder.ts";
 import { PROJECT_FILE } from "../../scenario/loader/project/config.ts";
-import { PIPELINES, type Pipeline } from "../../scenario/loader/project/pipelines.ts";
+import { PIPELINES, type Pipeline, pipelineText } from "../../scenario/loader/project/pipelines.ts";
 import { PROJECT, STARTER, STARTER_NAME, TSCONFIG } from "../../scenario/loader/project/starter.ts";
 import type { CommandDetail } from "../command.ts";
 
@@ -50,7 +51,7 @@ export const initCommand: CommandDetail = {
     }
     const count = await writeDeclarations(target);
     output.write(`wrote ${shown(DECLARATIONS_FOLDER)}: ${count} files of type declarations\n`);
-    if (pipeline) return output.write(`${await writePipeline(pipeline, target, folder)}\n${PIPELINE_ADVICE}`);
+    if (pipeline) return output.write(await writePipeline(pipeline, target, folder));
     output.write(`\nNext: nomos-run plan ${shown(STARTER_NAME)}\n      nomos-run ${shown(STARTER_NAME)}\n`);
   },
 };
@@ -58,28 +59,34 @@ export const initCommand: CommandDetail = {
 const PIPELINE_ADVICE = `Next: give the pipeline a way to get nomos-run, and commit the files.
       Either add nomos-run to package.json, or set the CI variable NOMOS_RUN_URL to the address of its executable.
       For a nightly search for bugs, also set NOMOS_NODE_URL to the address of your node's executable.
-      To compare each pull request with its base, set NOMOS_NODE_BUILD to a command that builds the node
+`;
+const BUILD_ADVICE = `      To compare each pull request with its base, set NOMOS_NODE_BUILD to a command that builds the node
       and prints its path.
+`;
+const NODE_ADVICE = `      This is the node's repository, so the pipeline builds each pull request and compares it with its base.
+      It runs no scenario files, because embedded nodes say nothing about a change here.
 `;
 
 /**
  * Writes a pipeline at the root of the repository, where CI services look for it. Never replaces a file.
- * @returns the lines that say what it did
+ * @returns the lines that say what it did, and what to do next
  */
-async function writePipeline({ file, text, beside }: Pipeline, scenarios: string, folder: string): Promise<string> {
+async function writePipeline({ file, template, beside }: Pipeline, scenarios: string, folder: string): Promise<string> {
   const places = [scenarios, ...foldersAbove(scenarios)];
   const root =
     places.find((place) => existsSync(join(place, ".git"))) ?? (places.includes(folder) ? folder : scenarios);
-  const content = text(relative(root, scenarios) || ".");
+  const repository = { scenarios: relative(root, scenarios) || ".", isNode: existsSync(join(root, INPUTS)) };
+  const next = `\n${PIPELINE_ADVICE}${repository.isNode ? NODE_ADVICE : BUILD_ADVICE}`;
   const write = async (name: string) => {
     const path = join(root, name);
+    const content = pipelineText(template, { ...repository, isIncluded: name !== file });
     await orWriteError(makeFolder(dirname(path)), path, "file");
     const shown = relative(folder, path);
     return (await writeNew(path, content)) ? `wrote ${shown}\n` : `kept  ${shown}, which already existed\n`;
   };
   const present = attempt(() => readFileSync(join(root, file), "utf8"));
-  if (!beside || present === null || present.includes("nomos-run")) return await write(file);
-  return `${await write(file)}${await write(beside.file)}      ${beside.advice}\n`;
+  if (!beside || present === null || present.includes("nomos-run")) return `${await write(file)}${next}`;
+  return `${await write(file)}${await write(beside.file)}      ${beside.advice}\n${next}`;
 }
 
 const TSCONFIG_ADVICE = `      for editors to find nomos-run, add to its compilerOptions:

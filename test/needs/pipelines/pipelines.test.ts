@@ -5,11 +5,13 @@ import test, { type TestContext } from "node:test";
 import { pathToFileURL } from "node:url";
 import { parse } from "yaml";
 import { durationMs } from "../../../lib/core/duration.ts";
+import { standInCheckout } from "../../support/checkout.ts";
 import { EXECUTABLE, nomosRun, scratch } from "../../support/program.ts";
-import { ACTIONLINT } from "./actionlint.ts";
+import { ACTIONLINT, ZIZMOR } from "./actionlint.ts";
 
 /** The shell, YAML and GitHub's expressions would each read a part of this name as code. */
 const FOLDER = `tests/net #1: $\{{ it's }}`;
+const WORKFLOW = ".github/workflows/nomos-run.yml";
 const VARIABLES = { NOMOS_RUN_DEPLOYER: "sim", NOMOS_RUN_SEED: "ci" };
 
 /** Creates a repository, and runs `init --ci` in it. */
@@ -32,6 +34,13 @@ function bash(t: TestContext, script: string, cwd: string, env: Record<string, s
   return nomosRun(t, ["-eo", "pipefail", "-c", script], { cwd, env: { ...VARIABLES, ...env }, program: ["bash"] });
 }
 
+async function lint(t: TestContext, cwd: string): Promise<void> {
+  const { code, stdout, stderr } = await nomosRun(t, [WORKFLOW], { cwd, program: [ACTIONLINT] });
+  assert.deepEqual([code, stdout, stderr], [0, "", ""]);
+  const audit = await nomosRun(t, ["--offline", "--strict-collection", WORKFLOW], { cwd, program: [ZIZMOR] });
+  assert.equal(audit.code, 0, audit.stdout + audit.stderr);
+}
+
 interface Step {
   readonly uses?: string;
   readonly run?: string;
@@ -39,13 +48,11 @@ interface Step {
   readonly with?: Record<string, string>;
 }
 
-test("the GitHub workflow passes actionlint, and its commands run the scenarios and join the shards", async (t) => {
+test("the GitHub workflow passes the linters, and its commands run the scenarios and join the shards", async (t) => {
   const root = await repository(t, "github");
-  const file = ".github/workflows/nomos-run.yml";
-  const lint = await nomosRun(t, [file], { cwd: root, program: [ACTIONLINT] });
-  assert.deepEqual([lint.code, lint.stdout, lint.stderr], [0, "", ""]);
+  await lint(t, root);
 
-  const { env, jobs } = parse(readFileSync(join(root, file), "utf8"));
+  const { env, jobs } = parse(readFileSync(join(root, WORKFLOW), "utf8"));
   const shards: number[] = jobs.scenarios.strategy.matrix.shard;
   const artifacts = scratch(t);
   const runJob = async (job: { env?: Step["env"]; steps: Step[] }, shard: number) => {
@@ -134,28 +141,17 @@ export default scenario("red").topologyWith((t) => t.validators(2)).without("agr
   assert.match(without.stderr, /nomos-run is missing: .* NOMOS_RUN_URL/);
 });
 
-test("the job for pull requests builds the base and the change, and compares them", async (t) => {
-  const root = await repository(t, "github");
-  const commit = (text: string) =>
-    `echo ${text} >source && git add source && git -c user.name=a -c user.email=a@example.org commit -qm ${text}`;
-  const made = await bash(t, `git init -q && ${commit("base")} && git rev-parse HEAD && ${commit("change")}`, root, {});
-  await bash(t, "git remote add origin .", root, {});
-  const { jobs } = parse(readFileSync(join(root, ".github/workflows/nomos-run.yml"), "utf8"));
-  const { run } = jobs.compare.steps.find((step: Step) => step.run?.includes("--against"));
-  const env = { BASE: made.stdout.trim(), NOMOS_NODE_BUILD: "echo building; cp source node; echo node" };
-  const shown = `nomos-run() { echo "$1 $2 $(cat "$3") $4 $(cat "$5") $6 $7 $(basename "\${11}")"; }`;
-  const { stdout, stderr } = await bash(t, `${shown}\n${run}`, root, env);
-  assert.equal(stdout, "explore --node-bin change --against base --budget 20m nomos.config.ts\n", stderr);
-
-  for (const [NOMOS_NODE_BUILD, says] of [
-    ["grep base source | cat; echo node", /couldn't build node-new/],
-    ["echo no compiler; false", /no compiler\n.*couldn't build node-old/],
-    ["true", /must be the path of the node/],
-  ] as const) {
-    const failed = await bash(t, `${shown}\n${run}`, root, { ...env, NOMOS_NODE_BUILD });
-    assert.deepEqual([failed.code, failed.stdout], [1, ""]);
-    assert.match(failed.stderr, says);
+test("in the node's repository, the pipelines compare builds without any variable, and run no embedded nodes", async (t) => {
+  const cwd = standInCheckout(t);
+  mkdirSync(join(cwd, ".git"));
+  for (const [service, file] of Object.entries({ github: WORKFLOW, gitlab: ".gitlab-ci.yml" })) {
+    assert.match((await nomosRun(t, ["init", "--ci", service], { cwd })).stdout, /It runs no scenario files/);
+    const text = readFileSync(join(cwd, file), "utf8");
+    assert.doesNotMatch(text, /nomos-run (run|summary) |NOMOS_NODE_BUILD != ''/);
+    const { env, variables } = parse(text);
+    assert.match((env ?? variables).NOMOS_NODE_BUILD, /-p logos-blockchain-node -p logos-blockchain-tools && echo /);
   }
+  await lint(t, cwd);
 });
 
 test("init keeps another pipeline and the user's scenarios, and refuses an unknown service", async (t) => {

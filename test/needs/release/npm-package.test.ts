@@ -180,8 +180,8 @@ console.log(plan.document.name, typeof run);`,
     assert.deepEqual([outer.dependencies, outer.optionalDependencies], [inner.dependencies, undefined]);
   });
 
-  test("init from the npm package creates a scenario folder, as the executable does", () => {
-    const { status, stdout } = nomosRun(process.execPath, "init", "kit");
+  test("init from the npm package creates a scenario folder and a pipeline, as the executable does", () => {
+    const { status, stdout } = nomosRun(process.execPath, "init", "kit", "--ci", "gitlab");
     assert.equal(status, 0);
     assert.match(stdout, /wrote kit\/\.nomos\/node_modules: \d+ files/);
   });

@@ -13,8 +13,10 @@ import { zkKey } from "../keys.ts";
 import { PROGRAM } from "../program.ts";
 
 export const TOOL = "logos-blockchain-tools-genesis";
-const INPUTS = "deployment/ceremony/genesis/standalone";
-const BUILD = `Run this in the checkout: cargo build --release -p ${PROGRAM} -p logos-blockchain-tools.`;
+export const INPUTS = "deployment/ceremony/genesis/standalone";
+/** A build of the whole workspace would turn on the node's feature `testing`. */
+export const CARGO_BUILD = `cargo build --release -p ${PROGRAM} -p logos-blockchain-tools`;
+const BUILD = `Run this in the checkout: ${CARGO_BUILD}.`;
 const OWN_FILES = "Write this build's files yourself, and pass them with --node-files.";
 
 /** The paths in a built checkout of the node's repository. */

@@ -1,0 +1,5 @@
+path: |
+  ~/.cargo/registry
+  ~/.cargo/git
+  target
+key: nomos-cargo-${{ runner.os }}-${{ runner.arch }}-${{ hashFiles('Cargo.lock', 'rust-toolchain.toml') }}

@@ -1,0 +1,95 @@
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import test, { type TestContext } from "node:test";
+import { parse } from "yaml";
+import { findCheckout, INPUTS, TOOL } from "../../../lib/nodes/logos/unknown/checkout.ts";
+import { pipelineText } from "../../../lib/scenario/loader/project/pipelines.ts";
+import { nomosRun, scratch } from "../../support/program.ts";
+
+const PROJECT = { scenarios: `net #1: $\{{ it's }}`, isNode: false, isIncluded: false };
+const { jobs } = parse(pipelineText("github.yml", PROJECT));
+const GITHUB = {
+  script: jobs.compare.steps.find(({ run = "" }) => run.includes("--against")).run,
+  depth: jobs.compare.steps[0].with["fetch-depth"],
+};
+const GITLAB = { script: parse(pipelineText("gitlab.yml", PROJECT))["nomos-run:compare"].script.join("\n"), depth: 1 };
+
+/** Each commit adds a part to the inputs of the genesis. `main` has moved on since `change` branched off. */
+const HISTORY = `git init -qb main && git config user.name a && git config user.email a@example.org
+mkdir -p ${INPUTS}
+add() { touch "${INPUTS}/$1" && git add . && git commit -qm "$1"; }
+add base && git branch change && add later
+git checkout -q change && add one && add two
+git checkout -qb merged main && git merge -q --no-edit change >&2
+git checkout -qb queued change && git rebase -q main
+git rev-parse main^ main`;
+/** Builds a node that lists the parts of its commit. */
+const BUILD = `echo building; mkdir -p out; echo $(ls ${INPUTS}) >out/node; echo out/node`;
+
+async function repository(t: TestContext) {
+  const origin = scratch(t);
+  const bash = (script: string, cwd: string, env = {}) =>
+    nomosRun(t, ["-ec", script], { cwd, env: { GIT_CONFIG_GLOBAL: "/dev/null", ...env }, program: ["bash"] });
+  const [start = "", tip = ""] = (await bash(HISTORY, origin)).stdout.split("\n");
+  /** Runs the job on a clone of a branch, up to its call of nomos-run. */
+  const runJob = async ({ script, depth }: typeof GITHUB, branch: string, env = {}) => {
+    const cwd = scratch(t);
+    const clone = `git clone -q ${depth ? `--depth=${depth}` : ""} -b ${branch} "file://${origin}" .`;
+    const all = [clone, `nomos-run() { printf '%s\\n' "$@"; }`, script].join("\n");
+    const result = await bash(all, cwd, { NOMOS_NODE_BUILD: BUILD, ...env });
+    return { ...result, cwd, args: result.stdout.trim().split("\n") };
+  };
+  return { start, tip, runJob };
+}
+
+const partsOf = (path: string) => readFileSync(path, "utf8").trim();
+
+test("the compared builds differ only in the proposed change, although its target has moved on", async (t) => {
+  const { start, tip, runJob } = await repository(t);
+  const request = { CI_MERGE_REQUEST_DIFF_BASE_SHA: start, CI_MERGE_REQUEST_TARGET_BRANCH_SHA: "" };
+  for (const [job, branch, env, base] of [
+    [GITHUB, "merged", { QUEUE_BASE: "" }, "base later"],
+    [GITHUB, "queued", { QUEUE_BASE: tip }, "base later"],
+    [GITLAB, "change", request, "base"],
+    [GITLAB, "merged", { ...request, CI_MERGE_REQUEST_TARGET_BRANCH_SHA: tip }, "base later"],
+  ] as const) {
+    const { args, cwd, stderr } = await runJob(job, branch, env);
+    assert.match(stderr, /both get the files of a known release/);
+    assert.deepEqual(
+      args.map((word) => (word.startsWith(".nomos/") ? partsOf(join(cwd, word)) : word)),
+      [
+        ...["explore", "--node-bin", `${base} one two`, "--against", base, "--budget", "20m"],
+        ...["--out", "nomos-results", "--config", `${PROJECT.scenarios}/nomos.config.ts`],
+      ],
+    );
+  }
+});
+
+test("each compared build keeps its own genesis tool and inputs", async (t) => {
+  const { runJob } = await repository(t);
+  const { args, cwd, stderr } = await runJob(GITHUB, "merged", {
+    NOMOS_NODE_BUILD: `${BUILD}; cp out/node out/${TOOL}`,
+  });
+  for (const [flag, parts] of Object.entries({ "--against": "base later", "--node-source": "base later one two" })) {
+    const { program, tool, inputs } = findCheckout(join(cwd, args[args.indexOf(flag) + 1] ?? ""), {});
+    assert.deepEqual(
+      [partsOf(program), partsOf(tool), readdirSync(inputs).sort().join(" ")],
+      [parts, parts, parts],
+      stderr,
+    );
+  }
+});
+
+test("a build that fails ends the comparison with an error that names it", async (t) => {
+  const { runJob } = await repository(t);
+  for (const [NOMOS_NODE_BUILD, says] of [
+    [`test ! -e ${INPUTS}/one | cat; ${BUILD}`, /couldn't build node-new/],
+    ["echo no compiler; false", /no compiler\n.*couldn't build node-old/],
+    ["true", /must be the path of the node/],
+  ] as const) {
+    const { code, stdout, stderr } = await runJob(GITHUB, "merged", { NOMOS_NODE_BUILD });
+    assert.deepEqual([code, stdout], [1, ""]);
+    assert.match(stderr, says);
+  }
+});
