@@ -4,7 +4,7 @@ import { availableParallelism } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs, promisify } from "node:util";
 import { hasCluster, withCluster } from "../test/cluster/cluster.ts";
-import { ACTIONLINT } from "../test/needs/pipelines/actionlint.ts";
+import { ACTIONLINT, ZIZMOR } from "../test/needs/pipelines/actionlint.ts";
 import { engineAnswers } from "../test/support/docker-engine.ts";
 import { REPEATS_FILE, THOROUGH } from "../test/support/repeats.ts";
 import { bundleStandIns } from "./lib/bundle-stand-ins.ts";
@@ -57,7 +57,7 @@ const COMPONENTS = {
     get: "scripts/ci-provision; npm has to reach a registry",
   },
   pipelines: {
-    there: () => existsSync(ACTIONLINT),
+    there: () => existsSync(ACTIONLINT) && existsSync(ZIZMOR),
     get: "test/needs/pipelines/install, which needs micromamba; and apt-get install curl",
   },
   llvm: {

@@ -34,6 +34,7 @@ const FLAG_GROUPS: Groups = [
       "node-image",
       "node-release",
       "node-source",
+      "node-template",
       "node-files",
       "node-env",
     ],

@@ -174,6 +174,8 @@ export const PlanSchema = v.object({
   customNodeKind: v.optional(v.literal(true)),
   /** The built checkout whose genesis tool and template define the chain. */
   nodeSource: v.optional(v.string()),
+  /** The template of the deployment file that replaces that of each checkout. */
+  nodeTemplate: v.optional(v.string()),
   /** The folder with a finished deployment file, and a file for each node. */
   nodeFiles: v.optional(v.string()),
   /** The environment variables that every node gets, beside those of its kind. */

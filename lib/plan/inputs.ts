@@ -44,6 +44,8 @@ export interface Settings {
   kindOfFile?(path: string): string | undefined;
   /** `--node-source`: path of a built checkout of the node. */
   readonly nodeSource?: string | undefined;
+  /** `--node-template`: path of a template of the deployment file. */
+  readonly nodeTemplate?: string | undefined;
   /** `--node-files`: path of a folder with the nodes' finished files. */
   readonly nodeFiles?: string | undefined;
   /** The variables of `--node-env`. */

@@ -220,7 +220,7 @@ function draftPlan(
   const named = planPrograms(inputs, nodeKind.name, roster(topology));
   const nodes = withNeighbours(layout, named.nodes);
   const setup = withInstalls(plannedSetup(document, customs), named.programs, inputs);
-  const folders = planNodeFolders(inputs, nodeKind);
+  const folders = planNodeFolders(inputs, nodeKind, named.programs);
   const { restMs } = nodeKind.program;
   const plan: Plan = {
     v: 1,

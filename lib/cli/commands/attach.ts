@@ -55,6 +55,7 @@ export const attachCommand: CommandDetail = {
       "node-image",
       "node-release",
       "node-source",
+      "node-template",
       "node-files",
       "node-env",
       "snapshot",

@@ -56,6 +56,7 @@ export const exportCommand: CommandDetail = {
           "--node-image",
           "--node-release",
           "--node-source",
+          "--node-template",
           "--node-files",
           "--set",
         ].find((flag) => args.has(flag.slice(2)))

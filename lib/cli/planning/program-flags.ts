@@ -21,6 +21,7 @@ export const PROGRAM_OPTIONS: readonly OptionSpec[] = [
     summary: "Built checkout of the node, whose own tool makes the genesis; name=folder for a named program",
     repeatable: true,
   },
+  { flags: "--node-template <file>", summary: "Template of the deployment file, instead of that of each checkout" },
   { flags: "--node-files <folder>", summary: "Finished files for real nodes: deployment.yaml, node-1.yaml and so on" },
 ];
 
@@ -46,9 +47,13 @@ export function namedBinaries(args: Arguments, { env }: World): readonly string[
   );
 }
 
-/** Returns the folders of `--node-files`, and of a `--node-source` without a name. */
+/** Returns the paths of `--node-files` and `--node-template`, and of a `--node-source` without a name. */
 export function nodeFoldersOf(args: Arguments) {
-  return { nodeSource: unnamed(args, "node-source", "FOLDER"), nodeFiles: args.value("node-files") };
+  return {
+    nodeSource: unnamed(args, "node-source", "FOLDER"),
+    nodeFiles: args.value("node-files"),
+    nodeTemplate: args.value("node-template"),
+  };
 }
 
 function unnamed(args: Arguments, flag: string, value: string): string | undefined {

@@ -94,8 +94,17 @@ export function flagsFor(
 ): string[] {
   const { values } = readEnvironment(env);
   const namesRealNodes = values.nodeBinary ?? values.validatorBinary ?? values.nodeImage ?? values.binariesTar;
-  const { nodeSource = plan.nodeSource, nodeFiles = plan.nodeFiles } = nodeFoldersOf(args);
-  const paths = Object.entries({ "node-bin": nodeBinary, "node-source": nodeSource, "node-files": nodeFiles });
+  const {
+    nodeSource = plan.nodeSource,
+    nodeFiles = plan.nodeFiles,
+    nodeTemplate = plan.nodeTemplate,
+  } = nodeFoldersOf(args);
+  const paths = Object.entries({
+    "node-bin": nodeBinary,
+    "node-source": nodeSource,
+    "node-template": nodeTemplate,
+    "node-files": nodeFiles,
+  });
   const isKindClear = plan.customNodeKind || (nodeKindHas(plan.nodeKind, "isEmbedded") && !namesRealNodes);
   const sets = args.values("set").filter((set) => BORROWED.includes(set.replace(/^plan\./, "").split(".")[0] ?? ""));
   const { projectKeys = [] } = args;

@@ -72,7 +72,7 @@ function chainSources({ plan }: PrepareRequest, env: Variables): (place: Place) 
     if (plan.nodeFiles !== undefined) return await readFinished(plan.nodeFiles, plan.topology.nodes.length);
     const folder = place?.type === "checkout" ? place.name : shared;
     if (folder === undefined) return undefined;
-    return await getOrMake(ceremonies, folder, () => ceremonyOf(findCheckout(folder, env)));
+    return await getOrMake(ceremonies, folder, () => ceremonyOf(findCheckout(folder, env), plan.nodeTemplate));
   };
 }
 

@@ -1,5 +1,6 @@
 import type { NodeKind } from "../../model/node/node-kind.ts";
 import type { Objection } from "../../model/objection.ts";
+import type { Plan } from "../../model/plan.ts";
 import type { Inputs } from "../inputs.ts";
 
 const FLAGS = [
@@ -7,8 +8,12 @@ const FLAGS = [
   ["nodeFiles", "--node-files"],
 ] as const;
 
-/** Returns the plan's fields for a checkout and for finished files. Refuses them if the node kind would ignore them. */
-export function planNodeFolders({ settings, sources }: Inputs, { name, program }: NodeKind) {
+/** Returns the plan's fields for a checkout, a template and finished files. Refuses them if the run would ignore them. */
+export function planNodeFolders(
+  { settings, sources }: Inputs,
+  { name, program }: NodeKind,
+  programs: Plan["programs"],
+) {
   const fields: { nodeSource?: string; nodeFiles?: string } = {};
   const objections: Objection[] = [];
   for (const [path, flag] of FLAGS) {
@@ -20,5 +25,19 @@ export function planNodeFolders({ settings, sources }: Inputs, { name, program }
     const message = `${flag} is for logos nodes, but the plan has ${name} nodes`;
     objections.push({ code: "NR-PLAN-NODE-KIND", path, message, hint: `Remove ${flag}, or use --node-kind logos.` });
   }
-  return { fields, objections };
+  const { nodeTemplate } = settings;
+  if (nodeTemplate === undefined) return { fields, objections };
+  sources.override("nodeTemplate", "--node-template");
+  const hasTool = fields.nodeSource !== undefined || programs?.some(({ source }) => source?.type === "checkout");
+  if (!hasTool || fields.nodeFiles !== undefined) {
+    objections.push({
+      code: "NR-PLAN-NODE-KIND",
+      path: "nodeTemplate",
+      message: "--node-template is for a checkout's genesis tool, but no such tool makes the files of these nodes",
+      hint: hasTool
+        ? "Remove it or --node-files."
+        : "Give --node-source a built checkout, and --against too if you use it.",
+    });
+  }
+  return { fields: { ...fields, nodeTemplate }, objections };
 }

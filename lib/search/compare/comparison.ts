@@ -2,6 +2,7 @@
  * Checks whether the old build also shows what a search finds in the new build. These runs alternate with the trials.
  */
 
+import { readFileSync } from "node:fs";
 import { digestOf } from "../../core/canonical-json.ts";
 import { CodedError } from "../../core/errors.ts";
 import { isConfirmedIn } from "../../expectations/judging/known-faults.ts";
@@ -105,7 +106,7 @@ export class Comparison implements Companion {
    * @throws CodedError NR-NODE-PROGRAM, RefusedPlan
    */
   async begin(): Promise<void> {
-    const { session, jobs, shard } = this.#options;
+    const { session, jobs, shard, setting, space } = this.#options;
     session.status = () => "checking that both builds start";
     const sides = (["old", "new"] as const).values();
     const trials = new Map<Side, Trial>();
@@ -130,8 +131,10 @@ export class Comparison implements Companion {
     for (const [side, { run }] of trials) this.identities[side] = run?.observed?.build ?? null;
     const { old } = this.identities;
     if (old) {
+      const { nodeTemplate } = setting.planner.resolve(space.base).plan;
+      const template = nodeTemplate === undefined ? [] : [readFileSync(nodeTemplate, "utf8")];
       // The digest includes the version of nomos-run, because another version may name the same bug differently.
-      this.#digest = digestOf([BUILD, old.sha256 ?? "", old.version, this.builds.old.embeddedPatch ?? {}]);
+      this.#digest = digestOf([BUILD, old.sha256 ?? "", old.version, this.builds.old.embeddedPatch ?? {}, ...template]);
       this.shown.old = this.#memory.recall(this.#digest);
     }
     if (this.isSameFile) session.note("both builds are identical, so they aren't tested together in one network");

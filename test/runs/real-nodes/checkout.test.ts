@@ -31,3 +31,19 @@ test("an unknown version runs from its checkout, and then from the files of that
   assert.match(left, /!Zk "\[secret:/);
   assert.doesNotMatch(left, /!(Zk|Ed25519) "\w/);
 });
+
+test("--node-template is refused if it is missing, or if no genesis tool would read it", async (t) => {
+  const [cwd, checkout] = [scratch(t), standInCheckout(t)];
+  writeFileSync(join(cwd, "a.scenario.ts"), SCENARIO);
+  for (const [says, ...flags] of [
+    [/Give --node-source a built checkout/],
+    [/Remove it or --node-files/, "--node-source", checkout, "--node-files", cwd],
+    [/mine\.yaml doesn't exist/, "--node-source", checkout],
+  ] as const) {
+    const { code, stderr } = await nomosRun(t, ["plan", "a.scenario.ts", "--node-template", "mine.yaml", ...flags], {
+      cwd,
+    });
+    assert.notEqual(code, 0);
+    assert.match(stderr, says);
+  }
+});

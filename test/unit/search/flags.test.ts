@@ -15,6 +15,7 @@ test("a shrunk scenario runs with the folders and programs of its run, unless a 
     ...plannerOf(written, "local").resolve(written.document).plan,
     nodeKind: "logos",
     nodeSource: "/source",
+    nodeTemplate: "/mine.yaml",
     nodeFiles: "/files",
     programs,
   };
@@ -24,6 +25,6 @@ test("a shrunk scenario runs with the folders and programs of its run, unless a 
   ]);
   assert.equal(
     flagsFor(plan, args, { env: {} }).join(" "),
-    "--node-kind logos --node-source /source --node-files /copy --node-bin new=/new",
+    "--node-kind logos --node-source /source --node-template /mine.yaml --node-files /copy --node-bin new=/new",
   );
 });

@@ -37,10 +37,14 @@ const fileOf = (flag: string) => FILES[flag] ?? `${flag}.yaml`;
 /** The content of the tool's input files, by their flags. */
 type Inputs = Readonly<Record<string, Json>>;
 
-/** @throws CodedError NR-NODE-VERSION, NR-NODE-MISSING, NR-NODE-CONFIG */
-export async function ceremonyOf(checkout: Checkout): Promise<ChainSource> {
+/**
+ * @param ownTemplate the user's template, which replaces the checkout's
+ * @throws CodedError NR-NODE-VERSION, NR-NODE-MISSING, NR-NODE-CONFIG
+ */
+export async function ceremonyOf(checkout: Checkout, ownTemplate?: string): Promise<ChainSource> {
+  const template = ownTemplate ?? inputPath(checkout, "template");
   const keyRule = await keyRuleOf(checkout);
-  const samples = await readSamples(checkout);
+  const samples = await readSamples(checkout, template);
   const define = async (plan: NetworkPlan, binding: Binding, dialect: NodeDialect): Promise<ChainFiles> => {
     const nodes = keyedNodes(plan, binding, keyRule);
     const flag = "template" in samples ? "template" : "deployment";
@@ -48,7 +52,7 @@ export async function ceremonyOf(checkout: Checkout): Promise<ChainSource> {
       ...samples,
       ...distribution(samples, plan, nodes, keyRule),
       "inscription-params": merge(samples["inscription-params"] ?? null, identityOf(binding)),
-      [flag]: fillTemplate(samples[flag] ?? null, plan, join(checkout.inputs, TEMPLATE)),
+      [flag]: fillTemplate(samples[flag] ?? null, plan, template),
     });
     const args = inputs.flatMap(([name]) => [`--${name}`, fileOf(name)]);
     const files = inputs.map(([name, content]) => ({ path: fileOf(name), content: writeYaml(content) }));
@@ -58,23 +62,29 @@ export async function ceremonyOf(checkout: Checkout): Promise<ChainSource> {
   };
   const dialects = NODE_DIALECTS.map((dialect) => ({ ...dialect, keyRule }));
   return {
-    label: `the files from the checkout ${checkout.folder}`,
+    label: `the files from the checkout ${checkout.folder}${ownTemplate ? ` and the template ${ownTemplate}` : ""}`,
     definitions: dialects.map((dialect) => ({ dialect, define: (plan, binding) => define(plan, binding, dialect) })),
   };
 }
 
 /** Reads the checkout's own inputs for the flags that its tool requires. They supply the fields that are new. */
-async function readSamples(checkout: Checkout): Promise<Inputs> {
+async function readSamples(checkout: Checkout, template: string): Promise<Inputs> {
   const help = await runCeremony(checkout, ["--help"]);
   const required = /^Usage:.*/m.exec(help)?.[0].match(/(?<= --)[\w-]+/g) ?? [];
   const samples: Record<string, Json> = {};
   for (const flag of [...required, help.includes("--template ") ? "template" : "deployment"]) {
-    const named = join(checkout.inputs, fileOf(flag));
-    const underscored = join(checkout.inputs, fileOf(flag).replaceAll("-", "_"));
-    const path = !existsSync(named) && existsSync(underscored) ? underscored : named;
-    samples[flag] = parseYaml(await readText(path, `Add this file: ${TOOL} needs it for --${flag}.`), path);
+    const [path, hint] =
+      fileOf(flag) === TEMPLATE
+        ? [template, "Name a template of the deployment file with --node-template."]
+        : [inputPath(checkout, flag), `Add this file: ${TOOL} needs it for --${flag}.`];
+    samples[flag] = parseYaml(await readText(path, hint), path);
   }
   return samples;
+}
+
+function inputPath({ inputs }: Checkout, flag: string): string {
+  const [named, underscored] = [join(inputs, fileOf(flag)), join(inputs, fileOf(flag).replaceAll("-", "_"))];
+  return !existsSync(named) && existsSync(underscored) ? underscored : named;
 }
 
 function identityOf({ runId, chainId = runId, chainStartMs }: Binding): Json {

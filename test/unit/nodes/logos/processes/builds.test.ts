@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { must } from "../../../../../lib/core/errors.ts";
@@ -9,6 +9,7 @@ import type { Plan } from "../../../../../lib/model/plan.ts";
 import { logosChain } from "../../../../../lib/nodes/logos/chain.ts";
 import { createLogosKind } from "../../../../../lib/nodes/logos/kind.ts";
 import { SAMPLE } from "../../../../../lib/nodes/logos/program.ts";
+import { INPUTS } from "../../../../../lib/nodes/logos/unknown/checkout.ts";
 import { scenario } from "../../../../../lib/scenario/builder/scenario.ts";
 import { toLittleEndianHex } from "../../../../stand-in/crypto/keys.ts";
 import { standInCheckout } from "../../../../support/checkout.ts";
@@ -88,4 +89,15 @@ test("a checkout with nullifier keys funds the wallets under their new public ke
 test("a checkout is refused if its keys are of an unknown kind, or if its tool fails", async (t) => {
   await assert.rejects(prepare(fromCheckout(t, { publicKey: "ab".repeat(32) })), /writes no keys of a known kind/);
   await assert.rejects(prepare(fromCheckout(t, { parameters: "{}" })), /ceremony failed: .*`entropy_sources`/);
+});
+
+test("a user's template replaces that of a checkout, which may then lack one", async (t) => {
+  const plan = fromCheckout(t, {});
+  const usual = join(must(plan.nodeSource, "a checkout"), INPUTS, "deployment-template.yaml");
+  const nodeTemplate = join(scratch(t), "mine.yaml");
+  writeFileSync(nodeTemplate, readFileSync(usual, "utf8").replace(/(?<=pubsub_topic"?: )[^\s,]+/, "/mine"));
+  rmSync(usual);
+  await assert.rejects(prepare(plan), { code: "NR-NODE-MISSING", hint: /--node-template/ });
+  const { render } = await prepare({ ...plan, nodeTemplate });
+  assert.match((await render()).deployment, /pubsub_topic"?: "?\/mine/);
 });
