@@ -46,8 +46,12 @@ export function readLcov(text: string, build: string): Lcov {
   return { build, files };
 }
 
+/** The symbol of a closure or an async block, in Rust's two manglings. */
+const CLOSURE = /\b_RI?NC|\$closure\$/;
+
 /**
  * Returns the names of the functions that contain these lines, judged by where each starts. A generic one has several.
+ * lcov doesn't say where a closure ends, so the function around it counts too.
  */
 export function functionsAt(text: string, lines: ReadonlyMap<string, readonly number[]>): ReadonlySet<string> {
   const found = new Set<string>();
@@ -55,9 +59,11 @@ export function functionsAt(text: string, lines: ReadonlyMap<string, readonly nu
     const wanted = lines.get(record.slice(0, record.indexOf("\n")));
     if (!wanted) continue;
     const all = [...record.matchAll(/^FN:(\d+),(.+)$/gm)].map(([, from, name = ""]) => ({ from: Number(from), name }));
-    const starts = all.map(({ from }) => from).sort((a, b) => a - b);
-    const nearest = new Set(wanted.map((line) => starts.findLast((from) => from <= line)));
-    for (const { from, name } of all) if (nearest.has(from)) found.add(name);
+    for (const some of [all, all.filter(({ name }) => !CLOSURE.test(name))]) {
+      const starts = some.map(({ from }) => from).sort((a, b) => a - b);
+      const nearest = new Set(wanted.map((line) => starts.findLast((from) => from <= line)));
+      for (const { from, name } of some) if (nearest.has(from)) found.add(name);
+    }
   }
   return found;
 }

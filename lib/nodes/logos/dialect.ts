@@ -30,7 +30,7 @@ interface Layout {
   /** Each era has its own parameters. */
   readonly hasEras?: true;
   /** The YAML tag that names the rules of an era. */
-  readonly eraTag?: "V1" | "V2";
+  readonly eraTag?: "V2";
   /** The file states what were constants before: gas, the markets, the limits of blocks and their rewards. */
   readonly statesEconomy?: true;
   /** How the file spells a slot of one second. A number has a key of its own. */
@@ -89,13 +89,11 @@ const REWARDS = changed(UNCLES, { hasRewards: true });
 const ERA = changed(REWARDS, { hasEras: true }, { genesis: V0_3_1 });
 /** The format of durations changed between two releases. The node's `--check-config` shows which one each file has. */
 const ERAS = [ERA, changed(ERA, { slot: "1s" }, { second: "1s" }), changed(ERA, { slot: "1s" })];
-const WITH_DIGEST: GenesisForm = { ...V0_3_1, hasForkDigest: true };
-const FORKS = ERAS.map((era) => changed(era, { eraTag: "V1" }, { genesis: WITH_DIGEST }));
 const ECONOMY = NODE_DIALECTS.map(({ second }) =>
   changed(
     ERA,
     { eraTag: "V2", statesEconomy: true, slot: 1 },
-    { second, genesis: { ...WITH_DIGEST, inscribesPool: true } },
+    { second, genesis: { ...V0_3_1, hasForkDigest: true, inscribesPool: true } },
   ),
 );
 
@@ -105,10 +103,8 @@ const RELEASES = new Map<string, readonly Dialect[]>([
   ...["0.2.1", "0.2.2", "0.2.3", "0.2.4"].map((version) => [version, [PLAIN]] as const),
   // Early candidates of this release may still have the older form.
   ["0.3.0", [REWARDS, UNCLES]],
-  ...["0.3.1", "0.3.2", "0.3.3", "0.3.4"].map((version) => [version, ERAS] as const),
-  // The release took back what this candidate had changed.
-  ["0.3.5-rc.1", FORKS],
-  ...["0.3.5", "0.3.6"].map((version) => [version, ERAS] as const),
+  // No dialect fits 0.3.5-rc.1. The release took back what that candidate had changed.
+  ...["0.3.1", "0.3.2", "0.3.3", "0.3.4", "0.3.5", "0.3.6"].map((version) => [version, ERAS] as const),
   ["0.4.0-rc.2", ECONOMY],
 ]);
 

@@ -57,6 +57,8 @@ const OF_A_NODE = [
   "db",
   "recovery",
 ];
+/** Later `logos` nodes convert their file whenever it is written, and keep each original. */
+const BACKUP = /^user\.yaml\.0\.3\.2\.bak(\.\d+)?$/;
 /** `nomos` nodes store each blob in a folder with its id. */
 const BLOB = /^[\da-f]{64}$/;
 /** The temporary files that a killed run leaves. */
@@ -99,7 +101,10 @@ export function filesOfRun(folder: string): { readonly own: readonly string[]; r
     if (top === "nodes")
       return (
         names.has(below) &&
-        (OF_A_NODE.includes(inNode) || BLOB.test(inNode) || (recorded !== null && custom.has(below)))
+        (OF_A_NODE.includes(inNode) ||
+          BACKUP.test(inNode) ||
+          BLOB.test(inNode) ||
+          (recorded !== null && custom.has(below)))
       );
     if (top !== "sources") return false;
     if (digests) return isOwnFile(join(folder, path), (text) => digests.includes(writtenDigest(path, text)));

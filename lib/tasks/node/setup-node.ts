@@ -18,8 +18,9 @@ export const setupNode = task("setup-node", {
   options: {
     version: {
       summary: "release of the node",
-      default: "0.3.6",
-      check: matching(/^\d+\.\d+\.\d+(-[\w.]+)?$/, "is not a version such as 0.3.6"),
+      // The newest release whose archive is known to exist.
+      default: "0.3.4",
+      check: matching(/^\d+\.\d+\.\d+(-[\w.]+)?$/, "is not a version such as 0.3.4"),
     },
     dir: { summary: "folder to create", default: `~/.${PROGRAM}` },
     platform: {

@@ -127,10 +127,16 @@ test("prune keeps added and edited files in a run that was killed, and in one of
   const lock = JSON.parse(readFileSync(join(old, "plan.lock.json"), "utf8"));
   lock.environment.sourceDigests = undefined;
   writeFileSync(join(old, "plan.lock.json"), JSON.stringify(lock));
-  const added = ["nodes/validator-0/notes.txt", "nodes/validator-0/state.bak/db", "sources/notes.md"];
+  const added = [
+    "nodes/validator-0/notes.txt",
+    "nodes/validator-0/state.bak/db",
+    "nodes/validator-0/user.yaml.bak",
+    "sources/notes.md",
+  ];
+  const ofNode = ["state/db", "node.json", "user.yaml.0.3.2.bak", "user.yaml.0.3.2.bak.1"];
   for (const folder of [old, killed]) {
     rmSync(join(folder, ".files.json"));
-    for (const path of [...added, "nodes/validator-0/state/db", "nodes/validator-0/node.json"]) {
+    for (const path of [...added, ...ofNode.map((name) => `nodes/validator-0/${name}`)]) {
       mkdirSync(dirname(join(folder, path)), { recursive: true });
       writeFileSync(join(folder, path), "text");
     }

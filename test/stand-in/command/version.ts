@@ -14,8 +14,8 @@ const ORDER = new Intl.Collator("en", { numeric: true });
 export const isSince = (release: string): boolean =>
   ORDER.compare(version() === FROM_SOURCE ? RECORDED : version(), release) >= 0;
 
-/** Returns true if transactions have a fork digest. One candidate had it before 0.4. */
-export const hasForks = (): boolean => isSince("0.4.0") || version() === "0.3.5-rc.1";
+/** Returns true if transactions have a fork digest. */
+export const hasForks = (): boolean => isSince("0.4.0");
 
 /** The field in which a declaration names its note. */
 export const noteField = () => (isSince("0.3.1") ? "service_note_id" : "locked_note_id");

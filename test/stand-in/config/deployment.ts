@@ -262,9 +262,8 @@ function checkedRules(value: unknown, place: Place) {
 function era(value: unknown, place: Place) {
   if (!hasForks()) return firstRules(value, place);
   if (!(value instanceof Tagged)) return wrongType(value, "a Value::Tagged enum", place);
-  const [tag, rules] = isSince("0.4.0") ? ["V2", checkedRules] : ["V1", firstRules];
-  if (value.tag !== tag) throw new DecodeError(`unknown variant \`${value.tag}\`, expected \`${tag}\``, place.path);
-  return rules(value.value, place);
+  if (value.tag !== "V2") throw new DecodeError(`unknown variant \`${value.tag}\`, expected \`V2\``, place.path);
+  return checkedRules(value.value, place);
 }
 
 /** Decodes the map of eras, keyed by their first epoch. So far, releases support only one era. */

@@ -21,7 +21,7 @@ export class PodWatch {
   readonly #events = new Map<string | undefined, CoreV1Event>();
   /** The names of each pod's volume claims, by the pod's id. */
   readonly #claims = new Map<string | undefined, readonly string[]>();
-  /** The latest events about volume claims that are warnings, by the claim's name. */
+  /** The latest problems of volume claims, by the claim's name. */
   readonly #claimEvents = new Map<string | undefined, CoreV1Event>();
 
   constructor(onNote: (text: string) => void) {
@@ -40,7 +40,11 @@ export class PodWatch {
   }
 
   /** Watches until the signal aborts. @throws CodedError NR-K8S-*, also if the cluster loses the machine of a pod */
-  async run(api: KubeApi, { namespace, runId }: RunPlace, signal: AbortSignal): Promise<void> {
+  async run(
+    api: KubeApi,
+    { namespace, runId }: Pick<RunPlace, "namespace" | "runId">,
+    signal: AbortSignal,
+  ): Promise<void> {
     const nameOf = (pod: V1Pod) => pod.metadata?.labels?.[POD_LABEL] ?? "";
     const places = new Map<string | undefined, { readonly node: string; readonly machine: string }>();
     const lost = Promise.withResolvers<never>();
@@ -71,10 +75,11 @@ export class PodWatch {
         if (this.#awaitingMachine.size === 0) this.#onNote(`the cluster is adding a machine for ${place.node}`);
         this.#awaitingMachine.add(event.involvedObject.uid);
       }
-      // A normal event after a warning means that the problem has cleared.
+      // A normal event after a warning means that the problem has cleared. But a claim without a storage class fails
+      // with a normal event.
       const { kind, name, uid } = event.involvedObject;
       const [events, key] = kind === "PersistentVolumeClaim" ? [this.#claimEvents, name] : [this.#events, uid];
-      if (event.type === "Warning") events.set(key, event);
+      if (event.type === "Warning" || event.reason === "FailedBinding") events.set(key, event);
       else events.delete(key);
     };
     const events: WatchListener<CoreV1Event> = {

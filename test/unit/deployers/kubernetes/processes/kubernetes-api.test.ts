@@ -6,15 +6,19 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { KubeApi } from "../../../../../lib/deployers/kubernetes/client/api.ts";
+import { PodWatch } from "../../../../../lib/deployers/kubernetes/pods/pod-watch.ts";
 import { systemClock } from "../../../../../lib/host/machine/system-clock.ts";
 import { scratch } from "../../../../support/program.ts";
 
-/** Connects to a server that answers with these statuses in turn, and then with 200. */
+/** Connects to a server that answers with these statuses in turn, and then with 200. It serves `lists` by resource. */
 async function connected(t: TestContext, statuses: number[], user: object = {}, clock = systemClock) {
   const seen: { at: number; headers: IncomingMessage["headersDistinct"] }[] = [];
+  const lists = new Map<string | undefined, object[]>();
   const server = createServer((request, response) => {
     seen.push({ at: systemClock.now(), headers: request.headersDistinct });
     if (request.url?.endsWith("/drop")) return void response.destroy();
+    const items = lists.get(request.url?.match(/(\w+)\?/)?.[1]);
+    if (items) return void response.end(request.url?.includes("watch=1") ? "" : JSON.stringify({ items }));
     const status = statuses.shift() ?? 200;
     response.writeHead(status, status === 429 ? { "retry-after": "2" } : {});
     response.end(status === 200 ? '{"gitVersion": "v1.34.0"}' : "<h1>Sorry</h1>");
@@ -31,7 +35,7 @@ async function connected(t: TestContext, statuses: number[], user: object = {}, 
   writeFileSync(KUBECONFIG, JSON.stringify(config));
   const outages: number[] = [];
   const api = await KubeApi.connect({ KUBECONFIG }, clock, { outage: (ms) => outages.push(ms) });
-  return { api, seen, outages };
+  return { api, seen, outages, lists };
 }
 
 describe("the connection to an API server", { concurrency: true }, () => {
@@ -77,4 +81,19 @@ describe("the connection to an API server", { concurrency: true }, () => {
       [["ada"], ["a", "b"], ["7"], ["c"]],
     );
   });
+});
+
+it("the watch of pods keeps the reason why a claim is unbound, although its event is no warning", async (t) => {
+  const { api, lists } = await connected(t, []);
+  const message = "no persistent volumes available for this claim and no storage class is set";
+  const involvedObject = { kind: "PersistentVolumeClaim", name: "state" };
+  lists.set("pods", [
+    { metadata: { uid: "p" }, spec: { volumes: [{ persistentVolumeClaim: { claimName: "state" } }] } },
+  ]);
+  lists.set("events", [{ type: "Normal", reason: "FailedBinding", message, involvedObject }]);
+  const watch = new PodWatch(() => {});
+  watch.run(api, { namespace: "n", runId: "r" }, t.signal).catch(() => {});
+  const deadline = systemClock.now() + 30_000;
+  while (!watch.newsOf("p").claimWarning && systemClock.now() < deadline) await systemClock.sleep(10);
+  assert.equal(watch.newsOf("p").claimWarning?.message, message);
 });

@@ -223,7 +223,7 @@ describe("findProgram", { concurrency: 2 }, () => {
     assert.equal((await find(program(t, reporting("0.4.7")))).treatedAs, "0.4.0-rc.2");
     assert.equal((await find(like("0.4.1", "0.3.6"))).treatedAs, "0.3.6");
     // The version of a known release, and that of a build from source, is only the first guess.
-    assert.equal((await find(like("0.3.5-rc.2", "0.3.5-rc.1"))).treatedAs, "0.3.5-rc.1");
+    assert.equal((await find(like("0.3.5-rc.2", "0.4.0-rc.2"))).treatedAs, "0.4.0-rc.2");
     assert.equal((await find(like("0.0.0", "0.4.0-rc.2"))).treatedAs, "0.4.0-rc.2");
     assert.equal((await find(like("0.4.1", "0.3.1"), { version: "0.3.1" })).treatedAs, "0.3.1");
   });
