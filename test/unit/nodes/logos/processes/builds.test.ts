@@ -95,7 +95,7 @@ test("a user's template replaces that of a checkout, which may then lack one", a
   const plan = fromCheckout(t, {});
   const usual = join(must(plan.nodeSource, "a checkout"), INPUTS, "deployment-template.yaml");
   const nodeTemplate = join(scratch(t), "mine.yaml");
-  writeFileSync(nodeTemplate, readFileSync(usual, "utf8").replace(/(?<=pubsub_topic"?: )[^\s,]+/, "/mine"));
+  writeFileSync(nodeTemplate, readFileSync(usual, "utf8").replace(/(?<="pubsub_topic": ")[^"]+/, "/mine"));
   rmSync(usual);
   await assert.rejects(prepare(plan), { code: "NR-NODE-MISSING", hint: /--node-template/ });
   const { render } = await prepare({ ...plan, nodeTemplate });
