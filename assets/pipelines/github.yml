@@ -32,6 +32,7 @@ jobs:
   #if scenarios
   # Runs all scenarios in two shards, keeps their run folders, and joins the results.
   scenarios:
+    name: scenarios
     runs-on: ubuntu-latest
     timeout-minutes: 60
     strategy:
@@ -60,6 +61,7 @@ jobs:
           retention-days: 14
 
   summary:
+    name: summary
     needs: scenarios
     if: ${{ !cancelled() }}
     runs-on: ubuntu-latest
@@ -94,6 +96,7 @@ jobs:
   # Compares the node of each proposed change with that of its base. It needs a command in NOMOS_NODE_BUILD that builds
   # the node and then prints its path. The log can show how to stop nodes; the summary leaves that out.
   compare:
+    name: compare
     #if node
     if: github.event_name == 'pull_request' || github.event_name == 'merge_group'
     #else
@@ -134,6 +137,7 @@ jobs:
 
   # Compiles the node's dependencies whenever they change. Pull requests share only the caches of their target branch.
   dependencies:
+    name: dependencies
     #if node
     if: github.event_name == 'push'
     #else
@@ -157,6 +161,7 @@ jobs:
   # or of a release (.tar.gz).
   # Findings can show how to stop nodes, so switch this on only where logs and artifacts are private.
   search:
+    name: search
     if: (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && vars.NOMOS_NODE_URL != ''
     runs-on: ubuntu-latest
     timeout-minutes: 350 # raise it with the budget; only your own runners allow more than 6 hours

@@ -37,7 +37,10 @@ function bash(t: TestContext, script: string, cwd: string, env: Record<string, s
 async function lint(t: TestContext, cwd: string): Promise<void> {
   const { code, stdout, stderr } = await nomosRun(t, [WORKFLOW], { cwd, program: [ACTIONLINT] });
   assert.deepEqual([code, stdout, stderr], [0, "", ""]);
-  const audit = await nomosRun(t, ["--offline", "--strict-collection", WORKFLOW], { cwd, program: [ZIZMOR] });
+  const audit = await nomosRun(t, ["--offline", "--pedantic", "--strict-collection", WORKFLOW], {
+    cwd,
+    program: [ZIZMOR],
+  });
   assert.equal(audit.code, 0, audit.stdout + audit.stderr);
 }
 
