@@ -5,6 +5,7 @@
  *
  * usage: node build.mjs [--npm | --all]
  */
+import { createHash } from "node:crypto";
 import {
   copyFileSync,
   existsSync,
@@ -19,10 +20,11 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { isDeepStrictEqual, parseArgs } from "node:util";
 import { bundle } from "./scripts/build/bundle.mjs";
-import { declarations, packedDeclarations } from "./scripts/build/declarations.mjs";
+import { declarations, packedTexts } from "./scripts/build/declarations.mjs";
 import { makeExecutable, objectionTo } from "./scripts/build/executable.mjs";
 import { inputDigest } from "./scripts/build/inputs.mjs";
 import { withLock } from "./scripts/build/lock.mjs";
+import { manual, packManual } from "./scripts/build/manual.mjs";
 import { makePackage } from "./scripts/build/npm-package.mjs";
 import { makeRelease } from "./scripts/build/release.mjs";
 import { PAGE_SCRIPT, pageScript } from "./scripts/build/report-page.mjs";
@@ -42,18 +44,22 @@ const { values: wants } = parseArgs({
   options: { npm: { type: "boolean", default: false }, all: { type: "boolean", default: false } },
 });
 
-/** @typedef {{inputs: string, stamp: import("./scripts/build/stamp.mjs").Stamp}} Build */
+/** @typedef {{inputs: string, texts: string, stamp: import("./scripts/build/stamp.mjs").Stamp}} Build */
 
 /** @param {Build} wanted */
-function isBuilt({ inputs, stamp }) {
+function isBuilt({ inputs, texts, stamp }) {
   if (!existsSync(executable) || !existsSync(record)) return false;
   const built = JSON.parse(readFileSync(record, "utf8"));
-  return built.inputs === inputs && isDeepStrictEqual(built.stamp, stamp);
+  return built.inputs === inputs && built.texts === texts && isDeepStrictEqual(built.stamp, stamp);
 }
 
 function wantedBuild() {
   const inputs = inputDigest(root);
-  return { inputs, stamp: buildStamp(root, inputs) };
+  // The manual is no part of the stamp, so that images and stored results outlast a change to a page.
+  const texts = createHash("sha256")
+    .update(JSON.stringify([...manual(root)]))
+    .digest("hex");
+  return { inputs, texts, stamp: buildStamp(root, inputs) };
 }
 
 /**
@@ -64,7 +70,7 @@ function wantedBuild() {
 async function packDeclarations(folder) {
   const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
   const path = join(folder, "declarations.br");
-  writeFileSync(path, packedDeclarations(await declarations({ root, folder, version })));
+  writeFileSync(path, packedTexts(await declarations({ root, folder, version })));
   copyFileSync(path, join(folder, "copy"));
   renameSync(join(folder, "copy"), join(dist, "declarations.br"));
   return path;
@@ -74,17 +80,18 @@ async function packDeclarations(folder) {
  * @param {string} folder
  * @param {Build} wanted
  */
-async function makeForThisMachine(folder, { inputs, stamp }) {
+async function makeForThisMachine(folder, { inputs, texts, stamp }) {
   const target = hostTarget();
   const [program, types] = await Promise.all([bundle({ root, stamp }), packDeclarations(folder)]);
   const files = new Map([
     ["esbuild", join(root, `node_modules/@esbuild/${target.name}/bin/esbuild`)],
     ["declarations.br", types],
+    ["manual.br", join(dist, "manual.br")],
   ]);
   const scenario = join(root, "scenarios/smoke.scenario.ts");
   const made = makeExecutable({ folder, target, node: process.execPath, program, scenario, files });
   renameSync(made, executable);
-  const built = { inputs, stamp, node: process.version, loads: program.loads };
+  const built = { inputs, texts, stamp, node: process.version, loads: program.loads };
   writeFileSync(join(folder, "build.json"), JSON.stringify(built, null, 2));
   renameSync(join(folder, "build.json"), record);
 }
@@ -93,7 +100,8 @@ async function makeForThisMachine(folder, { inputs, stamp }) {
 async function make(wanted) {
   const folder = mkdtempSync(join(dist, ".build-"));
   try {
-    // The program looks for it here when it runs from source.
+    // The program looks for these here when it runs from source.
+    renameSync(packManual(root, folder), join(dist, "manual.br"));
     writeFileSync(join(folder, PAGE_SCRIPT), (await pageScript(root)).text);
     renameSync(join(folder, PAGE_SCRIPT), join(dist, PAGE_SCRIPT));
     if (wants.all) {

@@ -12,6 +12,8 @@ export interface OptionSpec {
   readonly formerName?: string;
   /** Set if `run` has a flag of this name with another meaning, so that help doesn't put it into that flag's group. */
   readonly isOwn?: true;
+  /** Set if a task may have an option with the name of this switch. With a value, it is then that option. */
+  readonly isShared?: true;
 }
 
 /** A command as the program's help lists it. */
@@ -70,6 +72,8 @@ export const VERBOSE_OPTION: OptionSpec = {
   flags: "--verbose",
   summary: "Show everything: all events and findings, whole ids, and the raw figures of run.json",
 };
+
+export const QUIET_OPTION: OptionSpec = { flags: "-q, --quiet", summary: "Show only results, warnings and errors" };
 
 /** Flags that every command takes. */
 export const COMMON_OPTIONS: readonly OptionSpec[] = [

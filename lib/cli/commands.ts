@@ -122,6 +122,10 @@ const BY_USAGE: Readonly<Record<string, Pick<ListedCommand, "summary" | "load" |
     summary: "Show every environment variable, its current value and where that comes from",
     load: async () => (await import("./commands/env.ts")).envCommand,
   },
+  "docs [page]": {
+    summary: "Print or copy the manual and the example scenarios",
+    load: async () => (await import("./commands/docs.ts")).docsCommand,
+  },
   "explain [code]": {
     summary: "Explain an error code: what it means, what causes it, what to do",
     load: async () => (await import("./commands/explain.ts")).explainCommand,

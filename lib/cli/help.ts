@@ -4,18 +4,20 @@ import { COMMON_OPTIONS, type Command, type ListedCommand, type OptionSpec } fro
 import type { Output } from "./output.ts";
 import { readFlag } from "./read-arguments.ts";
 
+const ABOUT = "A task runner that sets up, drives and judges test networks of Nomos (Logos blockchain) nodes.";
+
 /** The commands that most people need, in the order in which they need them. */
-const FIRST_COMMANDS = ["init", "demo", "doctor", "run", "plan", "why", "report", "replay", "explore", "clean"];
+const FIRST_COMMANDS = ["init", "demo", "doctor", "run", "plan", "task", "up", "why", "explore", "docs"];
 
 type Groups = readonly (readonly [title: string, names: readonly string[]])[];
 
 /** The other commands by the task that they serve. The last group takes those that no other names. */
 const GROUPS: Groups = [
-  ["Write scenarios", ["check", "types", "bundle", "task"]],
-  ["Understand a run", ["logs", "list", "explain", "export"]],
+  ["Write scenarios", ["check", "types", "bundle"]],
+  ["Understand a run", ["report", "logs", "list", "explain", "export"]],
   ["Compare runs", ["recheck", "diff", "summary"]],
-  ["Narrow a failure", ["shrink", "bisect"]],
-  ["Keep a network up", ["up", "attach", "follow", "down", "ps", "prune"]],
+  ["Narrow a failure", ["replay", "shrink", "bisect"]],
+  ["Keep a network up", ["attach", "follow", "down", "ps", "clean", "prune"]],
   ["This program", []],
 ];
 
@@ -55,7 +57,7 @@ const FLAG_GROUPS: Groups = [
       "tolerance",
     ],
   ],
-  ["Output", ["out", "to", "json", "reporter", "verbose", "no-report", "ui", "metrics-port"]],
+  ["Output", ["out", "to", "json", "reporter", "quiet", "verbose", "no-report", "ui", "metrics-port"]],
   ["While writing", ["watch", "pause-on-failure"]],
   ["Afterwards", ["keep", "keep-on-failure"]],
   ["Help", ["help", "debug"]],
@@ -90,6 +92,7 @@ export function printHelp(commands: readonly ListedCommand[], output: Output): v
   const program = cac("nomos-run").usage("<scenario.ts> [options], or a command:");
   program.help(
     withSections([
+      { body: wrapped(ABOUT, columns).join("\n") },
       { title: "Commands", body: table(usual, columns) },
       { title: "More commands", body: table(more, columns) },
       ...flagSections(options, [], columns),

@@ -118,6 +118,8 @@ async function dispatch(argv: readonly string[], world: World): Promise<number> 
     printCommandHelp(command, world.output);
     return EXIT.passed;
   }
+  // Imported on demand, so that other commands start quickly.
+  using _level = args.has("quiet") || args.has("verbose") ? (await import("./notes.ts")).useLevel(args) : null;
   const configured = await configure(command, args, world).catch((thrown: unknown) => {
     command.onRefused?.(args, world);
     throw thrown;

@@ -50,7 +50,7 @@ function parsed(command: Command, argv: readonly string[]): { args: Arguments; m
     if (token.kind === "positional") positionals.push(token.value);
     if (token.kind !== "option") continue;
     const flag = flags.find(({ long, formerName }) => long === token.name || formerName === token.name);
-    if (!flag) {
+    if (!flag || (flag.isShared && token.inlineValue)) {
       const unknown = (more: readonly string[]) => unknownOption(command, token.rawName, flags, more);
       if (!command.takesOthers || !token.rawName.startsWith("--")) mistakes.push(unknown([]));
       else others.push({ name: token.name, value: token.value ?? "yes", unknown });

@@ -29,7 +29,12 @@ export const REPORTER_TRAITS: Readonly<Record<ReporterName, ReporterTraits>> = {
   github: { writes: "annotations", isForBuildServers: true },
 };
 
-const RUN_REPORTERS = { tty: createTtyReporter, plain: createPlainReporter, json: createJsonReporter };
+const RUN_REPORTERS = {
+  tty: createTtyReporter,
+  plain: createPlainReporter,
+  quiet: createQuietReporter,
+  json: createJsonReporter,
+};
 /** The reporters that show one run at a time. The others need the whole command, and have their own factories. */
 export type RunReporterName = keyof typeof RUN_REPORTERS;
 
@@ -46,6 +51,21 @@ function createJsonReporter(_header: RunHeader, screen: Pick<Screen, "write">): 
     ...SILENT,
     event: (event) => screen.write(`${printableJson(event)}\n`),
     end: (report) => screen.write(`${printableJson({ type: "result", ...report })}\n`),
+  };
+}
+
+/** Creates a reporter that prints only warnings and the verdict. */
+function createQuietReporter(header: RunHeader, screen: Screen, clock: Clock): Reporter {
+  const run = new LiveRun(header, "log", clock);
+  const note = (text: string) => screen.write(`${text}\n`);
+  return {
+    ...SILENT,
+    note,
+    event(event) {
+      const shown = run.event(event);
+      if (shown && event.type === "warning") note(shown.text);
+    },
+    end: (report) => screen.write(verdictBlock(report, header, run.events, screen)),
   };
 }
 

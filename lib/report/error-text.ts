@@ -55,7 +55,14 @@ function codedLines(error: CodedError): string[] {
     ...(at === undefined ? [] : [`  at ${printable(at)}`]),
     ...(excerpt === undefined ? [] : excerpt.split("\n").map((line) => `    ${printableSource(line)}`)),
     ...(hint === undefined ? [] : [`  ${printable(hint)}`]),
+    ...pageAdvice(error instanceof RefusedPlan ? error.message : (hint ?? "")),
   ];
+}
+
+/** Says how to read the page of the manual that a text names, if it names one. */
+export function pageAdvice(text: string): string[] {
+  const [, page] = / docs\/([\w/-]+)\.md/.exec(text) ?? [];
+  return page === undefined ? [] : [`  \`nomos-run docs ${page}\` prints that page.`];
 }
 
 function indented([first = "", ...more]: readonly string[]): string[] {

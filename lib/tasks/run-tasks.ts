@@ -151,10 +151,10 @@ async function make(prepared: PreparedTask, runner: TaskRunner): Promise<Made> {
 
 /** Runs the task's own code, then kills any processes that it left running. */
 async function execute(prepared: PreparedTask, runner: TaskRunner, staging: Staging): Promise<void> {
-  const { context, close, explain } = openTaskContext(prepared, runner, staging);
+  const { context, close, explain, lend } = openTaskContext(prepared, runner, staging);
   const { signal, clock } = runner;
   try {
-    const work = prepared.task.run(context);
+    const work = lend(() => prepared.task.run(context));
     await Promise.race([work, abandoned(signal, clock)]);
     signal.throwIfAborted();
   } catch (thrown) {

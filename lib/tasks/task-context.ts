@@ -4,17 +4,14 @@ import { download } from "../host/files/download.ts";
 import { makeFolder } from "../host/files/paths.ts";
 import { identify, sweepProcesses } from "../host/processes/processes.ts";
 import { markVariables } from "../host/processes/run-marks.ts";
-import { quoteWord } from "../host/programs/command-words.ts";
-import { findShell } from "../host/programs/find-tool.ts";
-import { commandError, openShell } from "../host/programs/shell.ts";
-import type { Shell } from "../model/shell.ts";
+import { commandError, type OpenShell, openShell } from "../host/programs/shell.ts";
 import type { Task, TaskContext, TaskEvent } from "../model/task.ts";
 import { proxiedFetch } from "../nodes/client/proxied-fetch.ts";
 import type { Staging } from "./outputs.ts";
 import type { TaskPlace } from "./prepare.ts";
 import { type PreparedTask, secretsOf } from "./prepare.ts";
 
-interface OpenContext {
+interface OpenContext extends Pick<OpenShell, "lend"> {
   readonly context: TaskContext;
   /** Kills everything that the task's commands left running. */
   close(): Promise<void>;
@@ -42,6 +39,7 @@ export function openTaskContext(prepared: PreparedTask, runner: TaskRunner, { ou
     env,
     clock,
     signal,
+    secrets: secretEnv,
     onLine: (text, from) => {
       if (from === "command") command = text;
       report({ type: "output", task, text: from === "command" ? `$ ${text}` : text });
@@ -51,6 +49,7 @@ export function openTaskContext(prepared: PreparedTask, runner: TaskRunner, { ou
     report({ type: "progress", task, text, done: done ?? null, total: total ?? null });
   const note = (text: string) => report({ type: "note", task, text });
   return {
+    lend: shell.lend,
     explain: (thrown) => commandError(thrown, command) ?? thrown,
     async close() {
       await shell.close();
@@ -59,7 +58,7 @@ export function openTaskContext(prepared: PreparedTask, runner: TaskRunner, { ou
     },
     context: {
       ...given,
-      $: withSecretWords(shell.$, secretEnv, env),
+      $: shell.$,
       out,
       scratch,
       env,
@@ -98,40 +97,9 @@ export function openTaskContext(prepared: PreparedTask, runner: TaskRunner, { ou
   };
 }
 
-type Variables = Readonly<Record<string, string | undefined>>;
-
 /** Returns variables that pass secrets to commands, since every user of the machine can read a command's arguments. */
 function secretVariables(secrets: readonly string[]): Readonly<Record<string, string>> {
   return Object.fromEntries(secrets.map((secret, i) => [`NOMOS_RUN_SECRET_${i + 1}`, secret]));
-}
-
-/**
- * Wraps zx's `$` to replace secrets in a command with variables. The shell expands them, so a program that it starts
- * still has the secret among its arguments.
- *
- * @param variables from {@link secretVariables}; the shell's environment must have them too
- */
-function withSecretWords(shell: Shell, variables: Readonly<Record<string, string>>, env: Variables): Shell {
-  if (Object.keys(variables).length === 0 || findShell(env) === null) return shell;
-  const quote = (word: string) => quoted(word, Object.entries(variables));
-  const preset = shell as unknown as (settings: object) => Shell;
-  return new Proxy(preset({ quote }), {
-    apply(target, self, [first, ...rest]: [unknown, ...unknown[]]) {
-      // If the task passes its own environment, add the secret variables to it.
-      const own = Array.isArray(first) ? undefined : (first as { env?: Variables } | undefined)?.env;
-      const settings = own === undefined ? first : { ...(first as object), env: { ...own, ...variables } };
-      return Reflect.apply(target as unknown as () => unknown, self, [settings, ...rest]);
-    },
-  });
-}
-
-/** Quotes a word for the shell: `'Bearer '"$NOMOS_RUN_SECRET_1"` for `Bearer canary`. */
-function quoted(word: string, variables: readonly (readonly [name: string, secret: string])[]): string {
-  const found = variables.find(([, secret]) => word.includes(secret));
-  if (!found) return quoteWord(word);
-  const [name, secret] = found;
-  const parts = word.split(secret).map((part) => (part === "" ? "" : quoted(part, variables)));
-  return parts.join(`"$${name}"`);
 }
 
 /** The settings for running tasks. */

@@ -48,6 +48,8 @@ const LAZY_PACKAGES = {
   // This also chooses its CommonJS build. The other one would look for gRPC on the disk.
   "grpc-exporter": "@opentelemetry/exporter-trace-otlp-grpc",
 };
+/** Scenarios can import all of zx, which must share the state of its core. */
+const ZX = '{ ...require("zx/core"), get whole() { return require("zx"); } }';
 const LAZY_MODULES = {
   "event-reader": "lib/model/evidence/stream/event-reader.ts",
   blake2b: "lib/model/chain/blake2b.ts",
@@ -188,7 +190,8 @@ export async function bundle({ root, stamp }) {
   for (const [name, specifier] of Object.entries(LAZY_PACKAGES)) {
     if (!split.metafile.inputs[`lazy:${name}`]) continue;
     // A CommonJS package's exports are unknown until it is loaded, so `export *` would export nothing.
-    const stdin = { contents: `module.exports = require(${JSON.stringify(specifier)})`, resolveDir: root };
+    const exported = name === "zx" ? ZX : `require(${JSON.stringify(specifier)})`;
+    const stdin = { contents: `module.exports = ${exported}`, resolveDir: root };
     built.set(name, await build({ ...common, format: "cjs", stdin, outfile: `/parts/${name}.js` }));
   }
   const modules = new Map([...built.values()].flatMap(({ outputFiles }) => outputFiles.map(byName)));

@@ -8,7 +8,7 @@ import { filesBelow } from "./files.mjs";
 
 /** Declarations of everything that scenarios import. */
 const ENTRY = "lib/index.d.ts";
-const ALWAYS = ["@types/node", "undici-types"];
+const ALWAYS = ["@types/node", "undici-types", "zx"];
 
 /**
  * Builds the type declarations that scenario files are checked with, including doc comments.
@@ -70,10 +70,10 @@ export function importedBy(text) {
 }
 
 /**
- * Packs the declarations into one file: JSON, compressed with Brotli.
+ * Packs texts into one file: JSON, compressed with Brotli.
  * @param {Map<string, string>} files
  */
-export function packedDeclarations(files) {
+export function packedTexts(files) {
   const json = Buffer.from(JSON.stringify(Object.fromEntries(files)));
   return brotliCompressSync(json, { params: { [constants.BROTLI_PARAM_QUALITY]: 9 } });
 }

@@ -52,6 +52,7 @@ export async function makeRelease({ root, dist, inputs, stamp, program, types })
       const files = new Map([
         ["esbuild", join(esbuildFolder, "bin/esbuild")],
         ["declarations.br", types],
+        ["manual.br", join(dist, "manual.br")],
       ]);
       const node = join(nodeFolder, "bin/node");
       const executable = join(made, `${name}-${version}-${target.name}`);

@@ -2,6 +2,7 @@ import { ERROR_CODES, type ErrorCode } from "../../core/error-codes.ts";
 import { ERROR_PAGES } from "../../core/error-pages.ts";
 import { valueError } from "../../core/refusals.ts";
 import { didYouMean } from "../../plan/nearest.ts";
+import { pageAdvice } from "../../report/error-text.ts";
 import { tableText, wrap } from "../../report/screen.ts";
 import type { CommandDetail } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
@@ -28,5 +29,6 @@ export const explainCommand: CommandDetail = {
     const { title, class: kind } = ERROR_CODES[code];
     const text = ERROR_PAGES[code] ?? "The error's message says where it happened and what to do.";
     output.write(`${code}: ${title} (exit code ${EXIT[kind]})\n\n${wrap(text, output.columns(), "  ")}\n`);
+    for (const line of pageAdvice(text)) output.write(`${line}\n`);
   },
 };

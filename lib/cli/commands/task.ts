@@ -18,7 +18,7 @@ import { findTask, taskConfiguration } from "../../tasks/prepare.ts";
 import { runTasks, taskOutlooks } from "../../tasks/run-tasks.ts";
 import type { TaskRunner } from "../../tasks/task-context.ts";
 import type { Arguments } from "../arguments.ts";
-import type { CommandDetail } from "../command.ts";
+import { type CommandDetail, QUIET_OPTION } from "../command.ts";
 import { EXIT, SIGNAL_EXIT } from "../exit-codes.ts";
 import { listenForInterrupts } from "../interrupts.ts";
 import { notes } from "../notes.ts";
@@ -38,6 +38,7 @@ export const taskCommand: CommandDetail = {
       summary: "Also load tasks from this scenario or module; nomos.tasks.ts is always read",
     },
     { flags: "--print-config", summary: "Print the task's settings and where each one comes from, as JSON" },
+    { ...QUIET_OPTION, isShared: true },
     { flags: "--verbose", summary: "Show the full output of the task's commands" },
     { flags: "--json", summary: "Print one JSON object per line, or a single document with --list or --dry-run" },
   ],
@@ -109,6 +110,7 @@ function progressFor({ prints }: Task, args: Arguments, { output, errors }: Worl
   if (args.has("json")) return taskProgressAsJson(output, systemClock);
   if (prints)
     return { event: (event) => event.type === "note" && output.write(`${event.text}\n`), close: () => undefined };
+  if (args.has("quiet")) return null;
   return errors.isTerminal
     ? taskProgressOnTerminal(errors, systemClock, verbose)
     : taskProgressInLines(output, systemClock, verbose);
@@ -122,11 +124,13 @@ async function cutShort(runId: string, second: AbortSignal): Promise<never> {
 }
 
 /** Returns the task's options that were written as flags. */
-function optionsFromFlags({ options }: Task, { others }: Arguments): readonly string[] {
-  return others.map(({ name, value, unknown }) => {
+function optionsFromFlags({ options }: Task, { others, has }: Arguments): readonly string[] {
+  const shared = has("quiet") && Object.hasOwn(options, "quiet") ? ["quiet=yes"] : [];
+  const own = others.map(({ name, value, unknown }) => {
     if (!Object.hasOwn(options, name)) throw unknown(Object.keys(options));
     return `${name}=${value}`;
   });
+  return [...shared, ...own];
 }
 
 function readAssignments(written: readonly string[], flags: readonly string[]): Record<string, string> {

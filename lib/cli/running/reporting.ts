@@ -16,7 +16,7 @@ import { createListReporter } from "../../report/suite/list.ts";
 import { checkTarget, isOwnTarget, isReplaced, openTarget, ownOutput } from "../../report/target.ts";
 import type { Arguments } from "../arguments.ts";
 import { isCi } from "../ci.ts";
-import { notesTo } from "../notes.ts";
+import { isQuiet, notesTo } from "../notes.ts";
 import type { World } from "../world.ts";
 import type { ReporterRequest } from "./run-flags.ts";
 import { readReporters } from "./run-flags.ts";
@@ -109,12 +109,12 @@ type Channel = Omit<CallReporter, "close"> & Partial<Pick<CallReporter, "close">
 
 const CHANNELS: Readonly<Record<ReporterName, (to: Destination, world: World) => Channel>> = {
   list({ screen, isTerminal }, { env }) {
-    const isLive = isTerminal && !isCi(env) && !isDumb(env);
+    const isLive = isTerminal && !isQuiet() && !isCi(env) && !isDumb(env);
     return createListReporter({ screen, isLive, clock: systemClock, now: wallNow });
   },
   // The panel needs a terminal that can move its cursor.
-  tty: ({ screen }, { env }) => runChannel(isDumb(env) ? "plain" : "tty", screen),
-  plain: ({ screen }) => runChannel("plain", screen),
+  tty: ({ screen }, { env }) => runChannel(isQuiet() ? "quiet" : isDumb(env) ? "plain" : "tty", screen),
+  plain: ({ screen }, { output }) => runChannel(isQuiet() && screen === output ? "quiet" : "plain", screen),
   json: ({ screen }) => jsonChannel(runChannel("json", screen).open, (text) => screen.write(text)),
   junit: ({ replace }, world) => forBuildServer(createJunitReporter(replace, wallNow), world),
   github({ append }, world) {

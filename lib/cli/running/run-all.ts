@@ -289,6 +289,7 @@ async function runHere(run: PreparedRun, call: Call, marking: Marking): Promise<
   const begunAt = wallNow();
   const onStart: StartOptions["onStart"] = (place) => {
     call.record?.save();
+    notes.debug(printable(`running ${commandOf(run, call)} in ${place.folder}`));
     call.watched = reporterOf(run, place, begunAt, call);
     return call.watched.event;
   };

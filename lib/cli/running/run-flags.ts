@@ -6,7 +6,7 @@ import { REPORTER_TRAITS, REPORTERS } from "../../report/create.ts";
 import type { Keep } from "../../runner/run.ts";
 import type { Arguments } from "../arguments.ts";
 import { isCi } from "../ci.ts";
-import { type OptionSpec, VERBOSE_OPTION } from "../command.ts";
+import { type OptionSpec, QUIET_OPTION, VERBOSE_OPTION } from "../command.ts";
 import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
 import type { World } from "../world.ts";
 
@@ -21,6 +21,7 @@ export const RUN_OPTIONS: readonly OptionSpec[] = [
       "list, tty, plain, json, junit or github; list for several runs, else tty or plain. To a file: junit=report.xml",
     repeatable: true,
   },
+  QUIET_OPTION,
   VERBOSE_OPTION,
   { flags: "--no-report", summary: "Write neither report.html nor summary.html" },
   { flags: "--ui", summary: "Serve a live report during the run, and afterwards until Ctrl-C, except in CI" },

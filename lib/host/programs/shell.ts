@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import { basename } from "node:path";
-import { $, defaults, type LogEntry } from "zx/core";
+import { basename, resolve } from "node:path";
+import { $, defaults, type LogEntry, within } from "zx/core";
 import type { Clock } from "../../core/clock.ts";
 import { CodedError, quotedText } from "../../core/errors.ts";
 import type { Shell } from "../../model/shell.ts";
@@ -17,6 +17,8 @@ const POLL_MS = 20;
 export interface OpenShell {
   /** zx's `$`. */
   readonly $: Shell;
+  /** Runs work in which the `$` that zx itself exports belongs to this shell too. */
+  lend<T>(work: () => Promise<T>): Promise<T>;
   /** Terminates all running commands: sends SIGTERM to their process groups, and SIGKILL 3 s later. */
   close(): Promise<void>;
 }
@@ -28,6 +30,8 @@ export interface ShellOptions {
   readonly clock: Clock;
   /** Terminates all commands when it aborts, and prevents new ones. */
   readonly signal: AbortSignal;
+  /** Secrets by the names of variables. A command's text gets the variable, because every user of the machine can read it. */
+  readonly secrets?: Readonly<Record<string, string>>;
   /** Called with each command as it starts, and with every line of its output. */
   readonly onLine?: (line: string, from: "command" | "output") => void;
   /**
@@ -42,7 +46,7 @@ export interface ShellOptions {
  * single program with its arguments runs directly, and any other command is refused.
  */
 export function openShell(given: ShellOptions): OpenShell {
-  const { folder, env, clock, signal, onLine, killsLeftovers = process.platform !== "linux" } = given;
+  const { folder, env, clock, signal, onLine, secrets = {}, killsLeftovers = process.platform !== "linux" } = given;
   const leftGroups = new Set<number>();
   replaceKill();
   const running = new Set<number>();
@@ -50,7 +54,7 @@ export function openShell(given: ShellOptions): OpenShell {
     if (signal.aborted) throw signal.reason;
     // zx itself would kill only the shell; close() kills the whole process group.
     const { signal: _own, shell, ...rest } = options as typeof options & { signal?: AbortSignal };
-    const own = { ...rest, detached: true };
+    const own = { ...rest, env: { ...rest.env, ...secrets }, detached: true };
     const child =
       shell === DIRECTLY ? spawnDirectly(command, own) : spawn(command, [], { ...own, ...(shell && { shell }) });
     const { pid } = child;
@@ -82,22 +86,45 @@ export function openShell(given: ShellOptions): OpenShell {
   };
   signal.addEventListener("abort", closing, { once: true });
 
+  const { shell, prefix } = dialect(env);
+  const settings = {
+    shell,
+    prefix,
+    postfix: "",
+    quote: (word: string) => quoteSecrets(word, shell === DIRECTLY ? [] : Object.entries(secrets)),
+    cwd: folder,
+    env: env as NodeJS.ProcessEnv,
+    spawn: start,
+    verbose: false,
+    quiet: true,
+    nothrow: false,
+    sync: false,
+    log: logTo(onLine),
+  };
   return {
     close,
-    $: $({
-      ...dialect(env),
-      postfix: "",
-      quote: quoteWord,
-      cwd: folder,
-      env: env as NodeJS.ProcessEnv,
-      spawn: start,
-      verbose: false,
-      quiet: true,
-      nothrow: false,
-      sync: false,
-      log: logTo(onLine),
-    }) as unknown as Shell,
+    $: $(settings) as unknown as Shell,
+    lend: (work) =>
+      within(async () => {
+        const before = process.cwd();
+        Object.assign($, settings);
+        try {
+          return await work();
+        } finally {
+          // zx's `cd` moves the whole process.
+          if (attempt(() => process.cwd()) !== before) process.chdir(before);
+        }
+      }),
   };
+}
+
+/** Quotes a word for the shell: `'Bearer '"$NOMOS_RUN_SECRET_1"` for `Bearer canary`. */
+function quoteSecrets(word: string, variables: readonly (readonly [name: string, secret: string])[]): string {
+  const found = variables.find(([, secret]) => word.includes(secret));
+  if (!found) return quoteWord(word);
+  const [name, secret] = found;
+  const parts = word.split(secret).map((part) => (part === "" ? "" : quoteSecrets(part, variables)));
+  return parts.join(`"$${name}"`);
 }
 
 /** The process groups of the running commands of all shells. */
@@ -127,6 +154,8 @@ function logTo(onLine: ShellOptions["onLine"] = () => undefined): (entry: LogEnt
     if (line.trim() !== "") onLine(line.trimEnd(), "output");
   };
   return (entry) => {
+    // Otherwise the shell's folder would override zx's `cd`.
+    if (entry.kind === "cd") $.cwd = resolve(entry.dir);
     if (entry.kind === "cmd") onLine(entry.cmd.trim(), "command");
     if (entry.kind === "stdout" || entry.kind === "stderr") {
       const stream = `${entry.id} ${entry.kind}`;

@@ -148,6 +148,7 @@ function importsOf({ path, files, cacheFolder }: ScenarioFiles): string[] {
   const args = [path, "--bundle", "--platform=node", "--format=esm", "--external:nomos-run", `--metafile=${metafile}`];
   args.push(
     `--outfile=${join(scratch.path, "out.mjs")}`,
+    "--external:zx",
     "--log-level=error",
     "--color=false",
     "--loader:.feature=text",

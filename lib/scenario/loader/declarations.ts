@@ -8,8 +8,6 @@ import { temporaryFolder } from "../../host/files/temporary-folder.ts";
 import { filesIn } from "../../host/run-folder/written-files.ts";
 import { builtFile } from "../../host/runtime/self.ts";
 
-const ASSET = "declarations.br";
-
 /** File that marks a folder as created by this program, and lists the files that it may replace. */
 const MARK = ".made-by-nomos-run";
 
@@ -17,15 +15,14 @@ const MARK = ".made-by-nomos-run";
 export const DECLARATIONS_FOLDER = ".nomos/node_modules";
 
 /**
- * Returns the type declarations of `nomos-run` and everything that they import, including Node's, by path in
- * `node_modules`.
+ * Returns texts that the build has packed, by path.
  * @throws CodedError NR-HOST-DECLARATIONS if they haven't been built yet
  */
-function declarationFiles(): ReadonlyMap<string, string> {
-  const packed = builtFile(ASSET);
+export function builtTexts(asset: string, what: string): ReadonlyMap<string, string> {
+  const packed = builtFile(asset);
   if (packed)
     return new Map(Object.entries(JSON.parse(brotliDecompressSync(packed).toString()) as Record<string, string>));
-  throw new CodedError("NR-HOST-DECLARATIONS", "the type declarations have not been built", {
+  throw new CodedError("NR-HOST-DECLARATIONS", `${what} have not been built`, {
     hint: "Run node build.mjs to build them.",
   });
 }
@@ -37,7 +34,7 @@ function declarationFiles(): ReadonlyMap<string, string> {
  */
 export async function writeDeclarations(folder: string): Promise<number> {
   const target = join(folder, DECLARATIONS_FOLDER);
-  const files = declarationFiles();
+  const files = builtTexts("declarations.br", "the type declarations");
   try {
     await refuseForeign(target);
     await makeFolder(dirname(target));

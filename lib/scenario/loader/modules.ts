@@ -6,6 +6,7 @@ import { parseExactly } from "../../core/canonical-json.ts";
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import { decodeText, LINE_BREAK } from "../../host/files/text-file.ts";
+import { wholeZx } from "../../host/programs/whole-zx.ts";
 import { RUNTIME } from "../../host/runtime/runtime.ts";
 import { insideExecutable } from "../../host/runtime/self.ts";
 import { type ScenarioCompiler, scenarioCompiler } from "./compiler.ts";
@@ -16,8 +17,9 @@ import { SettingsReader } from "./typescript-settings.ts";
 /** Module name under which scenarios import this program's API. */
 const API_SPECIFIER = "nomos-run";
 const API_URL = "nomos-run:api";
-/** Global property that holds the API's exports. */
-const API = Symbol.for("nomos-run.api");
+/** A scenario's own files get this program's zx, because a task can end the commands of no other copy. */
+const ZX_SPECIFIERS = ["zx", "zx/core"];
+const ZX_URL = "nomos-run:zx";
 /** Global property that holds a function for each imported feature file, which returns its plans. */
 const FEATURES = Symbol.for("nomos-run.features");
 /** A virtual module that lets the single executable import files. */
@@ -62,7 +64,6 @@ export function scenarioModules(options: {
   const errors = new HookErrors();
   /** URLs of the scenario's modules. The hooks must leave all others alone. */
   const ours = new Set<string>();
-  (globalThis as { [API]?: unknown })[API] = options.api;
 
   const keep = (url: string, source: Source) => {
     const path = fileURLToPath(url);
@@ -77,6 +78,8 @@ export function scenarioModules(options: {
       if (specifier === IMPORTER) return { url: IMPORTER, format: "commonjs", shortCircuit: true };
       if (!ours.has(specifier) && !ours.has(context.parentURL ?? "")) return next(specifier, context);
       const parent = context.parentURL?.startsWith("file:") ? fileURLToPath(context.parentURL) : undefined;
+      if (ZX_SPECIFIERS.includes(specifier) && parent !== undefined && !isInPackage(parent))
+        return { url: ZX_URL, format: "module", shortCircuit: true };
       const imported = parent === undefined ? undefined : { specifier, path: parent };
       const adopt = (url: string) => {
         ours.add(url);
@@ -104,7 +107,8 @@ export function scenarioModules(options: {
       });
     },
     load(url, context, next) {
-      if (url === API_URL) return { format: "module", source: apiSource(options.api), shortCircuit: true };
+      if (url === API_URL) return builtInModule(url, options.api);
+      if (url === ZX_URL) return builtInModule(url, wholeZx());
       if (url === IMPORTER)
         return { format: "commonjs", source: "module.exports = (s) => import(s)", shortCircuit: true };
       // When loader hooks are registered, Deno loads JSON files as scripts when a package requires them.
@@ -182,10 +186,11 @@ function importModule(url: string): Promise<Readonly<Record<string, unknown>>> {
   return importer(url);
 }
 
-/** Returns the source of the module `nomos-run`. */
-function apiSource(api: Readonly<Record<string, unknown>>): string {
-  const names = Object.keys(api).map((name) => `export const ${name} = api.${name};`);
-  return ["const api = globalThis[Symbol.for('nomos-run.api')];", ...names].join("\n");
+/** Returns a module that exports values of this program, which it reads from a global property. */
+function builtInModule(url: string, values: Readonly<Record<string, unknown>>) {
+  Reflect.set(globalThis, Symbol.for(url), values);
+  const source = `export const { ${Object.keys(values).join(", ")} } = globalThis[Symbol.for("${url}")];`;
+  return { format: "module", source, shortCircuit: true };
 }
 
 function isTypeScript(url: string): boolean {

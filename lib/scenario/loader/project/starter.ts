@@ -53,7 +53,10 @@ export const COMPILER_OPTIONS = {
   resolveJsonModule: true,
   typeRoots: [`./${DECLARATIONS_FOLDER}/@types`],
   types: ["node"],
-  paths: { "nomos-run": [`./${DECLARATIONS_FOLDER}/nomos-run/lib/index.d.ts`] },
+  paths: {
+    "nomos-run": [`./${DECLARATIONS_FOLDER}/nomos-run/lib/index.d.ts`],
+    zx: [`./${DECLARATIONS_FOLDER}/zx/build/index.d.ts`],
+  },
 };
 
 export const TSCONFIG = `${JSON.stringify({ compilerOptions: COMPILER_OPTIONS, include: ["**/*.ts"] }, null, 2)}\n`;

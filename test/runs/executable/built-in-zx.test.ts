@@ -1,0 +1,70 @@
+import assert from "node:assert/strict";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import test, { type TestContext } from "node:test";
+import { nomosRun, scratch } from "../../support/program.ts";
+import { processesWith } from "../../support/world.ts";
+
+/** Returns a folder with the task `own`, which has this code. */
+function withTask(t: TestContext, code: string, options = "{}"): string {
+  const cwd = scratch(t);
+  writeFileSync(
+    join(cwd, "nomos.tasks.ts"),
+    `import { task } from "nomos-run";
+import { $, cd, fs, glob, YAML } from "zx";
+export const own = task("own", { description: "own", options: ${options}, async run({ options, note }) { ${code} } });
+export const later = task("later", { description: "later", needs: { tasks: ["own"] }, run: () => fs.outputFile("later", "x") });
+`,
+  );
+  return cwd;
+}
+
+test("a task reports a failed command of the imported $, and ends those that still run", async (t) => {
+  const cwd = withTask(t, "$`sleep 600`.nothrow(); await $`echo broken; exit 7`;");
+  const { code, stderr } = await nomosRun(t, ["task", "own"], { cwd, env: { MARK: cwd } });
+  assert.equal(code, 3, stderr);
+  assert.match(stderr, /NR-HOST-COMMAND: echo broken; exit 7 exited with code 7:\s+broken/);
+  assert.deepEqual(processesWith(`MARK=${cwd}`), []);
+});
+
+test("zx's helpers work, and its cd lasts until the task ends", async (t) => {
+  const cwd = withTask(t, 'cd("sub"); await $`touch a`; note(YAML.stringify(await glob("*")).trim());');
+  mkdirSync(join(cwd, "sub"));
+  const { code, stdout, stderr } = await nomosRun(t, ["task", "later"], { cwd });
+  assert.equal(code, 0, stderr);
+  assert.match(stdout, /^own: - a$/m);
+  assert.equal(readFileSync(join(cwd, "later"), "utf8"), "x");
+});
+
+test("the imported $ keeps a secret out of the command's text", async (t) => {
+  const cwd = withTask(t, `await $\`echo \${options.token} > got\`;`, '{ token: { summary: "t", variable: "T" } }');
+  const { stdout } = await nomosRun(t, ["task", "own", "--verbose"], { cwd, env: { T: "canary-1234" } });
+  assert.match(stdout, /\$ echo "\$NOMOS_RUN_SECRET_1"/);
+  assert.equal(readFileSync(join(cwd, "got"), "utf8"), "canary-1234\n");
+});
+
+test("--quiet silences a task, and still sets the task's own option of that name", async (t) => {
+  const cwd = withTask(t, 'await fs.appendFile("got", options.quiet);', '{ quiet: { summary: "q" } }');
+  const { code, stdout, stderr } = await nomosRun(t, ["task", "own", "--quiet"], { cwd });
+  assert.deepEqual([code, stdout, stderr], [0, "", ""]);
+  await nomosRun(t, ["task", "own", "--quiet=no"], { cwd });
+  assert.equal(readFileSync(join(cwd, "got"), "utf8"), "yesno");
+});
+
+test("the executable alone copies, packs and runs the shipped scenario with a task, at each level of output", async (t) => {
+  const cwd = scratch(t);
+  const run = async (line: string) => {
+    const ended = await nomosRun(t, line.split(" "), { cwd });
+    assert.equal(ended.code, 0, ended.stdout + ended.stderr);
+    return ended;
+  };
+  const file = "scenarios/tasks/payroll.scenario.ts";
+  await run("docs scenarios --to .");
+  await run(`bundle ${file}`);
+  const quiet = await run(`${file} --backend sim --seed 1 --no-report --quiet --reporter plain=log`);
+  assert.match(quiet.stdout, /^PASSED {2}payroll/m);
+  assert.doesNotMatch(quiet.stdout, /^\[/m);
+  assert.equal(quiet.stderr, "");
+  assert.match(readFileSync(join(cwd, "log"), "utf8"), /^\[/m);
+  assert.match((await run(`${file} --backend sim --seed 1 --no-report --verbose`)).stderr, /^running nomos-run /);
+});
