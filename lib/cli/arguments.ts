@@ -2,6 +2,8 @@ import { CodedError } from "../core/errors.ts";
 
 export interface Arguments {
   readonly positionals: readonly string[];
+  /** The words after `--`, if the command runs them. */
+  readonly trailing?: readonly string[] | undefined;
   /** Checks whether a flag was given. All methods take the flag's long name. */
   has(name: string): boolean;
   /** Returns the flag's value, exactly as written. */

@@ -15,7 +15,7 @@ const BY_USAGE: Readonly<Record<string, Pick<ListedCommand, "summary" | "load" |
     load: async () => (await import("./commands/demo.ts")).demoCommand,
   },
   "up <file>": {
-    summary: "Deploy a scenario's network and leave it up",
+    summary: "Leave a scenario's network up, or run your tests on it: -- COMMAND",
     load: async () => (await import("./commands/up.ts")).upCommand,
   },
   "down <run>": {

@@ -57,7 +57,7 @@ async function outcome(argv: readonly string[], world: World): Promise<number> {
         hint: "Don't call process.exit in workloads, expectations or tasks; throw an error instead.",
       }),
   );
-  const debug = argv.includes("--debug");
+  const debug = argv.find((word) => word === "--debug" || word === "--") === "--debug";
   const caught = new Set<unknown>();
   const stopWatching = debug ? watchErrors((error) => caught.add(error)) : undefined;
   try {

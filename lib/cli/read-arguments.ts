@@ -46,7 +46,13 @@ function parsed(command: Command, argv: readonly string[]): { args: Arguments; m
   const given = new Map<string, string[]>();
   const others: OtherFlag[] = [];
   const mistakes: CodedError[] = [];
+  let trailing: readonly string[] | undefined;
   for (const token of tokens) {
+    // Before the file, `--` only says that the file's name is no flag.
+    if (token.kind === "option-terminator" && command.takesTrailing && positionals.length > 0) {
+      trailing = argv.slice(token.index + 1);
+      break;
+    }
     if (token.kind === "positional") positionals.push(token.value);
     if (token.kind !== "option") continue;
     const flag = flags.find(({ long, formerName }) => long === token.name || formerName === token.name);
@@ -64,6 +70,7 @@ function parsed(command: Command, argv: readonly string[]): { args: Arguments; m
   }
   const args: Arguments = {
     positionals,
+    trailing,
     has: (name) => given.has(name),
     value: (name) => given.get(name)?.[0],
     values: (name) => given.get(name) ?? [],

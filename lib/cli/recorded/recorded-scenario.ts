@@ -50,6 +50,11 @@ interface Wanted {
 export async function recordedScenario(wanted: Wanted, world: World): Promise<RecordedScenario> {
   const { folder, lock, place } = wanted;
   const { plan, environment } = lock;
+  if (plan.workloads.some((piece) => isSteps(piece) && "command" in piece.options)) {
+    throw new CodedError("NR-EVIDENCE-SCENARIO", "a command drove this run, and its scenario file can't repeat that", {
+      hint: `Run nomos-run up with the command again, and add --seed ${plan.seed}.`,
+    });
+  }
   const loaded = await loadOriginal(wanted, world)
     .catch(async (thrown: unknown) => {
       const copy = environment.sources && join(folder, environment.sources);

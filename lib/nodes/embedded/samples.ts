@@ -40,7 +40,7 @@ const SAMPLES: Partial<Record<RouteName, Omit<RouteSample, "method" | "path">>> 
   balance: { refusesWith, sample: ({ key, tip }) => ({ url: { pk: key, tip } }) },
 };
 
-/** The routes of the embedded node's main API. Those of its testing API are the runner's own controls. */
+/** The routes of the embedded node's main API, but for payments, which only `up` enables. Those of its testing API are the runner's own controls. */
 export const EMBEDDED_SAMPLES: readonly RouteSample[] = Object.entries(ROUTES)
-  .filter(([, { port }]) => port === "api")
+  .filter(([, route]) => route.port === "api" && route !== ROUTES.pay)
   .map(([name, { method, path }]) => ({ method, path, ...SAMPLES[name as RouteName] }));

@@ -14,6 +14,7 @@ interface Up {
   readonly folder: string;
   readonly slotMs: number;
   readonly nodes: readonly { name: string; role: string; api: string; testing: string; pid: number }[];
+  readonly wallets: readonly { name: string; publicKey: string }[];
   readonly down: string;
 }
 
@@ -68,6 +69,8 @@ describe("up and down", { concurrency: 2 }, () => {
   it("leaves a network up at the printed addresses until down removes it", async (t) => {
     const cwd = folder(t);
     const network = await up(t, cwd);
+    const balance = await fetch(`${network.nodes[0]?.api}/wallet/${network.wallets[9]?.publicKey}/balance`);
+    assert.match(await balance.text(), /"balance":100,/);
     assert.deepEqual(
       network.nodes.map(({ name, role }) => [name, role]),
       [

@@ -102,6 +102,16 @@ const statuses: Codec<readonly TxStatus[]> = codec(v.array(txStatusSchema), (lis
 /** The response of `GET /wallet/{pk}/balance`. */
 const balance = plain(v.object({ tip: hex32Schema, balance: u64Schema, address: hex32Schema }));
 
+const payment = plain(
+  v.object({
+    tip: v.nullish(hex32Schema),
+    funding_public_keys: v.array(hex32Schema),
+    change_public_key: hex32Schema,
+    recipient_public_key: hex32Schema,
+    amount: v.pipe(count, v.minValue(1)),
+  }),
+);
+
 const notes = plain(v.object({ tip: hex32Schema, notes: v.record(hex32Schema, u64Schema) }));
 
 const balancerStats = plain(v.record(v.string(), v.object({ inbound: count, outbound: count })));
@@ -186,6 +196,11 @@ export const ROUTES = {
     request: balanceQuery,
     answer: { type: "json", mediaType: TEXT_TYPE, codec: balance },
   } as Route<{ pk: NotePublicKey; tip?: HeaderId | undefined }, v.InferOutput<typeof balance.schema>>,
+  /** Pays from a wallet whose key the node has. */
+  pay: {
+    ...call("POST", "/wallet/transactions/transfer-funds", payment, plain(v.object({ hash: hex32Schema }))),
+    roles: VALIDATORS,
+  },
   /** Returns Prometheus text. The media type contains the format's version. */
   metrics: {
     ...query("/metrics", name),

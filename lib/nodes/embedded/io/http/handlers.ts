@@ -1,12 +1,15 @@
 import { HttpRefusal, refuse } from "../../../../model/chain/http/refusal.ts";
+import { ROUTES } from "../../../../model/chain/http/routes.ts";
 import type { BlobId } from "../../../../model/chain/types.ts";
 import { renderExposition } from "../../../../model/telemetry/exposition.ts";
 import type { Handlers } from "./dispatch.ts";
 import { metricFamilies } from "./metric-families.ts";
 import type { NodeParts } from "./node-parts.ts";
+import { nodeWallet } from "./node-wallet.ts";
 
 export function createHandlers(node: NodeParts): Handlers {
   const { machine, loop, da, config } = node;
+  const wallet = nodeWallet(node);
   const commitments = ({ blob }: { readonly blob: BlobId }) => machine.shares(blob)[0]?.commitments ?? null;
   const checkKnown = (peer: string) => {
     if (config.peers.nodes.some((known) => known.name === peer)) return;
@@ -42,8 +45,12 @@ export function createHandlers(node: NodeParts): Handlers {
       if ("refusal" in result) throw new HttpRefusal(result.refusal.status, result.refusal.reason);
       return result.blob;
     },
+    pay: (request) => {
+      if (!wallet) throw refuse("noRoute", ROUTES.pay.path);
+      return wallet.pay(request);
+    },
     balance: ({ pk, tip }) => {
-      if (!node.knownKeys.has(pk)) throw refuse("unknownKey", pk);
+      if (!node.knownKeys.has(pk) && !wallet?.has(pk)) throw refuse("unknownKey", pk);
       const block = tip ?? machine.info().tip;
       const balance = machine.balance(pk, block);
       if (balance === null) throw refuse("failed", `Ledger state of block ${block} not found`);

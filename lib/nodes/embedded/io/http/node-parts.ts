@@ -10,7 +10,7 @@ import type { ConnectionCounts } from "../transport/transport.ts";
 /** The parts of the node that the API's handlers use. */
 export interface NodeParts {
   readonly config: NodeConfig;
-  /** The owners of the genesis notes. The node only reports balances for these keys. */
+  /** The owners of the genesis notes. The node only reports balances for these keys and its own wallets. */
   readonly knownKeys: ReadonlySet<NotePublicKey>;
   readonly machine: Machine;
   readonly loop: Pick<MachineLoop, "handle" | "submit" | "disperse">;

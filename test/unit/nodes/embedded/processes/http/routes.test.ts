@@ -212,6 +212,11 @@ test("the embedded node serves every route of the HTTP API", async (t) => {
     assert.equal(info.status, 404);
   });
 
+  await t.test("the embedded node makes no payment unless its configuration has wallets", async () => {
+    const keys = { funding_public_keys: [ZERO_ID], change_public_key: ZERO_ID, recipient_public_key: ZERO_ID };
+    await assert.rejects(call(validator, ROUTES.pay, { ...keys, amount: 1 }), /404/);
+  });
+
   await t.test("the tests above cover every route", () => {
     const all = Object.values(ROUTES).map(({ method, path }) => `${method} ${path}`);
     assert.deepEqual([...called].sort(), all.sort());

@@ -1,0 +1,146 @@
+/** `up FILE -- COMMAND`. The command is the only step of a run, so it is judged, reported and ended like any other. */
+
+import { writeFile } from "node:fs/promises";
+import { constants } from "node:os";
+import { basename, join } from "node:path";
+import { digestOf } from "../../core/canonical-json.ts";
+import { formatDuration } from "../../core/duration.ts";
+import { argumentError } from "../../core/refusals.ts";
+import { orWriteError } from "../../host/files/disk-errors.ts";
+import { systemClock } from "../../host/machine/system-clock.ts";
+import { identify, sweepProcesses } from "../../host/processes/processes.ts";
+import { markVariables } from "../../host/processes/run-marks.ts";
+import { findTool } from "../../host/programs/find-tool.ts";
+import { openShell } from "../../host/programs/shell.ts";
+import type { Node } from "../../model/backend/cluster.ts";
+import type { NodeKind } from "../../model/node/node-kind.ts";
+import type { PlannedPiece } from "../../model/plan.ts";
+import type { Registry } from "../../model/registry.ts";
+import { serviceNames } from "../../model/service.ts";
+import type { CommandOptions } from "../../model/shell.ts";
+import { STEPS } from "../../model/steps.ts";
+import { forecast } from "../../plan/forecast.ts";
+import { builtInKind } from "../../plan/pieces.ts";
+import type { ResolvedPlan } from "../../plan/resolve.ts";
+import { printable } from "../../report/printable.ts";
+import { StepFailure } from "../../workloads/steps/failure.ts";
+import type { Steps } from "../../workloads/steps/steps.ts";
+import { notes } from "../notes.ts";
+import type { World } from "../world.ts";
+import type { NetworkDocument } from "./network.ts";
+
+/** The exit code of timeout(1). */
+const TIMED_OUT = 124;
+/** The run's own limit is this much later than the command's, which leaves time to end the command. */
+const SPARE_MS = 60_000;
+const LABEL = "up:command";
+/** These checks need neither a workload nor a run of some length. */
+const STANDING = ["always", "with-wallets", "with-programs"];
+
+interface Request {
+  readonly words: readonly string[];
+  readonly timeoutMs: number;
+  readonly world: World;
+  describe(nodes: readonly Node[]): NetworkDocument;
+}
+
+export class UserCommand {
+  readonly #request: Request;
+  readonly #name: string;
+  #ended: Promise<unknown> = Promise.resolve();
+  #exitCode = 0;
+
+  constructor(request: Request) {
+    this.#request = request;
+    // Only the program's name is recorded, because its arguments may have secrets.
+    this.#name = basename(request.words[0] ?? "");
+  }
+
+  /** Returns the plan in which the command drives a network, judged by those of `expectations` that suit any run. */
+  driving(
+    network: ResolvedPlan,
+    expectations: readonly PlannedPiece[],
+    kind: NodeKind,
+    registry: Registry,
+  ): ResolvedPlan {
+    // A task may still build the program.
+    if (!network.plan.setup) this.#program();
+    const comes = (piece: PlannedPiece) => builtInKind(piece, registry.expectations)?.comes ?? "on-request";
+    const left = expectations.filter((piece) => comes(piece) === "on-request").map(({ name }) => name);
+    if (left.length > 0)
+      notes.info(printable(`not judged, because the command drives the network: ${left.join(", ")}`));
+    const steps = { kind: STEPS, name: STEPS, options: {}, custom: false };
+    const plan = {
+      ...network.plan,
+      durationMs: this.#request.timeoutMs + SPARE_MS,
+      workloads: [{ ...steps, options: { command: this.#name }, custom: true }],
+      expectations: [steps, ...expectations.filter((piece) => STANDING.includes(comes(piece)))],
+    };
+    const customs = { ...network.customs, steps: (tools: Steps) => this.#step(tools) };
+    return { ...network, plan, customs, digest: digestOf(plan), forecast: forecast(plan, kind, registry) };
+  }
+
+  /** Waits until the command's processes are gone. Resolves with 0 if the run ended it, or never started it. */
+  async exitCode(): Promise<number> {
+    await Promise.allSettled([this.#ended]);
+    return this.#exitCode;
+  }
+
+  #program(): string {
+    const [program = ""] = this.#request.words;
+    const path = findTool(program, this.#request.world.env);
+    if (path !== null) return path;
+    throw argumentError(
+      `the command ${JSON.stringify(program)} is ${program.includes("/") ? "no executable file" : "not on the PATH"}`,
+      "Name a program after --. For a script or a line of shell, write sh FILE or sh -c 'LINE'.",
+    );
+  }
+
+  #step({ ctx: { cluster, plan, signal }, step }: Steps): Promise<unknown> {
+    const nodes = [...cluster.nodes(), ...serviceNames(plan).map((name) => cluster.node(name))];
+    const work = () => {
+      this.#ended = this.#run(this.#request.describe(nodes), signal);
+      return this.#ended;
+    };
+    return step(`run ${this.#name}`, work, { mayBeEmpty: true });
+  }
+
+  async #run(network: NetworkDocument, stopped: AbortSignal): Promise<void> {
+    const { words, timeoutMs, world } = this.#request;
+    const file = join(network.folder, "network.json");
+    await orWriteError(writeFile(file, `${JSON.stringify(network, null, 2)}\n`), file, "file");
+    const runner = identify(process.pid);
+    // With these marks, the guardian ends the command if this process is killed.
+    const marks = markVariables({ runId: network.run, role: "runner", node: LABEL, ...(runner && { runner }) });
+    const env = { ...world.env, ...variablesOf(network), NOMOS_NETWORK_FILE: file, ...marks };
+    const late = AbortSignal.timeout(timeoutMs);
+    const signal = AbortSignal.any([stopped, late]);
+    const shell = openShell({ folder: world.folder, env, clock: systemClock, signal, killsLeftovers: true });
+    try {
+      const $ = shell.$({ stdio: "inherit", nothrow: true } as CommandOptions);
+      const end = await $`${[this.#program(), ...words.slice(1)]}`;
+      stopped.throwIfAborted();
+      if (late.aborted)
+        throw this.#failure(TIMED_OUT, `it still ran after ${formatDuration(timeoutMs)}, the limit of --timeout`);
+      if (end.signal) throw this.#failure(128 + constants.signals[end.signal], `it was killed by ${end.signal}`);
+      if (!end.ok) throw this.#failure(end.exitCode || 1, `it exited with code ${end.exitCode}`);
+    } finally {
+      await shell.close();
+      await sweepProcesses({ runId: network.run, clock: systemClock, except: ({ node }) => node !== LABEL });
+    }
+  }
+
+  #failure(exitCode: number, seen: string): StepFailure {
+    this.#exitCode = exitCode;
+    return new StepFailure({ nodes: [], expected: `${this.#name} to succeed`, seen });
+  }
+}
+
+function variablesOf({ nodes, wallets }: NetworkDocument): Record<string, string | undefined> {
+  const word = (name: string) => name.toUpperCase().replaceAll(/[^A-Z0-9]/g, "_");
+  return {
+    NOMOS_API: nodes[0]?.api,
+    ...Object.fromEntries(nodes.map(({ name, api }) => [`NOMOS_API_${word(name)}`, api])),
+    ...Object.fromEntries(wallets.map(({ name, publicKey }) => [`NOMOS_WALLET_${word(name)}`, publicKey])),
+  };
+}

@@ -1,0 +1,112 @@
+import assert from "node:assert/strict";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import test, { type TestContext } from "node:test";
+import { waitFor } from "../../../lib/core/wait.ts";
+import { systemClock } from "../../../lib/host/machine/system-clock.ts";
+import { findTool } from "../../../lib/host/programs/find-tool.ts";
+import { ask } from "../../support/ask.ts";
+import { latestRun, readReport, scratch, start } from "../../support/program.ts";
+import { undisturbed } from "../../support/undisturbed.ts";
+import { processesWith } from "../../support/world.ts";
+
+const GUIDE = readFileSync(join(import.meta.dirname, "../../../docs/own-tests.md"), "utf8");
+const shown = (language: string) => GUIDE.split(`\`\`\`${language}\n`)[1]?.split("```")[0] ?? "";
+const ONE_NODE = shown("ts").replace("validators(2))", "validators(1)).wallets(1).expectConsensusLiveness()");
+
+function up(t: TestContext, cwd: string, words: readonly string[], scenario = ONE_NODE) {
+  writeFileSync(join(cwd, "net.scenario.ts"), scenario);
+  return start(t, ["up", "net.scenario.ts", "--profile", "fast", ...words], { cwd, env: { MARK: cwd } });
+}
+
+function left(cwd: string): string[] {
+  const { runId } = JSON.parse(readFileSync(join(latestRun(cwd), "binding.json"), "utf8"));
+  return [...processesWith(`MARK=${cwd}`), ...processesWith(`NOMOS_RUN_ID=${runId}`)];
+}
+
+function until(what: string, holds: () => boolean): Promise<unknown> {
+  const look = () => (holds() ? ({ done: true, value: null } as const) : ({ done: false, seen: "not yet" } as const));
+  return waitFor({ clock: systemClock, what, timeoutMs: 120_000, intervalMs: 100, look });
+}
+
+test("the guide's script pays with curl", { skip: !findTool("curl", process.env) && "there is no curl" }, (t) =>
+  undisturbed(t, async (cwd) => {
+    const { code, stdout, stderr } = await up(t, cwd, ["--timeout", "2m", "--", "sh", "-c", shown("sh")], shown("ts"))
+      .finished;
+    assert.equal(code, 0, stderr);
+    assert.match(stdout, /^\{"hash":"\w{64}"\}\n\{.*"balance":10,.*\}\n$/);
+    assert.match(stderr, /^PASSED {2}net/m);
+    assert.equal((await ask(["recheck", "latest"], { cwd })).code, 0);
+    assert.match((await ask(["replay", "latest"], { cwd })).stderr, /a command drove this run/);
+  }),
+);
+
+test("payments at the same time spend different notes, and a wrong one is refused", (t) =>
+  undisturbed(t, async (cwd) => {
+    const script = `const { nodes: [{ api }], wallets } = require(process.env.NOMOS_NETWORK_FILE);
+const [alice, bob, numbered] = wallets.map((one) => one.publicKey);
+const pay = async ([from, amount]) => (await fetch(api + "/wallet/transactions/transfer-funds", {
+  method: "POST", headers: { "content-type": "application/json" },
+  body: JSON.stringify({ funding_public_keys: [from], change_public_key: from, recipient_public_key: bob, amount }),
+})).status;
+Promise.all([[alice, 1], [alice, 2], [numbered, 100], [alice, 200001], [alice, 0], ["1".repeat(64), 1]].map(pay)).then(async (all) => {
+  console.log(all.join());
+  while ((await (await fetch(api + "/wallet/" + bob + "/balance")).json()).balance !== 103) await new Promise((go) => setTimeout(go, 100));
+});`;
+    const { code, stdout, stderr } = await up(t, cwd, ["--timeout", "2m", "--", process.execPath, "-e", script])
+      .finished;
+    assert.deepEqual([code, stdout], [0, "200,200,200,500,422,404\n"], stderr);
+    assert.match(stderr, /^not judged, .*: liveness$/m);
+  }));
+
+for (const [what, flags, line, exit, why] of [
+  ["fails", [], "sleep 600 & exit 7", 7, /it exited with code 7/],
+  ["hangs and ignores SIGTERM", ["--timeout", "1s"], "trap '' TERM; sleep 600", 124, /it still ran after 1s/],
+  [
+    "succeeds after a node has died",
+    [],
+    `kill -9 $(sed -n 's/.*"pid"://p' "$NOMOS_NETWORK_FILE"); sleep 1`,
+    1,
+    /no-unexpected-exit/,
+  ],
+] as const) {
+  test(`up exits with ${exit} if its command ${what}, and leaves nothing`, (t) =>
+    undisturbed(t, async (cwd) => {
+      const { code, stderr } = await up(t, cwd, [...flags, "--", "sh", "-c", line]).finished;
+      assert.equal(code, exit, stderr);
+      assert.match(readReport(latestRun(cwd)).why, why);
+      assert.deepEqual(left(cwd), []);
+    }));
+}
+
+for (const [signal, exit] of [
+  ["SIGINT", 130],
+  ["SIGKILL", null],
+] as const) {
+  test(`${signal} to up ends the command and the nodes`, async (t) => {
+    const cwd = scratch(t);
+    const run = up(t, cwd, ["--", "sh", "-c", "sleep 600 & touch began; wait"]);
+    await until("the command to begin", () => existsSync(join(cwd, "began")));
+    run.child.kill(signal);
+    await until("all processes to end", () => left(cwd).length === 0);
+    assert.equal((await run.finished).code, exit);
+  });
+}
+
+test("up refuses a missing command and wrong flags before anything starts", async (t) => {
+  const cwd = scratch(t);
+  writeFileSync(join(cwd, "net.scenario.ts"), ONE_NODE);
+  for (const [line, message] of [
+    ["--", /the command after -- is missing/],
+    ["-- nonesuch --help", /"nonesuch" is not on the PATH/],
+    [`-- ${cwd}`, /is no executable file/],
+    ["--json -- true", /--json can't be used with a command/],
+    ["--timeout 5s", /--timeout limits a command/],
+    ["--timeout soon -- true", /from 1s to 168h/],
+  ] as const) {
+    const { code, stderr } = await ask(["up", "net.scenario.ts", ...line.split(" ")], { cwd });
+    assert.equal(code, 64, stderr);
+    assert.match(stderr, message);
+  }
+  assert.ok(!existsSync(join(cwd, ".nomos-run")));
+});
