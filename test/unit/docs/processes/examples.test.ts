@@ -28,7 +28,7 @@ test("every output that a page shows is compared with that of its commands", () 
   assert.deepEqual(incomplete, NOT_COMPARED);
 });
 
-for (const page of taskPages().filter((page) => examplesOf(page).length > 0)) {
+for (const page of ["README.md", ...taskPages()].filter((page) => examplesOf(page).length > 0)) {
   test(`the commands of ${page} print what it shows`, async (t) => {
     const cwd = scratch(t);
     for (const { file, commands, output } of examplesOf(page)) {
