@@ -1,9 +1,19 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { copyFileSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import {
+  copyFileSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test, { after, before, describe } from "node:test";
+import { UNDER_DENO } from "../../support/deno.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 import {
   assertLibraryPasses,
@@ -208,5 +218,43 @@ console.log(plan.document.name, typeof run);`,
     });
     assert.equal(status, 3);
     assert.match(stderr, /^nomos-run: this is Node 20\.0\.0, but the executable needs 24\.8 or newer\n.*scripts\/run/);
+  });
+});
+
+describe("the manual's examples with the package", { skip: !existsSync(UNDER_DENO[0]) && "there is no Deno" }, () => {
+  const read = (page: string) => readFileSync(join(REPOSITORY, page), "utf8");
+  const blocks = (page: string) => [...read(page).matchAll(/^```[jt]s\n(.*?)^```/gms)].map(([, code = ""]) => code);
+  /** Runs a line of shell that must succeed, with Deno on the PATH. */
+  const sh = (cwd: string, line: string) => {
+    const env = {
+      ...userWith(UNDER_DENO[0], folder),
+      DENO_INSTALL_ROOT: join(folder, "deno"),
+      DENO_NO_UPDATE_CHECK: "1",
+    };
+    const { status, stdout, stderr } = spawnSync("sh", ["-ec", line], { cwd, env, encoding: "utf8", timeout: 600_000 });
+    assert.equal(status, 0, stdout + stderr);
+    return stdout;
+  };
+
+  test("the README's scenario and task run under Node, and after deno install", (t) => {
+    const [install = ""] = /^ {4}tar xzf.*?\n\n/ms.exec(read("docs/reference/executable.md")) ?? [];
+    sh(folder, install.replace("VERSION", "*"));
+    return undisturbed(t, async (cwd) => {
+      const [scenario = "", tasks = ""] = blocks("README.md");
+      writeFileSync(join(cwd, "a.scenario.ts"), scenario.replace(".steps(", '.setup("amounts").steps('));
+      writeFileSync(join(cwd, "nomos.tasks.ts"), tasks);
+      for (const program of [
+        `${process.execPath} ${folder}/node_modules/nomos-run/cli.js`,
+        `${folder}/deno/bin/nomos-run`,
+      ]) {
+        assert.match(sh(cwd, `${program} task amounts --force --verbose`), /^amounts: \$ seq/m);
+        assert.match(sh(cwd, `${program} a.scenario.ts --profile fast`), /^PASSED {2}late-joiner/m);
+      }
+    });
+  });
+
+  test("the library works in Deno.test", () => {
+    writeFileSync(join(folder, "deno.test.ts"), blocks("docs/reference/executable.md").join(""));
+    assert.match(sh(folder, "deno test -A deno.test.ts"), /1 passed/);
   });
 });
