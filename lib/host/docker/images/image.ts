@@ -190,7 +190,7 @@ export function taggedName(name: string, inputs: string): string {
 /** Yields the image's whole file system, each folder once and before its files. */
 export async function* entriesOf({ files, folders = [] }: ImageRecipe): AsyncGenerator<TarEntry> {
   yield folderEntry("tmp/", 0o1777, 0);
-  const made = new Set<string>();
+  const made = new Set(["tmp"]);
   for (const path of [IMAGE_HOME, ...folders]) {
     yield folderEntry(`${path.slice(1)}/`, 0o755, IMAGE_USER);
     made.add(path.slice(1));

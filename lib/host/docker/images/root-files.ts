@@ -127,5 +127,5 @@ async function libraryPaths(file: string, clock: Clock): Promise<readonly string
     });
   }
   // `libc.so.6 => /lib/x86_64-linux-gnu/libc.so.6 (0x...)`, and the loader alone as `/lib64/ld-linux-x86-64.so.2 (0x...)`.
-  return lines.flatMap((line) => /(?:=> |^\s*)(\/\S+) \(0x/.exec(line)?.[1] ?? []);
+  return lines.flatMap((line) => /^\s*(?:.* => )?(\/.+) \(0x/.exec(line)?.[1] ?? []);
 }
