@@ -16,6 +16,11 @@ export function longerDrive(ms: number): Fit {
   return { path: "durationMs", fromRoot: true, to: Math.ceil(ms / 1_000) * 1_000 };
 }
 
+/** Returns the duration that a scenario must have so that this much is left after scaling. */
+export function durationToWrite(ms: number, timeScale: number): string {
+  return formatDuration(timeScale === 1 ? ms : Math.ceil(ms / timeScale / 1_000) * 1_000);
+}
+
 /** Returns the fit that raises the security parameter, if the scenario left it to the nodes' kind. */
 export function deeperFinality(k: number): Fit {
   return { path: "consensus.k", fromRoot: true, to: k, onlyDefault: true };

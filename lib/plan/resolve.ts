@@ -1,4 +1,5 @@
 import { digestOf } from "../core/canonical-json.ts";
+import { formatDuration } from "../core/duration.ts";
 import { must } from "../core/errors.ts";
 import type { NodeKind } from "../model/node/node-kind.ts";
 import type { Objection } from "../model/objection.ts";
@@ -147,7 +148,7 @@ function examine(
     inputs,
     writtenMs,
   );
-  find(found.objections);
+  find(found.objections.map((objection) => withWrittenDurations(objection, plan, writtenMs)));
   if (snapshot) find(checkSnapshot(snapshot, plan, wrong));
   // A plan that `build()` refused may have no further problems, but its values are still unfit for a digest.
   if (problems.length > 0 || !wrong.isEmpty || !found.sound) return { problems };
@@ -165,6 +166,23 @@ function examine(
     ...(deployer.lacksProc && { isUnmeasured: true as const }),
   };
   return { problems, resolved: inputs.settings.strict ? { ...resolved, isStrict: true } : resolved };
+}
+
+/** Checks see only scaled durations, so this adds what the scenario has for each one that an objection names. */
+function withWrittenDurations(objection: Objection, plan: Plan, writtenMs: ReadonlyMap<string, number>): Objection {
+  if (plan.timeScale === 1) return objection;
+  const piece = `${objection.path.split(".", 2).join(".")}.`;
+  const words = objection.message.split(/[\s,:()]/);
+  const scaled = [...writtenMs].flatMap(([path, ms]) => {
+    const to = formatDuration(ms * plan.timeScale);
+    const isNamed = ms !== 0 && (path === "durationMs" || path.startsWith(piece)) && words.includes(to);
+    return isNamed ? `${formatDuration(ms)} to ${to}` : [];
+  });
+  if (scaled.length === 0) return objection;
+  return {
+    ...objection,
+    hint: `${objection.hint} The profile scales the scenario's ${[...new Set(scaled)].join(", ")}.`,
+  };
 }
 
 /** Each round removes at least one objection, so only fits that undo each other could need this many. */

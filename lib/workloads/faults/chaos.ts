@@ -5,6 +5,7 @@ import type { Objection } from "../../model/objection.ts";
 import type { Plan } from "../../model/plan.ts";
 import { isExpectationThat, isWorkloadThat } from "../../model/traits.ts";
 import type { WorkloadKind } from "../../model/workload.ts";
+import { durationToWrite } from "../../plan/fit.ts";
 import { within } from "../../plan/problem.ts";
 import { delaysOverHops } from "./checks/delays.ts";
 import { heldMs, stopsAll } from "./checks/faults.ts";
@@ -110,7 +111,10 @@ function describeRestarts({ minDelayMs, maxDelayMs, targetCooldownMs }: NonNulla
 }
 
 /** Checks that the drive is long enough for one random restart. */
-function checkFirstRestart({ restart }: ChaosOptions, { durationMs, consensus }: Plan): readonly Objection[] {
+function checkFirstRestart(
+  { restart }: ChaosOptions,
+  { durationMs, consensus, timeScale }: Plan,
+): readonly Objection[] {
   if (!restart) return [];
   const { minDelayMs } = restart;
   const allowance = healAllowanceMs(consensus.slotMs);
@@ -118,7 +122,7 @@ function checkFirstRestart({ restart }: ChaosOptions, { durationMs, consensus }:
   const message =
     `no restart fits into ${formatDuration(durationMs)}: the first starts after ${formatDuration(minDelayMs)} at the earliest, ` +
     `and needs up to ${formatDuration(allowance)} to heal`;
-  const hint = `Use a withRunDuration of at least ${formatDuration(minDelayMs + allowance)}, or a shorter minDelay.`;
+  const hint = `Use a withRunDuration of at least ${durationToWrite(minDelayMs + allowance, timeScale)}, or a shorter minDelay.`;
   return [{ code: "NR-PLAN-IMPOSSIBLE", path: "options.restart.minDelayMs", message, hint }];
 }
 

@@ -3,7 +3,7 @@ import type { NodeKind } from "../../../model/node/node-kind.ts";
 import type { Objection } from "../../../model/objection.ts";
 import type { Plan } from "../../../model/plan.ts";
 import { isExpectationThat, isWorkloadThat } from "../../../model/traits.ts";
-import { longerDrive } from "../../../plan/fit.ts";
+import { durationToWrite, longerDrive } from "../../../plan/fit.ts";
 import { within } from "../../../plan/problem.ts";
 import { stakeOf } from "../../../plan/topology/topology.ts";
 import type { PlannedChaos } from "../foresee.ts";
@@ -59,7 +59,7 @@ function checkFits(kind: string, occurrences: readonly PlannedFault[], plan: Pla
   const span = spanMs(first, plan.consensus.slotMs);
   if (first.at + span <= plan.durationMs) return [];
   const message = `${kind} at ${formatDuration(first.at)} doesn't fit into ${drive}: it needs ${formatDuration(span)}, including recovery`;
-  const hint = `Use a withRunDuration of at least ${formatDuration(first.at + span)} with this profile.`;
+  const hint = `Use a withRunDuration of at least ${durationToWrite(first.at + span, plan.timeScale)} with this profile.`;
   return [{ code, path: "", message, hint, fits: [longerDrive(first.at + span)] }];
 }
 

@@ -2,6 +2,7 @@ import { formatDuration } from "../../../core/duration.ts";
 import { MAX_BLOCK_TXS } from "../../../model/chain/encoding.ts";
 import type { Fit, Objection } from "../../../model/objection.ts";
 import type { Plan } from "../../../model/plan.ts";
+import { durationToWrite } from "../../../plan/fit.ts";
 import { figure } from "../../../plan/shown.ts";
 import { tooRare } from "../too-rare.ts";
 import {
@@ -173,11 +174,11 @@ function tooLongASearch(
 }
 
 /** Refuses stages that the end of the drive would cut off. */
-function tooLong(stages: readonly LoadStage[], { durationMs }: Plan): Objection[] {
+function tooLong(stages: readonly LoadStage[], { durationMs, timeScale }: Plan): Objection[] {
   const length = stages.reduce((sum, { forMs }) => sum + forMs, 0);
   // Allow 1 ms for rounding errors from the profile's time scale.
   if (length <= durationMs + 1) return [];
   const message = `the stages last ${formatDuration(length)}, but the drive lasts only ${formatDuration(durationMs)}`;
-  const hint = `Use a run of at least ${formatDuration(length)}, or shorter stages.`;
+  const hint = `Use a run of at least ${durationToWrite(length, timeScale)}, or shorter stages.`;
   return [{ code: "NR-PLAN-IMPOSSIBLE", path: "options.stages", message, hint }];
 }
