@@ -31,8 +31,7 @@ const doctor = task("doctor", {
     // Imported lazily: every plan loads this task, but few run it.
     const { diagnose } = await import("./doctor/doctor.ts");
     const place = { env, folder, out: resolve(folder, ".nomos-run/runs"), clock };
-    const diagnoses = await diagnose(place);
-    const asked = diagnoses.find(({ of }) => of === doctorName(options["backend"]));
+    const [asked] = await diagnose(place, doctorName(options["backend"]));
     const lacking = (asked?.findings ?? []).filter(({ found }) => !found);
     for (const { what, detail } of lacking) note(`${what}: ${detail}`);
     if (asked?.canRun) return;

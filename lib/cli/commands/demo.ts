@@ -45,7 +45,7 @@ export const demoCommand: CommandDetail = {
     ["demo", "run one validator and one executor on this machine"],
     ["demo -t 60 -v 3 -e 2 local", "run five nodes for 60 seconds"],
     ["demo -t 120 --bundle nomos-binaries.tar.gz local", "run real nodes from a bundle"],
-    ["demo -v 3 -e 2 --profile fast", "run five nodes, eight times as fast"],
+    ["demo -v 3 -e 2 --profile fast", "run five nodes, on a quicker chain"],
   ],
   async run(args, world) {
     const how = runSettings(args, world);

@@ -25,7 +25,7 @@ export const doctorCommand: CommandDetail = {
   fromProject: () => [],
   examples: [
     ["doctor", "check all backends; exits with 0 if nodes can run as local processes"],
-    ["doctor compose", "check all backends; exits with 0 if nodes can run in containers"],
+    ["doctor compose", "check only Docker; exits with 0 if nodes can run in containers"],
     ["doctor k8s --json", "the same for Kubernetes, with a trial pod, as JSON"],
     ["doctor --node-bin ./logos-blockchain-node", "boot a few nodes, and show where this build differs"],
   ],
@@ -48,7 +48,8 @@ export const doctorCommand: CommandDetail = {
     const out = outFolder(args, world);
     const place = { env: world.env, folder: world.folder, out, clock: systemClock };
     const onTrial = (line: string) => notesTo(world.errors).info(printable(line));
-    const diagnoses = await diagnose(asked === "kubernetes" ? { ...place, onTrial } : place);
+    const only = args.positionals.length > 0 ? asked : undefined;
+    const diagnoses = await diagnose(asked === "kubernetes" ? { ...place, onTrial } : place, only);
     const canRun = diagnoses.find(({ of }) => of === asked)?.canRun ?? false;
     if (args.has("json")) world.output.write(`${JSON.stringify({ asked, canRun, diagnoses }, null, 2)}\n`);
     else world.output.write(diagnoses.map((each) => text(each, world.output)).join("\n"));

@@ -40,7 +40,7 @@ export const runCommand: CommandDetail = {
     ["run tests.scenario.ts#partition", "run one of several plans in a file"],
     ["run scenarios --tag @smoke --list", "list the tests of a folder that have this tag"],
     ["run a.scenario.ts b.scenario.ts", "run one after the other; the worst verdict counts"],
-    ["run chaos.scenario.ts --profile fast --seed 7", "run eight times as fast, with seed 7"],
+    ["run chaos.scenario.ts --profile fast --seed 7", "run in about a fifth of the time, with seed 7"],
     ["run chaos.scenario.ts --set wallets.count=80", "replace one field of the plan"],
     ["run chaos.scenario.ts --repeat 20 --until-failure", "at most 20 times, each with a different seed"],
     ["run chaos.scenario.ts --matrix wallets.count=50,80", "run once for each number of wallets"],

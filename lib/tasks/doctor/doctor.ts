@@ -37,12 +37,13 @@ const CHECKS: Readonly<Record<Backend, (place: Surroundings) => Promise<readonly
   kubernetes: checkKubernetes,
 };
 
-/** Checks concurrently what each backend and real nodes need. Finishes within 3 s, unless it starts a trial pod. */
-export async function diagnose(place: Surroundings): Promise<readonly Diagnosis[]> {
-  const backends = BACKENDS.map(async (of) => {
+/** Checks concurrently what one backend needs, or all and real nodes. Takes at most 3 s without a trial pod. */
+export async function diagnose(place: Surroundings, only?: string): Promise<readonly Diagnosis[]> {
+  const backends = BACKENDS.filter((of) => of === (only ?? of)).map(async (of) => {
     const findings = await CHECKS[of](place);
     return { of, canRun: findings.every(({ found, needed }) => found || !needed), findings };
   });
+  if (only !== undefined) return await Promise.all(backends);
   const realNodes = checkRealNodes(place).then((findings) => ({ of: "real nodes", canRun: null, findings }));
   return await Promise.all([...backends, realNodes]);
 }

@@ -25,7 +25,7 @@ function prepare(t: TestContext, tools: Readonly<Record<string, string>> = {}) {
     return { ...ended, ms: performance.now() - started };
   };
   const diagnose = async (backend: string, env: Readonly<Record<string, string>> = {}) => {
-    const { code, stdout, ms } = await run([backend, "--json"], env);
+    const { code, stdout, ms } = await run(backend === "all" ? ["--json"] : [backend, "--json"], env);
     const { canRun, diagnoses } = JSON.parse(stdout) as { canRun: boolean; diagnoses: Diagnosis[] };
     const finding = (what: string) =>
       diagnoses.find(({ of }) => of === backend)?.findings.find((each) => each.what === what);
@@ -47,6 +47,15 @@ test("doctor reports that the local backend works even with no tools installed",
   assert.match(stdout, /^ {2}- circuits +.* doesn't exist\n +to fix: nomos-run task setup-circuits$/m);
   assert.match(stdout, /^ {2}- cargo +not on the PATH/m);
   assert.ok(stdout.split("\n").length < 60, "one screen");
+});
+
+test("doctor checks only the backend that it is asked about", async (t) => {
+  const { diagnose, cwd } = prepare(t);
+  const { diagnoses } = await diagnose("local", { DOCKER_HOST: `unix://${cwd}/none.sock`, KUBECONFIG: `${cwd}/none` });
+  assert.deepEqual(
+    diagnoses.map(({ of }) => of),
+    ["local"],
+  );
 });
 
 test("doctor reports the actual open-file limit", async (t) => {
@@ -73,6 +82,8 @@ test("doctor times out on engines and tools that hang, and kills their processes
     assert.match(finding("docker command")?.detail ?? "", /--version timed out/);
     return ms;
   });
+  const all = await diagnose("all", { DOCKER_HOST: `unix://${cwd}/none.sock`, KUBECONFIG: `${cwd}/none` });
+  assert.match(JSON.stringify(all.diagnoses), /cargo --version timed out/);
   const left = readdirSync("/proc").filter((pid) => {
     try {
       return /^\d+$/.test(pid) && readFileSync(`/proc/${pid}/environ`, "latin1").includes(`PATH=${cwd}/bin`);
@@ -102,7 +113,7 @@ test("shows the Docker Engine's version and what is wrong with the kubeconfig", 
   answers.ApiVersion = "1.47";
   const now = await diagnose("compose", env);
   assert.deepEqual([now.finding("Docker Engine")?.found, now.finding("docker command")?.found], [true, true]);
-  const cluster = now.diagnoses.find(({ of }) => of === "kubernetes")?.findings ?? [];
+  const cluster = (await diagnose("all", env)).diagnoses.find(({ of }) => of === "kubernetes")?.findings ?? [];
   const seen = cluster.map(({ what, found, detail }) => [what, found, detail]);
   assert.deepEqual(seen, [
     ["kubeconfig", true, join(cwd, "config")],
@@ -129,7 +140,7 @@ test("shows a cluster's version, and whether the user has enough rights", async 
   writeFileSync(join(cwd, "config"), JSON.stringify(config));
   const env = { KUBECONFIG: join(cwd, "config"), DOCKER_HOST: `unix://${cwd}/none.sock` };
   // This server runs no pods, and doctor starts one only if it is asked about Kubernetes.
-  const admin = (await diagnose("local", env)).diagnoses.find(({ of }) => of === "kubernetes");
+  const admin = (await diagnose("all", env)).diagnoses.find(({ of }) => of === "kubernetes");
   assert.deepEqual(
     admin?.findings.slice(1).map(({ detail }) => detail),
     [
