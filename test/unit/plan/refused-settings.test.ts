@@ -65,7 +65,7 @@ const cases: readonly Case[] = [
     ],
     problems: [
       ":4 NR-PLAN-VALUE nodeConfigPatch(0, ...) for validator-0: loglevel: the embedded node has no such field | Did you mean logLevel? See docs/background/embedded-node.md for all fields.",
-      ":5 NR-PLAN-VALUE nodeConfigPatch(1, ...) for validator-1: dispersalTimeoutSecs: the embedded node has no such field | Available: version, name, role, leaderSecret, genesis, genesisId, consensus, da, chainStartMs, clockOffsetMs, http, peers and 5 more. See docs/background/embedded-node.md for all fields.",
+      ":5 NR-PLAN-VALUE nodeConfigPatch(1, ...) for validator-1: dispersalTimeoutSecs: the embedded node has no such field | Available: version, name, role, leaderSecret, genesis, genesisId, consensus, da, chainStartMs, clockOffsetMs, http, peers and 6 more. See docs/background/embedded-node.md for all fields.",
     ],
   },
   {
