@@ -6,23 +6,26 @@ import { parseArgs, promisify } from "node:util";
 import { hasCluster, withCluster } from "../test/cluster/cluster.ts";
 import { ACTIONLINT, ZIZMOR } from "../test/needs/pipelines/actionlint.ts";
 import { engineAnswers } from "../test/support/docker-engine.ts";
-import { REPEATS_FILE, THOROUGH } from "../test/support/repeats.ts";
+import { FEW, REPEATS_FILE, THOROUGH } from "../test/support/repeats.ts";
 import { bundleStandIns } from "./lib/bundle-stand-ins.ts";
 import { type Group, type Phase, phasesOf, quickPhase, split } from "./lib/phases.ts";
 import { killTests, runTestFiles } from "./lib/run-test-files.ts";
+import { isSlow, MAIN_PATH_TITLES } from "./lib/slow-tests.ts";
 
 /** More repeats than this may hide a bug that only looks like trouble in the machine. */
 const MAX_REPEATS = 5;
 const RESULTS = resolve("test-results");
 const REPEATS = join(RESULTS, "repeats.txt");
 
-const HELP = `scripts/test: runs every check and test that needs only this machine's processes
+const HELP = `scripts/test: runs the static checks, and the tests that need only this machine's processes. Series and fuzzers
+run few rounds, and slow files run only the tests of a feature's main path (scripts/lib/slow-tests.ts)
 
-usage: scripts/test [--quick] [--require compose,k8s,browser,deno,chroot,machine,etcd,prometheus,vitest,release,pipelines,llvm]
-                    [--thorough] [--only TEXT] [--checks-only]
+usage: scripts/test [--quick] [--all] [--thorough] [--only TEXT] [--checks-only]
+                    [--require compose,k8s,browser,deno,chroot,machine,etcd,prometheus,vitest,release,pipelines,llvm]
 
   --quick          run only the static checks and the short tests, which start no nodes. Takes less than a minute on two
                    processors
+  --all            run all rounds, and all tests of slow files. --require, --thorough and --only imply it
   --require LIST   also run the tests that need these components. A missing component or a skipped test is then a failure.
                    Without this flag, these tests are skipped and listed
   --thorough       repeat random experiments, such as kills at random moments, more often
@@ -74,6 +77,7 @@ const { values } = parseArgs({
     require: { type: "string", default: "" },
     only: { type: "string" },
     quick: { type: "boolean", default: false },
+    all: { type: "boolean", default: false },
     thorough: { type: "boolean", default: false },
     "checks-only": { type: "boolean", default: false },
     help: { type: "boolean", short: "h", default: false },
@@ -145,7 +149,8 @@ async function testGroup(files: Group, lowPriority: boolean): Promise<void> {
   const [first = ""] = files;
   const reports = join(RESULTS, first.replace(/^test\/|\.test\.ts$/g, "").replaceAll("/", "-"));
   const prints = values.only !== undefined;
-  const results = await runTestFiles(files, { reports, limitMs: LIMIT_MS, lowPriority, prints });
+  const titles = runsAll || files.length > 1 ? [] : (MAIN_PATH_TITLES.get(first) ?? []);
+  const results = await runTestFiles(files, { reports, limitMs: LIMIT_MS, lowPriority, prints, titles });
   const tookMs = performance.now() - started;
   // Files that share a process have only their tests' times.
   for (const [file, ms] of files.length === 1 ? [[first, tookMs] as const] : results.durations) durations.set(file, ms);
@@ -187,9 +192,18 @@ if (unknown.length > 0) {
   process.exit(64);
 }
 
+/** Names the tests that need --all, at the end of the output, where people look. */
+function reportLeftOut(files: readonly string[]): void {
+  const lines = files.map((file) => `${file}${MAIN_PATH_TITLES.has(file) ? ", except its main paths" : ""}\n`);
+  writeFileSync(join(RESULTS, "left-out.txt"), lines.join(""));
+  console.log(
+    `left out: ${files.length} slow test files except their main paths (test-results/left-out.txt), and most rounds of series and fuzzers; to run them: scripts/test --all`,
+  );
+}
+
 async function allTests(files: readonly string[]): Promise<void> {
   const processors = availableParallelism();
-  const { inCluster, paced, longSlots, computed, busy } = phasesOf(files, processors);
+  const { inCluster, paced, longSlots, computed, busy } = phasesOf(files, processors, runsAll);
   const queue = computed.values();
   // One processor stays free for the runs with short slots, and joins in when they are over.
   const compute = () => runGroups(queue, processors - 1, true);
@@ -221,6 +235,8 @@ function writeDurations(): void {
 
 // Every test file is a process that compiles the same sources.
 process.env.NODE_COMPILE_CACHE ??= resolve("node_modules/.cache/compile");
+const runsAll = values.all || values.thorough || required.length > 0 || values.only !== undefined;
+process.env[FEW] = runsAll ? "0" : "1";
 if (values.thorough) process.env[THOROUGH] = "1";
 const started = performance.now();
 const chosen = (files: readonly string[]) => files.filter((file) => file.includes(values.only ?? "")).toSorted();
@@ -237,7 +253,9 @@ if (!values["checks-only"]) {
     await runPhases([quickPhase(files, availableParallelism())]);
   } else {
     await Promise.all([checking, promisify(execFile)(process.execPath, ["build.mjs"]), bundleStandIns()]);
-    await allTests([...files, ...chosen(componentTests(required))]);
+    const wanted = files.filter((file) => runsAll || !isSlow(file) || MAIN_PATH_TITLES.has(file));
+    await allTests([...wanted, ...chosen(componentTests(required))]);
+    if (!runsAll) reportLeftOut(files.filter(isSlow));
   }
   writeDurations();
   reportRepeats();

@@ -30,7 +30,7 @@ const COMPUTED = /^test\/(runs\/simulated\/|unit\/(?!.*processes\/))/;
 const LONG = /\/(simulated|long)\//;
 /** Tests that keep a processor busy with programs that they start, but run no node in real time. */
 const COMPUTED_IN_CHILDREN =
-  /^test\/(unit\/docs\/|runs\/(released\/|search\.|selftest\/selftest\.|executable\/(loading|authoring-kit))|needs\/(deno\/(equal|loading)\.|release\/(compiled-code|release)\.))/;
+  /^test\/(unit\/(docs|search\/compare)\/|runs\/(released\/|(search|features|recheck)\.|cli\/(identity|one-project|suite)\.|selftest\/selftest\.|executable\/(loading|authoring-kit))|needs\/(deno\/(equal|loading)\.|release\/(compiled-code|release)\.))/;
 /** Tests that occupy a port on all addresses, disturb the machine on purpose, or time many processes at once. */
 const ALONE = /^test\/(runs\/alone\/|needs\/machine\/|unit\/host\/processes\/guardian\/kill\.)/;
 /** Tests of whole runs that must keep up with short slots in real time. */
@@ -79,7 +79,7 @@ export function quickPhase(files: readonly string[], processors: number): Phase 
 }
 
 /** Returns the phases of all files. */
-export function phasesOf(files: readonly string[], processors: number): Schedule {
+export function phasesOf(files: readonly string[], processors: number, runsAll: boolean): Schedule {
   const [inCluster, onMachine] = split(files, IN_CLUSTER);
   const [computed, live] = split(onMachine, COMPUTED);
   const [inChildren, timed] = split(live, COMPUTED_IN_CHILDREN);
@@ -90,12 +90,13 @@ export function phasesOf(files: readonly string[], processors: number): Schedule
   const [inBrowser, outsideBrowser] = split(unpaced, BROWSER);
   const [components, processes] = split(outsideBrowser, /^test\/needs\//);
   const [long, short] = split(computed, LONG);
+  // At low priority, half of the long tests would come close to the time limit of one process.
+  const longGroups = (runsAll ? 4 : 2) * processors;
   return {
     inCluster: clusterPhases(inCluster),
     paced: [each(paced)],
     longSlots: [each(longSlots)],
-    // At low priority, half of the long tests would come close to the time limit of one process.
-    computed: [...together(short, processors), ...together(long, 4 * processors), ...each(inChildren).groups],
+    computed: [...together(short, processors), ...together(long, longGroups), ...each(inChildren).groups],
     busy: [
       // Most tests of processes spend much of their time waiting.
       [each(processes, 2 * processors + 1), each(endsEarly)],

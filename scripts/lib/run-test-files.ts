@@ -13,6 +13,8 @@ export interface Options {
   readonly lowPriority?: boolean;
   /** True to print each test and what it writes, instead of keeping that in the log. */
   readonly prints?: boolean;
+  /** If there are any, only tests whose title contains one of these texts run. */
+  readonly titles?: readonly string[];
 }
 
 export interface Results {
@@ -55,13 +57,14 @@ export function killTests(): void {
 
 /** Runs test files one after the other in one new process, with Node's test runner and reporters. */
 export async function runTestFiles(files: readonly string[], options: Options): Promise<Results> {
-  const { reports, limitMs, lowPriority = false, prints = false } = options;
+  const { reports, limitMs, lowPriority = false, prints = false, titles = [] } = options;
   const args = [
     "--disable-warning=ExperimentalWarning",
     UNTRACKED_PROMISES,
     ...(lowPriority ? [LOW_PRIORITY] : []),
     ...["--test-reporter=spec", "--test-reporter-destination=stdout"],
     ...["--test-reporter=junit", `--test-reporter-destination=${reports}.xml`],
+    ...titles.map((title) => `--test-name-pattern=${title.replace(/\W/g, "\\$&")}`),
     ...(files.length > 1 ? [LOADER] : []),
     ...files,
   ];

@@ -3,6 +3,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
+import { ask } from "../support/ask.ts";
 import { EXECUTABLE, latestRun, nomosRun, readReport, scratch } from "../support/program.ts";
 import { assertMatchesSchemas } from "../support/published-schemas.ts";
 import { seal, writeLines } from "../unit/model/evidence/recorded.ts";
@@ -26,7 +27,7 @@ export default scenario("recorded")
   .build();
 `;
 
-describe("recheck", { concurrency: 2 }, () => {
+describe("recheck", () => {
   let original = "";
   const undo: (() => unknown)[] = [];
   before(async () => {
@@ -49,6 +50,7 @@ describe("recheck", { concurrency: 2 }, () => {
 
   const recheck = (t: TestContext, folder: string, ...args: string[]) =>
     nomosRun(t, ["recheck", folder, ...args], { cwd: original });
+  const refusal = (folder: string, ...args: string[]) => ask(["recheck", folder, ...args], { cwd: original });
 
   it("gives the same judgement as the run, and leaves its folder unchanged", async (t) => {
     const folder = copy(t);
@@ -114,7 +116,7 @@ describe("recheck", { concurrency: 2 }, () => {
     const path = join(folder, "events.ndjson");
     const whole = readFileSync(path, "utf8");
     writeFileSync(path, whole.slice(0, whole.length / 2));
-    const cut = await recheck(t, folder);
+    const cut = await refusal(folder);
     assert.equal(cut.code, 3);
     assert.match(
       cut.stderr,
@@ -125,7 +127,7 @@ describe("recheck", { concurrency: 2 }, () => {
     const lines = whole.trimEnd().split("\n").slice(0, -1);
     const altered = lines.map((line) => line.replace('"height":3,', '"height":4,'));
     writeLines(path, [...altered, seal(altered).replace('"t":9000', `"t":${JSON.parse(lines.at(-1) ?? "").t}`)]);
-    const forged = await recheck(t, folder);
+    const forged = await refusal(folder);
     assert.equal(forged.code, 3);
     assert.match(
       forged.stderr,
@@ -137,7 +139,7 @@ describe("recheck", { concurrency: 2 }, () => {
     const folder = copy(t);
     const report = readReport(folder);
     writeFileSync(join(folder, "run.json"), JSON.stringify({ ...report, verdict: "failed" }));
-    const verdict = await recheck(t, folder);
+    const verdict = await refusal(folder);
     assert.deepEqual(
       [verdict.code, verdict.stderr.split("\n")[0]],
       [3, "error NR-EVIDENCE-ALTERED: the verdict is passed in the event stream, and failed in run.json"],
@@ -168,23 +170,23 @@ describe("recheck", { concurrency: 2 }, () => {
     ] as const;
     for (const [lie, says] of lies) {
       writeFileSync(join(folder, "run.json"), JSON.stringify({ ...report, ...lie }));
-      const { code, stderr } = await recheck(t, folder);
+      const { code, stderr } = await refusal(folder);
       assert.equal(code, 3, JSON.stringify(lie));
       assert.match(stderr, says);
     }
 
     writeFileSync(join(folder, "run.json"), JSON.stringify({ ...report, kept: "no" }));
-    assert.match((await recheck(t, folder)).stderr, /^error NR-EVIDENCE-ALTERED: kept is "no", not boolean\n/);
+    assert.match((await refusal(folder)).stderr, /^error NR-EVIDENCE-ALTERED: kept is "no", not boolean\n/);
 
     rmSync(join(folder, "run.json"));
-    const none = await recheck(t, folder);
+    const none = await refusal(folder);
     assert.equal(none.code, 3);
     assert.match(none.stderr, /^error NR-EVIDENCE-CUT: run\.json is missing: the events show that the run finished/);
 
     const lock = JSON.parse(readFileSync(join(folder, "plan.lock.json"), "utf8"));
     lock.plan.wallets.count = 21;
     writeFileSync(join(folder, "plan.lock.json"), JSON.stringify(lock));
-    assert.match((await recheck(t, folder)).stderr, /^error NR-PLAN-LOCK-ALTERED: /);
+    assert.match((await refusal(folder)).stderr, /^error NR-PLAN-LOCK-ALTERED: /);
   });
 
   it("refuses a pipe, folder, device or circular link in place of a document", async (t) => {
@@ -267,8 +269,8 @@ describe("recheck", { concurrency: 2 }, () => {
     ],
   ];
   for (const [set, says] of REFUSALS) {
-    it(`refuses --set ${set}`, async (t) => {
-      const { code, stderr, stdout } = await recheck(t, latestRun(original), "--set", set);
+    it(`refuses --set ${set}`, async () => {
+      const { code, stderr, stdout } = await refusal(latestRun(original), "--set", set);
       assert.equal(stderr, `error NR-PLAN-REFUSED: the recheck was refused: 1 problem\n${says}\n`);
       assert.deepEqual([code, stdout], [64, ""]);
     });

@@ -1,6 +1,7 @@
 /** Seeded, absurd values for fuzz tests. `scripts/soak absurd` runs those tests longer, with a new seed. */
 import { runInNewContext } from "node:vm";
 import { type Random, randomStream } from "../../lib/core/random.ts";
+import { repeats } from "./repeats.ts";
 
 const SEED = process.env["NOMOS_RUN_TEST_SEED"] ?? "absurd";
 const FACTOR = Number(process.env["NOMOS_RUN_TEST_FUZZ"] ?? 1);
@@ -9,7 +10,8 @@ const FACTOR = Number(process.env["NOMOS_RUN_TEST_FUZZ"] ?? 1);
 export const HUGE = [835_550_149, 2 ** 32, 10 ** 12, 2 ** 52];
 
 /** Yields the name and the random values of each round. */
-export function* rounds(name: string, count: number): Generator<readonly [string, Random]> {
+export function* rounds(name: string, usual: number): Generator<readonly [string, Random]> {
+  const count = repeats({ few: Math.ceil(usual / 5), usual });
   for (let n = 1; n <= count * FACTOR; n++) yield [`${name}, seed ${SEED}, round ${n}`, randomStream(SEED, name, n)];
 }
 

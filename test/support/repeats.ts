@@ -1,9 +1,20 @@
 /** `scripts/test --thorough` sets this variable. */
 export const THOROUGH = "THOROUGH_TESTS";
 
-/** Returns how often a test repeats a random experiment. The usual count must be enough to try each of its variants. */
-export function repeats(counts: { readonly usual: number; readonly thorough: number }): number {
-  return process.env[THOROUGH] === "1" ? counts.thorough : counts.usual;
+/** `scripts/test` sets this variable, unless it runs with `--all`. */
+export const FEW = "FEW_TEST_ROUNDS";
+
+interface Counts {
+  readonly few?: number;
+  /** For the gate and `node --test`. It must be enough to try each of the experiment's variants. */
+  readonly usual: number;
+  readonly thorough?: number;
+}
+
+/** Returns how often a test repeats a random experiment. */
+export function repeats({ usual, few = usual, thorough = usual }: Counts): number {
+  if (process.env[THOROUGH] === "1") return thorough;
+  return process.env[FEW] === "1" ? few : usual;
 }
 
 /** `scripts/test` sets this variable to a file, which gets a line for each run that is repeated because of the machine. */

@@ -68,10 +68,7 @@ for (const { build, run, folder, name, verdict, flags } of RUNS) {
     const cwd = stored(t);
     const recorded = readReport(folder);
     const command = ["recheck", run, ...flags];
-    const [asJson, asText] = await Promise.all([
-      nomosRun(t, [...command, "--json"], { cwd }),
-      nomosRun(t, command, { cwd }),
-    ]);
+    const [asJson, asText] = await Promise.all([nomosRun(t, [...command, "--json"], { cwd }), ask(command, { cwd })]);
     assert.deepEqual([asJson.stderr, asText.stderr], ["", ""]);
     const judged = JSON.parse(asJson.stdout) as RecheckReport;
     assert.deepEqual([asJson.code, asText.code], Array(2).fill(verdictExit(judged.verdict, null)));
@@ -116,7 +113,7 @@ test("checks that came after a stored run are named as not judged, and leave its
 });
 
 test("recheck names the missing file of a custom expectation", async (t) => {
-  const { code, stderr } = await nomosRun(t, ["recheck", "sim-chaos"], { cwd: stored(t) });
+  const { code, stderr } = await ask(["recheck", "sim-chaos"], { cwd: stored(t) });
   assert.equal(code, 64);
   assert.match(
     stderr,
@@ -127,7 +124,7 @@ test("recheck names the missing file of a custom expectation", async (t) => {
 
 test("list, diff and logs read the runs of an earlier build", async (t) => {
   const cwd = stored(t);
-  const list = await nomosRun(t, ["list", "--json"], { cwd });
+  const list = await ask(["list", "--json"], { cwd });
   assert.deepEqual([list.code, list.stderr], [0, ""]);
   const listed = JSON.parse(list.stdout) as { run: string; verdict: string; name: string; seed: string }[];
   assert.deepEqual(
@@ -135,18 +132,18 @@ test("list, diff and logs read the runs of an earlier build", async (t) => {
     new Map(RUNS.map(({ run, verdict, name, seed }) => [run, { verdict, name, seed }])),
   );
 
-  const diff = await nomosRun(t, ["diff", "sim-fail", "./.nomos-run/runs/local-chaos"], { cwd });
+  const diff = await ask(["diff", "sim-fail", "./.nomos-run/runs/local-chaos"], { cwd });
   assert.deepEqual([diff.code, diff.stderr], [0, ""]);
   assert.match(diff.stdout, /^PLAN +sim-7877cec0ae66 +20261218-150743037-7t5a9h\nname +equivocate +chaos\n/);
   assert.match(diff.stdout, /^seed +fixture-1 +fixture-3$/m);
   assert.match(diff.stdout, /^expectations\.no-contradiction\.outcome +failed +passed$/m);
 
   for (const { run, folder, nodes } of RUNS) {
-    const logs = await nomosRun(t, ["logs", run], { cwd });
+    const logs = await ask(["logs", run], { cwd });
     assert.deepEqual([logs.code, logs.stderr], [0, ""]);
     const lines = logs.stdout.trimEnd().split("\n");
     assert.equal(new Set(lines.map((line) => line.split(" ")[0])).size, nodes);
-    const one = await nomosRun(t, ["logs", run, "validator-1"], { cwd });
+    const one = await ask(["logs", run, "validator-1"], { cwd });
     assert.equal(one.stdout, readFileSync(join(folder, "logs/validator-1.log"), "utf8"));
   }
 });
@@ -182,11 +179,11 @@ test("list shows name and seed of a cut-off run, replay repeats it, and other co
   // The first run was killed before it wrote its plan, the other before it wrote its first event.
   rmSync(join(folderOf("local-pass"), "plan.lock.json"));
   truncateSync(join(folderOf("sim-chaos"), "events.ndjson"), 0);
-  const { stdout } = await nomosRun(t, ["list", "--json"], { cwd });
+  const { stdout } = await ask(["list", "--json"], { cwd });
   const listed = JSON.parse(stdout) as { run: string }[];
   assert.deepEqual(new Map(listed.map(({ run, ...facts }) => [run, facts])), new Map(RUNS.map(cutOff)));
   assert.match(
-    (await nomosRun(t, ["list"], { cwd })).stdout,
+    (await ask(["list"], { cwd })).stdout,
     /^local-chaos +cut off +chaos +2026-12-18T15:07:43\.093Z +--seed fixture-3$/m,
   );
 
@@ -194,7 +191,7 @@ test("list shows name and seed of a cut-off run, replay repeats it, and other co
     ["recheck", "sim-fail"],
     ["diff", "sim-fail", "local-chaos"],
   ]) {
-    const { code, stderr } = await nomosRun(t, command, { cwd });
+    const { code, stderr } = await ask(command, { cwd });
     assert.equal(code, 3);
     assert.match(stderr, /^error NR-EVIDENCE-CUT: .* the run was cut off, so it has no verdict\n/);
     assert.match(
@@ -202,7 +199,7 @@ test("list shows name and seed of a cut-off run, replay repeats it, and other co
       /nomos-run replay \S+sim-fail runs it again with the seed fixture-1; nomos-run logs \S+sim-fail/,
     );
   }
-  const logs = await nomosRun(t, ["logs", "sim-fail", "validator-0"], { cwd });
+  const logs = await ask(["logs", "sim-fail", "validator-0"], { cwd });
   assert.deepEqual([logs.code, logs.stderr], [0, ""]);
   const lost = await nomosRun(t, ["replay", "local-pass"], { cwd });
   assert.equal(lost.code, 3);

@@ -31,3 +31,8 @@ test("the listed expectation catches each misbehaviour, and healthy networks pas
     assert.deepEqual(JSON.parse(again.stdout).changed, [], name);
   }
 });
+
+test("the selftest runs only the case that is named", async (t) => {
+  const { code, cases } = await selftest(t, scratch(t), "equivocate");
+  assert.deepEqual([code, wrong(cases), cases.map(({ name }) => name)], [0, [], ["equivocate"]]);
+});

@@ -3,10 +3,11 @@ import { globSync } from "node:fs";
 import { basename, join } from "node:path";
 import test from "node:test";
 import { RefusedPlan } from "../../../../lib/plan/written.ts";
+import { repeats } from "../../../support/repeats.ts";
 import { importScenario } from "../../../support/scenario-file.ts";
 import { simulate } from "../../../support/simulate.ts";
 
-const SEEDS = 50;
+const SEEDS = repeats({ few: 2, usual: 50 });
 /** These need Blend, fees, arguments or routes that only real nodes have. */
 const REAL_ONLY: readonly string[] = [
   "blend-edge-nodes",
@@ -37,7 +38,8 @@ for (const path of globSync(join(import.meta.dirname, "../../../../scenarios/ste
     for (let seed = 1; seed <= SEEDS; seed++) {
       const { report, stream } = await simulate(plan, { seed: String(seed) });
       assert.equal(report.verdict, "passed", `seed ${seed}: ${report.why}`);
-      if (seed % 10 === 0) assert.ok(stream === (await simulate(plan, { seed: String(seed) })).stream, `seed ${seed}`);
+      if ((SEEDS - seed) % 10 === 0)
+        assert.ok(stream === (await simulate(plan, { seed: String(seed) })).stream, `seed ${seed}`);
     }
   });
 }

@@ -4,6 +4,7 @@ import fc from "fast-check";
 import { scenario } from "../../../../lib/index.ts";
 import { refusedForAll, resolve } from "../../../../lib/plan/resolve.ts";
 import { RefusedPlan } from "../../../../lib/plan/written.ts";
+import { repeats } from "../../../support/repeats.ts";
 import { shippedPlan } from "../../../support/scenario-file.ts";
 import { registry } from "../registry.ts";
 
@@ -91,7 +92,7 @@ test("the builder accepts or refuses random arguments without crashing", () => {
         accepted += 1;
       });
     }),
-    { numRuns: 400, seed: 7 },
+    { numRuns: repeats({ few: 100, usual: 400 }), seed: 7 },
   );
   assert.ok(accepted > 0, "nothing was accepted");
 });
@@ -158,6 +159,6 @@ test("random --set flags are accepted or refused without a crash", () => {
         resolvesOrRefuses(() => resolve(chaos, { drawnSeed: "7", sets }, registry));
       },
     ),
-    { numRuns: 500, seed: 7 },
+    { numRuns: repeats({ few: 50, usual: 500 }), seed: 7 },
   );
 });

@@ -6,6 +6,7 @@ import { BUILT_IN_EXPECTATIONS } from "../../../../lib/expectations/built-in.ts"
 import { type ScenarioBuilder, scenario, share, task } from "../../../../lib/index.ts";
 import { refusedForAll, resolve } from "../../../../lib/plan/resolve.ts";
 import { RefusedPlan } from "../../../../lib/plan/written.ts";
+import { repeats } from "../../../support/repeats.ts";
 import { registry } from "../registry.ts";
 
 const ODD: readonly unknown[] = [
@@ -165,6 +166,10 @@ function* variantsOf<T>(valid: T): Generator<T> {
   }
 }
 
+let calls = 0;
+/** With few rounds, every fifth call is tried, so that the odd values take turns. */
+const isTried = () => calls++ % 5 < repeats({ few: 1, usual: 5 });
+
 function base(name: string): ScenarioBuilder {
   return scenario(name)
     .topologyWith((t) => t.validators(3).executors(1))
@@ -197,7 +202,7 @@ test("a scenario name of any type is accepted or refused, but never causes a cra
 for (const [builder, withBuilder] of Object.entries(BUILDERS)) {
   test(`no method of the ${builder} builder crashes on an argument of the wrong type`, () => {
     const crashes = (CALLS[builder] ?? []).flatMap(([method, ...valid]) =>
-      [valid, ...variantsOf(valid)].flatMap((args) =>
+      [valid, ...variantsOf(valid)].filter(isTried).flatMap((args) =>
         crashOf(method, args, () => {
           const written = base("odd");
           withBuilder(written, (target) => void Reflect.apply(Reflect.get(target, method), target, args));

@@ -146,3 +146,10 @@ test("nice", () => {
   const { passed, failures } = await run(t, [file], { lowPriority: true });
   assert.deepEqual([passed, failures], [1, []]);
 });
+
+test("runs only the tests with the given titles, and reports no others as skipped", { timeout: 60_000 }, async (t) => {
+  const file = fileWith(t, 'for (const title of ["a (b) c", "--d.", "--de", "b"]) test(title, () => undefined);');
+  const { passed, skipped, failures } = await run(t, [file], { titles: ["(b)", "--d."] });
+  assert.deepEqual([passed, skipped, failures], [2, [], []]);
+  assert.equal((await run(t, [file], { titles: ["renamed"] })).failures.length, 1);
+});

@@ -3,7 +3,7 @@ import test from "node:test";
 import { repeats } from "../../../../support/repeats.ts";
 import { killSeries } from "./harness.ts";
 
-const KILLS = repeats({ usual: 24, thorough: 100 });
+const KILLS = repeats({ few: 6, usual: 24, thorough: 100 });
 
 test(`${KILLS} runners killed at random moments leave nothing behind`, async (t) => {
   const seed = "kill-series";

@@ -6,6 +6,7 @@ import { durationMs } from "../../../../../lib/core/duration.ts";
 import type { Problem } from "../../../../../lib/plan/problem.ts";
 import { refusedForAll, resolve } from "../../../../../lib/plan/resolve.ts";
 import { RefusedPlan } from "../../../../../lib/plan/written.ts";
+import { repeats } from "../../../../support/repeats.ts";
 import { type Choices, choices, settingsOf, written } from "./choices.ts";
 
 const { registry } = builtIn();
@@ -105,6 +106,7 @@ test("following the hints of a refusal leads to an accepted plan, and never back
     }
     if (seen.length > 0) refused++;
   });
-  fc.assert(property, { seed: 23, numRuns: 200, includeErrorInReport: true });
-  assert.ok(refused > 70, `only ${refused} plans were refused`);
+  const numRuns = repeats({ few: 40, usual: 200 });
+  fc.assert(property, { seed: 23, numRuns, includeErrorInReport: true });
+  assert.ok(refused > 0.35 * numRuns, `only ${refused} plans were refused`);
 });

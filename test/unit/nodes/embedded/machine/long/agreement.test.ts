@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { findDivergence } from "../../../../../../lib/model/evidence/folds/finality.ts";
+import { repeats } from "../../../../../support/repeats.ts";
 import { runChaos } from "../support/chaos.ts";
 import { assertHolds, CHAOS_SERIES } from "../support/chaos-series.ts";
 import { FinalityWatch } from "../support/finality.ts";
@@ -9,7 +10,8 @@ import { createNetwork, createWorld, heal, partition, slotTime } from "../suppor
 for (const { title, world: options, chaos, seeds } of CHAOS_SERIES) {
   test(`${title}: nodes agree, conserve value and converge despite chaos`, () => {
     const world = createWorld(options);
-    for (let i = 0; i < seeds; i++) assertHolds(runChaos(world, { ...chaos, seed: `agreement-${i}` }));
+    const runs = repeats({ few: 1, usual: seeds });
+    for (let i = 0; i < runs; i++) assertHolds(runChaos(world, { ...chaos, seed: `agreement-${i}` }));
   });
 }
 
