@@ -149,7 +149,7 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
 
 /** Describes an unheard node by the restart before its first loss, and by the usual error that sets its log apart. */
 function findingOf(unheard: Unheard, { events }: Evidence, window: Window, fates: readonly BlockFate[]): Finding {
-  const { node, unexplained } = unheard;
+  const { node, unexplained, gossipMs } = unheard;
   const atMs = slotStart(window, smallest(unexplained.map(({ slot }) => slot)));
   const groups = events.flatMap((event) => (event.type === "log.read" ? event.groups : []));
   const excess = ({ counts: { [node]: own = 0, ...others } }: (typeof groups)[number]) =>
@@ -160,9 +160,16 @@ function findingOf(unheard: Unheard, { events }: Evidence, window: Window, fates
   const restart = restartFinder(events)(node, atMs);
   const isBetween = ({ slot }: BlockFate) =>
     (restart?.t ?? 0) < slotStart(window, slot) && slotStart(window, slot) < atMs;
+  // Peers that fall behind a mute node ask for its tip and download its blocks, so being in the chain proves nothing.
+  const views = events.filter((event) => event.type === "chain.view");
+  const heard = new Set(
+    views.flatMap((view) => (view.node !== node && view.t <= slotStart(window, view.slot) + gossipMs ? view.tip : [])),
+  );
   const fields = {
     downMs: restart?.downMs ?? null,
-    heardBefore: fates.filter((fate) => !fate.loss && fate.leaders.includes(node) && isBetween(fate)).length,
+    heardBefore: fates.filter(
+      (fate) => !fate.loss && heard.has(fate.id) && fate.leaders.includes(node) && isBetween(fate),
+    ).length,
     usualError: telling?.usual ?? null,
   };
   return { kind: "unheard", text: unheardText(unheard), node, atMs, fields };

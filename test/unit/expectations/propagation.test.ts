@@ -204,3 +204,30 @@ test("an unheard node shows a known fault only after a quick restart, and only i
   assert.deepEqual(judged(1_000, "broken stream"), ["failed", undefined]);
   assert.deepEqual(judged(16_000, "no peers"), ["failed", undefined]);
 });
+
+test("a node that is unheard after a quick restart is noticed, and is a known fault only if gossip never carried its blocks", () => {
+  const node = "validator-2";
+  const judged = (wasGossiped: boolean) => {
+    const recording = new Recording(plan).boot().opened(2, 0);
+    recording.at(2_500, "node.ended", { node, start: 1, expected: true, why: "as asked" });
+    recording.at(3_500, "node.started", { node, start: 2, handle: "pid 1", by: "fault" });
+    recording.at(3_600, "node.answered", { node, start: 2 });
+    const propose = (by: string, block: string, slot: number) =>
+      recording.at(slot * 1_000 + 900, "block.proposed", { node: by, block, at: slot * 1_000 + 100 });
+    // Its first 80 blocks get into the chain, which hides the loss of the last 22 in its total.
+    for (let height = 1; height <= 102; height++) {
+      const slot = 2 + 5 * height;
+      const isOwn = height <= 80;
+      if (!isOwn) propose(node, `x${height}`, slot - 3);
+      recording.block(height, { slot, on: isOwn && !wasGossiped && height % 40 > 0 ? [node] : NAMES });
+      propose(isOwn ? node : "validator-0", `b${height}`, slot);
+    }
+    const groups = [{ module: "", template: "", message: "", at: 9_000, counts: { [node]: 40 }, usual: "no peers" }];
+    recording.closed(512, 102).at(600_000, "log.read", { logs: 4, lines: 40, errors: 40, groups, cut: [] });
+    const evidence = { ...recording.evidence(), knownFaults: LOGOS_KNOWN_FAULTS };
+    const { outcome, known } = propagation.judge(evidence, optionsOf(propagation));
+    return [outcome, known?.[0]?.id];
+  };
+  assert.deepEqual(judged(true), ["failed", undefined]);
+  assert.deepEqual(judged(false), ["passed", "unheard-after-restart"]);
+});

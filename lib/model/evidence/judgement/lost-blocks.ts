@@ -18,6 +18,9 @@ const SUSPECT_LOSSES = 2;
 /** The same for losses that include ties. A healthy node wins about every second one. */
 const SUSPECT_TIES = 15;
 
+/** A restarted node is judged by its last blocks alone if it has lost this many in a row. */
+const RESTARTED_STREAK = 20;
+
 export type Lost = BlockFate & { readonly loss: NonNullable<BlockFate["loss"]> };
 
 /** A node that lost too many of its blocks. */
@@ -28,6 +31,8 @@ export interface Unheard {
   readonly unexplained: readonly Lost[];
   /** Set if only its last blocks prove it: none of them got in from this slot on. */
   readonly sinceSlot: number | null;
+  /** Gossip brings a block to other nodes within this time after the start of its slot. */
+  readonly gossipMs: number;
   /** True if it lost too many even while the machine was well. */
   readonly isCertain: boolean;
 }
@@ -84,8 +89,10 @@ export function judgeLostBlocks(
   };
 
   // Real nodes keep the first block of a tie. Once one has restarted, healthy ones can lose many blocks in a row.
-  const wasRestarted = events.some((event) => event.type === "node.started" && event.start > 1);
-  const judgesStreaks = plan.consensus.tieBreak === "smaller-id" || !wasRestarted;
+  const restarted = new Set(
+    events.flatMap((event) => (event.type === "node.started" && event.start > 1 ? event.node : [])),
+  );
+  const judgesStreaks = plan.consensus.tieBreak === "smaller-id" || restarted.size === 0;
   // With short slots, hardly any loss would count otherwise. One block in the chain clears a node that is merely slow.
   const leastInStreakMs = Math.min(LEAST_TIE_MS, window.slotMs);
 
@@ -98,7 +105,8 @@ export function judgeLostBlocks(
     const lost = own.map(({ fate }) => fate).filter((fate): fate is Lost => fate.loss !== null);
     const inChain = own.length - lost.length;
     const lastIn = lastSlotIn(node, canonical, made);
-    const since = judgesStreaks ? lost.filter(({ slot }) => slot > lastIn) : [];
+    const inRow = lost.filter(({ slot }) => slot > lastIn);
+    const since = judgesStreaks || (restarted.has(node) && inRow.length >= RESTARTED_STREAK) ? inRow : [];
     const last = since.filter((one) => unheardMs(one) > leastInStreakMs);
     const isQuiet = last.length === 0 && since.length < SUSPECT_TIES;
     // Few nodes get past this line, and the rest takes long in a large network.
@@ -120,7 +128,18 @@ export function judgeLostBlocks(
     );
     const [first] = tests;
     if (!first) return [];
-    return [{ node, made: own.length, inChain, unexplained: first.unexplained, sinceSlot: first.sinceSlot, isCertain }];
+    const gossipMs = Math.max(LEAST_TIE_MS, tie) + blendDelaySlots(plan) * window.slotMs;
+    return [
+      {
+        node,
+        gossipMs,
+        made: own.length,
+        inChain,
+        unexplained: first.unexplained,
+        sinceSlot: first.sinceSlot,
+        isCertain,
+      },
+    ];
   });
   return { unheard: found.sort((a, b) => b.unexplained.length - a.unexplained.length), suspects };
 }
