@@ -73,6 +73,8 @@ export class Outbox {
   /** An entry has several transactions if they are rivals. One of them is enough. */
   #entries: (readonly Posted[])[] = [];
   readonly #wrong: TxHash[] = [];
+  /** How often each entry has become the oldest missing one. That happens again whenever its block loses. */
+  readonly #misses = new WeakMap<readonly Posted[], number>();
   /** The oldest missing entry, and what has happened since it became that. */
   #wait:
     | { entry: readonly Posted[]; from: number; since: number; at: number; rounds: number; taken: number }
@@ -118,6 +120,7 @@ export class Outbox {
     const { height } = feed.head();
     if (entry !== this.#wait?.entry) {
       this.#wait = entry && { entry, from: height, since: clock.now(), at: height, rounds: 0, taken: 0 };
+      if (entry) await this.#afterLostBlocks(ctx, entry, missing);
     }
     const wait = this.#wait;
     if (!wait || !isOverdue("operation", wait.at, height)) return;
@@ -139,6 +142,18 @@ export class Outbox {
       if (!isTaken) break;
     }
     wait.at = feed.head().height;
+  }
+
+  /** A node that nobody hears puts a transaction into one losing block after another, so that it never becomes overdue. */
+  async #afterLostBlocks(
+    ctx: RunContext,
+    oldest: readonly Posted[],
+    missing: readonly (readonly Posted[])[],
+  ): Promise<void> {
+    const losses = this.#misses.get(oldest) ?? 0;
+    this.#misses.set(oldest, losses + 1);
+    if (losses <= OWN_ROUNDS) return;
+    for (const entry of missing) if (!(await this.#resend(ctx, entry, losses))) break;
   }
 
   async #resend(ctx: RunContext, entry: readonly Posted[], round: number): Promise<boolean> {

@@ -25,3 +25,22 @@ test("a wallet reports no missing transactions once the chain has one of its inv
   chain.set("wrong", 0);
   assert.deepEqual([outbox.missing(ctx).length, outbox.isSpoilt(ctx)], [0, true]);
 });
+
+test("a transaction goes to another node if its own keeps putting it into blocks that lose", async () => {
+  const nodes = [1, 9].map((stake, i) => ({ planned: { name: `validator-${i}`, stake } }));
+  const asked: unknown[] = [];
+  const at = (node: unknown) => ({ submit: async () => asked.push(node) && { type: "accepted" } });
+  const outbox = new Outbox({ at } as unknown as ChainOperations);
+  outbox.add([{ tx: { id: "tx", body: null, noteOf: () => assert.fail() }, node: "validator-1", takers: new Set() }]);
+  for (let height = 1; height <= 20; height++) {
+    await outbox.repair({
+      // The own node's block is the highest for a moment, at every third height.
+      feed: { txDepth: () => (height % 3 === 0 ? 0 : undefined), head: () => ({ height }) },
+      clock: { now: () => height },
+      plan: { consensus: { k: 20 } },
+      events: { emit: (type: string) => assert.notEqual(type, "operation.stuck") },
+      cluster: { running: () => nodes },
+    } as unknown as RunContext);
+  }
+  assert.ok(asked.includes(nodes[0]));
+});
