@@ -1,4 +1,5 @@
 import { boundNode } from "../../../model/backend/binding.ts";
+import type { ChainDefinition } from "../../../model/node/chain-definition.ts";
 import type { Objection } from "../../../model/objection.ts";
 import type { Json, Plan } from "../../../model/plan.ts";
 import { merge } from "../../merge.ts";
@@ -53,38 +54,39 @@ async function settingsRefusal(
   return [unsupported("chain.settings", message, "Remove that setting, or use another release.")];
 }
 
-/** Asks `logos-blockchain-node` whether it accepts the plan's Blend providers and its deployment patch. */
-export async function logosChainObjections({ chain }: Plan, build: Build): Promise<readonly Objection[]> {
-  if (!chain) return [];
-  const { deploymentPatch, blend } = chain;
+/**
+ * Asks `logos-blockchain-node` whether it accepts the plan's deployment file. Its values limit each other, so they are
+ * checked together. Otherwise every node would end at its start, which looks like a bug of the node.
+ */
+export async function logosChainObjections(plan: Plan, build: Build): Promise<readonly Objection[]> {
+  if (plan.nodeFiles !== undefined) return [];
+  const { consensus, chain: { deploymentPatch, blend, ...plain } = {} } = plan;
   const { ask } = build;
-  const files = async (patch: Json) => {
-    // The sample has its own nodes. Its files are cached by its binding, so each patch needs a copy of that.
-    const sample = { ...chain, ...(blend && { blend: { ...blend, providers: null } }), deploymentPatch: patch };
-    return (await build.define({ ...SAMPLE.plan, chain: sample }, { ...SAMPLE.binding })).filesOf(NAME);
-  };
+  // The sample has its own nodes. Its files are cached by its binding, so each variant needs a copy of that.
+  const filesOf = async (chain: ChainDefinition) =>
+    (await build.define({ ...SAMPLE.plan, consensus, chain }, { ...SAMPLE.binding })).filesOf(NAME);
+  const files = (patch: Json) =>
+    filesOf({ ...plain, ...(blend && { blend: { ...blend, providers: null } }), deploymentPatch: patch });
   // This also fails if a checkout's template lacks a key for one of the options.
-  const unpatched = await files({});
-  const refusal = blend ? await refusalOf(ask, START, unpatched) : null;
+  const refusal = await refusalOf(ask, START, await files({}));
   if (refusal !== null) {
-    const message = `${labelOf(build)} refuses the files for Blend: ${refusal}`;
-    return [unsupported("chain.blend", message, "Remove blend from chainWith, or use another release.")];
+    // A patch may correct the value.
+    if (deploymentPatch && (await refusalOf(ask, START, await files(deploymentPatch))) === null) return [];
+    const accepts = async (chain: ChainDefinition) => (await refusalOf(ask, START, await filesOf(chain))) === null;
+    const refuses = (path: string, what: string, hint: string) => [
+      unsupported(path, `${labelOf(build)} refuses ${what}: ${refusal}`, hint),
+    ];
+    const values = `k = ${consensus.k} with f = ${consensus.f}`;
+    if (!(await accepts({}))) return refuses("consensus.k", values, "Use a k of 4 or more, and an f of 0.001 or more.");
+    if (blend && (await accepts(plain)))
+      return refuses("chain.blend", "the files for Blend", "Remove blend from chainWith, or use another release.");
+    return refuses("chain", `the options of chainWith for ${values}`, "Change the option that it names, or k and f.");
   }
   const defect =
     deploymentPatch && (await defectOf(deploymentPatch, { program: nameOf(build), ask, args: START, files }));
   if (!defect) return [];
   const hint = "Correct the key or its value. The folder of each node in a run has the whole file, deployment.yaml.";
   return [{ code: "NR-PLAN-VALUE", path: "chain.deploymentPatch", message: `deploymentPatch: ${defect}`, hint }];
-}
-
-/** Asks a release that limits k and f whether it accepts those of the plan. */
-export async function consensusRefusals({ consensus }: Plan, build: Build): Promise<readonly Objection[]> {
-  if (!("layout" in build.dialect && build.dialect.layout.statesEconomy)) return [];
-  const chain = await build.define({ ...SAMPLE.plan, consensus }, { ...SAMPLE.binding });
-  const refusal = await refusalOf(build.ask, START, chain.filesOf(NAME));
-  if (refusal === null) return [];
-  const message = `${labelOf(build)} refuses k = ${consensus.k} with f = ${consensus.f}: ${refusal}`;
-  return [unsupported("consensus.k", message, "Use a k of 4 or more, and an f of 0.001 or more.")];
 }
 
 /** Asks a program whether it accepts the finished file of each node. The search for it has checked the first. */

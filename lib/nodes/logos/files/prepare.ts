@@ -14,7 +14,7 @@ import { logosSource, usualPlace } from "../source.ts";
 import { finishedLimits, unknownBuildObjections } from "../unknown/limits.ts";
 import { bindLogos } from "./bind.ts";
 import { chainObjections } from "./one-chain.ts";
-import { consensusRefusals, finishedFileObjections, logosChainObjections, logosPatchObjections } from "./patches.ts";
+import { finishedFileObjections, logosChainObjections, logosPatchObjections } from "./patches.ts";
 
 /**
  * Finds each `logos-blockchain-node` of a plan.
@@ -52,7 +52,7 @@ async function limitsOf(plan: Plan, build: Build, tracing: Tracing): Promise<Rel
   const { objections, warnings } = releaseLimits(plan, build, tracing);
   const unknown = build.sample.genesisId === null ? unknownBuildObjections(plan, build.sample, labelOf(build)) : [];
   const patches = await logosPatchObjections(plan, build, tracing);
-  const chain = [...(await consensusRefusals(plan, build)), ...(await logosChainObjections(plan, build))];
+  const chain = await logosChainObjections(plan, build);
   const files = await finishedFileObjections(plan, build);
   return { objections: [...objections, ...unknown, ...patches, ...chain, ...files], warnings };
 }
