@@ -20,6 +20,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { isDeepStrictEqual, parseArgs } from "node:util";
 import { bundle } from "./scripts/build/bundle.mjs";
+import { compileClock } from "./scripts/build/clock.mjs";
 import { declarations, packedTexts } from "./scripts/build/declarations.mjs";
 import { makeExecutable, objectionTo } from "./scripts/build/executable.mjs";
 import { inputDigest } from "./scripts/build/inputs.mjs";
@@ -82,15 +83,19 @@ async function packDeclarations(folder) {
  */
 async function makeForThisMachine(folder, { inputs, texts, stamp }) {
   const target = hostTarget();
+  const clock = compileClock({ root, folder, target });
   const [program, types] = await Promise.all([bundle({ root, stamp }), packDeclarations(folder)]);
   const files = new Map([
     ["esbuild", join(root, `node_modules/@esbuild/${target.name}/bin/esbuild`)],
     ["declarations.br", types],
     ["manual.br", join(dist, "manual.br")],
+    ...clock,
   ]);
   const scenario = join(root, "scenarios/smoke.scenario.ts");
   const made = makeExecutable({ folder, target, node: process.execPath, program, scenario, files });
   renameSync(made, executable);
+  // The program looks for them here when it runs from source.
+  for (const [name, path] of clock) renameSync(path, join(dist, name));
   const built = { inputs, texts, stamp, node: process.version, loads: program.loads };
   writeFileSync(join(folder, "build.json"), JSON.stringify(built, null, 2));
   renameSync(join(folder, "build.json"), record);
@@ -109,7 +114,8 @@ async function make(wanted) {
       await makeRelease({ root, dist, ...wanted, program, types });
     } else if (wants.npm) {
       const types = readFileSync(await packDeclarations(folder));
-      await makePackage({ root, folder: join(folder, "npm"), stamp: wanted.stamp, types });
+      const clock = compileClock({ root, folder, target: hostTarget() });
+      await makePackage({ root, folder: join(folder, "npm"), stamp: wanted.stamp, types, clock });
       rmSync(join(dist, "npm"), { recursive: true, force: true });
       renameSync(join(folder, "npm"), join(dist, "npm"));
     } else await makeForThisMachine(folder, wanted);

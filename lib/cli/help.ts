@@ -30,6 +30,7 @@ const FLAG_GROUPS: Groups = [
     "Nodes",
     [
       "backend",
+      "clock",
       "in-cluster",
       "node-kind",
       "node-bin",

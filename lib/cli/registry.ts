@@ -24,7 +24,7 @@ import { taskVariables } from "./setup/task-variables.ts";
  * @param env the variables that real nodes and tasks read
  */
 export function builtIn(nodeBinary?: string, env: Variables = process.env): Parts {
-  const openTransport = (node: BoundNode) => createUndiciTransport(node, systemClock);
+  const openTransport = (node: BoundNode, clock = systemClock) => createUndiciTransport(node, clock);
   const backends = [
     createLocalDeployer({ openTransport }),
     createComposeDeployer({

@@ -124,6 +124,9 @@ export const ERROR_CODES = {
   "NR-K8S-SIZE": { class: "error", title: "A node's files are too large for a Secret" },
   "NR-K8S-UNREACHABLE": { class: "error", title: "The cluster can't be reached" },
   "NR-K8S-UNSCHEDULABLE": { class: "error", title: "A pod can't be scheduled on any machine of the cluster" },
+  "NR-CLOCK-UNSUPPORTED": { class: "refused", title: "This run can't use the fast clock" },
+  "NR-CLOCK-ENDED": { class: "error", title: "The process of the fast clock ended" },
+
   "NR-LOCAL-ADDRESSES": { class: "error", title: "No free addresses for the nodes" },
   "NR-LOCAL-NODES": { class: "refused", title: "The backend doesn't have enough addresses for this many nodes" },
   "NR-NODE-STATE": { class: "error", title: "A node's current state doesn't allow the action" },

@@ -95,6 +95,8 @@ export const fraction = v.pipe(v.number(), v.gtValue(0), v.maxValue(1));
 
 export const TIE_BREAKS = ["smaller-id", "first-seen"] as const;
 export const PROFILES = ["default", "fast"] as const;
+export const CLOCKS = ["real", "fast"] as const;
+export type ClockName = (typeof CLOCKS)[number];
 export const LAYOUTS = ["star", "chain", "full"] as const;
 
 const consensus = v.object({
@@ -166,6 +168,8 @@ export const PlanSchema = v.object({
   seed: v.string(),
   profile: v.picklist(PROFILES),
   deployer: v.string(),
+  /** Set if the run skips the time in which all its processes sleep. */
+  clock: v.optional(v.literal("fast")),
   nodeKind: v.string(),
   /**
    * Set when the scenario file defines the node kind. Such a kind can only be loaded from that file, and its nodes have

@@ -1,4 +1,4 @@
-import type { NodeEnv } from "../model/plan.ts";
+import type { ClockName, NodeEnv } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import type { Environment } from "./environment.ts";
 import type { Sources } from "./sources.ts";
@@ -30,6 +30,8 @@ export interface Settings {
   readonly drawnSeed: string;
   /** `--profile`: `default` or `fast`. */
   readonly profile?: string | undefined;
+  /** `--clock`; `real` by default. */
+  readonly clock?: ClockName | undefined;
   /** `--backend`: the backend; `local` by default. */
   readonly deployer?: string | undefined;
   /** `--node-kind`; by default the kind of the program that is named, else `embedded`. */

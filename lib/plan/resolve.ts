@@ -14,6 +14,7 @@ import type { CapabilityRow } from "./checks/capabilities.ts";
 import type { CheckContext } from "./checks/context.ts";
 import { plannedSetup } from "./checks/setup.ts";
 import { type Choice, choose, type ResolvedConsensus, resolveConsensus } from "./choose.ts";
+import { withClock } from "./clock.ts";
 import { NO_ENVIRONMENT } from "./environment.ts";
 import { nextFits, withFits } from "./fit.ts";
 import type { Inputs, Settings } from "./inputs.ts";
@@ -21,6 +22,7 @@ import { kubernetesSettings } from "./kubernetes.ts";
 import type { Marks } from "./marks.ts";
 import { knownWorkloads, PieceResolver } from "./pieces.ts";
 import { type Problem, WrongParts } from "./problem.ts";
+import { withPublicValues } from "./public-network.ts";
 import { withRetiredFaults } from "./retired-faults.ts";
 import { shown } from "./shown.ts";
 import { checkSnapshot, plannedSnapshot, withSavedStakes, withSnapshot } from "./snapshot.ts";
@@ -107,7 +109,7 @@ function examine(
   const { customs, marks } = written;
   const registry = withCustomNodeKind(builtIn, customs);
   const sources = new Sources(written.sites);
-  const { document, ...resized } = withNodeCounts(written.document, settings.sets ?? [], sources);
+  const { document, ...resized } = withNodeCounts(withPublicValues(written.document), settings.sets ?? [], sources);
   const problems = [...resized.problems];
   const find = (objections: readonly Objection[]) => {
     problems.push(...objections.map((objection) => sources.locate(objection)));
@@ -274,8 +276,9 @@ function draftPlan(
     ...(setup.length > 0 && { setup }),
   };
   if (Object.keys(settings.nodeEnv ?? {}).length > 0) sources.override("nodeEnv", "--node-env");
+  if (settings.clock) sources.override("clock", "--clock");
   return {
-    plan: withNodeEnv(plan, { ...document.nodeEnv, ...settings.nodeEnv }),
+    plan: withNodeEnv(withClock(plan, settings.clock), { ...document.nodeEnv, ...settings.nodeEnv }),
     objections: [...pieces.objections, ...named.objections, ...folders.objections],
     writtenMs: pieces.writtenMs,
   };

@@ -95,8 +95,12 @@ function failed(side: readonly Sample[]): number {
   return side.filter(({ verdict }) => verdict === "failed").length;
 }
 
-/** Returns false if a figure says nothing about which run is better: a longer run has more blocks, whatever its pace. */
+/**
+ * Returns false if a figure says nothing about which run is better. A longer run has more blocks, whatever its pace, and
+ * the fast clock leaves out waits for a CPU or the disk.
+ */
 export function hasDirection(figure: string, before: Plan, after: Plan): boolean {
+  if (before.clock !== after.clock) return false;
   return figure !== "blocks" || (!hasSteps(before) && !hasSteps(after) && before.durationMs === after.durationMs);
 }
 

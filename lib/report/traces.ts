@@ -34,7 +34,19 @@ export function sendTraces(url: URL, protocol: string | undefined, warn: (text: 
   const tracer = provider.getTracer("nomos-run");
   const sending: Promise<void>[] = [];
 
-  const end = ({ name, runId, seed, deployer, nodeKind, verdict, why, stages, startedAt, endedAt }: RunReport) => {
+  const end = ({
+    name,
+    runId,
+    seed,
+    deployer,
+    nodeKind,
+    verdict,
+    why,
+    stages,
+    startedAt,
+    endedAt,
+    fastClockMs,
+  }: RunReport) => {
     const lengthMs = Date.parse(endedAt) - Date.parse(startedAt);
     // Virtual time starts at the Unix epoch, where nobody would search for a trace, so shift it to the present.
     const start = Date.parse(startedAt) || wallNow() - lengthMs;
@@ -42,10 +54,16 @@ export function sendTraces(url: URL, protocol: string | undefined, warn: (text: 
       ([key, value]) => [`nomos_run.${key}`, value],
     );
     const run = tracer.startSpan(name, { startTime: new Date(start), attributes: Object.fromEntries(attributes) });
+    // A trace shows real time, so the stages of a fast run shrink to fit it.
+    const scale = fastClockMs ? lengthMs / fastClockMs : 1;
     for (const { stage, outcome, startedAt: t, ms } of stages) {
-      const span = tracer.startSpan(stage, { startTime: new Date(start + t) }, trace.setSpan(ROOT_CONTEXT, run));
+      const span = tracer.startSpan(
+        stage,
+        { startTime: new Date(start + scale * t) },
+        trace.setSpan(ROOT_CONTEXT, run),
+      );
       if (outcome !== "done") span.setStatus({ code: SpanStatusCode.ERROR, message: outcome });
-      span.end(new Date(start + t + ms));
+      span.end(new Date(start + scale * (t + ms)));
     }
     if (verdict !== "passed") run.setStatus({ code: SpanStatusCode.ERROR, message: why });
     run.end(new Date(start + lengthMs));

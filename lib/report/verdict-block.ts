@@ -5,7 +5,7 @@ import { versionTexts } from "../expectations/diagnosis/versions.ts";
 import { quoteWord } from "../host/programs/command-words.ts";
 import type { RunEvent } from "../model/events/events.ts";
 import { failedStep } from "../model/evidence/folds/steps.ts";
-import { counted, names, seconds } from "../model/evidence/text.ts";
+import { counted, longDuration, names, seconds } from "../model/evidence/text.ts";
 import { isSteps } from "../model/steps.ts";
 import { kindName } from "../model/traits.ts";
 import { fieldLabel, fittedTexts } from "../plan/fit.ts";
@@ -210,7 +210,11 @@ function addressRows(addresses: readonly string[][], most: number, columns: numb
 function verdictLines(report: RunReport, results: Results, events: readonly RunEvent[], view: View): string[] {
   const { paint, columns, verbose, run } = view;
   const { verdict, name, errors } = report;
-  const took = seconds(Date.parse(report.endedAt) - Date.parse(report.startedAt));
+  const realMs = Date.parse(report.endedAt) - Date.parse(report.startedAt);
+  const took =
+    report.fastClockMs === undefined
+      ? seconds(realMs)
+      : `${longDuration(report.fastClockMs)} in ${longDuration(realMs)} on the fast clock`;
   const reason = printable(reasonOf(report, results, events));
   // Such a pass fails the command, so it must not look green.
   const isUnexpected = markedEnd(report)?.state === "passed unexpectedly";

@@ -1,18 +1,22 @@
 import { cp, mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import type { Clock } from "../core/clock.ts";
 import { DisposalStack } from "../core/disposal-stack.ts";
 import { must } from "../core/errors.ts";
 import { pause } from "../core/wait.ts";
 import { SYSTEM_ADDRESSES } from "../deployers/local/addresses.ts";
 import { reserveAddresses } from "../deployers/local/reserve.ts";
+import { FastClock } from "../host/fast-clock/fast-clock.ts";
+import { checkProgram } from "../host/fast-clock/followers.ts";
 import { temporaryFolder } from "../host/files/temporary-folder.ts";
 import type { Guardian } from "../host/guardian/client.ts";
 import { systemClock, wallNow } from "../host/machine/system-clock.ts";
-import { timeServer } from "../host/machine/time-server.ts";
+import { openTimeServer } from "../host/machine/time-server.ts";
 import { type Binding, boundNode } from "../model/backend/binding.ts";
 import type { Exit, SpawnedProcess } from "../model/backend/spawner.ts";
 import { plainLine } from "../model/logs/log-text.ts";
 import { epochSlots } from "../model/node/chain-definition.ts";
+import type { ClockName } from "../model/plan.ts";
 import { createUndiciTransport } from "../nodes/client/undici-transport.ts";
 import {
   type BenchProcess,
@@ -32,6 +36,7 @@ import { endGuardian, startGuardianIn } from "./part-from-guardian.ts";
 
 interface Place {
   readonly program: LogosProgram;
+  readonly clock: Clock;
   readonly guardian: Guardian;
   readonly folder: string;
   readonly signal: AbortSignal;
@@ -43,7 +48,11 @@ export async function onSite<T>(
   runId: string,
   interrupt: AbortSignal,
   work: (site: Site) => Promise<T>,
+  clockName: ClockName = "real",
 ): Promise<T> {
+  await using fast = clockName === "fast" ? await FastClock.start(wallNow()) : null;
+  const clock = fast ?? systemClock;
+  const wall = fast ? () => Math.floor(fast.wallAtStart + fast.now()) : wallNow;
   await using cleanup = new DisposalStack();
   const temporary = temporaryFolder("nomos-run-doctor-");
   cleanup.defer(() => temporary[Symbol.dispose]());
@@ -53,7 +62,7 @@ export async function onSite<T>(
   const guardian = await startGuardianIn(folder, runId);
   cleanup.defer(() => endGuardian(guardian));
   const over = new AbortController();
-  const signal = AbortSignal.any([interrupt, over.signal]);
+  const signal = AbortSignal.any([interrupt, over.signal, ...(fast ? [fast.failed] : [])]);
 
   const chainStartMs = 1_000 * Math.ceil(wallNow() / 1_000);
   const binding = { runId, chainStartMs, nodes: addresses.nodes.filter(({ name }) => name !== SOLO) };
@@ -66,7 +75,7 @@ export async function onSite<T>(
     chainStartMs: chainStartMs - 2 * epochSlots(alone) * alone.consensus.slotMs,
     nodes: addresses.nodes.filter(({ name }) => name === SOLO),
   };
-  const place = { program, guardian, folder, signal };
+  const place = { program, clock, guardian: fast?.guarded(guardian) ?? guardian, folder, signal };
   const nodes = {
     leader: benchProcess(LEADER, plan, binding, place),
     follower: benchProcess(FOLLOWER, plan, binding, place),
@@ -75,12 +84,17 @@ export async function onSite<T>(
   for (const { transport } of Object.values(nodes)) cleanup.defer(() => transport.close());
   cleanup.defer(() => over.abort("the trial is over"));
   const files = { chain: await program.define(plan, binding), binding, blendRefusal };
-  const time = { timeServer: await timeServer("127.0.0.1"), clock: systemClock, wallNow, signal };
-  return await work({ program, ...files, ...nodes, ...time });
+  const time = { clock, wallNow: wall };
+  const timeServer = await openTimeServer("127.0.0.1", 0, time, over.signal);
+  const site = { program, ...files, ...nodes, ...time, timeServer, signal };
+  if (!fast) return await work(site);
+  cleanup.defer(() => fast.keepRealPace());
+  await checkProgram(program.path);
+  return await fast.realWaits.watch(() => work(site)).finally(() => fast.failed.throwIfAborted());
 }
 
 function benchProcess(name: string, plan: NetworkPlan, binding: Binding, place: Place): BenchProcess {
-  const { program, guardian, folder, signal } = place;
+  const { program, clock, guardian, folder, signal } = place;
   const bound = boundNode(binding, name);
   const logFile = join(folder, `${name}.log`);
   let cwd = join(folder, name);
@@ -88,7 +102,7 @@ function benchProcess(name: string, plan: NetworkPlan, binding: Binding, place: 
   let exit: Exit | null = null;
   return {
     bound,
-    transport: patient(createUndiciTransport(bound, systemClock)),
+    transport: patient(createUndiciTransport(bound, clock)),
 
     async start({ state, patch, laterByMs = 0 } = {}) {
       const before = cwd;
@@ -109,7 +123,7 @@ function benchProcess(name: string, plan: NetworkPlan, binding: Binding, place: 
       const ended = new AbortController();
       void process.exited.then(() => ended.abort("the node has ended"));
       if (graceMs > 0) await guardian.signal(process.pid, "SIGINT");
-      await pause(systemClock, graceMs, AbortSignal.any([ended.signal, signal]));
+      await pause(clock, graceMs, AbortSignal.any([ended.signal, signal]));
       if (!ended.signal.aborted) await guardian.signal(process.pid, "SIGKILL");
       return await process.exited;
     },
@@ -117,7 +131,7 @@ function benchProcess(name: string, plan: NetworkPlan, binding: Binding, place: 
     async pause(ms) {
       const { pid } = must(process, "the node's process");
       await guardian.signal(pid, "SIGSTOP");
-      await pause(systemClock, ms, signal);
+      await pause(clock, ms, signal);
       await guardian.signal(pid, "SIGCONT");
     },
 

@@ -1,5 +1,6 @@
 import { knownFaultsFor } from "../expectations/judging/known-faults.ts";
 import { Excuses } from "../model/evidence/judgement/excuses.ts";
+import { pollUnitMs } from "../plan/clock.ts";
 import { knownExpectations } from "../plan/pieces.ts";
 import type { Network, Run, SoughtFailure } from "./run.ts";
 import { evidenceSoFar } from "./stages/watch-suspects.ts";
@@ -48,7 +49,7 @@ async function certainFailure(run: Run, network: Network, signal: AbortSignal): 
     kind.observing?.alarm ? [{ kind, options, rings: kind.observing.alarm() }] : [],
   );
   for (let read = 0; ; ) {
-    await clock.sleep(LOOK_MS, signal);
+    await clock.sleep(plan.clock ? Math.max(LOOK_MS, pollUnitMs(plan)) : LOOK_MS, signal);
     const fresh = recorder.events.slice(read);
     read += fresh.length;
     const alarmed = watched.filter(({ rings }) => fresh.filter(rings).length > 0);

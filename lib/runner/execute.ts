@@ -21,6 +21,7 @@ type Report = (thrown: unknown) => void;
  * failures become the verdict.
  */
 export async function executeRun(options: RunOptions): Promise<RunReport> {
+  if (options.plan.clock) return await (await import("./fast-time.ts")).inFastTime(options, execute);
   const time = options.deployer.simulate?.();
   return time ? await inVirtualTime(options, time, execute) : await execute(options);
 }
@@ -39,6 +40,7 @@ async function execute(options: RunOptions): Promise<RunReport> {
 
   const end = await conducted(run, report);
   machine?.stop();
+  run.realTime?.resume();
   const kept = await tearDown(run, end.verdict, report);
   const audit = await inventory.audit();
   if (!kept) for (const leftover of leftovers(audit)) report(leftover);
@@ -59,6 +61,7 @@ async function execute(options: RunOptions): Promise<RunReport> {
   // An error from closing the event stream can only be recorded in the report.
   if (wasWritable && recorder.failed.aborted) errors.push(describeError(recorder.failed.reason, "tear down"));
   const { plan } = run;
+  const real = run.realTime ?? run;
   const nodeProgram = run.program();
   const facts = {
     nodeKind: plan.nodeKind,
@@ -74,9 +77,10 @@ async function execute(options: RunOptions): Promise<RunReport> {
     ...(options.marks && testFields(options.marks, facts)),
     ...ending(),
     decidedBy: deciding({ ...end, ...ending() }),
-    startedAt: new Date(run.wallAtStart).toISOString(),
+    startedAt: new Date(real.wallAtStart).toISOString(),
     // Derived from the run's clock, because the wall clock may have been adjusted during the run.
-    endedAt: new Date(run.wallAtStart + clock.now()).toISOString(),
+    endedAt: new Date(real.wallAtStart + real.clock.now()).toISOString(),
+    ...(plan.clock && { fastClockMs: Math.round(clock.now()) }),
     seed: plan.seed,
     deployer: plan.deployer,
     nodeKind: plan.nodeKind,

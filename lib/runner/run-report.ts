@@ -53,6 +53,8 @@ export interface RunReport extends TestFields {
   readonly startedAt: string;
   /** End time, in ISO 8601. */
   readonly endedAt: string;
+  /** The time that passed for the nodes, in ms. Only a run on the fast clock has it. */
+  readonly fastClockMs?: number | undefined;
   /** The seed of all random choices. */
   readonly seed: string;
   /** The backend that the nodes ran on. */
@@ -125,6 +127,7 @@ export const RunReportSchema = v.object({
   decidedBy: v.optional(v.array(text)),
   startedAt: text,
   endedAt: text,
+  fastClockMs: v.optional(count),
   seed: text,
   deployer: text,
   nodeKind: text,

@@ -59,6 +59,8 @@ export interface RunOptions
   readonly clock: Clock;
   /** Wall-clock time at the start of the run, in ms since the Unix epoch. */
   readonly wallAtStart: number;
+  /** Set if `clock` is a fast one. After `resume`, that goes on at the pace of this real one. */
+  readonly realTime?: { readonly clock: Clock; readonly wallAtStart: number; resume(): void };
   startGuardian(): Promise<Guardian>;
   /** Consumers of the event stream. */
   readonly listeners: readonly ((event: RunEvent) => void)[];

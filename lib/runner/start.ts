@@ -130,6 +130,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
   deployer.checkSettings?.();
   const nodeKind = must(registry.nodeKinds.get(plan.nodeKind), `node kind ${plan.nodeKind}`);
   const { prepared, program } = await prepareEarly(resolved, nodeKind, deployer, interrupt);
+  if (plan.clock) await (await import("./fast-time.ts")).checkFastClock({ prepared, program });
   const simulated = deployer.simulate ? simulatedRunId(digest, scenarioDigest) : null;
   const fixedId = simulated ?? options.runId;
   const nextId = fixedId === undefined ? () => newRunId(wallNow()) : counted(fixedId);
@@ -150,7 +151,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
   );
   if (sources) await writeSources(path, sources);
   const events = await openLineWriter(join(path, "events.ndjson"), {
-    atOnce: simulated !== null,
+    atOnce: simulated !== null || plan.clock === "fast",
     buffered: options.isUnwatched,
   });
   const freeReserve = deployer.simulate ? () => undefined : reserveSpace(path);
@@ -192,7 +193,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
       const marked = { ...env, ...markVariables({ runId, role: "runner" }) };
       return openShell({ folder: cwd, env: marked, clock: systemClock, signal }).$;
     },
-    watchMachine: (options) => watchMachine({ ...options, folder: path }),
+    watchMachine: (options) => watchMachine({ ...options, folder: path, ignoresTime: plan.clock === "fast" }),
     ...(plan.observability?.metricsQueryUrl && { fetch: prometheusFetch(parts.place().env) }),
     signAhead: startSigningAhead,
     ...(setup && {

@@ -3,6 +3,7 @@ import { nodeFolder } from "../deployers/managed/node-files.ts";
 import { isSteps, STEPS } from "../model/steps.ts";
 import { runsIn } from "../model/traits.ts";
 import type { Workload } from "../model/workload.ts";
+import { noFastClock } from "../plan/clock.ts";
 import { StepFailure } from "../workloads/steps/failure.ts";
 import { StepRunner, type StepsFunction } from "../workloads/steps/steps.ts";
 import type { StepHost } from "../workloads/steps/tools.ts";
@@ -51,6 +52,7 @@ export function stepHost(run: Run, network: Network, driveEnds: number, signal: 
     folderOf: (node) => (runsIn(deployer.name, "processes") ? nodeFolder(folder.path, node) : undefined),
     ...(!deployer.simulate && {
       openCommands(name: string) {
+        if (plan.clock) throw noFastClock("the steps wait for a person");
         network.commandFiles.add(name);
         return openCommands(name);
       },

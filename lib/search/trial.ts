@@ -24,6 +24,7 @@ export interface Trial {
   readonly run?: {
     /** The scenario that ran, with its schedule fixed. */
     readonly document: WrittenDocument;
+    readonly clock?: "fast" | undefined;
     readonly coverage: Coverage;
     /** The probability that healthy nodes of this plan disagree about a final block. */
     readonly naturalConflict: number;

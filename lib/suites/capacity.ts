@@ -20,7 +20,7 @@ export interface Demand {
   /** Set if it is expected to need fewer CPUs once its nodes are up, and measurements show all that it does. */
   readonly settledCpus?: number;
   readonly bytes: number;
-  /** False for a simulation: a busy machine slows it down, but doesn't change its verdict. */
+  /** False for a simulation or a fast clock: a busy machine slows it down, but doesn't change its verdict. */
   readonly isRealTime: boolean;
 }
 
@@ -38,6 +38,8 @@ const SETTLED_SHARE = 1 / 3;
 /** A shorter measurement of the CPUs is mostly noise. */
 const LOOK_MS = 1_000;
 
+/** A run on the fast clock waits for its disk and its own processes, so three of them fill two CPUs. */
+const FAST_CPUS = (2 * USABLE) / 3;
 const RUNNER = { cpus: 0.04, bytes: 200 * MIB };
 const EMBEDDED_NODE = { cpus: 0.02, bytes: 30 * MIB };
 const REAL_NODE = { cpus: 0.05, bytes: 150 * MIB };
@@ -65,10 +67,12 @@ export function demandOf(plan: Plan, proofMs = 0): Demand {
   const real = nodeKindHas(nodeKind, "samplesBlobs") ? POLLING_NODE : REAL_NODE;
   const node = nodeKindHas(nodeKind, "isEmbedded") ? EMBEDDED_NODE : real;
   const count = topology.nodes.length;
+  const bytes = RUNNER.bytes + count * node.bytes;
+  if (plan.clock) return { cpus: FAST_CPUS, bytes, isRealTime: false };
   const cpus = RUNNER.cpus + count * node.cpus;
   const proving = provingCpus(plan, proofMs);
   const settled = node === REAL_NODE && { settledCpus: SETTLED_SHARE * cpus + proving };
-  return { cpus: cpus + proving, ...settled, bytes: RUNNER.bytes + count * node.bytes, isRealTime: true };
+  return { cpus: cpus + proving, ...settled, bytes, isRealTime: true };
 }
 
 interface Running extends Demand {

@@ -46,7 +46,7 @@ export interface Times {
 function nameOf({ resolved: { plan }, fields = [] }: PreparedRun, hide: Hide): Pick<Entry, "setup" | "title"> {
   const varied = fields.filter(([name]) => name !== "seed");
   return {
-    setup: `${plan.deployer} ${plan.nodeKind} ${plan.profile}`,
+    setup: `${plan.deployer} ${plan.nodeKind} ${plan.profile}${plan.clock ? " fast-clock" : ""}`,
     title: hide(labelled(plan.name, varied)),
   };
 }

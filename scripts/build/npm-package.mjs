@@ -28,8 +28,9 @@ const LAUNCHER = [
  * @param {string} options.folder the package's new folder; must not exist
  * @param {import("./stamp.mjs").Stamp} options.stamp
  * @param {Uint8Array} options.types the packed declarations
+ * @param {Map<string, string>} options.clock the paths of the compiled fast clock, by name
  */
-export async function makePackage({ root, folder, stamp, types }) {
+export async function makePackage({ root, folder, stamp, types, clock }) {
   mkdirSync(folder, { recursive: true });
   const project = join(folder, "tsconfig.json");
   const compilerOptions = {
@@ -61,6 +62,7 @@ export async function makePackage({ root, folder, stamp, types }) {
   writeFileSync(join(out, "lib/host/runtime/build-stamp.js"), stamped.code);
   rewrite("cli.js", (text) => LAUNCHER + text);
   mkdirSync(join(out, "dist"));
+  for (const [name, path] of clock) cpSync(path, join(out, "dist", name));
   writeFileSync(join(out, "dist/declarations.br"), types);
   packManual(root, join(out, "dist"));
   writeFileSync(join(out, "dist", PAGE_SCRIPT), (await pageScript(root)).text);

@@ -11,6 +11,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
+import { compileClock } from "./clock.mjs";
 import { makeExecutable } from "./executable.mjs";
 import { billOfMaterials, components, licences } from "./inventory.mjs";
 import { makePackage } from "./npm-package.mjs";
@@ -42,6 +43,7 @@ export async function makeRelease({ root, dist, inputs, stamp, program, types })
   const lab = mkdtempSync(join(dist, ".build-"));
   try {
     const folders = DECLARED.map((each) => packageFolder({ root, cache, name: each }));
+    const clocks = [];
     for (const target of RELEASED) {
       const nodeFolder = packageFolder({ root, cache, name: target.node });
       refuseOtherVersion(root, target);
@@ -49,17 +51,26 @@ export async function makeRelease({ root, dist, inputs, stamp, program, types })
       folders.push(nodeFolder, esbuildFolder);
       const folder = join(lab, target.name);
       mkdirSync(folder);
+      const clock = compileClock({ root, folder, target, isRequired: true });
+      clocks.push(...clock);
       const files = new Map([
         ["esbuild", join(esbuildFolder, "bin/esbuild")],
         ["declarations.br", types],
         ["manual.br", join(dist, "manual.br")],
+        ...clock,
       ]);
       const node = join(nodeFolder, "bin/node");
       const executable = join(made, `${name}-${version}-${target.name}`);
       renameSync(makeExecutable({ folder, target, node, program, scenario, files }), executable);
       await makeImageArchive({ path: join(made, imageArchive(target)), target, executable, build });
     }
-    const built = await makePackage({ root, folder: join(lab, "npm"), stamp, types: readFileSync(types) });
+    const built = await makePackage({
+      root,
+      folder: join(lab, "npm"),
+      stamp,
+      types: readFileSync(types),
+      clock: new Map(clocks),
+    });
     execFileSync("npm", ["pack", built, "--pack-destination", made], { stdio: "pipe" });
 
     const parts = components({ root, inputs: program.inputs, folders });

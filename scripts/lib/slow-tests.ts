@@ -48,6 +48,7 @@ const MAIN_PATHS = {
   "runs/executable/executable": ["--version and --help", "a node loads less than"],
   "runs/features": ["a folder runs its features"],
   "runs/library/steps": ["steps start and connect processes"],
+  "runs/real-nodes/fast-clock": ["share a clock"],
   "runs/real-nodes/doctor": ["meets all assumptions"],
   "runs/real-nodes/real-nodes": ["transfers and inscriptions survive"],
   "runs/recheck": ["gives the same judgement", "match the published schemas"],

@@ -51,6 +51,7 @@ export const attachCommand: CommandDetail = {
     ...without(
       PLAN_OPTIONS,
       "backend",
+      "clock",
       "node-bin",
       "node-image",
       "node-release",

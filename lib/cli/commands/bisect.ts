@@ -12,7 +12,7 @@ import type { Job } from "../../search/workers/protocol.ts";
 import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
 import { BISECT_SKIP, BISECT_STOP, EXIT, verdictExit } from "../exit-codes.ts";
-import { PLAN_OPTIONS } from "../planning/plan-flags.ts";
+import { PLAN_OPTIONS, readClock } from "../planning/plan-flags.ts";
 import { NODE_KEYS, PROJECT_OPTIONS, SCENARIO_KEYS } from "../project/find.ts";
 import { readFlag } from "../read-arguments.ts";
 import { OUT_OPTION } from "../recorded/run-places.ts";
@@ -62,12 +62,17 @@ export const bisectCommand: CommandDetail = {
 
     // A wrong flag or variable must stop git, so it is refused here and not in a worker.
     await openSetting({ flags, original: null }, world);
-    await using session = new Session({ flags, original: null }, args, world);
+    await using session = new Session(
+      { flags, original: null, clock: readClock(args) ?? "fast if possible" },
+      args,
+      world,
+    );
     const trials = await repeat(
       { type: "file", file: args.positionals[0] ?? "", bisect: { expectation: wanted } },
       { needed, jobs, isBad },
       session,
     );
+    const clock = trials.some(({ run }) => run?.clock) ? " on the fast clock" : "";
     const bad = trials.find(isBad);
     const failure = bad && failureIn(bad);
     if (session.interrupts.first.aborted) return verdictExit("interrupted", session.interrupts.signal);
@@ -86,7 +91,9 @@ export const bisectCommand: CommandDetail = {
         ],
         world.output,
       );
-      session.finish(`BAD  run ${trials.indexOf(bad) + 1} failed ${printable(identityOf(failure))}\n${details}`);
+      session.finish(
+        `BAD  run ${trials.indexOf(bad) + 1} failed ${printable(identityOf(failure))}${clock}\n${details}`,
+      );
       return EXIT.failed;
     }
     if (bad?.marked) {
@@ -108,7 +115,7 @@ export const bisectCommand: CommandDetail = {
         seeds.size > 1
           ? `, each with another seed; ${odds}`
           : ` with the seed ${printable([...seeds].join(""))}; ${odds}, unless only other seeds show its bug`;
-      session.finish(`GOOD  ${counted(passed, "run")} passed${how}\n`);
+      session.finish(`GOOD  ${counted(passed, "run")} passed${clock}${how}\n`);
       return EXIT.passed;
     }
     const last = rowsText(

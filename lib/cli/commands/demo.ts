@@ -36,7 +36,7 @@ export const demoCommand: CommandDetail = {
     { flags: "-v, --validators <n>", summary: "Number of validators; 1 by default" },
     { flags: "-e, --executors <n>", summary: "Number of executors; 1 by default. With 0, no blobs are sent" },
     { flags: "--bundle <file>", summary: "Bundle of nomos nodes to run, as in NOMOS_BINARIES_TAR" },
-    ...without(PLAN_OPTIONS, "duration", "backend", "snapshot"),
+    ...without(PLAN_OPTIONS, "clock", "duration", "backend", "snapshot"),
     ...RUN_OPTIONS,
     ...PROJECT_OPTIONS,
   ],

@@ -10,6 +10,7 @@ import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { notesTo } from "../notes.ts";
 import type { Output } from "../output.ts";
+import { CLOCK_OPTION, readClock } from "../planning/plan-flags.ts";
 import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
 
 /** Checks what each backend needs on this machine, and how to fix what is missing. */
@@ -19,6 +20,7 @@ export const doctorCommand: CommandDetail = {
       flags: "--node-bin <file>",
       summary: "Instead, check that this logos-blockchain-node is compatible with nomos-run",
     },
+    { ...CLOCK_OPTION, summary: "Clock of the nodes of --node-bin: real, or fast, which is the default" },
     OUT_OPTION,
     JSON_OPTION,
   ],
@@ -36,7 +38,7 @@ export const doctorCommand: CommandDetail = {
       if (args.positionals.length > 0) throw argumentError("--node-bin checks no backend", "Leave out one of the two.");
       // Imported on demand, because the code for real nodes is slow to load.
       const { examineNode } = await import("../node-doctor/node-doctor.ts");
-      return await examineNode(node, outFolder(args, world), args.has("json"), world);
+      return await examineNode(node, outFolder(args, world), args.has("json"), world, readClock(args));
     }
     const asked = doctorName(args.positionals[0]);
     if (!(BACKENDS as readonly string[]).includes(asked)) {

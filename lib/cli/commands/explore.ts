@@ -55,6 +55,7 @@ import {
   type SearchResult,
   searchOutput,
 } from "../search/against.ts";
+import { searchClock } from "../search/clock.ts";
 import { JOBS_OPTION, readBudget, readPace, Session, usualBudgetMs } from "../search/session.ts";
 import { flagsFor, needsOriginal, openSetting } from "../search/setting.ts";
 import type { World } from "../world.ts";
@@ -125,7 +126,10 @@ export const exploreCommand: CommandDetail = {
     const proofs = new ProofPace(given.nodeBinary, registry, world);
     const resolved = resolveWith(client ? [] : await proofs.slots(resolveWith));
     const { plan } = resolved;
+    // A search in a cluster chooses its clock there.
+    const clock = client ? "real" : await searchClock(given.clock, resolved, parts, world);
     const common = {
+      clock,
       flags: flagsFor(plan, args, world),
       original: loaded && needsOriginal(plan) ? loaded.scenario : null,
       judgesStart: !loaded,
@@ -136,7 +140,11 @@ export const exploreCommand: CommandDetail = {
     const document = documentOf(plan, setting.original?.plan.document, registry);
     const canLook = !client && world.env[JOB_WORKERS] === undefined && canLookAt(plan, registry);
     const refusedSettings = canLook && !loaded ? await settingsRefusedBy(setting.planner.kindOf(resolved), plan) : [];
-    const space = { ...spaceOf(document, resolved, written.document.explore ?? {}, isSimulated), refusedSettings };
+    const space = {
+      ...spaceOf(document, resolved, written.document.explore ?? {}, isSimulated),
+      refusedSettings,
+      isOnFastClock: clock !== "real",
+    };
     const out = outFolder(args, world);
     if (old) checkOldBuild(old, { plan, document, setting, isInCluster: client !== null }, world);
     if (old) forgetComparison(out);
@@ -146,7 +154,7 @@ export const exploreCommand: CommandDetail = {
       return await client.exploreInCluster({ args: all, options, plan, loaded, registry, saved, out, budgetMs }, world);
     }
     const job = world.env[JOB_WORKERS] === undefined ? null : await import("../search/cluster/runner.ts");
-    const pace = job ? await job.paceInJob(world) : readPace(args, plan, await proofs.proofMs(plan));
+    const pace = job ? await job.paceInJob(world) : readPace(args, plan, await proofs.proofMs(plan), clock);
     const { jobs } = pace;
     const carried = loaded ? undefined : carriedThemes(space, setting.planner);
     const subject = `${plan.nodeKind} on ${plan.deployer}`;
@@ -156,7 +164,7 @@ export const exploreCommand: CommandDetail = {
       : new Memory(saved, subject, await buildMark(resolved, parts));
     const earlierRuns = forgetShardResult(out, plan.name, shard);
     const look = canLook ? await import("../node-doctor/first-look.ts") : null;
-    const differences = (await look?.differencesOf({ plan, nodeBinary: given.nodeBinary }, world)) ?? {};
+    const differences = (await look?.differencesOf({ plan, nodeBinary: given.nodeBinary }, world, clock)) ?? {};
 
     await using session = new Session(common, args, world, pace);
     // The workers of a Kubernetes Job write line counts to their own disks, where this process can't read them.
@@ -164,7 +172,7 @@ export const exploreCommand: CommandDetail = {
     if (!job)
       session.workers.lines = new SearchLines(session, { name: plan.name, saved, out, shard: readShard(args) }, tools);
     const what = carried ? counted(carried.themes.length, "theme") : plan.name;
-    const atOnce = `${pace.admit && jobs > 1 ? "up to " : ""}${jobs} at a time`;
+    const atOnce = `${pace.admit && jobs > 1 ? "up to " : ""}${jobs} at a time${clock === "real" ? "" : " on the fast clock"}`;
     session.note(
       `exploring ${what}: ${kindName(plan.nodeKind)} nodes on ${plan.deployer}, ${atOnce}, seed ${plan.seed}`,
     );
@@ -195,7 +203,9 @@ export const exploreCommand: CommandDetail = {
     for (const warning of setting.planner.resolve(withFaults(space.base, []), lengthens).warnings)
       session.note(`warning: ${problemLine(warning)}`);
     await comparison?.begin();
-    const assumptions = comparison ? await onlyOfNewBuild(differences, comparison, { document, setting }, world) : {};
+    const assumptions = comparison
+      ? await onlyOfNewBuild(differences, comparison, { document, setting }, world, clock)
+      : {};
     if (comparison) await beginWithChanges(comparison, search, { ...tools, signal: session.interrupted });
     await search.runSaved();
     await search.search();

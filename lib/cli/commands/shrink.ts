@@ -8,6 +8,7 @@ import { withLaterOptions } from "../../plan/later-options.ts";
 import { withCustomNodeKind } from "../../plan/topology/custom-node-kind.ts";
 import { withNodeEnv } from "../../plan/topology/node-env.ts";
 import { printable, printableJson } from "../../report/printable.ts";
+import { beforeRealTime, withRealTime } from "../../search/explore/real-time.ts";
 import { type Row, rowsText, shrunkRows } from "../../search/explore/results.ts";
 import { type Shrunk, shrinkInto } from "../../search/explore/shrinking.ts";
 import { withRecordedActions } from "../../search/generate/actions.ts";
@@ -22,12 +23,14 @@ import type { Arguments } from "../arguments.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { EXIT, verdictExit } from "../exit-codes.ts";
 import { NODE_ENV_OPTION, nodeEnvOf } from "../planning/node-env-flag.ts";
+import { CLOCK_OPTION, readClock } from "../planning/plan-flags.ts";
 import { nodeBinaryOf, PROGRAM_OPTIONS } from "../planning/program-flags.ts";
 import { ProofPace } from "../planning/proof-pace.ts";
 import { recordedScenario, SCENARIO_OPTION } from "../recorded/recorded-scenario.ts";
 import { revealedPlan } from "../recorded/revealed-plan.ts";
 import { findRunFolder, OUT_OPTION } from "../recorded/run-places.ts";
 import { builtIn } from "../registry.ts";
+import { searchClock } from "../search/clock.ts";
 import { JOBS_OPTION, readBudget, readPace, Session, usualBudgetMs } from "../search/session.ts";
 import { flagsFor, isUnnamed, NO_CUSTOMS, needsOriginal, openSetting } from "../search/setting.ts";
 import type { World } from "../world.ts";
@@ -39,6 +42,7 @@ export const shrinkCommand: CommandDetail = {
     { flags: "--to <file>", formerName: "save", summary: "The new scenario file; by default NAME-shrunk.scenario.ts" },
     { flags: "--expectation <name>", summary: "Keep the failure of this expectation, if several have failed" },
     JOBS_OPTION,
+    CLOCK_OPTION,
     ...PROGRAM_OPTIONS,
     NODE_ENV_OPTION,
     SCENARIO_OPTION,
@@ -82,17 +86,28 @@ export const shrinkCommand: CommandDetail = {
     const failure = withTraces.find((one) => identityOf(one) === identityOf(chosen)) ?? chosen;
     const listed = withRecordedActions(documentOf(plan, setting.original?.plan.document, registry), events);
     const document = withPlannedRestart(withFaults(listed, fixedSchedule(plan, events)), failure, setting.planner);
-    const pace = readPace(args, plan, await new ProofPace(nodeBinary, registry, world).proofMs(plan));
+    const clock = await searchClock(readClock(args), setting.planner.resolve(document), setting.parts, world);
+    const pace = readPace(args, plan, await new ProofPace(nodeBinary, registry, world).proofMs(plan), clock);
     const means = {
       setting,
       jobs: pace.jobs,
       budgetMs: budgetMs ?? usualBudgetMs(setting.isSimulated(plan)),
     };
 
-    await using session = new Session(common, args, world, pace);
+    await using session = new Session({ ...common, clock }, args, world, pace);
     const file = new FailureFile(path, failure, setting, session);
     session.note(`shrinking ${identityOf(failure)} into ${file.shown}, for up to ${duration(means.budgetMs)}`);
-    const shrunk = await shrinkInto(file, document, { ...means, session });
+    const smallest = await shrinkInto(file, document, {
+      ...means,
+      session,
+      budgetMs: beforeRealTime(means.budgetMs, session),
+    });
+    session.status = () => "repeating the failure in real time";
+    const shrunk = await withRealTime(smallest, file, {
+      ...means,
+      session,
+      budgetMs: means.budgetMs - 1_000 * session.seconds,
+    });
     const symptoms = bundlesOf(withTraces).find(({ lead }) => lead === failure)?.symptoms ?? [];
     file.writePage({
       build: testedBuild(recorded.report, events),

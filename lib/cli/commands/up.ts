@@ -31,7 +31,7 @@ import { UserCommand } from "../up/user-command.ts";
 export const upCommand: CommandDetail = {
   options: [
     ...PROJECT_OPTIONS,
-    ...without(PLAN_OPTIONS, "duration"),
+    ...without(PLAN_OPTIONS, "clock", "duration"),
     OUT_OPTION,
     {
       flags: "--json",

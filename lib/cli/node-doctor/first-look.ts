@@ -21,8 +21,10 @@ import { usualPlace } from "../../nodes/logos/source.ts";
 import { printable } from "../../report/printable.ts";
 import { every } from "../../report/screen.ts";
 import { onSite } from "../../runner/doctor-site.ts";
+import type { SearchClock } from "../../search/workers/protocol.ts";
 import { listenForInterrupts } from "../interrupts.ts";
 import { notesTo } from "../notes.ts";
+import { onSomeClock } from "../search/clock.ts";
 import { cacheFolder } from "../setup/cache-folder.ts";
 import type { World } from "../world.ts";
 
@@ -49,11 +51,12 @@ async function look<T>(
   world: World,
   status: () => string,
   work: (site: Site) => Promise<T>,
+  clock: SearchClock = "real",
 ): Promise<T> {
   const stop = every(systemClock, PROGRESS_MS, () => notesTo(world.errors).info(printable(status())));
   const interrupts = listenForInterrupts(world);
   try {
-    return await onSite(program, newRunId(wallNow()), interrupts.first, work);
+    return await onSomeClock(clock, (name) => onSite(program, newRunId(wallNow()), interrupts.first, work, name));
   } finally {
     stop();
     interrupts.release();
@@ -72,7 +75,11 @@ export async function proofTimeOf(subject: Subject, world: World): Promise<numbe
  * Checks a build as `doctor` does, unless it has passed before. Returns how it breaks each assumption.
  * @throws CodedError NR-NODE-FORM if the build is incompatible with every run
  */
-export async function differencesOf(subject: Subject, world: World): Promise<Readonly<Record<string, string>>> {
+export async function differencesOf(
+  subject: Subject,
+  world: World,
+  clock: SearchClock,
+): Promise<Readonly<Record<string, string>>> {
   const build = await firstBuild(subject, world);
   // The checks need the genesis that nomos-run writes.
   if (!build || build.sample.genesisId === null) return {};
@@ -83,7 +90,7 @@ export async function differencesOf(subject: Subject, world: World): Promise<Rea
 
   let [tried, all] = [0, 0];
   const status = () => `checking ${labelOf(build)} before its first use: ${tried} of ${all} assumptions tried`;
-  const hopeless = new AbortController();
+  let hopeless = new AbortController();
   const note = (total: number, one: Tried) => {
     [tried, all] = [tried + 1, total];
     if (one.outcome !== "differs" || !ESSENTIAL.includes(one.name)) return;
@@ -92,9 +99,12 @@ export async function differencesOf(subject: Subject, world: World): Promise<Rea
       "This is an incompatibility, and not a bug of the node. nomos-run doctor --node-bin FILE lists all differences.";
     hopeless.abort(new CodedError("NR-NODE-FORM", message, { hint }));
   };
-  const { assumptions } = await look(build, world, status, (site) =>
-    tryAll({ ...site, signal: AbortSignal.any([site.signal, hopeless.signal]) }, note),
-  );
+  const check = (site: Site) => {
+    // An attempt on a clock that the nodes didn't follow says nothing about them.
+    [tried, hopeless] = [0, new AbortController()];
+    return tryAll({ ...site, signal: AbortSignal.any([site.signal, hopeless.signal]) }, note);
+  };
+  const { assumptions } = await look(build, world, status, check, clock);
   hopeless.signal.throwIfAborted();
   // Skip the assumptions about operations. Each trial probes those itself, and recognises known faults among them.
   const differing = assumptions

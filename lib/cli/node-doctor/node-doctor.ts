@@ -8,6 +8,7 @@ import { systemClock, wallNow } from "../../host/machine/system-clock.ts";
 import { newRunId } from "../../host/run-folder/run-folder.ts";
 import { BUILD } from "../../host/runtime/build-stamp.ts";
 import { counted } from "../../model/evidence/text.ts";
+import type { Site } from "../../nodes/logos/assumptions/bench.ts";
 import { refusedTrial, type Tried, tryAll } from "../../nodes/logos/assumptions/try-all.ts";
 import { findProgram, PROGRAM } from "../../nodes/logos/program.ts";
 import { readEnvironment } from "../../plan/environment.ts";
@@ -15,16 +16,24 @@ import { printable } from "../../report/printable.ts";
 import { paintFor, wrap } from "../../report/screen.ts";
 import { hasCode } from "../../runner/coded.ts";
 import { onSite } from "../../runner/doctor-site.ts";
+import type { SearchClock } from "../../search/workers/protocol.ts";
 import { EXIT, SIGNAL_EXIT } from "../exit-codes.ts";
 import { listenForInterrupts } from "../interrupts.ts";
 import { notesTo } from "../notes.ts";
 import type { Output } from "../output.ts";
+import { onSomeClock } from "../search/clock.ts";
 import type { World } from "../world.ts";
 
 const PROGRESS_MS = 2_000;
 
 /** Tries what nomos-run assumes about a node's program, prints the result, and saves it in `out`. Returns the exit code. */
-export async function examineNode(path: string, out: string, asJson: boolean, world: World): Promise<number> {
+export async function examineNode(
+  path: string,
+  out: string,
+  asJson: boolean,
+  world: World,
+  clock: SearchClock = "fast if possible",
+): Promise<number> {
   const { nodeVersion } = readEnvironment(world.env).values;
   const program = await findProgram({ path, image: undefined, version: nodeVersion }, world.env).catch(
     (thrown: unknown) => {
@@ -38,10 +47,13 @@ export async function examineNode(path: string, out: string, asJson: boolean, wo
   const { fullVersion = null, treatedAs } = "refusal" in program ? {} : program;
   const version = printable(fullVersion === null ? PROGRAM : `${PROGRAM} ${fullVersion}`);
   let progress = `starting nodes of ${version}`;
-  let count = 0;
   const over = new AbortController();
   const report = async () => {
     for (; !over.signal.aborted; await pause(systemClock, PROGRESS_MS, over.signal)) notes.info(progress);
+  };
+  const check = (site: Site) => {
+    let count = 0;
+    return tryAll(site, (total) => void (progress = `${++count} of ${total} assumptions tried`));
   };
   const interrupts = listenForInterrupts(world);
   try {
@@ -50,11 +62,7 @@ export async function examineNode(path: string, out: string, asJson: boolean, wo
     const { assumptions, exchanges } =
       "refusal" in program
         ? refusedTrial(program.refusal)
-        : await onSite(program, runId, interrupts.first, (site) =>
-            tryAll(site, (total) => {
-              progress = `${++count} of ${total} assumptions tried`;
-            }),
-          );
+        : await onSomeClock(clock, (name) => onSite(program, runId, interrupts.first, check, name), notes.info);
     const result = { v: 1, build: BUILD, version: fullVersion, treatedAs, assumptions };
     const file = join(out, `doctor-${runId}.json`);
     await writeFileAtomically(file, `${JSON.stringify({ ...result, exchanges }, null, 2)}\n`);

@@ -1,6 +1,7 @@
 import { durationMs } from "../../core/duration.ts";
 import { invalidFlag, valueError } from "../../core/refusals.ts";
 import { kindOfFile } from "../../host/programs/kind-of-file.ts";
+import { CLOCKS, type ClockName } from "../../model/plan.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import type { SetField, Settings } from "../../plan/inputs.ts";
 import type { Arguments } from "../arguments.ts";
@@ -14,6 +15,11 @@ export const KNOWN_FAULT_OPTIONS: readonly OptionSpec[] = [
   { flags: "--retire-fault <name>", summary: "Let this known fault fail the run if it comes back", repeatable: true },
 ];
 
+export const CLOCK_OPTION: OptionSpec = {
+  flags: "--clock <name>",
+  summary: "real, or fast: skip the time in which all nodes sleep; fast in searches of real nodes",
+};
+
 /** Flags that change the plan. */
 export const PLAN_OPTIONS: readonly OptionSpec[] = [
   { flags: "--duration <time>", summary: "How long to drive the network: 90s, 2m; not scaled by the profile" },
@@ -22,6 +28,7 @@ export const PLAN_OPTIONS: readonly OptionSpec[] = [
     flags: "--profile <name>",
     summary: "default, or fast: a quicker chain, with the scenario's durations scaled to match",
   },
+  CLOCK_OPTION,
   { flags: "--backend <name>", formerName: "deployer", summary: "Backend that the nodes run on; local by default" },
   { flags: "--node-kind <name>", summary: "Kind of node; by default embedded, which is part of this program" },
   ...PROGRAM_OPTIONS,
@@ -39,6 +46,7 @@ export function planSettings(args: Arguments, { env }: Pick<World, "env">): Sett
     seed: args.value("seed"),
     drawnSeed: drawSeed(),
     profile: args.value("profile"),
+    clock: readClock(args),
     deployer: args.value("backend"),
     nodeKind: args.value("node-kind"),
     nodeBinary,
@@ -55,6 +63,14 @@ export function planSettings(args: Arguments, { env }: Pick<World, "env">): Sett
     sets: args.values("set").map((written) => readSet(written)),
     environment,
   };
+}
+
+/** @throws CodedError NR-CLI-VALUE */
+export function readClock(args: Arguments): ClockName | undefined {
+  const written = args.value("clock");
+  const clock = CLOCKS.find((name) => name === written);
+  if (written !== undefined && !clock) throw invalidFlag("--clock", written, "It must be real or fast.");
+  return clock;
 }
 
 /** Returns 12 random hex digits. Seeds aren't secret, and `node:crypto` is slow to load. */

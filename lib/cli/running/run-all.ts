@@ -42,7 +42,7 @@ import { runAsJob, tellParent } from "./job.ts";
 import { openOutlets } from "./outlets.ts";
 import { openReporting, together } from "./reporting.ts";
 import { mayBeRepeated } from "./retries.ts";
-import { askPrometheus, checkPause, checkSimulated, jobsFor } from "./run-checks.ts";
+import { askPrometheus, checkKeeping, checkPause, jobsFor } from "./run-checks.ts";
 import type { RunSettings } from "./run-flags.ts";
 
 /** How often to run the plans, and how many to run concurrently. */
@@ -73,7 +73,7 @@ export async function runAll(
   world: World,
   batch?: Rounds,
 ): Promise<number> {
-  checkSimulated(prepared, settings, parts);
+  checkKeeping(prepared, settings, parts);
   checkPause(settings, world);
   await warnOfIdleVariables(
     world.env,

@@ -54,12 +54,18 @@ export function jobsFor(
 }
 
 /**
- * Refuses to keep simulated nodes after their run.
+ * Refuses to keep nodes whose time ends with their run.
  * @throws CodedError NR-CLI-OPTION
  */
-export function checkSimulated(prepared: readonly PreparedRun[], { keep }: RunSettings, { deployers }: Parts): void {
+export function checkKeeping(
+  prepared: readonly PreparedRun[],
+  { keep, pauses }: RunSettings,
+  { deployers }: Parts,
+): void {
   for (const { resolved } of prepared) {
-    const { name, deployer } = resolved.plan;
+    const { name, deployer, clock } = resolved.plan;
+    if (clock && (keep !== "never" || pauses))
+      throw optionError(`the nodes of ${name} can't wait for a person on the fast clock`, "Leave out --clock fast.");
     if (keep === "never" || !deployers.get(deployer)?.simulate) continue;
     throw optionError(
       `the simulated nodes of ${name} can't be kept`,

@@ -23,6 +23,7 @@ import type { Exploration } from "../../search/explore/exploring.ts";
 import { type ExploreResult, exploreOutput, exploreResult } from "../../search/explore/results.ts";
 import { portable } from "../../search/triage/failure.ts";
 import { isUnedited, sealed } from "../../search/triage/markdown.ts";
+import type { SearchClock } from "../../search/workers/protocol.ts";
 import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
 import { notesTo } from "../notes.ts";
@@ -97,11 +98,12 @@ export async function onlyOfNewBuild(
   { builds: { old } }: Comparison,
   { document, setting }: Searched,
   world: World,
+  clock: SearchClock,
 ): Promise<Readonly<Record<string, string>>> {
   if (Object.keys(differences).length === 0 || old.source?.type === "image") return differences;
   const { differencesOf } = await import("../node-doctor/first-look.ts");
   const { plan } = withPrograms(setting, [old]).planner.resolve(document);
-  const before = await differencesOf({ plan, nodeBinary: undefined }, world);
+  const before = await differencesOf({ plan, nodeBinary: undefined }, world, clock);
   const wayOf = (how = "") => fingerprint(portable(how));
   const own = Object.entries(differences).filter(([name, how]) => wayOf(before[name]) !== wayOf(how));
   return Object.fromEntries(own);

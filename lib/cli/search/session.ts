@@ -5,11 +5,12 @@ import { invalidFlag } from "../../core/refusals.ts";
 import { pause } from "../../core/wait.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import type { Plan } from "../../model/plan.ts";
+import { withClock } from "../../plan/clock.ts";
 import { printable } from "../../report/printable.ts";
 import { every, fit } from "../../report/screen.ts";
 import type { SearchSession } from "../../search/explore/context.ts";
 import { localLauncher, type WorkerLauncher } from "../../search/workers/launcher.ts";
-import type { Setting } from "../../search/workers/protocol.ts";
+import type { SearchClock, Setting } from "../../search/workers/protocol.ts";
 import { Workers } from "../../search/workers/workers.ts";
 import { Capacity, demandOf } from "../../suites/capacity.ts";
 import type { Arguments } from "../arguments.ts";
@@ -22,6 +23,7 @@ import { outFolder } from "../recorded/run-places.ts";
 import { commandLine } from "../running/again.ts";
 import { readJobCount } from "../running/batch.ts";
 import type { World } from "../world.ts";
+import { realTimeNote } from "./clock.ts";
 
 const CLEAR_LINE = "\r\u001b[K";
 /** A log gets a sign of life after this time without a line. */
@@ -57,6 +59,7 @@ export class Session implements SearchSession, AsyncDisposable {
     );
     this.workers.admit = pace?.admit;
     this.workers.onLost = (why) => this.note(`a run is made again, because ${why}`);
+    this.workers.onRealTime = (refusal) => this.note(realTimeNote(refusal));
     this.isInJob = pace?.launcher !== undefined;
     this.#stopProgress = every(systemClock, this.#isLive ? 500 : 2_000, () => {
       if (!this.#isLive && systemClock.now() - this.#printedAt < QUIET_MS) return;
@@ -141,9 +144,10 @@ export interface Pace {
 }
 
 /** A simulation fills a CPU. Nodes in real time mostly wait for the next slot, so a CPU carries several networks. */
-export function readPace(args: Arguments, plan: Plan, proofMs?: number): Pace {
+export function readPace(args: Arguments, plan: Plan, proofMs?: number, clock: SearchClock = "real"): Pace {
   const asked = readJobCount(args) ?? "auto";
-  const demand = demandOf(plan, proofMs);
+  const demand = demandOf(withClock(plan, clock === "real" ? "real" : "fast"), proofMs);
+  if (clock !== "real") return { jobs: asked === "auto" ? new Capacity().most(demand) : Math.min(asked, MOST_JOBS) };
   if (!demand.isRealTime) return { jobs: Math.min(availableParallelism(), asked === "auto" ? Infinity : asked) };
   if (asked !== "auto") return { jobs: Math.min(asked, MOST_JOBS) };
   const capacity = new Capacity();

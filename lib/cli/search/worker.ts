@@ -2,14 +2,17 @@
 
 import { rm } from "node:fs/promises";
 import { createInterface } from "node:readline";
+import { digestOf } from "../../core/canonical-json.ts";
 import type { ErrorCode } from "../../core/error-codes.ts";
 import { CodedError, errorText, must } from "../../core/errors.ts";
 import { dieAfterParent } from "../../host/runtime/parent-watch.ts";
 import type { RunEvent } from "../../model/events/events.ts";
+import { clockObstacle, noFastClock, withClock } from "../../plan/clock.ts";
 import { type ResolvedPlan, resolve } from "../../plan/resolve.ts";
 import { withCustomNodeKind } from "../../plan/topology/custom-node-kind.ts";
 import { RefusedPlan } from "../../plan/written.ts";
 import { renderError } from "../../report/error-text.ts";
+import { hasCode } from "../../runner/coded.ts";
 import { verdictOf } from "../../runner/stages/judge.ts";
 import { startRun } from "../../runner/start.ts";
 import { sourcesOf } from "../../scenario/loader/kept-sources.ts";
@@ -27,13 +30,23 @@ import { avoiding } from "../../search/generate/triggers.ts";
 import { mainFailures } from "../../search/triage/failure.ts";
 import { doubtsOf, leadsIn } from "../../search/triage/lead.ts";
 import { startFailure } from "../../search/triage/start-failure.ts";
-import { asLine, CANCEL, END, type Job, REPLY_MARK, type Reply, type Request } from "../../search/workers/protocol.ts";
+import {
+  asLine,
+  CANCEL,
+  END,
+  type Job,
+  REPLY_MARK,
+  type Reply,
+  type Request,
+  type SearchClock,
+} from "../../search/workers/protocol.ts";
 import { dropIdleState, loggedSignals, testedBuild, tracedFailures } from "../../search/workers/remains.ts";
 import { listenForSignals } from "../interrupts.ts";
 import { type LoadedPlan } from "../planning/load-plans.ts";
 import { commandLine, flagWords } from "../running/again.ts";
 import { processWorld, type World } from "../world.ts";
 import { checkExpectation, isIncurable } from "./bisect-mistakes.ts";
+import { hasRealNodes } from "./clock.ts";
 import { type OpenSetting, openSetting, withPrograms } from "./setting.ts";
 
 /** A worker has this long to end its run after the search was killed. Then its guardian removes the nodes. */
@@ -74,7 +87,20 @@ export async function runWorker(): Promise<number> {
 
 function replyTo(thrown: unknown): Reply {
   if (thrown instanceof RefusedPlan) return { refused: thrown.what, problems: thrown.problems };
-  return { trial: { verdict: "error", why: errorText(thrown), failures: [] }, isSpent: true };
+  const why = errorText(thrown);
+  const clockRefusal = hasCode(thrown, "NR-CLOCK-UNSUPPORTED") ? why : undefined;
+  return { trial: { verdict: "error", why, failures: [] }, isSpent: true, clockRefusal };
+}
+
+/** @throws CodedError NR-CLOCK-UNSUPPORTED */
+function onClock(prepared: Prepared, clock: SearchClock): Prepared {
+  const { resolved, command } = prepared;
+  if (clock === "real" || resolved.plan.clock || (clock !== "fast" && !hasRealNodes(resolved.plan))) return prepared;
+  const plan = withClock(resolved.plan, "fast");
+  const obstacle = clockObstacle(plan);
+  if (obstacle) throw noFastClock(obstacle);
+  const again = command && { command: `${command} --clock fast` };
+  return { ...prepared, resolved: { ...resolved, plan, digest: digestOf(plan) }, ...again };
 }
 
 interface Prepared {
@@ -85,11 +111,13 @@ interface Prepared {
   readonly command?: string;
 }
 
-async function prepare(job: Job, setting: OpenSetting, world: World): Promise<Prepared> {
+async function prepare(job: Job, setting: OpenSetting, world: World, clock: SearchClock): Promise<Prepared> {
   const { flags, original, parts, planner, settings } = setting;
   if (job.type === "document") return { resolved: planner.resolve(job.document), loaded: original, ...job.asTrial };
   if (job.type === "draw") {
-    const { document, refused, themes } = drawScenario(job.space, job.seeds, planner, job.mix);
+    // The search may have left the fast clock since it chose its themes.
+    const space = { ...job.space, isOnFastClock: clock !== "real" };
+    const { document, refused, themes } = drawScenario(space, job.seeds, planner, job.mix);
     const leastFaults = job.mix ? 0 : job.space.faultCount[0];
     const spared = avoiding(document, job.avoid ?? [], planner, leastFaults);
     return { resolved: planner.resolve(spared), loaded: original, refused, themes };
@@ -108,7 +136,7 @@ async function prepare(job: Job, setting: OpenSetting, world: World): Promise<Pr
 }
 
 async function runJob(
-  { job, out, countsLines = false, setting: { judgesStart, isCompared } }: Request,
+  { job, out, countsLines = false, setting: { judgesStart, isCompared, clock = "real" } }: Request,
   setting: OpenSetting,
   interrupt: AbortSignal,
   world: World,
@@ -117,13 +145,13 @@ async function runJob(
   const bisect = job.type === "file" ? job.bisect : undefined;
   let prepared: Prepared;
   try {
-    prepared = await prepare(job, job.programs ? withPrograms(setting, job.programs) : setting, world);
+    prepared = await prepare(job, job.programs ? withPrograms(setting, job.programs) : setting, world, clock);
   } catch (thrown) {
     if (job.type !== "file" || !bisect || !isIncurable(thrown, job.file, world)) throw thrown;
     const mistake = renderError(thrown, { debug: false });
     return { trial: { verdict: "error", why: errorText(thrown), failures: [], mistake }, isSpent: true };
   }
-  const { resolved, loaded, command, themes, refused = [] } = prepared;
+  const { resolved, loaded, command, themes, refused = [] } = onClock(prepared, job.isInRealTime ? "real" : clock);
   const { plan, customs, forecast } = resolved;
   const events: RunEvent[] = [];
   const observer = isCompared ? new ComparisonObserver() : undefined;
@@ -167,6 +195,7 @@ async function runJob(
   const faults = fixedSchedule(plan, events);
   const run = {
     document: withRecordedActions(withFaults(documentOf(plan, loaded?.plan.document, parts.registry), faults), events),
+    clock: plan.clock,
     coverage: {
       ...coverageOf(report.expectations, { plan, events }, customs, themes),
       refused,
@@ -198,6 +227,7 @@ async function runJob(
       expectedFailure: report.expectedFailure,
     },
     counts,
+    clockRefusal: report.errors.find(({ code }) => code === "NR-CLOCK-UNSUPPORTED")?.message,
     isSpent: hasCode || report.verdict === "error",
     isLost: verdict === "error" && report.errors.some(({ code }) => TAKEN_AWAY.includes(code)),
   };

@@ -1,3 +1,4 @@
+import type { Clock } from "../../core/clock.ts";
 import type { CodedError } from "../../core/errors.ts";
 import { sweepProcesses } from "../../host/processes/processes.ts";
 import { isKeeper } from "../../host/processes/run-marks.ts";
@@ -26,7 +27,7 @@ const CHAIN_START_AFTER_MS = 1_000;
 const LOCK_NAME = "hold on the run's addresses";
 
 export interface LocalDeployerOptions {
-  readonly openTransport: (node: BoundNode) => Transport;
+  readonly openTransport: (node: BoundNode, clock: Clock) => Transport;
   /** Returns the addresses to try, in order. The default is this system's loopback addresses. */
   readonly candidates?: (runId: string, names: readonly string[]) => Iterable<Candidate>;
 }
@@ -64,13 +65,18 @@ function openLocal(context: DeployContext, options: LocalDeployerOptions): Deplo
         inventory.add({ kind: "socket", id: `tcp ${host}:${port}`, name: LOCK_NAME, by: "run" }, isGone);
       }
       const nodes = (await relays?.open(reservation.nodes, "127.0.0.1", signal)) ?? [...reservation.nodes];
-      return { runId, chainStartMs: chainStartAfter(CHAIN_START_AFTER_MS, context.nodeKind, context.plan), nodes };
+      return {
+        runId,
+        chainStartMs: chainStartAfter(CHAIN_START_AFTER_MS, context.nodeKind, plan, context.wallNow?.()),
+        nodes,
+      };
     },
 
     async deploy(bound, signal) {
       const delivered = await deliverFiles(context, bound, signal);
       const nodes = delivered.map((node) => ({ ...node, driver: new ProcessDriver(context, node) }));
-      cluster = new ManagedCluster(context, { nodes, access: bound, openTransport: options.openTransport, relays });
+      const openTransport = (node: BoundNode) => options.openTransport(node, context.clock);
+      cluster = new ManagedCluster(context, { nodes, access: bound, openTransport, relays });
       await cluster.startAll(signal);
       return cluster;
     },

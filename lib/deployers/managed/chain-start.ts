@@ -4,7 +4,7 @@ import type { NodeKind } from "../../model/node/node-kind.ts";
 import type { Plan } from "../../model/plan.ts";
 
 /** Returns a time for slot 0 at least `ms` from now, or later if the plan says so, at the precision of the nodes. */
-export function chainStartAfter(ms: number, { chain }: NodeKind, plan: Plan): number {
+export function chainStartAfter(ms: number, { chain }: NodeKind, plan: Plan, nowMs = wallNow()): number {
   const slotStepMs = chain?.slotStepMs ?? 1;
-  return Math.ceil((wallNow() + genesisOffsetMs(plan, ms)) / slotStepMs) * slotStepMs;
+  return Math.ceil((nowMs + genesisOffsetMs(plan, ms)) / slotStepMs) * slotStepMs;
 }

@@ -4,6 +4,7 @@ import type { RunningNode } from "../../model/backend/cluster.ts";
 import type { BlockFeed } from "../../model/feed.ts";
 import type { ChainProtocol, Estimate, Load } from "../../model/node/chain-rules.ts";
 import type { RunContext } from "../../model/run-context.ts";
+import { pollUnitMs } from "../../plan/clock.ts";
 import { Auditor, startOf } from "./audit.ts";
 import { STREAMED_WITHIN_MS } from "./routes.ts";
 
@@ -62,11 +63,7 @@ async function auditInTurn(ctx: RunContext, { auditor }: Watch): Promise<void> {
     const read = node ? await auditor.audit(node, restarted ? BLOCKS.thorough : BLOCKS.usual, signal) : 0;
     // An audit that keeps step with the slots would always come at the same moment of one.
     const slots = 2 + ((turn * Math.SQRT2) % 1);
-    await pause(
-      clock,
-      Math.max(LEAST_PAUSE_MS, slots * plan.consensus.slotMs) + read * PAUSE_MS_PER_TRANSACTION,
-      signal,
-    );
+    await pause(clock, Math.max(LEAST_PAUSE_MS, slots * pollUnitMs(plan)) + read * PAUSE_MS_PER_TRANSACTION, signal);
   }
 }
 

@@ -19,6 +19,7 @@ import type { Account, ChainLedger } from "../../model/node/chain-ledger.ts";
 import { type StatusError, serverErrorOf } from "../../model/node/status-error.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import type { Finding } from "../../model/verdict.ts";
+import { pollUnitMs } from "../../plan/clock.ts";
 import { Circumstances } from "./circumstances.ts";
 import { type Funded, leftOut, unusableNote } from "./fundings.ts";
 import { inspect, type Scope } from "./inspect.ts";
@@ -126,7 +127,7 @@ class Audit {
     let lastHeight = feed.head().height;
     for (let turn = 0; !this.#foreign; ) {
       // Looks that always came just after a block would only see empty mempools.
-      await pause(clock, Math.round(plan.consensus.slotMs * (0.5 + this.#random.float())), signal);
+      await pause(clock, Math.round(pollUnitMs(plan) * (0.5 + this.#random.float())), signal);
       if (signal.aborted) return;
       this.#circumstances.update(this.#ctx.recorded ?? []);
       const recovered = this.#circumstances.takeRecovered();

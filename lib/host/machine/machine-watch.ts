@@ -44,15 +44,17 @@ export interface MachineWatch {
  * @param events receives the problems that are detected
  * @param folder the run's folder, on the disk that its nodes write to
  * @param onBroken called once if the run can't continue
+ * @param ignoresTime true if the run's clock waits for a slow machine, so that only disk and memory matter
  * @param oomKills returns how many processes the system has killed for lack of memory
  */
 export function watchMachine(options: {
   events: EventSink;
   folder: string;
   onBroken: (error: CodedError) => void;
+  ignoresTime?: boolean;
   oomKills?: () => number;
 }): MachineWatch {
-  const { events, folder, oomKills = oomKillsSinceBoot } = options;
+  const { events, folder, ignoresTime = false, oomKills = oomKillsSinceBoot } = options;
   const memory = new NodeMemory();
   const over = new AbortController();
   const nodes = new Map<string, NodeProcess>();
@@ -63,10 +65,17 @@ export function watchMachine(options: {
     over.abort();
     options.onBroken(error);
   };
-  void follow(over.signal, { events, nodes, memory, waited, checkDisk: () => failWith(fullDisk(folder)) });
+  void follow(over.signal, {
+    events: ignoresTime ? { emit: () => undefined } : events,
+    nodes,
+    memory,
+    waited,
+    checkDisk: () => failWith(fullDisk(folder)),
+  });
 
   return {
     measureLoad() {
+      if (ignoresTime) return () => null;
       const load = measureProcessors();
       const before = { ...waited };
       return () => {

@@ -19,6 +19,8 @@ const SERVER = 4;
 const REPLY_FROM_MS = 100;
 const REPLY_UNTIL_MS = 400;
 
+const SYSTEM_TIME = { clock: systemClock, wallNow };
+
 const opened = new Map<string, Promise<string>>();
 
 /**
@@ -28,7 +30,7 @@ const opened = new Map<string, Promise<string>>();
  */
 export async function timeServer(host: string, port = 0): Promise<string | null> {
   try {
-    return await getOrMake(opened, host, () => open(host, port));
+    return await getOrMake(opened, host, () => openTimeServer(host, port));
   } catch (error) {
     opened.delete(host);
     if (systemCode(error) === "EADDRNOTAVAIL") return null;
@@ -36,11 +38,17 @@ export async function timeServer(host: string, port = 0): Promise<string | null>
   }
 }
 
-async function open(host: string, listenPort: number): Promise<string> {
+/** Starts a server for any clock, and returns its address. It runs until the signal aborts. */
+export async function openTimeServer(
+  host: string,
+  listenPort: number,
+  time = SYSTEM_TIME,
+  signal?: AbortSignal,
+): Promise<string> {
   // Imported lazily, because `plan` loads this file too and doesn't need sockets.
   const { createSocket } = await import("node:dgram");
-  const socket = createSocket("udp4");
-  serveTime(socket, () => 0);
+  const socket = createSocket({ type: "udp4", signal });
+  serveTime(socket, () => 0, time);
   socket.bind(listenPort, host);
   await once(socket, "listening").catch((error: unknown) => {
     socket.close();
@@ -51,20 +59,20 @@ async function open(host: string, listenPort: number): Promise<string> {
 }
 
 /** Answers the SNTP requests that arrive at a socket. @param offsetMs returns what to add to this machine's time */
-export function serveTime(socket: Socket, offsetMs: () => number): void {
+export function serveTime(socket: Socket, offsetMs: () => number, time = SYSTEM_TIME): void {
   const closed = new AbortController();
   socket.once("close", () => closed.abort());
   const reply = async (request: Buffer, { address, port }: RemoteInfo) => {
-    const arrived = wallNow();
+    const arrived = time.wallNow();
     // A timer can be late, so each turn looks at the time again.
     while (!closed.signal.aborted) {
-      const now = wallNow() + offsetMs();
+      const now = time.wallNow() + offsetMs();
       const past = (now - REPLY_FROM_MS) % 1_000;
       if (past < REPLY_UNTIL_MS - REPLY_FROM_MS) {
         socket.send(answerTo(request, arrived + offsetMs(), now), port, address, () => undefined);
         return;
       }
-      await systemClock.sleep(1_000 - past);
+      await time.clock.sleep(1_000 - past);
     }
   };
   socket.on("message", (request, from) => {

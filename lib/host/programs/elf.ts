@@ -5,6 +5,7 @@ const MACHINES: Readonly<Record<number, string>> = { 62: "x86_64", 183: "aarch64
 /** Sizes and offsets of the 64-bit format. */
 const HEADER = 64;
 const PROGRAM_HEADER = 56;
+const SECTION_HEADER = 64;
 const PT_INTERP = 3;
 
 /** Properties of a Linux program, read from its file. */
@@ -27,4 +28,14 @@ export async function linuxProgram(path: string): Promise<LinuxProgram | null> {
     programs.readUInt32LE(i * PROGRAM_HEADER),
   );
   return { processor: MACHINES[header.readUInt16LE(18)] ?? "other", dynamic: types.includes(PT_INTERP) };
+}
+
+/** Returns true if an ELF file has the section with Go's table of functions. Stripping keeps that section. */
+export async function isGoProgram(path: string): Promise<boolean> {
+  await using file = await open(path);
+  const read = async (at: bigint, bytes: number) => (await file.read(Buffer.alloc(bytes), 0, bytes, Number(at))).buffer;
+  const header = await read(0n, HEADER);
+  const [sections, namesIndex] = [header.readBigUInt64LE(40), header.readUInt16LE(62)];
+  const names = await read(sections + BigInt(namesIndex * SECTION_HEADER), SECTION_HEADER);
+  return (await read(names.readBigUInt64LE(24), names.readUInt16LE(32))).includes(".gopclntab");
 }

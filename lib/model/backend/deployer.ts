@@ -22,6 +22,8 @@ export interface DeployContext {
   /** Absolute path of the run folder. */
   readonly folder: string;
   readonly clock: Clock;
+  /** Returns the nodes' time of day, in ms since 1970. Absent if it is that of this machine. */
+  wallNow?(): number;
   readonly spawner: Spawner;
   readonly inventory: Inventory;
   readonly events: EventSink;

@@ -10,6 +10,14 @@ export function seconds(ms: number): string {
   return formatDuration(Math.round(ms / 100) * 100);
 }
 
+/** Formats a duration that may be long, in its two largest units: `10h12m`, `12m40s`, `74.5s`. */
+export function longDuration(ms: number): string {
+  if (ms < 120_000) return seconds(ms);
+  const [count, large, small] =
+    ms < 3_600_000 ? [Math.floor(ms / 1_000), "m", "s"] : [Math.floor(ms / 60_000), "h", "m"];
+  return `${Math.floor(count / 60)}${large}${count % 60 === 0 ? "" : `${count % 60}${small}`}`;
+}
+
 /** Formats a duration to the nearest millisecond. */
 export function duration(ms: number): string {
   return formatDuration(Math.round(ms));

@@ -47,6 +47,8 @@ export type MiningSettings = v.InferOutput<typeof mining>;
 
 /** Schema of the settings that `chainWith` makes. */
 export const ChainDefinitionSchema = v.object({
+  /** Set if the chain has the public network's values wherever the scenario names no others. */
+  publicNetwork: v.optional(v.literal(true)),
   blend: v.optional(blend),
   epoch: v.optional(epoch),
   mining: v.optional(mining),

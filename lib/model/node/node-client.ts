@@ -216,6 +216,8 @@ export interface NodeClient {
   dial?(address: string, options?: CallOptions): Promise<void>;
   /** Opens the stream of the blocks that become final from now on. Absent when the node kind or backend has none. */
   finalBlocks?(signal: AbortSignal): Promise<AsyncIterable<FinalLine>>;
+  /** Opens a stream that has a line for each block which the node applies. Absent when the node kind has none. */
+  blockNews?(signal: AbortSignal): Promise<AsyncIterable<string> | undefined>;
   /** Returns the ids of the final blocks in these slots, both included. Absent when the node kind can't tell. */
   finalIn?(fromSlot: number, toSlot: number, options?: CallOptions): Promise<readonly HeaderId[]>;
   /** Absent when the node kind has no prices. Each call returns null for a block that the node can't tell about. */

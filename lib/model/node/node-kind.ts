@@ -32,7 +32,7 @@ interface NamedProgram {
 export interface ChainKind extends NamedProgram {
   readonly chain: NodeChain;
   /** The settings of `chainWith` that these nodes take. Every chain can have a later genesis. */
-  readonly chainSettings?: readonly ("blend" | "epoch" | "mining" | "deploymentPatch")[];
+  readonly chainSettings?: readonly ("publicNetwork" | "blend" | "epoch" | "mining" | "deploymentPatch")[];
   /** The `settings` of `chainWith` that these nodes take. */
   readonly variedSettings?: VariedSettings;
   /** Returns the limits within which healthy nodes pass. `plan` warns outside them. */

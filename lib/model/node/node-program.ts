@@ -55,6 +55,8 @@ export interface BindContext {
   readonly gateway: string;
   /** Address of the nodes' time server, or null for none. By default this process serves them at the gateway. */
   readonly timeServer?: string | null;
+  /** Returns the nodes' time of day, in ms since 1970. Absent if it is that of this machine. */
+  wallNow?(): number;
   /** Capabilities that the plan's workloads need. */
   readonly needs: readonly Capability[];
   /** Starts to record metrics that nodes push. Resolves with null if they can't reach this process. */
@@ -145,6 +147,8 @@ export interface NodeProgram {
   readonly capabilities: readonly Capability[];
   /** The faults that the nodes can apply to themselves if the backend can't inject them. */
   readonly applies?: readonly Capability[];
+  /** The variable that sets the number of its threads, which a search varies. */
+  readonly threadsVariable?: string;
   /** Set if its nodes talk UDP, and use the `relay` and `timeServer` of their addresses. */
   readonly worksWithRelays?: true;
   /** False if its nodes have no API for tests, and use that port for something else. */

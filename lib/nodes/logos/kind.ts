@@ -27,7 +27,7 @@ export function createLogosKind(env: Variables, path?: string): ChainKind {
   return {
     name: "logos",
     chain: { ...logosChain, keptWallets: (plan) => keptWallets(plan, keyRules.get(plan)) },
-    chainSettings: ["blend", "epoch", "mining", "deploymentPatch"],
+    chainSettings: ["publicNetwork", "blend", "epoch", "mining", "deploymentPatch"],
     variedSettings: LOGOS_SETTINGS,
     safeRanges: logosRanges,
     knownFaults: LOGOS_KNOWN_FAULTS,
@@ -41,6 +41,7 @@ export function createLogosKind(env: Variables, path?: string): ChainKind {
       snapshots: { holdsWallet: true, infersStake: true },
       hasTestingApi: false,
       hasDoctor: true,
+      threadsVariable: "TOKIO_WORKER_THREADS",
       pushesMetrics: true,
       // Only SIGINT shuts its services down. Its makers' tests give a loaded node 30 s for that.
       stopping: { signal: "SIGINT", graceMs: 30_000, code: 1 },

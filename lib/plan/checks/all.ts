@@ -1,5 +1,6 @@
 import type { Objection } from "../../model/objection.ts";
 import type { Forecast } from "../../model/workload.ts";
+import { checkClock } from "../clock.ts";
 import { forecast as forecastOf } from "../forecast.ts";
 import {
   type CapabilityRow,
@@ -52,6 +53,7 @@ export function checkAll(
   if (wrong.sound("deployer", "nodeKind", "programs")) find(checkPrograms(context));
   if (wrong.sound("deployer", "topology")) find(checkBackendSize(context));
   if (wrong.sound("deployer", "topology", "services")) find(checkServices(context));
+  if (wrong.sound("deployer")) find(checkClock(plan));
   find(checkPodTemplate(context));
   find(checkSetup(context));
   find(checkUrlPasswords(plan));

@@ -11,6 +11,7 @@ type Feature = Exclude<keyof ChainDefinition, "settings">;
 
 /** The feature that nodes lack if they can't take a setting, the setting's option, and the nodes that can. */
 const LACKS: Readonly<Record<Feature, readonly [lack: string, option: string]>> = {
+  publicNetwork: ["have no public network", "publicNetwork"],
   blend: ["can't use Blend", "blend"],
   epoch: ["have no epochs", "epoch"],
   mining: ["can't mine", "mining"],
@@ -43,6 +44,8 @@ export function checkChain(context: CheckContext): Objection[] {
 function checkSettings({ plan, nodeKind, wrong }: CheckContext): Objection[] {
   if (!wrong.sound("nodeKind")) return [];
   const taken = (nodeKind.chain && nodeKind.variedSettings) ?? {};
+  // That option is refused itself, and the user didn't write the settings that it brings.
+  if (plan.chain?.publicNetwork && Object.keys(taken).length === 0) return [];
   const lacking = Object.keys(plan.chain?.settings ?? {}).filter((setting) => !(setting in taken));
   return lacking.map((setting) => ({
     code: "NR-PLAN-NODE-KIND",

@@ -15,7 +15,7 @@ export function chainEntries(plan: Plan): [label: string, texts: string[]][] {
     ([key, value]) => `${optionOf(key)} ${key.endsWith("Ms") ? formatDuration(Number(value)) : value}`,
   );
   if (set.length > 0) entries.push(["settings", [set.join(", ")]]);
-  if (epoch || blend) {
+  if (epoch || blend || plan.chain?.publicNetwork) {
     const slots = epochSlots(plan);
     entries.push(["epoch", [`${counted(slots, "slot")}, ${formatDuration(slots * plan.consensus.slotMs)}`]]);
   }

@@ -17,6 +17,7 @@ const FIXED: readonly (readonly [pattern: string, instead: string])[] = [
   ["profile", "Use --profile."],
   ["timeScale", "The profile determines it: use --profile."],
   ["deployer", "Use --backend."],
+  ["clock", "Use --clock."],
   ["nodeKind", "Use --node-kind."],
   ["nodeEnv", "Use --node-env."],
   ["topology.nodes.*.name", "The role and position of a node determine its name."],

@@ -71,9 +71,9 @@ function faultsOf({ faults }: History): Words {
   };
 }
 
-function timeOf({ events }: RunRecord): Words {
+function timeOf({ events, plan }: RunRecord): Words {
   const wallTime = events.find((event) => event.type === "run.started")?.wallTime;
   // A simulation records no date, so that equal seeds give equal files.
   const text = wallTime ? `${wallTime.slice(0, 10)} ${wallTime.slice(11, 16)} UTC` : "in virtual time";
-  return { text, detail: `for ${seconds(events.at(-1)?.t ?? 0)}` };
+  return { text, detail: `for ${seconds(events.at(-1)?.t ?? 0)}${plan.clock ? " on the fast clock" : ""}` };
 }

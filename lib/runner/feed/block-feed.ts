@@ -97,6 +97,7 @@ export class ClusterFeed implements BlockFeed {
     for (let turn = 0; !signal.aborted; turn++) {
       const running = this.#options.cluster.running();
       const node = running[turn % Math.max(1, running.length)];
+      if (node && !node.client.branches) return;
       if (node) await this.#learnBranches(node, signal);
       await pause(this.#options.clock, POLLS_PER_BRANCH_REQUEST * this.#options.intervalMs, signal);
     }

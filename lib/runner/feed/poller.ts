@@ -3,6 +3,7 @@ import { errorText } from "../../core/errors.ts";
 import { orAbort, pause } from "../../core/wait.ts";
 import type { Cluster, RunningNode } from "../../model/backend/cluster.ts";
 import type { EventSink } from "../../model/events/events.ts";
+import type { BlockNews } from "./block-news.ts";
 
 export interface PollerOptions {
   readonly cluster: Cluster;
@@ -10,6 +11,8 @@ export interface PollerOptions {
   readonly events: EventSink;
   /** Pause between two requests to one node, in ms. */
   readonly intervalMs: number;
+  /** If set, a node that streams its blocks is asked after each, and less often in between. */
+  readonly news?: BlockNews | undefined;
   /** Polls a running node. The node counts as unreachable if this rejects. */
   readonly request: (node: RunningNode, signal: AbortSignal) => Promise<void>;
   readonly onStopped?: (name: string) => void;
@@ -40,12 +43,13 @@ export class NodePoller {
     });
   }
 
-  /** Waits until the backend has news of a node that it watches. Returns null if the node must be polled. */
+  /** Waits until the backend or a stream has news of a node. Returns null if the node must be polled. */
   #changeOf(name: string, signal: AbortSignal): Promise<void> | null {
     const node = this.#options.cluster.node(name);
     if (node.state === "stopped" || this.#unreachable.has(name)) return null;
     const change = node.client.transport.changed?.();
-    return change ? orAbort(change, signal).catch(() => undefined) : null; // The loop ends with the signal.
+    if (change) return orAbort(change, signal).catch(() => undefined); // The loop ends with the signal.
+    return this.#options.news?.next(node, signal) ?? null;
   }
 
   async poll(name: string, signal: AbortSignal, request = this.#options.request): Promise<void> {

@@ -1,6 +1,6 @@
 import { CodedError } from "../../core/errors.ts";
 import type { Binding } from "../../model/backend/binding.ts";
-import { counted } from "../../model/evidence/text.ts";
+import { counted, seconds } from "../../model/evidence/text.ts";
 import { epochSlots } from "../../model/node/chain-definition.ts";
 import type { NodeKind } from "../../model/node/node-kind.ts";
 import type { PreparedNodes } from "../../model/node/node-program.ts";
@@ -37,6 +37,15 @@ export function startAfter(
     throw new CodedError("NR-SNAPSHOT-FIT", message, { hint: "Save all nodes." });
   }
   const saved = { chainStartMs: startMs, ...(firstStartMs !== undefined && { firstStartMs }) };
+  // The nodes need a moment to start, so the next slots do no harm.
+  const aheadMs = startMs + slot * slotMs - nowMs;
+  if (aheadMs > 2 * slotMs) {
+    const ahead = `the snapshot's last slot lies ${seconds(aheadMs)} in the future, as after a run on the fast clock`;
+    if (stateless || keepsChainStart || !plan.snapshot?.skipsGap)
+      throw new CodedError("NR-SNAPSHOT-FIT", ahead, { hint: "Use --clock fast, or wait that long." });
+    const warning = `${ahead}, so slot 0 was moved; a wiped node can't join the chain`;
+    return { chainStartMs: withoutGap, firstStartMs: firstStartMs ?? startMs, warning };
+  }
   const epochs = Math.floor((withoutGap - startMs) / slotMs / epochSlots(plan));
   if (epochs < 1 || !program.snapshots?.infersStake || plan.chain?.settings?.learningRate === 0) return saved;
   const gap = `the snapshot's chain has had no block for ${counted(epochs, "epoch")}`;

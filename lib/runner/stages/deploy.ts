@@ -1,5 +1,6 @@
 import { CodedError, must } from "../../core/errors.ts";
 import { withVariables } from "../../deployers/node-variables.ts";
+import { openTimeServer } from "../../host/machine/time-server.ts";
 import type { Capability } from "../../model/backend/capability.ts";
 import type { Cluster } from "../../model/backend/cluster.ts";
 import type { Deployment, FoundChain } from "../../model/backend/deployer.ts";
@@ -11,7 +12,9 @@ import { genesisOf } from "../../model/node/node-kind.ts";
 import type { BoundNodes, MetricsUrlOf, PreparedNodes } from "../../model/node/node-program.ts";
 import { hasSteps } from "../../model/steps.ts";
 import { needsOf } from "../../plan/checks/capabilities.ts";
+import { pollUnitMs } from "../../plan/clock.ts";
 import { ClusterFeed, feedIntervalMs } from "../feed/block-feed.ts";
+import { BlockNews } from "../feed/block-news.ts";
 import { ChainHealth } from "../health/chain.ts";
 import { ServiceHealth } from "../health/service.ts";
 import { withServices } from "../health/with-services.ts";
@@ -86,6 +89,7 @@ function follow(
       evictedIn: nodeKind.chain.evictedIn,
       wallAtStart,
     },
+    news: plan.clock && !isAwaited ? new BlockNews(clock, pollUnitMs(plan)) : undefined,
     intervalMs: Math.min(most, feedIntervalMs(plan.consensus.slotMs, nodes, isAwaited)),
   });
   const { service } = nodeKind;
@@ -139,6 +143,7 @@ export async function reserve(run: Run, preparedHere: PreparedNodes | null): Pro
       receiveMetrics,
       giveUp,
       events: recorder,
+      ...(run.realTime && { wallNow: wallOf(run), timeServer: await timeServerOf(run, gateway) }),
       ...deployment.services,
     });
   });
@@ -148,6 +153,17 @@ export async function reserve(run: Run, preparedHere: PreparedNodes | null): Pro
   const chainStart = binding.chainStartMs - run.wallAtStart;
   recorder.emit("chain.scheduled", { chainStart, slotMs: plan.consensus.slotMs });
   return { deployment, nodes, genesis, needs, chainStart };
+}
+
+function wallOf({ wallAtStart, clock }: Run): () => number {
+  return () => Math.floor(wallAtStart + clock.now());
+}
+
+/** Starts a server that tells the nodes the time of the run's own clock. */
+function timeServerOf(run: Run, gateway: string): Promise<string> {
+  const over = new AbortController();
+  run.teardown.push("the time server", async () => over.abort());
+  return openTimeServer(gateway, 0, { clock: run.clock, wallNow: wallOf(run) }, over.signal);
 }
 
 async function receiverOf({ keep, recorder, teardown }: Run, gateway: string): Promise<MetricsUrlOf | null> {
@@ -190,6 +206,7 @@ function openDeployment(
     genesis,
     folder: run.folder.path,
     clock: run.clock,
+    ...(run.realTime && { wallNow: wallOf(run) }),
     spawner: run.guardian ?? NO_PROCESSES,
     inventory: run.inventory,
     events: recorder,

@@ -2,6 +2,7 @@ import { errorText } from "../../core/errors.ts";
 import { withDeadline } from "../../core/wait.ts";
 import { hasOwnPace } from "../../model/node/node-kind.ts";
 import { slotsToJudge } from "../../plan/checks/window.ts";
+import { pollUnitMs } from "../../plan/clock.ts";
 import { knownExpectations } from "../../plan/pieces.ts";
 import { type EarlyEnd, untilEarlyEnd } from "../early-end.ts";
 import { currentSlot, type Network, type Run } from "../run.ts";
@@ -54,7 +55,7 @@ async function untilFinal(run: Run, { feed }: Network, plannedMs: number, signal
   const earliest = until - spareSlots * slotMs;
   const isFinal = () => feed.views().every(({ lib }) => (feed.block(lib)?.height ?? 0) >= height);
   while (clock.now() < until && !(clock.now() >= earliest && isFinal())) {
-    await clock.sleep(Math.min(slotMs / 2, until - clock.now()), signal);
+    await clock.sleep(Math.min(pollUnitMs(plan) / 2, until - clock.now()), signal);
   }
 }
 

@@ -80,6 +80,8 @@ export interface SettingsOptions {
 
 /** The settings that all nodes of a chain share, besides those of consensus. */
 export interface ChainOptions {
+  /** Makes the public network's values the defaults: a block every 30 s, epochs of 10 hours, and an operator's timers. */
+  readonly publicNetwork?: boolean;
   /** Sends blocks through Blend. With `{}`, every node is a provider. */
   readonly blend?: BlendOptions;
   /** Sets the lengths of an epoch's phases. */
@@ -106,16 +108,15 @@ const LEAST: Readonly<Record<string, number>> = {
 /** Adds the options of a `chainWith` call to the draft. Each one replaces that of an earlier call. */
 export function takeChain(draft: Draft, at: Site, options: ChainOptions): void {
   const part = draft.part("chain", at);
-  const { blend, epoch, mining, genesisIn, genesisAgo, settings, deploymentPatch } = part.options(CALL, options, [
-    "blend",
-    "epoch",
-    "mining",
-    "genesisIn",
-    "genesisAgo",
-    "settings",
-    "deploymentPatch",
-  ]);
+  const { publicNetwork, blend, epoch, mining, genesisIn, genesisAgo, settings, deploymentPatch } = part.options(
+    CALL,
+    options,
+    ["publicNetwork", "blend", "epoch", "mining", "genesisIn", "genesisAgo", "settings", "deploymentPatch"],
+  );
   const chain: ChainDefinition = { ...draft.document.chain };
+  if (publicNetwork !== undefined)
+    part.set(chain as { publicNetwork?: boolean }, "publicNetwork", readFlag(`${CALL} publicNetwork`, publicNetwork));
+  if (!chain.publicNetwork) delete chain.publicNetwork;
   if (blend !== undefined) chain.blend = numbers(part, "blend", blend, DEFAULT_BLEND);
   if (epoch !== undefined) chain.epoch = numbers(part, "epoch", epoch, DEFAULT_EPOCH);
   if (mining !== undefined) chain.mining = numbers(part, "mining", mining, DEFAULT_MINING);
@@ -125,7 +126,7 @@ export function takeChain(draft: Draft, at: Site, options: ChainOptions): void {
   if (deploymentPatch !== undefined) {
     part.set(chain, "deploymentPatch", readJsonObject(`${CALL} deploymentPatch`, deploymentPatch));
   }
-  if (Object.keys(chain).length > 0) draft.document.chain = chain;
+  if (Object.keys(chain).length > 0 || draft.document.chain) draft.document.chain = chain;
 }
 
 /** Reads an option that holds whole numbers, and fills in the defaults. */

@@ -131,10 +131,18 @@ export class Comparison implements Companion {
     for (const [side, { run }] of trials) this.identities[side] = run?.observed?.build ?? null;
     const { old } = this.identities;
     if (old) {
+      const clock = trials.get("old")?.run?.clock ? ["fast clock"] : [];
       const { nodeTemplate } = setting.planner.resolve(space.base).plan;
       const template = nodeTemplate === undefined ? [] : [readFileSync(nodeTemplate, "utf8")];
       // The digest includes the version of nomos-run, because another version may name the same bug differently.
-      this.#digest = digestOf([BUILD, old.sha256 ?? "", old.version, this.builds.old.embeddedPatch ?? {}, ...template]);
+      this.#digest = digestOf([
+        BUILD,
+        old.sha256 ?? "",
+        old.version,
+        this.builds.old.embeddedPatch ?? {},
+        ...template,
+        ...clock,
+      ]);
       this.shown.old = this.#memory.recall(this.#digest);
     }
     if (this.isSameFile) session.note("both builds are identical, so they aren't tested together in one network");
@@ -333,8 +341,10 @@ export class Comparison implements Companion {
   #record(experiment: Experiment, side: Side, trial: Trial): RunSummary {
     const summary = new RunSummary(trial, experiment === this.#calm);
     const index = experiment.summaries[side].push(summary) - 1;
-    const [old, mine] = [experiment.summaries.old[index], experiment.summaries.new[index]].map(figuresOf);
-    if (side !== "mixed" && old && mine) this.pairs.push({ old, new: mine });
+    const pair = [experiment.summaries.old[index], experiment.summaries.new[index]];
+    const [old, mine] = pair.map(figuresOf);
+    const isSameClock = pair[0]?.trial.run?.clock === pair[1]?.trial.run?.clock;
+    if (side !== "mixed" && old && mine && isSameClock) this.pairs.push({ old, new: mine });
     for (const observation of summary.observations) this.shown[side].add(nameOf(observation), observation.value);
     if (side === "old" && this.#digest) this.#memory.add(this.#digest, summary);
     for (const observation of summary.observations) {

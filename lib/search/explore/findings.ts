@@ -13,8 +13,9 @@ import { isUnedited } from "../triage/markdown.ts";
 import { type Bundle, beginsWith, bundlesOf, distanceOf } from "../triage/symptoms.ts";
 import { inParallel, isDecided, type Trial } from "../trial.ts";
 import { type Group, lacksRestart, pageFacts, type Sighting, worthKeeping } from "./group.ts";
+import { beforeRealTime, withRealTime } from "./real-time.ts";
 import type { FindingsOptions, SavedRun } from "./saved-scenarios.ts";
-import { shrinkInto } from "./shrinking.ts";
+import { type Shrunk, shrinkInto } from "./shrinking.ts";
 
 /** The source of a failure: a trial or a saved scenario. `isOwn` is true if the file was saved for this bug. */
 type Origin = { readonly number: number } | { readonly path: string; readonly isOwn: boolean };
@@ -280,13 +281,17 @@ export class Findings {
     const waiting = () => this.unshrunk.filter((group) => !begun.has(group));
     const lanes = isSimulated ? 1 : Math.max(1, Math.min(jobs, waiting().length));
     const begunAt = session.seconds;
+    const inRealTime: Promise<void>[] = [];
     await inParallel(lanes, async () => {
       for (let [group] = waiting(); group && !session.interrupted.aborted; [group] = waiting()) {
         const rounds = Math.ceil(waiting().length / lanes);
         begun.add(group);
         const budgetMs =
-          "eachMs" in budget ? budget.eachMs : (budget.allMs - 1_000 * (session.seconds - begunAt)) / rounds;
+          "eachMs" in budget
+            ? beforeRealTime(budget.eachMs, session)
+            : (beforeRealTime(budget.allMs, session) - 1_000 * (session.seconds - begunAt)) / rounds;
         if (budgetMs <= 0) continue;
+        const endMs = "eachMs" in budget ? 1_000 * session.seconds + budget.eachMs : 1_000 * begunAt + budget.allMs;
         const { file } = group;
         const means = { ...this.#options, budgetMs, jobs: Math.max(1, Math.floor(jobs / lanes)) };
         const shrunk = await shrinkInto(file, group.document, means, () => this.#remember(file, false));
@@ -297,8 +302,20 @@ export class Findings {
         this.#writePage(group);
         this.#join((one) => begun.has(one) && !one.shrunk);
         this.#writeIndex();
+        // Such a run mostly waits, so the next finding shrinks beside it.
+        if (file.clock === "fast") inRealTime.push(this.#repeatInRealTime(group, shrunk, endMs));
       }
     });
+    session.status = () => "repeating the findings in real time";
+    await Promise.all(inRealTime);
+  }
+
+  async #repeatInRealTime(group: Group, shrunk: Shrunk, endMs: number): Promise<void> {
+    const budgetMs = endMs - 1_000 * this.#options.session.seconds;
+    const isListed = () => [...this.groups.values()].includes(group);
+    if (isListed()) group.shrunk = await withRealTime(shrunk, group.file, { ...this.#options, budgetMs });
+    // It may have become a part of another finding meanwhile.
+    if (isListed()) this.#writePage(group);
   }
 
   /**

@@ -132,7 +132,9 @@ export class FollowUps {
       const step = stepOf(kept) ?? "more";
       const ownSeconds = LENGTH[step] * leads.scenarioOf(kept).seconds;
       // If the machine was busy, confirm the error alone, so that other runs can't be its cause.
-      const isAlone = step === "alone" || (step === "strict" && kept.lead.wasBusy === true);
+      const needsQuiet = step === "alone" || (step === "strict" && kept.lead.wasBusy === true);
+      // On the fast clock, every run is as good as alone.
+      const isAlone = needsQuiet && session.workers.clock === "real";
       // The running trials must end first, which takes about as long as the repeat.
       const wallSeconds = ownSeconds * (isAlone && (this.#isAlone || !this.#isQuiet) ? 2 : 1);
       const seconds = wallSeconds * (isAlone ? this.#workers : 1);

@@ -12,6 +12,7 @@ import { neverReached, pairsOf } from "../generate/coverage.ts";
 import type { Rate } from "../shrink/shrink.ts";
 import { sizeOf, sizeText } from "../store/failure-file.ts";
 import { bugOf, identityOf } from "../triage/failure.ts";
+import { IN_REAL_TIME } from "../triage/finding-page.ts";
 import { HARMS, isPrivate, WORST_FIRST } from "../triage/harm.ts";
 import { type LeadResult, openLeadsText } from "../triage/inquiry.ts";
 import { leastRate } from "../trial.ts";
@@ -45,7 +46,7 @@ const ENDS = {
   lost: "; not shrunk, because the failure didn't repeat",
 } as const;
 
-export function shrunkRows({ from, to, end, rate, rateBefore, rateOverSeeds, undecided }: Shrunk): Row[] {
+export function shrunkRows({ from, to, end, rate, rateBefore, rateOverSeeds, undecided, inRealTime }: Shrunk): Row[] {
   const text = ({ failed, runs }: Rate) => `in ${failed} of ${counted(runs, "run")}`;
   const before = rateBefore.runs > 1 && end !== "lost" ? `; before shrinking ${text(rateBefore)}` : "";
   return [
@@ -53,6 +54,7 @@ export function shrunkRows({ from, to, end, rate, rateBefore, rateOverSeeds, und
     [end === "lost" ? "size" : "to", sizeText(to) + ENDS[end]],
     ["fails", (rate.runs === 0 ? "not measured" : `${text(rate)} with its seed`) + before],
     ["other seeds", rate.failed === 0 ? null : seedsText(rateOverSeeds)],
+    ["clock", inRealTime && `fast; ${IN_REAL_TIME[inRealTime]}`],
     ["undecided", rate.failed === 0 ? undecided : null],
   ];
 }
@@ -76,6 +78,7 @@ export function exploreResult(search: Exploration) {
     why: verdict.why + openLeadsText(leads),
     seed,
     shard,
+    ...(session.workers.clock === "fast" && { clock: "fast" }),
     seconds: session.seconds,
     trials: search.trials,
     verdicts: Object.fromEntries(search.verdicts),
@@ -197,7 +200,7 @@ function exploreText(result: ExploreResult, screen: Screen, more: readonly strin
     ["repeat", result.firstError?.command, "whole"],
   ];
   const blocks = [
-    `Explored ${name} for ${duration(1_000 * seconds)} with the seed ${printable(seed)}\n${rowsText(rows, screen)}`,
+    `Explored ${name} for ${duration(1_000 * seconds)} with the seed ${printable(seed)}${result.clock ? ", on the fast clock" : ""}\n${rowsText(rows, screen)}`,
     ...(result.leads.length > 0 ? [leadsText(result.leads, screen)] : []),
     ...failures
       .toSorted((a, b) => WORST_FIRST.indexOf(a.harm) - WORST_FIRST.indexOf(b.harm))

@@ -5,6 +5,7 @@ import { RefusedPlan } from "../../plan/written.ts";
 import { measureRate, type Rate, Shrinker } from "../shrink/shrink.ts";
 import { type FailureFile, type Size, sizeOf, sizeText } from "../store/failure-file.ts";
 import { type Failure, isSame } from "../triage/failure.ts";
+import type { RealTimeOutcome } from "../triage/finding-page.ts";
 import { isDecided, shows, type Trial } from "../trial.ts";
 import type { SearchSession, SearchSetting } from "./context.ts";
 
@@ -24,6 +25,8 @@ export interface Shrunk {
     | null;
   /** The reason of the last run that neither passed nor failed. */
   readonly undecided: string | null;
+  /** Set if the other runs had the fast clock. */
+  readonly inRealTime?: RealTimeOutcome;
 }
 
 export interface Means {

@@ -1,5 +1,6 @@
 import { type Random, randomStream } from "../../core/random.ts";
 import { counted } from "../../model/evidence/text.ts";
+import type { NodeKind } from "../../model/node/node-kind.ts";
 import type { Plan } from "../../model/plan.ts";
 import { DEFAULT_STAKE } from "../../plan/bounds.ts";
 import type { Problem } from "../../plan/problem.ts";
@@ -41,8 +42,9 @@ const THEME_DRAWS = 8;
 export function drawScenario(space: Space, seeds: TrialSeeds, planner: Planner, mix?: readonly string[]) {
   const random = randomStream(seeds.trial, "explore");
   const shared = randomStream(seeds.family, "explore", "nodes");
-  const { base, lengthens, faultCount } = space;
-  const before = planner.resolve(withFaults(base, []), { lengthens });
+  const { lengthens, faultCount } = space;
+  const before = planner.resolve(withFaults(space.base, []), { lengthens });
+  const base = withThreads(space.base, planner.kindOf(before), randomStream(seeds.trial, "explore", "threads"));
   const problems: Problem[] = [];
   const accept: Accept = (document) => {
     const result = checked(() => planner.resolve(document, { lengthens }), before);
@@ -86,6 +88,12 @@ export function drawScenario(space: Space, seeds: TrialSeeds, planner: Planner, 
   throw new RefusedPlan("the search", [{ code: "NR-PLAN-IMPOSSIBLE", message, hint }, ...problems.slice(-1)]);
 }
 
+/** A node takes a thread for each core by default. The scenario names the number, so a repeat has it on any machine. */
+function withThreads(document: WrittenDocument, { program }: NodeKind, random: Random): WrittenDocument {
+  if (program.threadsVariable === undefined) return document;
+  return { ...document, nodeEnv: { [program.threadsVariable]: random.pick(["1", "2", "4"]), ...document.nodeEnv } };
+}
+
 interface Themed {
   readonly document: WrittenDocument;
   readonly resolved: ResolvedPlan;
@@ -101,7 +109,7 @@ function withThemes(
   const { isSimulated, isGrown = false } = space;
   const withTheme = (sofar: Themed, theme: Theme): Themed => {
     const themes = [...sofar.themes, theme];
-    if (!withFoundations(theme, sofar.themes)) return sofar;
+    if (!withFoundations(theme, sofar.themes) || (theme.needsFastClock && !space.isOnFastClock)) return sofar;
     if (!theme.add) return { ...sofar, themes };
     const random = randomStream(seed, "explore", "theme", theme.name);
     const draw = {

@@ -118,7 +118,7 @@ export class Mixes {
 
   #joined(mix: readonly Theme[], theme: Theme): readonly Theme[] {
     const more = [...new Set([...mix, ...(withFoundations(theme, this.#themes) ?? [])])];
-    const clashes = more.some(({ excludes = [] }) => more.some(({ name }) => excludes.includes(name)));
+    const clashes = more.some((one) => more.some((other) => other !== one && !allows(one, other)));
     return clashes ? mix : more;
   }
 
@@ -133,6 +133,10 @@ export class Mixes {
     const chosen = mix.filter(({ name }) => !mix.some(({ buildsOn }) => buildsOn?.includes(name)));
     return (rarity / Math.max(1, pairs.length)) * Math.min(...chosen.map((theme) => this.#weight(theme)));
   }
+}
+
+function allows({ excludes, onlyWith }: Theme, { name }: Theme): boolean {
+  return !excludes?.includes(name) && (onlyWith?.includes(name) ?? true);
 }
 
 function namesOf(themes: readonly Theme[]): readonly string[] {

@@ -21,6 +21,7 @@ export interface Space extends Required<Omit<SearchBounds, "stakes" | "faults">>
   /** True if a drive may become longer to make room for its faults. */
   readonly lengthens: boolean;
   readonly isSimulated: boolean;
+  readonly isOnFastClock?: boolean;
   /** Set if the base starts from a long chain that the search has grown. */
   readonly isGrown?: true;
   /** In a trial that aims at a gap in the coverage, the kinds of operation that have never succeeded. */

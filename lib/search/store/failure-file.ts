@@ -7,6 +7,7 @@ import { attempt } from "../../host/files/attempt.ts";
 import { writeError } from "../../host/files/disk-errors.ts";
 import { isOwnFile, isTaken } from "../../host/files/own-files.ts";
 import { counted, duration } from "../../model/evidence/text.ts";
+import type { ClockName } from "../../model/plan.ts";
 import { hasSteps } from "../../model/steps.ts";
 import { knownExpectations } from "../../plan/pieces.ts";
 import type { ResolvedPlan } from "../../plan/resolve.ts";
@@ -22,7 +23,7 @@ import { comment } from "../generate/source-text.ts";
 import { Experiments } from "../shrink/experiments.ts";
 import type { Rate } from "../shrink/shrink.ts";
 import { type Failure, identityOf, withFormerName } from "../triage/failure.ts";
-import { type FindingFacts, findingPage } from "../triage/finding-page.ts";
+import { type FindingFacts, findingPage, type RealTimeOutcome } from "../triage/finding-page.ts";
 import { titleOf } from "../triage/finding-title.ts";
 import { harmOf } from "../triage/harm.ts";
 import { isUnedited } from "../triage/markdown.ts";
@@ -36,6 +37,7 @@ export interface PageFacts extends Pick<FindingFacts, "build" | "folder" | "symp
         readonly end: "smallest" | "budget" | "interrupted" | "lost";
         readonly rate: Rate;
         readonly rateOverSeeds: Rate;
+        readonly inRealTime?: RealTimeOutcome;
         readonly shownBy: {
           readonly finding: string;
           readonly summary: string;
@@ -44,6 +46,16 @@ export interface PageFacts extends Pick<FindingFacts, "build" | "folder" | "symp
         } | null;
       }
     | undefined;
+}
+
+/** Returns the command that runs a saved scenario as the search did. */
+export function runCommand(
+  file: string,
+  { flags }: SearchSetting,
+  session: SearchSession,
+  clock = session.workers.clock,
+): string {
+  return session.commandLine(["run", file, ...flags, ...(clock === "fast" ? ["--clock", clock] : [])]);
 }
 
 export function pageOf(scenario: string): string {
@@ -80,6 +92,7 @@ export class FailureFile {
   readonly failure: Failure;
   /** The path as the user would type it. */
   readonly shown: string;
+  readonly clock: ClockName;
   readonly command: string;
   readonly path: string;
   /** Records every run that shrinking makes. */
@@ -97,7 +110,8 @@ export class FailureFile {
   constructor(path: string, failure: Failure, setting: SearchSetting, session: SearchSession) {
     this.failure = failure;
     this.shown = session.shown(path);
-    this.command = session.commandLine(["run", this.shown, ...setting.flags]);
+    this.clock = session.workers.clock;
+    this.command = runCommand(this.shown, setting, session);
     this.path = path;
     this.experiments = new Experiments(failure);
     this.#setting = setting;
@@ -201,6 +215,12 @@ export class FailureFile {
       source,
       file: this.shown,
       command: this.command,
+      ...(this.clock === "fast" && {
+        inRealTime: {
+          outcome: shrunk?.inRealTime,
+          command: runCommand(this.shown, this.#setting, this.#session, "real"),
+        },
+      }),
       folder: own,
       otherRuns: [...first, ...otherRuns],
       snapshot: document.snapshot,

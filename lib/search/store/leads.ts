@@ -26,7 +26,7 @@ import {
 import { LEAD_KINDS, type Lead } from "../triage/lead.ts";
 import { failedToStart } from "../triage/start-failure.ts";
 import { hasEndedEarly, type Trial } from "../trial.ts";
-import { FailureFile } from "./failure-file.ts";
+import { FailureFile, runCommand } from "./failure-file.ts";
 import { DocumentSchema, isForeign, StoredFile } from "./stored-file.ts";
 
 /** The trial in which one or more leads first appeared. */
@@ -135,7 +135,7 @@ export class Leads {
       const own = this.#own.get(id);
       if (state !== "open" && !own) return [];
       const file = session.shown(join(saved, LEADS_FOLDER, kept.scenario));
-      const command = session.commandLine(["run", file, ...setting.flags]);
+      const command = runCommand(file, setting, session);
       const { folder: first } = this.scenarioOf(kept);
       const folder = first !== null && existsSync(resolve(session.folder, first)) ? first : null;
       return [{ id, kind, text, state, why, trials: own?.trials ?? 0, file, command, folder }];

@@ -62,6 +62,7 @@ const schema = v.object({
   shard: v.object({ index: smallCount, count: smallCount }),
   /** The digest of the whole search, which is equal for all its shards. Older versions stored none. */
   of: v.optional(v.string()),
+  clock: v.optional(v.string()),
   trials: v.number(),
   falseAlarm: v.number(),
   failures: v.array(v.object({ expectation: v.string(), finding: v.string(), summary: v.string(), file: v.string() })),
@@ -121,7 +122,7 @@ export function joinSearches(paths: readonly string[], screen: Screen, folder: s
     const failures = shards.flatMap(({ shard, failures }) =>
       failures.map((one): Row => [`shard ${shard.index}`, `${identityOf(one)}: ${one.file}`, "whole"]),
     );
-    const title = `Explored ${printable(name)} in ${counted(shards.length, "shard")}`;
+    const title = titleOf(name, shards);
     const leads = totals.leads.length > 0 ? `\n${leadsText(totals.leads, screen)}` : "";
     const rows = rowsText([...coverageRows(totals), ...lines, ...failures], screen) + leads;
     const open = totals.leads.filter(({ state }) => state === "open").map(({ id, file }) => `open lead ${id}: ${file}`);
@@ -140,6 +141,11 @@ export function weighedRuns(path: string): readonly string[] {
   return comparison || verdict !== "failed" ? keptRuns.map((run) => join(dirname(path), "runs", run)) : [];
 }
 
+function titleOf(name: string, shards: readonly ShardResult[]): string {
+  const fast = shards.filter(({ clock }) => clock).length;
+  return `Explored ${printable(name)} in ${counted(shards.length, "shard")}${fast > 0 ? `, ${fast} on the fast clock` : ""}`;
+}
+
 function joinedComparison(
   name: string,
   shards: readonly ShardResult[],
@@ -150,7 +156,7 @@ function joinedComparison(
   const totals = totalsOf(shards);
   const comparison = { ...joined, trouble: absenceAmong(shards) ?? joined.trouble };
   const { verdict, why } = comparedVerdict(comparison);
-  const title = `Explored ${printable(name)} in ${counted(shards.length, "shard")}`;
+  const title = titleOf(name, shards);
   const blocks = [rowsText([...coverageRows(totals), ...more], screen), comparisonText(comparison, screen)];
   const text = `\n${title}\n${blocks.join("\n")}\n${verdictLine(verdict, why, screen)}`;
   const failures = entriesOf(comparison).new.map((entry) => entry.name);

@@ -14,6 +14,15 @@ export interface OtherRun {
   readonly folder: string;
 }
 
+/** What became of a finding's repeat in real time. */
+export const IN_REAL_TIME = {
+  shown: "it also fails in real time",
+  "not shown": "one run in real time didn't show it, so the clock may be its cause",
+  undecided: "one run in real time couldn't be judged",
+  "no time": "the budget had no time for a run in real time",
+} as const;
+export type RealTimeOutcome = keyof typeof IN_REAL_TIME;
+
 export interface FindingFacts {
   readonly title: string;
   readonly harm: Harm;
@@ -33,6 +42,8 @@ export interface FindingFacts {
     readonly overSeeds: Rate;
     readonly needs: readonly Need[];
   } | null;
+  /** Set if the search had the fast clock. The outcome comes after the shrinking. */
+  readonly inRealTime?: { readonly outcome: RealTimeOutcome | undefined; readonly command: string };
   /** The nodes' kind, program and version. */
   readonly build: string;
   readonly source: string;
@@ -59,6 +70,7 @@ export function findingPage(facts: FindingFacts): string {
     block(shortIds(actual(failure).join("\n"))),
     [
       `- Rate: ${rateText(shrunk)}`,
+      ...clockLines(facts),
       ...needLines(shrunk),
       `- Check that failed: ${code(identityOf(failure))}`,
       `- Build: ${code(build)}`,
@@ -97,6 +109,13 @@ function rateText(shrunk: FindingFacts["shrunk"]): string {
   const { own, overSeeds } = shrunk;
   const text = ({ failed, runs }: Rate) => `${failed} of ${counted(runs, "run")}`;
   return `fails in ${text(own)} with its seed${overSeeds.runs === 0 ? "" : `, and in ${text(overSeeds)} with other seeds`}`;
+}
+
+function clockLines({ inRealTime }: FindingFacts): string[] {
+  if (!inRealTime) return [];
+  const { outcome, command } = inRealTime;
+  const text = outcome ? IN_REAL_TIME[outcome] : "it hasn't run in real time yet";
+  return [`- Clock: fast; ${text}${outcome === "shown" ? "" : `. To try that: ${code(command)}`}`];
 }
 
 function needLines(shrunk: FindingFacts["shrunk"]): string[] {

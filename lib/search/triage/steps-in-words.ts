@@ -80,6 +80,7 @@ function networkText(document: WrittenDocument): string {
     ...(chain?.blend ? ["Blend"] : []),
     ...(chain?.epoch ? ["changed epochs"] : []),
     ...(chain?.genesisInMs ? [`a genesis that is ${formatDuration(chain.genesisInMs)} away`] : []),
+    ...(chain?.publicNetwork ? ["the public network's values"] : []),
     ...(chain?.genesisAgoMs ? [`a genesis ${formatDuration(chain.genesisAgoMs)} ago`] : []),
     ...Object.entries(chain?.settings ?? {}).map(([name, value]) => `${name} set to ${value}`),
     ...(Object.keys(topology.stakes).length > 0 ? ["changed stakes"] : []),

@@ -1,5 +1,6 @@
 /** The messages between a search and its workers. Each is one line of JSON. */
 
+import type { ClockName } from "../../model/plan.ts";
 import type { Problem } from "../../plan/problem.ts";
 import type { WrittenDocument, WrittenProgram } from "../../plan/written.ts";
 import type { SoughtFailure } from "../../runner/run.ts";
@@ -8,12 +9,16 @@ import type { Space } from "../generate/space.ts";
 import type { Part } from "../generate/triggers.ts";
 import type { Trial } from "../trial.ts";
 
+export type SearchClock = ClockName | "fast if possible";
+
 /** The values that all runs of a search share. */
 export interface Setting {
   /** The flags of `run` that choose the backend and the nodes. */
   readonly flags: readonly string[];
   /** The scenario that has the custom code, as `FILE#NAME`; null if the runs need none. */
   readonly original: string | null;
+  /** `real` by default. */
+  readonly clock?: SearchClock;
   /** True if a network that doesn't form fails its run. Otherwise that is an error, as the scenario may be wrong. */
   readonly judgesStart?: boolean;
   /** True if each run also collects the data for a comparison of builds. */
@@ -21,6 +26,8 @@ export interface Setting {
 }
 
 export type Job = Work & {
+  /** Set for a run that keeps real time, whatever the clock of the search. */
+  readonly isInRealTime?: true;
   /** Replaces the builds that the flags and the scenario name. */
   readonly programs?: readonly WrittenProgram[];
 };
@@ -76,6 +83,8 @@ export type Reply =
       readonly isSpent: boolean;
       /** Set if a cluster has taken away the worker or a node. The run says nothing then, and is made again. */
       readonly isLost?: boolean;
+      /** Set to the error's text if the run couldn't use the fast clock. */
+      readonly clockRefusal?: string | undefined;
       /** The folder with the line coverage data. The search removes it. */
       readonly counts?: string | undefined;
     }

@@ -7,6 +7,7 @@ import { writeError } from "../../host/files/disk-errors.ts";
 import { isTaken } from "../../host/files/own-files.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { checkLatest, pointLatest } from "../../host/run-folder/latest.ts";
+import type { ClockName } from "../../model/plan.ts";
 import { RefusedPlan } from "../../plan/written.ts";
 import { makeTrialFolder } from "../../suites/recorded/trial-folders.ts";
 import type { SearchLines } from "../explore/lines.ts";
@@ -40,9 +41,11 @@ export class Workers implements AsyncDisposable {
   admit: ((signal: AbortSignal) => Promise<Disposable | null>) | undefined;
   /** Is told why a run is made again. */
   onLost: (why: string) => void = () => undefined;
+  /** Is told why the search has left the fast clock. */
+  onRealTime: (refusal: string) => void = () => undefined;
   /** Set if the search collects line coverage. */
   lines: SearchLines | undefined;
-  readonly #setting: Setting;
+  #setting: Setting;
   readonly #launcher: WorkerLauncher;
   readonly #out: string;
   readonly #scratch: ReturnType<typeof makeTrialFolder>;
@@ -68,6 +71,10 @@ export class Workers implements AsyncDisposable {
     forced.addEventListener("abort", () => {
       for (const worker of this.#all) worker.process.kill();
     });
+  }
+
+  get clock(): ClockName {
+    return (this.#setting.clock ?? "real") === "real" ? "real" : "fast";
   }
 
   /** A folder that is removed when the search ends. */
@@ -101,7 +108,7 @@ export class Workers implements AsyncDisposable {
   async #untilAnswered(job: Job, signal: AbortSignal, keeps?: (trial: Trial) => boolean): Promise<Trial> {
     let unfetched: Trial | undefined;
     for (let losses = 1; ; losses++) {
-      const reply = await this.#attempt(job, signal, keeps);
+      const reply = await this.#onSomeClock(job, signal, keeps);
       if ("refused" in reply) throw new RefusedPlan(reply.refused, reply.problems);
       const { trial, isLost } = reply;
       unfetched ??= reply.unfetched;
@@ -113,6 +120,16 @@ export class Workers implements AsyncDisposable {
       }
       if (!signal.aborted) this.onLost(trial.why);
     }
+  }
+
+  /** Only a run can tell whether a script starts a program that follows the fast clock. */
+  async #onSomeClock(job: Job, signal: AbortSignal, keeps?: (trial: Trial) => boolean): Promise<Attempt> {
+    const mayChange = this.#setting.clock === "fast if possible";
+    const reply = await this.#attempt(job, signal, keeps);
+    if (!mayChange || "refused" in reply || reply.clockRefusal === undefined) return reply;
+    if (this.clock === "fast") this.onRealTime(reply.clockRefusal);
+    this.#setting = { ...this.#setting, clock: "real" };
+    return await this.#attempt(job, signal, keeps);
   }
 
   /** Retires the workers that have loaded a file which has changed, because a process imports each file only once. */

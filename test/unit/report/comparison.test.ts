@@ -174,3 +174,8 @@ test("simulations that share an id count once only if their results are equal to
   assert.equal(outcomeOf(compareRuns([passed], [failed, passed], TEN)), "failed");
   assert.equal(compareRuns([passed], [passed, { ...passed }], TEN)[0]?.runs.after.length, 1);
 });
+
+test("the speeds of runs on different clocks aren't judged", () => {
+  const [before, after] = [runs("a", [100]), runs("a", [50], { ...PLAN, clock: "fast" })];
+  assert.deepEqual([outcome(before, after), outcomeOf(compareRuns(before, after, TEN))], ["neutral", "inconclusive"]);
+});

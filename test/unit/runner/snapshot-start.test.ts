@@ -69,3 +69,11 @@ test("slot 0 stays without a warning if the estimate of the stake never changes"
   const { chainStartMs, warning } = startOf("logos", 5, { settings: { learningRate: 0 } });
   assert.deepEqual([chainStartMs, warning], [START_MS, undefined]);
 });
+
+test("a snapshot whose blocks lie in the future gets an earlier slot 0, or is refused", () => {
+  assert.equal(startOf("logos", -0.5).slot, SLOT + 1);
+  assert.throws(() => startOf("logos", -0.5, { keepsChainStart: true }), {
+    code: "NR-SNAPSHOT-FIT",
+    hint: /--clock fast/,
+  });
+});

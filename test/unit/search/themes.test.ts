@@ -127,8 +127,25 @@ test("every first trial can be drawn for logos nodes, and drawn faults leave the
       ...buildsOn,
       name,
     ]);
-    assert.deepEqual(drawScenario(inRealTime, seeds, logos, mix).themes, mix);
+    assert.deepEqual(drawScenario({ ...inRealTime, isOnFastClock: true }, seeds, logos, mix).themes, mix);
   }
+  const windows = Array.from({ length: 12 }, (_, i) => {
+    const { document } = drawScenario(inRealTime, { ...seeds, trial: `w${i}` }, logos, [
+      "short-epochs",
+      "other-settings",
+    ]);
+    return (document.chain?.settings?.uncleWindow ?? 0) / logos.resolve(document).plan.consensus.k;
+  });
+  assert.ok(Math.max(...windows) > 0 && Math.max(...windows) <= 0.6, windows.join());
+  const calmTrials = ["1", "2", "3", "4", "5", "6"].map((trial) =>
+    drawScenario(inRealTime, { ...seeds, trial }, logos, ["public-network"]),
+  );
+  assert.deepEqual(
+    calmTrials.flatMap(({ themes }) => themes),
+    [],
+    "real time has no room for that theme",
+  );
+  assert.ok(new Set(calmTrials.map(({ document }) => document.nodeEnv?.["TOKIO_WORKER_THREADS"])).size > 1);
   // The first network of this seed gives one node most of the stake.
   const lopsided = drawScenario(inRealTime, { family: "u1-4", trial: "u1-4" }, logos, ["long-absence"]);
   assert.deepEqual(lopsided.themes, ["long-absence"]);

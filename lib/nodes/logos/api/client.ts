@@ -6,7 +6,7 @@ import { ZERO_ID } from "../../../model/chain/types.ts";
 import { channelSigner } from "../../../model/chain/wallet.ts";
 import type { Made, NodeClient, NodeResponse, NodeWallet, Transport } from "../../../model/node/node-client.ts";
 import type { ServiceClient } from "../../../model/node/node-services.ts";
-import { Caller } from "../../client/caller.ts";
+import { Caller, DEFAULT_TIMEOUT_MS } from "../../client/caller.ts";
 import { finalStreamOf } from "../../client/final-stream.ts";
 import { baseClient, get } from "../../real/client.ts";
 import { overlaid } from "../files/overlaid.ts";
@@ -18,7 +18,7 @@ import { transactionHash } from "../transactions/transaction.ts";
 import { ledgerOf } from "./ledger-client.ts";
 import { forkOf, probeFees } from "./probes.ts";
 import { LOGOS_ROUTES } from "./routes.ts";
-import { BLOCK_EVENTS, servicesOf } from "./service-client.ts";
+import { BLOCK_EVENTS, SERVICE_ROUTES, servicesOf } from "./service-client.ts";
 
 /** Added to the fee, because the price may rise while the transaction waits for a block. */
 const PRIORITY_PERCENT = 12;
@@ -41,6 +41,11 @@ export function createLogosClient(node: string, transport: Transport, peer?: str
     ...baseClient(caller, "logos"),
     ...definitionCalls(caller),
     ...finalStreamOf(caller),
+    async blockNews(signal) {
+      const { method, path, port: server } = SERVICE_ROUTES.accepted;
+      // A refusal is a stream that ends at once.
+      return (await caller.transport.open?.({ server, method, path, timeoutMs: DEFAULT_TIMEOUT_MS, signal }))?.chunks;
+    },
     market: marketOf(caller),
     info: (options) => caller.call(LOGOS_ROUTES.info, {}, options),
     wallet: walletOf(caller),

@@ -30,10 +30,11 @@ export async function timeMismatch(
   { consensus: { slotMs } }: Plan,
   { chainStartMs, isAtGenesis }: Binding & { readonly isAtGenesis: boolean },
   call: CallOptions,
+  now = wallNow,
 ): Promise<Mismatch | null> {
   const [said, slot] = [await client.slots?.(call), await client.currentSlot?.(call)];
   if (!said || slot === undefined) return null;
-  const due = Math.max(0, Math.floor((wallNow() - chainStartMs) / slotMs));
+  const due = Math.max(0, Math.floor((now() - chainStartMs) / slotMs));
   // Compare the current slot only at the start, because a fault may shift the node's clock later.
   const isNear = !isAtGenesis || Math.abs(slot - due) * slotMs <= CLOCK_SLACK_MS;
   return (

@@ -66,7 +66,7 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
 
   const readBack: BoundNodes["readBack"] = async (node, isAtGenesis, call) => {
     // If the time can't be read, check the ledger first, so that this error doesn't hide a mismatch there.
-    const time = timeMismatch(node, plan, { ...timed, isAtGenesis }, call);
+    const time = timeMismatch(node, plan, { ...timed, isAtGenesis }, call, context.wallNow);
     return (await time.catch(() => null)) ?? (await readLedger(node, isAtGenesis, call)) ?? (await time);
   };
   const readLedger: NonNullable<BoundNodes["readBack"]> = async (node, isAtGenesis, call) => {

@@ -19,6 +19,8 @@ export const UNCLE_WINDOW = 1;
 
 /** Keeps the nodes on plain gossip, even if some declare themselves as providers. */
 export const NO_BLEND: BlendSettings = { ...DEFAULT_BLEND, minProviders: BLEND_FROM };
+const PUBLIC_MIN_STAKE = 1_000_000_000;
+
 const BLEND_WORK = {
   base_difficulty: 19,
   target_transactions_per_block: 512,
@@ -66,7 +68,7 @@ function withTag(era: Json, tag: string | undefined): Json {
 }
 
 function unpatched(dialect: Dialect, plan: NetworkPlan, chain: string, genesis: GenesisBlock): object {
-  const blend = blendOf(dialect, plan.chain?.blend ?? NO_BLEND);
+  const blend = blendOf(dialect, plan);
   const cryptarchia = consensusOf(dialect, plan);
   const time = timeOf(dialect, plan.consensus);
   if (dialect.layout.hasEras) {
@@ -86,7 +88,8 @@ function unpatched(dialect: Dialect, plan: NetworkPlan, chain: string, genesis: 
   };
 }
 
-function blendOf({ layout }: Dialect, settings: BlendSettings): { readonly common: object; readonly core: object } {
+function blendOf({ layout }: Dialect, { chain }: NetworkPlan): { readonly common: object; readonly core: object } {
+  const settings = chain?.blend ?? (chain?.publicNetwork ? DEFAULT_BLEND : NO_BLEND);
   const common = { num_blend_layers: settings.layers, minimum_network_size: settings.minProviders };
   const scheduler = {
     cover: layout.statesEconomy
@@ -97,7 +100,7 @@ function blendOf({ layout }: Dialect, settings: BlendSettings): { readonly commo
   const core = { scheduler, activity_threshold_sensitivity: 1 };
   if (!layout.hasRewards) {
     return {
-      common: { ...common, data_replication_factor: 0 },
+      common: { ...common, data_replication_factor: chain?.publicNetwork ? 1 : 0 },
       core: { ...core, minimum_messages_coefficient: 1, normalization_constant: 1.03 },
     };
   }
@@ -117,6 +120,7 @@ function blendOf({ layout }: Dialect, settings: BlendSettings): { readonly commo
 function consensusOf({ layout }: Dialect, plan: NetworkPlan): object {
   const { consensus, chain } = plan;
   const service = { inactivity_period: (chain?.blend ?? NO_BLEND).inactivityEpochs };
+  const threshold = chain?.publicNetwork ? PUBLIC_MIN_STAKE : 1;
   const window = chain?.settings?.uncleWindow ?? UNCLE_WINDOW;
   const reward = layout.statesEconomy
     ? { ...NO_REWARD, ...(chain?.mining && rewardRates(chain.mining, plan, NO_REWARD.target_claims_per_block)) }
@@ -127,16 +131,19 @@ function consensusOf({ layout }: Dialect, plan: NetworkPlan): object {
     slot_activation_coeff: fraction(consensus.f),
     learning_rate: chain?.settings?.learningRate ?? LEARNING_RATE,
     sdp_config: layout.statesEconomy
-      ? { service_params: [service], min_stake: { threshold: 1 } }
+      ? { service_params: [service], min_stake: { threshold } }
       : {
           service_params: { BN: { ...service, ...(layout.hasRetention && { retention_period: 1 }), epoch: 0 } },
-          min_stake: { threshold: 1, timestamp: 0 },
+          min_stake: { threshold, timestamp: 0 },
         },
     ...(layout.earlyWindow && { [layout.earlyWindow]: window }),
     ...(layout.hasUncles &&
       layout.earlyWindow === undefined && {
         uncle_reference_window_in_block: window,
-        pow_config: { blend: chain?.blend ? EASY_BLEND_WORK : BLEND_WORK, ...(layout.hasRewards && { reward }) },
+        pow_config: {
+          blend: chain?.blend && !chain.publicNetwork ? EASY_BLEND_WORK : BLEND_WORK,
+          ...(layout.hasRewards && { reward }),
+        },
       }),
     ...(layout.statesEconomy && ECONOMY),
   };
@@ -148,15 +155,19 @@ function timeOf({ layout: { slot } }: Dialect, { slotMs }: Consensus): object {
   return slot === 1 ? { slot_duration_in_seconds: seconds } : { slot_duration: slot.replace("1", String(seconds)) };
 }
 
-/** Converts a decimal to a fraction in lowest terms. */
-export function fraction(decimal: number): { readonly numerator: number; readonly denominator: number } {
-  const digits = String(decimal).split(".")[1]?.length ?? 0;
-  const denominator = 10 ** digits;
-  const numerator = Math.round(decimal * denominator);
-  const common = gcd(numerator, denominator);
-  return { numerator: numerator / common, denominator: denominator / common };
-}
+/** The node reads both parts of a fraction as numbers of 32 bits. */
+const MAX_PART = 2 ** 32 - 1;
 
-function gcd(a: number, b: number): number {
-  return b === 0 ? a : gcd(b, a % b);
+/** Converts a number up to 1 to the simplest fraction that equals it, or else to the nearest one that the node can read. */
+export function fraction(value: number): { readonly numerator: number; readonly denominator: number } {
+  // These are the convergents of its continued fraction.
+  let before = { numerator: 1, denominator: 0 };
+  let best = { numerator: Math.floor(value), denominator: 1 };
+  for (let rest = value % 1; best.numerator / best.denominator !== value; rest = (1 / rest) % 1) {
+    const whole = Math.floor(1 / rest);
+    const denominator = whole * best.denominator + before.denominator;
+    if (!(denominator <= MAX_PART)) break;
+    [before, best] = [best, { numerator: whole * best.numerator + before.numerator, denominator }];
+  }
+  return best;
 }

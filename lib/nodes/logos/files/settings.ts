@@ -27,6 +27,8 @@ export const LOGOS_SETTINGS: VariedSettings = {
 export function logosRanges(plan: Plan): readonly SafeRange[] {
   const { k, f, slotMs } = plan.consensus;
   const { genesisAgoMs, settings = {} } = plan.chain ?? {};
+  // The waits of a run grow with the time between blocks.
+  const blockMs = Math.round(slotMs / f);
   return [
     {
       path: "consensus.k",
@@ -46,14 +48,14 @@ export function logosRanges(plan: Plan): readonly SafeRange[] {
       path: "chain.settings.peerSearchMs",
       option: "peerSearch",
       value: settings.peerSearchMs,
-      most: 60_000,
+      most: Math.max(60_000, 10 * blockMs),
       risk: "a node that has lost its peers stays alone for longer than a run waits for it",
     },
     {
       path: "chain.settings.timeRequestMs",
       option: "timeRequest",
       value: settings.timeRequestMs,
-      most: 5_000,
+      most: Math.max(5_000, blockMs / 2),
       risk: "one late answer stops a node's clock for that long, and a short clockOffset goes unnoticed",
     },
   ];

@@ -53,6 +53,7 @@ function whyNot(theme: Theme, subject: Subject): string | null {
 }
 
 function whyRefused(themes: readonly Theme[], space: Space, planner: Planner): string | null {
+  if (!space.isOnFastClock && themes.some(({ needsFastClock }) => needsFastClock)) return "it needs the fast clock";
   const names = themes.map(({ name }) => name);
   const short: Space = { ...space, faultCount: [1, 1] };
   const needsFault = themes.some(({ add, faults }) => faults && !add);

@@ -24,6 +24,7 @@ export const OPENING: readonly (readonly string[])[] = [
   ["bad-moments"],
   ["providers"],
   ["long-chain"],
+  ["public-network"],
 ];
 
 /** A theme, and its place in a search in real time. */

@@ -9,7 +9,7 @@ import type { WrittenDocument } from "../../../plan/written.ts";
 import type { Candidate } from "../../shrink/candidate.ts";
 import { type Subject, type Theme, type ThemeDraw, withDrive } from "./theme.ts";
 
-const SHORTEST_EPOCH = { stakeStabilization: 1, nonceBuffer: 1, nonceStabilization: 1 };
+export const SHORTEST_EPOCH = { stakeStabilization: 1, nonceBuffer: 1, nonceStabilization: 1 };
 /** Stakes, providers and rewards all take effect two epochs later, and their effects show after two more. */
 const EPOCHS = 5;
 
@@ -57,6 +57,9 @@ export const oddGenesis: Theme = {
 /** The themes of a node's start draw the other settings. */
 const TUNED = ["peerSearchMs", "timeRequestMs", "uncleWindow", "learningRate"] as const;
 
+/** From release 0.4 on, nodes refuse an uncle window above this share of k. */
+const MAX_UNCLE_SHARE = 0.6;
+
 export const otherSettings: Theme = {
   name: "other-settings",
   about: "timers and parameters take other safe values, while nodes restart and lose their links",
@@ -65,7 +68,12 @@ export const otherSettings: Theme = {
   add(document, draw) {
     // A short epoch has too few blocks for a quick correction of the stake's estimate.
     const names = TUNED.filter((name) => name !== "learningRate" || !document.chain?.epoch);
-    return withSettings(document, draw, draw.random.shuffle(names).slice(0, draw.random.int(1, names.length)));
+    const tuned = withSettings(document, draw, draw.random.shuffle(names).slice(0, draw.random.int(1, names.length)));
+    const settings = tuned.chain?.settings;
+    const widest = Math.max(1, Math.floor(MAX_UNCLE_SHARE * draw.resolved.plan.consensus.k));
+    return (settings?.uncleWindow ?? 0) > widest
+      ? withChain(tuned, { settings: { ...settings, uncleWindow: widest } })
+      : tuned;
   },
   *cut(document) {
     const settings = Object.entries(document.chain?.settings ?? {});
@@ -77,7 +85,11 @@ export const otherSettings: Theme = {
   },
 };
 
-function lacksFeature({ nodeKind }: Subject, feature: "blend" | "epoch", name: string): string | null {
+export function lacksFeature(
+  { nodeKind }: Subject,
+  feature: "blend" | "epoch" | "publicNetwork",
+  name: string,
+): string | null {
   return nodeKind.chain && nodeKind.chainSettings?.includes(feature) ? null : `these nodes have no ${name}`;
 }
 
@@ -100,7 +112,7 @@ export function withSettings(
   return withChain(document, { settings: { ...document.chain?.settings, ...drawn } });
 }
 
-function withChain(document: WrittenDocument, chain: ChainDefinition): WrittenDocument {
+export function withChain(document: WrittenDocument, chain: ChainDefinition): WrittenDocument {
   return { ...document, chain: { ...document.chain, ...chain } };
 }
 
@@ -126,7 +138,7 @@ function epochMs({ chain, consensus: { k } }: WrittenDocument, plan: Plan): numb
   return epochSlots({ ...plan, consensus, ...(chain && { chain }) }) * consensus.slotMs;
 }
 
-function without({ chain, ...plain }: WrittenDocument, setting: keyof ChainDefinition): readonly Candidate[] {
+export function without({ chain, ...plain }: WrittenDocument, setting: keyof ChainDefinition): readonly Candidate[] {
   if (chain?.[setting] === undefined) return [];
   const others = Object.entries(chain).filter(([key]) => key !== setting);
   return [[`default ${setting}`, others.length === 0 ? plain : { ...plain, chain: Object.fromEntries(others) }]];

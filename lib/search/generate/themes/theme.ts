@@ -49,6 +49,10 @@ export interface Theme {
   readonly buildsOn?: readonly string[];
   /** The themes that can't share a trial with it. One of the two has to say so. */
   readonly excludes?: readonly string[];
+  /** Set if its trials would take hours in real time. */
+  readonly needsFastClock?: true;
+  /** If set, no other themes than these can share a trial with it. */
+  readonly onlyWith?: readonly string[];
   /** The share of its usual mixes that it gets. Only a theme whose trials take very long has less than 1. */
   readonly share?: number;
   /** The kinds of fault that are drawn for its trials, after all themes have added themselves. */

@@ -13,6 +13,7 @@ import {
   providers,
   troubledDownload,
 } from "./outages.ts";
+import { publicNetwork } from "./public-network.ts";
 import { blend, oddGenesis, otherSettings, shortEpochs } from "./settings.ts";
 import type { Theme } from "./theme.ts";
 import {
@@ -30,6 +31,7 @@ import {
 /** All themes, in the order in which they add themselves to a trial. `theme.ts` says how to add one. */
 export const THEMES: readonly Theme[] = [
   // Settings of the chain and the nodes come first, because rates and times depend on them.
+  publicNetwork,
   unevenStakes,
   shortEpochs,
   blend,

@@ -5,6 +5,7 @@ import { must } from "../../../../lib/core/errors.ts";
 import { lotteryOf } from "../../../../lib/model/node/node-kind.ts";
 import { idOfDeclaration } from "../../../../lib/nodes/logos/declarations.ts";
 import { dialectsOf } from "../../../../lib/nodes/logos/dialect.ts";
+import { fraction } from "../../../../lib/nodes/logos/files/deployment.ts";
 import { filesOf } from "../../../../lib/nodes/logos/files/files.ts";
 import { returnConfig, timersConfig } from "../../../../lib/nodes/logos/files/settings.ts";
 import { createLogosKind } from "../../../../lib/nodes/logos/kind.ts";
@@ -227,4 +228,32 @@ test("settings that can't work are refused", async () => {
       .withRunDuration("5m");
     assert.match(await said(() => plannedForRealNodes(stopped.build())), /of all nodes at once would stop the chain/);
   }
+});
+
+test("every activeSlotCoeff becomes a fraction that the node can read", () => {
+  for (const denominator of [3, 7, 30, 1_000, 9_973]) {
+    for (let numerator = 1; numerator <= denominator; numerator++) {
+      const found = fraction(numerator / denominator);
+      assert.ok(found.numerator * denominator === numerator * found.denominator, `${numerator}/${denominator}`);
+    }
+  }
+  for (const value of [1e-7, 0.1 + 0.2, 1 / Math.PI, 1 - 2 ** -53]) {
+    const { numerator, denominator } = fraction(value);
+    assert.ok(denominator < 2 ** 32 && Math.abs(numerator / denominator - value) < 1e-12, String(value));
+  }
+});
+
+test("publicNetwork gives the nodes the public network's values, except those that the scenario sets", () => {
+  const options = { publicNetwork: true, settings: { learningRate: 0.25 } };
+  assert.partialDeepStrictEqual(filesFor(options).deployment, {
+    blend: { common: { minimum_network_size: 2, data_replication_factor: 1 } },
+    cryptarchia: {
+      security_param: 120,
+      slot_activation_coeff: { numerator: 1, denominator: 30 },
+      learning_rate: 0.25,
+      uncle_reference_window_in_block: 12,
+      sdp_config: { min_stake: { threshold: 1e9 } },
+    },
+  });
+  assert.partialDeepStrictEqual(planned(options).chain?.settings, { initialDownload: true, bootstrapPeriodMs: 3.6e6 });
 });

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import * as fc from "fast-check";
+import { EventQueue } from "../../../../../lib/core/event-queue.ts";
 import { waitFor, withDeadline } from "../../../../../lib/core/wait.ts";
-import { EventQueue, VirtualClock } from "../../../../../lib/deployers/simulation/virtual-clock.ts";
+import { VirtualClock } from "../../../../../lib/deployers/simulation/virtual-clock.ts";
 import { systemClock } from "../../../../../lib/host/machine/system-clock.ts";
 
 test("the event queue orders events by time, then by insertion", () => {

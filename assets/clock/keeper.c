@@ -1,0 +1,330 @@
+/*
+ * Keeps the time of one run. If all threads of the run sleep, time jumps to the first deadline. Otherwise it follows
+ * their CPU time, so it slows down while they wait for a CPU or the disk.
+ *
+ * The runner is the parent, and doesn't have the preloaded library. It sends commands to standard input, and gets a
+ * byte on standard output when its deadline has come. The keeper ends with its input.
+ */
+#define _GNU_SOURCE
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <sched.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+#include "shared.h"
+
+/* lib/host/fast-clock/keeper.ts has the same numbers. */
+enum command { SET_DEADLINE, SET_PACE, ADD_PROCESS };
+enum pace { REAL_TIME, NO_JUMPS, JUMPS };
+#define SHARED_FILE 4
+
+/* Jumps end on multiples of this, so that close deadlines share one. */
+#define GRAIN (5 * MILLISECOND)
+/* While a thread computes, the time is updated at least this often. */
+#define MAX_STEP (2 * MILLISECOND)
+/* Time is at most this many times as slow as real time, so that a thread that hangs in the kernel misses its deadlines. */
+#define MAX_SLOWDOWN 100
+
+enum kind {
+  FOLLOWER, /* it has the preloaded library, and so have its children */
+  HELPER,   /* it keeps real time, but only reacts to others: the runner, its guardian, and its other early children */
+  COMMAND   /* the runner has started it since. It keeps real time, so time doesn't jump while it lives */
+};
+
+struct thread {
+  int id;
+  int stat; /* its open file in /proc */
+};
+
+static struct process {
+  struct process *next;
+  int pid;
+  enum kind kind;
+  bool is_stopped; /* by a signal */
+  bool has_run;    /* since all its threads were last seen asleep */
+  long listed_at;  /* the machine's newest thread id when its threads were listed */
+  clockid_t cpu_clock;
+  nanos cpu;
+  size_t count;
+  struct thread *threads;
+  struct thread awake; /* the last one that was seen busy, or was woken */
+} *processes; /* The runner comes first. */
+
+static struct shared *shared;
+static enum pace pace = REAL_TIME;
+static nanos runner_deadline;
+static int newest_id_file;
+
+static void require(bool holds, const char *what) {
+  if (holds) return;
+  perror(what);
+  exit(1);
+}
+
+static nanos least(nanos a, nanos b) { return a < b ? a : b; }
+
+/* Returns -1 for the clock of a process that has ended. */
+static nanos read_clock(clockid_t id) {
+  struct timespec time;
+  return clock_gettime(id, &time) ? -1 : to_nanos(&time);
+}
+
+/* Returns -1 if the thread has ended. Any other failure would hide a thread. */
+static int open_proc(int pid, const char *thread, const char *name) {
+  char path[320];
+  snprintf(path, sizeof path, "/proc/%d/task/%s/%s", pid, thread, name);
+  int file = open(path, O_RDONLY);
+  require(file >= 0 || errno == ENOENT || errno == ESRCH, path);
+  return file;
+}
+
+/* A new process goes to the end of the list, so that a pass over the list reaches it. */
+static void add_process(int pid, enum kind kind) {
+  struct process **end = &processes;
+  while (*end && (*end)->pid != pid) end = &(*end)->next;
+  if (*end && kind == FOLLOWER) (*end)->kind = kind;
+  clockid_t clock;
+  if (*end || pid == getpid() || clock_getcpuclockid(pid, &clock)) return;
+  require((*end = malloc(sizeof **end)), "malloc");
+  **end = (struct process){.pid = pid, .kind = kind, .has_run = true, .cpu_clock = clock, .cpu = read_clock(clock)};
+}
+
+static void add_children(int pid, const char *thread, enum kind kind) {
+  FILE *children = fdopen(open_proc(pid, thread, "children"), "r");
+  if (!children) return;
+  for (int child; fscanf(children, "%d", &child) == 1;) add_process(child, kind);
+  fclose(children);
+}
+
+/* Adds the new threads and children of a process. There can be none until the machine has given out another id. */
+static void list_threads(struct process *process) {
+  char text[24] = "";
+  require(pread(newest_id_file, text, sizeof text - 1, 0) > 0, "ns_last_pid");
+  if (process->listed_at == atol(text)) return;
+  process->listed_at = atol(text);
+  DIR *folder = fdopendir(open_proc(process->pid, ".", "."));
+  if (!folder) return;
+  for (struct dirent *entry; (entry = readdir(folder));) {
+    int id = atoi(entry->d_name);
+    if (!id) continue;
+    if (process->kind == FOLLOWER) add_children(process->pid, entry->d_name, FOLLOWER);
+    else if (id == processes->pid) add_children(id, entry->d_name, pace == REAL_TIME ? HELPER : COMMAND);
+    size_t known = 0;
+    while (known < process->count && process->threads[known].id != id) known++;
+    if (known < process->count) continue;
+    require((process->threads = reallocarray(process->threads, known + 1, sizeof(struct thread))), "realloc");
+    process->threads[process->count++] = (struct thread){id, open_proc(process->pid, entry->d_name, "stat")};
+  }
+  closedir(folder);
+}
+
+/* A killed thread leaves its entry behind, and a later one may get its id. */
+static void remove_thread(struct process *process, size_t index) {
+  struct thread thread = process->threads[index];
+  close(thread.stat);
+  shared->waiters[thread.id].deadline = 0;
+  shared->waiters[thread.id].is_parked = false;
+  process->threads[index] = process->threads[--process->count];
+}
+
+/* Returns the letter of proc(5), or X for a thread that has ended. */
+static char state_of(struct thread thread) {
+  char text[48] = "";
+  const char *name_end = pread(thread.stat, text, sizeof text - 1, 0) > 0 ? strrchr(text, ')') : NULL;
+  return name_end ? name_end[2] : 'X';
+}
+
+static bool still_runs(struct process *process) {
+  if (process->awake.id && state_of(process->awake) != 'R') process->awake.id = 0;
+  return process->awake.id;
+}
+
+/* Returns true if a thread runs, waits for a CPU or the disk, or is held by a debugger. */
+static bool has_busy_thread(struct process *process) {
+  if (still_runs(process)) return true;
+  for (size_t i = process->count; i-- > 0;) {
+    struct thread thread = process->threads[i];
+    /* These readings are the keeper's main cost. Only its own process wakes a parked thread; signals wake the first one. */
+    bool is_parked = thread.id != process->pid && (process->kind == HELPER || shared->waiters[thread.id].is_parked);
+    if (is_parked && !process->has_run) continue;
+    char state = state_of(thread);
+    if (state == 'X') remove_thread(process, i);
+    else process->is_stopped = state == 'T';
+    /* Ctrl-Z stops the runner, and the run must wait for it. */
+    if (!strchr(process == processes ? "RDtT" : "RDt", state)) continue;
+    process->awake = thread;
+    return true;
+  }
+  return false;
+}
+
+static bool is_busy(struct process *process, bool is_overdue) {
+  bool is_awake = has_busy_thread(process);
+  if (!process->has_run || (is_awake && !is_overdue)) return process->has_run = is_awake;
+  size_t count = process->count;
+  long listed_at = process->listed_at;
+  list_threads(process);
+  /* A thread gets its id before it appears in /proc. So a list is only complete if the process slept throughout. */
+  if (process->listed_at != listed_at && (is_awake || process->count > count || has_busy_thread(process) ||
+                                          read_clock(process->cpu_clock) != process->cpu)) {
+    process->listed_at = 0;
+    return true;
+  }
+  return process->has_run = is_awake;
+}
+
+/* Returns the CPU time that the run has used since the last call, and forgets the processes that have ended. */
+static nanos cpu_used(void) {
+  nanos used = 0;
+  for (struct process **link = &processes, *process; (process = *link);) {
+    nanos cpu = read_clock(process->cpu_clock);
+    if (cpu < 0) {
+      if (process == processes) exit(0);
+      while (process->count) remove_thread(process, 0);
+      *link = process->next;
+      free(process->threads);
+      free(process);
+      used++;
+      continue;
+    }
+    if (cpu > process->cpu) used += cpu - process->cpu;
+    process->has_run |= cpu != process->cpu;
+    process->cpu = cpu;
+    link = &process->next;
+  }
+  return used;
+}
+
+/* Takes the runner's commands and the processes that have announced themselves. Returns true if there were any. */
+static bool take_news(void) {
+  int64_t commands[64][2];
+  ssize_t bytes = read(STDIN_FILENO, commands, sizeof commands);
+  if (bytes == 0 || (bytes < 0 && errno != EAGAIN)) exit(0);
+  for (ssize_t i = 0; i < bytes / (ssize_t)sizeof *commands; i++) {
+    int64_t command = commands[i][0], value = commands[i][1];
+    if (command == SET_DEADLINE) runner_deadline = value;
+    if (command == ADD_PROCESS) add_process((int)value, FOLLOWER);
+    if (command != SET_PACE) continue;
+    /* The pace decides the kind of the runner's new children, so list those that it has now. */
+    list_threads(processes);
+    pace = (enum pace)value;
+  }
+  bool has_news = bytes > 0;
+  for (unsigned i = 0; i < MAX_ARRIVALS; i++) {
+    if (!shared->arrivals[i]) continue;
+    add_process(atomic_exchange(&shared->arrivals[i], 0), FOLLOWER);
+    has_news = true;
+  }
+  return has_news;
+}
+
+static bool is_held(void) {
+  for (struct process *process = processes; process; process = process->next)
+    if (process->kind == COMMAND) return true;
+  bool is_open = false;
+  for (struct hold *hold = shared->holds; hold < shared->holds + MAX_HOLDS; hold++) {
+    if (hold->pid <= 0) continue;
+    char path[48];
+    struct stat status;
+    snprintf(path, sizeof path, "/proc/%d/fd/%d", hold->pid, hold->file);
+    if (stat(path, &status) == 0 && status.st_ino == hold->inode) is_open = true;
+    else hold->pid = 0;
+  }
+  return is_open;
+}
+
+/* Ends the waits that are due. Returns the first deadline, including theirs, or INT64_MAX if there is none. */
+static nanos wake_due(void) {
+  nanos now = shared->now, first = runner_deadline ? runner_deadline : INT64_MAX;
+  for (struct process *process = processes; process; process = process->next) {
+    if (process->kind != FOLLOWER || process->is_stopped) continue;
+    for (size_t i = 0; i < process->count; i++) {
+      int id = process->threads[i].id;
+      nanos deadline = shared->waiters[id].deadline;
+      if (deadline <= 0) continue;
+      first = least(first, deadline);
+      if (deadline > now || !atomic_compare_exchange_strong(&shared->waiters[id].deadline, &deadline, SIGNALLED)) continue;
+      /* The kernel checks that the thread belongs to this process. */
+      tgkill(process->pid, id, WAKE_SIGNAL);
+      process->has_run = true;
+      process->awake = process->threads[i];
+    }
+  }
+  if (runner_deadline && runner_deadline <= now) {
+    runner_deadline = 0;
+    if (processes->count) processes->awake = processes->threads[0];
+    require(write(STDOUT_FILENO, "", 1) == 1, "write");
+  }
+  return first;
+}
+
+static void rest(nanos duration) { nanosleep(&(struct timespec){0, duration}, NULL); }
+
+/* A whole look is futile while a thread is known to run. The longer work has lasted, the longer the pauses get. */
+static void wait_for_known_work(nanos pause, nanos until) {
+  for (struct process *process = processes; process;) {
+    rest(pause += 20 * MICROSECOND);
+    if (read_clock(CLOCK_MONOTONIC) >= until) return;
+    while (process && !still_runs(process)) process = process->next;
+  }
+}
+
+static void set_up(nanos wall_offset) {
+  require(syscall(SYS_epoll_pwait2, -1, NULL, 1, NULL, NULL, 0) < 0 && errno != ENOSYS && errno != EPERM, "epoll_pwait2 of Linux 5.11");
+  require(access("/proc/thread-self/children", R_OK) == 0, "/proc/thread-self/children");
+  /* This file has no name, so nothing is left of it however the run ends. */
+  int file = dup2(memfd_create("nomos-run-clock", 0), SHARED_FILE);
+  require(file >= 0 && ftruncate(file, sizeof *shared) == 0, "memfd_create");
+  shared = mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+  require(shared != MAP_FAILED, "mmap");
+  require((newest_id_file = open("/proc/sys/kernel/ns_last_pid", O_RDONLY)) >= 0, "/proc/sys/kernel/ns_last_pid");
+  require(fcntl(STDIN_FILENO, F_SETFL, O_NONBLOCK) == 0, "fcntl");
+  shared->now = read_clock(CLOCK_MONOTONIC);
+  shared->wall_offset = wall_offset;
+  add_process(getppid(), HELPER);
+  require(processes, "the runner's CPU clock");
+  /* The keeper shouldn't take the CPU from a thread only to see that it runs. It also works without this. */
+  sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){0});
+  /* The first byte tells the runner that the clock is ready. */
+  runner_deadline = 1;
+}
+
+int main(int count, char **arguments) {
+  require(count == 2, "usage: keeper WALL_OFFSET");
+  set_up(atoll(arguments[1]));
+  nanos last_look = shared->now;
+  for (int64_t looks = 1;; looks++) {
+    take_news();
+    nanos used = cpu_used();
+    int busy = 0;
+    /* A process that never sleeps can have new threads too, and they need to be woken. */
+    for (struct process *process = processes; process; process = process->next) busy += is_busy(process, looks % 32 == 0);
+    /* A thread that ran during this look may have woken one that had already been seen asleep. */
+    nanos meanwhile = busy ? 0 : cpu_used();
+    bool is_idle = !busy && !meanwhile && !take_news();
+    bool may_jump = is_idle && pace == JUMPS && !is_held();
+
+    nanos real = read_clock(CLOCK_MONOTONIC) - last_look;
+    last_look += real;
+    /* Computing takes as long as it would with a core for each process, and never longer than it really took. */
+    nanos computed = least(real, (used + meanwhile) / (busy ? busy : 1) + real / MAX_SLOWDOWN);
+    /* If the keeper itself had to wait for a CPU, it has woken nobody meanwhile, so that time must not count. */
+    nanos step = least(is_idle && !may_jump ? real : computed, 10 * MAX_STEP);
+    shared->now += pace == REAL_TIME ? real : processes->is_stopped ? 0 : step;
+
+    nanos first = wake_due(), now = shared->now;
+    if (may_jump && first > now && first - now < FOREVER_SECONDS / 2 * SECOND) {
+      shared->now += (first + GRAIN - 1) / GRAIN * GRAIN - now;
+      wake_due();
+      looks = 0;
+    }
+    wait_for_known_work(least(looks * 20 * MICROSECOND, MILLISECOND), last_look + MAX_STEP);
+  }
+}

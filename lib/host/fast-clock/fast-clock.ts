@@ -1,0 +1,172 @@
+import type { Clock } from "../../core/clock.ts";
+import { CodedError } from "../../core/errors.ts";
+import { EventQueue } from "../../core/event-queue.ts";
+import { Interruptions } from "../../core/interruptions.ts";
+import { pause } from "../../core/wait.ts";
+import type { Guardian } from "../guardian/client.ts";
+import { systemClock } from "../machine/system-clock.ts";
+import { checkProcess, checkProgram } from "./followers.ts";
+import { type Keeper, type NativeParts, type Pace, startKeeper } from "./keeper.ts";
+import { RealWaits } from "./real-waits.ts";
+
+/** Nothing announces the end of a real timer, so the clock looks this often, in real ms. */
+const REAL_WAIT_POLL_MS = 5;
+/** A new process is checked after each of these pauses, in ms. A wrapper may start the real program later. */
+const CHECK_PAUSES_MS = [50, 1_000, 10_000];
+
+interface Sleeper {
+  /** Null once the sleep was interrupted. */
+  wake: (() => void) | null;
+  interrupted(): void;
+}
+
+/**
+ * The clock of one run and its processes. It jumps ahead while all of them sleep, and slows down while they wait for a
+ * CPU. The rest of this process keeps real time.
+ */
+export class FastClock implements Clock, AsyncDisposable {
+  /** The time of day at which the clock showed 0, in ms since 1970. */
+  readonly wallAtStart: number;
+  readonly realWaits = new RealWaits(() => this.#changed());
+  readonly #keeper: Keeper;
+  readonly #sleepers = new EventQueue<Sleeper>();
+  readonly #interruptions = new Interruptions();
+  readonly #failed = new AbortController();
+  readonly #stopped = new AbortController();
+  #phase: "before the first process" | "fast" | "cleaning up" = "before the first process";
+  /** The lead over the system's clock. It is set once the keeper has ended, so that the run can still clean up. */
+  #leadMs: number | null = null;
+  #sent: { readonly pace: Pace; readonly deadline: number | null } = { pace: "real time", deadline: null };
+  #hasChanged = false;
+  #isPolling = false;
+
+  /** @throws CodedError NR-CLOCK-UNSUPPORTED */
+  static async start(wallAtStart: number, parts?: NativeParts): Promise<FastClock> {
+    return new FastClock(wallAtStart, await startKeeper(wallAtStart, parts));
+  }
+
+  private constructor(wallAtStart: number, keeper: Keeper) {
+    this.wallAtStart = wallAtStart;
+    this.#keeper = keeper;
+    keeper.onDue(() => {
+      this.#sent = { ...this.#sent, deadline: null };
+      this.#wakeDue();
+    });
+    void keeper.ended.then((why) => {
+      this.#leadMs = keeper.now() - systemClock.now();
+      if (this.#stopped.signal.aborted) return;
+      const hint = "Run the scenario again, or use --clock real.";
+      this.#failed.abort(new CodedError("NR-CLOCK-ENDED", `the process of the fast clock ended: ${why}`, { hint }));
+      this.#changed();
+    });
+  }
+
+  /** Aborts with an error if the keeper ends, or if a process doesn't follow the clock. */
+  get failed(): AbortSignal {
+    return this.#failed.signal;
+  }
+
+  now(): number {
+    return this.#leadMs === null ? this.#keeper.now() : systemClock.now() + this.#leadMs;
+  }
+
+  sleep(ms: number, signal?: AbortSignal): Promise<void> {
+    if (signal?.aborted) return Promise.reject(signal.reason);
+    return new Promise((resolve, reject) => {
+      const sleeper: Sleeper = {
+        wake: () => {
+          if (signal) this.#interruptions.end(signal, sleeper);
+          resolve();
+        },
+        interrupted: () => {
+          sleeper.wake = null;
+          reject(signal?.reason);
+        },
+      };
+      if (signal) this.#interruptions.begin(signal, sleeper);
+      this.#sleepers.push(this.now() + (ms > 0 ? ms : 0), sleeper);
+      this.#changed();
+    });
+  }
+
+  /** Returns a process's variables with those that put it on the clock. */
+  variablesFor(env: Readonly<Record<string, string>>): Record<string, string> {
+    const { variables } = this.#keeper;
+    // A sanitizer's library must stay first.
+    return { ...env, ...variables, LD_PRELOAD: `${env["LD_PRELOAD"] ?? ""} ${variables.LD_PRELOAD}`.trim() };
+  }
+
+  /** Makes time wait for a process that has those variables, and for its children. */
+  add(name: string, pid: number, exited: Promise<unknown>): void {
+    this.#keeper.watch(pid);
+    if (this.#phase === "before the first process") this.#phase = "fast";
+    const over = new AbortController();
+    void exited.then(() => over.abort("the process has ended"));
+    this.#check(name, pid, over.signal).catch((thrown: unknown) => this.#failed.abort(thrown));
+  }
+
+  /** Returns a guardian whose processes follow this clock. The guardian itself keeps real time. */
+  guarded(guardian: Guardian): Guardian {
+    return {
+      ...guardian,
+      spawn: async (spec, listener) => {
+        await checkProgram(spec.command);
+        const process = await guardian.spawn({ ...spec, env: this.variablesFor(spec.env) }, listener);
+        this.add(spec.name, process.pid, process.exited);
+        return process;
+      },
+    };
+  }
+
+  /** Goes on at the pace of real time, whatever the processes do. */
+  keepRealPace(): void {
+    this.#phase = "cleaning up";
+    this.#changed();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stopped.abort();
+    this.realWaits[Symbol.dispose]();
+    await this.#keeper.stop();
+  }
+
+  async #check(name: string, pid: number, exited: AbortSignal): Promise<void> {
+    for (const ms of CHECK_PAUSES_MS) {
+      await pause(this, ms, exited);
+      if (!exited.aborted) await checkProcess(name, pid);
+    }
+  }
+
+  #wakeDue(): void {
+    const now = this.now();
+    while (this.#sleepers.nextTime() <= now) this.#sleepers.pop()?.wake?.();
+    this.#changed();
+  }
+
+  /** Tells the keeper before this process sleeps again, once for all changes of this turn. */
+  #changed(): void {
+    if (this.#hasChanged) return;
+    this.#hasChanged = true;
+    queueMicrotask(() => process.nextTick(() => this.#tellKeeper()));
+  }
+
+  #tellKeeper(): void {
+    this.#hasChanged = false;
+    if (this.#stopped.signal.aborted) return;
+    while (this.#sleepers.peek()?.wake === null) this.#sleepers.pop();
+    const deadline = this.#sleepers.nextTime();
+    const pace = this.#phase !== "fast" ? "real time" : this.realWaits.isUnderWay ? "no jumps" : "jumps";
+    if (deadline !== this.#sent.deadline) this.#keeper.wakeAt(deadline);
+    if (pace !== this.#sent.pace) this.#keeper.setPace(pace);
+    this.#sent = { pace, deadline };
+    if (pace === "no jumps" || this.#leadMs !== null) void this.realWaits.ignore(() => this.#poll());
+  }
+
+  async #poll(): Promise<void> {
+    if (this.#isPolling) return;
+    this.#isPolling = true;
+    await pause(systemClock, REAL_WAIT_POLL_MS, this.#stopped.signal);
+    this.#isPolling = false;
+    this.#wakeDue();
+  }
+}

@@ -1,0 +1,42 @@
+/** Finds the programs that can't follow a fast clock, because they don't ask the C library for the time. */
+import { basename } from "node:path";
+import { systemCode } from "../../core/errors.ts";
+import { noFastClock } from "../../plan/clock.ts";
+import { readSystemFile } from "../machine/system-file.ts";
+import { descendantsOf } from "../processes/process-table.ts";
+import { isGoProgram, linuxProgram } from "../programs/elf.ts";
+
+/** The clients of container engines are written in Go, so this also finds a wrapper that starts a container. */
+async function obstacleIn(path: string): Promise<string | null> {
+  try {
+    const program = await linuxProgram(path);
+    if (!program) return null;
+    if (await isGoProgram(path)) return "is written in Go";
+    return program.dynamic ? null : "is linked statically";
+  } catch (thrown) {
+    // A process may have ended, and a missing program is reported when it is started.
+    if (systemCode(thrown) === undefined) throw thrown;
+    return null;
+  }
+}
+
+/** Checks a program by its file. A script passes. @throws CodedError NR-CLOCK-UNSUPPORTED */
+export async function checkProgram(path: string): Promise<void> {
+  const obstacle = await obstacleIn(path);
+  if (obstacle) throw noFastClock(`${basename(path)} ${obstacle}`);
+}
+
+/** Checks a running process and all that it has started. @throws CodedError NR-CLOCK-UNSUPPORTED */
+export async function checkProcess(name: string, root: number): Promise<void> {
+  const hasChildren = readSystemFile(`/proc/${root}/task/${root}/children`);
+  for (const pid of [root, ...(hasChildren ? descendantsOf(root).map((child) => child.pid) : [])]) {
+    const read = (file: string) => readSystemFile(`/proc/${pid}/${file}`) ?? "";
+    const lacksClock = () => read("maps") !== "" && !read("maps").includes("memfd:nomos-run-clock");
+    // A process that is awake may still be loading its libraries.
+    const sleeps = () => read("stat").includes(") S ");
+    const isOutside = lacksClock() && sleeps() && lacksClock() && sleeps();
+    const program = read("comm").trim();
+    const obstacle = (await obstacleIn(`/proc/${pid}/exe`)) ?? (isOutside ? "runs without the clock's library" : null);
+    if (obstacle) throw noFastClock(`the program ${program} of ${name} ${obstacle}`);
+  }
+}

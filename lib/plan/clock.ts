@@ -1,0 +1,40 @@
+/** The clock of a plan, and the plans that need real time. */
+
+import { CodedError } from "../core/errors.ts";
+import type { Objection } from "../model/objection.ts";
+import type { ClockName, Plan } from "../model/plan.ts";
+import { runsIn } from "../model/traits.ts";
+
+export function withClock(given: Plan, clock: ClockName | undefined): Plan {
+  const { clock: _, ...plan } = given;
+  return clock === "fast" ? { ...plan, clock } : plan;
+}
+
+/** Returns why a plan can't run on the fast clock on any machine, or null if it can. */
+export function clockObstacle({ deployer, observability }: Plan): string | null {
+  if (runsIn(deployer, "virtual time")) return "the simulation has a clock of its own";
+  if (!runsIn(deployer, "processes")) return `the nodes of the backend ${deployer} aren't local processes`;
+  const hasServer = observability?.metricsQueryUrl ?? observability?.metricsOtlpIngestUrl;
+  return hasServer ? "the scenario's metrics server keeps real time" : null;
+}
+
+export function noFastClock(why: string): CodedError {
+  return new CodedError("NR-CLOCK-UNSUPPORTED", `the fast clock can't be used, because ${why}`, {
+    hint: "Use --clock real.",
+  });
+}
+
+export function checkClock(plan: Plan): readonly Objection[] {
+  const obstacle = plan.clock && clockObstacle(plan);
+  if (!obstacle) return [];
+  const { code, message } = noFastClock(obstacle);
+  return [{ code, path: "clock", message, hint: "Leave out --clock fast." }];
+}
+
+/**
+ * Returns the unit of time in which a run polls its nodes. It is a slot. But polling slows a fast clock down, so there
+ * it is a fifth of the time between blocks if that is longer. That gives each block as many looks as at the usual pace.
+ */
+export function pollUnitMs({ clock, consensus: { slotMs, f } }: Plan): number {
+  return clock ? slotMs * Math.max(1, Math.round(0.2 / f)) : slotMs;
+}

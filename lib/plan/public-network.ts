@@ -1,0 +1,23 @@
+/** The values of the public network, which `chainWith({ publicNetwork: true })` makes the defaults. */
+import type { NodeSettings } from "../model/node/node-settings.ts";
+import type { WrittenDocument } from "./written.ts";
+
+export const PUBLIC_CONSENSUS = { slotMs: 1_000, k: 120, f: 1 / 30 };
+
+const PUBLIC_SETTINGS: NodeSettings = {
+  bootstrapPeriodMs: 3_600_000,
+  peerSearchMs: 300_000,
+  timeRequestMs: 15_000,
+  uncleWindow: 12,
+  learningRate: 1,
+};
+
+/** Fills in the public network's values if the scenario asks for them. Its own values stay. */
+export function withPublicValues(document: WrittenDocument): WrittenDocument {
+  const { chain, consensus, topology } = document;
+  if (!chain?.publicNetwork) return document;
+  // Steps that start the nodes also choose whom those download from.
+  const downloads = chain.settings?.initialDownload ?? !topology.startedBySteps;
+  const settings = { ...PUBLIC_SETTINGS, initialDownload: downloads, downloadGivesUp: downloads, ...chain.settings };
+  return { ...document, consensus: { ...PUBLIC_CONSENSUS, ...consensus }, chain: { ...chain, settings } };
+}

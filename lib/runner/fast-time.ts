@@ -1,0 +1,75 @@
+/** Puts a run on a fast clock. */
+
+import { basename, isAbsolute } from "node:path";
+import { FastClock } from "../host/fast-clock/fast-clock.ts";
+import { checkProgram } from "../host/fast-clock/followers.ts";
+import { attempt } from "../host/files/attempt.ts";
+import { withoutProfile } from "../host/line-counts/counting-program.ts";
+import { systemClock, wallNow } from "../host/machine/system-clock.ts";
+import { askTool } from "../host/programs/ask-tool.ts";
+import type { Plan } from "../model/plan.ts";
+import type { Registry } from "../model/registry.ts";
+import { ANSWER_MS } from "../nodes/real/ask-program.ts";
+import { noFastClock } from "../plan/clock.ts";
+import type { EarlyProgram } from "./node-program.ts";
+import type { RunOptions } from "./run.ts";
+import type { RunReport } from "./run-report.ts";
+
+/** The programs that have passed. A search starts the same ones again and again. */
+const checked = new Set<string>();
+
+/**
+ * Checks that this machine can keep a fast clock, and that the nodes' programs can follow it. The run itself checks
+ * what a script starts.
+ * @throws CodedError NR-CLOCK-UNSUPPORTED
+ */
+export async function checkFastClock({ prepared, program }: EarlyProgram): Promise<void> {
+  // The run reports a program that can't be prepared.
+  const { programs = [] } = (await prepared?.catch(() => undefined)) ?? {};
+  const named = programs.flatMap(({ executable }) => (executable === "self" ? [] : executable.path));
+  const paths = [...new Set([program?.program ?? "", ...named])].filter((path) => isAbsolute(path));
+  if (checked.has(paths.join())) return;
+  await using clock = await FastClock.start(wallNow());
+  for (const path of paths) {
+    await checkProgram(path);
+    // Some programs can't load the library, such as those with another C library or a sanitizer's.
+    const env = clock.variablesFor(withoutProfile(path));
+    const answer = await askTool(path, ["--version"], { env, clock: systemClock, timeoutMs: ANSWER_MS });
+    if (answer?.code !== 0) throw noFastClock(`${basename(path)} doesn't start with the clock's library`);
+  }
+  checked.add(paths.join());
+}
+
+/** A snapshot from a fast clock can lie in the future, and nodes refuse blocks from there. */
+function startTime({ snapshot, consensus }: Plan, registry: Registry): number {
+  const chain = snapshot && attempt(() => registry.readSnapshot?.(snapshot.path))?.manifest.chain;
+  return Math.max(wallNow(), chain?.startMs ? chain.startMs + (chain.slot + 1) * consensus.slotMs : 0);
+}
+
+export async function inFastTime(
+  options: RunOptions,
+  execute: (options: RunOptions) => Promise<RunReport>,
+): Promise<RunReport> {
+  const { interrupt, listeners, watchMachine } = options;
+  let started: FastClock;
+  try {
+    started = await FastClock.start(startTime(options.plan, options.registry));
+  } catch (thrown) {
+    return await execute({ ...options, interrupt: AbortSignal.abort(thrown) });
+  }
+  await using clock = started;
+  const { realWaits } = clock;
+  return await realWaits.watch(() =>
+    execute({
+      ...options,
+      clock,
+      wallAtStart: clock.wallAtStart,
+      realTime: { clock: options.clock, wallAtStart: options.wallAtStart, resume: () => clock.keepRealPace() },
+      interrupt: AbortSignal.any([interrupt, clock.failed]),
+      startGuardian: async () => clock.guarded(await options.startGuardian()),
+      // The run doesn't wait for the timers of its reporters, nor for those that watch the machine.
+      listeners: [(event) => realWaits.ignore(() => listeners.forEach((listener) => listener(event)))],
+      ...(watchMachine && { watchMachine: (given) => realWaits.ignore(() => watchMachine(given)) }),
+    }),
+  );
+}

@@ -1,0 +1,144 @@
+import assert from "node:assert/strict";
+import { execFile, execFileSync, spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
+import { after, before, describe, test } from "node:test";
+import { setTimeout as realSleep } from "node:timers/promises";
+import { promisify } from "node:util";
+import { withDeadline } from "../../../../../lib/core/wait.ts";
+import { FastClock } from "../../../../../lib/host/fast-clock/fast-clock.ts";
+import { checkProgram } from "../../../../../lib/host/fast-clock/followers.ts";
+import type { NativeParts } from "../../../../../lib/host/fast-clock/keeper.ts";
+import { temporaryFolder } from "../../../../../lib/host/files/temporary-folder.ts";
+
+const ROOT = join(import.meta.dirname, "../../../../..");
+const HOUR_MS = 3_600_000;
+/** The clock begins a year ahead, so that a real time of day can't pass for its own. */
+const WALL = Date.now() + 365 * 24 * HOUR_MS;
+const skip = (process.platform !== "linux" || spawnSync("cc", ["--version"]).error) && "needs Linux and a C compiler";
+
+describe("the fast clock, with the sanitizer for undefined behaviour", { skip, timeout: 600_000 }, () => {
+  let folder: ReturnType<typeof temporaryFolder>;
+  let parts: NativeParts;
+  let waits: string;
+  const compileWaits = (name: string, ...flags: string[]) => {
+    execFileSync("cc", [...flags, "-o", join(folder.path, name), join(import.meta.dirname, "waits.c")]);
+    return join(folder.path, name);
+  };
+  before(async () => {
+    folder = temporaryFolder("fast-clock-test-");
+    const { compileClock } = await import(join(ROOT, "scripts/build/clock.mjs"));
+    const target = { name: "test", platform: "linux", isHost: true };
+    const flags = ["-Werror", "-fsanitize=undefined", "-fsanitize-undefined-trap-on-error"];
+    const files = compileClock({ root: ROOT, folder: folder.path, target, isRequired: true, flags });
+    const read = (part: string) => readFileSync(files.get(`clock-${part}-test`));
+    parts = { keeper: read("keeper"), preload: read("preload") };
+    waits = compileWaits("waits");
+  });
+  after(() => folder[Symbol.dispose]());
+
+  /** Starts a process on the clock. It is killed at the end of its scope. */
+  function start(clock: FastClock, program: string, ...args: string[]) {
+    const running = promisify(execFile)(program, args, { env: clock.variablesFor({ PATH: "/usr/bin:/bin" }) });
+    clock.add("the test", Number(running.child.pid), Promise.allSettled([running]));
+    return Object.assign(running, { [Symbol.dispose]: () => void running.child.kill("SIGKILL") });
+  }
+
+  async function timeOf(way: string, seconds: number, ...wrapper: string[]): Promise<number> {
+    await using clock = await FastClock.start(WALL, parts);
+    const [program, ...args] = [...wrapper, waits, way, String(seconds)];
+    using running = start(clock, program, ...args);
+    const { stdout } = await withDeadline({ clock, what: way, timeoutMs: 3 * HOUR_MS }, () => running);
+    const [ms = 0, wallSeconds = 0] = stdout.split(" ").map(Number);
+    assert.ok(Math.abs(1_000 * wallSeconds - WALL - ms) < 30_000, `the time of day is ${wallSeconds}`);
+    return ms;
+  }
+
+  const within = (ms: number, least: number, most: number) => assert.ok(least <= ms && ms <= most, `${ms} ms passed`);
+
+  for (const way of [
+    ...["sleep", "usleep", "nanosleep", "clock_nanosleep", "epoll_wait", "epoll_pwait", "poll", "ppoll", "select"],
+    ...["pselect", "condition", "monotonic condition", "mutex", "semaphore", "futex", "futex with a deadline"],
+    ...["thread with blocked signals", "daemon", "interrupted sleep"],
+  ]) {
+    test(`it skips a wait of an hour: ${way}`, async () => within(await timeOf(way, 3_600), HOUR_MS, HOUR_MS + 500));
+  }
+
+  for (const way of ["timerfd", "socket timeout"])
+    test(`it doesn't jump while the kernel keeps a timer: ${way}`, async () =>
+      within(await timeOf(way, 1), 100, 9_000));
+
+  test("it doesn't jump while processes hand work to each other, or start", async () => {
+    within(await timeOf("ping-pong", 3_600), 1, 9_000);
+  });
+
+  test("a thread that spins doesn't stop the time", async () => {
+    within(await timeOf("spin beside a sleeper", 1), 1_000, 2_000);
+  });
+
+  test("computing takes its CPU time, although five other processes share its core", async (t) => {
+    const [, core = "0"] = /Cpus_allowed_list:\s*(\d+)/.exec(readFileSync("/proc/self/status", "utf8")) ?? [];
+    for (let i = 0; i < 5; i++) {
+      const rival = spawn("taskset", ["-c", core, waits, "compute", "10"]);
+      t.after(() => rival.kill("SIGKILL"));
+    }
+    within(await timeOf("compute", 3, "taskset", "-c", core), 150, 750);
+  });
+
+  test("time goes on without a paused process, whose wait ends when it resumes", async () => {
+    await using clock = await FastClock.start(WALL, parts);
+    using running = start(clock, waits, "sleep", "60");
+    await clock.sleep(30_000);
+    running.child.kill("SIGSTOP");
+    await clock.sleep(HOUR_MS - 30_000);
+    running.child.kill("SIGCONT");
+    within(Number.parseInt((await running).stdout, 10), HOUR_MS - 9_000, HOUR_MS + 9_000);
+  });
+
+  test("it waits for the run's real timers, commands and requests, and then jumps again", async () => {
+    await using server = createServer((_, response) => {
+      setTimeout(() => response.setHeader("connection", "close").end(), 100);
+    });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    await using clock = await FastClock.start(WALL, parts);
+    using _sleeper = start(clock, waits, "sleep", "1000000");
+    const works: Record<string, () => Promise<unknown>> = {
+      timer: () => realSleep(100),
+      command: () => promisify(execFile)("sleep", ["0.1"]),
+      "blocking command": async () => execFileSync("sleep", ["0.1"]),
+      request: () => fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}`),
+    };
+    for (const [what, work] of Object.entries(works)) {
+      await clock.realWaits.watch(() => withDeadline({ clock, what, timeoutMs: HOUR_MS }, work));
+      await clock.sleep(HOUR_MS);
+    }
+    within(clock.now(), 4 * HOUR_MS, 4.1 * HOUR_MS);
+  });
+
+  test("static programs and those in Go are refused, also behind a script", async () => {
+    const fixed = compileWaits("static", "-static");
+    await checkProgram(waits);
+    await assert.rejects(checkProgram(fixed), { code: "NR-CLOCK-UNSUPPORTED", message: /static is linked statically/ });
+    await assert.rejects(checkProgram(join(ROOT, `node_modules/@esbuild/linux-${process.arch}/bin/esbuild`)), /in Go/);
+    for (const [command, reason] of [
+      [fixed, /static of the test is linked statically/],
+      [`env -i ${waits}`, /waits of the test runs without the clock's library/],
+    ] as const) {
+      await using clock = await FastClock.start(WALL, parts);
+      using _running = start(clock, "sh", "-c", `exec ${command} sleep 60`);
+      await assert.rejects(clock.sleep(HOUR_MS, clock.failed), reason);
+    }
+  });
+
+  test("if its keeper is killed, it reports that and goes on in real time", async () => {
+    await using clock = await FastClock.start(WALL, parts);
+    process.kill(Number(clock.variablesFor({})["LD_PRELOAD"]?.split("/")[2]), "SIGKILL");
+    await assert.rejects(clock.sleep(HOUR_MS, clock.failed), { code: "NR-CLOCK-ENDED" });
+    const began = clock.now();
+    await clock.sleep(20);
+    within(clock.now() - began, 20, 30_000);
+  });
+});

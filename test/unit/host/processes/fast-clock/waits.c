@@ -1,0 +1,142 @@
+/* Waits in the way that its first argument names, for as many seconds as the second says. Prints the ms that passed. */
+#define _GNU_SOURCE
+#include <assert.h>
+#include <errno.h>
+#include <linux/futex.h>
+#include <poll.h>
+#include <pthread.h>
+#include <semaphore.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <sys/time.h>
+#include <sys/timerfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+static int seconds;
+
+static double ms_of(clockid_t id) {
+  struct timespec now;
+  clock_gettime(id, &now);
+  return now.tv_sec * 1e3 + now.tv_nsec / 1e6;
+}
+
+static struct timespec *deadline(clockid_t id) {
+  static struct timespec time;
+  clock_gettime(id, &time);
+  time.tv_sec += seconds;
+  return &time;
+}
+
+static void *sleep_and_post(void *semaphore) {
+  sleep(seconds);
+  sem_post(semaphore);
+  return NULL;
+}
+
+static void on_signal(int signal) {}
+
+#define WAY(name) if (!strcmp(arguments[1], name))
+
+int main(int count, char **arguments) {
+  seconds = atoi(arguments[2]);
+  struct timespec span = {seconds, 0};
+  struct timeval old_span = {seconds, 0};
+  int pair[2], word = 0, epoll = epoll_create1(0);
+  socketpair(AF_UNIX, SOCK_STREAM, 0, pair);
+  struct pollfd silent = {pair[0], POLLIN};
+  struct epoll_event event;
+  fd_set set;
+  FD_ZERO(&set);
+  FD_SET(pair[0], &set);
+  sigset_t all;
+  sigfillset(&all);
+  pthread_t thread;
+  pthread_cond_t condition = PTHREAD_COND_INITIALIZER;
+  pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+  pthread_mutex_lock(&mutex);
+  sem_t semaphore;
+  sem_init(&semaphore, 0, 0);
+  char bytes[8];
+  double began = ms_of(CLOCK_MONOTONIC);
+
+  WAY("sleep") assert(sleep(seconds) == 0);
+  WAY("usleep") assert(usleep(seconds * 1000000u) == 0);
+  WAY("nanosleep") assert(nanosleep(&span, NULL) == 0);
+  WAY("clock_nanosleep") assert(clock_nanosleep(CLOCK_REALTIME, TIMER_ABSTIME, deadline(CLOCK_REALTIME), NULL) == 0);
+  WAY("epoll_wait") assert(epoll_wait(epoll, &event, 1, seconds * 1000) == 0);
+  WAY("epoll_pwait") assert(epoll_pwait(epoll, &event, 1, seconds * 1000, &all) == 0);
+  WAY("poll") assert(poll(&silent, 1, seconds * 1000) == 0 && !silent.revents);
+  WAY("ppoll") assert(ppoll(&silent, 1, &span, &all) == 0);
+  WAY("select") assert(select(pair[0] + 1, &set, NULL, NULL, &old_span) == 0 && !timerisset(&old_span));
+  WAY("pselect") assert(pselect(pair[0] + 1, &set, NULL, NULL, &span, &all) == 0 && !FD_ISSET(pair[0], &set));
+  WAY("condition") assert(pthread_cond_timedwait(&condition, &mutex, deadline(CLOCK_REALTIME)) == ETIMEDOUT);
+  WAY("monotonic condition") {
+    pthread_condattr_t attributes;
+    pthread_condattr_init(&attributes);
+    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
+    pthread_cond_init(&condition, &attributes);
+    assert(pthread_cond_timedwait(&condition, &mutex, deadline(CLOCK_MONOTONIC)) == ETIMEDOUT);
+  }
+  WAY("mutex") assert(pthread_mutex_timedlock(&mutex, deadline(CLOCK_REALTIME)) == ETIMEDOUT);
+  WAY("semaphore") assert(sem_timedwait(&semaphore, deadline(CLOCK_REALTIME)) < 0 && errno == ETIMEDOUT);
+  WAY("futex") assert(syscall(SYS_futex, &word, FUTEX_WAIT_PRIVATE, 0, &span) < 0 && errno == ETIMEDOUT);
+  WAY("futex with a deadline") {
+    assert(syscall(SYS_futex, &word, FUTEX_WAIT_BITSET_PRIVATE, 0, deadline(CLOCK_MONOTONIC), NULL, ~0) < 0);
+    assert(errno == ETIMEDOUT);
+  }
+  WAY("thread with blocked signals") {
+    pthread_sigmask(SIG_BLOCK, &all, NULL);
+    pthread_create(&thread, NULL, sleep_and_post, &semaphore);
+    sem_wait(&semaphore);
+  }
+  WAY("daemon") {
+    if (!fork()) _exit(fork() || sleep(seconds) || write(pair[1], "", 1));
+    wait(NULL);
+    assert(poll(&silent, 1, 2000 * seconds) == 1);
+  }
+  WAY("interrupted sleep") {
+    signal(SIGUSR1, on_signal);
+    if (!fork()) _exit(sleep(seconds) || kill(getppid(), SIGUSR1));
+    span.tv_sec *= 2;
+    assert(nanosleep(&span, &span) < 0 && errno == EINTR && labs(span.tv_sec - seconds) <= 1);
+  }
+
+  WAY("timerfd") {
+    int timer = timerfd_create(CLOCK_REALTIME, 0);
+    timerfd_settime(timer, TFD_TIMER_ABSTIME, &(struct itimerspec){.it_value = *deadline(CLOCK_REALTIME)}, NULL);
+    assert(read(timer, bytes, 8) == 8);
+  }
+  WAY("socket timeout") {
+    setsockopt(pair[0], SOL_SOCKET, SO_RCVTIMEO, &old_span, sizeof old_span);
+    assert(read(pair[0], bytes, 1) < 0 && errno == EAGAIN);
+  }
+
+  WAY("compute") while (ms_of(CLOCK_PROCESS_CPUTIME_ID) < 100 * seconds);
+  WAY("spin beside a sleeper") {
+    pthread_create(&thread, NULL, sleep_and_post, &semaphore);
+    while (sem_trywait(&semaphore));
+  }
+  /* Somebody always has work here, so one jump would end a wait. */
+  WAY("ping-pong") {
+    if (!fork()) {
+      close(pair[0]);
+      while (read(pair[1], bytes, 1) == 1 && write(pair[1], bytes, 1) == 1);
+      _exit(0);
+    }
+    for (int i = 0; i < 5000; i++) {
+      assert(write(pair[0], "", 1) == 1 && poll(&silent, 1, seconds * 1000) == 1 && read(pair[0], bytes, 1) == 1);
+      if (i % 100 == 0) assert(system("true") == 0);
+    }
+  }
+
+  struct timeval day;
+  gettimeofday(&day, NULL);
+  assert(labs(day.tv_sec - time(NULL)) <= 1);
+  printf("%.0f %ld\n", ms_of(CLOCK_MONOTONIC) - began, day.tv_sec);
+}
