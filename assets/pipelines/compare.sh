@@ -4,6 +4,9 @@ tool=logos-blockchain-tools-genesis
 # Both commits are built in this folder, so that they share the compiled dependencies.
 build() {
   rm -rf ".nomos/${1:?}" ".nomos/bin/$1"
+  # A tool from the cache or the other commit must not pass for that of this build. Cargo restores a current one.
+  find . -path ./.nomos -prune -o -name "$tool" ! -type d -exec rm -f {} +
+  rm -f "${CARGO_TARGET_DIR:-target}"/{*,*/*}/"$tool"
   git checkout --quiet --force "$2"
   git submodule --quiet update --init --recursive --force
   if ! bash -eo pipefail -c "$NOMOS_NODE_BUILD" | tee .nomos/built >&2; then
@@ -25,7 +28,7 @@ build() {
 }
 mkdir -p .nomos/bin
 # Cargo goes by the files' times, so it could take the cached build of another commit for current.
-git ls-files -z | xargs -0 touch -c --
+git ls-files -z --recurse-submodules | xargs -0 touch -c --
 build node-old "$base"
 build node-new "$change"
 if [ -d .nomos/node-old ] && [ -d .nomos/node-new ]; then

@@ -112,6 +112,7 @@ jobs:
           fetch-depth: 0 # in a merge queue that rebases, the base can be many commits back
           submodules: recursive
       #include github-install.yml
+      #include github-command.yml
       - name: Restore the compiled dependencies
         uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
         with:
@@ -148,6 +149,7 @@ jobs:
     steps:
       #include github-checkout.yml
           submodules: recursive
+      #include github-command.yml
       - id: cache
         uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
         with:

@@ -1,6 +1,6 @@
 #if included
 # A comparison needs this job, so that GitLab refuses a pipeline of a merge request that lacks the jobs without rules.
-# Their failures wouldn't block the merge. If that happens, add these lines to .gitlab-ci.yml:
+# Their failures wouldn't block the merge. So wherever NOMOS_NODE_BUILD is set, add these lines to .gitlab-ci.yml:
 #   #include gitlab-workflow.yml
 nomos-run:one-pipeline:
   image: node:24-trixie

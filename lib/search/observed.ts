@@ -10,7 +10,11 @@ export interface Fact {
 
 export interface Observed {
   /** The version and the checksum of the first named program. */
-  readonly build: { readonly version: string; readonly sha256?: string | undefined } | null;
+  readonly build: {
+    readonly version: string;
+    readonly sha256?: string | undefined;
+    readonly genesisDigest?: string | undefined;
+  } | null;
   /** The code of the first error that ended the run. */
   readonly error: string | null;
   readonly facts: readonly Fact[];

@@ -65,6 +65,9 @@ const BUILD_ADVICE = `      To compare each pull request with its base, set NOMO
 `;
 const NODE_ADVICE = `      This is the node's repository, so the pipeline builds each pull request and compares it with its base.
       It runs no scenario files, because embedded nodes say nothing about a change here.
+      The log of the job compare can show how to stop nodes. If your logs are public, run it in a private mirror.
+      Pull requests from forks get no CI variables, so they fail with "nomos-run is missing".
+      To test them too, write the address of NOMOS_RUN_URL into the pipeline itself.
 `;
 
 /**
@@ -86,7 +89,7 @@ async function writePipeline({ file, template, beside }: Pipeline, scenarios: st
   };
   const present = attempt(() => readFileSync(join(root, file), "utf8"));
   if (!beside || present === null || present.includes("nomos-run")) return `${await write(file)}${next}`;
-  return `${await write(file)}${await write(beside.file)}      ${beside.advice}\n${next}`;
+  return `${await write(file)}${await write(beside.file)}      ${beside.advice(repository.isNode)}\n${next}`;
 }
 
 const TSCONFIG_ADVICE = `      for editors to find nomos-run, add to its compilerOptions:

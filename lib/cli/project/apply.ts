@@ -46,6 +46,7 @@ const ENTRIES: Readonly<Record<Key, Entry>> = {
   nodeKind: { about: "plan", flags: ["node-bin", "node-source", "node-files"], variables: NODE_VARIABLES },
   nodeBin: { about: "plan", isPath: true },
   nodeSource: { about: "plan", isPath: true },
+  nodeTemplate: { about: "plan", isPath: true, flags: ["node-files"] },
   nodeImage: { about: "plan" },
   nodeRelease: { about: "plan" },
   nodeEnv: { about: "plan" },
@@ -119,7 +120,9 @@ export function applyProject(
     key === "out" ||
     key === "retireFault" ||
     taken.includes(name !== undefined && PROGRAM_FLAGS.includes(flag) ? "programs" : key);
-  const defaults = offered.filter(isTaken);
+  // One project file serves jobs with checkouts and jobs with executables, which would refuse a template.
+  const hasCheckout = args.has("node-source") || offered.some((one) => one.key === "nodeSource" && isTaken(one));
+  const defaults = offered.filter((one) => isTaken(one) && (hasCheckout || one.key !== "nodeTemplate"));
   const left = offered.filter((one) => !isTaken(one) && ENTRIES[one.key].about === "plan").map(({ key }) => key);
   if (taken?.length && left.length > 0)
     notesTo(world.errors).warn(

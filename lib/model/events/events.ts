@@ -17,6 +17,8 @@ const programBuild = v.object({
   name: v.string(),
   version: v.string(),
   sha256: v.optional(v.string()),
+  /** Covers the genesis tool and its inputs, if a checkout makes the program's files. */
+  genesisDigest: v.optional(v.string()),
   isUntried: v.optional(v.boolean()),
 });
 /** A named program, its version, and the checksum of its file or image. A simulation has no file to take one of. */

@@ -7,6 +7,7 @@ import type { ProgramBuild } from "../../model/events/events.ts";
 import type { Executable, PrepareRequest } from "../../model/node/node-program.ts";
 import type { PlannedProgram } from "../../model/plan.ts";
 import { readEnvironment } from "../../plan/environment.ts";
+import { checkoutOf } from "../../plan/topology/node-folders.ts";
 import { releaseFolder } from "../../plan/topology/programs.ts";
 import { checksumOf, type Variables } from "../real/ask-program.ts";
 import type { ChainSource } from "./files/definition.ts";
@@ -38,13 +39,15 @@ export async function findBuilds(request: PrepareRequest, env: Variables, usual:
     const image = place?.type === "image" ? { name: place.name, runId, run } : undefined;
     try {
       const settings = { path: pathOf(place, env), image, version: nodeVersion, keepsKnown: name !== undefined };
-      const program = await findProgram({ ...settings, source: await sourceFor(place) }, env);
+      const source = await sourceFor(place);
+      const program = await findProgram({ ...settings, source }, env);
       const executable = { path: program.path, ...(image && { image: image.name }) };
       const untried = program.treatedAs === undefined ? {} : { isUntried: true };
       const named = name && {
         name,
         version: program.fullVersion,
         ...untried,
+        ...(source?.digest && { genesisDigest: source.digest }),
         ...(await checksumOf(program.path, image, env)),
       };
       builds.push({ ...program, executable, ...(named && { named }) });
@@ -66,7 +69,7 @@ function pathOf(place: Place, env: Variables): string | undefined {
  * first checkout, because nodes must agree in many more values than this program's own files would copy.
  */
 function chainSources({ plan }: PrepareRequest, env: Variables): (place: Place) => Promise<ChainSource | undefined> {
-  const shared = plan.nodeSource ?? plan.programs?.find(({ source }) => source?.type === "checkout")?.source?.name;
+  const shared = checkoutOf(plan);
   const ceremonies = new Map<string, Promise<ChainSource>>();
   return async (place) => {
     if (plan.nodeFiles !== undefined) return await readFinished(plan.nodeFiles, plan.topology.nodes.length);

@@ -33,7 +33,8 @@ export const logosProtocol: ChainProtocol & { readonly storesWithinMs: number } 
   storesWithinMs: 2_000,
   listsRanges: true,
   alteringKeys: ["state", "storage", "time", "wallet", "kms"],
-  isPlanned: (plan) => (plan.nodeFiles ?? plan.nodeSource) === undefined && !CONSENSUS_KEYS.test(patchOf(plan)),
+  // A checkout's template gets the plan's values too.
+  isPlanned: (plan) => plan.nodeFiles === undefined && !CONSENSUS_KEYS.test(patchOf(plan)),
 
   epochs(plan) {
     const { stakeStabilization, nonceBuffer } = plan.chain?.epoch ?? DEFAULT_EPOCH;

@@ -33,8 +33,9 @@ export function checkPrograms(context: CheckContext): Objection[] {
 /** Refuses programs whose files have different names, but the same bytes. */
 export function checkBuilds({ programs = [] }: Plan, found: readonly PreparedProgram[] = []): Objection[] {
   return checkDistinct(programs, ({ name }) => {
-    const sha256 = found.find(({ build }) => build.name === name)?.build.sha256;
-    return sha256 && `the same bytes (SHA-256 ${sha256})`;
+    const { sha256, genesisDigest } = found.find(({ build }) => build.name === name)?.build ?? {};
+    const inputs = genesisDigest ? ` and genesis inputs (${genesisDigest})` : "";
+    return sha256 && `the same bytes (SHA-256 ${sha256})${inputs}`;
   });
 }
 

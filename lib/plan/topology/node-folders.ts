@@ -8,6 +8,11 @@ const FLAGS = [
   ["nodeFiles", "--node-files"],
 ] as const;
 
+/** Returns the first checkout of a plan, whether `--node-source` or a program names it. */
+export function checkoutOf({ nodeSource, programs }: Pick<Plan, "nodeSource" | "programs">): string | undefined {
+  return nodeSource ?? programs?.find(({ source }) => source?.type === "checkout")?.source?.name;
+}
+
 /** Returns the plan's fields for a checkout, a template and finished files. Refuses them if the run would ignore them. */
 export function planNodeFolders(
   { settings, sources }: Inputs,
@@ -28,7 +33,7 @@ export function planNodeFolders(
   const { nodeTemplate } = settings;
   if (nodeTemplate === undefined) return { fields, objections };
   sources.override("nodeTemplate", "--node-template");
-  const hasTool = fields.nodeSource !== undefined || programs?.some(({ source }) => source?.type === "checkout");
+  const hasTool = checkoutOf({ ...fields, programs }) !== undefined;
   if (!hasTool || fields.nodeFiles !== undefined) {
     objections.push({
       code: "NR-PLAN-NODE-KIND",

@@ -2,7 +2,6 @@
  * Checks whether the old build also shows what a search finds in the new build. These runs alternate with the trials.
  */
 
-import { readFileSync } from "node:fs";
 import { digestOf } from "../../core/canonical-json.ts";
 import { CodedError } from "../../core/errors.ts";
 import { isConfirmedIn } from "../../expectations/judging/known-faults.ts";
@@ -106,7 +105,7 @@ export class Comparison implements Companion {
    * @throws CodedError NR-NODE-PROGRAM, RefusedPlan
    */
   async begin(): Promise<void> {
-    const { session, jobs, shard, setting, space } = this.#options;
+    const { session, jobs, shard } = this.#options;
     session.status = () => "checking that both builds start";
     const sides = (["old", "new"] as const).values();
     const trials = new Map<Side, Trial>();
@@ -132,17 +131,9 @@ export class Comparison implements Companion {
     const { old } = this.identities;
     if (old) {
       const clock = trials.get("old")?.run?.clock ? ["fast clock"] : [];
-      const { nodeTemplate } = setting.planner.resolve(space.base).plan;
-      const template = nodeTemplate === undefined ? [] : [readFileSync(nodeTemplate, "utf8")];
+      const { sha256 = "", genesisDigest = "", version } = old;
       // The digest includes the version of nomos-run, because another version may name the same bug differently.
-      this.#digest = digestOf([
-        BUILD,
-        old.sha256 ?? "",
-        old.version,
-        this.builds.old.embeddedPatch ?? {},
-        ...template,
-        ...clock,
-      ]);
+      this.#digest = digestOf([BUILD, sha256, genesisDigest, version, this.builds.old.embeddedPatch ?? {}, ...clock]);
       this.shown.old = this.#memory.recall(this.#digest);
     }
     if (this.isSameFile) session.note("both builds are identical, so they aren't tested together in one network");
@@ -152,7 +143,7 @@ export class Comparison implements Companion {
 
   get isSameFile(): boolean {
     const { old, new: mine } = this.identities;
-    return old?.sha256 !== undefined && old.sha256 === mine?.sha256;
+    return old?.sha256 !== undefined && old.sha256 === mine?.sha256 && old.genesisDigest === mine.genesisDigest;
   }
 
   afterSaved(runs: readonly SavedRun[], findings: Findings): void {
@@ -160,7 +151,7 @@ export class Comparison implements Companion {
     // Add the bugs of the first, fault-free runs only now, when it is known whether a saved file already covers them.
     this.#findings = findings;
     for (const { trial } of this.#calm.summaries.new) if (findings.isNew(trial)) findings.add(trial, CALM_TRIAL);
-    for (const { path, trial, bugs } of runs) {
+    for (const { path, trial, bugs } of runs.filter(({ state }) => state !== "skipped")) {
       const file = options.session.shown(path);
       const experiment = new Experiment(
         (side) => ({ type: "file", file, round: 1, programs: this.#scenarios.programsOf(side) }),

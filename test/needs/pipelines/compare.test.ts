@@ -93,3 +93,22 @@ test("a build that fails ends the comparison with an error that names it", async
     assert.match(stderr, says);
   }
 });
+
+test("a build without a genesis tool gets neither that of its base nor a cached one", async (t) => {
+  const { runJob } = await repository(t);
+  const cached = { ...GITHUB, script: `mkdir out; touch out/${TOOL}\n${GITHUB.script}` };
+  for (const lacksTool of [`test -e ${INPUTS}/one`, `test ! -e ${INPUTS}/one`]) {
+    const NOMOS_NODE_BUILD = `${BUILD}; ${lacksTool} || touch out/${TOOL}`;
+    const { args, stderr } = await runJob(cached, "merged", { NOMOS_NODE_BUILD });
+    assert.equal(args[1], "--node-bin", stderr);
+  }
+});
+
+test("on GitHub, the key of Cargo's cache covers the build command", async (t) => {
+  for (const { steps } of [jobs.compare, jobs.dependencies]) {
+    const at = steps.findIndex((step: object) => JSON.stringify(step).includes("nomos-cargo"));
+    const cwd = scratch(t);
+    await nomosRun(t, ["-ec", steps[at - 1].run], { cwd, env: { NOMOS_NODE_BUILD: BUILD }, program: ["bash"] });
+    assert.equal(partsOf(join(cwd, /'([^']+)'\)/.exec(steps[at].with.key)?.[1] ?? "")), BUILD);
+  }
+});

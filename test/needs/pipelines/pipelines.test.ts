@@ -168,3 +168,11 @@ test("init keeps another pipeline and the user's scenarios, and refuses an unkno
   assert.equal(readFileSync(join(cwd, ".gitlab-ci.yml"), "utf8"), "build: { script: make }\n");
   assert.ok(!existsSync(join(cwd, "first.scenario.ts")));
 });
+
+test("in the node's repository, init warns of public logs, of forks, and of the rules that GitLab requires", async (t) => {
+  const cwd = standInCheckout(t);
+  writeFileSync(join(cwd, ".gitlab-ci.yml"), "build: { script: make }\n");
+  const { stdout } = await nomosRun(t, ["init", "--ci", "gitlab"], { cwd });
+  for (const says of [/you must also add the workflow rules/, /how to stop nodes/, /from forks/])
+    assert.match(stdout, says);
+});

@@ -47,3 +47,13 @@ test("--node-template is refused if it is missing, or if no genesis tool would r
     assert.match(stderr, says);
   }
 });
+
+test("the project file's template goes to a checkout, and doesn't hinder other nodes", async (t) => {
+  const cwd = scratch(t);
+  writeFileSync(join(cwd, "a.scenario.ts"), SCENARIO);
+  writeFileSync(join(cwd, "nomos.config.ts"), 'export default { nodeTemplate: "mine.yaml" };');
+  const search = await nomosRun(t, ["explore", "--node-source", standInCheckout(t), "--trials", "1"], { cwd });
+  assert.match(search.stderr, /mine\.yaml doesn't exist/);
+  const embedded = await nomosRun(t, ["plan", "a.scenario.ts"], { cwd });
+  assert.equal(embedded.code, 0, embedded.stderr);
+});

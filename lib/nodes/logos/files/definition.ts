@@ -29,6 +29,8 @@ export interface Definition {
 export interface ChainSource {
   /** Names its files in messages. */
   readonly label: string;
+  /** Covers a checkout's genesis tool, its template and its other inputs. */
+  readonly digest?: string;
   /** The forms to offer to a program, the most likely first. */
   readonly definitions: readonly Definition[];
 }

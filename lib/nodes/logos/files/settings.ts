@@ -61,7 +61,7 @@ export function logosRanges(plan: Plan): readonly SafeRange[] {
   ];
 }
 
-export function settingsObjections({ chain, deployer, nodeFiles, nodeSource, snapshot, topology }: Plan): Objection[] {
+export function settingsObjections({ chain, deployer, nodeFiles, snapshot, topology }: Plan): Objection[] {
   const settings = chain?.settings ?? {};
   const refuse = (names: readonly (keyof NodeSettings)[], why: string, hint: string) =>
     names
@@ -69,9 +69,9 @@ export function settingsObjections({ chain, deployer, nodeFiles, nodeSource, sna
       .map((name) => unsupported(`chain.settings.${name}`, `${name} ${why}`, hint));
   return [
     ...refuse(
-      (nodeFiles ?? nodeSource) ? ["uncleWindow", "learningRate"] : [],
+      nodeFiles ? ["uncleWindow", "learningRate"] : [],
       "is part of the deployment file, which nomos-run doesn't write for these nodes",
-      "Set it in that file or its template, or with deploymentPatch.",
+      "Set it in that file, or with deploymentPatch.",
     ),
     ...refuse(
       topology.startedBySteps ? ["initialDownload"] : [],

@@ -2,7 +2,9 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { digestOf } from "../../../core/canonical-json.ts";
 import { CodedError, must } from "../../../core/errors.ts";
+import { programDigest } from "../../../host/programs/running-program.ts";
 import type { Binding } from "../../../model/backend/binding.ts";
 import { plainLine } from "../../../model/logs/log-text.ts";
 import { providersOf } from "../../../model/node/chain-definition.ts";
@@ -63,6 +65,7 @@ export async function ceremonyOf(checkout: Checkout, ownTemplate?: string): Prom
   const dialects = NODE_DIALECTS.map((dialect) => ({ ...dialect, keyRule }));
   return {
     label: `the files from the checkout ${checkout.folder}${ownTemplate ? ` and the template ${ownTemplate}` : ""}`,
+    digest: digestOf([await programDigest(checkout.tool), writeYaml(samples)]),
     definitions: dialects.map((dialect) => ({ dialect, define: (plan, binding) => define(plan, binding, dialect) })),
   };
 }

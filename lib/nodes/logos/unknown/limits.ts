@@ -12,6 +12,7 @@ import { nodeKeys } from "../keys.ts";
 import type { ReleaseLimits } from "../release-limits.ts";
 import { walletKeys } from "../transactions/wallets.ts";
 import { parseYaml, valueAt } from "./document.ts";
+import { SETTING_KEYS } from "./template.ts";
 
 const note = v.object({ value: v.number(), pk: hex32Schema });
 const op = <Payload extends v.ObjectEntries>(payload: Payload) => v.object({ payload: v.object(payload) });
@@ -71,9 +72,17 @@ export function unknownBuildObjections(plan: Plan, { deployment }: ChainFiles, b
     ...partIf(plan.chain?.blend, "chain.blend", "Blend"),
   ];
   const known = "run a known release with --node-bin alone";
+  const unset = SETTING_KEYS.filter(({ keys }) => !keys.some((key) => deployment.includes(key))).flatMap(({ name }) =>
+    partIf(plan.chain?.settings?.[name] !== undefined, "chain.settings", name),
+  );
+  const snapshot = partIf(plan.snapshot, "snapshot", "a snapshot");
   return [
     ...refuse(hashesAlike(deployment) ? [] : hashed, `on ${build}, whose transactions have an unknown form`, known),
-    ...refuse(partIf(plan.snapshot, "snapshot", "a snapshot"), "with a genesis that nomos-run doesn't make", known),
+    ...refuse(unset, `on ${build}, whose deployment file has no known key for it`, known),
+    // With this code, a search skips a saved finding, and doesn't end with an error.
+    ...refuse(snapshot, "with a genesis that nomos-run doesn't make", known).map(
+      (one): Objection => ({ ...one, code: "NR-SNAPSHOT-FIT" }),
+    ),
   ];
 }
 

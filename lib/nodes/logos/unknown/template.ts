@@ -3,7 +3,18 @@ import type { Json } from "../../../model/plan.ts";
 import { epochConfig, type NetworkPlan } from "../../real/network.ts";
 import { EASY_BLEND_WORK, fraction, NO_BLEND, UNCLE_WINDOW } from "../files/deployment.ts";
 import { rewardSettings } from "../mining.ts";
+import { LEARNING_RATE } from "../protocol.ts";
 import { valueAt, withValues } from "./document.ts";
+
+/** The keys that builds have for each setting of the chain. */
+export const SETTING_KEYS = [
+  { name: "learningRate", usual: LEARNING_RATE, keys: ["learning_rate"] },
+  {
+    name: "uncleWindow",
+    usual: UNCLE_WINDOW,
+    keys: ["uncle_reference_window_in_block", "window_absorption_parameter"],
+  },
+] as const;
 
 /**
  * Puts the plan's values into a checkout's template of the deployment file, and leaves all else as it is.
@@ -30,10 +41,13 @@ export function fillTemplate(template: Json, { consensus, chain = {} }: NetworkP
       hint: "If an option of chainWith sets the key, remove that option. Or pass finished files with --node-files.",
     });
   }
+  const settings = SETTING_KEYS.flatMap(({ name, usual, keys }) =>
+    keys.map((key) => [key, chain.settings?.[name] ?? usual] as const),
+  );
   return withValues(template, {
     ...epoch,
     minimum_network_size: NO_BLEND.minProviders,
-    uncle_reference_window_in_block: UNCLE_WINDOW,
+    ...Object.fromEntries(settings),
     min_stake: withValues(valueAt(template, "min_stake") ?? null, { threshold: 1 }),
     ...(chain.blend && { base_difficulty: EASY_BLEND_WORK.base_difficulty }),
     ...needed,

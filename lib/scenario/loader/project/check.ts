@@ -117,6 +117,7 @@ const DEFAULTS: Readonly<Record<keyof ProjectDefaults, Check>> = {
   nodeKind: oneOf(NODE_KIND_NAMES),
   nodeBin: places,
   nodeSource: places,
+  nodeTemplate: text,
   nodeImage: byProgram,
   nodeRelease: byProgram,
   nodeEnv: variables('{ RUST_BACKTRACE: "full" }'),

@@ -33,6 +33,8 @@ export interface ProjectDefaults {
   readonly nodeBin?: string | ByName | undefined;
   /** Like `--node-source`: a checkout, or one for each named program. */
   readonly nodeSource?: string | ByName | undefined;
+  /** Like `--node-template`. It applies only together with `nodeSource` or `--node-source`. */
+  readonly nodeTemplate?: string | undefined;
   /** Like `--node-image`: an image for each named program. */
   readonly nodeImage?: ByName | undefined;
   /** Like `--node-release`: a release for each named program. */

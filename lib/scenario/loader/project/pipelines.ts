@@ -15,17 +15,18 @@ export interface Pipeline {
   readonly file: string;
   readonly template: string;
   /** The path to use if the repository has another `file` already, and the way to switch it on there. */
-  readonly beside?: { readonly file: string; readonly advice: string };
+  readonly beside?: { readonly file: string; advice(isNode: boolean): string };
 }
 
 const INCLUDED = "nomos-run.gitlab-ci.yml";
-const INCLUDE_ADVICE = `to run it, add to .gitlab-ci.yml: include: [{ local: ${INCLUDED} }]
-      to compare merge requests, also add the workflow rules from its first lines;
+const includeAdvice = (isNode: boolean) => `to run it, add to .gitlab-ci.yml: include: [{ local: ${INCLUDED} }]
+      ${isNode ? "" : "before you set NOMOS_NODE_BUILD, "}you must also add the workflow rules from its first lines,
+      or GitLab refuses the pipeline of every merge request;
       jobs that run only for branches then no longer block a merge`;
 
 export const PIPELINES: ReadonlyMap<string, Pipeline> = new Map([
   ["github", { file: ".github/workflows/nomos-run.yml", template: "github.yml" }],
-  ["gitlab", { file: ".gitlab-ci.yml", template: "gitlab.yml", beside: { file: INCLUDED, advice: INCLUDE_ADVICE } }],
+  ["gitlab", { file: ".gitlab-ci.yml", template: "gitlab.yml", beside: { file: INCLUDED, advice: includeAdvice } }],
 ]);
 
 /** The node's release profile optimises the whole program at once, which would repeat most work for the second commit. */

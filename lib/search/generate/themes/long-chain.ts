@@ -1,5 +1,6 @@
 /** The theme of long chains, and the plans that grow such a chain or go on from its snapshot. */
 
+import { checkoutOf } from "../../../plan/topology/node-folders.ts";
 import type { WrittenDocument } from "../../../plan/written.ts";
 import { RefusedPlan } from "../../../plan/written.ts";
 import { REQUEST_WALLET } from "../../../workloads/traffic/odd-requests/options.ts";
@@ -42,7 +43,7 @@ export function spaceToGrow(space: Space, planner: Planner): Space | null {
   const lengthens = { lengthens: space.lengthens };
   const calm = planner.resolve(space.base, lengthens);
   const { snapshots } = planner.kindOf(calm).program;
-  if (!snapshots || calm.plan.snapshot || calm.plan.nodeFiles || calm.plan.nodeSource) return null;
+  if (!snapshots || calm.plan.snapshot || calm.plan.nodeFiles || checkoutOf(calm.plan)) return null;
   // The genesis can't change later, so it has the wallets of all themes.
   const { chain, wallets, ...rest } = withWallets(space.base, TRANSFER_WALLETS);
   // The epochs between two trials are empty, which must not make the lottery easier.

@@ -97,3 +97,11 @@ test("finished files keep their keys, lose other hosts and folders, and must agr
   );
   assert.match(finishedLimits(PLAN, chain, startMs + 86_400_000).warnings[0]?.message ?? "", /skip empty epochs/);
 });
+
+test("a snapshot, and a setting that the template lacks, are refused so that a search can leave them out", () => {
+  const chain = { settings: { learningRate: 0, uncleWindow: 3 } };
+  const plan = { ...PLAN, chain, snapshot: { path: "saved", digest: "", version: "0.9.0" } };
+  const files = { deployment: RECORDED.replace("learning_rate", "pace"), genesisId: null, filesOf: () => [] };
+  const [setting, snapshot, ...rest] = unknownBuildObjections(plan, files, "0.9.0");
+  assert.deepEqual([setting?.path, snapshot?.code, rest], ["chain.settings", "NR-SNAPSHOT-FIT", []]);
+});

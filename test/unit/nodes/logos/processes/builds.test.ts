@@ -1,15 +1,19 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { must } from "../../../../../lib/core/errors.ts";
 import { NO_GENESIS } from "../../../../../lib/model/chain/genesis.ts";
 import type { Plan } from "../../../../../lib/model/plan.ts";
 import { logosChain } from "../../../../../lib/nodes/logos/chain.ts";
+import { settingsObjections } from "../../../../../lib/nodes/logos/files/settings.ts";
 import { createLogosKind } from "../../../../../lib/nodes/logos/kind.ts";
 import { SAMPLE } from "../../../../../lib/nodes/logos/program.ts";
-import { INPUTS } from "../../../../../lib/nodes/logos/unknown/checkout.ts";
+import { logosProtocol } from "../../../../../lib/nodes/logos/protocol.ts";
+import { findCheckout, INPUTS } from "../../../../../lib/nodes/logos/unknown/checkout.ts";
+import { parseYaml, valueAt } from "../../../../../lib/nodes/logos/unknown/document.ts";
+import { checkBuilds } from "../../../../../lib/plan/checks/programs.ts";
 import { scenario } from "../../../../../lib/scenario/builder/scenario.ts";
 import { toLittleEndianHex } from "../../../../stand-in/crypto/keys.ts";
 import { standInCheckout } from "../../../../support/checkout.ts";
@@ -42,7 +46,7 @@ async function prepare(plan: Plan, env = {}) {
     const [own = "", deployment = ""] = rendered.files.map(({ content }) => String(content));
     return { ...rendered, own, deployment };
   };
-  return { kind, render, refusals: prepared.objections?.map(({ message }) => message) };
+  return { kind, prepared, render, refusals: prepared.objections?.map(({ message }) => message) };
 }
 
 function fromCheckout(t: TestContext, changes: Parameters<typeof standInCheckout>[1]): Plan {
@@ -100,4 +104,46 @@ test("a user's template replaces that of a checkout, which may then lack one", a
   await assert.rejects(prepare(plan), { code: "NR-NODE-MISSING", hint: /--node-template/ });
   const { render } = await prepare({ ...plan, nodeTemplate });
   assert.match((await render()).deployment, /pubsub_topic"?: "?\/mine/);
+});
+
+function withLearningRate(checkout: string, rate: number): string {
+  const path = join(checkout, INPUTS, "deployment-template.yaml");
+  writeFileSync(path, readFileSync(path, "utf8").replace(/(?<="learning_rate": )[\d.]+/, String(rate)));
+  return checkout;
+}
+
+test("a checkout gets the plan's settings and is judged by them, whether a flag or a program names it", async (t) => {
+  const checkout = withLearningRate(standInCheckout(t), 0.9);
+  const tuned = network().chainWith({ settings: { learningRate: 0, uncleWindow: 3 } });
+  for (const [plan, rate, window] of [
+    [{ ...plannedForRealNodes(tuned.build()), nodeSource: checkout }, 0, 3],
+    [plannedForRealNodes(network().program("old", { checkout }).build()), 0.5, 1],
+  ] as const) {
+    const { render, refusals } = await prepare(plan);
+    const file = parseYaml((await render()).deployment, "the deployment file");
+    assert.deepEqual([refusals, settingsObjections(plan)], [[], []]);
+    assert.deepEqual(
+      [valueAt(file, "learning_rate"), valueAt(file, "uncle_reference_window_in_block")],
+      [rate, window],
+    );
+    assert.deepEqual([logosProtocol.isPlanned(plan), logosProtocol.epochs?.(plan).learningRate], [true, rate]);
+  }
+});
+
+test("checkouts with the same node are different builds if their templates or tools differ", async (t) => {
+  const tool = standInCheckout(t);
+  appendFileSync(findCheckout(tool, {}).tool, "# changed\n");
+  const plan = plannedForRealNodes(
+    network()
+      .program("old", { checkout: standInCheckout(t) })
+      .program("twin", { checkout: standInCheckout(t) })
+      .program("template", { checkout: withLearningRate(standInCheckout(t), 0.9) })
+      .program("tool", { checkout: tool })
+      .build(),
+  );
+  const { prepared } = await prepare(plan);
+  assert.deepEqual(
+    checkBuilds(plan, prepared.programs).map(({ path }) => path),
+    ["programs.twin"],
+  );
 });

@@ -240,3 +240,12 @@ test("a lead that a second trial shows no longer waits for spare time", async (t
   };
   assert.deepEqual([rankAfter(2), rankAfter(3)], [[RANK.spare], [RANK.lead]]);
 });
+
+test("builds of one executable are identical only if their genesis tools and templates are too", async (t) => {
+  const { comparison } = await withMissedDeposit(t);
+  const old = { version: "1", sha256: "a", genesisDigest: "b" };
+  for (const [genesisDigest, isSame] of Object.entries({ b: true, c: false })) {
+    Object.assign(comparison.identities, { old, new: { ...old, genesisDigest } });
+    assert.equal(comparison.isSameFile, isSame);
+  }
+});
