@@ -1,32 +1,50 @@
 set -o pipefail
 change=$(git rev-parse HEAD)
 tool=logos-blockchain-tools-genesis
+fail() {
+  echo "$1" >&2
+  exit 1
+}
+switch_to() {
+  [ ! -f .gitmodules ] || git submodule --quiet deinit --all --force 2>/dev/null || return
+  git checkout --quiet --force "$1" || return
+  [ -f .gitmodules ] || return 0
+  git submodule --quiet update --init --recursive --force 2>/dev/null && return
+  # A submodule may have a new address, which git takes over only once that submodule is in place.
+  git submodule --quiet sync --recursive && git submodule --quiet update --init --recursive --force
+}
 # Both commits are built in this folder, so that they share the compiled dependencies.
 build() {
   rm -rf ".nomos/${1:?}" ".nomos/bin/$1"
-  # A tool from the cache or the other commit must not pass for that of this build. Cargo restores a current one.
+  # A program from the cache or the other commit must not pass for that of this build. Cargo restores a current one.
   find . -path ./.nomos -prune -o -name "$tool" ! -type d -exec rm -f {} +
-  rm -f "${CARGO_TARGET_DIR:-target}"/{*,*/*}/"$tool"
-  git checkout --quiet --force "$2"
-  git submodule --quiet update --init --recursive --force
-  if ! bash -eo pipefail -c "$NOMOS_NODE_BUILD" | tee .nomos/built >&2; then
-    echo "NOMOS_NODE_BUILD couldn't build $1 from the commit $2" >&2
-    exit 1
-  fi
+  rm -f "${CARGO_TARGET_DIR:-target}"/{*,*/*}/{"$tool",logos-blockchain-node}
+  switch_to "$2" || fail "git couldn't check out the commit $2 with its submodules"
+  bash -eo pipefail -c "${NOMOS_NODE_BUILD//$'\r'/}" | tee .nomos/built >&2 ||
+    fail "NOMOS_NODE_BUILD couldn't build $1 from the commit $2"
+  [ -f .nomos/built ] || fail "NOMOS_NODE_BUILD must not delete .nomos; give git clean the option -e .nomos"
   node=$(tail -n 1 .nomos/built)
-  if ! cp "$node" ".nomos/bin/$1"; then
-    echo "The last line that NOMOS_NODE_BUILD prints must be the path of the node" >&2
-    exit 1
+  cp "$node" ".nomos/bin/$1" ||
+    fail "NOMOS_NODE_BUILD made no $1. Its last line must be the path of the node, from the repository's root"
+  # A node elsewhere, such as in Nix's store, may be old, and isn't ours to delete.
+  if [[ $(realpath "$node") == "$(pwd -P)"/* ]]; then
+    [ -z "$(find .nomos/began -newermc "$node")" ] || fail "NOMOS_NODE_BUILD made no $1: $node is older than this job"
+    [ "$1" = node-new ] || rm -f "$node"
   fi
   # A commit may change the form of the node's files, so each build keeps its own genesis tool and template.
   if [ -f "$(dirname "$node")/$tool" ] && [ -d @INPUTS@ ]; then
     mkdir -p ".nomos/$1/target/release"
-    git ls-files -z --recurse-submodules | tar -cf - --null -T - | tar -xf - -C ".nomos/$1"
+    git ls-files -z --recurse-submodules |
+      while IFS= read -rd '' file; do [ ! -e "$file" ] || printf '%s\0' "$file"; done |
+      tar -cf - --null -T - | tar -xf - -C ".nomos/$1" || fail "The sources of $1 couldn't be copied"
     ln ".nomos/bin/$1" ".nomos/$1/target/release/logos-blockchain-node"
     cp "$(dirname "$node")/$tool" ".nomos/$1/target/release"
   fi
 }
+git --no-pager diff --name-only --exit-code HEAD >&2 ||
+  echo "Warning: the job drops the edits of these files. To keep them, make them in NOMOS_NODE_BUILD" >&2
 mkdir -p .nomos/bin
+touch .nomos/began
 # Cargo goes by the files' times, so it could take the cached build of another commit for current.
 git ls-files -z --recurse-submodules | xargs -0 touch -c --
 build node-old "$base"

@@ -3,7 +3,7 @@ name: nomos-run
 
 on:
   push:
-    branches: [main, master]
+    branches: [main, master] # add the other branches that pull requests go to
   pull_request:
   merge_group:
   workflow_dispatch:
@@ -137,12 +137,13 @@ jobs:
           key: nomos-compared-${{ github.run_id }}-${{ github.run_attempt }}
 
   # Compiles the node's dependencies whenever they change. Pull requests share only the caches of their target branch.
+  # The schedule serves the default branch, whatever its name.
   dependencies:
     name: dependencies
     #if node
-    if: github.event_name == 'push'
+    if: github.event_name == 'push' || github.event_name == 'schedule'
     #else
-    if: github.event_name == 'push' && vars.NOMOS_NODE_BUILD != ''
+    if: (github.event_name == 'push' || github.event_name == 'schedule') && vars.NOMOS_NODE_BUILD != ''
     #end
     runs-on: ubuntu-latest
     timeout-minutes: 120
@@ -157,7 +158,7 @@ jobs:
           lookup-only: true
       - name: Build the node
         if: steps.cache.outputs.cache-hit != 'true' && hashFiles('Cargo.lock') != ''
-        run: bash -eo pipefail -c "$NOMOS_NODE_BUILD"
+        run: bash -eo pipefail -c "${NOMOS_NODE_BUILD//$'\r'/}"
 
   # Searches a node for bugs each night, once the variable NOMOS_NODE_URL has the address of its executable
   # or of a release (.tar.gz).

@@ -86,7 +86,7 @@ nomos-run:compare:
     - |
       # The first variable is set only if GitLab tests the merged result. Otherwise the base is the branch point.
       base=${CI_MERGE_REQUEST_TARGET_BRANCH_SHA:-$CI_MERGE_REQUEST_DIFF_BASE_SHA}
-      git fetch --quiet --depth=1 origin "$base"
+      git cat-file -e "$base" 2>/dev/null || git fetch --quiet --depth=1 origin "$base"
       #include compare.sh
   artifacts:
     when: always

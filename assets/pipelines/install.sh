@@ -7,6 +7,6 @@ elif [ -f package-lock.json ]; then
 fi
 export PATH="$PWD/.nomos/bin:$PWD/node_modules/.bin:$PATH"
 if ! command -v nomos-run; then
-  echo "nomos-run is missing: add it to package.json, or set NOMOS_RUN_URL to the address of its executable" >&2
+  echo "nomos-run is missing: add it to package.json and its lock file at the root, or set NOMOS_RUN_URL to the address of its executable" >&2
   exit 1
 fi

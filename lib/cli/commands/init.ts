@@ -57,11 +57,11 @@ export const initCommand: CommandDetail = {
 };
 
 const PIPELINE_ADVICE = `Next: give the pipeline a way to get nomos-run, and commit the files.
-      Either add nomos-run to package.json, or set the CI variable NOMOS_RUN_URL to the address of its executable.
+      Either add nomos-run to the root's package.json, or set the CI variable NOMOS_RUN_URL to the address of its executable.
       For a nightly search for bugs, also set NOMOS_NODE_URL to the address of your node's executable.
 `;
 const BUILD_ADVICE = `      To compare each pull request with its base, set NOMOS_NODE_BUILD to a command that builds the node
-      and prints its path.
+      and prints its path from the repository's root.
 `;
 const NODE_ADVICE = `      This is the node's repository, so the pipeline builds each pull request and compares it with its base.
       It runs no scenario files, because embedded nodes say nothing about a change here.

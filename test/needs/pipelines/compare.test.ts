@@ -27,11 +27,15 @@ git rev-parse main^ main`;
 /** Builds a node that lists the parts of its commit. */
 const BUILD = `echo building; mkdir -p out; echo $(ls ${INPUTS}) >out/node; echo out/node`;
 
-async function repository(t: TestContext) {
+async function repository(t: TestContext, history = HISTORY) {
   const origin = scratch(t);
   const bash = (script: string, cwd: string, env = {}) =>
-    nomosRun(t, ["-ec", script], { cwd, env: { GIT_CONFIG_GLOBAL: "/dev/null", ...env }, program: ["bash"] });
-  const [start = "", tip = ""] = (await bash(HISTORY, origin)).stdout.split("\n");
+    nomosRun(t, ["-ec", script], {
+      cwd,
+      env: { GIT_CONFIG_GLOBAL: "/dev/null", GIT_ALLOW_PROTOCOL: "file", ...env },
+      program: ["bash"],
+    });
+  const [start = "", tip = ""] = (await bash(history, origin)).stdout.split("\n");
   /** Runs the job on a clone of a branch, up to its call of nomos-run. */
   const runJob = async ({ script, depth }: typeof GITHUB, branch: string, env = {}) => {
     const cwd = scratch(t);
@@ -87,6 +91,9 @@ test("a build that fails ends the comparison with an error that names it", async
     [`test ! -e ${INPUTS}/one | cat; ${BUILD}`, /couldn't build node-new/],
     ["echo no compiler; false", /no compiler\n.*couldn't build node-old/],
     ["true", /must be the path of the node/],
+    [`test ! -e ${INPUTS}/one && touch made; echo made`, /made no node-new/],
+    ["echo .git/description", /is older than this job/],
+    [`git clean -fdxq; ${BUILD}`, /must not delete \.nomos/],
   ] as const) {
     const { code, stdout, stderr } = await runJob(GITHUB, "merged", { NOMOS_NODE_BUILD });
     assert.deepEqual([code, stdout], [1, ""]);
@@ -111,4 +118,32 @@ test("on GitHub, the key of Cargo's cache covers the build command", async (t) =
     await nomosRun(t, ["-ec", steps[at - 1].run], { cwd, env: { NOMOS_NODE_BUILD: BUILD }, program: ["bash"] });
     assert.equal(partsOf(join(cwd, /'([^']+)'\)/.exec(steps[at].with.key)?.[1] ?? "")), BUILD);
   }
+});
+
+test("the job copes with CRLF and a deleted file, keeps a full history, and names the edits that it drops", async (t) => {
+  const { start, runJob } = await repository(t);
+  const job = { script: `echo edit >${INPUTS}/one\n${GITLAB.script}`, depth: 0 };
+  const { args, stderr } = await runJob(job, "change", {
+    CI_MERGE_REQUEST_DIFF_BASE_SHA: start,
+    NOMOS_NODE_BUILD: ["true", "test ! -e .git/shallow", BUILD, `rm ${INPUTS}/base`, `touch out/${TOOL}`].join("\r\n"),
+  });
+  assert.equal(args[1], "--node-source", stderr);
+  assert.match(stderr, /standalone\/one\n.*drops the edits/);
+});
+
+test("each build has only its own submodules, from their own addresses", async (t) => {
+  const { runJob } = await repository(
+    t,
+    `commit() { git add . && git -c user.name=a -c user.email=a@example.org commit -qm x; }
+git init -qb main && for name in first fork; do (git init -q .git/$name && cd .git/$name && touch $name && commit); done
+for name in gone moved; do git submodule -q add "file://$PWD/.git/first" lib/$name; done && commit
+git rm -qf lib/gone && git submodule -q set-url lib/moved "file://$PWD/.git/fork"
+git -C lib/moved fetch -q origin HEAD && git -C lib/moved checkout -q FETCH_HEAD && commit`,
+  );
+  const { cwd, code, stderr } = await runJob(GITHUB, "main", { NOMOS_NODE_BUILD: "echo lib/*/* >made; echo made" });
+  assert.equal(code, 0, stderr);
+  assert.deepEqual(
+    ["old", "new"].map((side) => partsOf(join(cwd, `.nomos/bin/node-${side}`))),
+    ["lib/gone/first lib/moved/first", "lib/moved/fork"],
+  );
 });

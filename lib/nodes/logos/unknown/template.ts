@@ -49,7 +49,13 @@ export function fillTemplate(template: Json, { consensus, chain = {} }: NetworkP
     minimum_network_size: NO_BLEND.minProviders,
     ...Object.fromEntries(settings),
     min_stake: withValues(valueAt(template, "min_stake") ?? null, { threshold: 1 }),
-    ...(chain.blend && { base_difficulty: EASY_BLEND_WORK.base_difficulty }),
+    ...(chain.blend && {
+      base_difficulty: EASY_BLEND_WORK.base_difficulty,
+      // The rules for activity proofs assume this lottery.
+      activity_threshold_sensitivity: 1,
+      message_frequency_per_round:
+        typeof valueAt(template, "message_frequency_per_round") === "object" ? fraction(1) : 1,
+    }),
     ...needed,
   });
 }

@@ -20,6 +20,7 @@ export interface Pipeline {
 
 const INCLUDED = "nomos-run.gitlab-ci.yml";
 const includeAdvice = (isNode: boolean) => `to run it, add to .gitlab-ci.yml: include: [{ local: ${INCLUDED} }]
+      if that file lists its stages, one of them must be test;
       ${isNode ? "" : "before you set NOMOS_NODE_BUILD, "}you must also add the workflow rules from its first lines,
       or GitLab refuses the pipeline of every merge request;
       jobs that run only for branches then no longer block a merge`;

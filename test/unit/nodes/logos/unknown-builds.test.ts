@@ -4,9 +4,10 @@ import { join } from "node:path";
 import test from "node:test";
 import { parse } from "yaml";
 import { must } from "../../../../lib/core/errors.ts";
+import { DEFAULT_BLEND } from "../../../../lib/model/node/chain-definition.ts";
 import { SAMPLE } from "../../../../lib/nodes/logos/program.ts";
 import { findCheckout } from "../../../../lib/nodes/logos/unknown/checkout.ts";
-import { parseYaml, writeYaml } from "../../../../lib/nodes/logos/unknown/document.ts";
+import { parseYaml, valueAt, withValues, writeYaml } from "../../../../lib/nodes/logos/unknown/document.ts";
 import { readFinished } from "../../../../lib/nodes/logos/unknown/finished.ts";
 import { finishedLimits, unknownBuildObjections } from "../../../../lib/nodes/logos/unknown/limits.ts";
 import { fillTemplate } from "../../../../lib/nodes/logos/unknown/template.ts";
@@ -104,4 +105,11 @@ test("a snapshot, and a setting that the template lacks, are refused so that a s
   const files = { deployment: RECORDED.replace("learning_rate", "pace"), genesisId: null, filesOf: () => [] };
   const [setting, snapshot, ...rest] = unknownBuildObjections(plan, files, "0.9.0");
   assert.deepEqual([setting?.path, snapshot?.code, rest], ["chain.settings", "NR-SNAPSHOT-FIT", []]);
+});
+
+test("with Blend, a template gets the lottery that the rules for activity proofs assume", () => {
+  const other = { activity_threshold_sensitivity: 3, message_frequency_per_round: 0.1 };
+  const template = withValues(parseYaml(RECORDED, "template"), other);
+  const filled = fillTemplate(template, { ...PLAN, chain: { blend: { ...DEFAULT_BLEND, providers: 2 } } }, "template");
+  for (const key of Object.keys(other)) assert.equal(valueAt(filled, key), 1, key);
 });
