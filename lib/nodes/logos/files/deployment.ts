@@ -19,9 +19,9 @@ export const UNCLE_WINDOW = 1;
 
 /** Keeps the nodes on plain gossip, even if some declare themselves as providers. */
 export const NO_BLEND: BlendSettings = { ...DEFAULT_BLEND, minProviders: BLEND_FROM };
-const PUBLIC_MIN_STAKE = 1_000_000_000;
+export const PUBLIC_MIN_STAKE = 1_000_000_000;
 
-const BLEND_WORK = {
+export const BLEND_WORK = {
   base_difficulty: 19,
   target_transactions_per_block: 512,
   max_step: 2,

@@ -1,7 +1,15 @@
 import { CodedError } from "../../../core/errors.ts";
+import { DEFAULT_BLEND } from "../../../model/node/chain-definition.ts";
 import type { Json } from "../../../model/plan.ts";
 import { epochConfig, type NetworkPlan } from "../../real/network.ts";
-import { EASY_BLEND_WORK, fraction, NO_BLEND, UNCLE_WINDOW } from "../files/deployment.ts";
+import {
+  BLEND_WORK,
+  EASY_BLEND_WORK,
+  fraction,
+  NO_BLEND,
+  PUBLIC_MIN_STAKE,
+  UNCLE_WINDOW,
+} from "../files/deployment.ts";
 import { rewardSettings } from "../mining.ts";
 import { LEARNING_RATE } from "../protocol.ts";
 import { valueAt, withValues } from "./document.ts";
@@ -48,13 +56,20 @@ export function fillTemplate(template: Json, { consensus, chain = {} }: NetworkP
     ...epoch,
     minimum_network_size: NO_BLEND.minProviders,
     ...Object.fromEntries(settings),
-    min_stake: withValues(valueAt(template, "min_stake") ?? null, { threshold: 1 }),
+    min_stake: withValues(valueAt(template, "min_stake") ?? null, {
+      threshold: chain.publicNetwork ? PUBLIC_MIN_STAKE : 1,
+    }),
     ...(chain.blend && {
       base_difficulty: EASY_BLEND_WORK.base_difficulty,
       // The rules for activity proofs assume this lottery.
       activity_threshold_sensitivity: 1,
       message_frequency_per_round:
         typeof valueAt(template, "message_frequency_per_round") === "object" ? fraction(1) : 1,
+    }),
+    ...(chain.publicNetwork && {
+      minimum_network_size: DEFAULT_BLEND.minProviders,
+      data_replication_factor: 1,
+      base_difficulty: BLEND_WORK.base_difficulty,
     }),
     ...needed,
   });

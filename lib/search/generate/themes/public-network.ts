@@ -22,17 +22,8 @@ export const publicNetwork: Theme = {
   add(document, draw) {
     const { random, resolved } = draw;
     // With the shortest phases, an epoch lasts three hours instead of ten.
-    const epoch = random.pick([
-      null,
-      null,
-      null,
-      null,
-      SHORTEST_EPOCH,
-      SHORTEST_EPOCH,
-      SHORTEST_EPOCH,
-      "whole",
-    ] as const);
-    const chain = { publicNetwork: true, ...(epoch && epoch !== "whole" && { epoch }) } as const;
+    const epoch = random.pick([null, SHORTEST_EPOCH]);
+    const chain = { publicNetwork: true, ...(epoch && { epoch }) } as const;
     const consensus = { ...resolved.plan.consensus, ...PUBLIC_CONSENSUS };
     const theirs = withPublicValues(withChain({ ...document, consensus }, chain));
     const plan = { ...resolved.plan, consensus, chain: theirs.chain };

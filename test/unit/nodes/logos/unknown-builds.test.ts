@@ -113,3 +113,12 @@ test("with Blend, a template gets the lottery that the rules for activity proofs
   const filled = fillTemplate(template, { ...PLAN, chain: { blend: { ...DEFAULT_BLEND, providers: 2 } } }, "template");
   for (const key of Object.keys(other)) assert.equal(valueAt(filled, key), 1, key);
 });
+
+test("a template gets the public network's values too", () => {
+  const filled = fillTemplate(parseYaml(RECORDED, "template"), { ...PLAN, chain: { publicNetwork: true } }, "template");
+  const keys = ["minimum_network_size", "data_replication_factor", "threshold"];
+  assert.deepEqual(
+    keys.map((key) => valueAt(filled, key)),
+    [2, 1, 1e9],
+  );
+});
