@@ -7,13 +7,13 @@ import { temporaryFolder } from "../files/temporary-folder.ts";
 import { programDigest } from "../programs/running-program.ts";
 import { changedLines, type OldSources } from "./changed-lines.ts";
 import { functionsAt, type Lcov, readLcov, sourceRoot, sumOf } from "./lcov.ts";
-import { type LinesReport, lcovIn, lcovPath, storeLines } from "./lines-report.ts";
+import { type LinesReport, lcovIn, lcovPath, removeEarlierLines, storeLines } from "./lines-report.ts";
 import { runLlvmTool, type ToolPlace } from "./llvm-tools.ts";
 import { Profile, signalStart } from "./profile.ts";
 import { countedIn } from "./run-counts.ts";
 
-/** The sources of Cargo's dependencies, of Rust's standard library, and of the system's headers. */
-const FOREIGN = "/registry/src/|/git/checkouts/|^/rustc/|/rustlib/src/|^/usr/(include|lib)/";
+/** The sources of Cargo's dependencies (whose folders end in a hash), of Rust's standard library, and of the system's headers. */
+const FOREIGN = "/(registry/src|git/checkouts)/[^/]+-[0-9a-f]{16}/|^/rustc/|/rustlib/src/|^/usr/(include|lib)/";
 
 interface Total {
   readonly profile: Profile;
@@ -33,6 +33,8 @@ export class LineCounts {
   stored: readonly Lcov[] = [];
   readonly #totals = new Map<string, Total>();
   readonly #earlier = new Map<string, Lcov | null>();
+  /** The digest of each program that has lost counts. */
+  readonly #lost = new Map<string, Promise<string | null>>();
   readonly #problems = new Set<string>();
   readonly #onProblem: (text: string) => void;
 
@@ -73,6 +75,7 @@ export class LineCounts {
       else builds.push(sumOf(exported.lcov, resumes ? this.#before(lcovPath(stem, builds.length)) : null));
     }
     this.stored = builds;
+    if (!this.isEmpty) removeEarlierLines(stem, builds.length, resumes ? await Promise.all(this.#lost.values()) : []);
     const report = storeLines(builds, stem);
     return { ...report, problems: [...this.#problems, ...report.problems] };
   }
@@ -102,6 +105,7 @@ export class LineCounts {
     const text = `the line counts of ${program} are missing: ${why}`;
     if (!this.#problems.has(text)) this.#onProblem(text);
     this.#problems.add(text);
+    void getOrMake(this.#lost, program, () => this.#totals.get(program)?.build ?? digestOf(program));
     return [];
   }
 }

@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync } from "node:fs";
 import { dirname, relative } from "node:path";
 import { writeFileAtomicallySync } from "../files/atomic-files.ts";
 import { attempt, codedErrorOf } from "../files/attempt.ts";
-import { replaceable } from "../files/own-files.ts";
+import { isTaken, removeOwnFile, replaceable } from "../files/own-files.ts";
 import { ifRegular } from "../run-folder/regular-file.ts";
 import { type Lcov, lcovText, neverRun, readOwnLcov, runIn, sourceRoot, type Unrun } from "./lcov.ts";
 
@@ -50,6 +50,19 @@ export function storeLines(builds: readonly Lcov[], stem: string): LinesReport {
     builds: stored.filter(({ error }) => !error).map(({ lcov, file }) => summaryOf(lcov, file)),
     problems: stored.flatMap(({ error }) => error?.message ?? []),
   };
+}
+
+/**
+ * Removes the files from a position on, which would pass for the counts of this command.
+ * @param kept the builds whose earlier counts still hold
+ */
+export function removeEarlierLines(stem: string, from: number, kept: readonly (string | null)[] = []): void {
+  const isStale = (text: string) => {
+    const lcov = readOwnLcov(text);
+    return lcov !== null && !kept.includes(lcov.build);
+  };
+  for (let position = from; isTaken(lcovPath(stem, position)); position++)
+    removeOwnFile(lcovPath(stem, position), isStale);
 }
 
 function summaryOf(lcov: Lcov, file: string): BuildLines {

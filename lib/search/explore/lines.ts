@@ -5,7 +5,13 @@ import { basename, dirname, join } from "node:path";
 import { attempt } from "../../host/files/attempt.ts";
 import { type Lcov, sumOf } from "../../host/line-counts/lcov.ts";
 import { LineCounts } from "../../host/line-counts/line-counts.ts";
-import { LINES_NAME, type LinesReport, lcovIn, storeLines } from "../../host/line-counts/lines-report.ts";
+import {
+  LINES_NAME,
+  type LinesReport,
+  lcovIn,
+  removeEarlierLines,
+  storeLines,
+} from "../../host/line-counts/lines-report.ts";
 import type { ToolPlace } from "../../host/line-counts/llvm-tools.ts";
 import { COUNTS_FOLDER } from "../../host/line-counts/run-counts.ts";
 import type { Shard } from "../../suites/shard.ts";
@@ -102,6 +108,7 @@ export function joinLines(shards: readonly ShardLines[], folder: string): LinesR
       else problems.add(`the line counts of a shard are missing: ${file} can't be read`);
     }
   }
+  if (sums.size + problems.size > 0) removeEarlierLines(join(folder, LINES_NAME), sums.size);
   const stored = storeLines([...sums.values()], join(folder, LINES_NAME));
   return { builds: stored.builds, problems: [...problems, ...stored.problems] };
 }

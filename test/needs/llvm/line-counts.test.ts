@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { LineCounts } from "../../../lib/host/line-counts/line-counts.ts";
@@ -161,4 +161,31 @@ test("detecting the kind of an instrumented program leaves no coverage file in t
   const { stdout, stderr } = await nomosRun(t, ["plan", "p.scenario.ts", "--node-bin", "./node"], { cwd });
   assert.match(stdout + stderr, /logos/);
   assert.ok(!existsSync(join(cwd, "default.profraw")));
+});
+
+test("the node's own folders count although they are named like Cargo's", async (t) => {
+  const cwd = folderWithNode(t);
+  const own = ["registry/src", "git/checkouts"].map((folder, i) => {
+    mkdirSync(join(cwd, folder), { recursive: true });
+    writeFileSync(join(cwd, folder, "lib.c"), `void own${i}(void) {}\n`);
+    return join(cwd, folder, "lib.c");
+  });
+  build(cwd, [...RELOCATION, ...own]);
+  await passes(t, cwd, ["run", "a.scenario.ts"]);
+  assert.deepEqual(new Set(lcovIn(join(cwd, ".nomos-run/lines.lcov"))?.files.keys()), new Set([SOURCE, ...own]));
+});
+
+test("if the tools fail, earlier counts stay only for a search of the same build", async (t) => {
+  const cwd = folderWithNode(t);
+  await passes(t, cwd, ["run", "a.scenario.ts"], { LLVM_PROFDATA: "/bin/false" });
+  const stays = async (digest: string, resumes: boolean) => {
+    const files = ["lines.lcov", "lines-2.lcov"].map((name) => join(cwd, name));
+    for (const file of files) writeFileSync(file, `TN:nomos_run_${digest}\n`);
+    const counts = new LineCounts();
+    counts.add(join(latestRun(cwd), "counts"));
+    await counts.store(join(cwd, "lines"), resumes, { env: {} });
+    return files.filter((file) => existsSync(file)).length;
+  };
+  const same = await programDigest(join(cwd, "node"));
+  assert.deepEqual([await stays(same, false), await stays("0".repeat(64), true), await stays(same, true)], [0, 0, 2]);
 });

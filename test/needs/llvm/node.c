@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "registry/src/dependency.h"
+#include "registry/src/index-0123456789abcdef/dependency.h"
 
 static void claim(void) { // claim begins
   puts("claim 1");
