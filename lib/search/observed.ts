@@ -11,6 +11,7 @@ export interface Fact {
 export interface Observed {
   /** The version and the checksum of the first named program. */
   readonly build: {
+    readonly name?: string;
     readonly version: string;
     readonly sha256?: string | undefined;
     readonly genesisDigest?: string | undefined;

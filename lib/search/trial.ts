@@ -18,6 +18,10 @@ export interface Trial {
   /** Set for a test that is expected to fail. */
   readonly expectedFailure?: ExpectedFailure | undefined;
   readonly marked?: MarkedEnd | undefined;
+  /** Set if a saved scenario doesn't suit this search, as `why` says. */
+  readonly isSkipped?: true;
+  /** The names of the tests in a saved file that didn't run. */
+  readonly otherTests?: readonly string[] | undefined;
   /** The text of an error that no other commit can cure. Only `bisect` asks for it. */
   readonly mistake?: string;
   /** Absent if no run began. */

@@ -7,17 +7,18 @@ import { nomosRun, scratch } from "../support/program.ts";
 import { writeBuggy } from "../support/search.ts";
 
 /** Prepares a search of nodes that log an error in every tenth slot. */
-function searchOf(t: TestContext, drive: string, fromSlot: number) {
+function searchOf(t: TestContext, drive: string, fromSlot: number, more = "") {
   const cwd = scratch(t);
-  const calls = `.withRunDuration("${drive}").exploreWith({ nodes: 3, faultCount: 0 })`;
+  const calls = `.withRunDuration("${drive}").exploreWith({ nodes: 3, faultCount: 0 })${more}`;
   const file = writeBuggy(cwd, { kind: "keep-logging-errors", fromSlot }, 3, calls);
   const words = ["explore", file, "--trials", "1", "--jobs", "1", "--shrink-budget", "0s", "--json"];
+  const env: Record<string, string> = {};
   const explore = async (...flags: string[]) => {
-    const { code, stdout, stderr } = await nomosRun(t, [...words, ...flags], { cwd });
+    const { code, stdout, stderr } = await nomosRun(t, [...words, ...flags], { cwd, env });
     assert.ok(stdout, stderr);
-    return { code, ...(JSON.parse(stdout) as ExploreResult) };
+    return { code, stderr, ...(JSON.parse(stdout) as ExploreResult) };
   };
-  return { cwd, explore };
+  return { cwd, env, explore };
 }
 
 test("an unknown error that repeats without a fault becomes a finding whose scenario fails", async (t) => {
@@ -51,4 +52,17 @@ test("an open lead gets a new scenario if its file is gone", async (t) => {
   rmSync(join(cwd, lost?.file ?? "no lead"));
   const [lead] = (await explore("--seed", "1")).leads;
   assert.ok(lead && existsSync(join(cwd, lead.file)));
+});
+
+test("the repeat of an earlier lead gets the value of a secret, or names its missing variable", async (t) => {
+  const noting = `.nodeEnv(process.env.API_TOKEN ? { API_TOKEN: process.env.API_TOKEN } : {}).withWorkload({ name: "note",
+    start: async ({ plan }) => (await import("node:fs")).appendFileSync("tokens", plan.nodeEnv?.API_TOKEN + " ") })`;
+  const { cwd, env, explore } = searchOf(t, "14s", 18, noting);
+  env["API_TOKEN"] = "made-up-7f3a9c41";
+  await explore("--seed", "1");
+  rmSync(join(cwd, "tokens"));
+  await explore("--seed", "2");
+  assert.match(readFileSync(join(cwd, "tokens"), "utf8"), /^(made-up-7f3a9c41 ){2,}$/);
+  env["API_TOKEN"] = "";
+  assert.match((await explore("--seed", "2")).stderr, /needs the variable API_TOKEN/);
 });

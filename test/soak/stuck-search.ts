@@ -1,11 +1,11 @@
 /** A trial that is stuck in an endless loop must not outlive its search. */
 import assert from "node:assert/strict";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually } from "../support/eventually.ts";
-import { scratch, start } from "../support/program.ts";
-import { writeStuck } from "../support/search.ts";
+import { nomosRun, scratch, start } from "../support/program.ts";
+import { writeBuggy, writeStuck } from "../support/search.ts";
 
 for (const signal of ["SIGINT", "SIGKILL"] as const) {
   test(`a stuck worker ends after its search gets ${signal}`, async (t) => {
@@ -19,3 +19,13 @@ for (const signal of ["SIGINT", "SIGKILL"] as const) {
     if (signal === "SIGINT") assert.match(stdout, /first error +trial 1: a run didn't end when it was told to/);
   });
 }
+
+test("a saved scenario that is stuck ends soon after the budget", { timeout: 300_000 }, async (t) => {
+  const cwd = scratch(t);
+  mkdirSync(join(cwd, "bug.failures"));
+  writeStuck(join(cwd, "bug.failures"));
+  const file = writeBuggy(cwd, { kind: "panic-in-task" }, 3);
+  const { code, stdout } = await nomosRun(t, ["explore", file, "--budget", "1s", "--jobs", "1"], { cwd });
+  assert.equal(code, 3, stdout);
+  assert.match(stdout, /stuck\.scenario\.ts: .*endless\s+loop/s);
+});

@@ -15,7 +15,7 @@ import { printable } from "../../report/printable.ts";
 import type { Screen } from "../../report/screen.ts";
 import { changedCode } from "../../search/compare/changed-code.ts";
 import type { Comparison } from "../../search/compare/comparison.ts";
-import { findingNamed, nameOf } from "../../search/compare/observations.ts";
+import { findingNamed, isAccepted, nameOf } from "../../search/compare/observations.ts";
 import { OLD_NAME, oldBuildNamed } from "../../search/compare/old-build.ts";
 import { comparedVerdict, entriesOf, type Outcome, outcomeOf } from "../../search/compare/outcome.ts";
 import { comparisonText } from "../../search/compare/text.ts";
@@ -138,7 +138,7 @@ export function searchOutput(result: SearchResult, isJson: boolean, screen: Scre
   if (!comparison || isJson) return exploreOutput(result, isJson, screen);
   const { new: fresh, undecided } = entriesOf(comparison);
   const counts = ({ bug }: { bug: string }) =>
-    [...fresh, ...undecided].some(({ name }) => name === nameOf(findingNamed(bug)));
+    [...fresh, ...undecided].some(({ name }) => isAccepted(name, [nameOf(findingNamed(bug))]));
   const shown = { ...result, failures: result.failures.filter(counts), differences: {}, leads: [] };
   return exploreOutput(shown, false, screen, [comparisonText(comparison, screen)]);
 }

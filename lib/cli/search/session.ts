@@ -1,11 +1,13 @@
 import { availableParallelism } from "node:os";
 import { relative } from "node:path";
 import { formatDuration, parseDuration } from "../../core/duration.ts";
+import { CodedError } from "../../core/errors.ts";
 import { invalidFlag } from "../../core/refusals.ts";
 import { pause } from "../../core/wait.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import type { Plan } from "../../model/plan.ts";
 import { withClock } from "../../plan/clock.ts";
+import type { WrittenDocument } from "../../plan/written.ts";
 import { printable } from "../../report/printable.ts";
 import { every, fit } from "../../report/screen.ts";
 import type { SearchSession } from "../../search/explore/context.ts";
@@ -18,7 +20,7 @@ import { isCi } from "../ci.ts";
 import type { OptionSpec } from "../command.ts";
 import { type Interrupts, listenForInterrupts } from "../interrupts.ts";
 import { notesTo } from "../notes.ts";
-import { hideOwnSecrets } from "../own-secrets.ts";
+import { hideOwnSecrets, ownSecrets } from "../own-secrets.ts";
 import { outFolder } from "../recorded/run-places.ts";
 import { commandLine } from "../running/again.ts";
 import { readJobCount } from "../running/batch.ts";
@@ -41,6 +43,7 @@ export class Session implements SearchSession, AsyncDisposable {
   readonly #closed = new AbortController();
   /** A joined signal without a listener holds its sources weakly, and would miss the abort of one that is collected. */
   readonly #limits: AbortController[] = [];
+  readonly #warned = new Set<string>();
   readonly #isLive: boolean;
   readonly isInJob: boolean;
   readonly #stopProgress: () => void;
@@ -79,6 +82,17 @@ export class Session implements SearchSession, AsyncDisposable {
 
   commandLine(words: readonly string[]): string {
     return commandLine(words, this.world.env);
+  }
+
+  reveal(stored: WrittenDocument): WrittenDocument | null {
+    try {
+      return ownSecrets().reveal(stored, "a trial of an earlier search");
+    } catch (thrown) {
+      if (!(thrown instanceof CodedError)) throw thrown;
+      if (!this.#warned.has(thrown.message)) this.note(`warning: ${thrown.message}, so it isn't repeated`);
+      this.#warned.add(thrown.message);
+      return null;
+    }
   }
 
   get seconds(): number {

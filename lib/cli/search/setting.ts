@@ -12,7 +12,7 @@ import { type Customs, type WrittenDocument, type WrittenProgram, writtenPlan } 
 import type { Planner } from "../../search/generate/planner.ts";
 import type { Setting } from "../../search/workers/protocol.ts";
 import type { Arguments } from "../arguments.ts";
-import { loadPlan } from "../planning/load-plans.ts";
+import { loadPlan, loadTarget } from "../planning/load-plans.ts";
 import { PLAN_OPTIONS, planSettings } from "../planning/plan-flags.ts";
 import { filledProgramsOf, nodeBinaryOf, nodeFoldersOf } from "../planning/program-flags.ts";
 import { loadingWorld, PROJECT_OPTIONS } from "../project/find.ts";
@@ -49,13 +49,17 @@ export type OpenSetting = Awaited<ReturnType<typeof openSetting>>;
 export async function openSetting(setting: Setting, world: World) {
   const args = readArguments(FLAGS_ONLY, setting.flags);
   const load = (file: string) => loadPlan(file, loadingWorld(args, world));
+  const namedTestsIn = async (file: string) => {
+    const tests = await loadTarget(file, true, loadingWorld(args, world), () => undefined);
+    return tests.map(({ name }) => name).filter((name) => name !== "default");
+  };
   const original = setting.original === null ? null : await load(setting.original);
   const parts = builtIn(nodeBinaryOf(args));
   const settings = planSettings(args, world);
   const customs = original?.plan.customs ?? NO_CUSTOMS;
   const planner = plannerOf(customs, settings, parts.registry);
   const isSimulated = ({ deployer }: Plan) => parts.deployers.get(deployer)?.simulate !== undefined;
-  return { flags: setting.flags, load, original, parts, settings, planner, isSimulated };
+  return { flags: setting.flags, load, namedTestsIn, original, parts, settings, planner, isSimulated };
 }
 
 function plannerOf(customs: Customs, settings: Settings, registry: Registry, own?: Partial<WrittenDocument>): Planner {

@@ -16,7 +16,7 @@ import { hasCode } from "../../runner/coded.ts";
 import { verdictOf } from "../../runner/stages/judge.ts";
 import { startRun } from "../../runner/start.ts";
 import { sourcesOf } from "../../scenario/loader/kept-sources.ts";
-import { markedEnd } from "../../scenario/suite/outcome.ts";
+import { markedEnd, testFields } from "../../scenario/suite/outcome.ts";
 import { ComparisonObserver } from "../../search/compare/observer.ts";
 import { OLD_NAME } from "../../search/compare/old-build.ts";
 import { setCountsAside } from "../../search/explore/lines.ts";
@@ -35,6 +35,7 @@ import {
   CANCEL,
   END,
   type Job,
+  PROBE,
   REPLY_MARK,
   type Reply,
   type Request,
@@ -75,6 +76,8 @@ export async function runWorker(): Promise<number> {
     if (line === END) break;
     if (line === CANCEL) {
       interrupt();
+    } else if (line === PROBE) {
+      process.stdout.write(`${REPLY_MARK}${PROBE}\n`);
     } else {
       cancel = new AbortController();
       answered = answer(JSON.parse(line) as Request, cancel.signal);
@@ -109,6 +112,7 @@ interface Prepared {
   readonly refused?: readonly string[];
   readonly themes?: readonly string[];
   readonly command?: string;
+  readonly otherTests?: readonly string[] | undefined;
 }
 
 async function prepare(job: Job, setting: OpenSetting, world: World, clock: SearchClock): Promise<Prepared> {
@@ -132,7 +136,16 @@ async function prepare(job: Job, setting: OpenSetting, world: World, clock: Sear
   checkExpectation(resolved.plan, job.bisect?.expectation);
   const others = flags.filter((word) => !word.startsWith("--seed="));
   const command = commandLine(["run", job.file, ...others, ...flagWords("seed", resolved.plan.seed)], world.env);
-  return { resolved, loaded, command };
+  return { resolved, loaded, command, otherTests: job.saved && (await setting.namedTestsIn(job.file)) };
+}
+
+/** Returns the reply for a finding of the fast clock that would take hours in real time. */
+function skipped(job: Job, { plan, marks }: ResolvedPlan): Reply | null {
+  if (job.type !== "file" || job.saved?.foundOn !== "fast" || plan.clock || !plan.chain?.publicNetwork) return null;
+  const why = "it takes hours without the fast clock";
+  const facts = { nodeKind: plan.nodeKind, backend: plan.deployer, profile: plan.profile };
+  const expectedFailure = marks && testFields(marks, facts).expectedFailure;
+  return { trial: { verdict: "inconclusive", why, failures: [], isSkipped: true, expectedFailure }, isSpent: false };
 }
 
 async function runJob(
@@ -153,6 +166,8 @@ async function runJob(
   }
   const { resolved, loaded, command, themes, refused = [] } = onClock(prepared, job.isInRealTime ? "real" : clock);
   const { plan, customs, forecast } = resolved;
+  const unrun = skipped(job, resolved);
+  if (unrun) return unrun;
   const events: RunEvent[] = [];
   const observer = isCompared ? new ComparisonObserver() : undefined;
   const started = await startRun({
@@ -223,6 +238,7 @@ async function runJob(
       leads,
       signals,
       run,
+      otherTests: prepared.otherTests,
       marked: markedEnd(report),
       expectedFailure: report.expectedFailure,
     },

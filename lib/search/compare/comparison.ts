@@ -15,13 +15,14 @@ import type { Companion, ExploreOptions } from "../explore/exploring.ts";
 import type { Findings } from "../explore/findings.ts";
 import { type SavedRun, savedRun } from "../explore/saved-scenarios.ts";
 import { asError } from "../explore/shrinking.ts";
-import { mainFailures } from "../triage/failure.ts";
+import { type Failure, mainFailures } from "../triage/failure.ts";
 import { failedToStart } from "../triage/start-failure.ts";
 import { compareFigures, type Pair } from "./figures.ts";
 import { Hypotheses } from "./hypotheses.ts";
 import { Experiment, Hypothesis, type Side } from "./hypothesis.ts";
 import {
   findingNamed,
+  findingOf,
   hasManyCauses,
   isAccepted,
   isFault,
@@ -62,6 +63,8 @@ export class Comparison implements Companion {
   readonly oldFaults = new Set<string>();
   /** The test of both builds in one network. Null if another shard runs it, or if the builds are identical. */
   together: Together | null = null;
+  /** Says which build's file has changed since the start. That ends the comparison. */
+  replaced: string | undefined;
   readonly #enough = new AbortController();
   readonly enough: AbortSignal = this.#enough.signal;
   readonly #options: Options;
@@ -105,7 +108,7 @@ export class Comparison implements Companion {
    * @throws CodedError NR-NODE-PROGRAM, RefusedPlan
    */
   async begin(): Promise<void> {
-    const { session, jobs, shard } = this.#options;
+    const { session, jobs, shard, space, setting } = this.#options;
     session.status = () => "checking that both builds start";
     const sides = (["old", "new"] as const).values();
     const trials = new Map<Side, Trial>();
@@ -132,8 +135,20 @@ export class Comparison implements Companion {
     if (old) {
       const clock = trials.get("old")?.run?.clock ? ["fast clock"] : [];
       const { sha256 = "", genesisDigest = "", version } = old;
+      // What a build has shown with other variables or settings excuses nothing.
+      const { nodeEnv, chain, consensus, topology, snapshot, services } = space.base;
+      const sets = setting.flags.filter((_, i) => setting.flags[i - 1] === "--set");
+      const given = JSON.stringify(session.hide([nodeEnv, chain, consensus, topology, snapshot, services, sets]));
       // The digest includes the version of nomos-run, because another version may name the same bug differently.
-      this.#digest = digestOf([BUILD, sha256, genesisDigest, version, this.builds.old.embeddedPatch ?? {}, ...clock]);
+      this.#digest = digestOf([
+        BUILD,
+        sha256,
+        genesisDigest,
+        version,
+        this.builds.old.embeddedPatch ?? {},
+        given,
+        ...clock,
+      ]);
       this.shown.old = this.#memory.recall(this.#digest);
     }
     if (this.isSameFile) session.note("both builds are identical, so they aren't tested together in one network");
@@ -153,14 +168,16 @@ export class Comparison implements Companion {
     for (const { trial } of this.#calm.summaries.new) if (findings.isNew(trial)) findings.add(trial, CALM_TRIAL);
     for (const { path, trial, bugs } of runs.filter(({ state }) => state !== "skipped")) {
       const file = options.session.shown(path);
+      const clock = trial.run && !trial.run.clock && ({ isInRealTime: true } as const);
       const experiment = new Experiment(
-        (side) => ({ type: "file", file, round: 1, programs: this.#scenarios.programsOf(side) }),
+        (side) => ({ type: "file", file, round: 1, ...clock, programs: this.#scenarios.programsOf(side) }),
         undefined,
         (ran) => savedRun(path, ran, options).trial,
       );
-      const summary = this.#record(experiment, "new", trial);
+      this.#record(experiment, "new", trial);
+      const subjects = trial.failures.map((failure) => findingOf(failure).subject);
       // If the saved file no longer shows its bug, run it on the old build to confirm that the new build fixed it.
-      if (bugs.some((bug) => !summary.shown.has(findingNamed(bug))))
+      if (bugs.some((bug) => !subjects.includes(findingNamed(bug).subject)))
         this.#extras.push({ experiment, side: "old", rank: RANK.saved });
     }
   }
@@ -220,8 +237,8 @@ export class Comparison implements Companion {
     return hypotheses.some((one) => one.isNew && !accepted.includes(one) && !follows(one));
   }
 
-  isOld(bug: string): boolean {
-    return this.#hypotheses.isOld(findingNamed(bug));
+  isOld(failure: Failure): boolean {
+    return this.#hypotheses.isOld(findingOf(failure));
   }
 
   /** Makes runs to decide which findings are new, until the budget ends. */
@@ -312,7 +329,19 @@ export class Comparison implements Companion {
     };
   }
 
+  #checkBuild({ run }: Trial): void {
+    const { name, sha256 } = run?.observed?.build ?? {};
+    const side = name === this.builds.old.name ? "old" : "new";
+    const first = this.identities[side]?.sha256;
+    if (!first || !sha256 || first === sha256) return;
+    const { source } = this.builds[side];
+    this.replaced ??= `the ${side} build${source ? `, ${source.name},` : ""} was replaced during the comparison`;
+    this.#enough.abort();
+  }
+
   #take(experiment: Experiment, side: Side, trial: Trial): void {
+    this.#checkBuild(trial);
+    if (this.replaced) return;
     const { number } = experiment;
     const found = mainFailures(trial.failures).map(({ trace, expectation }) => trace?.bug ?? expectation);
     const who = side === "mixed" ? "both builds together" : `the ${side} build`;

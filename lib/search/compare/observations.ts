@@ -10,6 +10,8 @@ import type { Lead } from "../triage/lead.ts";
 export interface Observation {
   readonly topic: Fact["topic"] | "finding" | "known fault" | "operation" | "lead";
   readonly subject: string;
+  /** The words that follow a subject which is cut short. */
+  readonly rest?: string | undefined;
   /** The observed value, such as a status. Empty if the observation is only present or absent. */
   readonly value: string;
   readonly failure?: Failure;
@@ -20,8 +22,8 @@ export const TAKEN = "taken";
 const SUBJECT_CHARACTERS = 120;
 
 /** Returns the name that `--accept` takes for an observation. */
-export function nameOf({ topic, subject }: Pick<Observation, "topic" | "subject">): string {
-  return `${topic} ${wholeWords(subject, SUBJECT_CHARACTERS)}`;
+export function nameOf({ topic, subject, rest }: Pick<Observation, "topic" | "subject" | "rest">): string {
+  return `${topic} ${wholeWords(subject, SUBJECT_CHARACTERS)}${rest ? ` ${rest}` : ""}`;
 }
 
 /** Returns true if an observation fails the comparison when only the new build shows it. */
@@ -37,15 +39,15 @@ export function hasManyCauses(observation: Observation): boolean {
 }
 
 export function isAccepted(name: string, accept: readonly string[]): boolean {
-  return accept.some((one) => (one.endsWith("*") ? name.startsWith(one.slice(0, -1)) : name === one));
+  return accept.some((one) => (/[*…]$/.test(one) ? name.startsWith(one.replace(/\*$/, "")) : name === one));
 }
 
-export function findingNamed(bug: string): Observation {
-  return { topic: "finding", subject: portable(bug.replace(APART, "")), value: "" };
+export function findingNamed(bug: string, rest?: string): Observation {
+  return { topic: "finding", subject: portable(bug.replace(APART, "")), rest, value: "" };
 }
 
-function findingOf(failure: Failure): Observation {
-  return { ...findingNamed(bugOf(failure)), failure };
+export function findingOf(failure: Failure): Observation {
+  return { ...findingNamed(bugOf(failure), failure.trace?.rest), failure };
 }
 
 /** The values that runs have shown, by the name of their observation. */

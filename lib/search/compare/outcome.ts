@@ -103,6 +103,7 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
   ];
   const blinding = Object.keys(assumptions).filter((name) => !isAccepted(`assumption ${name}`, accept));
   const decided = (search.verdicts["passed"] ?? 0) + (search.verdicts["failed"] ?? 0);
+  const error = comparison.replaced ?? (search.firstError && "not every run could be completed");
   const label = (side: "old" | "new") => {
     const { version = "unknown", sha256 } = identities[side] ?? {};
     return sha256 ? `${version} [${sha256.slice(0, 8)}]` : version;
@@ -121,9 +122,11 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
     changed: given.changed,
     trouble: given.isInterrupted
       ? { verdict: "interrupted", why: "the search was interrupted" }
-      : search.firstError && { verdict: "error", why: "not every run could be completed" },
+      : error
+        ? { verdict: "error", why: error }
+        : null,
     doubts: [
-      ...(comparison.enough.aborted ? ["--until-failure ended the search early"] : []),
+      ...(comparison.enough.aborted && !comparison.replaced ? ["--until-failure ended the search early"] : []),
       ...(search.trials === 0 && search.verdict !== "passed" ? ["no trial ended in time"] : []),
       ...(2 * decided < search.trials ? ["most trials couldn't be judged"] : []),
       ...Object.entries(comparison.completed)
@@ -157,7 +160,8 @@ function stateOf({
 }
 
 function findingOf({ observation }: Hypothesis, { failures }: ExploreResult) {
-  return observation.failure && failures.find(({ bug }) => findingNamed(bug).subject === observation.subject);
+  const alike = failures.filter(({ bug }) => observation.failure && findingNamed(bug).subject === observation.subject);
+  return alike.find(({ trace }) => trace?.rest === observation.rest) ?? alike[0];
 }
 
 /** Returns true if this failure is a symptom on the page of a new finding, so that it needs no entry of its own. */

@@ -2,6 +2,7 @@
 
 import type { Hide } from "../../core/secrets.ts";
 import type { Plan } from "../../model/plan.ts";
+import type { WrittenDocument } from "../../plan/written.ts";
 import type { LoadedScenario } from "../../scenario/loader/loader.ts";
 import type { Planner } from "../generate/planner.ts";
 import type { Workers } from "../workers/workers.ts";
@@ -18,6 +19,8 @@ export interface SearchSession {
   /** The folder that shown paths are relative to. */
   readonly folder: string;
   readonly hide: Hide;
+  /** Puts the secrets back into a stored scenario. If a variable isn't set, it warns once and returns null. */
+  reveal(stored: WrittenDocument): WrittenDocument | null;
   /** Says what the search is doing now. */
   status: () => string;
   /** Returns a signal that aborts after this time, or when the user interrupts the command. */

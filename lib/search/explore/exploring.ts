@@ -7,7 +7,7 @@ import { families } from "../generate/families.ts";
 import { reachedBy } from "../generate/gaps.ts";
 import { FailureFile, freePath } from "../store/failure-file.ts";
 import { Leads } from "../store/leads.ts";
-import { bugOf, mainFailures } from "../triage/failure.ts";
+import { bugOf, type Failure, mainFailures } from "../triage/failure.ts";
 import { asStartError, failedToStart, hasStarted } from "../triage/start-failure.ts";
 import { hasEndedEarly, inParallel, isDecided, type Trial } from "../trial.ts";
 import type { TrialJob } from "../workers/protocol.ts";
@@ -45,7 +45,7 @@ export interface Companion {
   /** Aborts when the trials in progress are no longer needed either. */
   readonly enough: AbortSignal;
   /** Returns true for a bug that isn't worth shrinking. */
-  isOld(bug: string): boolean;
+  isOld(failure: Failure): boolean;
 }
 
 /** After this many errors in a row, the machine or the nodes can't run any plan. */
@@ -64,6 +64,8 @@ export class Exploration {
   readonly guide: Guide;
   /** The verdict of each saved scenario, by its path. */
   readonly saved = new Map<string, Verdict | SavedState>();
+  /** Says why a saved scenario is skipped or undecided, by its path. */
+  readonly savedDoubts = new Map<string, string>();
   firstError: { readonly why: string; readonly command?: string } | null = null;
   /** True if further trials would make a false alarm too likely. */
   isOutOfChance = false;
@@ -109,6 +111,11 @@ export class Exploration {
       const [file, trial] = [session.shown(run.path), this.#withoutKnown(run.trial)];
       const state = trial.verdict === "failed" ? undefined : run.state;
       this.saved.set(file, state ?? trial.verdict);
+      if (run.doubt) this.savedDoubts.set(file, run.doubt);
+      for (const name of trial.otherTests ?? []) {
+        this.saved.set(`${file}#${name}`, "skipped");
+        this.savedDoubts.set(`${file}#${name}`, "didn't run, because a search runs only a file's default export");
+      }
       session.log(`${file}${state ? `: ${state}` : this.#outcomeOf(trial)}`);
       if (trial.verdict === "error" && !state) this.firstError ??= { why: `${file}: ${trial.why}` };
       this.#hasStarted ||= hasStarted(run.trial);

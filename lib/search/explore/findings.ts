@@ -39,6 +39,7 @@ export class Findings {
   readonly #needRestart = new Set<string>();
   /** The bugs that trials have shown, including those marked with `.fail`. */
   readonly #seen = new Set<string>();
+  #isIndexEdited = false;
   #savedRuns: readonly SavedRun[] = [];
   #leads: readonly LeadResult[] = [];
   readonly #options: FindingsOptions;
@@ -53,7 +54,7 @@ export class Findings {
   get unshrunk(): readonly Group[] {
     return [...this.groups.values()]
       .filter(({ mayShrink, shrunk, file }) => mayShrink && !shrunk && !file.isEdited)
-      .filter(({ file }) => !this.#options.companion?.isOld(bugOf(file.failure)))
+      .filter(({ file }) => !this.#options.companion?.isOld(file.failure))
       .sort((a, b) => distanceOf(a.file.failure) - distanceOf(b.file.failure));
   }
 
@@ -176,9 +177,12 @@ export class Findings {
     const trial = "number" in origin ? origin.number : null;
     const earlier = "path" in origin && origin.isOwn ? origin.path : undefined;
     const path = earlier ?? freePath(saved, identityOf(failure));
-    const file = new FailureFile(path, failure, setting, session);
+    // A saved scenario may have failed only in real time. The fast clock can't repeat or shrink that failure.
+    const clock = "path" in origin && !run.clock ? "real" : session.workers.clock;
+    const file = new FailureFile(path, failure, setting, session, clock);
     const isNew = !withFormerName(failure).some((one) => this.#foundBefore.has(bugOf(one)));
-    const mayShrink = earlier === undefined || memory?.awaitsShrinking(relative(saved, path)) === true;
+    const isUnshrunk = earlier === undefined || memory?.awaitsShrinking(relative(saved, path)) === true;
+    const mayShrink = isUnshrunk && clock === session.workers.clock;
     const document = earlier === undefined ? withPlannedRestart(run.document, failure, setting.planner) : run.document;
     const joined = new Map(earlier === undefined ? [] : Object.entries(this.#foundBefore.get(bug)?.joined ?? {}));
     const empty = { runs: 0, symptoms: new Map(), joined, kept: [], alongside: [] };
@@ -218,6 +222,7 @@ export class Findings {
     file.writePage(pageFacts(group));
     memory?.describeFinding(relative(saved, file.path), {
       ...this.summaryOf(group),
+      rest: this.#options.session.hide(file.failure.trace?.rest),
       ...(file.mayWritePage && { symptoms: [...symptoms.keys()].sort() }),
       ...(joined.size > 0 && { joined: Object.fromEntries(joined) }),
       needsRestart: this.#needRestart.has(bugOf(file.failure)) || undefined,
@@ -245,13 +250,13 @@ export class Findings {
     const unseen = this.#savedRuns.filter(
       ({ path }) => isTaken(path) && !groups.some(({ file }) => file.path === path),
     );
-    const earlier = unseen.flatMap(({ path, trial, bugs: [bug], known }): IndexEntry[] => {
+    const earlier = unseen.flatMap(({ path, trial, bugs: [bug], known, doubt }): IndexEntry[] => {
       // Skip a bug that a trial has shown again, because the index already lists it.
       if (bug === undefined || this.groups.has(bug)) return [];
       const { title = bug, harm } = memory?.findingIn(relative(saved, path)) ?? {};
       const isShown = this.#seen.has(bug) || trial.failures.some((one) => bugOf(one) === bug);
       // Another failure may have ended the run before the saved bug could occur.
-      const isWhole = isDecided(trial) && !trial.run?.coverage.isCut;
+      const isWhole = !doubt && isDecided(trial) && !trial.run?.coverage.isCut;
       const state = isShown ? (known.length > 0 ? "marked" : "known") : isWhole ? "gone" : "undecided";
       return [{ state, title, harm, path: linked(path) }];
     });
@@ -266,7 +271,11 @@ export class Findings {
     );
     const leads = this.#leads.map((one) => ({ ...one, path: relative(saved, resolve(session.folder, one.file)) }));
     const path = join(saved, INDEX);
-    if (isTaken(path) ? !isOwnFile(path, isUnedited) : shown.length + earlier.length + leads.length === 0) return;
+    const isEdited = isTaken(path) && !isOwnFile(path, isUnedited);
+    if (isEdited && !this.#isIndexEdited)
+      session.note(`warning: ${session.shown(path)} was edited, so it is out of date; delete it to get a new one`);
+    this.#isIndexEdited = isEdited;
+    if (isEdited || (!isTaken(path) && shown.length + earlier.length + leads.length === 0)) return;
     writeFileAtomicallySync(path, findingIndex([...shown, ...earlier, ...others], leads));
     this.index = session.shown(path);
   }

@@ -27,6 +27,7 @@ const STEP_WORDS: Readonly<Record<Step, string>> = {
 interface Work {
   readonly step: Step;
   readonly leads: readonly [KeptLead, ...KeptLead[]];
+  readonly document: WrittenDocument;
   readonly isAlone: boolean;
   /** The expected cost in worker-seconds. */
   readonly seconds: number;
@@ -140,12 +141,14 @@ export class FollowUps {
       const seconds = wallSeconds * (isAlone ? this.#workers : 1);
       const budget = budgetMs / 1_000;
       if (session.seconds + wallSeconds > budget || !this.#time.fits(step, seconds, this.#workers * budget)) return [];
+      const document = session.reveal(leads.scenarioOf(kept).document);
+      if (!document) return [];
       // Leads that may be bad luck are repeated with a new seed, so they can't share a run with other leads.
       const shares = (other: KeptLead) =>
         other !== kept &&
         other.scenario === kept.scenario &&
         ((stepOf(other) === step && isChance(other) === isChance(kept)) || (step === "strict" && isHarm(other.lead)));
-      return [{ step, isAlone, leads: [kept, ...waiting.filter(shares)], seconds, wallSeconds }];
+      return [{ step, document, isAlone, leads: [kept, ...waiting.filter(shares)], seconds, wallSeconds }];
     });
     const strict = works.filter(({ step }) => step === "strict");
     return strict.find(({ isAlone }) => isAlone && this.#isQuiet) ?? strict[0] ?? works[0];
@@ -184,10 +187,9 @@ export class FollowUps {
     if (hasNews(trial)) leads.add(leads.onlyNew(trial), { trial: number, seconds: session.seconds - begunAt });
   }
 
-  #documentFor({ step, leads: served }: Work): WrittenDocument {
+  #documentFor({ step, document, leads: served }: Work): WrittenDocument {
     const { planner } = this.#means.setting;
     const [first] = served;
-    const { document } = this.#parts.leads.scenarioOf(first);
     // Pass an invalid scenario from an earlier version on unchanged, so that the worker reports why it is refused.
     if (step === "alone" || !resolvedIfValid(document, planner)) return document;
     if (step === "calm") return unprovoked(document);

@@ -193,7 +193,8 @@ export class Guide {
     const draw = { type: "draw", space, seeds: { family: `${seed}-${first}`, trial: `${seed}-${number}` } } as const;
     if (!this.#isGuiding) return { ...draw, mix: this.mixes?.of(number, running) };
     const again = this.#first.shift();
-    if (again) return { type: "document", document: again.document, asTrial: { themes: again.themes } };
+    const document = again && this.#options.session.reveal(again.document);
+    if (again && document) return { type: "document", document, asTrial: { themes: again.themes } };
     const random = randomStream(draw.seeds.trial, "explore", "guide");
     const isEarly = number <= FIRST_DRAWS[space.isSimulated ? "simulated" : "real"];
     const isOpening = this.mixes ? this.mixes.isOpening || (space.isSimulated && isEarly) : isEarly;
@@ -216,7 +217,8 @@ export class Guide {
     const { seed, setting, space, carried } = this.#options;
     const { planner } = setting;
     const parent = this.#corpus.take(random);
-    if (!parent) return undefined;
+    const kept = parent && this.#options.session.reveal(parent.document);
+    if (!parent || !kept) return undefined;
     const { durationMs: parentMs } = parent.document;
     const drives = this.corpus.trials.map(({ document }) => document.durationMs ?? 0).sort((a, b) => a - b);
     const usualMs = drives[drives.length >> 1] ?? 0;
@@ -224,7 +226,7 @@ export class Guide {
     const mostMs = Math.max(parentMs ?? 0, space.lengthens ? MOST_GROWTH * usualMs : 0);
     const fits = (one: WrittenDocument) =>
       (one.durationMs ?? 0) <= mostMs && least <= faultsOf(one).length && faultsOf(one).length <= most;
-    const document = varied(parent.document, { seed: `${seed}-${number}`, random, planner }, fits);
+    const document = varied(kept, { seed: `${seed}-${number}`, random, planner }, fits);
     if (!document) return undefined;
     this.counts.varied++;
     return {

@@ -83,6 +83,7 @@ export function exploreResult(search: Exploration) {
     trials: search.trials,
     verdicts: Object.fromEntries(search.verdicts),
     saved: Object.fromEntries(search.saved),
+    ...(search.savedDoubts.size > 0 && { savedDoubts: Object.fromEntries(search.savedDoubts) }),
     themes: all(themes, coverage.themes),
     mixed: all(pairsOf(themes), coverage.mixed),
     leftOut: carried?.leftOut ?? {},
@@ -176,7 +177,6 @@ export function exploreOutput(result: ExploreResult, isJson: boolean, screen: Sc
 
 const ADVICE: Readonly<Partial<Record<ExploreResult["saved"][string], string>>> = {
   "passed unexpectedly": "didn't show its bug; if that is fixed, remove the mark, which would hide its return",
-  skipped: "didn't run, because its snapshot doesn't suit these nodes",
 };
 
 function exploreText(result: ExploreResult, screen: Screen, more: readonly string[]): string {
@@ -185,6 +185,7 @@ function exploreText(result: ExploreResult, screen: Screen, more: readonly strin
   const rows: Row[] = [
     ["saved", [...savedBy].map(([outcome, { length }]) => `${length} ${outcome}`).join(", ")],
     ...Object.entries(saved).map(([file, state]): Row => ["", ADVICE[state] && `${file} ${ADVICE[state]}`]),
+    ...Object.entries(result.savedDoubts ?? {}).map(([file, doubt]): Row => ["", `${file} ${doubt}`]),
     ["", savedBy.has("failed") ? 'to let a bug that you track pass, add .fail("its issue") to its scenario' : null],
     ["index", result.index, "whole"],
     ["earlier", earlier.trials > 0 ? `${counted(earlier.trials, "trial")} of other searches guided this one` : null],

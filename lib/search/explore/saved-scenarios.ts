@@ -2,19 +2,33 @@
 
 import { existsSync } from "node:fs";
 import { join, relative } from "node:path";
+import { systemClock } from "../../host/machine/system-clock.ts";
 import { counted } from "../../model/evidence/text.ts";
+import { kindName } from "../../model/traits.ts";
 import { RefusedPlan } from "../../plan/written.ts";
+import { every } from "../../report/screen.ts";
 import { folderContent } from "../../scenario/loader/folder.ts";
-import { namedInHeading } from "../store/failure-file.ts";
-import type { Memory } from "../store/memory.ts";
-import { bugOf, GENERIC_PANIC, identityOf, mainFailures, portable, withFormerName } from "../triage/failure.ts";
+import { namedInHeading, wordsInHeading } from "../store/failure-file.ts";
+import type { Memory, StoredFinding } from "../store/memory.ts";
+import {
+  bugOf,
+  type Failure,
+  GENERIC_PANIC,
+  identityOf,
+  mainFailures,
+  portable,
+  withFormerName,
+} from "../triage/failure.ts";
 import { asStartError, failedToStart } from "../triage/start-failure.ts";
 import { inParallel, isDecided, type Trial } from "../trial.ts";
+import type { Job } from "../workers/protocol.ts";
 import type { Means } from "./shrinking.ts";
 import { asError } from "./shrinking.ts";
 
 /** The end of a saved scenario that doesn't count as its verdict says. */
-export type SavedState = "failed as expected" | "passed unexpectedly" | "skipped";
+export type SavedState = "failed as expected" | "passed unexpectedly" | "skipped" | "undecided";
+
+const PROBE_MS = 1_000;
 
 /** The run of a saved scenario. */
 export interface SavedRun {
@@ -25,28 +39,63 @@ export interface SavedRun {
   /** Those of them that its mark of `fail` covers. */
   readonly known: readonly string[];
   readonly state?: SavedState;
+  /** Says why the run proves nothing about the bug. The text follows the name of the file. */
+  readonly doubt?: string;
 }
 
-/** The budget doesn't cut this short, or a failure that was found before could go unseen. */
-export async function runSavedScenarios(options: FindingsOptions, heedsMarks: boolean): Promise<readonly SavedRun[]> {
-  const { session, saved, jobs } = options;
+/** The budget ends only runs that are stuck, or a failure that was found before could go unseen. */
+export async function runSavedScenarios(
+  options: FindingsOptions & Means,
+  heedsMarks: boolean,
+): Promise<readonly SavedRun[]> {
+  const { session, saved, jobs, budgetMs } = options;
   const paths = existsSync(saved) ? folderContent(saved).files.map((file) => join(saved, file)) : [];
   const waiting = paths.values();
   const runs: SavedRun[] = [];
   session.status = () => `${runs.length} of ${counted(paths.length, "saved scenario")} run`;
-  await inParallel(jobs, async () => {
-    for (const path of waiting) {
-      const job = { type: "file", file: session.shown(path), round: 1 } as const;
-      const run = await session.workers
-        .run(job, session.interrupted, () => true)
-        .then(
-          (trial) => savedRun(path, heedsMarks ? trial : { ...trial, expectedFailure: undefined }, options),
-          (thrown: unknown) => refusedRun(path, thrown, options),
-        );
-      runs.push(run);
-    }
+  const endProbes = every(systemClock, PROBE_MS, () => {
+    if (1_000 * session.seconds >= budgetMs) session.workers.probe();
   });
+  await inParallel(jobs, async () => {
+    for (const path of waiting) runs.push(await runSaved(path, options, heedsMarks));
+  }).finally(endProbes);
   return runs.sort((a, b) => paths.indexOf(a.path) - paths.indexOf(b.path));
+}
+
+async function runSaved(path: string, options: FindingsOptions, heedsMarks: boolean): Promise<SavedRun> {
+  const { session, setting } = options;
+  const words = wordsInHeading(path);
+  const foundOn = words && (valueOf("--clock", words) === "fast" ? "fast" : "real");
+  const job = { type: "file", file: session.shown(path), round: 1, saved: { foundOn } } as const;
+  const make = (one: Job) =>
+    session.workers
+      .run(one, session.interrupted, () => true)
+      .then(
+        (trial) => savedRun(path, heedsMarks ? trial : { ...trial, expectedFailure: undefined }, options),
+        (thrown: unknown) => refusedRun(path, thrown, options),
+      );
+  const run = await make(job);
+  const { trial, bugs } = run;
+  if (trial.isSkipped) return { ...run, state: "skipped", doubt: `didn't run, because ${trial.why}` };
+  if (!words || trial.failures.some((one) => bugs.includes(bugOf(one)))) return run;
+  if (isDecided(trial) && hasOtherNodes(words, setting.flags))
+    return { ...run, state: "undecided", doubt: "didn't show its bug, but that was found in another node program" };
+  if (foundOn === "fast" || !trial.run?.clock || session.interrupted.aborted) return run;
+  session.log(`${job.file} didn't show its bug on the fast clock, so it runs again in real time`);
+  const again = await make({ ...job, isInRealTime: true });
+  // A pass doesn't undo another failure of the first run.
+  return trial.verdict === "failed" && again.trial.verdict === "passed" ? run : again;
+}
+
+function valueOf(flag: string, words: readonly string[]): string | undefined {
+  return words.find((_, i) => words[i - 1] === flag);
+}
+
+/** Returns true if the flags of a search name no build of the program that the flags of a finding name. */
+function hasOtherNodes(found: readonly string[], now: readonly string[]): boolean {
+  const kindIn = (words: readonly string[]) => kindName(valueOf("--node-kind", words) ?? "embedded");
+  const isBuiltIn = (words: readonly string[]) => !words.includes("--node-kind") && !words.includes("--node-bin");
+  return kindIn(found) !== kindIn(now) || (found.includes("--node-bin") && isBuiltIn(now));
 }
 
 /** A file stands for the bug for which a search saved it. Any other file stands for all that it shows. */
@@ -78,28 +127,30 @@ function findingOf(path: string, { failures }: Trial, { saved, memory, session }
   const same =
     failures.find((failure) => withFormerName(failure).some((one) => bugOf(one) === stored?.bug)) ??
     failures.find((failure) => failure.trace?.variant !== undefined && formerNames.includes(identityOf(failure))) ??
-    failures.find((failure) => hasMoved(stored?.bug ?? "", bugOf(failure)));
+    failures.find((failure) => stored && hasMoved(stored, session.hide(failure)));
   if (!memory || !stored || !same || bugOf(same) === stored.bug) return stored;
   session.note(`the bug of ${session.shown(path)}, ${stored.bug}, is now called ${bugOf(same)}`);
   memory.addFinding(name, bugOf(same), !memory.awaitsShrinking(name));
   return memory.findingIn(name);
 }
 
-/** Returns true if two names are of one panic, before and after an edit of the node's source. */
-function hasMoved(before: string, now: string): boolean {
-  return portable(before) === portable(now) && !GENERIC_PANIC.test(now);
+/** Returns true if a finding and a failure are one panic, before and after an edit of the node's source. */
+function hasMoved({ bug, rest }: StoredFinding, now: Failure): boolean {
+  const endsAlike = rest === undefined || rest === now.trace?.rest;
+  return endsAlike && portable(bug) === portable(bugOf(now)) && !GENERIC_PANIC.test(bug);
 }
 
 /** A finding's snapshot suits only one version of the nodes, which must not end each search of a later one with an error. */
 function refusedRun(path: string, thrown: unknown, options: FindingsOptions): SavedRun {
   const run = savedRun(path, asError(thrown), options);
   const isOutdated = thrown instanceof RefusedPlan && thrown.problems.every(({ code }) => code === "NR-SNAPSHOT-FIT");
-  return isOutdated && run.bugs.length > 0 ? { ...run, state: "skipped" } : run;
+  const doubt = "didn't run, because its snapshot doesn't suit these nodes";
+  return isOutdated && run.bugs.length > 0 ? { ...run, state: "skipped", doubt } : run;
 }
 
 export interface FindingsOptions extends Omit<Means, "budgetMs"> {
   /** The folder of the saved scenarios. */
   readonly saved: string;
   readonly memory?: Memory | undefined;
-  readonly companion?: { isOld(bug: string): boolean } | undefined;
+  readonly companion?: { isOld(failure: Failure): boolean } | undefined;
 }

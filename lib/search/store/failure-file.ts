@@ -62,6 +62,13 @@ export function pageOf(scenario: string): string {
   return scenario.replace(/(\.scenario)?\.\w+$/, ".md");
 }
 
+const HEADING = /^\/\/ Fails .*:\r?\n\/\/ .*nomos-run run (.*)/m;
+
+/** Returns the arguments of the command in a file's opening comment; undefined if no search wrote the file. */
+export function wordsInHeading(path: string): readonly string[] | undefined {
+  return HEADING.exec(attempt(() => readFileSync(path, "utf8")) ?? "")?.[1]?.split(" ");
+}
+
 /** Returns the heading that a search writes, and the one that earlier versions wrote. */
 function headingsOf(failure: Failure): readonly [string, string] {
   const variant = failure.trace?.variant;
@@ -79,7 +86,7 @@ function headingsOf(failure: Failure): readonly [string, string] {
  */
 export function namedInHeading(path: string, failures: readonly Failure[]): readonly Failure[] {
   const text = attempt(() => readFileSync(path, "utf8")) ?? "";
-  if (!/^\/\/ Fails .*:\r?\n\/\/ .*nomos-run run /m.test(text)) return failures;
+  if (!HEADING.test(text)) return failures;
   return failures.filter((failure) =>
     withFormerName(failure)
       .flatMap(headingsOf)
@@ -107,11 +114,17 @@ export class FailureFile {
   /** The file's original text, if the file already existed. */
   readonly #found: string | undefined;
 
-  constructor(path: string, failure: Failure, setting: SearchSetting, session: SearchSession) {
+  constructor(
+    path: string,
+    failure: Failure,
+    setting: SearchSetting,
+    session: SearchSession,
+    clock = session.workers.clock,
+  ) {
     this.failure = failure;
     this.shown = session.shown(path);
-    this.clock = session.workers.clock;
-    this.command = runCommand(this.shown, setting, session);
+    this.clock = clock;
+    this.command = runCommand(this.shown, setting, session, clock);
     this.path = path;
     this.experiments = new Experiments(failure);
     this.#setting = setting;

@@ -30,6 +30,8 @@ const FindingSchema = v.object({
   alias: v.optional(v.string()),
   /** The digest of the file's text. Present only until the file is shrunk. */
   unshrunk: v.optional(v.string()),
+  /** The words of a panic that its name leaves out. */
+  rest: v.optional(v.string()),
   title: v.optional(v.string()),
   harm: v.fallback(v.optional(v.picklist(WORST_FIRST)), undefined),
   /**

@@ -35,6 +35,7 @@ const NEAR_MS = 20_000;
 const DYING_MS = 30_000;
 /** A bug's name uses only this many characters of a message, because the rest often has values that vary. */
 const NAME_CHARACTERS = 42;
+const REST_WORDS = 8;
 const MOST_SIGNS = 20;
 const MOST_DETAILS = 5;
 
@@ -124,7 +125,7 @@ function tracesOf(
   const panics = violations.filter(({ kind }) => kind === "panic");
   if (panics.length > 0) {
     return panics.map(({ node, atMs, fields: { location, message } }) => ({
-      bug: panicName(location ? String(location) : undefined, String(message)),
+      ...panicName(location ? String(location) : undefined, String(message)),
       role: "crash",
       node,
       atMs,
@@ -171,8 +172,20 @@ function culpritOf(judged: JudgedExpectation, { history }: Pick<Remains, "histor
   return culprits.find(({ node, cause }) => node !== null && !INNOCENT.includes(cause));
 }
 
-function panicName(location: string | undefined, message: string): string {
-  return `panic${location === undefined ? "" : ` in ${location}`}: ${wholeWords(fingerprint(message), NAME_CHARACTERS)}`;
+function panicName(location: string | undefined, message: string): Pick<Trace, "bug" | "rest"> {
+  const start = wholeWords(fingerprint(message), NAME_CHARACTERS);
+  const named = plainWords(start);
+  const rest = plainWords(message)
+    .filter((word) => !named.includes(word))
+    .slice(0, REST_WORDS)
+    .join(" ");
+  return { bug: `panic${location === undefined ? "" : ` in ${location}`}: ${start}`, ...(rest !== "" && { rest }) };
+}
+
+/** Returns the distinct words of a message's first line. Numbers, ids and paths differ between runs, so they are none. */
+function plainWords(message: string): readonly string[] {
+  const parts = message.replace(/\n.*/s, "").split(/[^\w/+-]+/);
+  return [...new Set(parts.filter((part) => /^[a-z_]+$/i.test(part) && !/^[a-f]+$/i.test(part)))];
 }
 
 function panicText(node: string | undefined, location: string | undefined, message: string): string {
@@ -194,7 +207,7 @@ function exitTrace(bug: string, exit: EventOf<"node.ended">, { events, expectati
   const panic = fatal.find(isNew) ?? fatal[0];
   if (!panic) return { bug, role: "crash", node, atMs };
   return {
-    bug: panicName(panic.location, panic.message),
+    ...panicName(panic.location, panic.message),
     role: "crash",
     node,
     atMs,

@@ -31,6 +31,8 @@ export interface Failure {
 export interface Trace {
   /** Names the bug. Failures with the same name are one finding, even if they fail different expectations. */
   readonly bug: string;
+  /** The next words of a panic whose name is cut short. They tell it from others where line numbers can't. */
+  readonly rest?: string | undefined;
   /** A proof is a broken rule. A symptom, such as a late node, can follow from a crash or from another symptom. */
   readonly role: "crash" | "proof" | "symptom";
   /** Set for the exit that a known panic caused. */

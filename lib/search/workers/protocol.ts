@@ -51,7 +51,14 @@ type Work =
       readonly snapshotTo?: string;
     }
   /** Each round after the first has another seed. */
-  | { readonly type: "file"; readonly file: string; readonly round: number; readonly bisect?: BisectJob };
+  | {
+      readonly type: "file";
+      readonly file: string;
+      readonly round: number;
+      readonly bisect?: BisectJob;
+      /** Set for a file in the folder of findings. */
+      readonly saved?: { readonly foundOn: ClockName | undefined };
+    };
 
 export type DrawJob = Extract<Job, { type: "draw" }>;
 
@@ -75,6 +82,8 @@ export interface Request {
 export const CANCEL = "cancel";
 /** The line that ends a worker. */
 export const END = "end";
+/** The line that a worker sends back as a reply, unless it is stuck. */
+export const PROBE = "probe";
 
 export type Reply =
   /** `isSpent` is true if the run may have left state in the worker. */

@@ -13,14 +13,24 @@ import { makeTrialFolder } from "../../suites/recorded/trial-folders.ts";
 import type { SearchLines } from "../explore/lines.ts";
 import type { Trial } from "../trial.ts";
 import type { WorkerLauncher, WorkerProcess } from "./launcher.ts";
-import { asLine, CANCEL, END, type Job, REPLY_MARK, type Reply, type Request, type Setting } from "./protocol.ts";
+import {
+  asLine,
+  CANCEL,
+  END,
+  type Job,
+  PROBE,
+  REPLY_MARK,
+  type Reply,
+  type Request,
+  type Setting,
+} from "./protocol.ts";
 
 /** A worker that hasn't ended its run this long after it was told to is killed. Its guardian then removes the nodes. */
 const GRACE_MS = 60_000;
 /** So is one that computes for this long meanwhile. A busy machine doesn't change this measure. */
 const GRACE_CPU_SECONDS = 10;
 const LOOK_MS = 500;
-const STUCK = "a run didn't end when it was told to, and was killed; look for an endless loop in the scenario's code";
+const KILLED = "and was killed; look for an endless loop in the scenario's code";
 /** A run that is lost this often is probably the cause, for example by its memory. */
 const MOST_LOSSES = 3;
 
@@ -132,6 +142,11 @@ export class Workers implements AsyncDisposable {
     return await this.#attempt(job, signal, keeps);
   }
 
+  /** Kills the workers that are stuck, but lets all other runs go on. */
+  probe(): void {
+    for (const worker of this.#all) worker.probe();
+  }
+
   /** Retires the workers that have loaded a file which has changed, because a process imports each file only once. */
   forget(file: string): void {
     for (const worker of this.#all) worker.isOutdated ||= worker.files.has(file);
@@ -241,13 +256,17 @@ class Worker {
   /** The reply to every request once the process has ended. */
   #last: Reply | undefined;
   #deadline = new AbortController();
-  #isStuck = false;
+  /** Set while a probe waits for its answer. */
+  #probe: AbortController | undefined;
+  /** Says why the process was killed. */
+  #stuck: string | undefined;
 
   constructor(process: WorkerProcess) {
     this.process = process;
     process.onLine((line) => {
       const [, text] = line.split(REPLY_MARK);
       if (text === undefined) return;
+      if (text === PROBE) return this.#endProbe();
       const reply = jsonOrNull(text) as Reply | null;
       // No other reply follows one that was cut off, or that other output has broken.
       if (reply) this.#onReply(reply);
@@ -255,7 +274,8 @@ class Worker {
     });
     this.ended = process.ended.then(({ how, isLost }) => {
       this.#deadline.abort();
-      const why = isLost ? how : this.#isStuck ? STUCK : `the process of a run ended without a verdict: ${how}`;
+      this.#endProbe();
+      const why = isLost ? how : (this.#stuck ?? `the process of a run ended without a verdict: ${how}`);
       this.#last = { trial: errorTrial(why), isSpent: true, isLost };
       this.#onReply(this.#last);
     });
@@ -284,13 +304,25 @@ class Worker {
     this.#killLater();
   }
 
+  probe(): void {
+    if (this.#probe || this.#last) return;
+    this.#probe = new AbortController();
+    void this.#killIfStuck(this.#probe.signal, `a run was stuck, ${KILLED}`);
+    this.process.write(PROBE);
+  }
+
+  #endProbe(): void {
+    this.#probe?.abort();
+    this.#probe = undefined;
+  }
+
   #killLater(): void {
     this.#deadline.abort();
     this.#deadline = new AbortController();
-    if (!this.#last) void this.#killIfStuck(this.#deadline.signal);
+    if (!this.#last) void this.#killIfStuck(this.#deadline.signal, `a run didn't end when it was told to, ${KILLED}`);
   }
 
-  async #killIfStuck(answered: AbortSignal): Promise<void> {
+  async #killIfStuck(answered: AbortSignal, why: string): Promise<void> {
     const cpuSeconds = () => this.process.cpuSeconds?.() ?? 0;
     const until = systemClock.now() + GRACE_MS;
     // Most workers answer at once, and needn't be measured.
@@ -299,7 +331,7 @@ class Worker {
     while (!answered.aborted && systemClock.now() < until && cpuSeconds() < most)
       await pause(systemClock, LOOK_MS, answered);
     if (answered.aborted) return;
-    this.#isStuck = true;
+    this.#stuck = why;
     this.process.kill();
   }
 }

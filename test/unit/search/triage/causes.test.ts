@@ -4,6 +4,7 @@ import { foldHistory } from "../../../../lib/expectations/diagnosis/fold-history
 import { scenario } from "../../../../lib/index.ts";
 import type { RunEvent } from "../../../../lib/model/events/events.ts";
 import type { JudgedExpectation } from "../../../../lib/runner/judged.ts";
+import { isAccepted, nameOf, RunSummary } from "../../../../lib/search/compare/observations.ts";
 import { CoverageTotals, coverageOf } from "../../../../lib/search/generate/coverage.ts";
 import { traced } from "../../../../lib/search/triage/causes.ts";
 import {
@@ -192,4 +193,19 @@ test("each rule of a custom check is a bug of its own", () => {
   const remains = { plan, events: [], expectations, history, complaints: [], usualErrors: [] };
   const leads = mainFailures(traced(failuresOf({ verdict: "failed", expectations }, remains), remains));
   assert.deepEqual(leads.map(bugOf), ["mine (broken): index-lost", "mine (broken): cache-stale"]);
+});
+
+test("a comparison tells panics apart by the later words of their messages, but not by lines and ids", () => {
+  const nameFor = (location: string, end: string) => {
+    const fields = { location, message: `failed to apply the block to the ledger state: ${end}` };
+    const expectations = [judged("log-errors", { violations: [{ kind: "panic", text: "", node, fields }] })];
+    const run = { plan, events: [], expectations, complaints: [], usualErrors: [] };
+    const history = foldHistory({ ...run, occupancy: () => 0.9 });
+    const failures = traced(failuresOf({ verdict: "failed", expectations }, run), { ...run, history });
+    return new RunSummary({ verdict: "failed", why: "", failures }, false).observations.map(nameOf).join();
+  };
+  const name = nameFor("a.rs:7:1", "ParentMissing(12D3KooWx, [ab, 3]) in /tmp/one");
+  assert.equal(nameFor("a.rs:9:1", "ParentMissing(12D3KooWy, [4]) in /tmp/two"), name);
+  assert.notEqual(nameFor("a.rs:90:5", "BalanceOverflow"), name);
+  assert.ok(isAccepted(name, ["finding panic in a.rs: failed to apply the block to the ledger …"]));
 });

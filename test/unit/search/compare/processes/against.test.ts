@@ -28,14 +28,18 @@ const PANIC = "finding panic in metrics/src/lib.rs: the queue of metrics is clos
 /** Returns a function that compares two configurations of the embedded node. Its searches share their findings. */
 async function comparing(t: TestContext, plan = SMALL) {
   const parts = await openSearch(t, plan, true);
-  return async (mine: JsonObject, old: JsonObject, { trials = 1, settles = true, untilFailure = false } = {}) => {
+  return async (
+    mine: JsonObject,
+    old: JsonObject,
+    { trials = 1, settles = true, untilFailure = false, given: more = {} } = {},
+  ) => {
     const builds = {
       new: { name: "new", nodes: [], embeddedPatch: mine },
       old: { name: "old", nodes: [], embeddedPatch: old },
     };
     const options = {
       ...parts,
-      space: { ...parts.space, base: { ...parts.space.base, programs: [builds.new] } },
+      space: { ...parts.space, base: { ...parts.space.base, ...more, programs: [builds.new] } },
       ...{ seed: "1", trials, shard: { index: 1, count: 1 }, untilFailure, budgetMs: Infinity, shrinkMs: 0 },
       memory: new Memory(parts.saved, "small", ""),
     };
@@ -108,7 +112,7 @@ test("a bug that both builds have doesn't fail the comparison, and isn't shrunk"
   assert.deepEqual([search.findings.groups.size, search.findings.unshrunk.length], [1, 0]);
 });
 
-test("the cached results of an old build are used only for that same build", async (t) => {
+test("the cached results of an old build are used only for that same build, variables and settings", async (t) => {
   const compare = await comparing(t);
   const { search } = await compare(HARMLESS, HEALTHY, { settles: false });
   const path = join(search.options.saved, "old-builds.json");
@@ -116,6 +120,10 @@ test("the cached results of an old build are used only for that same build", asy
   const same = await compare(buggy("panic-in-task"), HEALTHY, { settles: false });
   const other = await compare(buggy("panic-in-task"), HARMLESS, { settles: false });
   assert.deepEqual([same.names["in both"], other.names["in both"]], [[PANIC], undefined]);
+  for (const given of [{ nodeEnv: { FAST_SYNC: "1" } }, { consensus: { k: 12 } }]) {
+    const { names } = await compare(buggy("panic-in-task"), HEALTHY, { settles: false, given });
+    assert.equal(names["in both"], undefined);
+  }
 });
 
 test("an error that only the new build logs is new, although it fails no check", async (t) => {
