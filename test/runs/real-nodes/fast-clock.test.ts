@@ -26,7 +26,7 @@ function project(t: TestContext, calls: string): string {
   return cwd;
 }
 
-describe("runs on the fast clock", { skip }, () => {
+describe("runs on the fast clock", { skip, concurrency: 2 }, () => {
   it("nodes, relays, the time server and the runner share a clock that gets ahead of real time", async (t) => {
     const cwd = project(
       t,
