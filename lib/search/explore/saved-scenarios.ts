@@ -83,8 +83,8 @@ async function runSaved(path: string, options: FindingsOptions, heedsMarks: bool
   if (foundOn === "fast" || !trial.run?.clock || session.interrupted.aborted) return run;
   session.log(`${job.file} didn't show its bug on the fast clock, so it runs again in real time`);
   const again = await make({ ...job, isInRealTime: true });
-  // A pass doesn't undo another failure of the first run.
-  return trial.verdict === "failed" && again.trial.verdict === "passed" ? run : again;
+  // Another failure of the first run still counts.
+  return trial.verdict === "failed" && again.trial.verdict !== "failed" ? run : again;
 }
 
 function valueOf(flag: string, words: readonly string[]): string | undefined {
