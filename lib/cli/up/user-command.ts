@@ -68,7 +68,7 @@ export class UserCommand {
     const comes = (piece: PlannedPiece) => builtInKind(piece, registry.expectations)?.comes ?? "on-request";
     const left = expectations.filter((piece) => comes(piece) === "on-request").map(({ name }) => name);
     if (left.length > 0)
-      notes.info(printable(`not judged, because the command drives the network: ${left.join(", ")}`));
+      notes.warn(printable(`not judged, because the command drives the network: ${left.join(", ")}`));
     const steps = { kind: STEPS, name: STEPS, options: {}, custom: false };
     const plan = {
       ...network.plan,

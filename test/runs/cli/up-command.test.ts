@@ -56,7 +56,7 @@ Promise.all([[alice, 1], [alice, 2], [numbered, 100], [alice, 200001], [alice, 0
     const { code, stdout, stderr } = await up(t, cwd, ["--timeout", "2m", "--", process.execPath, "-e", script])
       .finished;
     assert.deepEqual([code, stdout], [0, "200,200,200,500,422,404\n"], stderr);
-    assert.match(stderr, /^not judged, .*: liveness$/m);
+    assert.match(stderr, /^warning: not judged, .*: liveness$/m);
   }));
 
 for (const [what, flags, line, exit, why] of [
