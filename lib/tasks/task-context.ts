@@ -27,18 +27,21 @@ export function openTaskContext(prepared: PreparedTask, runner: TaskRunner, { ou
   const runnerIdentity = identify(process.pid);
   const label = `task:${task}`;
   const secretEnv = secretVariables(secretsOf(prepared.task, given));
-  const env = {
-    ...runner.env,
-    ...secretEnv,
-    // These marks let other commands find leftovers if this process is killed.
-    ...markVariables({ runId, role: "runner", node: label, ...(runnerIdentity && { runner: runnerIdentity }) }),
-  };
+  // These marks let other commands find leftovers if this process is killed.
+  const marks = markVariables({
+    runId,
+    role: "runner",
+    node: label,
+    ...(runnerIdentity && { runner: runnerIdentity }),
+  });
+  const env = { ...runner.env, ...secretEnv, ...marks };
   let command = "a command";
   const shell = openShell({
     folder: given.folder,
     env,
     clock,
     signal,
+    marks,
     secrets: secretEnv,
     onLine: (text, from) => {
       if (from === "command") command = text;

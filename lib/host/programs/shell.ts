@@ -12,6 +12,8 @@ import { findShell } from "./find-tool.ts";
 /** Time between SIGTERM and SIGKILL for commands. */
 const GRACE_MS = 3_000;
 const POLL_MS = 20;
+/** This is also zx's default. */
+const BASH_PREFIX = "set -euo pipefail;";
 
 /** A shell whose commands can all be terminated together. */
 export interface OpenShell {
@@ -32,6 +34,8 @@ export interface ShellOptions {
   readonly signal: AbortSignal;
   /** Secrets by the names of variables. A command's text gets the variable, because every user of the machine can read it. */
   readonly secrets?: Readonly<Record<string, string>>;
+  /** Variables that a command gets even if it brings an environment of its own. */
+  readonly marks?: Readonly<Record<string, string>>;
   /** Called with each command as it starts, and with every line of its output. */
   readonly onLine?: (line: string, from: "command" | "output") => void;
   /**
@@ -54,7 +58,7 @@ export function openShell(given: ShellOptions): OpenShell {
     if (signal.aborted) throw signal.reason;
     // zx itself would kill only the shell; close() kills the whole process group.
     const { signal: _own, shell, ...rest } = options as typeof options & { signal?: AbortSignal };
-    const own = { ...rest, env: { ...rest.env, ...secrets }, detached: true };
+    const own = { ...rest, env: { ...rest.env, ...given.marks, ...secrets }, detached: true };
     const child =
       shell === DIRECTLY ? spawnDirectly(command, own) : spawn(command, [], { ...own, ...(shell && { shell }) });
     const { pid } = child;
@@ -107,7 +111,12 @@ export function openShell(given: ShellOptions): OpenShell {
     lend: (work) =>
       within(async () => {
         const before = process.cwd();
-        Object.assign($, settings);
+        // The file's own settings of `$` hold, and so do its changes to `process.env`.
+        Object.assign($, settings, {
+          env: $.env,
+          cwd: $.cwd ?? folder,
+          prefix: $.prefix && $.prefix !== BASH_PREFIX ? $.prefix : prefix,
+        });
         try {
           return await work();
         } finally {
@@ -180,7 +189,7 @@ const DIRECTLY = "directly";
 function dialect(env: ShellOptions["env"]) {
   const shell = findShell(env);
   if (shell === null) return { shell: DIRECTLY, prefix: "" };
-  return { shell, prefix: basename(shell) === "bash" ? "set -euo pipefail;" : "set -eu;" };
+  return { shell, prefix: basename(shell) === "bash" ? BASH_PREFIX : "set -eu;" };
 }
 
 function spawnDirectly(command: string, options: object): ChildProcess {

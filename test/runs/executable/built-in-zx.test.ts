@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { nomosRun, scratch } from "../../support/program.ts";
@@ -34,6 +34,15 @@ test("zx's helpers work, and its cd lasts until the task ends", async (t) => {
   assert.equal(code, 0, stderr);
   assert.match(stdout, /^own: - a$/m);
   assert.equal(readFileSync(join(cwd, "later"), "utf8"), "x");
+});
+
+test("the imported $ follows process.env and the file's own settings", async (t) => {
+  const cwd = withTask(t, 'process.env.A = "a"; await $`echo $A$B > got`;');
+  appendFileSync(join(cwd, "nomos.tasks.ts"), '$.cwd = "sub"; $.prefix = "B=b;";');
+  mkdirSync(join(cwd, "sub"));
+  const { code, stderr } = await nomosRun(t, ["task", "own"], { cwd });
+  assert.equal(code, 0, stderr);
+  assert.equal(readFileSync(join(cwd, "sub/got"), "utf8"), "ab\n");
 });
 
 test("the imported $ keeps a secret out of the command's text", async (t) => {
