@@ -85,7 +85,7 @@ async function figuresOn(clock: string) {
     return {
       blocksPerSlot: figure("liveness", "blocks") / figure("liveness", "slots"),
       lostToForks: figure("propagation", "blocksLost") / figure("propagation", "blocks"),
-      inclusionMs: figure("transaction-inclusion", "p50Ms"),
+      inclusionMs: figure("transaction-inclusion", "inclusionP50Ms"),
     };
   });
   const figures = (["blocksPerSlot", "lostToForks", "inclusionMs"] as const).map((name) => {
