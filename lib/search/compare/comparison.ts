@@ -13,6 +13,7 @@ import type { Observed } from "../../search/observed.ts";
 import { inParallel, type Trial } from "../../search/trial.ts";
 import type { Companion, ExploreOptions } from "../explore/exploring.ts";
 import type { Findings } from "../explore/findings.ts";
+import { settingsDigest } from "../explore/given-settings.ts";
 import { type SavedRun, savedRun } from "../explore/saved-scenarios.ts";
 import { asError } from "../explore/shrinking.ts";
 import { type Failure, mainFailures } from "../triage/failure.ts";
@@ -136,9 +137,7 @@ export class Comparison implements Companion {
       const clock = trials.get("old")?.run?.clock ? ["fast clock"] : [];
       const { sha256 = "", genesisDigest = "", version } = old;
       // What a build has shown with other variables or settings excuses nothing.
-      const { nodeEnv, chain, consensus, topology, snapshot, services } = space.base;
-      const sets = setting.flags.filter((_, i) => setting.flags[i - 1] === "--set");
-      const given = JSON.stringify(session.hide([nodeEnv, chain, consensus, topology, snapshot, services, sets]));
+      const given = settingsDigest(space, { setting, session });
       // The digest includes the version of nomos-run, because another version may name the same bug differently.
       this.#digest = digestOf([
         BUILD,

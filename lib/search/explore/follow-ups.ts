@@ -143,6 +143,9 @@ export class FollowUps {
       if (session.seconds + wallSeconds > budget || !this.#time.fits(step, seconds, this.#workers * budget)) return [];
       const document = session.reveal(leads.scenarioOf(kept).document);
       if (!document) return [];
+      // On the fast clock, such a trial took minutes. In real time it needs hours.
+      const realMs = document.chain?.publicNetwork && session.workers.clock === "real" ? document.durationMs : 0;
+      if (realMs && 1_000 * session.seconds + realMs > budgetMs) return [];
       // Leads that may be bad luck are repeated with a new seed, so they can't share a run with other leads.
       const shares = (other: KeptLead) =>
         other !== kept &&

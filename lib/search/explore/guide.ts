@@ -19,6 +19,7 @@ import type { Memory } from "../store/memory.ts";
 import { DocumentSchema, StoredFile } from "../store/stored-file.ts";
 import { hasEndedEarly, type Trial } from "../trial.ts";
 import type { TrialJob } from "../workers/protocol.ts";
+import { settingsDigest } from "./given-settings.ts";
 import type { Means } from "./shrinking.ts";
 
 export interface GuideOptions extends Pick<Means, "session" | "setting"> {
@@ -37,7 +38,13 @@ export interface GuideOptions extends Pick<Means, "session" | "setting"> {
 export const CORPUS_FILE = "corpus.json";
 
 const names = v.array(v.string());
-const kept = v.object({ document: DocumentSchema, themes: names, signals: names, varied: v.number() });
+const kept = v.object({
+  document: DocumentSchema,
+  themes: names,
+  signals: names,
+  varied: v.number(),
+  settings: v.exactOptional(v.string()),
+});
 const schema = v.object({
   "nomos-run": v.literal("corpus 1"),
   subjects: v.record(v.string(), v.object({ build: v.string(), seen: names, trials: v.array(kept) })),
@@ -69,6 +76,7 @@ export class Guide {
   readonly counts = { varied: 0, aimed: 0, avoided: new Map<string, number>() };
   readonly #options: GuideOptions;
   readonly #corpus: Corpus;
+  readonly #settings: string;
   readonly #file: StoredFile<Stored> | undefined;
   readonly #gaps: Gaps | undefined;
   readonly #triggers = new Triggers();
@@ -105,8 +113,18 @@ export class Guide {
       this.#file = new StoredFile<Stored>(join(saved, CORPUS_FILE), format);
     }
     const earlier = this.#file?.read().subjects[memory?.subject ?? ""];
-    // For a new build, reset the coverage but keep the corpus, which helps to regain the coverage quickly.
-    this.#corpus = new Corpus(earlier && { ...earlier, seen: earlier.build === memory?.build ? earlier.seen : [] });
+    this.#settings = settingsDigest(space, options);
+    const suits = (trial: KeptTrial) => this.#suits(trial);
+    // For a new build or new settings, reset the coverage but keep the corpus, which helps to regain it quickly.
+    const isSame = earlier?.build === memory?.build && earlier?.trials.some(suits);
+    this.#corpus = new Corpus(earlier && { ...earlier, seen: isSame ? earlier.seen : [] }, suits);
+  }
+
+  /** A kept trial has the variables and settings of its own search, and may last for hours in real time. */
+  #suits({ document, settings = this.#settings }: KeptTrial): boolean {
+    const { base, isOnFastClock } = this.#options.space;
+    const isTooLong = !isOnFastClock && document.chain?.publicNetwork && !base.chain?.publicNetwork;
+    return settings === this.#settings && !isTooLong;
   }
 
   get #isGuiding(): boolean {
@@ -175,7 +193,7 @@ export class Guide {
     this.#triggers.add(document, hasEndedEarly(trial));
     // Keep only passed trials, because variations of a failed one would fail again. Skip those on a temporary snapshot.
     if (verdict !== "passed" || document.snapshot !== this.#options.space.base.snapshot) return;
-    if (this.#corpus.add({ document, themes: coverage.themes, signals })) this.#store();
+    if (this.#corpus.add({ document, themes: coverage.themes, signals, settings: this.#settings })) this.#store();
   }
 
   #store(): void {

@@ -7,6 +7,8 @@ export interface KeptTrial {
   readonly themes: readonly string[];
   /** The coverage signals that this trial was the first to reach. */
   readonly signals: readonly string[];
+  /** The digest of its search's variables and settings. Files of earlier versions lack it. */
+  readonly settings?: string;
   /** The number of times that this trial was varied. */
   varied: number;
 }
@@ -23,9 +25,15 @@ const promiseOf = ({ signals, varied }: KeptTrial) => Math.log2(1 + signals.leng
 
 export class Corpus {
   readonly #seen: Set<string>;
+  readonly #suits: (trial: KeptTrial) => boolean;
   #trials: readonly KeptTrial[];
 
-  constructor({ seen, trials }: CorpusContent = { seen: [], trials: [] }) {
+  /** Trials that don't suit this search stay for later ones. */
+  constructor(
+    { seen, trials }: CorpusContent = { seen: [], trials: [] },
+    suits: (trial: KeptTrial) => boolean = () => true,
+  ) {
+    this.#suits = suits;
     this.#seen = new Set(seen);
     this.#trials = trials;
   }
@@ -35,7 +43,7 @@ export class Corpus {
   }
 
   /** Adds a trial and returns true if it has a new signal. A full corpus drops the trial with the lowest weight. */
-  add(trial: Pick<KeptTrial, "document" | "themes" | "signals">): boolean {
+  add(trial: Omit<KeptTrial, "varied">): boolean {
     const signals = trial.signals.filter((signal) => !this.#seen.has(signal));
     if (signals.length === 0) return false;
     for (const signal of signals) this.#seen.add(signal);
@@ -56,6 +64,7 @@ export class Corpus {
   reaching(starts: readonly string[]): readonly KeptTrial[] {
     const reached = ({ signals }: KeptTrial) => signals.filter((one) => starts.some((start) => one.startsWith(start)));
     return this.#trials
+      .filter(this.#suits)
       .map((trial) => ({ trial, count: reached(trial).length }))
       .filter(({ count }) => count > 0)
       .sort((a, b) => b.count - a.count)
@@ -64,10 +73,11 @@ export class Corpus {
 
   /** Picks a trial to vary. A trial becomes less likely each time it is picked. */
   take(random: Random): KeptTrial | undefined {
-    const all = this.#trials.reduce((sum, trial) => sum + promiseOf(trial), 0);
+    const suited = this.#trials.filter(this.#suits);
+    const all = suited.reduce((sum, trial) => sum + promiseOf(trial), 0);
     // Once the weights sum to less than 1, sometimes pick nothing, so that a fresh trial is generated instead.
     let left = random.float() * Math.max(1, all);
-    const taken = this.#trials.find((trial) => (left -= promiseOf(trial)) < 0);
+    const taken = suited.find((trial) => (left -= promiseOf(trial)) < 0);
     if (taken) taken.varied++;
     return taken;
   }

@@ -109,3 +109,18 @@ test("the next search loads the corpus, a new build resets its coverage, and a d
   writeFileSync(join(options.saved, "corpus.json"), "<<<<<<< ours");
   assert.throws(() => sizes("one"), { code: "NR-HOST-WRITE" });
 });
+
+test("a search leaves out kept trials that had other variables, or that need the fast clock", async (t) => {
+  const options = await optionsFor(t);
+  const { space } = options;
+  const fast = { ...space, isOnFastClock: true };
+  const first = new Guide({ ...options, space: fast });
+  const long = outcomeOf(2);
+  assert.ok(long.run);
+  first.add(outcomeOf(1), 1);
+  first.add({ ...long, run: { ...long.run, document: { ...long.run.document, chain: { publicNetwork: true } } } }, 2);
+  first.close();
+  const other = { ...fast, base: { ...space.base, nodeEnv: { FAST_SYNC: "1" } } };
+  const usable = [fast, space, other].map((each) => new Guide({ ...options, space: each }).beginWith(["signal"]));
+  assert.deepEqual(usable, [2, 1, 0]);
+});
