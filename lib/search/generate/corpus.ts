@@ -54,7 +54,9 @@ export class Corpus {
 
   /** Returns the content together with what only another search has reached, which may share the corpus file. */
   joinedWith(other: CorpusContent): CorpusContent {
-    const theirs = other.trials.filter(({ signals }) => signals.some((signal) => !this.#seen.has(signal)));
+    // After a reset of the coverage, the kept trials have signals that don't count as seen.
+    const own = new Set([...this.#seen, ...this.#trials.flatMap(({ signals }) => signals)]);
+    const theirs = other.trials.filter(({ signals }) => signals.some((signal) => !own.has(signal)));
     if (theirs.length === 0) return this.content;
     const trials = [...theirs, ...this.#trials].toSorted((a, b) => promiseOf(b) - promiseOf(a)).slice(0, MOST_TRIALS);
     return { seen: [...new Set([...this.#seen, ...other.seen])], trials };

@@ -148,3 +148,10 @@ test("a trial omits a suspected fault, unless the search's bounds require that m
   const kinds = avoiding(drawing, split, planner, 0).workloads[0]?.options["kinds"] as readonly string[];
   assert.deepEqual([kinds.includes("payment"), kinds.includes("split")], [true, false]);
 });
+
+test("a corpus whose coverage was reset doesn't store its earlier trials twice", () => {
+  const earlier = new Corpus();
+  earlier.add({ document: drawing, themes: [], signals: ["a"] });
+  const reset = new Corpus({ ...earlier.content, seen: [] });
+  assert.equal(reset.joinedWith(earlier.content).trials.length, 1);
+});
