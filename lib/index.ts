@@ -37,7 +37,7 @@ export type { DataAvailabilityBuilder } from "./scenario/builder/data-availabili
 export type { ConvergenceLimit, LogPatterns, SometimesState } from "./scenario/builder/expectations.ts";
 export type { ExploreOptions } from "./scenario/builder/explore.ts";
 export type { InscriptionsBuilder } from "./scenario/builder/inscriptions.ts";
-export type { KnownFaultOptions } from "./scenario/builder/known-faults.ts";
+export type { KnownBugOptions, KnownFaultOptions } from "./scenario/builder/known-faults.ts";
 export type { KubernetesOptions } from "./scenario/builder/kubernetes.ts";
 export type { Limits, MemorySize } from "./scenario/builder/limits.ts";
 export type { FailOptions } from "./scenario/builder/marks.ts";

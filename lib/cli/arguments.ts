@@ -12,7 +12,7 @@ export interface Arguments {
   values(name: string): readonly string[];
   /** Flags that the command doesn't know, if it accepts such flags. */
   readonly others: readonly OtherFlag[];
-  /** The options set in the project file or in one of its set-ups. A printed command may have to override them. */
+  /** The options set in the project file or in one of its presets. A printed command may have to override them. */
   readonly projectKeys?: readonly string[];
 }
 

@@ -37,8 +37,8 @@ export interface CommandDetail {
   /** Example command lines, without the program's name, each with a description. */
   readonly examples: readonly (readonly [line: string, what: string])[];
   /**
-   * Returns the project file's options that this command uses, besides `env`, `out` and `retireFault`. By default, a
-   * command with `--config` uses all options, and any other command uses only `out` and `retireFault`.
+   * Returns the project file's options that this command uses, besides `env`, `out` and `retireBug`. By default, a
+   * command with `--config` uses all options, and any other command uses only `out` and `retireBug`.
    */
   fromProject?(args: Arguments): readonly ProjectKey[];
   /** Called instead of `run` if the arguments or the project file are refused. It must not throw. */
@@ -72,7 +72,7 @@ export const JSON_OPTION: OptionSpec = { flags: "--json", summary: "Print one JS
 
 export const VERBOSE_OPTION: OptionSpec = {
   flags: "--verbose",
-  summary: "Show everything: all events and findings, whole ids, and the raw figures of run.json",
+  summary: "Show everything: all events and violations, whole ids, and the raw figures of run.json",
 };
 
 export const QUIET_OPTION: OptionSpec = { flags: "-q, --quiet", summary: "Show only results, warnings and errors" };

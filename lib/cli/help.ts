@@ -24,8 +24,8 @@ const GROUPS: Groups = [
 /** Flags by what they are about. Those in no group are their command's own, and come first. */
 const FLAG_GROUPS: Groups = [
   ["Selection", ["grep", "grep-invert", "tag", "list", "phrases"]],
-  ["Project", ["setup", "config", "no-config"]],
-  ["Scenario", ["seed", "duration", "profile", "set", "snapshot", "strict", "fail-on-known-faults", "retire-fault"]],
+  ["Project", ["preset", "config", "no-config"]],
+  ["Scenario", ["seed", "duration", "profile", "set", "snapshot", "strict", "fail-on-known-bugs", "retire-bug"]],
   [
     "Nodes",
     [

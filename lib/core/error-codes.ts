@@ -201,7 +201,7 @@ export const ERROR_CODES = {
   "NR-PLAN-TOO-MANY-NODES": { class: "refused", title: "The network has too many nodes" },
   "NR-PLAN-TX-RATE": { class: "refused", title: "The transaction rate exceeds what the wallets can send" },
   "NR-PLAN-UNJUDGED": { class: "refused", title: "Every expectation is switched off" },
-  "NR-PLAN-KNOWN-FAULT": { class: "refused", title: "No known fault has this name" },
+  "NR-PLAN-KNOWN-FAULT": { class: "refused", title: "No known bug has this name" },
   "NR-PLAN-UNKNOWN": { class: "refused", title: "Unknown backend, node kind, workload or expectation" },
   "NR-PLAN-URL": { class: "refused", title: "A URL is invalid or contains credentials" },
   "NR-PLAN-VALUE": { class: "refused", title: "A value is of the wrong type or out of range" },

@@ -111,7 +111,7 @@ function unreadWarning({ node, why }: { readonly node: string; readonly why: str
   return { kind: "log-unread", text: `the log of ${node} could not be read: ${why}`, node, fields: {} };
 }
 
-/** Returns true for the panic that ended a node's last stop. It is one finding, so one known fault can list it. */
+/** Returns true for the panic that ended a node's last stop. It is one finding, so one known bug can list it. */
 function isLeftToCleanStop(panic: EventOf<"log.panicked">, { events, judgementOf }: Evidence): boolean {
   const { node, location, message, count, seq } = panic;
   const stop = events.findLast((event) => event.type === "node.stopped" && event.node === node);

@@ -15,7 +15,7 @@ export interface Evidence {
   readonly plan: Plan;
   /** All recorded events, in order. */
   readonly events: readonly RunEvent[];
-  /** The faults of the nodes that are already known. */
+  /** The bugs of the nodes that are already known. */
   readonly knownFaults?: readonly KnownFault[] | undefined;
   /** Returns the probability that a slot extends the chain when nodes with these stakes are alive and connected. */
   occupancy(alive: readonly number[], total: number): number;
@@ -178,7 +178,7 @@ interface Results<Options> {
    * them.
    */
   kindsOfFinding?(judgement: Judgement, recorded: Pick<Evidence, "plan" | "events">): readonly string[];
-  /** Set if the check distinguishes known faults from new ones, so that a scenario can declare a known fault for it. */
+  /** Set if the check distinguishes known bugs from new ones, so that a scenario can declare a known bug for it. */
   readonly hasKnownFaults?: true;
   /** Returns true if an inconclusive judgement only means that less was tested than planned. A search counts such a trial. */
   testedLess?(judgement: Judgement): boolean;

@@ -219,11 +219,11 @@ export const PlanSchema = v.object({
   services: v.optional(v.array(plannedService)),
   workloads: v.array(piece),
   expectations: v.array(piece),
-  /** The faults that the scenario lists with `knownFault`. Those of the nodes' kind are no part of a plan. */
+  /** The faults that the scenario lists with `knownBug`. Those of the nodes' kind are no part of a plan. */
   knownFaults: v.optional(v.array(KnownFaultSchema)),
-  /** Set if known faults fail the run like new ones. */
+  /** Set if known bugs fail the run like new ones. */
   failOnKnownFaults: v.optional(v.literal(true)),
-  /** The known faults that count as fixed, so that their return fails the run. */
+  /** The known bugs that count as fixed, so that their return fails the run. */
   retiredFaults: v.optional(v.array(v.string())),
   /** The capabilities that the faults of `allowFaults` need. */
   allowed: v.optional(v.array(v.picklist(CAPABILITIES))),

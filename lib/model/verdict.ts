@@ -18,7 +18,7 @@ export type Figure = string | number | boolean | null;
 export interface Judgement {
   /** The worst outcome of all expectations decides the run's verdict. */
   readonly outcome: Outcome;
-  /** One sentence with the findings and their limits. */
+  /** One sentence with the results and their limits. */
   readonly summary: string;
   /** The reason for an inconclusive outcome, if the summary says more. Searches group judgements by it. */
   readonly doubt?: string | undefined;
@@ -26,9 +26,9 @@ export interface Judgement {
   readonly figures: Readonly<Record<string, Figure>>;
   /** What the figures were compared with. */
   readonly limits: Readonly<Record<string, Figure>>;
-  /** Details that name nodes, blocks and transactions, the worst first: the counted causes, and at most 20 more. */
+  /** Lines that name the violations, with their nodes, blocks and transactions, the worst first: the counted causes, and at most 20 more. */
   readonly findings: readonly string[];
-  /** Those of the findings that outputs treat in their own way, as values. */
+  /** Those of these lines that outputs treat in their own way, as values. */
   readonly details?: readonly Detail[] | undefined;
   /**
    * Set if the check had nothing to examine, and the summary says why. The outcome is then `passed`, so that the verdict
@@ -41,7 +41,7 @@ export interface Judgement {
   readonly violations?: readonly Finding[] | undefined;
   /** Things that the reader should see although they fail nothing. */
   readonly warnings?: readonly Finding[] | undefined;
-  /** The known faults that it found. They fail the check only if the plan says so. */
+  /** The known bugs that it found. They fail the check only if the plan says so. */
   readonly known?: readonly KnownOccurrence[] | undefined;
 }
 
@@ -52,19 +52,19 @@ export type Detail =
   /** A result that the summary repeats, or the samples behind it. `said` follows the name of the figure. */
   | { readonly kind: "result" | "samples"; readonly text: string; readonly figure: string; readonly said: string };
 
-/** A known fault that occurred in a run. */
+/** A known bug that occurred in a run. */
 export interface KnownOccurrence {
   readonly id: string;
   readonly title: string;
   readonly upstream?: string | undefined;
   readonly count: number;
-  /** Set if the fault was confirmed only in other builds than the one that showed it, or if that build is unknown. */
+  /** Set if the bug was confirmed only in other builds than the one that showed it, or if that build is unknown. */
   readonly unconfirmed?: true | undefined;
 }
 
 /** One thing that a check found. Code reads `kind` and the fields, and people read `text`. */
 export interface Finding {
-  /** Names the rule or symptom, such as `final-block-fell-back`. Users' lists of known faults refer to it. */
+  /** Names the rule or symptom, such as `final-block-fell-back`. Users' lists of known bugs refer to it. */
   readonly kind: string;
   readonly text: string;
   readonly node?: string | undefined;

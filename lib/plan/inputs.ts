@@ -60,9 +60,9 @@ export interface Settings {
   readonly lengthens?: boolean;
   /** `--strict`: refuse a plan instead of fitting it to its nodes. */
   readonly strict?: boolean | undefined;
-  /** True if `--fail-on-known-faults` is given. */
+  /** True if `--fail-on-known-bugs` is given. */
   readonly failOnKnownFaults?: boolean | undefined;
-  /** The names given to `--retire-fault`. */
+  /** The names given to `--retire-bug`. */
   readonly retiredFaults?: readonly string[] | undefined;
   readonly sets?: readonly SetField[];
   readonly environment?: Environment;

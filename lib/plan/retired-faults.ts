@@ -5,8 +5,8 @@ import type { Problem } from "./problem.ts";
 import { shown } from "./shown.ts";
 
 /**
- * Makes the named known faults fail a plan's run. A fault of another node kind is ignored without an error, because a
- * project retires a fault for all its scenarios.
+ * Makes the named known bugs fail a plan's run. A bug of another node kind is ignored without an error, because a
+ * project retires a bug for all its scenarios.
  */
 export function withRetiredFaults(
   plan: Plan,
@@ -19,9 +19,9 @@ export function withRetiredFaults(
   const problems = [...new Set(names)]
     .filter((name) => !all.includes(name))
     .map((name): Problem => {
-      const message = `there is no known fault ${shown(name)} to retire`;
-      const hint = `${available(name, all)} To retire a fault that only some scenarios list, delete the knownFault() call in those scenarios.`;
-      return { code: "NR-PLAN-KNOWN-FAULT", message, hint, at: `--retire-fault ${name}` };
+      const message = `there is no known bug ${shown(name)} to retire`;
+      const hint = `${available(name, all)} To retire a bug that only some scenarios list, delete the knownBug() call in those scenarios.`;
+      return { code: "NR-PLAN-KNOWN-FAULT", message, hint, at: `--retire-bug ${name}` };
     });
   const retiredFaults = own.filter((id) => names.includes(id) || plan.retiredFaults?.includes(id));
   return { plan: retiredFaults.length > 0 ? { ...plan, retiredFaults } : plan, problems };

@@ -20,7 +20,7 @@ export interface Ended extends Pick<RunReport, "name" | "verdict" | "why" | "see
   readonly fields: Fields;
   readonly command: string;
   readonly headlines: Fields;
-  /** What its verdict doesn't say: known faults, warnings, and the checks that examined nothing. */
+  /** What its verdict doesn't say: known bugs, warnings, and the checks that examined nothing. */
   readonly caveats: Caveats;
 }
 

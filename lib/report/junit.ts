@@ -17,7 +17,7 @@ interface TestCase {
   readonly type: string;
   readonly message: string;
   readonly details: string;
-  /** Warnings and known faults, which a case has even if it passed. */
+  /** Warnings and known bugs, which a case has even if it passed. */
   readonly remarks?: readonly string[];
   readonly source?: Site | undefined;
 }

@@ -10,7 +10,7 @@ export interface Remark {
   readonly text: string;
 }
 
-/** Returns a remark for each known fault that occurred, and then one for each warning. */
+/** Returns a remark for each known bug that occurred, and then one for each warning. */
 export function remarksOf(expectations: readonly JudgedExpectation[]): readonly Remark[] {
   return [
     ...expectations.flatMap(({ expectation, known = [] }) =>
@@ -35,7 +35,7 @@ export function caveatsOf(expectations: readonly JudgedExpectation[]): Caveats {
 
 /** Words a remark for outputs that have no place for its kind. */
 export function remarkText({ kind, text }: Remark): string {
-  return `${kind === "known" ? "known fault" : "warning:"} ${text}`;
+  return `${kind === "known" ? "known bug" : "warning:"} ${text}`;
 }
 
 /** The short facts come first, because a terminal cuts the end of a line. */

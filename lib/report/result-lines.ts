@@ -92,7 +92,7 @@ export function remarkLines(remarks: readonly Remark[], most: number, view: View
       (line, i) => `  ${paint("yellow", (i === 0 ? kind : "").padEnd(8))}${line}`,
     ),
   );
-  const left = Map.groupBy(remarks.slice(shown.length), ({ kind }) => (kind === "known" ? "known fault" : kind));
+  const left = Map.groupBy(remarks.slice(shown.length), ({ kind }) => (kind === "known" ? "known bug" : kind));
   const counts = [...left].map(([noun, { length }]) => counted(length, `more ${noun}`)).join(", ");
   return counts === "" ? lines : [...lines, paint("yellow", `  … ${counts}: nomos-run recheck ${run}`)];
 }

@@ -107,7 +107,7 @@ function countsText(result: CommandResult, screen: Omit<Screen, "write">, byTest
 }
 
 const CAVEAT_LABELS = [
-  ["known", "known faults"],
+  ["known", "known bugs"],
   ["warning", "warnings"],
   ["not judged", "checks not judged"],
 ] as const;

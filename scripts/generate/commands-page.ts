@@ -10,6 +10,8 @@ const FORMER_VALUES = [
   ["`doctor kubernetes`", "`doctor k8s`"],
   ["`deployer`, as an option of the library", "`backend`"],
   ["`mapTopology`, `nodes`, `initializeWallet`", "`topologyWith`, `validators`, `withWalletConfig`"],
+  ["`knownFault`, `failOnKnownFaults`", "`knownBug`, `failOnKnownBugs`"],
+  ["`setups`, `defaultSetup`, `retireFault`, in the project file", "`presets`, `defaultPreset`, `retireBug`"],
 ];
 
 /** Flags used by at least this many commands are listed once, among the shared flags. */
@@ -56,7 +58,7 @@ export async function commandsPage(): Promise<string> {
     ...[...sections.values()].flat(),
     "## Former names",
     "",
-    "These still work. Stored plans and events keep their values, such as `deployer` and `reference`.",
+    "These still work. Stored plans and events keep their names, such as `deployer`, `reference`, `knownFaults` and a check's `findings`.",
     "",
     table(["Former name", "Name"], [...formerNames(commands), ...FORMER_VALUES]),
     "",

@@ -2,7 +2,7 @@ import { builtIn } from "../../lib/cli/registry.ts";
 import type { BuildFault, FieldCondition } from "../../lib/model/node/known-fault.ts";
 import { pageWithTables, table } from "./marked-tables.ts";
 
-/** Returns `docs/reference/known-faults.md` with the known faults of each kind of node. */
+/** Returns `docs/reference/known-faults.md` with the known bugs of each kind of node. */
 export function knownFaultsPage() {
   const rows = [...builtIn().registry.nodeKinds.values()].flatMap(({ name, knownFaults = [] }) =>
     knownFaults.map((fault) => [
@@ -14,7 +14,7 @@ export function knownFaultsPage() {
     ]),
   );
   return pageWithTables("docs/reference/known-faults.md", {
-    "known-faults": () => table(["Name", "Fault", "Finding", "Confirmed in", "Upstream"], rows),
+    "known-faults": () => table(["Name", "Bug", "Violation", "Confirmed in", "Upstream"], rows),
   });
 }
 

@@ -42,7 +42,7 @@ export const bisectCommand: CommandDetail = {
     "seed",
     "duration",
     "strict",
-    "failOnKnownFaults",
+    "failOnKnownBugs",
   ],
   examples: [
     ["bisect bug.scenario.ts --node-bin target/release/node", "exit with 0 if good, 1 if bad, and 125 if undecided"],

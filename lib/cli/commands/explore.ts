@@ -96,7 +96,7 @@ export const exploreCommand: CommandDetail = {
     ...NODE_KEYS,
     "backend",
     "profile",
-    "failOnKnownFaults",
+    "failOnKnownBugs",
     "accept",
     ...(positionals.length > 0 ? SCENARIO_KEYS : []),
   ],

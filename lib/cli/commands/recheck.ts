@@ -54,8 +54,8 @@ export const recheckCommand: CommandDetail = {
     keepYoungGenerationSmall();
     const { lock, report, events } = readRecordedRun(folder);
     const { registry } = builtIn();
-    const asked = args.has("fail-on-known-faults") ? { ...lock.plan, failOnKnownFaults: true as const } : lock.plan;
-    const retired = withRetiredFaults(asked, args.values("retire-fault"), registry);
+    const asked = args.has("fail-on-known-bugs") ? { ...lock.plan, failOnKnownFaults: true as const } : lock.plan;
+    const retired = withRetiredFaults(asked, args.values("retire-bug"), registry);
     if (retired.problems.length > 0) throw new RefusedPlan("the recheck", retired.problems);
     const plan = withOtherLimits(withLaterOptions(retired.plan, registry), sets, registry);
     const subject = customExpectations(lock.plan);

@@ -148,7 +148,7 @@ async function failedCalls(
   world: World,
 ): Promise<{ calls: readonly Invocation[]; home: World }> {
   const planFlags = [...PLAN_OPTIONS, ...SELECT_OPTIONS].map((option) => readFlag(option).long);
-  const flag = ["matrix", "repeat", "until-failure", "shard", "setup", ...planFlags].find(args.has);
+  const flag = ["matrix", "repeat", "until-failure", "shard", "preset", ...planFlags].find(args.has);
   const other = flag === undefined ? args.positionals[0] : `--${flag}`;
   if (other !== undefined) {
     throw optionError(
@@ -162,7 +162,7 @@ async function failedCalls(
   const calls = new Map<string, Invocation>();
   for (const { again, origin, ...rest } of owed) {
     const [, target = "", ...flags] = again;
-    // The set-up's variables are in no flag.
+    // The preset's variables are in no flag.
     const { args: own } = await withProject(AS_COMMAND, readArguments(AS_COMMAND, again.slice(1)), home);
     for (const now of origin ? await targetsNow(target, origin, loadingWorld(own, home)) : [target]) {
       const fields = rest.fields.map(

@@ -106,7 +106,7 @@ export async function differencesOf(
   };
   const { assumptions } = await look(build, world, status, check, clock);
   hopeless.signal.throwIfAborted();
-  // Skip the assumptions about operations. Each trial probes those itself, and recognises known faults among them.
+  // Skip the assumptions about operations. Each trial probes those itself, and recognises known bugs among them.
   const differing = assumptions
     .filter((one) => one.outcome === "differs")
     .filter((one) => !OF_OPERATIONS.some((other) => other.name === one.name));

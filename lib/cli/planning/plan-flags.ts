@@ -11,8 +11,17 @@ import { NODE_ENV_OPTION, nodeEnvOf } from "./node-env-flag.ts";
 import { filledProgramsOf, nodeBinaryOf, nodeFoldersOf, PROGRAM_OPTIONS } from "./program-flags.ts";
 
 export const KNOWN_FAULT_OPTIONS: readonly OptionSpec[] = [
-  { flags: "--fail-on-known-faults", summary: "Let known faults of the nodes fail the run, like new ones" },
-  { flags: "--retire-fault <name>", summary: "Let this known fault fail the run if it comes back", repeatable: true },
+  {
+    flags: "--fail-on-known-bugs",
+    summary: "Let known bugs of the nodes fail the run, like new ones",
+    formerName: "fail-on-known-faults",
+  },
+  {
+    flags: "--retire-bug <name>",
+    summary: "Let this known bug fail the run if it comes back",
+    repeatable: true,
+    formerName: "retire-fault",
+  },
 ];
 
 export const CLOCK_OPTION: OptionSpec = {
@@ -57,8 +66,8 @@ export function planSettings(args: Arguments, { env }: Pick<World, "env">): Sett
     nodeEnv: nodeEnvOf(args),
     snapshot: args.value("snapshot"),
     strict: args.has("strict"),
-    failOnKnownFaults: args.has("fail-on-known-faults"),
-    retiredFaults: args.values("retire-fault"),
+    failOnKnownFaults: args.has("fail-on-known-bugs"),
+    retiredFaults: args.values("retire-bug"),
     durationMs: readDuration(args.value("duration")),
     sets: args.values("set").map((written) => readSet(written)),
     environment,

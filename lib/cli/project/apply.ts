@@ -9,8 +9,8 @@ import { ENVIRONMENT, type Environment, valueInForce } from "../../plan/environm
 import { twinOf } from "../../plan/original-variables.ts";
 import { RefusedPlan } from "../../plan/written.ts";
 import { shortPath } from "../../report/result-lines.ts";
-import { setupsHint } from "../../scenario/loader/project/check.ts";
-import type { ProjectDefaults } from "../../scenario/loader/project/config.ts";
+import { presetsHint } from "../../scenario/loader/project/check.ts";
+import type { FormerDefaults, ProjectDefaults } from "../../scenario/loader/project/config.ts";
 import type { Arguments } from "../arguments.ts";
 import type { ProjectKey } from "../command.ts";
 import { notesTo } from "../notes.ts";
@@ -20,7 +20,7 @@ import { readReporters } from "../running/run-flags.ts";
 import type { World } from "../world.ts";
 import type { Project } from "./load.ts";
 
-type Key = Exclude<keyof ProjectDefaults, "tests" | "env"> | "out";
+type Key = Exclude<keyof ProjectDefaults, keyof FormerDefaults | "tests" | "env"> | "out";
 
 interface Entry {
   /** `plan` describes a run, `choice` says which runs a suite makes, and `command` how they are made. */
@@ -52,8 +52,8 @@ const ENTRIES: Readonly<Record<Key, Entry>> = {
   nodeEnv: { about: "plan" },
   set: { about: "plan" },
   strict: { about: "plan" },
-  failOnKnownFaults: { about: "plan" },
-  retireFault: { about: "plan" },
+  failOnKnownBugs: { about: "plan" },
+  retireBug: { about: "plan" },
   accept: { about: "plan" },
   jobs: { about: "command", flags: ["ui", "metrics-port", "in-cluster", "pause-on-failure"] },
   retries: { about: "command" },
@@ -95,20 +95,18 @@ export function applyProject(
   world: World,
   taken?: readonly ProjectKey[],
 ): Configured {
-  // `--last-failed` applies the project again for each run, with the set-up that the run had.
+  // `--last-failed` applies the project again for each run, with the preset that the run had.
   const isWhole = flags.includes("config") && !args.has("last-failed");
-  const setup = isWhole ? chosenSetup(project, args) : undefined;
+  const preset = isWhole ? chosenPreset(project, args) : undefined;
   const layers = [
     { values: project.config, keys: [] },
-    ...(setup === undefined ? [] : [{ values: project.config.setups?.[setup] ?? {}, keys: ["setups", setup] }]),
+    ...(preset === undefined ? [] : [{ values: project.config.presets?.[preset] ?? {}, keys: ["presets", preset] }]),
   ];
   const near = (path: string) => nearPath(resolve(dirname(project.path), path), world.folder);
   const isSuite = args.positionals.every((path) => attempt(() => statSync(resolve(world.folder, path)))?.isDirectory());
   const applies = ({ key, flag }: Default) =>
     flags.includes(flag) &&
-    (isWhole ||
-      key === "out" ||
-      (flags.includes("config") ? ENTRIES[key].about === "command" : key === "retireFault")) &&
+    (isWhole || key === "out" || (flags.includes("config") ? ENTRIES[key].about === "command" : key === "retireBug")) &&
     // The reporters of a suite write its results, which `up` must not replace.
     (key !== "reporter" || flags.includes("last-failed")) &&
     // The parent of a job has decided these, and no flag could take `keepOnFailure` back.
@@ -118,7 +116,7 @@ export function applyProject(
   const isTaken = ({ key, flag, name }: Default) =>
     !taken ||
     key === "out" ||
-    key === "retireFault" ||
+    key === "retireBug" ||
     taken.includes(name !== undefined && PROGRAM_FLAGS.includes(flag) ? "programs" : key);
   // One project file serves jobs with checkouts and jobs with executables, which would refuse a template.
   const hasCheckout = args.has("node-source") || offered.some((one) => one.key === "nodeSource" && isTaken(one));
@@ -147,14 +145,14 @@ export function applyProject(
   forgetOwnSecrets();
 
   const own = (flag: string) => defaults.filter((one) => one.flag === flag).map(({ value }) => value);
-  // The command that repeats a run names the set-up, so that a later change of the default doesn't change it.
+  // The command that repeats a run names the preset, so that a later change of the default doesn't change it.
   const values = (flag: string) =>
-    flag === "setup" && setup !== undefined ? [setup] : [...own(flag), ...args.values(flag)];
+    flag === "preset" && preset !== undefined ? [preset] : [...own(flag), ...args.values(flag)];
   const tests = layers.findLast((layer) => layer.values.tests !== undefined);
   const takesTests = isWhole && !taken && args.positionals.length === 0;
   const positionals = takesTests ? [tests?.values.tests ?? "."].flat().map(near) : args.positionals;
   const testsAt = takesTests && tests ? project.placeOf([...tests.keys, "tests"]) : undefined;
-  const projectKeys = [project.config, ...Object.values(project.config.setups ?? {})].flatMap(Object.keys);
+  const projectKeys = [project.config, ...Object.values(project.config.presets ?? {})].flatMap(Object.keys);
   return {
     args: {
       ...args,
@@ -178,10 +176,10 @@ export function applyProject(
   };
 }
 
-function chosenSetup({ config: { setups = {}, defaultSetup }, path }: Project, args: Arguments): string | undefined {
-  const name = args.value("setup") ?? defaultSetup;
-  if (name === undefined || Object.hasOwn(setups, name)) return name;
-  throw valueError(`${path} has no set-up ${JSON.stringify(name)}`, setupsHint(name, setups));
+function chosenPreset({ config: { presets = {}, defaultPreset }, path }: Project, args: Arguments): string | undefined {
+  const name = args.value("preset") ?? defaultPreset;
+  if (name === undefined || Object.hasOwn(presets, name)) return name;
+  throw valueError(`${path} has no preset ${JSON.stringify(name)}`, presetsHint(name, presets));
 }
 
 /** Returns the path as a user would type it. A leading dash would be a flag, and an equals sign a program's name. */
@@ -226,8 +224,8 @@ function isBeaten({ key, flag, name, value }: Default, args: Arguments, env: Wor
   const isGiven = (variable: string | undefined) =>
     ENVIRONMENT.some((one) => one.key === variable && valueInForce(one, env) !== null);
   const nameOf = (written: string) => /^([^=/]+)=/.exec(written)?.[1];
-  // A flag extends these lists instead of replacing them, so that the faults retired by the project stay retired.
-  if (key === "retireFault" || key === "accept") return args.values(flag).includes(value);
+  // A flag extends these lists instead of replacing them, so that the bugs retired by the project stay retired.
+  if (key === "retireBug" || key === "accept") return args.values(flag).includes(value);
   if (key === "nodeEnv") return args.values(flag).map(nameOf).includes(name);
   if (key === "set") {
     const isDuration = name === "durationMs" && args.has("duration");

@@ -13,7 +13,7 @@ import { nearestProject } from "./place.ts";
 
 /** Commands with these flags take defaults from the project file. `fromProject` can limit which ones. */
 export const PROJECT_OPTIONS: readonly OptionSpec[] = [
-  { flags: "--setup <name>", summary: "Use this set-up of the project file" },
+  { flags: "--preset <name>", summary: "Use this preset of the project file", formerName: "setup" },
   { flags: "--config <file>", summary: `The project file; by default ${PROJECT_FILE} in this folder or above` },
   { flags: "--no-config", summary: "Take no defaults from a project file" },
 ];
@@ -29,7 +29,7 @@ export async function withProject(command: Command, args: Arguments, world: Worl
   const isWanted =
     flags.includes("config") ||
     command.fromProject ||
-    flags.includes("retire-fault") ||
+    flags.includes("retire-bug") ||
     (flags.includes("out") && !args.has("out"));
   // A search in a Kubernetes Job gets the project's values as flags, so it reads no project file.
   const path = isWanted && world.env[JOB_WORKERS] === undefined ? projectFile(args, world) : undefined;
@@ -48,7 +48,7 @@ export function loadingWorld(args: Arguments, world: World): World {
 function projectFile(args: Arguments, { folder }: World): string | undefined {
   const given = args.value("config");
   if (args.has("no-config")) {
-    const other = ["config", "setup"].find(args.has);
+    const other = ["config", "preset"].find(args.has);
     if (other) throw optionError(`--no-config can't be used with --${other}`, "Omit one of the two flags.");
     return undefined;
   }
@@ -57,6 +57,6 @@ function projectFile(args: Arguments, { folder }: World): string | undefined {
     throw invalidFlag("--config", given, "There is no such file.");
   }
   const found = nearestProject(folder);
-  if (found !== undefined || !args.has("setup")) return found;
-  throw optionError(`--setup needs a project file, but there is no ${PROJECT_FILE}`, "nomos-run init writes one.");
+  if (found !== undefined || !args.has("preset")) return found;
+  throw optionError(`--preset needs a project file, but there is no ${PROJECT_FILE}`, "nomos-run init writes one.");
 }

@@ -1,7 +1,7 @@
 import { readText } from "../../host/files/text-file.ts";
 import { RefusedPlan } from "../../plan/written.ts";
 import { mistakesIn } from "../../scenario/loader/project/check.ts";
-import type { ProjectConfig } from "../../scenario/loader/project/config.ts";
+import { FORMER_KEYS, type ProjectConfig, withCurrentKeys } from "../../scenario/loader/project/config.ts";
 import { keysIn, lineOf, repeatedKeys } from "../../scenario/loader/project/key-lines.ts";
 import { loadExports } from "../planning/load-plans.ts";
 import type { World } from "../world.ts";
@@ -19,7 +19,9 @@ export async function loadProject(path: string, world: World): Promise<Project> 
   const config = (await loadExports(path, world))["default"];
   const keys = keysIn(readText(path).replace(/\r\n?/g, "\n"));
   const at = (line: number | undefined) => (line === undefined ? path : `${path}:${line}`);
-  const placeOf = (inner: readonly string[]) => at(lineOf(keys, inner));
+  const current = (inner: readonly string[]) => inner.map((key) => FORMER_KEYS.get(key) ?? key);
+  const renamed = keys.map((key) => ({ ...key, path: current(key.path) }));
+  const placeOf = (inner: readonly string[]) => at(lineOf(renamed, current(inner)));
   // Phrases are functions, in whose code a word between commas is no key.
   const twice = repeatedKeys(keys).filter((key) => key.path[0] !== "phrases" && isIn(config, key.path));
   const problems = [
@@ -27,7 +29,7 @@ export async function loadProject(path: string, world: World): Promise<Project> 
     ...twice.map((key) => ({ message: `${key.path.join(".")} is given twice`, hint: "Keep one.", at: at(key.line) })),
   ].map((problem) => ({ ...problem, code: "NR-CLI-PROJECT" as const }));
   if (problems.length > 0) throw new RefusedPlan("the project file", problems);
-  return { path, config: config as ProjectConfig, placeOf };
+  return { path, config: withCurrentKeys(config as ProjectConfig), placeOf };
 }
 
 function isIn(value: unknown, [key, ...rest]: readonly string[]): boolean {

@@ -97,7 +97,7 @@ export async function runInCluster(
   checkSettings(world.env);
   const [, target = "", ...words] = again;
   // The Job has no project file. The other flags and its variables already have all values from there.
-  const isOfProject = (word = "") => word === "--config" || word === "--setup";
+  const isOfProject = (word = "") => ["--config", "--preset", "--setup"].includes(word);
   const flags = words.filter((word, i) => !isOfProject(word.split("=")[0]) && !isOfProject(words[i - 1]));
   const { content, name } = await packed(target, world);
   const { runId, path: folder } = await createRunFolder({ root: settings.out, nextId: () => newRunId(wallNow()) });

@@ -113,7 +113,9 @@ export function flagsFor(
   const sets = args.values("set").filter((set) => BORROWED.includes(set.replace(/^plan\./, "").split(".")[0] ?? ""));
   const { projectKeys = [] } = args;
   return [
-    ...["setup", "config", "no-config"].flatMap((flag) => args.values(flag).flatMap((value) => flagWords(flag, value))),
+    ...["preset", "config", "no-config"].flatMap((flag) =>
+      args.values(flag).flatMap((value) => flagWords(flag, value)),
+    ),
     ...(plan.deployer === (values.deployer ?? DEFAULT_DEPLOYER) && !projectKeys.includes("backend")
       ? []
       : ["--backend", plan.deployer]),
@@ -124,7 +126,7 @@ export function flagsFor(
     ...programFlags(plan, args),
     // Repeat these flags, because a scenario saved by an earlier search may lack their values.
     ...args.values("node-env").flatMap((variable) => flagWords("node-env", variable)),
-    ...(plan.retiredFaults ?? []).flatMap((name) => flagWords("retire-fault", name)),
+    ...(plan.retiredFaults ?? []).flatMap((name) => flagWords("retire-bug", name)),
     ...sets.flatMap((set) => flagWords("set", set)),
   ];
 }

@@ -105,7 +105,7 @@ export function judgeRules(evidence: Evidence, falseAlarm: number, isPaceReporte
 
 /**
  * A sick node breaks a rule with every block, so only the first of like findings is kept. Findings are alike if they
- * differ only in numbers and ids. One that a known fault or the machine explains is never like one that they don't.
+ * differ only in numbers and ids. One that a known bug or the machine explains is never like one that they don't.
  */
 function firstOfLike(found: readonly Finding[], evidence: Evidence): readonly Finding[] {
   const known = new KnownFaults(evidence);

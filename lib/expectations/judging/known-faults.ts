@@ -10,7 +10,7 @@ export function knownFaultsFor({ plan, knownFaults = [] }: Recorded, expectation
   return [...(plan.knownFaults ?? []), ...knownFaults].filter((fault) => fault.expectation === expectation);
 }
 
-/** Tells the findings of known faults from new ones, and counts the former. */
+/** Tells the findings of known bugs from new ones, and counts the former. */
 export class KnownFaults {
   readonly #evidence: Recorded;
   readonly #occurred = new Map<string, KnownOccurrence>();
@@ -24,7 +24,7 @@ export class KnownFaults {
     return [...this.#occurred.values()];
   }
 
-  /** Returns the known fault that a finding shows, and counts it unless it is retired. Undefined if the finding is new. */
+  /** Returns the known bug that a finding shows, and counts it unless it is retired. Undefined if the finding is new. */
   take(finding: Finding): KnownFault | undefined {
     const fault = this.#evidence.knownFaults?.find(
       (one) =>
@@ -47,7 +47,7 @@ export class KnownFaults {
   }
 
   /**
-   * Returns true if the plan treats a known fault as fixed. Such a fault fails the run, even if it is only a warning.
+   * Returns true if the plan treats a known bug as fixed. Such a fault fails the run, even if it is only a warning.
    */
   isRetired({ id }: KnownFault): boolean {
     return this.#evidence.plan.retiredFaults?.includes(id) === true;
@@ -84,7 +84,7 @@ function buildOf(version: string, since: number): Build {
   return { since, release, commit };
 }
 
-/** Returns true if the table of known faults lists this fault as confirmed in this version. */
+/** Returns true if the table of known bugs lists this fault as confirmed in this version. */
 export function isConfirmedIn({ confirmedIn = [] }: KnownFault, version: string): boolean {
   return isOneOf(confirmedIn, buildOf(version, 0));
 }
@@ -101,14 +101,14 @@ function isFixed({ fixedIn, onlyInReleases }: KnownFault, { release }: Build): b
   return fixedIn.startsWith(`${release}-`) || release.localeCompare(fixedIn, "en", { numeric: true }) >= 0;
 }
 
-/** Warns about the scenario's known faults that an expectation looked for and didn't find. */
+/** Warns about the scenario's known bugs that an expectation looked for and didn't find. */
 export function withAbsentFaults(judgement: Judgement, { plan }: Recorded, expectation: string): Judgement {
   if (judgement.notJudged || judgement.outcome === "inconclusive") return judgement;
   const absent = (plan.knownFaults ?? [])
     .filter((fault) => fault.expectation === expectation && !judgement.known?.some(({ id }) => id === fault.id))
     .filter(({ id }) => !plan.retiredFaults?.includes(id))
     .map(({ id }): Finding => {
-      const text = `the known fault ${id} didn't occur; if it is fixed, remove it from the scenario`;
+      const text = `the known bug ${id} didn't occur; if it is fixed, remove it from the scenario`;
       return { kind: "known-fault-absent", text, fields: { id } };
     });
   return absent.length === 0 ? judgement : { ...judgement, warnings: [...absent, ...(judgement.warnings ?? [])] };

@@ -9,13 +9,13 @@ export interface Examined {
   /** Says what was examined, such as `86 blocks on 5 nodes were replayed`. It is the summary if no rule is broken. */
   readonly facts: string;
   readonly figures: Judgement["figures"];
-  /** The worst first. List every kind that a node shows, or a known fault would hide a new one behind it. */
+  /** The worst first. List every kind that a node shows, or a known bug would hide a new one behind it. */
   readonly violations: readonly Finding[];
   readonly warnings?: readonly Finding[];
 }
 
 /**
- * Returns a judgement that fails if any rule is broken. Known faults are only counted, unless the plan fails on them or
+ * Returns a judgement that fails if any rule is broken. Known bugs are only counted, unless the plan fails on them or
  * has retired them.
  */
 export function judgeViolations(evidence: Evidence, examined: Examined): Judgement {
@@ -25,9 +25,9 @@ export function judgeViolations(evidence: Evidence, examined: Examined): Judgeme
   const isNew = (finding: Finding) => {
     const fault = faults.take(finding);
     if (fault && faults.isRetired(fault))
-      ofKnown.push({ ...finding, text: `retired fault ${fault.id} is back: ${finding.text}` });
+      ofKnown.push({ ...finding, text: `retired bug ${fault.id} is back: ${finding.text}` });
     else if (fault && evidence.plan.failOnKnownFaults)
-      ofKnown.push({ ...finding, text: `known fault ${fault.id}: ${finding.text}` });
+      ofKnown.push({ ...finding, text: `known bug ${fault.id}: ${finding.text}` });
     return !fault;
   };
   const fresh = examined.violations.filter(isNew);
@@ -46,7 +46,7 @@ export function judgeViolations(evidence: Evidence, examined: Examined): Judgeme
   };
 }
 
-/** Keeps the first finding of each cause, with the number of all. A known fault never absorbs a new finding. */
+/** Keeps the first finding of each cause, with the number of all. A known bug never absorbs a new finding. */
 export function merged(
   evidence: Evidence,
   findings: readonly Finding[],

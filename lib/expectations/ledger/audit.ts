@@ -313,7 +313,7 @@ class Audit {
     return { ...sizes, accounts: [...chosen] };
   }
 
-  /** A second visit asks about only so many, so the doubts of known faults come last. */
+  /** A second visit asks about only so many, so the doubts of known bugs come last. */
   #subjectsOf(doubts: readonly Doubt[]): ReadonlySet<string> {
     const rank = ({ finding }: Doubt) => Number(this.#record.isKnown(finding));
     return new Set(doubts.toSorted((a, b) => rank(a) - rank(b)).map(({ subject }) => subject));

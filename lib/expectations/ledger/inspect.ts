@@ -78,7 +78,7 @@ async function inspectAccounts(visit: Visit, scope: Scope, record: AuditRecord):
   }
   const suspects = scope.accounts.filter((account) => wrong.has(account));
   const heightOf = ({ fields }: Finding) => Number(fields["height"]);
-  // The search goes on for as long as it finds only known faults.
+  // The search goes on for as long as it finds only known bugs.
   while (suspects.length > 0 && !record.hasWrongWallet(visit.name)) {
     const some = suspects.splice(0, MOST_EXPLAINED);
     const explained = await Promise.all(some.map((account) => explainHoldings(visit, account, wrong.size - 1)));

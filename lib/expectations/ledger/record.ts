@@ -29,7 +29,7 @@ export class AuditRecord {
 
   readonly #listed: readonly KnownFault[];
 
-  /** @param listed the known faults of the scenario and of the nodes' kind */
+  /** @param listed the known bugs of the scenario and of the nodes' kind */
   constructor(events: EventSink, listed: readonly KnownFault[] = []) {
     this.#listed = listed;
     this.#events = events;
@@ -38,7 +38,7 @@ export class AuditRecord {
   /** Records the first violation of its kind on its node. */
   violation(finding: Finding): void {
     const { kind, node, text, fields } = finding;
-    // A known fault must not use up the room of an unknown one.
+    // A known bug must not use up the room of an unknown one.
     const key = `${kind} ${fields["after"]} ${this.#listed.map((fault) => recognises(fault, finding)).join()}`;
     const nodes = this.#accused.get(key) ?? new Set();
     if (nodes.has(node) || nodes.size >= NODES_PER_KIND) return;

@@ -15,7 +15,7 @@ import { foldCalmTimes, ranOn } from "./moments.ts";
 import { ownTransactions } from "./own-transactions.ts";
 
 /**
- * The most groups of a run, and the most different panics of a node, that are recorded. New ones and those of known faults
+ * The most groups of a run, and the most different panics of a node, that are recorded. New ones and those of known bugs
  * each have this much room.
  */
 const MOST_GROUPS = 100;
@@ -51,16 +51,16 @@ export function readErrors(ctx: RunContext): void {
 
 /**
  * The errors in the logs of several nodes. A group keeps only its first line, so lines share one only if they also fit the
- * same known faults.
+ * same known bugs.
  */
 class Errors {
   readonly #ctx: RunContext;
   readonly #active: FaultsAt;
   readonly #known: KnownFaults;
-  /** Each known fault by itself, without the conditions that only a whole group can meet. */
+  /** Each known bug by itself, without the conditions that only a whole group can meet. */
   readonly #ofLines: readonly KnownFaults[];
   readonly #usualGroups = new Map<string, LineGroup>();
-  /** Both have the known faults that their lines fit as the outer key. */
+  /** Both have the known bugs that their lines fit as the outer key. */
   readonly #otherGroups = new Map<string, Map<string, LineGroup>>();
   readonly #panics = new Map<string, Map<string, Panicked>>();
   readonly #cut: string[] = [];
@@ -204,7 +204,7 @@ class Errors {
     if (panic.at !== undefined) noted.lastAt = panic.at;
   }
 
-  /** Returns a key for the known faults that a single line fits. */
+  /** Returns a key for the known bugs that a single line fits. */
   #fits(findingOf: () => Finding): string {
     return this.#ofLines.map((fault) => fault.take(findingOf()) !== undefined).join();
   }

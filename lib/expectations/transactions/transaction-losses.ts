@@ -40,7 +40,7 @@ export function examineLosses(
     facts:
       resent.length === 0
         ? ""
-        : `${again}: ${lossesAllowed} as the protocol allows, ${notAllowed} because of a node's fault`,
+        : `${again}: ${lossesAllowed} as the protocol allows, ${notAllowed} because of a node's bug`,
     figures: { resent: resent.length, lossesAllowed, lossesNotAllowed: notAllowed },
     violations: losses.map(({ finding }) => finding),
   };

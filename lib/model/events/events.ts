@@ -57,7 +57,7 @@ export const EVENT_SCHEMAS = {
     why: v.string(),
     ms,
   }),
-  /** The version of real nodes, with `+` and the commit if they name one. Known faults are looked up by it. */
+  /** The version of real nodes, with `+` and the commit if they name one. Known bugs are looked up by it. */
   "build.found": v.object({ version: v.string() }),
   /** The time at which slot 0 starts, on the run's clock. */
   "chain.scheduled": v.object({ chainStart: ms, slotMs: ms }),

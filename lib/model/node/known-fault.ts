@@ -41,7 +41,7 @@ export interface KnownFault extends v.InferOutput<typeof KnownFaultSchema> {
 /** A row of a node kind's table. */
 export type BuildFault = KnownFault & Required<Pick<KnownFault, "confirmedIn">>;
 
-/** Returns true if a finding meets every condition of a known fault. */
+/** Returns true if a finding meets every condition of a known bug. */
 export function recognises({ kind, where, anyOf = [{}] }: KnownFault, finding: Finding): boolean {
   if (kind !== finding.kind) return false;
   const fields: Readonly<Record<string, Figure | undefined>> = { node: finding.node, ...finding.fields };

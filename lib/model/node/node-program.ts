@@ -206,7 +206,7 @@ export interface NodeProgram {
 export interface PreparedNodes {
   /** Absent if the nodes are of a custom kind. */
   readonly found?: FoundProgram;
-  /** The version by which known faults are looked up, with `+` and the commit if the program names one. */
+  /** The version by which known bugs are looked up, with `+` and the commit if the program names one. */
   readonly build?: string;
   /** The plan's named programs, in its order. Any node may come to run any of them. */
   readonly programs?: readonly PreparedProgram[];

@@ -64,7 +64,7 @@ export interface ShownExpectation {
   readonly outcome: Standing;
   readonly summary: string;
   readonly findings: readonly string[];
-  /** Its known faults and warnings. */
+  /** Its known bugs and warnings. */
   readonly remarks: readonly string[];
   /** The figures that have a limit. */
   readonly margins: readonly ShownFigure[];

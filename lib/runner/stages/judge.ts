@@ -174,7 +174,7 @@ export function passedText(judged: readonly Judgement[]): string {
   return [
     `${counted(passed, "expectation")} passed`,
     ...(passed < judged.length ? [`${judged.length - passed} not judged`] : []),
-    ...(known > 0 ? [counted(known, "known fault")] : []),
+    ...(known > 0 ? [counted(known, "known bug")] : []),
     ...(warnings > 0 ? [counted(warnings, "warning")] : []),
   ].join(", ");
 }

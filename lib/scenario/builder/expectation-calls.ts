@@ -19,7 +19,8 @@ import {
   setExpectation,
   switchOff,
 } from "./expectations.ts";
-import { addKnownFault, type KnownFaultOptions } from "./known-faults.ts";
+import { addKnownBug, type KnownBugOptions } from "./known-faults.ts";
+import type { Site } from "./part.ts";
 
 /** The builder methods that determine how a scenario's runs are judged. */
 export class ExpectationCalls {
@@ -135,18 +136,33 @@ export class ExpectationCalls {
   }
 
   /**
-   * Lists a fault of your nodes that you already know. It becomes one line of the verdict, and doesn't fail the run. The
+   * Lists a bug of your nodes that you already know. It becomes one line of the verdict, and doesn't fail the run. The
    * verdict warns if it doesn't occur.
-   * @example .knownFault("hangs", { title: "it hangs at SIGTERM", expectation: "clean-stop", kind: "no-stop", where: { node: "validator-0" } })
+   * @example .knownBug("hangs", { title: "it hangs at SIGTERM", expectation: "clean-stop", kind: "no-stop", where: { node: "validator-0" } })
    */
-  knownFault(name: string, options: KnownFaultOptions): this {
-    addKnownFault(this.draft, name, options, callSite(this.knownFault));
+  knownBug(name: string, options: KnownBugOptions): this {
+    addKnownBug(this.draft, name, options, callSite(this.knownBug));
     return this;
   }
 
-  /** Lets known faults fail the run like new ones, as `--fail-on-known-faults` does. */
+  /** Lets known bugs fail the run like new ones, as `--fail-on-known-bugs` does. */
+  failOnKnownBugs(): this {
+    return this.#failOnKnownBugs(callSite(this.failOnKnownBugs));
+  }
+
+  /** A former name of `knownBug`. */
+  knownFault(name: string, options: KnownBugOptions): this {
+    addKnownBug(this.draft, name, options, callSite(this.knownFault));
+    return this;
+  }
+
+  /** A former name of `failOnKnownBugs`. */
   failOnKnownFaults(): this {
-    this.draft.part("failOnKnownFaults", callSite(this.failOnKnownFaults)).wrote();
+    return this.#failOnKnownBugs(callSite(this.failOnKnownFaults));
+  }
+
+  #failOnKnownBugs(at: Site): this {
+    this.draft.part("failOnKnownFaults", at).wrote();
     this.draft.document.failOnKnownFaults = true;
     return this;
   }

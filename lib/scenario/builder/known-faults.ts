@@ -6,15 +6,15 @@ import { asText, shown } from "../../plan/shown.ts";
 import type { Draft } from "./draft.ts";
 import type { Site } from "./part.ts";
 
-/** A fault of your nodes that you already know. Copy `kind` and `where` from the finding in `run.json`. */
-export interface KnownFaultOptions {
+/** A bug of your nodes that you already know. Copy `kind` and `where` from the violation in `run.json`. */
+export interface KnownBugOptions {
   /** Says in one line what the node does wrong. */
   readonly title: string;
   /** The expectation that finds it. */
   readonly expectation: ExpectationName;
-  /** The kind of its finding, such as `log-error`. */
+  /** The kind of its violation, such as `log-error`. */
   readonly kind: string;
-  /** At least one condition on the finding's fields or its `node`: a value, a pattern or a range. All must hold. */
+  /** At least one condition on the violation's fields or its `node`: a value, a pattern or a range. All must hold. */
   readonly where: Readonly<
     Record<string, string | number | boolean | null | RegExp | { readonly atLeast?: number; readonly atMost?: number }>
   >;
@@ -22,17 +22,20 @@ export interface KnownFaultOptions {
   readonly upstream?: string;
 }
 
-const NARROW = "A known fault must not cover new ones. Copy a field from the finding in run.json.";
+/** A former name of `KnownBugOptions`. */
+export type KnownFaultOptions = KnownBugOptions;
 
-/** Adds a known fault to the scenario. */
-export function addKnownFault(draft: Draft, id: string, options: KnownFaultOptions, at: Site): void {
+const NARROW = "A known bug must not cover new ones. Copy a field from the violation in run.json.";
+
+/** Adds a known bug to the scenario. */
+export function addKnownBug(draft: Draft, id: string, options: KnownBugOptions, at: Site): void {
   const { knownFaults = [] } = draft.document;
   const part = draft.part(`knownFaults.${knownFaults.length}`, at);
-  const call = `knownFault(${shown(id)})`;
+  const call = `knownBug(${shown(id)})`;
   const given = part.options(call, options, ["title", "expectation", "kind", "where", "upstream"]);
   if (given !== options || part.take(readName(call, id)) === undefined) return;
   if (knownFaults.some((other) => other.id === id)) {
-    return part.refuse(`${call}: another known fault has the same name`, "Give it another name.", "NR-PLAN-DUPLICATE");
+    return part.refuse(`${call}: another known bug has the same name`, "Give it another name.", "NR-PLAN-DUPLICATE");
   }
   const title = part.take(readLine(`${call} title`, given.title));
   const expectation = part.take(readExpectation(`${call} expectation`, given.expectation));
@@ -53,7 +56,7 @@ function readExpectation(call: string, value: unknown): Read<string> {
     results?.hasKnownFaults ? kind : [],
   );
   if (typeof value === "string" && names.includes(value)) return { value };
-  return isNot(call, value, "an expectation with known faults", available(asText(value), names), "NR-PLAN-EXPECTATION");
+  return isNot(call, value, "an expectation with known bugs", available(asText(value), names), "NR-PLAN-EXPECTATION");
 }
 
 function readConditions(call: string, where: unknown): Read<Record<string, FieldCondition>> {

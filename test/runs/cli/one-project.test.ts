@@ -55,14 +55,14 @@ test("every command uses the folder of results that the project's variables name
 
 test("every command that starts new nodes uses the node settings of the project file", async (t) => {
   const config =
-    'export default { seed: "1", defaultSetup: "real", setups: { real: { nodeBin: "not-built" }, sim: { backend: "sim", profile: "fast" } } };';
+    'export default { seed: "1", defaultPreset: "real", presets: { real: { nodeBin: "not-built" }, sim: { backend: "sim", profile: "fast" } } };';
   const { say } = projectFolder(t, { "a.scenario.ts": failing, "nomos.config.ts": config });
   const search = "explore a.scenario.ts --trials 1 --jobs 1 --shrink-budget 0s";
   for (const line of [search, "explore --trials 1", "bisect a.scenario.ts --rate 100%", "demo -e 0"])
     assert.match(await say(line), /^exit (3|64|125)\n.*not-built/s, line);
   assert.match(
-    await say(`${search} --setup sim`),
-    /^exit 1.*ignores these settings of the project file: seed\n.*--setup sim --backend sim --profile default/s,
+    await say(`${search} --preset sim`),
+    /^exit 1.*ignores these settings of the project file: seed\n.*--preset sim --backend sim --profile default/s,
   );
 });
 

@@ -138,15 +138,15 @@ export const b = judged("broken", inTurn("b", "inconclusive", "failed", "passed"
   assert.match((await ask(["summary"], { cwd })).stdout, /and was repeated\n.*\n1 failed, 1 passed\n$/s);
 });
 
-test("a set-up reaches --jobs, the command that repeats a run, and --last-failed", async (t) => {
+test("a preset reaches --jobs, the command that repeats a run, and --last-failed", async (t) => {
   const outcome = `() => (process.env.MOOD === "bad" ? "failed" : "passed")`;
   const { cwd, run } = project(
     t,
     `export const a = judged("a", ${outcome}).build(), b = judged("b", () => "passed").build();`,
   );
-  const setups = `{ moody: { backend: "sim", jobs: 2, set: { "consensus.k": 12 }, env: { MOOD: "bad" } } }`;
-  writeFileSync(join(cwd, "other.ts"), `export default { setups: ${setups} };`);
-  const first = await run("--config", "other.ts", "--setup", "moody", "--no-report");
+  const presets = `{ moody: { backend: "sim", jobs: 2, set: { "consensus.k": 12 }, env: { MOOD: "bad" } } }`;
+  writeFileSync(join(cwd, "other.ts"), `export default { presets: ${presets} };`);
+  const first = await run("--config", "other.ts", "--preset", "moody", "--no-report");
   assert.match(first.stdout, /\n1 failed, 1 passed\n$/, first.stderr);
   assert.equal((await run("--last-failed", "--no-report")).code, 1);
   const { planDigest } = readReport(latestRun(cwd));

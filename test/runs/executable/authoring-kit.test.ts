@@ -204,7 +204,7 @@ compopt() { :; }; _nomos_run; printf '%s\\n' "\${COMPREPLY[@]}"`;
   assert.deepEqual(complete("nomos-run rec"), ["recheck"]);
   assert.deepEqual(complete("nomos-run cha"), ["chaos.scenario.ts"]);
   assert.deepEqual(complete("nomos-run plan cha"), ["chaos.scenario.ts"]);
-  assert.deepEqual(complete("nomos-run plan --se"), ["--seed", "--set", "--setup"]);
+  assert.deepEqual(complete("nomos-run plan --se"), ["--seed", "--set"]);
   assert.deepEqual(complete("nomos-run chaos.scenario.ts --rep"), ["--repeat", "--reporter"]);
   assert.ok(complete("nomos-run n").includes("net"));
 });

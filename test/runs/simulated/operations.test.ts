@@ -155,7 +155,7 @@ test("an exit is blamed on the request that got no answer, unless a fault had hi
     judge(fatal).violations?.map(({ kind, fields }) => [kind, fields["route"]]),
     [["exit-on-request", fatal.route]],
   );
-  assert.equal(judge({ ...fatal, oddity: "0" }).outcome, "failed", "the known fault has a certain panic");
+  assert.equal(judge({ ...fatal, oddity: "0" }).outcome, "failed", "the known bug has a certain panic");
   why += "; it panicked: Preverification should not fail.: TransferVerificationError(Outputs(ZeroValueNote))";
   const known = judge({ ...fatal, oddity: "0" });
   assert.deepEqual([known.outcome, known.known?.map(({ id }) => id)], ["passed", ["zero-transfer"]]);
@@ -195,7 +195,7 @@ test("an exit that the run allowed for a request is blamed on it, even after a p
   assert.deepEqual(blamed({ allowed: true }), [], "a full disk allowed this one");
 });
 
-test("a known fault doesn't hide a new one with the same route and answer", async () => {
+test("a known bug doesn't hide a new one with the same route and answer", async () => {
   const written = scenario("hidden")
     .topologyWith((t) => t.validators(1))
     .oddRequestsWith((requests) => requests);

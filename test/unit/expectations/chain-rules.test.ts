@@ -265,7 +265,7 @@ test("the chain is folded once, until further events come", () => {
   assert.equal(foldChain(grown(run, [2], 2).events).canonical.length, 2);
 });
 
-test("a known fault doesn't hide a later breach of the same rule that it doesn't cover", () => {
+test("a known bug doesn't hide a later breach of the same rule that it doesn't cover", () => {
   const where = { depth: { atMost: 3 } };
   const knownFaults = [{ id: "late", title: "late", expectation: "chain-rules", kind: "final-too-late", where }];
   const run = view(view(grown(begun(), [1, 2, 3, 4, 5]), 11_000, 3, 0), 12_000, 5, 0);
@@ -299,7 +299,7 @@ test("the runner's reconnections are counted, and one that no fault explains is 
   assert.deepEqual([dialled(5_000).warnings, dialled(90_000).warnings?.[0]?.kind], [undefined, "connection-lost"]);
 });
 
-test("a wallet that lags behind its node is a known fault while the tip moves, and a warning otherwise", () => {
+test("a wallet that lags behind its node is a known bug while the tip moves, and a warning otherwise", () => {
   const behind = (t: number) => {
     const run = grown(begun(), [1, 2]).at(t, "wallet.behind", { node }).at(t, "wallet.behind", { node });
     const { known = [], warnings = [] } = chainRules.judge({ ...run.evidence(), knownFaults: LOGOS_KNOWN_FAULTS }, {});

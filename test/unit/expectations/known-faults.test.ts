@@ -8,7 +8,7 @@ import type { KnownFault } from "../../../lib/model/node/known-fault.ts";
 import type { Plan } from "../../../lib/model/plan.ts";
 import type { Finding } from "../../../lib/model/verdict.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
-import type { KnownFaultOptions } from "../../../lib/scenario/builder/known-faults.ts";
+import type { KnownBugOptions } from "../../../lib/scenario/builder/known-faults.ts";
 import { planOf, Recording } from "../../support/recording.ts";
 import { mesh } from "../../support/steps.ts";
 
@@ -36,7 +36,7 @@ function judged(violations: readonly Finding[], fault = FAULT, recording = recor
   return judgeViolations(evidence, { facts: "all was read", figures: {}, violations, warnings });
 }
 
-test("findings of a known fault are counted, and neither fail nor warn", () => {
+test("findings of a known bug are counted, and neither fail nor warn", () => {
   const judgement = judged([fall(), fall()], FAULT, recorded(), [fall({}, { count: 5 })]);
   assert.equal(judgement.outcome, "passed");
   assert.deepEqual(judgement.known, [{ id, title, upstream, count: 7 }]);
@@ -59,9 +59,9 @@ test("a finding that misses one condition is new, however many known ones come b
   }
 });
 
-test("a plan can fail on known faults, and new ones then come first", () => {
+test("a plan can fail on known bugs, and new ones then come first", () => {
   const strict = recorded({ failOnKnownFaults: true });
-  assert.equal(judged([], FAULT, strict, [fall()]).summary, "known fault short-fall: it fell");
+  assert.equal(judged([], FAULT, strict, [fall()]).summary, "known bug short-fall: it fell");
   assert.equal(judged([fall(), fall({ blocks: 9 })], FAULT, strict).summary, "it fell, and 1 more");
 });
 
@@ -94,34 +94,39 @@ test("a scenario's fault reaches only its expectation, which warns if it looked 
   const evidence = recorded({ knownFaults: [FAULT] }).evidence();
   assert.deepEqual([knownFaultsFor(evidence, "chain-rules"), knownFaultsFor(evidence, "ledger")], [[FAULT], []]);
   const warned = (judgement = judged([]), name = "chain-rules") => withAbsentFaults(judgement, evidence, name).warnings;
-  assert.match(warned()?.[0]?.text ?? "", /^the known fault short-fall didn't occur/);
+  assert.match(warned()?.[0]?.text ?? "", /^the known bug short-fall didn't occur/);
   assert.equal(warned(judged([fall()])), undefined);
   assert.equal(warned(notJudged("no evidence")), undefined);
   assert.equal(warned(judged([]), "ledger"), undefined);
 });
 
-const WRITTEN: KnownFaultOptions = {
+const WRITTEN: KnownBugOptions = {
   title,
   expectation: "chain-rules",
   kind: "height-fell",
   where: { said: /^uncle/gi },
 };
 
-test("a plan has fields for known faults only if the scenario or a flag sets them", () => {
+test("a plan has fields for known bugs only if the scenario or a flag sets them", () => {
   const planned = (builder = mesh(), failOnKnownFaults = false) =>
     resolve(builder.build(), { drawnSeed: "1", failOnKnownFaults }, builtIn().registry).plan;
   assert.deepEqual(
     Object.keys(planned()).filter((key) => /known/i.test(key)),
     [],
   );
-  assert.deepEqual(planned(mesh().knownFault(id, WRITTEN)).knownFaults, [
+  assert.deepEqual(planned(mesh().knownBug(id, WRITTEN)).knownFaults, [
     { ...WRITTEN, id, where: { said: { pattern: "^uncle", flags: "i" } } },
   ]);
-  assert.equal(planned(mesh().failOnKnownFaults()).failOnKnownFaults, true);
+  assert.equal(planned(mesh().failOnKnownBugs()).failOnKnownFaults, true);
+  assert.deepEqual(
+    planned(mesh().knownFault(id, WRITTEN).failOnKnownFaults()),
+    planned(mesh().knownBug(id, WRITTEN).failOnKnownBugs()),
+    "the former names give the same plan",
+  );
   assert.equal(planned(mesh(), true).failOnKnownFaults, true);
 });
 
-test("a known fault that is malformed, or could cover any finding of its kind, is refused", () => {
+test("a known bug that is malformed, or could cover any finding of its kind, is refused", () => {
   const wrong: [object, RegExp][] = [
     [{ where: {} }, /where has no condition/],
     [{ where: undefined }, /not an object with conditions/],
@@ -129,7 +134,7 @@ test("a known fault that is malformed, or could cover any finding of its kind, i
     [{ where: { blocks: {} } }, /where\.blocks.* is not a condition/],
     [{ where: { blocks: { atLeast: 3, atMost: 1 } } }, /no number is at least 3 and at most 1/],
     [{ expectation: "chain-rule" }, /Did you mean.*chain-rules/],
-    [{ expectation: "agreement" }, /not an expectation with known faults/],
+    [{ expectation: "agreement" }, /not an expectation with known bugs/],
     [{ title: "two\nlines" }, /not one line of text/],
     [{ kinds: "x" }, /has no option "kinds"/],
   ];
@@ -137,12 +142,12 @@ test("a known fault that is malformed, or could cover any finding of its kind, i
     assert.throws(
       () =>
         mesh()
-          .knownFault(id, { ...WRITTEN, ...change })
+          .knownBug(id, { ...WRITTEN, ...change })
           .build(),
       message,
     );
   }
-  assert.throws(() => mesh().knownFault(id, WRITTEN).knownFault(id, WRITTEN).build(), /has the same name/);
+  assert.throws(() => mesh().knownBug(id, WRITTEN).knownBug(id, WRITTEN).build(), /has the same name/);
 });
 
 test("each row of a node kind's table has a condition, a build and an expectation that exists", () => {
@@ -161,11 +166,11 @@ test("a fault that is fixed in a release candidate also counts as fixed in the f
   for (const version of ["0.4.0-rc.2", "0.4.0-rc.10", "0.4.0", "0.4.1"]) assert.equal(on(version), "failed", version);
 });
 
-test("--retire-fault makes that known fault fail every build, also as a warning, and leaves the others excused", () => {
+test("--retire-bug makes that known bug fail every build, also as a warning, and leaves the others excused", () => {
   for (const version of ["0.0.0", "0.3.4"]) {
     const retired = recorded({ retiredFaults: [id] }).at(0, "build.found", { version });
     const { outcome, summary, known } = judged([], { ...FAULT, fixedIn: "0.3.4" }, retired, [fall()]);
-    assert.deepEqual([outcome, summary, known], ["failed", "retired fault short-fall is back: it fell", undefined]);
+    assert.deepEqual([outcome, summary, known], ["failed", "retired bug short-fall is back: it fell", undefined]);
   }
   assert.equal(judged([fall()], FAULT, recorded({ retiredFaults: ["other"] })).outcome, "passed");
 });
@@ -176,7 +181,7 @@ test("retiring a fault of real nodes doesn't change the plans of embedded nodes"
   assert.deepEqual([on("logos").retiredFaults, on("embedded").retiredFaults], [["rival-blocks"], undefined]);
 });
 
-test("a known fault of old releases counts as new in a build from source", () => {
+test("a known bug of old releases counts as new in a build from source", () => {
   const fault = { ...FAULT, fixedIn: "0.3.0-rc.1", onlyInReleases: true } as const;
   const on = (version: string) => judged([fall()], fault, recorded().at(0, "build.found", { version })).outcome;
   assert.deepEqual(["0.2.2+abcdef0", "0.0.0+abcdef0", "0.3.0"].map(on), ["passed", "failed", "failed"]);

@@ -79,14 +79,14 @@ test("errors are grouped by template, rarest first, and only unusual groups are 
   );
 });
 
-test("an option makes unusual groups fail, unless they are known faults", () => {
+test("an option makes unusual groups fail, unless they are known bugs", () => {
   const where = { template: "disk full" };
   const knownFaults = [{ id: "full", title: "full", expectation: "log-errors", kind: "log-error", where }];
   const { outcome, violations, known } = judge(MIXED, { failOnUnusual: true, knownFaults });
   assert.deepEqual([outcome, violations?.length, known?.[0]?.id], ["failed", 1, "full"]);
 });
 
-test("a block that can't be rebuilt is the known fault only if the node's own chain has the missing transaction", () => {
+test("a block that can't be rebuilt is the known bug only if the node's own chain has the missing transaction", () => {
   const lacks = (second: number, bytes: string) =>
     line(
       second,
@@ -219,14 +219,14 @@ test("many known groups of errors don't hide a new one", () => {
   assert.match(judge(logs, { knownFaults, failOnUnusual: true }).summary, /^2 errors .* disk full$/);
 });
 
-test("a known fault with a limit on its count doesn't hide the group that exceeds it", () => {
+test("a known bug with a limit on its count doesn't hide the group that exceeds it", () => {
   const old = Array.from({ length: 150 }, (_, i) => line(5, `old ${word(i)}`));
   const knownFaults = known("log-error", { template: { pattern: "^old" }, count: { atMost: 1 } });
   const logs = [[...old, line(70, "old again"), line(71, "old again")]];
   assert.match(judge(logs, { knownFaults, failOnUnusual: true }).summary, /^2 errors .* old again$/);
 });
 
-test("a known fault doesn't cover a line with another number", () => {
+test("a known bug doesn't cover a line with another number", () => {
   const errors = [[line(5, "os error 11"), line(6, "os error 28"), line(7, "os error 11")]];
   const judged = judge(errors, { knownFaults: known("log-error", { message: "os error 11" }), failOnUnusual: true });
   assert.deepEqual([judged.summary, judged.known?.[0]?.count], ["1 error of validator-0, at 6s: os error 28", 2]);
@@ -234,7 +234,7 @@ test("a known fault doesn't cover a line with another number", () => {
   assert.match(judge(panics, { knownFaults: known("panic", { message: "code 11" }) }).summary, /code 28$/);
 });
 
-test("a known fault of restarts doesn't cover the same panic at a calm time", () => {
+test("a known bug of restarts doesn't cover the same panic at a calm time", () => {
   const setting = { before: restart, knownFaults: known("panic", { fault: "restart" }) };
   assert.equal(judge([[panic(15)]], setting).outcome, "passed");
   assert.match(judge([[panic(15), panic(40)]], setting).summary, /^validator-0 panicked at 40s in/);

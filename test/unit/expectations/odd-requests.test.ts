@@ -46,7 +46,7 @@ test("an answer that is too long to read is counted, and its status is judged", 
   assert.deepEqual(judge({ isTooLong: true, isMalformed: true }).found, ["malformed-accepted"]);
 });
 
-test("the known fault of looking up a transaction doesn't cover another error of that route", () => {
+test("the known bug of looking up a transaction doesn't cover another error of that route", () => {
   const found = (message: string) =>
     judge({ route: "GET /cryptarchia/transaction/{id}", status: 500, said: JSON.stringify({ code: 500, message }) })
       .found;
@@ -54,7 +54,7 @@ test("the known fault of looking up a transaction doesn't cover another error of
   assert.deepEqual(found("Multiple transactions found (2)"), ["status-5xx"]);
 });
 
-test("the known fault of dialling doesn't cover a request that names no address", () => {
+test("the known bug of dialling doesn't cover a request that names no address", () => {
   const dial = { route: "POST /network/dial_peer", status: 408 };
   assert.deepEqual(judge(dial).found, ["dial-nobody"]);
   assert.deepEqual(judge({ ...dial, field: "addr", oddity: "long" }).found, ["no-answer"]);
@@ -71,7 +71,7 @@ test("a process or disk fault excuses a failed request, but a link or clock faul
   for (const fault of ["partition", "delay", "clock-offset"]) assert.deepEqual(found(fault), ["status-5xx"], fault);
 });
 
-test("status 500 counts as the known fault only for the routes and requests that can cause that fault", () => {
+test("status 500 counts as the known bug only for the routes and requests that can cause that fault", () => {
   const found = (route: string, oddity: string, said: string) => judge({ route, oddity, said, status: 500 }).found[0];
   const [noParent, noFunds] = ["Parent header ID not found for child=00", "Wallet does not have enough funds"];
   assert.equal(found("GET /cryptarchia/headers", "unknown", noParent), "refusals-are-500");

@@ -180,7 +180,7 @@ test("liveness tells slots that nodes skipped from blocks that were lost", () =>
   assert.doesNotMatch(summary({ blocks: 85, every: 7, logs: ["validator-0"] }), /proposals/);
 });
 
-test("an unheard node shows a known fault only after a quick restart, and only if it logs that it has no peers", () => {
+test("an unheard node shows a known bug only after a quick restart, and only if it logs that it has no peers", () => {
   const node = "validator-2";
   const judged = (downMs: number, usual: string, failOnKnownFaults?: true) => {
     const before = (recording: Recording, height: number) => {
@@ -205,7 +205,7 @@ test("an unheard node shows a known fault only after a quick restart, and only i
   assert.deepEqual(judged(16_000, "no peers"), ["failed", undefined]);
 });
 
-test("a node that is unheard after a quick restart is noticed, and is a known fault only if gossip never carried its blocks", () => {
+test("a node that is unheard after a quick restart is noticed, and is a known bug only if gossip never carried its blocks", () => {
   const node = "validator-2";
   const judged = (wasGossiped: boolean) => {
     const recording = new Recording(plan).boot().opened(2, 0);

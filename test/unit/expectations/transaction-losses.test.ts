@@ -116,7 +116,7 @@ function amongLeaders(stuck: number, { downMs = 500, from = 0 } = {}) {
   return [outcome, ...known.map(({ id }) => id)];
 }
 
-test("neighbours that lead often don't hide a mute node, which is a known fault only after a quick restart", () => {
+test("neighbours that lead often don't hide a mute node, which is a known bug only after a quick restart", () => {
   assert.deepEqual(amongLeaders(6), ["passed"]);
   assert.deepEqual(amongLeaders(25), ["passed", "mute-after-restart"]);
   assert.deepEqual(amongLeaders(25, { downMs: 30_000 }), ["failed"]);

@@ -82,7 +82,7 @@ test("a run in which nothing was judged is inconclusive", () => {
   }
 });
 
-test("all outputs show warnings and known faults, whether the check passed or failed", () => {
+test("all outputs show warnings and known bugs, whether the check passed or failed", () => {
   const warnings = [{ kind: "slow-stop", text: "validator-1 took 9s to stop", fields: {} }];
   const known = [{ id: "lost-tip", title: "a restart forgets the tip", count: 3, unconfirmed: true as const }];
   for (const outcome of ["passed", "failed"] as const) {
@@ -91,7 +91,7 @@ test("all outputs show warnings and known faults, whether the check passed or fa
       assert.ok(text.includes("validator-1 took 9s to stop"), text);
       assert.ok(text.includes("lost-tip (3 times, not confirmed for this build): a restart forgets the tip"), text);
     }
-    if (outcome === "passed") assert.equal(run.why, "1 expectation passed, 1 known fault, 1 warning");
+    if (outcome === "passed") assert.equal(run.why, "1 expectation passed, 1 known bug, 1 warning");
   }
 });
 

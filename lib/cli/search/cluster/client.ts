@@ -72,7 +72,7 @@ export async function exploreInCluster(search: Search, world: World): Promise<nu
   const ofPods = plan.kubernetes ? plan : podPlan(search, world);
   checkSettings(world.env);
   const { layout, files, target, findings } = jobFolder(search, world);
-  const passed = without(options, "in-cluster", "jobs", "json", "to", "out", "setup", "config", "no-config");
+  const passed = without(options, "in-cluster", "jobs", "json", "to", "out", "preset", "config", "no-config");
   const words = [
     ...["explore", ...(target === null ? [] : [target])],
     ...decidingWords(trialArguments(args, world), passed, plan.seed),

@@ -1,4 +1,4 @@
-/** Checks a project file whole, also the set-ups that a command doesn't use. It runs without a type check. */
+/** Checks a project file whole, also the presets that a command doesn't use. It runs without a type check. */
 
 import { DURATION_HINT, parseDuration } from "../../../core/duration.ts";
 import { errorText } from "../../../core/errors.ts";
@@ -8,9 +8,15 @@ import { available, meant } from "../../../plan/nearest.ts";
 import { isPlainObject } from "../../../plan/read.ts";
 import { asText, shown } from "../../../plan/shown.ts";
 import { tagMatcher } from "../../suite/select.ts";
-import type { ProjectConfig, ProjectDefaults } from "./config.ts";
+import {
+  FORMER_KEYS,
+  type FormerDefaults,
+  type ProjectConfig,
+  type ProjectDefaults,
+  withCurrentKeys,
+} from "./config.ts";
 
-/** Something wrong at a path of keys, such as `setups`, `sim`, `backend`. */
+/** Something wrong at a path of keys, such as `presets`, `sim`, `backend`. */
 export interface Mistake {
   readonly path: readonly string[];
   readonly message: string;
@@ -76,7 +82,7 @@ function options(known: Readonly<Record<string, Check>>, what: string, example: 
   const names = Object.keys(known);
   const unknown = (key: string) => {
     const found = meant(key, names);
-    const isTop = Object.hasOwn(PROJECT, key);
+    const isTop = Object.hasOwn(PROJECT, FORMER_KEYS.get(key) ?? key);
     const hint = isTop
       ? "Move it to the top level."
       : found
@@ -84,7 +90,22 @@ function options(known: Readonly<Record<string, Check>>, what: string, example: 
         : `Options: ${names.join(", ")}.`;
     return wrongKey(`an option of ${what}`, hint);
   };
-  return members((key) => (Object.hasOwn(known, key) && known[key] ? optional(known[key]) : unknown(key)), example);
+  const each = members((written) => {
+    const key = FORMER_KEYS.get(written) ?? written;
+    return Object.hasOwn(known, key) && known[key] ? optional(known[key]) : unknown(written);
+  }, example);
+  return (value, path) => [...each(value, path), ...underBothNames(value, path)];
+}
+
+function underBothNames(value: unknown, path: readonly string[]): Mistake[] {
+  const isGiven = (key: string) => isPlainObject(value) && Reflect.get(value as object, key) !== undefined;
+  return [...FORMER_KEYS]
+    .filter((names) => names.every(isGiven))
+    .map(([former, key]) => ({
+      path: [...path, former],
+      message: `${key} is given twice, because ${former} is its former name`,
+      hint: "Keep one.",
+    }));
 }
 
 function variables(example: string): Check {
@@ -104,7 +125,7 @@ const tagExpression: Check = (value, path) => {
   }
 };
 
-const DEFAULTS: Readonly<Record<keyof ProjectDefaults, Check>> = {
+const DEFAULTS: Readonly<Record<Exclude<keyof ProjectDefaults, keyof FormerDefaults>, Check>> = {
   tests: texts,
   tag: tagExpression,
   grep: texts,
@@ -130,8 +151,8 @@ const DEFAULTS: Readonly<Record<keyof ProjectDefaults, Check>> = {
     '{ "wallets.count": 80 }',
   ),
   strict: toggle,
-  failOnKnownFaults: toggle,
-  retireFault: texts,
+  failOnKnownBugs: toggle,
+  retireBug: texts,
   accept: texts,
   jobs: count(1, "auto"),
   retries: count(0),
@@ -142,24 +163,25 @@ const DEFAULTS: Readonly<Record<keyof ProjectDefaults, Check>> = {
   env: variables('{ NOMOS_LOG_LEVEL: "debug" }'),
 };
 
-const PROJECT: Readonly<Record<keyof ProjectConfig, Check>> = {
-  ...DEFAULTS,
-  out: text,
-  setups: named(/^\w[\w.-]*$/, options(DEFAULTS, "a set-up", '{ backend: "sim" }'), '{ sim: { backend: "sim" } }'),
-  defaultSetup: text,
-  phrases: that(isPlainObject, "Write an object with a function for each phrase."),
-};
+const PROJECT: Readonly<Record<Exclude<keyof ProjectConfig, keyof FormerDefaults | "setups" | "defaultSetup">, Check>> =
+  {
+    ...DEFAULTS,
+    out: text,
+    presets: named(/^\w[\w.-]*$/, options(DEFAULTS, "a preset", '{ backend: "sim" }'), '{ sim: { backend: "sim" } }'),
+    defaultPreset: text,
+    phrases: that(isPlainObject, "Write an object with a function for each phrase."),
+  };
 
 export function mistakesIn(config: unknown): readonly Mistake[] {
   const mistakes = options(PROJECT, "the project file", 'defineConfig({ tests: "scenarios" })')(config, []);
   if (mistakes.length > 0) return mistakes;
-  const { defaultSetup, setups = {} } = config as ProjectConfig;
-  if (defaultSetup === undefined || Object.hasOwn(setups, defaultSetup)) return [];
-  const message = `there is no set-up ${shown(defaultSetup)}`;
-  return [{ path: ["defaultSetup"], message, hint: setupsHint(defaultSetup, setups) }];
+  const { defaultPreset, presets = {} } = withCurrentKeys(config as ProjectConfig);
+  if (defaultPreset === undefined || Object.hasOwn(presets, defaultPreset)) return [];
+  const message = `there is no preset ${shown(defaultPreset)}`;
+  return [{ path: ["defaultPreset"], message, hint: presetsHint(defaultPreset, presets) }];
 }
 
-export function setupsHint(wanted: string, setups: object): string {
-  const names = Object.keys(setups);
-  return names.length === 0 ? `Add it to the project file: setups: { ${wanted}: { ... } }.` : available(wanted, names);
+export function presetsHint(wanted: string, presets: object): string {
+  const names = Object.keys(presets);
+  return names.length === 0 ? `Add it to the project file: presets: { ${wanted}: { ... } }.` : available(wanted, names);
 }

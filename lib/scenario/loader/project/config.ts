@@ -7,8 +7,24 @@ export const PROJECT_FILE = "nomos.config.ts";
 type OneOrMore = string | readonly string[];
 type ByName = Readonly<Record<string, string>>;
 
+/** The names that options had in earlier versions, and their names today. */
+export const FORMER_KEYS: ReadonlyMap<string, string> = new Map([
+  ["failOnKnownFaults", "failOnKnownBugs"],
+  ["retireFault", "retireBug"],
+  ["setups", "presets"],
+  ["defaultSetup", "defaultPreset"],
+]);
+
+/** Former names of defaults, which still work. */
+export interface FormerDefaults {
+  /** A former name of `failOnKnownBugs`. */
+  readonly failOnKnownFaults?: boolean | undefined;
+  /** A former name of `retireBug`. */
+  readonly retireFault?: OneOrMore | undefined;
+}
+
 /** Default flags and variables. A flag beats the environment, which beats these. Paths start at the project file. */
-export interface ProjectDefaults {
+export interface ProjectDefaults extends FormerDefaults {
   /** The files and folders that `run` takes if you name none; the project file's folder by default. */
   readonly tests?: OneOrMore | undefined;
   /** Like `--tag`. It doesn't apply if you name a file. */
@@ -45,10 +61,10 @@ export interface ProjectDefaults {
   readonly set?: Readonly<Record<string, string | number | boolean>> | undefined;
   /** Like `--strict`. */
   readonly strict?: boolean | undefined;
-  /** Like `--fail-on-known-faults`. */
-  readonly failOnKnownFaults?: boolean | undefined;
-  /** Like `--retire-fault`, which adds to it. Outside a set-up, it holds for every command with that flag. */
-  readonly retireFault?: OneOrMore | undefined;
+  /** Like `--fail-on-known-bugs`. */
+  readonly failOnKnownBugs?: boolean | undefined;
+  /** Like `--retire-bug`, which adds to it. Outside a preset, it holds for every command with that flag. */
+  readonly retireBug?: OneOrMore | undefined;
   /** Like `--accept` of `explore`, which adds to it. */
   readonly accept?: OneOrMore | undefined;
   /** Like `--jobs`. */
@@ -71,17 +87,33 @@ export interface ProjectDefaults {
 export interface ProjectConfig extends ProjectDefaults {
   /** Like `--out`, for all commands. */
   readonly out?: string | undefined;
-  /** Named groups of defaults, which `--setup` chooses. They beat the defaults above; `set`, `env` and `nodeEnv` merge. */
-  readonly setups?: Readonly<Record<string, ProjectDefaults>> | undefined;
-  /** The set-up to use without `--setup`. */
-  readonly defaultSetup?: string | undefined;
+  /** Named groups of defaults, which `--preset` chooses. They beat the defaults above; `set`, `env` and `nodeEnv` merge. */
+  readonly presets?: Readonly<Record<string, ProjectDefaults>> | undefined;
+  /** The preset to use without `--preset`. */
+  readonly defaultPreset?: string | undefined;
   /** Your own phrases for the feature files in this folder and below it. With `--config`, they are for all. */
   readonly phrases?: Phrases | undefined;
+  /** A former name of `presets`. */
+  readonly setups?: Readonly<Record<string, ProjectDefaults>> | undefined;
+  /** A former name of `defaultPreset`. */
+  readonly defaultSetup?: string | undefined;
+}
+
+/** Returns a checked project file in which all options have today's names. */
+export function withCurrentKeys(config: ProjectConfig): ProjectConfig {
+  const renamed = (values: ProjectConfig): ProjectConfig =>
+    Object.fromEntries(
+      Object.entries(values).flatMap(([key, value]) =>
+        value === undefined ? [] : [[FORMER_KEYS.get(key) ?? key, value]],
+      ),
+    );
+  const { presets = {}, ...rest } = renamed(config);
+  return { ...rest, presets: Object.fromEntries(Object.entries(presets).map(([name, one]) => [name, renamed(one)])) };
 }
 
 /**
  * Gives the content of `nomos.config.ts` its type. It is checked when a command loads the file.
- * @example export default defineConfig({ tests: "scenarios", setups: { sim: { backend: "sim" } } });
+ * @example export default defineConfig({ tests: "scenarios", presets: { sim: { backend: "sim" } } });
  */
 export function defineConfig(config: ProjectConfig): ProjectConfig {
   return config;

@@ -26,8 +26,8 @@ export const PROJECT = `import { defineConfig } from "nomos-run";
 /** Defaults for \`nomos-run run\`. A flag beats the environment, which beats this file. */
 export default defineConfig({
   tests: ".",
-  // Choose one with --setup, or name one as defaultSetup.
-  setups: {
+  // Choose one with --preset, or name one as defaultPreset.
+  presets: {
     sim: { backend: "sim" },
     // This finds logos-blockchain-node on the PATH. nodeBin names another file.
     real: { nodeKind: "logos", profile: "fast", jobs: "auto" },

@@ -13,8 +13,8 @@ export default defineConfig({
   seed: "of-file",
   tag: "@smoke",
   set: { "wallets.count": 2, "wallets.totalFunds": 500, "consensus.k": 12 },
-  defaultSetup: "sim",
-  setups: {
+  defaultPreset: "sim",
+  presets: {
     sim: { ...shared, backend: "sim", set: { "wallets.count": 3 }, env: { CONSENSUS_ACTIVE_SLOT_COEFF: "0.5" } },
     plain: {
       backend: "local",
@@ -43,14 +43,28 @@ export const tagged = network("tagged").tag("smoke").build();`,
   return { root, say, planned };
 }
 
-test("a flag beats the environment, which beats the set-up, which beats the project's defaults", async (t) => {
+test("a flag beats the environment, which beats the preset, which beats the project's defaults", async (t) => {
   const { planned } = project(t);
   assert.equal(await planned(""), "sim of-file 3 12 0.5");
-  assert.equal(await planned("--setup plain"), "local of-file 2 12 0.9");
+  assert.equal(await planned("--preset plain"), "local of-file 2 12 0.9");
   const env = { NOMOS_RUN_SEED: "of-env", CONSENSUS_SECURITY_PARAM: "13", CONSENSUS_ACTIVE_SLOT_COEFF: "0.7" };
-  assert.equal(await planned("--setup plain", env), "local of-env 2 13 0.7");
+  assert.equal(await planned("--preset plain", env), "local of-env 2 13 0.7");
   assert.equal(await planned("--profile default --seed of-flag --set wallets.count=4", env), "sim of-flag 4 13 0.7");
   assert.equal(await planned("--no-config --seed s"), "local s 0 10 0.9");
+});
+
+test("the former names of the project file's options and of their flags still work", async (t) => {
+  const former = CONFIG.replace("defaultPreset", "defaultSetup")
+    .replace("presets", "setups")
+    .replace('backend: "sim",', 'backend: "sim", failOnKnownFaults: true,')
+    .replace('backend: "local",\n    }', 'retireFault: "nothing",\n    }');
+  const { say, planned } = project(t, former);
+  assert.equal(await planned("--retire-fault rival-blocks --fail-on-known-faults"), "sim of-file 3 12 0.5");
+  assert.equal(JSON.parse((await say("plan tests/a.scenario.ts --json")).stdout).plan.failOnKnownFaults, true);
+  const { stderr } = await say("plan tests/a.scenario.ts --setup plain");
+  assert.match(stderr, /^(?=.*no known bug "nothing")(?=.*nomos\.config\.ts:13\b)/s);
+  const both = project(t, former.replace('seed: "of-file"', 'defaultPreset: "sim"'));
+  assert.match((await both.say("run")).stderr, /defaultPreset is given twice, because defaultSetup is its former name/);
 });
 
 test("paths start at the project file, and its tag doesn't hide a file that is named", async (t) => {
@@ -136,13 +150,13 @@ test("a feature takes several lines as in Cucumber, and a tag with brackets", as
   assert.equal((await say("run a.feature --list --tag @a\\(b\\)")).stderr, "");
 });
 
-test("a mistake in the project file is refused with its line, also in a set-up that isn't used", async (t) => {
+test("a mistake in the project file is refused with its line, also in a preset that isn't used", async (t) => {
   for (const [right, wrong, line, says] of [
     ["tests:", "test:", 4, /"test" is not an option of the project file\n\s+Did you mean tests\?/],
-    ['      backend: "local"', '      backend: "lokal"', 13, /setups\.plain\.backend can't be "lokal"/],
+    ['      backend: "local"', '      backend: "lokal"', 13, /presets\.plain\.backend can't be "lokal"/],
     ["{ profile:", "{ profil:", 2, /Did you mean profile\?/],
     ['"@smoke"', '"@smoke and"', 7, /not a tag expression/],
-    ['defaultSetup: "sim"', 'defaultSetup: "sin"', 9, /there is no set-up "sin"/],
+    ['defaultPreset: "sim"', 'defaultPreset: "sin"', 9, /there is no preset "sin"/],
     ['seed: "of-file"', 'out: "again"', 6, /out is given twice/],
     ['seed: "of-file"', 'reporter: "junitt"', 6, /reporter can't be "junitt"/],
     ['"consensus.k"', '"consensus.kk"', 8, /consensus\.kk/],
@@ -154,7 +168,7 @@ test("a mistake in the project file is refused with its line, also in a set-up t
     assert.match(stderr, new RegExp(`nomos\\.config\\.ts:${line}\\b`));
     assert.equal(code, 64);
   }
-  assert.match((await project(t).say("run --setup plan")).stderr, /has no set-up "plan"\n\s+Did you mean plain\?/);
+  assert.match((await project(t).say("run --preset plan")).stderr, /has no preset "plan"\n\s+Did you mean plain\?/);
 });
 
 test("a file that Windows has saved keeps its lines, and its refusal takes back an earlier report", async (t) => {
