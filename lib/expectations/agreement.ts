@@ -1,8 +1,7 @@
 import { formatDuration } from "../core/duration.ts";
 import { getOrMake } from "../core/get-or-make.ts";
 import { largest, smallest } from "../core/statistics/extremes.ts";
-import type { EventOf, RunEvent } from "../model/events/events.ts";
-import { NOTICE_MS } from "../model/evidence/folds/away.ts";
+import type { RunEvent } from "../model/events/events.ts";
 import { foldChain } from "../model/evidence/folds/chain.ts";
 import { conflictSpan } from "../model/evidence/folds/final-conflict.ts";
 import {
@@ -12,9 +11,11 @@ import {
   findDivergence,
   foldFinality,
 } from "../model/evidence/folds/finality.ts";
+import { type IntervalOf, withCause } from "../model/evidence/folds/intervals.ts";
 import { groupsEver } from "../model/evidence/folds/peering.ts";
-import { fullOccupancy } from "../model/evidence/folds/stake-alive.ts";
+import { Timeline } from "../model/evidence/folds/timeline.ts";
 import { slotsOf, type Window } from "../model/evidence/folds/window.ts";
+import { NOTICE_MS } from "../model/evidence/graces.ts";
 import {
   NATURAL_CONFLICT_LIMIT,
   naturalConflict,
@@ -23,6 +24,7 @@ import {
 import { atTime, counted, names } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { hasOwnPace } from "../model/node/node-kind.ts";
+import { fullOccupancy } from "../model/stake.ts";
 import { hasSteps } from "../model/steps.ts";
 import { noOptions } from "../plan/bounds.ts";
 import { deeperFinality } from "../plan/fit.ts";
@@ -126,10 +128,12 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
       return hasSteps(evidence.plan) ? notJudged(why, figures) : { ...undecided(why), figures };
     }
     const reach = reachText(chains, nodes);
-    const silent = foldSilent(evidence.events, window);
+    const silent = silentAtEnd(evidence, window);
     if (silent.length > 0) {
       const why = `${names(silent.map(({ node }) => node))} no longer answered at the end, so some final blocks are unknown; those seen on ${counted(nodes.size, "node")} agree up to ${reach}`;
-      const findings = silent.map((one) => `${one.node} has not answered since ${formatDuration(one.t)}: ${one.why}`);
+      const findings = silent.map(
+        (one) => `${one.node} has not answered since ${formatDuration(one.noticedAt)}: ${one.why}`,
+      );
       return { ...undecided(why), figures, findings };
     }
     const summary = `${counted(nodes.size, "node")} agree on every final block, up to ${reach}`;
@@ -178,20 +182,10 @@ const ALLOWANCE_MS = 2 * NOTICE_MS;
  * Finds the nodes that had stopped responding when the window closed, although they were neither stopped nor paused.
  * Their final blocks are unknown, whatever they reported earlier.
  */
-function foldSilent(
-  events: readonly RunEvent[],
-  { closedSeq, closedAt }: Window,
-): readonly EventOf<"node.reachable">[] {
-  const silent = new Map<string, EventOf<"node.reachable">>();
-  const paused = new Set<string>();
-  for (const event of events) {
-    if (event.seq > closedSeq) break;
-    if (event.type === "node.ended") silent.delete(event.node);
-    if (event.type === "node.paused") paused[event.paused ? "add" : "delete"](event.node);
-    if (event.type === "node.reachable") {
-      if (event.reachable) silent.delete(event.node);
-      else silent.set(event.node, event);
-    }
-  }
-  return [...silent.values()].filter(({ node, t }) => closedAt - t > ALLOWANCE_MS && !paused.has(node));
+function silentAtEnd(evidence: Evidence, { closedSeq, closedAt }: Window): readonly IntervalOf<"silent">[] {
+  const open = new Timeline(evidence, closedSeq).of("silent", "paused").filter(({ to }) => to === Infinity);
+  const paused = new Set(withCause(open, "paused").map(({ node }) => node));
+  return withCause(open, "silent").filter(
+    ({ node, noticedAt }) => closedAt - noticedAt > ALLOWANCE_MS && !paused.has(node),
+  );
 }

@@ -11,8 +11,9 @@ import {
   type ProgramChange,
   type ProgramStart,
 } from "../model/evidence/folds/programs.ts";
-import { unexplainedMs } from "../model/evidence/folds/silence.ts";
 import type { Window } from "../model/evidence/folds/window.ts";
+import { GRACES } from "../model/evidence/graces.ts";
+import { unexplainedMs } from "../model/evidence/judgement/excuses.ts";
 import { lastLines } from "../model/evidence/log-quote.ts";
 import { atTime, counted, names, seconds } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
@@ -27,8 +28,6 @@ import type { BuiltInExpectation } from "./kind.ts";
 
 const KIND = "compatibility";
 const count = v.pipe(v.number(), v.integer(), v.minValue(0));
-/** The time that a node needs to dial its peers. */
-const REJOIN_MS = 3_000;
 /** A node gets this long to show its stored chain. */
 const LOAD_MS = 30_000;
 
@@ -42,7 +41,7 @@ const schema = v.strictObject({
   /** Number of a program's blocks in a row that all nodes of another may miss. */
   maxMissed: v.optional(count, 7),
   /** Time after a start or a fault in which missed blocks don't count. The default is longer for real nodes. No profile scales it. */
-  rejoinMs: v.optional(notNegative, REJOIN_MS),
+  rejoinMs: v.optional(notNegative, GRACES.dial.ms),
 });
 type Options = v.InferOutput<typeof schema>;
 
@@ -65,7 +64,7 @@ export const compatibility: BuiltInExpectation<typeof schema> = {
     },
 
     defaults: (plan, { chain }) => ({
-      rejoinMs: REJOIN_MS + (chain?.unheardMs ?? 0),
+      rejoinMs: GRACES.dial.ms + (chain?.unheardMs ?? 0),
       // With steps, the programs may run side by side only briefly, so no minimum applies.
       ...(hasSteps(plan) && { minAccepted: 0 }),
     }),

@@ -1,7 +1,8 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
+import type { Behind } from "../model/evidence/folds/climb.ts";
 import { type Apart, type Convergence, foldConvergence } from "../model/evidence/folds/convergence.ts";
-import { FALSE_ALARM, foldStaleness, type Stale, stalenessLimitMs } from "../model/evidence/folds/staleness.ts";
+import { FALSE_ALARM, foldStaleness, stalenessLimitMs } from "../model/evidence/folds/staleness.ts";
 import { atTime, counted, duration, names } from "../model/evidence/text.ts";
 import type { Plan } from "../model/plan.ts";
 import { isWorkloadThat } from "../model/traits.ts";
@@ -157,7 +158,7 @@ function slotsText(ms: number, slotMs: number): string {
   return `${Math.round((10 * ms) / slotMs) / 10} slots`;
 }
 
-function staleText({ node, height, seenAt, reachedAt, lagMs }: Stale, inSlots: (ms: number) => string): string {
+function staleText({ node, height, seenAt, reachedAt, lagMs }: Behind, inSlots: (ms: number) => string): string {
   const then = reachedAt === null ? "but it had not by the end of the window" : `and it did ${atTime(reachedAt)}`;
   return `${node} was ${inSlots(lagMs)} behind: the others reached height ${height} ${atTime(seenAt)}, ${then}`;
 }

@@ -2,13 +2,15 @@ import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import { largest } from "../core/statistics/extremes.ts";
 import type { RunEvent } from "../model/events/events.ts";
-import { awayTimes, NOTICE_MS, type Span } from "../model/evidence/folds/away.ts";
 import { type FaultLife, foldFaults } from "../model/evidence/folds/faults.ts";
 import { connectedPeers } from "../model/evidence/folds/peering.ts";
-import { linkFaults } from "../model/evidence/folds/stake-alive.ts";
+import { cutLinks, type Obstacle } from "../model/evidence/folds/reach.ts";
+import { Timeline } from "../model/evidence/folds/timeline.ts";
 import { foldUnfinishedUpgrades, type PlannedChange } from "../model/evidence/folds/upgrades.ts";
 import type { Window } from "../model/evidence/folds/window.ts";
+import type { Span } from "../model/evidence/span.ts";
 import { counted, seconds } from "../model/evidence/text.ts";
+import type { Evidence } from "../model/expectation.ts";
 import type { PlannedNode } from "../model/plan.ts";
 import { hasSteps } from "../model/steps.ts";
 import { notNegative, percent } from "../plan/bounds.ts";
@@ -60,7 +62,7 @@ export const coverage: BuiltInExpectation<typeof schema> = {
     const faults = foldFaults(events).filter((life) => life.state !== "planned" || !hasSteps(plan) || isOwed(life));
     const skipped = faults.filter(({ state }) => state === "skipped" || state === "planned");
     const skippedPercent = faults.length === 0 ? 0 : (100 * skipped.length) / faults.length;
-    const found = foldOutages(events, plan.topology.nodes, window);
+    const found = foldOutages({ events, plan }, window);
     const all = hasSteps(plan) ? found.map((outage) => ({ ...outage, what: "planned" as const })) : found;
     const outages = all.filter(({ what }) => what !== "planned");
     const lengths = outages.map(({ from, to }) => to - from);
@@ -183,14 +185,17 @@ interface Outage extends Span {
  * Finds the periods in which no node was up, or no node could reach another. The latter doesn't count during a planned
  * fault, such as restarting the hub of a star. An unresponsive node counts as down from the time that it was noticed.
  */
-function foldOutages(events: readonly RunEvent[], nodes: readonly PlannedNode[], window: Window): readonly Outage[] {
-  const faults = faultTimes(events, nodes).map((fault) => ({ ...fault, isPlanned: true as const }));
-  const disruptions: Disruption[] = [...linkFaults(events, window.closedSeq), ...faults];
-  for (const [down, absences] of awayTimes(events, nodes, window.closedSeq)) {
-    for (const { cause, from, to } of absences) {
-      if (cause !== "clock") disruptions.push({ from: cause === "silent" ? from + NOTICE_MS : from, to, down });
-    }
-  }
+function foldOutages(evidence: Pick<Evidence, "events" | "plan">, window: Window): readonly Outage[] {
+  const { nodes } = evidence.plan.topology;
+  const timeline = new Timeline(evidence, window.closedSeq);
+  const disruptions: Disruption[] = [
+    ...timeline.of("links").map(cutLinks),
+    ...faultTimes(evidence).map((fault) => ({ ...fault, isPlanned: true as const })),
+    ...nodes
+      .flatMap(({ name }) => timeline.absencesOf(name))
+      .filter(({ cause }) => cause !== "clock")
+      .map((one) => (one.cause === "silent" ? { ...one, from: one.noticedAt } : one)),
+  ];
   const edges = disruptions
     .filter(({ from, to }) => from < to)
     .flatMap((disruption) => [disruption.from, disruption.to].map((t) => ({ t, disruption })))
@@ -213,15 +218,13 @@ function foldOutages(events: readonly RunEvent[], nodes: readonly PlannedNode[],
 }
 
 /** A period in which a node was down, links were cut, or a planned fault was active. */
-type Disruption = Span & {
-  readonly down?: string;
-  readonly cut?: readonly string[];
+type Disruption = Obstacle & {
   readonly isPlanned?: true;
   readonly stopsAll?: boolean;
 };
 
 function outageDuring(active: readonly Disruption[], nodes: readonly PlannedNode[]): Outage["what"] | null {
-  const down = new Set(active.map((one) => one.down));
+  const down = new Set(active.map((one) => one.node));
   const up = nodes.filter(({ name }) => !down.has(name));
   if (up.length === 0) return active.some(({ stopsAll }) => stopsAll) ? "planned" : "nobody";
   if (up.length === 1 || active.some(({ isPlanned }) => isPlanned)) return null;

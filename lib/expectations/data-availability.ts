@@ -1,8 +1,8 @@
 import * as v from "valibot";
-import { awayTimes } from "../model/evidence/folds/away.ts";
 import { type BlobLife, foldBlobs } from "../model/evidence/folds/blobs.ts";
 import { foldWipes } from "../model/evidence/folds/faults.ts";
 import { latencyOf, MAX_UNHEALTHY_PERCENT } from "../model/evidence/folds/start.ts";
+import { Timeline } from "../model/evidence/folds/timeline.ts";
 import type { Window } from "../model/evidence/folds/window.ts";
 import { Excuses } from "../model/evidence/judgement/excuses.ts";
 import { LATENCY_FIGURES, latencyFigures } from "../model/evidence/latency.ts";
@@ -201,7 +201,8 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
 /** A blob waits while no executor runs, which says nothing about the generator. Its wait counts as latency. */
 function hadExecutor({ events, plan }: Evidence, { closedSeq }: Window): (blob: BlobLife) => boolean {
   const executors = plan.topology.nodes.filter(({ role }) => role === "executor");
-  const away = [...awayTimes(events, executors, closedSeq).values()];
+  const timeline = new Timeline({ events, plan }, closedSeq);
+  const away = executors.map(({ name }) => timeline.absencesOf(name));
   return ({ intended }) =>
     away.some((own) => !own.some(({ cause, from, to }) => cause === "ended" && from <= intended && intended < to));
 }

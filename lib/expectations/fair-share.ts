@@ -5,18 +5,19 @@ import { getOrMake } from "../core/get-or-make.ts";
 import { CountDistribution } from "../core/statistics/count-distribution.ts";
 import { foldChain, type SeenEvent } from "../model/evidence/folds/chain.ts";
 import { foldLeaders, NO_LEADER } from "../model/evidence/folds/leaders.ts";
-import { foldStakeAlive, fullOccupancy, stakeOf } from "../model/evidence/folds/stake-alive.ts";
+import { foldStakeAlive } from "../model/evidence/folds/reach.ts";
 import { slotsOf, type Window } from "../model/evidence/folds/window.ts";
+import { GRACES } from "../model/evidence/graces.ts";
 import { counted, names } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Plan } from "../model/plan.ts";
+import { fullOccupancy, stakeOf } from "../model/stake.ts";
 import type { Judgement } from "../model/verdict.ts";
 import type { Forecast } from "../model/workload.ts";
 import { runMs } from "../plan/forecast.ts";
 import { conclude, inWindow, listed, undecided } from "./judging/findings.ts";
 import { lateIn, violated, violation } from "./judging/lateness.ts";
 import type { BuiltInExpectation } from "./kind.ts";
-import { AFTER_FAULT_MS } from "./propagation.ts";
 
 /** Options for checking that each leader's share of the blocks matches its stake. */
 const schema = v.strictObject({
@@ -128,7 +129,7 @@ function judge(evidence: Evidence, window: Window, { falseAlarm }: Options): Jud
 function evenTieLimits(evidence: Evidence, window: Window, alpha: number): readonly ShareLimits[] {
   const { nodes } = evidence.plan.topology;
   const slots = slotsOf(window);
-  const alive = foldStakeAlive(evidence.events, nodes, window);
+  const alive = foldStakeAlive(evidence, window);
   const together = slots.filter((slot) => alive.stakes(slot).length === nodes.length).length;
   const wins = winsOf(evidence);
   const fair = shares(wins);
@@ -147,10 +148,10 @@ function evenTieLimits(evidence: Evidence, window: Window, alpha: number): reado
  */
 function firstSeenLimits(evidence: Evidence, window: Window, blocks: readonly SeenEvent[], alpha: number) {
   const { nodes } = evidence.plan.topology;
-  const alive = foldStakeAlive(evidence.events, nodes, window);
+  const alive = foldStakeAlive(evidence, window);
   const disturbed = slotsOf(window).filter((slot) => nodes.some(({ name }) => !alive.counts(slot, name)));
   const isAfterFault = ({ slot }: SeenEvent) =>
-    disturbed.some((other) => other <= slot && (slot - other) * window.slotMs <= AFTER_FAULT_MS);
+    disturbed.some((other) => other <= slot && (slot - other) * window.slotMs <= GRACES.unheard.ms);
   const calm = blocks.filter((block) => !isAfterFault(block)).length;
   const wins = winsOf(evidence);
   const known = new Map<number, ShareLimits>();

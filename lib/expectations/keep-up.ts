@@ -3,14 +3,15 @@ import { formatDuration } from "../core/duration.ts";
 import type { RunEvent } from "../model/events/events.ts";
 import { foldLags, type Lag, type Lags, lagMs } from "../model/evidence/folds/lags.ts";
 import { excused, foldMachineTrouble } from "../model/evidence/folds/machine-trouble.ts";
-import { unexplainedMs } from "../model/evidence/folds/silence.ts";
-import { foldStakeAlive, stakeOf } from "../model/evidence/folds/stake-alive.ts";
+import { foldStakeAlive } from "../model/evidence/folds/reach.ts";
 import { slotAt, slotsOf, type Window } from "../model/evidence/folds/window.ts";
-import { Excuses } from "../model/evidence/judgement/excuses.ts";
+import { GRACES } from "../model/evidence/graces.ts";
+import { Excuses, unexplainedMs, wasClockSet } from "../model/evidence/judgement/excuses.ts";
 import { LATE_SLOTS } from "../model/evidence/judgement/natural-conflict.ts";
 import { atTime, counted, names, seconds } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { blendDelaySlots } from "../model/node/chain-definition.ts";
+import { stakeOf } from "../model/stake.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { notNegative, positive } from "../plan/bounds.ts";
 import { slownessMs } from "../workloads/faults/slowness.ts";
@@ -18,7 +19,7 @@ import { inWindow, listed, notJudged, resultWith, suspectsIn, switchedOffBy } fr
 import { lateIn, violation } from "./judging/lateness.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
-/** Busy nodes miss requests and messages for a few seconds. Both limits are this time, plus a number of slots. */
+/** Busy nodes miss requests and messages for a few seconds. The limit on a lag is this time, plus some slots. */
 const BUSY_MS = 30_000;
 const LAG_SLOTS = 5;
 const RECOVERY_SLOTS = 20;
@@ -71,7 +72,7 @@ export const keepUp: BuiltInExpectation<typeof schema> = {
     defaults(plan, nodeKind) {
       const { slotMs } = plan.consensus;
       const withinMs = BUSY_MS + (LAG_SLOTS + blendDelaySlots(plan)) * slotMs + (nodeKind.chain?.unheardMs ?? 0);
-      const afterFaultMs = BUSY_MS + RECOVERY_SLOTS * slotMs + slownessMs(plan, nodeKind);
+      const afterFaultMs = GRACES.catchUp.ms + RECOVERY_SLOTS * slotMs + slownessMs(plan, nodeKind);
       // Invalid chain settings get no defaults here. The plan's own checks report them.
       return nodeKind.chain && slotMs > 0 && Number.isFinite(afterFaultMs) ? { withinMs, afterFaultMs } : {};
     },
@@ -119,8 +120,7 @@ function judgeChains(evidence: Evidence, window: Window, options: Options): Judg
   if (worst) {
     const others = late.length === 1 ? "" : `; ${some(late.slice(1).map(({ node }) => node))} fell behind too`;
     const failed = result("failed", `${lagText(worst)}, ${allowed}${others}; ${OFF}`);
-    const wasClockSet = events.some(({ type }) => type === "machine.clock");
-    const isCertain = !wasClockSet && late.some((lag) => unexplainedMs(events, lag) > withinMs);
+    const isCertain = !wasClockSet(events) && late.some((lag) => unexplainedMs(events, lag) > withinMs);
     return isCertain ? failed : excused(failed, foldMachineTrouble(events));
   }
   if (hasStalled(evidence, window, found, options)) {
@@ -168,7 +168,7 @@ function chanceOfNoBlock({ events, plan, occupancy }: Evidence, window: Window, 
   // The plan doesn't know the lottery of attached nodes.
   if (slots.length === 0 || !events.some((event) => event.type === "node.started" && event.by === "run")) return 1;
   const { nodes } = plan.topology;
-  const alive = foldStakeAlive(events, nodes, window);
+  const alive = foldStakeAlive({ events, plan }, window);
   const total = stakeOf(nodes);
   // Even with f = 1, a slot looks empty if its block is late.
   return slots.reduce((chance, slot) => chance * Math.max(LATE_SLOTS, 1 - occupancy(alive.stakes(slot), total)), 1);

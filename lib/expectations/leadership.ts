@@ -10,11 +10,11 @@ import {
   type Shortfall,
   whyUnknown,
 } from "../model/evidence/folds/leading.ts";
-import { fullOccupancy } from "../model/evidence/folds/stake-alive.ts";
 import { findWindow, slotStart, type Window } from "../model/evidence/folds/window.ts";
 import { atTime, counted, names } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { bootstrapMs } from "../model/node/chain-definition.ts";
+import { fullOccupancy } from "../model/stake.ts";
 import type { Finding, Judgement } from "../model/verdict.ts";
 import { chance } from "../plan/shown.ts";
 import { notJudged, suspectsIn } from "./judging/findings.ts";

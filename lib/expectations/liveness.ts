@@ -1,12 +1,13 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import { foldChain } from "../model/evidence/folds/chain.ts";
-import { foldStakeAlive, fullOccupancy, stakeOf } from "../model/evidence/folds/stake-alive.ts";
+import { foldStakeAlive } from "../model/evidence/folds/reach.ts";
 import { slotStart, slotsOf, type Window } from "../model/evidence/folds/window.ts";
 import { type ChainBlock, gapsOf, judgeLiveness } from "../model/evidence/judgement/liveness.ts";
 import { LIVENESS_PROMISE, livenessLimits, shortestWindow } from "../model/evidence/judgement/liveness-limits.ts";
 import { shortfallOf } from "../model/evidence/judgement/shortfall.ts";
 import { counted } from "../model/evidence/text.ts";
+import { fullOccupancy, stakeOf } from "../model/stake.ts";
 import type { Finding, Judgement } from "../model/verdict.ts";
 import { shortestRunMs } from "../plan/forecast.ts";
 import { chance } from "../plan/shown.ts";
@@ -69,7 +70,7 @@ export const liveness: BuiltInExpectation<typeof schema> = {
       if (!evidence.events.some((one) => one.type === "fault.started" || (one.type === "node.ended" && one.expected)))
         return null;
       const { nodes } = evidence.plan.topology;
-      const alive = foldStakeAlive(evidence.events, nodes, window);
+      const alive = foldStakeAlive(evidence, window);
       const slots = slotsOf(window);
       const limits = livenessLimits(
         slots.map((slot) => evidence.occupancy(alive.stakes(slot), stakeOf(nodes))),
@@ -82,7 +83,7 @@ export const liveness: BuiltInExpectation<typeof schema> = {
 
   judge: inWindow((evidence, window, promise) => {
     const { nodes } = evidence.plan.topology;
-    const alive = foldStakeAlive(evidence.events, nodes, window);
+    const alive = foldStakeAlive(evidence, window);
     const chain = foldChain(evidence.events, window.closedSeq);
     const { canonical } = chain;
     const lowest = canonical[0];

@@ -2,8 +2,9 @@ import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import type { EventOf } from "../model/events/events.ts";
 import { foldMachineTrouble } from "../model/evidence/folds/machine-trouble.ts";
-import { foldSilences, isBacklog, type Silence, unexplainedMs } from "../model/evidence/folds/silence.ts";
+import { type Silence, Timeline } from "../model/evidence/folds/timeline.ts";
 import { findWindow } from "../model/evidence/folds/window.ts";
+import { isBacklog, unexplainedMs } from "../model/evidence/judgement/excuses.ts";
 import { atTime, counted, fingerprint, names, seconds } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { positive } from "../plan/bounds.ts";
@@ -105,10 +106,11 @@ export const noUnexpectedExit: BuiltInExpectation<typeof schema> = {
   },
 };
 
-function hangsIn({ events, plan }: Evidence, hungMs: number): readonly Silence[] {
-  const search = findWindow(events);
+function hangsIn(evidence: Evidence, hungMs: number): readonly Silence[] {
+  const search = findWindow(evidence.events);
   if (!("window" in search)) return [];
-  return foldSilences(events, plan.topology.nodes, search.window).filter(({ from, to }) => to - from > hungMs);
+  const { window } = search;
+  return new Timeline(evidence, window.closedSeq).silences(window).filter(({ from, to }) => to - from > hungMs);
 }
 
 function hangText({ node, from, to, why, isOpen }: Silence): string {

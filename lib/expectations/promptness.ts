@@ -1,4 +1,3 @@
-import { foldCalms } from "../model/evidence/folds/calms.ts";
 import type { Window } from "../model/evidence/folds/window.ts";
 import { counted } from "../model/evidence/text.ts";
 import type { Evidence, ExpectationKind } from "../model/expectation.ts";
@@ -9,6 +8,7 @@ import { builtInKind } from "../plan/pieces.ts";
 import { inWindow, notJudged } from "./judging/findings.ts";
 import { judgeViolations, kindsBy, merged } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
+import { calmsOf } from "./promptness/calms.ts";
 import {
   blocksPassedOn,
   bootstrapsWithoutLeading,
@@ -63,7 +63,7 @@ function judge(evidence: Evidence, window: Window, kinds: ReadonlyMap<string, Ex
   if (events.some(({ type }) => type === "node.dialled" || type === "node.altered")) {
     return notJudged("nodes had other peers or settings than the plan gives them");
   }
-  const calms = foldCalms(events, plan.topology.nodes, window);
+  const calms = calmsOf(evidence, window);
   const scene = { ...evidence, window, calms };
   const blocks = [...blocksPassedOn(scene)];
   const slots = [...turnsTaken(scene)];

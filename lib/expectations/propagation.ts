@@ -7,11 +7,12 @@ import { NO_LEADER } from "../model/evidence/folds/leaders.ts";
 import { excused, foldMachineTrouble } from "../model/evidence/folds/machine-trouble.ts";
 import { foldReorganisations } from "../model/evidence/folds/reorganisations.ts";
 import { aggregate } from "../model/evidence/folds/samples.ts";
-import { fullOccupancy } from "../model/evidence/folds/stake-alive.ts";
 import { slotStart, type Window } from "../model/evidence/folds/window.ts";
+import { GRACES } from "../model/evidence/graces.ts";
 import { judgeLostBlocks, type Lost, type Unheard } from "../model/evidence/judgement/lost-blocks.ts";
 import { counted, duration } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
+import { fullOccupancy } from "../model/stake.ts";
 import type { Finding, Judgement } from "../model/verdict.ts";
 import { notNegative, percent } from "../plan/bounds.ts";
 import { inWindow, listed, notJudged, suspectsIn, switchedOffBy } from "./judging/findings.ts";
@@ -19,9 +20,6 @@ import { KnownFaults } from "./judging/known-faults.ts";
 import type { Sample } from "./judging/percentiles.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { restartFinder } from "./transactions/transaction-spread.ts";
-
-/** Real nodes can take over a minute after a fault until their peers hear them again. */
-export const AFTER_FAULT_MS = 90_000;
 
 /** A suspect is watched for the mean time of this many blocks. That is enough to convict one of five nodes. */
 const WATCHED_BLOCKS = 100;
@@ -33,7 +31,7 @@ const schema = v.strictObject({
   /** Highest probability that a network of such nodes fails. */
   falseAlarm: v.optional(v.pipe(v.number(), v.gtValue(0), v.ltValue(1)), 1e-6),
   /** Time after a fault in which it still explains a lost block. No profile scales it. */
-  afterFaultMs: v.optional(notNegative, AFTER_FAULT_MS),
+  afterFaultMs: v.optional(notNegative, GRACES.unheard.ms),
 });
 type Options = v.InferOutput<typeof schema>;
 
@@ -64,7 +62,7 @@ export const propagation: BuiltInExpectation<typeof schema> = {
       const chain = foldChain(events, window.closedSeq);
       const fates = foldBlockFates(events, chain, window);
       let arrivals: readonly Arrival[] | undefined;
-      const ways = () => (arrivals ??= foldArrivals(events, plan.topology.nodes, chain, window));
+      const ways = () => (arrivals ??= foldArrivals({ events, plan }, chain, window));
       const blocks = { canonical: chain.canonical, fates, arrivals: ways };
       const { unheard, suspects: nodes } = judgeLostBlocks(evidence, window, blocks, options);
       const forMs = options.afterFaultMs + (WATCHED_BLOCKS * window.slotMs) / fullOccupancy(evidence);
@@ -86,7 +84,7 @@ export const propagation: BuiltInExpectation<typeof schema> = {
 
 /** Returns how long each block took to each node, for thresholds. */
 export function arrivalSamples({ events, plan }: Evidence, window: Window): readonly Sample[] {
-  const arrivals = foldArrivals(events, plan.topology.nodes, foldChain(events, window.closedSeq), window);
+  const arrivals = foldArrivals({ events, plan }, foldChain(events, window.closedSeq), window);
   return arrivals.map((one) => ({
     value: wayMs(one),
     of: `for the block of slot ${one.block.slot} from ${one.from[0]} to ${one.node}`,
@@ -101,7 +99,7 @@ function wayMs({ t, madeAt }: Arrival): number {
 function judge(evidence: Evidence, window: Window, options: Options): Judgement {
   const { events, plan } = evidence;
   const chain = foldChain(events, window.closedSeq);
-  const arrivals = foldArrivals(events, plan.topology.nodes, chain, window);
+  const arrivals = foldArrivals({ events, plan }, chain, window);
   const fates = foldBlockFates(events, chain, window);
   const depths = foldReorganisations(events, chain.blocks, window.closedSeq)
     .filter(({ t }) => t >= window.openedAt)

@@ -1,9 +1,9 @@
 import * as v from "valibot";
-import { fullOccupancy } from "../model/evidence/folds/stake-alive.ts";
 import { foldTransactions } from "../model/evidence/folds/transactions.ts";
 import type { Window } from "../model/evidence/folds/window.ts";
 import { counted } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
+import { fullOccupancy } from "../model/stake.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { positive } from "../plan/bounds.ts";
 import { figure } from "../plan/shown.ts";

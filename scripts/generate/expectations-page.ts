@@ -1,6 +1,8 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
+import { formatDuration } from "../../lib/core/duration.ts";
 import { BUILT_IN_EXPECTATIONS, type ExpectationName } from "../../lib/expectations/built-in.ts";
+import { GRACES } from "../../lib/model/evidence/graces.ts";
 import type { ExpectationKind } from "../../lib/model/expectation.ts";
 import { pageWithTables, table } from "./marked-tables.ts";
 import { optionTable } from "./options.ts";
@@ -42,6 +44,11 @@ const METHODS: Readonly<Record<string, string>> = {
   sometimes: "sometimes",
 } satisfies Partial<Record<ExpectationName, string>>;
 
+function graces(): string {
+  const rows = Object.values(GRACES).map(({ ms, excuses, why }) => [formatDuration(ms), excuses, why]);
+  return table(["Grace", "Excuses", "Because"], rows);
+}
+
 /** Lists all checks. One without a section links to its source. */
 function overview(): string {
   const page = readFileSync(resolve(import.meta.dirname, "../..", PAGE), "utf8");
@@ -65,5 +72,5 @@ export function expectationsPage() {
       ? []
       : [[kind, () => optionTable(`lib/expectations/${kind}.ts`, options.entries)] as const],
   );
-  return pageWithTables(PAGE, { overview, ...Object.fromEntries(tables) });
+  return pageWithTables(PAGE, { graces, overview, ...Object.fromEntries(tables) });
 }

@@ -5,8 +5,8 @@
 
 import { binomialAtMost } from "../../core/statistics/binomial.ts";
 import type { EventOf } from "../../model/events/events.ts";
-import type { Span } from "../../model/evidence/folds/away.ts";
 import { foldChain } from "../../model/evidence/folds/chain.ts";
+import type { Span } from "../../model/evidence/span.ts";
 import { counted, names } from "../../model/evidence/text.ts";
 import { epochSlots } from "../../model/node/chain-definition.ts";
 import type { Finding } from "../../model/verdict.ts";

@@ -4,7 +4,8 @@ import { CodedError } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
 import type { RunningNode } from "../../model/backend/cluster.ts";
 import type { EventOf } from "../../model/events/events.ts";
-import { NOTICE_MS, type Span } from "../../model/evidence/folds/away.ts";
+import { GRACES, NOTICE_MS } from "../../model/evidence/graces.ts";
+import type { Span } from "../../model/evidence/span.ts";
 import { counted, names } from "../../model/evidence/text.ts";
 import { type BlendSettings, epochSlots, providersOf } from "../../model/node/chain-definition.ts";
 import { serverErrorOf } from "../../model/node/status-error.ts";
@@ -23,10 +24,6 @@ const LONGEST_PAUSE_MS = 30_000;
 const CALL_TIMEOUT_MS = 2_000;
 /** Blend takes its members for an epoch from the ledger of two epochs before. */
 const DELAY_EPOCHS = 2;
-/** A node that has just gone online, or entered an epoch, gets this long to take up its role. In ms. */
-const CHANGE_MS = 10_000;
-/** A node may still lack its peers this long after a fault. In ms. */
-const RECOVERY_MS = 30_000;
 
 /** Asks all nodes for their role in Blend and for the ledger's providers, a few times in each epoch. */
 export async function observeBlend(ctx: RunContext): Promise<void> {
@@ -70,7 +67,7 @@ async function look(ctx: RunContext, { client, planned, start }: RunningNode, er
     const online = recorded.find(
       (one) => one.type === "node.online" && one.node === planned.name && one.start === start,
     );
-    if (!online || askedAt - online.t < CHANGE_MS) return;
+    if (!online || askedAt - online.t < GRACES.warmUp.ms) return;
     erred.add(key);
     events.emit("node.erred", { node: planned.name, start, ...answer });
   }
@@ -103,7 +100,7 @@ export function* membersMatchLedger(facts: Facts): Iterable<Finding> {
       start === life.start &&
       !isBehind(t) &&
       epochs.ofTip(slot) === epochs.at(t) &&
-      t - Math.max(life.online?.t ?? t, epochs.start(epochs.at(t))) >= CHANGE_MS;
+      t - Math.max(life.online?.t ?? t, epochs.start(epochs.at(t))) >= GRACES.warmUp.ms;
     for (const [epoch, samples] of Map.groupBy(own.filter(isSettled), ({ t }) => epochs.at(t))) {
       const [first, second] = samples;
       if (!first || !second || samples.some(({ isCore }) => isCore !== first.isCore)) continue;
@@ -148,7 +145,7 @@ export function* coresHavePeers(facts: Facts): Iterable<Finding> {
   const epochs = epochsOf(facts);
   const settled = facts
     .all("blend.seen")
-    .filter(({ t, isCore }) => isCore && t - epochs.start(epochs.at(t)) >= CHANGE_MS);
+    .filter(({ t, isCore }) => isCore && t - epochs.start(epochs.at(t)) >= GRACES.warmUp.ms);
   for (const [epoch, samples] of Map.groupBy(settled, ({ t }) => epochs.at(t))) {
     const cores = Map.groupBy(samples, ({ node }) => node);
     // A node that failed to dial in the epoch before may still be waiting to try again.
@@ -169,7 +166,7 @@ export function* requestsTakeEffect(facts: Facts): Iterable<Finding> {
   facts.tally(facts.all("fault.started").filter(({ kind }) => faultHas(kind, "asksProvider")).length);
   for (const dropped of facts.all("blend.dropped")) {
     const { request, since, blocks, isNonceTaken, t } = dropped;
-    if (facts.timeline.explains("lost-message", { from: since - RECOVERY_MS, to: t })) continue;
+    if (facts.timeline.explains("lost-message", { from: since - GRACES.providerRequest.ms, to: t })) continue;
     // The request may only be waiting behind full blocks.
     if (metBacklog(facts, { from: since, to: t })) continue;
     const why = isNonceTaken ? "; meanwhile, a proof of its activity took the next nonce" : "";

@@ -1,10 +1,11 @@
 import { getOrMake } from "../../core/get-or-make.ts";
 import type { HeaderId } from "../../model/chain/types.ts";
 import type { EventData, EventOf, EventType, RunEvent } from "../../model/events/events.ts";
-import type { Span } from "../../model/evidence/folds/away.ts";
 import { foldChain, type SeenEvent } from "../../model/evidence/folds/chain.ts";
+import { foldIntervals, withCause } from "../../model/evidence/folds/intervals.ts";
 import { Timeline } from "../../model/evidence/folds/timeline.ts";
 import type { SlotClock } from "../../model/evidence/folds/window.ts";
+import type { Span } from "../../model/evidence/span.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import type { Finding } from "../../model/verdict.ts";
 
@@ -17,7 +18,8 @@ export interface Life {
   readonly views: View[];
   /** The last start before it that showed a chain, if this one must go on from that state. */
   readonly previous: Life | undefined;
-  readonly pauses: { from: number; to: number }[];
+  /** The pauses of its node, also those of other starts. */
+  readonly pauses: readonly Span[];
   online?: EventOf<"node.online">;
   ended?: EventOf<"node.ended">;
   /** The time from which a power cut took its writes. */
@@ -72,6 +74,7 @@ export function factsOf(evidence: Evidence, falseAlarm: number, isPaceReported: 
 
 export function foldLives(events: readonly RunEvent[]): readonly Life[] {
   const lives: Life[] = [];
+  const pauses = Map.groupBy(withCause(foldIntervals(events), "paused"), ({ node }) => node);
   const current = new Map<string, Life>();
   const programs = new Map<string, string | undefined>();
   /** The nodes whose next start needn't go on from their last one. */
@@ -94,7 +97,7 @@ export function foldLives(events: readonly RunEvent[]): readonly Life[] {
     if (event.type === "node.answered" && event.start > (life?.start ?? 0)) {
       const last = life?.views.length === 0 ? life.previous : life;
       const previous = renewed.delete(node) ? undefined : last;
-      const next = { node, start: event.start, views: [], previous, pauses: [], isAltered: false };
+      const next = { node, start: event.start, views: [], previous, pauses: pauses.get(node) ?? [], isAltered: false };
       lives.push(next);
       current.set(node, next);
     } else if (life) note(life, event);
@@ -107,10 +110,6 @@ function note(life: Life, event: RunEvent): void {
   if (event.type === "node.online") life.online = event;
   if (event.type === "node.altered") life.isAltered = true;
   if (event.type === "node.ended") life.ended ??= event;
-  if (event.type !== "node.paused" || life.ended) return;
-  const last = life.pauses.at(-1);
-  if (event.paused) life.pauses.push({ from: event.t, to: Number.POSITIVE_INFINITY });
-  else if (last) last.to = event.t;
 }
 
 export function isOnlineAt({ online }: Life, view: View): boolean {

@@ -4,12 +4,11 @@
  */
 
 import { findWindow } from "../../model/evidence/folds/window.ts";
+import { GRACES } from "../../model/evidence/graces.ts";
 import { atTime } from "../../model/evidence/text.ts";
 import type { Finding } from "../../model/verdict.ts";
 import { breach, type Facts, moves } from "./facts.ts";
 
-/** Both nodes drop a dead connection within this time after a fault, in ms. */
-const DROPPED_MS = 60_000;
 /** The run sees a node's new tip within this time, in ms. */
 const SEEN_MS = 3_000;
 
@@ -19,8 +18,8 @@ export function* peersStayConnected(facts: Facts): Iterable<Finding> {
   if (!("window" in search)) return;
   for (const dial of facts.all("peer.redialled")) {
     const { peer, t } = dial;
-    if (t < search.window.openedAt || facts.timeline.explains("lost-message", { from: t - DROPPED_MS, to: t }))
-      continue;
+    const before = { from: t - GRACES.deadConnection.ms, to: t };
+    if (t < search.window.openedAt || facts.timeline.explains("lost-message", before)) continue;
     const did = `and ${peer} lost their connection without a fault, and the runner dialled again ${atTime(t)}`;
     yield breach("connection-lost", dial, did, { peer });
   }

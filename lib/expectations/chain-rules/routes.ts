@@ -1,6 +1,7 @@
 /** Rules for what a node's routes and streams say about its chain. */
 
 import type { EventOf } from "../../model/events/events.ts";
+import { GRACES } from "../../model/evidence/graces.ts";
 import { atTime } from "../../model/evidence/text.ts";
 import type { Finding } from "../../model/verdict.ts";
 import { keepsPlan } from "./consensus.ts";
@@ -75,11 +76,8 @@ export function* streamsStayOpen(facts: Facts): Iterable<Finding> {
   }
 }
 
-/** A node's services end one after the other, within this time. */
-const ENDING_MS = 5_000;
-
 function wasEnding(life: Life | undefined, { t }: { readonly t: number }): boolean {
-  return life?.ended !== undefined && life.ended.t - t < ENDING_MS;
+  return life?.ended !== undefined && life.ended.t - t < GRACES.ending.ms;
 }
 
 function lifeOf({ lives }: Facts, { node, start }: { readonly node: string; readonly start: number }) {

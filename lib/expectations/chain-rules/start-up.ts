@@ -1,5 +1,6 @@
 import { formatDuration } from "../../core/duration.ts";
 import { isCutOff } from "../../model/cut-off.ts";
+import { joined } from "../../model/evidence/span.ts";
 import { atTime, seconds } from "../../model/evidence/text.ts";
 import { bootstrapMs } from "../../model/node/chain-definition.ts";
 import { hasSteps } from "../../model/steps.ts";
@@ -32,18 +33,19 @@ export function* bootstrapsLast({ all, lives, plan, tally }: Facts): Iterable<Fi
 }
 
 /** A node with an initial download doesn't go online while none of its peers can answer. */
-export function* downloadsComeFirst({ all, lives, plan, tally }: Facts): Iterable<Finding> {
+export function* downloadsComeFirst({ all, lives, plan, tally, timeline }: Facts): Iterable<Finding> {
   // A step or a patch may give a node other peers.
   if (!plan.chain?.settings?.initialDownload || hasSteps(plan) || plan.programs) return;
-  const changes = all("links.set");
+  const links = timeline.of("links");
   for (const { node, start, seq, t } of all("node.started")) {
     const planned = plan.topology.nodes.find(({ name }) => name === node);
-    const before = changes.findLast((change) => change.seq < seq);
-    if (!planned || planned.configPatch || !before || !isCutOff(planned, before.conditions)) continue;
+    if (!planned || planned.configPatch) continue;
+    const cuts = links.filter(({ conditions }) => isCutOff(planned, conditions));
+    if (!cuts.some(({ fromSeq, toSeq }) => fromSeq < seq && seq < toSeq)) continue;
     tally();
-    const healed = changes.find((change) => change.seq > seq && !isCutOff(planned, change.conditions));
+    const healedAt = joined(cuts).find(({ to }) => to >= t)?.to ?? Infinity;
     const life = lives.find((one) => one.node === node && one.start === start);
-    const until = Math.min((healed?.t ?? Infinity) - RECORDED_WITHIN_MS, life?.ended?.t ?? Infinity);
+    const until = Math.min(healedAt - RECORDED_WITHIN_MS, life?.ended?.t ?? Infinity);
     const led = all("block.proposed").find((one) => one.node === node && (one.at ?? 0) > t);
     // A node that has final blocks calls itself online even while it downloads, so only a block of its own tells.
     const online = life?.views[0]?.libHeight === 0 ? life.online : undefined;

@@ -1,14 +1,15 @@
 /** Rules that compare the chain with the time. */
 
-import { awayTimes, NOTICE_MS } from "../../model/evidence/folds/away.ts";
 import { foldLeaders } from "../../model/evidence/folds/leaders.ts";
 import { viewAt } from "../../model/evidence/folds/leading.ts";
+import { foldStakeAlive } from "../../model/evidence/folds/reach.ts";
 import { foldStakeless } from "../../model/evidence/folds/restores.ts";
-import { foldStakeAlive, stakeOf } from "../../model/evidence/folds/stake-alive.ts";
 import { findWindow, slotAt, slotStart, slotsOf } from "../../model/evidence/folds/window.ts";
+import { GRACES, NOTICE_MS } from "../../model/evidence/graces.ts";
 import { LATE_SLOTS } from "../../model/evidence/judgement/natural-conflict.ts";
 import { atTime, seconds } from "../../model/evidence/text.ts";
 import { blendDelaySlots } from "../../model/node/chain-definition.ts";
+import { stakeOf } from "../../model/stake.ts";
 import { hasSteps } from "../../model/steps.ts";
 import { nodeKindHas } from "../../model/traits.ts";
 import type { Finding } from "../../model/verdict.ts";
@@ -24,8 +25,6 @@ const SAME_CLOCK_MS = 250;
  * runs ahead by up to half of its timeout, until it asks again.
  */
 const DELAYED_REQUEST = { aheadMs: 2_500, forMs: 20_000 };
-/** A change of a node's clock is recorded when the node has confirmed it, which can take this long. */
-const CONFIRMED_MS = 10_000;
 /** A real node asks its time server this often, unless the plan says otherwise. */
 const TIME_REQUEST_MS = 1_000;
 
@@ -88,21 +87,20 @@ export function* leadersBuildOnTheirTips(facts: Facts): Iterable<Finding> {
 }
 
 /** Returns, for each node, the latest time that its clock may have shown up to a time on the run's clock. */
-function clocksOf({ all, events, plan }: Facts): (node: string) => (t: number) => number {
+function clocksOf({ all, plan, timeline }: Facts): (node: string) => (t: number) => number {
   const changes = Map.groupBy(all("node.clock"), ({ node }) => node);
-  const away = changes.size === 0 ? undefined : awayTimes(events, plan.topology.nodes, Number.POSITIVE_INFINITY);
   // A real node learns of a change with its next request, and one request may get lost.
   const lagMs = nodeKindHas(plan.nodeKind, "isEmbedded")
     ? 0
     : 2 * (plan.chain?.settings?.timeRequestMs ?? TIME_REQUEST_MS);
   return (node) => {
     const own = [{ t: Number.NEGATIVE_INFINITY, offsetMs: 0 }, ...(changes.get(node) ?? [])];
-    const absences = away?.get(node)?.filter(({ cause }) => cause !== "clock") ?? [];
+    const absences = timeline.absencesOf(node).filter(({ cause }) => cause !== "clock");
     // A node that is away learns of a change only when it is back.
     const learnt = (t: number) =>
       absences.reduce((at, { from, to }) => (from <= at && at < to ? to + NOTICE_MS : at), t);
     const spans = own.map(({ t, offsetMs }, i) => ({
-      from: t - CONFIRMED_MS,
+      from: t - GRACES.clockChange.ms,
       to: learnt(own[i + 1]?.t ?? Number.POSITIVE_INFINITY) + lagMs,
       offsetMs,
     }));
@@ -113,8 +111,6 @@ function clocksOf({ all, events, plan }: Facts): (node: string) => (t: number) =
 
 /** On a busy machine, a block may take this long to be made and seen. */
 const BUSY_MS = 5_000;
-/** A node that is online may still download blocks or start its services for this long, before it leads. */
-const WARM_UP_MS = 10_000;
 /** Nodes that estimate the total stake win at least this share of their slots while the estimate is too high. */
 const LEAST_PACE = 0.5;
 
@@ -139,7 +135,7 @@ export function* chainMoves(facts: Facts): Iterable<Finding> {
     const toSlot = slotAt(slots, to - BUSY_MS) - 1 - blendDelaySlots(plan);
     const empty = slotsOf({ fromSlot: Math.max(1, slotAt(slots, from) + 2), toSlot });
     if (LATE_SLOTS ** empty.length > limit) continue;
-    chanceOfNone ??= emptySlotChances(facts, foldStakeAlive(events, plan.topology.nodes, search.window).counts);
+    chanceOfNone ??= emptySlotChances(facts, foldStakeAlive({ events, plan }, search.window).counts);
     const chance = empty.map(chanceOfNone).reduce((product, one) => product * one, 1);
     if (chance > limit || facts.isPaceReported()) continue;
     const fields = { slots: empty.length, chance: Number(chance.toPrecision(2)) };
@@ -156,7 +152,7 @@ function emptySlotChances(facts: Facts, counts: (slot: number, node: string) => 
   const byNode = Map.groupBy(lives, ({ node }) => node);
   const leads = (life: Life, t: number) =>
     keepsPlan(facts, life) &&
-    (life.online?.t ?? t) <= t - WARM_UP_MS &&
+    (life.online?.t ?? t) <= t - GRACES.warmUp.ms &&
     t < (life.ended?.t ?? Number.POSITIVE_INFINITY);
   return (slot) => {
     const t = slotStart(slots, slot);

@@ -1,4 +1,4 @@
-import type { Span } from "../../model/evidence/folds/away.ts";
+import type { Span } from "../../model/evidence/span.ts";
 import type { Blame, BlockHistory, Cause, FaultHistory, History, NodeHistory } from "./history.ts";
 
 type Known = Pick<History, "nodes" | "faults" | "slotMs" | "chainStart">;

@@ -1,4 +1,4 @@
-import { overlap } from "../../model/evidence/folds/away.ts";
+import { overlap } from "../../model/evidence/span.ts";
 import { atTime, duration } from "../../model/evidence/text.ts";
 import { blame, blameFault, faultBehind, faultsOf, stallOf } from "./blame.ts";
 import { causeText } from "./cause-text.ts";

@@ -1,8 +1,8 @@
 import type { EventOf, RunEvent } from "../../model/events/events.ts";
 import { foldFaults, isFaultEvent } from "../../model/evidence/folds/faults.ts";
 import { connectedGroups } from "../../model/evidence/folds/peering.ts";
-import { stakeOf } from "../../model/evidence/folds/stake-alive.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
+import { stakeOf } from "../../model/stake.ts";
 import { mostHops } from "../../plan/checks/late-blocks.ts";
 import type { FaultName } from "../../workloads/faults/kinds.ts";
 import type { FaultHistory, Harm } from "./history.ts";

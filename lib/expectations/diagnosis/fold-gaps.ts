@@ -1,9 +1,11 @@
 import type { RunEvent } from "../../model/events/events.ts";
-import { type Cause, overlap, type Span } from "../../model/evidence/folds/away.ts";
-import { STARVED_PERCENT } from "../../model/evidence/folds/machine-trouble.ts";
-import { foldStakeAlive, stakeOf } from "../../model/evidence/folds/stake-alive.ts";
+import { STARVED_PERCENT } from "../../model/evidence/folds/intervals.ts";
+import { foldStakeAlive } from "../../model/evidence/folds/reach.ts";
+import type { Absence } from "../../model/evidence/folds/timeline.ts";
 import { slotStart, slotsOf, type Window } from "../../model/evidence/folds/window.ts";
+import { overlap, type Span } from "../../model/evidence/span.ts";
 import type { Evidence } from "../../model/expectation.ts";
+import { stakeOf } from "../../model/stake.ts";
 import { chance } from "../../plan/shown.ts";
 import {
   blame,
@@ -63,7 +65,7 @@ export function foldGaps({ plan, events, occupancy }: Recorded, known: Known, wi
       nodes.filter(({ name }) => counts(name)).map(({ stake }) => stake),
       total,
     );
-  const alive = foldStakeAlive(events, nodes, window);
+  const alive = foldStakeAlive({ events, plan }, window);
   const unready = Math.floor((events.find((event) => event.type === "proof.timed")?.ms ?? 0) / window.slotMs);
   const troubles = events.flatMap(machineTrouble);
   const outside = Map.groupBy(
@@ -235,7 +237,7 @@ function machineTrouble(event: RunEvent): readonly (Span & { readonly text: stri
   return [{ from: t - event.ms, to: t, text: `the nodes waited ${event.percent} % of the time for a CPU` }];
 }
 
-const ABSENT: Readonly<Record<Cause, string>> = {
+const ABSENT: Readonly<Record<Absence["cause"], string>> = {
   ended: "was down",
   paused: "was paused",
   silent: "didn't answer",

@@ -1,18 +1,18 @@
 import { MAX_BLOCK_TXS } from "../../model/chain/encoding.ts";
 import type { RunEvent } from "../../model/events/events.ts";
-import { blindTimes } from "../../model/evidence/folds/away.ts";
 import { foldBlobs } from "../../model/evidence/folds/blobs.ts";
 import { type ChainEvidence, foldChain } from "../../model/evidence/folds/chain.ts";
 import { foldFinality } from "../../model/evidence/folds/finality.ts";
 import { foldLeaders } from "../../model/evidence/folds/leaders.ts";
 import { foldLeading, PROVEN, whyUnknown } from "../../model/evidence/folds/leading.ts";
 import { foldProving } from "../../model/evidence/folds/proving.ts";
-import { stakeOf } from "../../model/evidence/folds/stake-alive.ts";
 import type { Start } from "../../model/evidence/folds/start.ts";
 import { failedStep } from "../../model/evidence/folds/steps.ts";
+import { blindTimes } from "../../model/evidence/folds/timeline.ts";
 import { foldTransactions } from "../../model/evidence/folds/transactions.ts";
 import { findWindow, slotStart, type Window } from "../../model/evidence/folds/window.ts";
 import { serviceNames } from "../../model/service.ts";
+import { stakeOf } from "../../model/stake.ts";
 import { foldFaultHistories } from "./fold-faults.ts";
 import { foldGaps, type Recorded } from "./fold-gaps.ts";
 import { foldNodes } from "./fold-nodes.ts";
@@ -36,7 +36,7 @@ export function foldHistory(recorded: Recorded): History {
       stakeOf(nodes),
     ),
     nodes: withProving(
-      withLeadingGaps(foldNodes(events, nodes, chain, window), { ...recorded, events }, window),
+      withLeadingGaps(foldNodes({ ...recorded, events }, chain, window), { ...recorded, events }, window),
       recorded,
     ),
     blocks: blocksOf(events, chain, closedSeq),
@@ -88,8 +88,9 @@ function windowSoFar({ events, plan }: Recorded): Window {
   const { t: closedAt = 0, seq: closedSeq = 0 } = last ?? {};
   // Observers may not have seen the blocks of the last two slots yet.
   const toSlot = Math.floor((closedAt - chainStart) / slotMs) - 2;
-  const { slot = toSlot + 1, height = 0, t = closedAt } = events.find((event) => event.type === "window.opened") ?? {};
-  return { fromSlot: slot, toSlot, fromHeight: height, openedAt: t, closedAt, closedSeq, chainStart, slotMs };
+  const opened = events.find((event) => event.type === "window.opened");
+  const { slot: fromSlot = toSlot + 1, height: fromHeight = 0, t = closedAt, seq = closedSeq } = opened ?? {};
+  return { fromSlot, toSlot, fromHeight, openedAt: t, closedAt, openedSeq: seq, closedSeq, chainStart, slotMs };
 }
 
 function withLeadingGaps(nodes: readonly NodeHistory[], recorded: Recorded, window: Window): readonly NodeHistory[] {

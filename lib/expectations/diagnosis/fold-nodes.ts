@@ -1,26 +1,24 @@
 import type { EventOf, RunEvent } from "../../model/events/events.ts";
-import { type Absence, awayTimes, isUnplannedSilence } from "../../model/evidence/folds/away.ts";
 import type { ChainEvidence, SeenEvent } from "../../model/evidence/folds/chain.ts";
-import { type Climb, type CommonRise, commonRises } from "../../model/evidence/folds/climb.ts";
+import { type Behind, foldBehind } from "../../model/evidence/folds/climb.ts";
 import { foldReorganisations } from "../../model/evidence/folds/reorganisations.ts";
-import { reachedTimes } from "../../model/evidence/folds/staleness.ts";
+import { type Absence, isUnplannedSilence, Timeline } from "../../model/evidence/folds/timeline.ts";
 import { slotStart, type Window } from "../../model/evidence/folds/window.ts";
 import { duration } from "../../model/evidence/text.ts";
-import type { PlannedNode } from "../../model/plan.ts";
+import type { Evidence } from "../../model/expectation.ts";
 import { buildText } from "../../model/programs.ts";
 import type { NodeHistory } from "./history.ts";
 
 /** Builds the history of each node, up to the end of the window. */
 export function foldNodes(
-  events: readonly RunEvent[],
-  nodes: readonly PlannedNode[],
+  { events, plan }: Pick<Evidence, "events" | "plan">,
   chain: ChainEvidence,
   window: Window,
 ): readonly NodeHistory[] {
   const byNode = Map.groupBy(events, (event) => ("node" in event ? event.node : null));
-  const away = awayTimes(events, nodes, window.closedSeq);
-  const reached = reachedTimes(events, nodes, window.closedSeq);
-  const common = commonRises(reached);
+  const { nodes } = plan.topology;
+  const timeline = new Timeline({ events, plan }, window.closedSeq);
+  const lags = longestLags(foldBehind(events, nodes, window));
   const switches = Map.groupBy(foldReorganisations(events, chain.blocks, window.closedSeq), ({ node }) => node);
   return nodes.map(({ name, stake }) => {
     const own = byNode.get(name) ?? [];
@@ -36,17 +34,17 @@ export function foldNodes(
       ...(programs.length > 0 && { programs }),
       steps: own.flatMap((event) => stepOf(event).map((text) => ({ t: event.t, text }))),
       // JSON has no infinity.
-      absences: (away.get(name) ?? []).map(({ cause, from, to }) => ({
+      absences: timeline.absencesOf(name).map(({ cause, from, to }) => ({
         cause,
         from: Math.max(0, from),
         to: Math.min(to, window.closedAt),
       })),
-      offences: offencesOf(own, away.get(name) ?? []),
+      offences: offencesOf(own, timeline.absencesOf(name)),
       heights: views
         .filter(({ height, libHeight }, i) => height !== views[i - 1]?.height || libHeight !== views[i - 1]?.libHeight)
         .map(({ t, height, libHeight }) => [t, height, libHeight] as const),
       reorganisations: (switches.get(name) ?? []).map(({ t, depth }) => [t, depth] as const),
-      lag: longestLag(reached.get(name), common, window),
+      lag: lags.get(name) ?? null,
       ...(fork && { fork }),
     };
   });
@@ -106,12 +104,11 @@ function stepOf(event: RunEvent): readonly string[] {
   }
 }
 
-function longestLag(reached: Climb | undefined, common: readonly CommonRise[], window: Window): NodeHistory["lag"] {
-  let longest: NodeHistory["lag"] = null;
-  for (const { lowest: height, t: from } of common) {
-    const to = reached?.reachedAt(height) ?? window.closedAt;
-    if (from >= window.openedAt && to - from > (longest ? longest.to - longest.from : 0))
-      longest = { from, to, height };
+function longestLags(all: Iterable<Behind>): ReadonlyMap<string, NodeHistory["lag"]> {
+  const longest = new Map<string, NodeHistory["lag"]>();
+  for (const { node, height, seenAt: from, lagMs } of all) {
+    const known = longest.get(node);
+    if (!known || lagMs > known.to - known.from) longest.set(node, { from, to: from + lagMs, height });
   }
   return longest;
 }

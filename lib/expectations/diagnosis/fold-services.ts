@@ -1,5 +1,5 @@
 import type { RunEvent } from "../../model/events/events.ts";
-import type { Absence } from "../../model/evidence/folds/away.ts";
+import type { Absence } from "../../model/evidence/folds/timeline.ts";
 import type { ServiceHistory } from "./history.ts";
 
 type ServiceEvent = Extract<RunEvent, { readonly type: `service.${string}` }>;

@@ -1,8 +1,9 @@
 /* A history is plain JSON, so that the HTML report can use the same code. Times are in ms on the run's clock. */
 
 import type { ProgramBuild } from "../../model/events/events.ts";
-import { type Absence, overlap, type Span } from "../../model/evidence/folds/away.ts";
 import type { FaultState } from "../../model/evidence/folds/faults.ts";
+import type { Absence } from "../../model/evidence/folds/timeline.ts";
+import { overlap, type Span } from "../../model/evidence/span.ts";
 
 /** Everything that happened to the nodes, blocks, transactions, blobs and faults of a run. */
 export interface History {

@@ -1,4 +1,4 @@
-import { overlap } from "../../model/evidence/folds/away.ts";
+import { overlap } from "../../model/evidence/span.ts";
 import type { Topic } from "../../model/verdict.ts";
 import {
   blame,

@@ -1,5 +1,5 @@
-import type { Span } from "../../model/evidence/folds/away.ts";
 import { addToGroup, complaintIn, type LineGroup, linesIn } from "../../model/evidence/log-groups.ts";
+import type { Span } from "../../model/evidence/span.ts";
 import { shortIds } from "./words.ts";
 
 /** A line of a node's log. `t` is on the run's clock. */

@@ -1,8 +1,9 @@
 import type { EventOf } from "../../model/events/events.ts";
 import type { BlobLife, ChannelLife } from "../../model/evidence/folds/blobs.ts";
 import { foldWipes, type Wipe } from "../../model/evidence/folds/faults.ts";
-import { foldUndisturbed } from "../../model/evidence/folds/undisturbed.ts";
+import { foldStakeAlive } from "../../model/evidence/folds/reach.ts";
 import type { Window } from "../../model/evidence/folds/window.ts";
+import { GRACES } from "../../model/evidence/graces.ts";
 import type { Lateness } from "../../model/evidence/judgement/excuses.ts";
 import { atTime, counted, names } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
@@ -95,7 +96,7 @@ const LISTED_SETS = 8;
  * blocked or deleted its share. If the remaining holders cover enough subnetworks, they must return the original data;
  * each failure to do so is a finding. Otherwise the blob counts as unreachable.
  */
-export function judgeSamples({ events, plan }: Evidence, blobs: readonly BlobLife[], excused: Excuses) {
+export function judgeSamples({ events, plan }: Evidence, blobs: readonly BlobLife[], excused: ShareExcuse) {
   const needed = plan.da?.needed ?? 1;
   const sent = Map.groupBy(blobs, ({ dispersed }) => dispersed?.blob);
   // Equal data has the same id, so small blobs can be sent several times.
@@ -140,7 +141,7 @@ export function judgeSamples({ events, plan }: Evidence, blobs: readonly BlobLif
 export function readLateness(blob: BlobLife | undefined, read: Omit<Sample, "type">): Lateness {
   const has = (outcome: Holder["outcome"]) => read.holders.some((holder) => holder.outcome === outcome);
   if (has("corrupt") || (read.ok && read.data !== blob?.dispersed?.data)) return { atMs: read.t };
-  if (!blob?.dispersed || !has("missing")) return lateIn({ from: read.t - GRACE_MS, to: read.t });
+  if (!blob?.dispersed || !has("missing")) return lateIn({ from: read.t - GRACES.connect.ms, to: read.t });
   return lateIn({ from: blob.intended, to: blob.dispersed.t });
 }
 
@@ -157,21 +158,16 @@ function explainSample({ t, blob, ok, why, holders }: Sample): string {
   return `blob ${blob} ${atTime(t)}: its surviving holders ${what}${blamed.length > 0 ? `; ${names(blamed)}` : ""}`;
 }
 
-/** Grace period for nodes to reconnect after a fault. A share that is sent during it may be lost, and isn't resent. */
-const GRACE_MS = 10_000;
-/** The grace period after startup is shorter: the longest reconnect backoff, plus a second. */
-const BOOT_GRACE_MS = 3_000;
-
 /** Returns whether a fault may explain why a holder lacked its share of a blob at time `t`. */
-type Excuses = (blob: BlobLife, holder: string, t: number) => boolean;
+type ShareExcuse = (blob: BlobLife, holder: string, t: number) => boolean;
 
 /**
  * A missing share is excused in two cases. Either a fault affected the holder or the executor during dispersal: an
  * unreachable holder isn't retried, because another one has the same share. Or the holder's disk was wiped later.
  */
-export function excusesOf({ events, plan }: Evidence, window: Window): Excuses {
+export function excusesOf({ events, plan }: Evidence, window: Window): ShareExcuse {
   const wipes = foldWipes(events);
-  const undisturbed = foldUndisturbed(events, plan.topology.nodes, window);
+  const { isUndisturbed } = foldStakeAlive({ events, plan }, window);
   // Custom workloads can wipe disks without a recorded event.
   const hasCustom = plan.workloads.some(({ custom }) => custom);
   const ended = events.filter((event) => event.type === "node.ended");
@@ -180,12 +176,13 @@ export function excusesOf({ events, plan }: Evidence, window: Window): Excuses {
     (hasCustom && ended.some((end) => end.node === node && end.t > since && end.t < t));
   return ({ startedAt, dispersed }, holder, t) => {
     if (startedAt === null || !dispersed) return true;
+    const graceFrom = startedAt - GRACES.connect.ms;
     // Being unresponsive during startup only excuses shares that were sent right afterwards.
-    const settledAt = window.openedAt + BOOT_GRACE_MS;
-    const from = startedAt < settledAt ? startedAt - GRACE_MS : Math.max(startedAt - GRACE_MS, settledAt);
+    const settledAt = window.openedAt + GRACES.dial.ms;
+    const from = startedAt < settledAt ? graceFrom : Math.max(graceFrom, settledAt);
     const to = dispersed.t + window.slotMs;
     return (
-      mayBeWiped(holder, dispersed.t, t) || !undisturbed(holder, from, to) || !undisturbed(dispersed.node, from, to)
+      mayBeWiped(holder, dispersed.t, t) || !isUndisturbed(holder, from, to) || !isUndisturbed(dispersed.node, from, to)
     );
   };
 }
@@ -194,7 +191,7 @@ export function excusesOf({ events, plan }: Evidence, window: Window): Excuses {
  * Returns the holder of each bad share. Corrupt shares always count, because a holder can verify them. Missing ones
  * count unless a fault excuses them.
  */
-export function holdersOfBadShares(blobs: readonly BlobLife[], excused: Excuses): readonly string[] {
+export function holdersOfBadShares(blobs: readonly BlobLife[], excused: ShareExcuse): readonly string[] {
   return blobs.flatMap((blob) => {
     const { holders = [], t = 0 } = blob.read ?? {};
     return holders

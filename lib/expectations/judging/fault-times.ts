@@ -1,10 +1,8 @@
-import type { RunEvent } from "../../model/events/events.ts";
-import type { Span } from "../../model/evidence/folds/away.ts";
-import { isFaultEvent } from "../../model/evidence/folds/faults.ts";
-import { fullOccupancy } from "../../model/evidence/folds/stake-alive.ts";
 import type { Start } from "../../model/evidence/folds/start.ts";
+import { Timeline } from "../../model/evidence/folds/timeline.ts";
+import type { Span } from "../../model/evidence/span.ts";
 import type { Evidence } from "../../model/expectation.ts";
-import type { PlannedNode } from "../../model/plan.ts";
+import { fullOccupancy } from "../../model/stake.ts";
 import { FAULT_KINDS } from "../../workloads/faults/kinds.ts";
 import { hitsServices } from "../../workloads/faults/services.ts";
 
@@ -15,20 +13,15 @@ const STOPPING: ReadonlySet<string> = new Set(
 
 /** Returns the period from the start of each planned fault until the network recovered from it. */
 export function faultTimes(
-  events: readonly RunEvent[],
-  nodes: readonly PlannedNode[],
+  evidence: Pick<Evidence, "events" | "plan">,
 ): readonly (Span & { readonly stopsAll: boolean })[] {
-  const overAt = new Map<string, number>();
-  for (const { type, fault, t } of events.filter(isFaultEvent)) {
-    const isOver = type === "fault.healed" || type === "fault.unhealed" || type === "fault.ineffective";
-    if (isOver && !overAt.has(fault)) overAt.set(fault, t);
-  }
-  return events
-    .filter((event) => event.type === "fault.started")
+  const { nodes } = evidence.plan.topology;
+  return new Timeline(evidence)
+    .of("fault")
     .filter(({ targets = [] }) => !hitsServices({ targets }, nodes))
-    .map(({ fault, kind, targets, t }) => ({
-      from: t,
-      to: overAt.get(fault) ?? Number.POSITIVE_INFINITY,
+    .map(({ from, to, kind, targets }) => ({
+      from,
+      to,
       stopsAll: STOPPING.has(kind) && targets?.length === nodes.length,
     }));
 }
@@ -56,8 +49,8 @@ export function outsideOutages<Send extends Start>(
   sends: readonly Send[],
   wasTaken: (send: Send) => boolean,
 ): Sends<Send> {
-  const { events, plan } = evidence;
-  const faults = faultTimes(events, plan.topology.nodes);
+  const { plan } = evidence;
+  const faults = faultTimes(evidence);
   const outages = faults.filter(({ stopsAll }) => stopsAll);
   // A send may still be under way a slot after it was due.
   const isInOutage = ({ intended }: Send) =>

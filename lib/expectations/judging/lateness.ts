@@ -1,5 +1,5 @@
-import type { Span } from "../../model/evidence/folds/away.ts";
 import { Excuses, type Lateness } from "../../model/evidence/judgement/excuses.ts";
+import type { Span } from "../../model/evidence/span.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import type { Finding, Judgement } from "../../model/verdict.ts";
 import { MAX_FINDINGS } from "./findings.ts";

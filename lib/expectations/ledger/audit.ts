@@ -13,6 +13,7 @@ import type { Random } from "../../core/random.ts";
 import { pause } from "../../core/wait.ts";
 import type { RunningNode } from "../../model/backend/cluster.ts";
 import type { HeaderId, NotePublicKey } from "../../model/chain/types.ts";
+import { Timeline } from "../../model/evidence/folds/timeline.ts";
 import type { StopKind } from "../../model/expectation.ts";
 import type { BlockFeed } from "../../model/feed.ts";
 import type { Account, ChainLedger } from "../../model/node/chain-ledger.ts";
@@ -20,12 +21,12 @@ import { type StatusError, serverErrorOf } from "../../model/node/status-error.t
 import type { RunContext } from "../../model/run-context.ts";
 import type { Finding } from "../../model/verdict.ts";
 import { pollUnitMs } from "../../plan/clock.ts";
-import { Circumstances } from "./circumstances.ts";
 import { type Funded, leftOut, unusableNote } from "./fundings.ts";
 import { inspect, type Scope } from "./inspect.ts";
 import { AuditRecord } from "./record.ts";
 import { Replay } from "./replay.ts";
 import { genesisState } from "./rules.ts";
+import { Sightings } from "./sightings.ts";
 import { lookForStuck } from "./spread.ts";
 import type { Doubt, Visit } from "./visit.ts";
 
@@ -83,7 +84,7 @@ class Audit {
   readonly #record: AuditRecord;
   readonly #random: Random;
   readonly #accounts: ReadonlyMap<NotePublicKey, Account>;
-  readonly #circumstances = new Circumstances();
+  readonly #sightings = new Sightings();
   readonly #closing = new AbortController();
   /** The nodes that were compared, with the height of their last visit. */
   readonly #visited = new Map<string, number>();
@@ -122,24 +123,26 @@ class Audit {
   }
 
   async #watch(signal: AbortSignal): Promise<void> {
-    const { clock, feed, plan } = this.#ctx;
+    const { clock, feed, plan, recorded = [] } = this.#ctx;
     const every = Math.max(1, Math.min(BLOCKS_PER_LOOK, plan.consensus.k >> 1));
     let lastHeight = feed.head().height;
+    // The first start of a node is no fault.
+    let lastSeq = recorded.at(-1)?.seq ?? 0;
     for (let turn = 0; !this.#foreign; ) {
       // Looks that always came just after a block would only see empty mempools.
       await pause(clock, Math.round(pollUnitMs(plan) * (0.5 + this.#random.float())), signal);
       if (signal.aborted) return;
-      this.#circumstances.update(this.#ctx.recorded ?? []);
-      const recovered = this.#circumstances.takeRecovered();
+      const recovered = new Timeline({ events: recorded, plan }).recoveredAfter(lastSeq);
+      lastSeq = recorded.at(-1)?.seq ?? 0;
       const { height } = feed.head();
-      if (!recovered && Math.abs(height - lastHeight) < every) continue;
+      if (recovered.size === 0 && Math.abs(height - lastHeight) < every) continue;
       lastHeight = height;
       // A node that is far behind would make the model start again from the genesis.
       const nodes = this.#answering(height - this.#replay.depth / 2);
       // A node that is visited within k blocks still has the ledger of the block at which it went wrong.
       const count = Math.min(NODES_PER_LOOK, Math.ceil((nodes.length * every) / plan.consensus.k));
       const inTurn = Array.from({ length: count }, () => nodes[turn++ % nodes.length] ?? []).flat();
-      const hit = nodes.filter(({ planned }) => recovered?.has(planned.name));
+      const hit = nodes.filter(({ planned }) => recovered.has(planned.name));
       await this.#look([...new Set([...hit.slice(0, NODES_PER_LOOK), ...inTurn])], () => GLANCE, signal);
     }
   }
@@ -171,10 +174,7 @@ class Audit {
       isLate: () => clock.now() > until,
     });
     await this.#look(nodes, sizes, signal);
-    await Promise.all([
-      this.#askAgain(signal),
-      lookForStuck(this.#ctx, this.#ledger, nodes, this.#circumstances, signal),
-    ]);
+    await Promise.all([this.#askAgain(signal), lookForStuck(this.#ctx, this.#ledger, nodes, signal)]);
     if (this.#foreign) return events.emit("ledger.skipped", { why: this.#foreign });
     const { limits } = this.#ledger;
     events.emit("ledger.compared", {
@@ -270,7 +270,7 @@ class Audit {
   }
 
   async #visit(node: RunningNode, signal: AbortSignal): Promise<Visit> {
-    const { feed, recorded = [] } = this.#ctx;
+    const { feed, plan, recorded = [] } = this.#ctx;
     const { name } = node.planned;
     const ledger = this.#ledger;
     const reader = ledger.readerOf(node);
@@ -291,16 +291,17 @@ class Audit {
       parentOf: (id) => feed.block(id)?.parent,
       replayed: (result) => this.#record.replayed(name, feed.leaderOf(result.state.block.id), result),
     });
-    const circumstances = this.#circumstances;
-    circumstances.update(recorded);
+    const sightings = this.#sightings;
+    sightings.update(recorded);
     const line = this.#replay.lineOf(state);
-    return { name, node, info, state, line, finalHeight, ledger, reader, options, feed, circumstances };
+    const timeline = new Timeline({ events: recorded, plan });
+    return { name, node, info, state, line, finalHeight, ledger, reader, options, feed, sightings, timeline };
   }
 
   /** Chooses what to ask. Most keys are those that changed since the node's last visit, and the rest are drawn. */
   #sample({ name, line }: Visit, { accounts: count, ...sizes }: Sizes): Scope {
     const all = this.#ledger.accounts;
-    const knowsOwn = !this.#circumstances.withForeignWallet.has(name);
+    const knowsOwn = !this.#sightings.withForeignWallet.has(name);
     const since = this.#visited.get(name) ?? 0;
     const changed = new Set(line.flatMap(({ block, last }) => (block.height > since ? last.owners : [])));
     const start = this.#random.int(0, Math.max(0, all.length - 1));

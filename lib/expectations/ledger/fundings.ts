@@ -39,11 +39,11 @@ export function unusableNote(
  * @returns `open` if the node hasn't made that block yet
  */
 export function leftOut(visit: Visit, funded: Extract<Funded, { type: "submitted" }>): Finding | "open" | null {
-  const { line, feed, circumstances, name } = visit;
+  const { line, feed, sightings, timeline, name } = visit;
   const { tx, payers, shownTip, slot, t } = funded;
   const from = line.findIndex(({ block }) => block.id === shownTip);
   const start = line[from];
-  if (!start || visit.state.included.get(tx) || !circumstances.isCalmSince(t)) return null;
+  if (!start || visit.state.included.get(tx) || !timeline.isCalmSince(t)) return null;
   const { prices } = start.last;
   for (const state of line.slice(0, from).reverse()) {
     const { block, last } = state;
@@ -53,7 +53,7 @@ export function leftOut(visit: Visit, funded: Extract<Funded, { type: "submitted
       last.prices.storage === prices.storage &&
       !last.mayBeFull &&
       !state.unknown.has("notes") &&
-      circumstances.rivalsOf(block).length === 0 &&
+      sightings.rivalsOf(block).length === 0 &&
       payers.every((key) => notesOf(state, key) === notesOf(start, key));
     if (!isUnspoilt) return null;
     if (feed.leaderOf(block.id) !== name || (feed.block(block.id)?.slot ?? 0) < slot + SPARE_SLOTS) continue;

@@ -3,9 +3,9 @@
 import { CodedError } from "../../core/errors.ts";
 import { isLinked, type RunningNode } from "../../model/backend/cluster.ts";
 import type { TxHash } from "../../model/chain/types.ts";
+import { Timeline } from "../../model/evidence/folds/timeline.ts";
 import type { ChainLedger } from "../../model/node/chain-ledger.ts";
 import type { RunContext } from "../../model/run-context.ts";
-import type { Circumstances } from "./circumstances.ts";
 
 const TIMEOUT_MS = 2_000;
 /** So many nodes are asked, each about so many transactions, and so many of its neighbours. */
@@ -22,20 +22,16 @@ export async function lookForStuck(
   ctx: RunContext,
   ledger: ChainLedger,
   nodes: readonly RunningNode[],
-  circumstances: Circumstances,
   signal: AbortSignal,
 ): Promise<void> {
-  const { clock, events, nodeKind, recorded = [] } = ctx;
+  const { clock, events, nodeKind, plan, recorded = [] } = ctx;
   const rules = nodeKind.chain?.mempool;
   if (!rules || recorded.some(({ type }) => type === "mempool.rules")) return;
   // A restart is the likeliest cause.
   const asked = nodes.toSorted((a, b) => b.start - a.start).slice(0, MOST.nodes);
   const look = async () => (await Promise.all(asked.map((node) => stuckOn(ctx, ledger, node, nodes, signal)))).flat();
   const since = clock.now();
-  const isCalm = () => {
-    circumstances.update(recorded);
-    return circumstances.isCalmSince(since);
-  };
+  const isCalm = () => new Timeline({ events: recorded, plan }).isCalmSince(since);
   const first = isCalm() ? await look() : [];
   if (first.length === 0) return;
   await clock.sleep(rules.spreadMs, signal);

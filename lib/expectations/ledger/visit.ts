@@ -1,10 +1,11 @@
 import type { RunningNode } from "../../model/backend/cluster.ts";
 import type { ChainInfo } from "../../model/chain/types.ts";
+import { Timeline } from "../../model/evidence/folds/timeline.ts";
 import type { BlockFeed } from "../../model/feed.ts";
 import type { ChainLedger, LedgerReader } from "../../model/node/chain-ledger.ts";
 import type { CallOptions } from "../../model/node/node-client.ts";
 import type { Figure, Finding } from "../../model/verdict.ts";
-import type { Circumstances } from "./circumstances.ts";
+import type { Sightings } from "./sightings.ts";
 import type { BlockPlace, ModelState } from "./state.ts";
 
 /** One node at one tip, and the model's ledger at that tip. */
@@ -21,7 +22,8 @@ export interface Visit {
   readonly reader: LedgerReader;
   readonly options: CallOptions;
   readonly feed: BlockFeed;
-  readonly circumstances: Circumstances;
+  readonly sightings: Sightings;
+  readonly timeline: Timeline;
 }
 
 /**

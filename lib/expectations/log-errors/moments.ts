@@ -3,24 +3,23 @@
 import type { RunEvent } from "../../model/events/events.ts";
 import { Timeline } from "../../model/evidence/folds/timeline.ts";
 import { findWindow } from "../../model/evidence/folds/window.ts";
+import { GRACES } from "../../model/evidence/graces.ts";
 import type { Evidence } from "../../model/expectation.ts";
 
 /** The tolerance for log timestamps, because a node on another machine has a different clock. */
 export const CLOCK_SLACK_MS = 2_000;
-/** A node that exits after an error shuts down all its services within this time. */
-const ENDING_MS = 5_000;
-/** Nodes log the errors of a lost peer for this long after a fault. */
-const RECOVERY_MS = 60_000;
 
 /** Returns false if a node was stopping or exiting at time `t`, or if its disk was full. */
 export function ranOn(events: readonly RunEvent[], node: string, t: number): boolean {
   const disk = events.findLast((one) => one.type === "node.disk" && one.node === node && one.t <= t + CLOCK_SLACK_MS);
   const wasFull = (one: RunEvent | undefined) => one?.type === "node.disk" && one.condition === "full";
-  const before = events.findLast((one) => one.type === "node.disk" && one.node === node && one.t <= t - ENDING_MS);
+  const before = events.findLast(
+    (one) => one.type === "node.disk" && one.node === node && one.t <= t - GRACES.ending.ms,
+  );
   if (wasFull(disk) || wasFull(before)) return false;
   return !events.some((one) => {
     if ((one.type !== "node.stopped" && one.type !== "node.ended") || one.node !== node) return false;
-    const from = one.type === "node.stopped" ? one.t - one.ms - CLOCK_SLACK_MS : one.t - ENDING_MS;
+    const from = one.type === "node.stopped" ? one.t - one.ms - CLOCK_SLACK_MS : one.t - GRACES.ending.ms;
     // The node may restart at once, and errors after the restart aren't excused.
     const next = events.find(
       (later) => later.type === "node.started" && later.node === node && later.start > one.start,
@@ -38,5 +37,5 @@ export function foldCalmTimes(recorded: Pick<Evidence, "events" | "plan">): (t: 
   return (t) =>
     openedAt <= t &&
     t <= closedAt &&
-    !timeline.explains("lost-message", { from: t - RECOVERY_MS, to: t + CLOCK_SLACK_MS });
+    !timeline.explains("lost-message", { from: t - GRACES.deadConnection.ms, to: t + CLOCK_SLACK_MS });
 }

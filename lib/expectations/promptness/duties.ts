@@ -1,6 +1,5 @@
 /** The duties of a node whose surroundings are calm. */
 
-import type { Calm } from "../../model/evidence/folds/calms.ts";
 import { foldLeaders } from "../../model/evidence/folds/leaders.ts";
 import { viewAt } from "../../model/evidence/folds/leading.ts";
 import { slotStart, type Window } from "../../model/evidence/folds/window.ts";
@@ -9,6 +8,7 @@ import type { Evidence } from "../../model/expectation.ts";
 import { isWorkloadThat } from "../../model/traits.ts";
 import type { Finding } from "../../model/verdict.ts";
 import { breach, foldLives, isOnlineAt, short, type View } from "../chain-rules/facts.ts";
+import type { Calm } from "./calms.ts";
 import { spreadMs } from "./record.ts";
 
 export interface Scene extends Evidence {

@@ -2,12 +2,12 @@ import { getOrMake } from "../../core/get-or-make.ts";
 import { binomialAtLeast } from "../../core/statistics/binomial.ts";
 import { MAX_BLOCK_TXS } from "../../model/chain/encoding.ts";
 import type { EventOf } from "../../model/events/events.ts";
-import type { Span } from "../../model/evidence/folds/away.ts";
 import type { ChainEvidence, SeenEvent } from "../../model/evidence/folds/chain.ts";
+import { foldStakeAlive } from "../../model/evidence/folds/reach.ts";
 import type { TxLife } from "../../model/evidence/folds/transactions.ts";
-import { foldUndisturbed } from "../../model/evidence/folds/undisturbed.ts";
 import type { Window } from "../../model/evidence/folds/window.ts";
 import { smallestPassing } from "../../model/evidence/judgement/bisect.ts";
+import type { Span } from "../../model/evidence/span.ts";
 import { atTime, counted, names } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import { percentOf, percentText } from "../judging/findings.ts";
@@ -81,7 +81,7 @@ export function droppersOf(
       .toSorted((a, b) => a.slot - b.slot || a.t - b.t),
     ({ leader }) => leader,
   );
-  const undisturbed = foldUndisturbed(evidence.events, evidence.plan.topology.nodes, window);
+  const { isUndisturbed } = foldStakeAlive(evidence, window);
   const due = new Map<string, number>();
   const dropped = new Map<string, (Span & { readonly text: string })[]>();
   for (const life of accepted) {
@@ -94,9 +94,9 @@ export function droppersOf(
       if (duplicate || !block || block.t >= until || (life.block && life.block.slot < block.slot)) continue;
       due.set(node, (due.get(node) ?? 0) + 1);
       const lost = again ? !again.duplicate && again.node !== node : life.block === null;
-      if (!lost || block.txs.includes(life.tx ?? "") || !undisturbed(node, t, until)) continue;
+      if (!lost || block.txs.includes(life.tx ?? "") || !isUndisturbed(node, t, until)) continue;
       // A node that was down or cut off couldn't have heard of the transaction, so it is no witness.
-      if (again && !undisturbed(again.node, t, until)) continue;
+      if (again && !isUndisturbed(again.node, t, until)) continue;
       // Another block included the transaction, so the node did forward it.
       if (life.orphanedIn.some((id) => (chain.blocks.get(id)?.t ?? until) < until)) continue;
       getOrMake(dropped, node, () => []).push({

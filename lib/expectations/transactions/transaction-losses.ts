@@ -1,8 +1,9 @@
-import { awayTimes, overlap } from "../../model/evidence/folds/away.ts";
 import type { ChainEvidence } from "../../model/evidence/folds/chain.ts";
+import { Timeline } from "../../model/evidence/folds/timeline.ts";
 import { Forgetting, foldTraces } from "../../model/evidence/folds/traces.ts";
 import type { TxLife } from "../../model/evidence/folds/transactions.ts";
 import type { Window } from "../../model/evidence/folds/window.ts";
+import { overlap } from "../../model/evidence/span.ts";
 import { atTime, counted } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import type { Examined } from "../judging/violations.ts";
@@ -48,11 +49,12 @@ export function examineLosses(
 
 /** Finds the nodes that accepted a transaction and later didn't know it, although they ran all the time. */
 function forgotten({ evidence, window, rules, traced, forgetting, accepted }: Tracing, tolerated: number): Loss[] {
-  const away = awayTimes(evidence.events, evidence.plan.topology.nodes, window.closedSeq);
+  const timeline = new Timeline(evidence, window.closedSeq);
   // An attached node can restart unseen while it is silent.
   const mayHaveEnded = (node: string, from: number, to: number) =>
-    away.get(node)?.some((one) => (one.cause === "ended" || one.cause === "silent") && overlap(one, { from, to })) ??
-    true;
+    timeline
+      .absencesOf(node)
+      .some((one) => (one.cause === "ended" || one.cause === "silent") && overlap(one, { from, to }));
   const cases = traced.flatMap((one) => {
     // A later attempt conflicts with an earlier one, and such a node removes the loser at any time.
     if (one.isMade && !rules.evictsWhenLeading) return [];

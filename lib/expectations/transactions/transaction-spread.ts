@@ -1,16 +1,17 @@
 import { binomialAtLeast } from "../../core/statistics/binomial.ts";
 import { smallest } from "../../core/statistics/extremes.ts";
 import type { RunEvent } from "../../model/events/events.ts";
+import { foldStakeAlive } from "../../model/evidence/folds/reach.ts";
+import { Timeline } from "../../model/evidence/folds/timeline.ts";
 import { type Traced, tracedFromMs } from "../../model/evidence/folds/traces.ts";
-import { foldUndisturbed } from "../../model/evidence/folds/undisturbed.ts";
 import { slotAt } from "../../model/evidence/folds/window.ts";
+import { GRACES } from "../../model/evidence/graces.ts";
 import { Excuses } from "../../model/evidence/judgement/excuses.ts";
+import { touch } from "../../model/evidence/span.ts";
 import { atTime, counted, seconds } from "../../model/evidence/text.ts";
 import { lateIn } from "../judging/lateness.ts";
 import type { Loss, Tracing } from "./transaction-tracing.ts";
 
-/** A node that has started again gets this long to connect, in ms. */
-const CONNECT_MS = 10_000;
 /** With a longer backlog, the network is overloaded, and gossip may queue. */
 const MOST_WAITING = 200;
 /** Shorter delays count only if they hit far more than this share of the slots, and at least `LEAST_SLOTS`. */
@@ -68,7 +69,7 @@ export function unspread(tracing: Tracing): Loss[] {
       ? `${node} didn't take ${what} from its neighbours: ${peer} had ${tx} ${when} it didn't know it`
       : `${node} didn't pass on ${what}${restart ? ` after its restart ${atTime(restart.t)}` : ""}: it had ${tx} ${when} its neighbour ${peer} didn't know it`;
     const firstAt = smallest(cases.map(({ acceptedAt }) => acceptedAt));
-    const before = own.filter(({ t }) => t > (restart?.t ?? 0) + CONNECT_MS && t < firstAt);
+    const before = own.filter(({ t }) => t > (restart?.t ?? 0) + GRACES.connect.ms && t < firstAt);
     const slotsBefore = new Set(before.map(({ t }) => slotAt(window, t))).size;
     const fields = { transactions: txs.length, ...(restart && { downMs: restart.downMs, slotsBefore }) };
     return [{ finding: { kind, text, node, ...lateIn(worst), fields }, txs }];
@@ -93,9 +94,9 @@ function stuckFinder(
   { evidence: { events, plan }, window, rules, forgetting, accepted }: Tracing,
   wasRestarted: (node: string, t: number) => boolean,
 ): (traced: Traced) => Stuck[] {
-  const undisturbed = foldUndisturbed(events, plan.topology.nodes, window);
+  const { isUndisturbed } = foldStakeAlive({ events, plan }, window);
   const neighbours = new Map(plan.topology.nodes.map((node) => [node.name, node.neighbours]));
-  const resumed = events.filter((event) => event.type === "node.paused");
+  const pauses = new Timeline({ events, plan }).of("paused");
   const refusals = Map.groupBy(
     accepted.flatMap((life) => life.refusals),
     ({ node }) => node,
@@ -105,11 +106,11 @@ function stuckFinder(
     if (!first || first.duplicate) return [];
     const calmFrom = since(first.t, rules.reconnectMs);
     const couldSend = (node: string, to: number) =>
-      undisturbed(node, since(first.t, CONNECT_MS), to) &&
-      !resumed.some((one) => one.node === node && one.t >= calmFrom && one.t <= to);
+      isUndisturbed(node, since(first.t, GRACES.connect.ms), to) &&
+      !pauses.some((one) => one.node === node && touch(one, { from: calmFrom, to }));
     // A node that refuses clients, such as with a full mempool, refuses its neighbours too.
     const couldTake = (node: string, to: number) =>
-      undisturbed(node, calmFrom, to) && !refusals.get(node)?.some(({ t }) => Math.abs(t - to) <= rules.reconnectMs);
+      isUndisturbed(node, calmFrom, to) && !refusals.get(node)?.some(({ t }) => Math.abs(t - to) <= rules.reconnectMs);
     const heldSince = new Map([[first.node, first.t]]);
     return traces.flatMap(({ t, askedAt, waiting, pending, unknown }): Stuck[] => {
       for (const node of pending) if (!heldSince.has(node)) heldSince.set(node, t);

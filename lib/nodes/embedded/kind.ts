@@ -11,6 +11,7 @@ import { electorateOf, leaderOf, leads } from "../../model/chain/leadership.ts";
 import { winProbability } from "../../model/chain/lottery.ts";
 import type { Genesis, Note } from "../../model/chain/types.ts";
 import { leaderSecret } from "../../model/chain/wallet.ts";
+import { GRACES } from "../../model/evidence/graces.ts";
 import type { NamedWallets, NodeChain } from "../../model/node/node-chain.ts";
 import type { ChainKind } from "../../model/node/node-kind.ts";
 import type {
@@ -116,7 +117,7 @@ const walletsOf = new WeakMap<Plan, NamedWallets>();
 const chain: NodeChain = {
   predictableMessageIds: true,
   slotStepMs: 1,
-  mempool: { evictsWhenLeading: false, reportsIncluded: true, spreadMs: 3_000, reconnectMs: 30_000 },
+  mempool: { evictsWhenLeading: false, reportsIncluded: true, spreadMs: 3_000, reconnectMs: GRACES.embeddedGossip.ms },
 
   protocol: {
     storesWithinMs: 0,

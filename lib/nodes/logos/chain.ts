@@ -1,5 +1,6 @@
 import { must } from "../../core/errors.ts";
 import { NO_GENESIS } from "../../model/chain/genesis.ts";
+import { GRACES } from "../../model/evidence/graces.ts";
 import type { KeptWallets, NodeChain } from "../../model/node/node-chain.ts";
 import type { Plan } from "../../model/plan.ts";
 import { occupancy } from "../real/lottery.ts";
@@ -18,7 +19,7 @@ export const logosChain: NodeChain = {
   slotStepMs: 1_000,
   unheardMs: 60_000,
   protocol: logosProtocol,
-  mempool: { evictsWhenLeading: true, reportsIncluded: false, spreadMs: 10_000, reconnectMs: 70_000 },
+  mempool: { evictsWhenLeading: true, reportsIncluded: false, spreadMs: 10_000, reconnectMs: GRACES.realGossip.ms },
   // With a higher f or a lower k, healthy nodes soon end up on different chains.
   consensus: { slotMs: 1_000, k: 10, f: 0.2, tieBreak: "first-seen" },
   occupancy,

@@ -1,7 +1,7 @@
 /* The rows above and below a chart, which share its time axis: faults, steps and nodes. */
 
 import type { FaultHistory } from "../../expectations/diagnosis/history.ts";
-import type { Span } from "../../model/evidence/folds/away.ts";
+import type { Span } from "../../model/evidence/span.ts";
 import type { Lane, RunData, ShownStep } from "../page/data.ts";
 import { box, brief, h, type Links, link } from "./dom.ts";
 import type { Band } from "./plot.ts";

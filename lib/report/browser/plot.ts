@@ -1,5 +1,5 @@
 import uPlot from "uplot";
-import type { Span } from "../../model/evidence/folds/away.ts";
+import type { Span } from "../../model/evidence/span.ts";
 import type { Chart } from "./charts.ts";
 import { box, brief, h, LONG_MS } from "./dom.ts";
 import type { TimeAxis } from "./time-axis.ts";

@@ -1,4 +1,4 @@
-import type { Span } from "../../model/evidence/folds/away.ts";
+import type { Span } from "../../model/evidence/span.ts";
 
 /** The time axis that all charts and lanes of a run share. It announces `zoom` and `moment`. */
 export class TimeAxis extends EventTarget {

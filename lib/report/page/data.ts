@@ -1,6 +1,7 @@
 import type { History } from "../../expectations/diagnosis/history.ts";
-import type { Cause, Span } from "../../model/evidence/folds/away.ts";
 import type { StepLife } from "../../model/evidence/folds/steps.ts";
+import type { Absence } from "../../model/evidence/folds/timeline.ts";
+import type { Span } from "../../model/evidence/span.ts";
 import type { Standing } from "../../model/standing.ts";
 import type { Verdict } from "../../model/verdict.ts";
 import type { TxRow } from "./tx-rows.ts";
@@ -146,7 +147,7 @@ export interface Limit {
 /** The times in which a node was not up to date. For the rest of the run it was. */
 export interface Lane {
   readonly node: string;
-  readonly spans: readonly (Span & { readonly state: Cause | "starting" | "behind" })[];
+  readonly spans: readonly (Span & { readonly state: Absence["cause"] | "starting" | "behind" })[];
   /** The times in which it had each named program. Absent if the plan names none. */
   readonly programs?: readonly (Span & { readonly label: string; readonly sha256?: string | undefined })[];
 }

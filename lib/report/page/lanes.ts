@@ -1,6 +1,8 @@
 import type { History, NodeHistory } from "../../expectations/diagnosis/history.ts";
-import { type Absence, NOTICE_MS, type Span } from "../../model/evidence/folds/away.ts";
 import { Climb, commonRises } from "../../model/evidence/folds/climb.ts";
+import type { Absence } from "../../model/evidence/folds/timeline.ts";
+import { NOTICE_MS } from "../../model/evidence/graces.ts";
+import type { Span } from "../../model/evidence/span.ts";
 import { buildText } from "../../model/programs.ts";
 import type { Lane } from "./data.ts";
 

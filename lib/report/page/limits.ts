@@ -1,6 +1,6 @@
 import { hasTrait } from "../../expectations/built-in.ts";
 import type { RunEvent } from "../../model/events/events.ts";
-import { STARVED_PERCENT } from "../../model/evidence/folds/machine-trouble.ts";
+import { STARVED_PERCENT } from "../../model/evidence/folds/intervals.ts";
 import type { JudgedExpectation } from "../../runner/judged.ts";
 import { brokenLimits, limitsOf, type ShownLimit, valueText } from "../figures.ts";
 import type { Limit, Series } from "./data.ts";

@@ -1,8 +1,8 @@
 import { largest } from "../../core/statistics/extremes.ts";
 import { blockOf, type History, latencyOf, type Scheduled } from "../../expectations/diagnosis/history.ts";
 import type { RunEvent } from "../../model/events/events.ts";
-import type { Span } from "../../model/evidence/folds/away.ts";
 import { foldBench } from "../../model/evidence/folds/bench.ts";
+import type { Span } from "../../model/evidence/span.ts";
 import type { Lines, Series } from "./data.ts";
 
 /** Number of points in a chart line: about one for every three pixels. */

@@ -4,7 +4,6 @@ import { hasTrait } from "../../expectations/built-in.ts";
 import { CLOCK_SLACK_MS } from "../../expectations/log-errors/moments.ts";
 import { FAILED_WRITE } from "../../expectations/log-errors/read.ts";
 import { foldMachineTrouble } from "../../model/evidence/folds/machine-trouble.ts";
-import { foldSilences } from "../../model/evidence/folds/silence.ts";
 import { Timeline } from "../../model/evidence/folds/timeline.ts";
 import { findWindow } from "../../model/evidence/folds/window.ts";
 import { stemOf } from "../../model/evidence/log-groups.ts";
@@ -146,7 +145,8 @@ function longLag({ figures, summary }: JudgedExpectation): Lead[] {
 function longSilences({ events, plan }: Recorded): Lead[] {
   const search = findWindow(events);
   if (!("window" in search)) return [];
-  return foldSilences(events, plan.topology.nodes, search.window)
+  return new Timeline({ events, plan }, search.window.closedSeq)
+    .silences(search.window)
     .filter(({ from, to }) => to - from >= LONG.silenceMs)
     .map(({ node, from, to }) => ({
       id: "a node is silent for long",

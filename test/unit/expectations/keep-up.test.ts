@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { keepUp } from "../../../lib/expectations/keep-up.ts";
-import { foldStakeAlive } from "../../../lib/model/evidence/folds/stake-alive.ts";
+import { foldStakeAlive } from "../../../lib/model/evidence/folds/reach.ts";
 import { findWindow } from "../../../lib/model/evidence/folds/window.ts";
 import { optionsOf, planOf, Recording } from "../../support/recording.ts";
 
@@ -142,6 +142,6 @@ test("a node that never answers after its restart doesn't lower the bar of liven
   const { events } = record({ has: stuck(10, NEVER), before: { 11: stop(node), 20: start(node) } });
   const search = findWindow(events);
   assert.ok("window" in search);
-  const { stakes } = foldStakeAlive(events, plan.topology.nodes, search.window);
+  const { stakes } = foldStakeAlive({ events, plan }, search.window);
   assert.deepEqual([stakes(15).length, stakes(25).length, stakes(100).length], [2, 2, 3]);
 });

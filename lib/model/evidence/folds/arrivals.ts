@@ -1,10 +1,10 @@
 import { getOrMake } from "../../../core/get-or-make.ts";
 import type { HeaderId } from "../../chain/types.ts";
 import type { RunEvent } from "../../events/events.ts";
-import type { PlannedNode } from "../../plan.ts";
+import type { Evidence } from "../../expectation.ts";
 import type { ChainEvidence, SeenEvent } from "./chain.ts";
 import { foldLeaders } from "./leaders.ts";
-import { foldStakeAlive } from "./stake-alive.ts";
+import { foldStakeAlive } from "./reach.ts";
 import { slotStart, type Window } from "./window.ts";
 
 /** The way of one block to one node. Times are on the run's clock. */
@@ -24,14 +24,13 @@ export interface Arrival {
  * height, which a node may have without showing them, and nodes that were down, paused or cut off meanwhile.
  */
 export function foldArrivals(
-  events: readonly RunEvent[],
-  nodes: readonly PlannedNode[],
+  { events, plan }: Pick<Evidence, "events" | "plan">,
   { blocks, canonical }: ChainEvidence,
   window: Window,
 ): readonly Arrival[] {
   const shown = firstShown(events, blocks, window.closedSeq);
   const made = foldLeaders(events);
-  const alive = foldStakeAlive(events, nodes, window);
+  const alive = foldStakeAlive({ events, plan }, window);
   const byHeight = Map.groupBy(blocks.values(), ({ height }) => height);
   const isPresent = (node: string, fromSlot: number, to: number) => {
     for (let slot = fromSlot; slotStart(window, slot) <= to; slot++) if (!alive.counts(slot, node)) return false;
@@ -45,7 +44,7 @@ export function foldArrivals(
     const start = slotStart(window, slot);
     // A time outside these bounds comes from a machine with another clock.
     const madeAt = at !== null && at >= start && at <= block.t ? at : start;
-    return nodes.flatMap(({ name: node }) => {
+    return plan.topology.nodes.flatMap(({ name: node }) => {
       const t = Math.max(madeAt, shown.get(node)?.get(block.block) ?? window.closedAt);
       return from.includes(node) || !isPresent(node, slot, t) ? [] : [{ block, from, node, madeAt, t }];
     });

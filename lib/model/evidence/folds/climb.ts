@@ -1,4 +1,7 @@
+import type { RunEvent } from "../../events/events.ts";
+import type { PlannedNode } from "../../plan.ts";
 import { smallestPassing } from "../judgement/bisect.ts";
+import type { Window } from "./window.ts";
 
 /** The times at which a node's height rose. It stores one entry per rise, because a node can report a huge height. */
 export class Climb {
@@ -35,4 +38,38 @@ export function commonRises(reached: ReadonlyMap<string, Climb>): readonly Commo
     const t = times[climbs.length < 3 ? 0 : 1];
     return t === undefined ? [] : { lowest: (heights[i - 1] ?? -1) + 1, highest, t };
   });
+}
+
+/** A node that reached a height later than the network did. */
+export interface Behind {
+  readonly node: string;
+  /** The height, and the time in ms at which the network reached it. */
+  readonly height: number;
+  readonly seenAt: number;
+  /** Time when the node reached the height; null if it had not by the end of the window. */
+  readonly reachedAt: number | null;
+  /** The node's lag in ms. This is a lower bound if the node never reached the height. */
+  readonly lagMs: number;
+}
+
+/** Yields the lag of each node at each height of the window, whatever its cause was. */
+export function* foldBehind(
+  events: readonly RunEvent[],
+  nodes: readonly PlannedNode[],
+  window: Window,
+): Generator<Behind> {
+  const reached = new Map(nodes.map(({ name }) => [name, new Climb()]));
+  for (const event of events) {
+    if (event.seq > window.closedSeq) break;
+    if (event.type === "chain.view") reached.get(event.node)?.add(event.height, event.t);
+  }
+  for (const { lowest, highest, t: seenAt } of commonRises(reached)) {
+    const height = Math.max(lowest, window.fromHeight + 1);
+    if (height > highest || seenAt < window.openedAt) continue;
+    for (const [node, climb] of reached) {
+      const reachedAt = climb.reachedAt(height) ?? null;
+      const lagMs = (reachedAt ?? window.closedAt) - seenAt;
+      if (lagMs > 0) yield { node, height, seenAt, reachedAt, lagMs };
+    }
+  }
 }

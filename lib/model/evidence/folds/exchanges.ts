@@ -3,11 +3,14 @@
 import type { HeaderId } from "../../chain/types.ts";
 import type { ProgramBuild, RunEvent } from "../../events/events.ts";
 import type { Evidence } from "../../expectation.ts";
-import { awayTimes, NOTICE_MS, overlap, type Span } from "./away.ts";
+import { NOTICE_MS } from "../graces.ts";
+import { overlap } from "../span.ts";
 import type { ChainEvidence, SeenEvent } from "./chain.ts";
 import { foldLeaders } from "./leaders.ts";
-import { connectedGroups, foldUnconnected } from "./peering.ts";
+import { foldUnconnected } from "./peering.ts";
 import type { ProgramStart } from "./programs.ts";
+import { groupFinder, impairedLinks } from "./reach.ts";
+import { Timeline } from "./timeline.ts";
 import { slotStart, type Window } from "./window.ts";
 
 type Blocks = ChainEvidence["blocks"];
@@ -104,20 +107,14 @@ function everInChain({ views }: ProgramStart, blocks: Blocks): ReadonlySet<Heade
 /** Returns a function that finds the nodes which a node's block could reach at a time, with no fault in its way. */
 function reachOf({ events, plan }: Evidence, { closedSeq, slotMs }: Window, rejoinMs: number) {
   const { nodes } = plan.topology;
-  const away = awayTimes(events, nodes, closedSeq);
-  const changes = events.filter((event) => event.type === "links.set");
-  const cuts = [
+  const timeline = new Timeline({ events, plan }, closedSeq);
+  const groupsIn = groupFinder(nodes, [
+    ...nodes.flatMap(({ name }) => timeline.absencesOf(name)),
+    ...timeline.of("links").map(impairedLinks),
     ...foldUnconnected(events, nodes),
-    ...changes.map(({ t, conditions }, i) => ({
-      from: t,
-      to: changes[i + 1]?.t ?? Infinity,
-      cut: conditions.map(({ from, to }) => `${from}>${to}`),
-    })),
-  ];
+  ]);
   return (node: string, t: number): ReadonlySet<string> => {
-    const isNear = (span: Span) => overlap(span, { from: t - rejoinMs, to: t + slotMs });
-    const up = nodes.filter(({ name }) => !away.get(name)?.some(isNear));
-    const groups = connectedGroups(up, new Set(cuts.filter(isNear).flatMap(({ cut }) => cut)));
+    const groups = groupsIn({ from: t - rejoinMs, to: t + slotMs });
     return new Set(groups.find((group) => group.some(({ name }) => name === node))?.map(({ name }) => name));
   };
 }

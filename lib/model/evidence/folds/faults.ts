@@ -1,6 +1,6 @@
 import type { RunEvent } from "../../events/events.ts";
 import { faultHas } from "../../traits.ts";
-import type { Span } from "./away.ts";
+import type { Span } from "../span.ts";
 import type { Draft } from "./start.ts";
 
 /** The last state that a fault reached. */

@@ -1,7 +1,7 @@
 import { smallest } from "../../../core/statistics/extremes.ts";
 import type { HeaderId } from "../../chain/types.ts";
 import type { RunEvent } from "../../events/events.ts";
-import type { Span } from "./away.ts";
+import type { Span } from "../span.ts";
 import { type ChainEvidence, foldChain } from "./chain.ts";
 import { type Divergence, findDivergence, foldFinality } from "./finality.ts";
 

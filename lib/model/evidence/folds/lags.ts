@@ -1,9 +1,11 @@
+import { largest } from "../../../core/statistics/extremes.ts";
 import type { RunEvent } from "../../events/events.ts";
 import type { Evidence } from "../../expectation.ts";
-import type { PlannedNode } from "../../plan.ts";
-import type { Span } from "./away.ts";
+import type { Span } from "../span.ts";
 import { foldChain } from "./chain.ts";
-import { connectedGroups, foldUnconnected, type Unconnected } from "./peering.ts";
+import { foldUnconnected } from "./peering.ts";
+import { type Group, groupFinder, impairedLinks, type Obstacle } from "./reach.ts";
+import { Timeline, withCatchUp } from "./timeline.ts";
 import type { Window } from "./window.ts";
 
 /** A period in which a node lacked blocks that nodes in its reach had long built on, and didn't gain on them. */
@@ -50,23 +52,31 @@ export interface Lags {
 export function foldLags({ events, plan }: Evidence, window: Window, rules: LagRules): Lags {
   const forked = forkedNodes(events, window);
   const nodes = plan.topology.nodes.filter(({ name }) => !forked.has(name));
-  const excuses = new Excuses(nodes, rules.afterFaultMs, foldUnconnected(events, plan.topology.nodes));
+  const timeline = new Timeline({ events, plan }, window.closedSeq);
+  const extended = (one: Obstacle) => ({ ...one, to: one.to + rules.afterFaultMs });
+  // All nodes share a tip when the window opens, so what was over by then needs no excuse.
+  const faults = timeline
+    .of("stopped", "paused", "clock", "links")
+    .filter(({ toSeq }) => toSeq > window.openedSeq)
+    .map((one) => extended(one.cause === "links" ? impairedLinks(one) : withCatchUp(one)));
+  // Nodes that steps have just connected get as long to catch up as after a partition.
+  const groupsIn = groupFinder(nodes, [...faults, ...foldUnconnected(events, plan.topology.nodes).map(extended)]);
+  const groupsAt = (t: number) => groupsIn({ from: t, to: t });
   const race = new Race(rules.blocks);
   let grewAt = window.openedAt;
   let next = window.openedAt + window.slotMs;
   for (const event of events) {
     if (event.seq > window.closedSeq) break;
     if (event.t >= next) {
-      race.compare(excuses.groupsAt(event.t), event.t);
+      race.compare(groupsAt(event.t), event.t);
       next = event.t + window.slotMs;
     }
-    excuses.note(event);
     if (event.type !== "chain.view") continue;
     if (event.height > race.heightOf(event.node)) grewAt = Math.max(grewAt, event.t);
     race.heights.set(event.node, event.height);
   }
-  race.compare(excuses.groupsAt(window.closedAt), window.closedAt);
-  const recovered = excuses.groupsAt(Number.MAX_VALUE);
+  race.compare(groupsAt(window.closedAt), window.closedAt);
+  const recovered = groupsAt(Number.MAX_VALUE);
   return {
     lags: race.finish(),
     behind: recovered.flatMap((group) => race.behindIn(group)),
@@ -79,7 +89,7 @@ export function foldLags({ events, plan }: Evidence, window: Window, rules: LagR
         .map(({ name }) => [name, race.heightOf(name)]),
     ),
     grewAt,
-    excusedUntil: excuses.lastUntil,
+    excusedUntil: largest(faults.map(({ to }) => to).filter(Number.isFinite)),
   };
 }
 
@@ -91,86 +101,6 @@ function forkedNodes(events: readonly RunEvent[], { closedSeq }: Window): Readon
     if (event.type === "chain.view" && blocks.has(event.lib) && !isCanonical(event.lib)) forked.add(event.node);
   }
   return forked;
-}
-
-type Group = readonly PlannedNode[];
-
-/** Follows which nodes and links are excused. */
-class Excuses {
-  /** The latest time until which a fault that has ended excuses anything. */
-  lastUntil = Number.NEGATIVE_INFINITY;
-  readonly #nodes: readonly PlannedNode[];
-  readonly #afterMs: number;
-  readonly #unconnected: readonly Unconnected[];
-  readonly #down: Set<string>;
-  readonly #paused = new Set<string>();
-  readonly #offsets = new Map<string, number>();
-  /** Links are written `from>to`. */
-  #impaired: ReadonlySet<string> = new Set();
-  /** The time until which each node or link is excused, once its faults have ended. */
-  readonly #until = new Map<string, number>();
-  #known: { readonly groups: readonly Group[]; readonly until: number } | null = null;
-
-  constructor(nodes: readonly PlannedNode[], afterMs: number, unconnected: readonly Unconnected[]) {
-    this.#unconnected = unconnected;
-    this.#nodes = nodes;
-    this.#afterMs = afterMs;
-    this.#down = new Set(nodes.map(({ name }) => name));
-  }
-
-  note(event: RunEvent): void {
-    if (event.type === "window.opened") {
-      // All nodes share a tip now, so their first start needs no excuse.
-      this.#until.clear();
-      this.lastUntil = Number.NEGATIVE_INFINITY;
-    } else if (event.type === "node.ended") {
-      this.#down.add(event.node);
-      this.#paused.delete(event.node);
-    } else if (event.type === "node.started") {
-      this.#down.delete(event.node);
-      this.#ended(event.node, event.t);
-    } else if (event.type === "node.paused") {
-      if (event.paused) this.#paused.add(event.node);
-      else if (this.#paused.delete(event.node)) this.#ended(event.node, event.t);
-    } else if (event.type === "node.clock") {
-      // A node whose clock was ahead stands still until the real time has caught up.
-      this.#ended(event.node, event.t + Math.max(0, this.#offsets.get(event.node) ?? 0));
-      this.#offsets.set(event.node, event.offsetMs);
-    } else if (event.type === "links.set") {
-      for (const link of this.#impaired) this.#ended(link, event.t);
-      this.#impaired = new Set(event.conditions.map(({ from, to }) => `${from}>${to}`));
-    } else if (event.type !== "node.dialled") {
-      return;
-    }
-    this.#known = null;
-  }
-
-  /** Returns the groups of nodes that can reach each other without anything that is excused. Time must not go back. */
-  groupsAt(t: number): readonly Group[] {
-    if (this.#known && t < this.#known.until) return this.#known.groups;
-    const excused = new Set([...this.#down, ...this.#paused, ...this.#impaired]);
-    let until = Number.POSITIVE_INFINITY;
-    for (const [name, end] of this.#until) {
-      if (end <= t) continue;
-      excused.add(name);
-      until = Math.min(until, end);
-    }
-    // Nodes that steps have just connected get as long to catch up as after a partition.
-    for (const { from, to, cut } of this.#unconnected) {
-      if (from > t || to + this.#afterMs <= t) continue;
-      for (const link of cut) excused.add(link);
-      until = Math.min(until, to + this.#afterMs);
-    }
-    const up = this.#nodes.filter(({ name }) => !excused.has(name) && !this.#offsets.get(name));
-    this.#known = { groups: connectedGroups(up, excused), until };
-    return this.#known.groups;
-  }
-
-  #ended(name: string, t: number): void {
-    const until = Math.max(t + this.#afterMs, this.#until.get(name) ?? 0);
-    this.#until.set(name, until);
-    this.lastUntil = Math.max(this.lastUntil, until);
-  }
 }
 
 /** A lag that hasn't ended, with the number of blocks that the node lacked when it began. */

@@ -3,10 +3,11 @@ import { binomialAtMost } from "../../../core/statistics/binomial.ts";
 import type { EventOf, RunEvent } from "../../events/events.ts";
 import type { Evidence } from "../../expectation.ts";
 import { blendDelaySlots } from "../../node/chain-definition.ts";
+import { stakeOf } from "../../stake.ts";
 import { foldLeaders } from "./leaders.ts";
 import { foldProving } from "./proving.ts";
+import { foldStakeAlive } from "./reach.ts";
 import { foldStakeless } from "./restores.ts";
-import { foldStakeAlive, stakeOf } from "./stake-alive.ts";
 import { slotAt, slotStart, type Window } from "./window.ts";
 
 /*
@@ -168,7 +169,7 @@ function sharesOf({ events, plan, occupancy }: Omit<Evidence, "judgementOf">): R
 
 /** Returns a function that says whether a node should have entered a slot's lottery. */
 function foldDuty({ events, plan }: Omit<Evidence, "judgementOf">, window: Window) {
-  const alive = foldStakeAlive(events, plan.topology.nodes, window);
+  const alive = foldStakeAlive({ events, plan }, window);
   const isStakeless = foldStakeless(events);
   const proving = foldProving(events);
   const views = Map.groupBy(

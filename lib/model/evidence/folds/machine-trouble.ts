@@ -3,6 +3,7 @@ import { withFirst } from "../../details.ts";
 import type { EventOf, RunEvent } from "../../events/events.ts";
 import type { Judgement } from "../../verdict.ts";
 import { seconds } from "../text.ts";
+import { STARVED_PERCENT } from "./intervals.ts";
 import { foldProverTrouble } from "./proving.ts";
 
 /** A stall of this length is always reported. Shorter ones are added up. */
@@ -11,8 +12,6 @@ const LONG_STALL_MS = 1_000;
 const MAX_STALLED = 0.01;
 /** A wall clock jump of this many slots is reported, because it makes nodes skip or repeat slots. */
 const MAX_STEP_SLOTS = 0.5;
-/** Nodes are starved, and can miss their slots, when they wait for a processor for this percentage of the time. */
-export const STARVED_PERCENT = 50;
 /** CPU starvation is reported once its total reaches both limits, because any program launch causes a little. */
 const MAX_STARVED_SLOTS = 4;
 const MAX_STARVED_MS = 2_000;

@@ -1,6 +1,6 @@
 import type { RunEvent } from "../../events/events.ts";
 import type { Plan, PlannedNode } from "../../plan.ts";
-import type { Span } from "./away.ts";
+import type { Span } from "../span.ts";
 
 /** A period in which links of the layout didn't exist, because steps hadn't made them. `cut` has `from>to`. */
 export type Unconnected = Span & { readonly cut: readonly string[] };

@@ -1,5 +1,5 @@
 import type { EventOf, ProgramBuild, RunEvent } from "../../events/events.ts";
-import type { Span } from "./away.ts";
+import type { Span } from "../span.ts";
 import type { Draft } from "./start.ts";
 
 /** One start of a node with a named program. It lasts until the process ends, or for ever. */

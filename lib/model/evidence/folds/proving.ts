@@ -2,8 +2,8 @@
 
 import { getOrMake } from "../../../core/get-or-make.ts";
 import type { RunEvent } from "../../events/events.ts";
+import type { Span } from "../span.ts";
 import { counted, duration } from "../text.ts";
-import type { Span } from "./away.ts";
 
 /** A proof that is quicker than this, in ms, delays nothing. */
 export const COSTLY_PROOF_MS = 100;

@@ -1,10 +1,8 @@
-import type { RunEvent } from "../../events/events.ts";
 import type { Evidence } from "../../expectation.ts";
-import type { PlannedNode } from "../../plan.ts";
+import { NOTICE_MS } from "../graces.ts";
 import { LATE_SLOTS } from "../judgement/natural-conflict.ts";
-import { NOTICE_MS } from "./away.ts";
-import { Climb, commonRises } from "./climb.ts";
-import { foldUndisturbed } from "./undisturbed.ts";
+import { type Behind, foldBehind } from "./climb.ts";
+import { foldStakeAlive } from "./reach.ts";
 import type { Window } from "./window.ts";
 
 /** Maximum fraction of runs in which a healthy node falls behind by more than the limit. */
@@ -20,58 +18,25 @@ export function stalenessLimitMs(slots: number, slotMs: number, falseAlarm = FAL
   return lateInARow * slotMs + NOTICE_MS;
 }
 
-/** A node that reached a height long after others did. */
-export interface Stale {
-  readonly node: string;
-  /** The height at which the lag was greatest, and the time in ms at which the network reached that height. */
-  readonly height: number;
-  readonly seenAt: number;
-  /** Time when the node reached the height; null if it had not by the end of the window. */
-  readonly reachedAt: number | null;
-  /** The node's lag in ms. This is a lower bound if the node never reached the height. */
-  readonly lagMs: number;
-}
-
 /**
  * Measures how far nodes lagged behind the network within the window. A lag counts only if no fault affected the node
  * from `graceMs` before the lag began until the node caught up or `limitMs` had passed.
  * @returns the nodes that lagged by more than the limit, and the greatest lag that counts
  */
 export function foldStaleness(
-  { events, plan }: Evidence,
+  evidence: Evidence,
   window: Window,
   { limitMs, graceMs }: { readonly limitMs: number; readonly graceMs: number },
-): { readonly stale: readonly Stale[]; readonly longestLagMs: number } {
-  const { nodes } = plan.topology;
-  const reached = reachedTimes(events, nodes, window.closedSeq);
-  const isUndisturbed = foldUndisturbed(events, nodes, window);
-  const worst = new Map<string, Stale>();
+): { readonly stale: readonly Behind[]; readonly longestLagMs: number } {
+  const { isUndisturbed } = foldStakeAlive(evidence, window);
+  const worst = new Map<string, Behind>();
   let longestLagMs = 0;
-  for (const { lowest, highest, t: seenAt } of commonRises(reached)) {
-    const height = Math.max(lowest, window.fromHeight + 1);
-    if (height > highest || seenAt < window.openedAt) continue;
-    for (const { name } of nodes) {
-      const reachedAt = reached.get(name)?.reachedAt(height) ?? null;
-      const lagMs = (reachedAt ?? window.closedAt) - seenAt;
-      if (lagMs <= Math.min(longestLagMs, limitMs) || lagMs <= (worst.get(name)?.lagMs ?? 0)) continue;
-      if (!isUndisturbed(name, seenAt - graceMs, seenAt + Math.min(limitMs, lagMs))) continue;
-      longestLagMs = Math.max(longestLagMs, lagMs);
-      if (lagMs > limitMs) worst.set(name, { node: name, height, seenAt, reachedAt, lagMs });
-    }
+  for (const behind of foldBehind(evidence.events, evidence.plan.topology.nodes, window)) {
+    const { node, seenAt, lagMs } = behind;
+    if (lagMs <= Math.min(longestLagMs, limitMs) || lagMs <= (worst.get(node)?.lagMs ?? 0)) continue;
+    if (!isUndisturbed(node, seenAt - graceMs, seenAt + Math.min(limitMs, lagMs))) continue;
+    longestLagMs = Math.max(longestLagMs, lagMs);
+    if (lagMs > limitMs) worst.set(node, behind);
   }
   return { stale: [...worst.values()].sort((a, b) => b.lagMs - a.lagMs), longestLagMs };
-}
-
-/** Returns when each node first reached each height. */
-export function reachedTimes(
-  events: readonly RunEvent[],
-  nodes: readonly PlannedNode[],
-  untilSeq: number,
-): ReadonlyMap<string, Climb> {
-  const reached = new Map(nodes.map(({ name }) => [name, new Climb()]));
-  for (const event of events) {
-    if (event.seq > untilSeq) break;
-    if (event.type === "chain.view") reached.get(event.node)?.add(event.height, event.t);
-  }
-  return reached;
 }

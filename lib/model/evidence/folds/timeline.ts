@@ -1,8 +1,11 @@
+import { largest } from "../../../core/statistics/extremes.ts";
 import type { RunEvent } from "../../events/events.ts";
 import type { Evidence } from "../../expectation.ts";
 import { faultHas } from "../../traits.ts";
-import { awayTimes, isUnplannedSilence, type Span } from "./away.ts";
-import { linkFaults } from "./stake-alive.ts";
+import { GRACES, NOTICE_MS } from "../graces.ts";
+import { joined, type Span, touch } from "../span.ts";
+import { foldIntervals, type Interval, type IntervalOf, neverStarted, withCause } from "./intervals.ts";
+import type { Window } from "./window.ts";
 
 /** The effects that a fault can have. Accepting invalid input isn't listed, because no fault excuses that. */
 export type Effect =
@@ -13,81 +16,185 @@ export type Effect =
   /** A message between any two nodes gets lost or is late. Every absent node and every impaired link counts. */
   | "lost-message";
 
-/** A node may answer badly for this long after a fault has hit it, in ms. */
-export const AFTERMATH_MS = 10_000;
-/** A node's exit is recorded within this time. */
-const EXIT_SEEN_MS = 2_000;
-/** A node that its machine ends, such as for lack of memory, can be in trouble for this long before. */
-const TROUBLED_MS = 30_000;
+/** A period in which a node was unavailable, and why. Several can apply at the same time. */
+export interface Absence extends Span {
+  readonly cause: "ended" | "paused" | "silent" | "clock";
+}
+
+/** A period of the judged window in which a node didn't answer, although the run had neither stopped nor paused it. */
+export interface Silence extends Span {
+  readonly node: string;
+  /** The error of the first request that failed. */
+  readonly why: string;
+  /** True if the node was still silent when the window closed. */
+  readonly isOpen: boolean;
+}
+
 /** Connections survive a silence shorter than this, so a node that was only busy loses no messages. */
 const CONNECTION_KEPT_MS = 10_000;
 
-interface Disturbance extends Span {
+const OF_PROCESS: readonly Effect[] = ["failed-request", "stale-state"];
+
+/** A period in which some effects are excused. */
+interface Excuse extends Span {
   readonly effects: readonly Effect[];
   /** The affected nodes; undefined if every node can be affected. */
   readonly nodes?: readonly string[] | undefined;
 }
 
-const OF_PROCESS: readonly Effect[] = ["failed-request", "stale-state"];
+type NodeAbsence = IntervalOf<Absence["cause"]>;
 
-/** Tells checks what the faults of a run can excuse. A fault excuses only what it can cause. */
+/** Tells checks what disturbed a run, and what that can excuse. A fault excuses only what it can cause. */
 export class Timeline {
-  readonly #all: readonly Disturbance[];
+  readonly #events: readonly RunEvent[];
+  readonly #nodes: readonly string[];
+  readonly #intervals: readonly Interval[];
+  #absences: ReadonlyMap<string, readonly NodeAbsence[]> | undefined;
+  #excuses: readonly Excuse[] | undefined;
 
-  constructor({ events, plan }: Pick<Evidence, "events" | "plan">) {
-    const absences = [...awayTimes(events, plan.topology.nodes, Infinity).values()].flatMap((own) =>
-      own.filter((one) => one.to - one.from >= CONNECTION_KEPT_MS || !isUnplannedSilence(one, own)),
-    );
-    this.#all = [
-      ...injected(events),
-      ...events.flatMap(startOrStop),
-      ...[...absences, ...linkFaults(events, Infinity)].map(
-        ({ from, to }): Disturbance => ({ from, to, effects: ["lost-message"] }),
-      ),
+  /** @param untilSeq the last event that counts. What had not ended by then has no end */
+  constructor({ events, plan }: Pick<Evidence, "events" | "plan">, untilSeq = Infinity) {
+    const all = foldIntervals(events);
+    const known = new Set(withCause(all, "ended").map(({ node }) => node));
+    this.#events = events;
+    this.#nodes = plan.topology.nodes.map(({ name }) => name);
+    this.#intervals = [...all, ...this.#nodes.filter((node) => !known.has(node)).flatMap(neverStarted)]
+      .filter(({ fromSeq }) => fromSeq <= untilSeq)
+      .map((one) => (one.toSeq <= untilSeq ? one : { ...one, to: Infinity, toSeq: Infinity }));
+  }
+
+  /** Returns the intervals with these causes, in the order of their ends. */
+  of<Cause extends Interval["cause"]>(...causes: readonly Cause[]): IntervalOf<Cause>[] {
+    return withCause(this.#intervals, ...causes);
+  }
+
+  /** Returns true if a disturbance with this effect touches the period. Without `node`, it may affect any node. */
+  explains(effect: Effect, span: Span, node?: string): boolean {
+    const hits = ({ nodes }: Excuse) => node === undefined || (nodes?.includes(node) ?? true);
+    this.#excuses ??= [
+      ...this.#intervals.flatMap(excusesOfNodes),
+      ...this.#lossyTimes().map(({ from, to }): Excuse => ({ from, to, effects: ["lost-message"] })),
     ];
+    return this.#excuses.some((one) => touch(one, span) && one.effects.includes(effect) && hits(one));
   }
 
-  /** Returns true if a disturbance with this effect overlaps the period. Without `node`, it may affect any node. */
-  explains(effect: Effect, { from, to }: Span, node?: string): boolean {
-    const hits = ({ nodes }: Disturbance) => node === undefined || (nodes?.includes(node) ?? true);
-    return this.#all.some((one) => one.from <= to && one.to >= from && one.effects.includes(effect) && hits(one));
+  #lossyTimes(): Span[] {
+    const isLong = ({ from, to }: Span) => to - from >= CONNECTION_KEPT_MS;
+    const absences = this.#nodes
+      .map((node) => this.absencesOf(node))
+      .flatMap((own) => own.filter((one) => isLong(one) || !isUnplannedSilence(one, own)));
+    return [...absences, ...this.of("links")];
   }
-}
 
-/** Returns the faults and pauses. Each lasts until its nodes have recovered, and a little longer. */
-function injected(events: readonly RunEvent[]): Disturbance[] {
-  const all: Disturbance[] = [];
-  const open = new Map<string, { to: number }>();
-  const begin = (name: string, from: number, nodes: Disturbance["nodes"], effects: readonly Effect[]) => {
-    const one = { from, to: Infinity, nodes, effects };
-    all.push(one);
-    open.set(name, one);
-  };
-  const end = (name: string, t: number) => {
-    const one = open.get(name);
-    if (one) one.to = t + AFTERMATH_MS;
-    open.delete(name);
-  };
-  for (const event of events) {
-    if (event.type === "fault.started") {
-      begin(event.fault, event.t, event.targets, faultHas(event.kind, "sparesRequests") ? ["stale-state"] : OF_PROCESS);
+  /** Returns when a node was down, paused, unresponsive or had a wrong clock. It is down until it first responds. */
+  absencesOf(node: string): readonly NodeAbsence[] {
+    if (!this.#absences) {
+      const blind = blindTimes(this.#events);
+      const isUnseen = (one: Interval) =>
+        one.cause === "silent" && blind.some(({ from, to }) => from <= one.from && one.to <= to);
+      const seen = this.of("ended", "paused", "silent", "clock").filter((one) => !isUnseen(one));
+      this.#absences = Map.groupBy(seen.map(withCatchUp), (one) => one.node);
     }
-    if (event.type === "fault.healed") end(event.fault, event.t);
-    if (event.type === "node.paused" && event.paused)
-      begin(`pause of ${event.node}`, event.t, [event.node], OF_PROCESS);
-    if (event.type === "node.paused" && !event.paused) end(`pause of ${event.node}`, event.t);
+    return this.#absences.get(node) ?? [];
   }
-  return all;
+
+  /**
+   * Returns the absences that a fault or an exit explains. If a node never answers again after the run has started or
+   * resumed it, the fault explains only the beginning of that silence.
+   */
+  plannedAbsencesOf(node: string): readonly NodeAbsence[] {
+    const all = this.absencesOf(node);
+    const due = () => {
+      const held = this.of("stopped", "paused").filter((one) => one.node === node);
+      return largest(held.map(({ to }) => to)) + GRACES.returning.ms;
+    };
+    return all
+      .filter((one) => !isUnplannedSilence(one, all))
+      .map((one) => (one.cause !== "clock" && one.to === Infinity ? { ...one, to: due() } : one));
+  }
+
+  /** Returns the unplanned silences, the longest first. Each counts from the time at which it was noticed. */
+  silences({ openedAt, closedAt }: Window): readonly Silence[] {
+    return this.#nodes
+      .map((node) => this.absencesOf(node))
+      .flatMap((own) => withCause(own, "silent").filter((one) => isUnplannedSilence(one, own) && one.to > openedAt))
+      .map(({ node, noticedAt, to, why }) => ({
+        node,
+        from: Math.max(openedAt, noticedAt),
+        to: Math.min(closedAt, to),
+        why,
+        isOpen: to > closedAt,
+      }))
+      .sort((a, b) => b.to - b.from - (a.to - a.from));
+  }
+
+  /** Returns true if no fault has been in force since this time, and no node has come or gone. */
+  isCalmSince(t: number): boolean {
+    const changes = this.of("ended", "silent").flatMap((one) => [
+      one.cause === "silent" ? one.noticedAt : one.from,
+      one.to,
+    ]);
+    return (
+      this.of("fault", "paused", "clock", "links", "stalled").every(({ to }) => to < t) &&
+      changes.every((at) => at < t || at === Infinity)
+    );
+  }
+
+  /** Returns the nodes that have come back from a fault or an exit after this event. */
+  recoveredAfter(seq: number): ReadonlySet<string> {
+    const over = this.of("fault", "paused", "clock", "links", "ended").filter(
+      ({ toSeq }) => seq < toSeq && toSeq < Infinity,
+    );
+    return new Set(
+      over.flatMap((one) => {
+        if (one.cause === "links") return one.conditions.map(({ to }) => to);
+        return one.cause === "fault" ? (one.targets ?? []) : one.node;
+      }),
+    );
+  }
 }
 
-function startOrStop(event: RunEvent): Disturbance[] {
-  const { t } = event;
-  const before = (node: string, ms: number) => [{ from: t - ms, to: t, nodes: [node], effects: OF_PROCESS }];
-  // A node refuses requests while it shuts down.
-  if (event.type === "node.stopped") return before(event.node, event.ms + EXIT_SEEN_MS);
-  if (event.type === "node.ended" && event.cause) return before(event.node, TROUBLED_MS);
-  if (event.type === "node.ended" && event.expected && !event.allowed) return before(event.node, EXIT_SEEN_MS);
-  if (event.type === "node.started" && event.start > 1)
-    return [{ from: t, to: t + AFTERMATH_MS, nodes: [event.node], effects: OF_PROCESS }];
-  return [];
+/** Returns what an interval excuses on the nodes that it hit. */
+function excusesOfNodes(one: Interval): Excuse[] {
+  const { from, to } = one;
+  const answersAt = to + GRACES.answers.ms;
+  switch (one.cause) {
+    case "fault": {
+      const effects = faultHas(one.kind, "sparesRequests") ? (["stale-state"] as const) : OF_PROCESS;
+      return [{ from, to: one.isHealed ? answersAt : Infinity, effects, nodes: one.targets }];
+    }
+    case "paused":
+      return [{ from, to: answersAt, effects: OF_PROCESS, nodes: [one.node] }];
+    case "ending":
+      return [{ from, to, effects: OF_PROCESS, nodes: [one.node] }];
+    case "stopped":
+      // The first start is no fault.
+      return from === -Infinity ? [] : [{ from: to, to: answersAt, effects: OF_PROCESS, nodes: [one.node] }];
+    default:
+      return [];
+  }
+}
+
+/** A node whose clock was ahead stands still until the real time has caught up. */
+export function withCatchUp<One extends Interval>(one: One): One {
+  return one.cause === "clock" ? { ...one, to: one.to + Math.max(0, one.offsetMs) } : one;
+}
+
+/**
+ * Returns true for a silence that nothing explains: it began while the node was neither paused, starting nor ending.
+ * @param all all absences of the same node
+ */
+export function isUnplannedSilence({ cause, from, to }: Absence, all: readonly Absence[]): boolean {
+  if (cause !== "silent") return false;
+  const onset = { from, to: from + NOTICE_MS };
+  const explains = (other: Absence) => (other.cause === "paused" || other.cause === "ended") && touch(other, onset);
+  const isStopping = to - from <= GRACES.stopping.ms && all.some((one) => one.cause === "ended" && one.from === to);
+  return !isStopping && !all.some(explains);
+}
+
+/** Returns the periods in which the runner couldn't reach the pods. Nodes only appear unresponsive during these. */
+export function blindTimes(events: readonly RunEvent[]): readonly Span[] {
+  // Start early: a node's silence is backdated, and its requests may fail before the outage is noticed.
+  const outages = withCause(foldIntervals(events), "backend");
+  return joined(outages.map(({ from, to }) => ({ from: from - 2 * NOTICE_MS, to: to + GRACES.apiServer.ms })));
 }

@@ -10,7 +10,8 @@ export interface Window {
   /** Times when the window opened and closed, in ms on the run's clock. */
   readonly openedAt: number;
   readonly closedAt: number;
-  /** Sequence number of the event that closed the window. Most checks ignore later events. */
+  /** Sequence numbers of the events that opened and closed the window. Most checks ignore later events. */
+  readonly openedSeq: number;
   readonly closedSeq: number;
   /** Time of slot 0 on the run's clock, and the length of a slot, both in ms. */
   readonly chainStart: number;
@@ -36,6 +37,7 @@ export function findWindow(events: readonly RunEvent[]): WindowSearch {
       fromHeight: opened.height,
       openedAt: opened.t,
       closedAt: closed.t,
+      openedSeq: opened.seq,
       closedSeq: closed.seq,
       chainStart: scheduled.chainStart,
       slotMs: scheduled.slotMs,

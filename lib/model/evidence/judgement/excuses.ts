@@ -1,14 +1,13 @@
 import type { RunEvent } from "../../events/events.ts";
 import type { Finding, Judgement } from "../../verdict.ts";
-import { NOTICE_MS, type Span } from "../folds/away.ts";
 import { foldFinalConflict } from "../folds/final-conflict.ts";
-import { excused, foldMachineTrouble, STARVED_PERCENT } from "../folds/machine-trouble.ts";
+import { foldIntervals, withCause } from "../folds/intervals.ts";
+import { excused, foldMachineTrouble } from "../folds/machine-trouble.ts";
 import { foldProverTrouble } from "../folds/proving.ts";
+import type { Silence } from "../folds/timeline.ts";
+import { GRACES, NOTICE_MS } from "../graces.ts";
+import { joined, type Span, touch } from "../span.ts";
 
-/** After trouble, nodes work off their backlog for as long as it lasted, and then need this long to reconnect. */
-const AFTERMATH_MS = 5_000;
-/** An API server that is back may need this long to reach every pod again. */
-const BACKEND_AFTERMATH_MS = 60_000;
 /** Limits leave healthy nodes ample time, so trouble must take at least this share of a wait to explain its end. */
 const LEAST_SHARE = 0.25;
 
@@ -64,45 +63,61 @@ export class Excuses {
 }
 
 function covers(spans: readonly Span[], { from, to }: Span, lateByMs = Number.POSITIVE_INFINITY): boolean {
-  const touching = spans.filter((span) => span.from <= to && span.to >= from);
+  const touching = spans.filter((span) => touch(span, { from, to }));
   const coveredMs = touching.reduce((sum, span) => sum + Math.min(to, span.to) - Math.max(from, span.from), 0);
   return touching.length > 0 && coveredMs >= Math.min(lateByMs, LEAST_SHARE * (to - from));
 }
 
 /** Returns the periods in which the machine's trouble or its after-effects could slow the network. */
 function troubledTimes(events: readonly RunEvent[]): readonly Span[] {
-  const slowed = events.flatMap((event) =>
-    event.type === "machine.stalled" || (event.type === "machine.waits" && event.percent >= STARVED_PERCENT)
-      ? [{ from: event.t - event.ms, to: event.t }]
-      : [],
-  );
-  const spans = merged([
-    ...merged(slowed).map(({ from, to }) => ({ from, to: to + (to - from) + AFTERMATH_MS })),
-    ...events.flatMap(lastingTrouble),
+  const intervals = foldIntervals(events);
+  const withBacklog = ({ from, to }: Span, graceMs: number) => to + (to - from) + graceMs;
+  // Older builds recorded only the load of the whole drive.
+  const isUndated = events.some((event) => event.type === "machine.load" && event.waitedPercent === undefined);
+  const spans = joined([
+    ...joined(withCause(intervals, "stalled", "starved")).map((one) => ({
+      from: one.from,
+      to: withBacklog(one, GRACES.overload.ms),
+    })),
+    ...withCause(intervals, "backend").map((one) => ({
+      from: one.from - 2 * NOTICE_MS,
+      to: withBacklog(one, GRACES.cluster.ms),
+    })),
+    ...withCause(intervals, "machine-clock"),
+    ...(isUndated ? [{ from: -Infinity, to: Infinity }] : []),
     ...(foldProverTrouble(events)?.spans ?? []),
   ]);
   // Nodes that trouble has split below their final blocks never meet again.
   const conflict = foldFinalConflict(events);
   if (!conflict || !covers(spans, conflict)) return spans;
-  return merged([...spans, { from: conflict.from, to: Number.POSITIVE_INFINITY }]);
+  return joined([...spans, { from: conflict.from, to: Infinity }]);
 }
 
-function lastingTrouble(event: RunEvent): Span[] {
-  if (event.type === "backend.away")
-    return [{ from: event.t - event.ms - 2 * NOTICE_MS, to: event.t + event.ms + BACKEND_AFTERMATH_MS }];
-  // A clock that was set shifts every later slot.
-  if (event.type === "machine.clock") return [{ from: event.t - NOTICE_MS, to: Number.POSITIVE_INFINITY }];
-  // Older builds recorded only the load of the whole drive.
-  const isUndated = event.type === "machine.load" && event.waitedPercent === undefined;
-  return isUndated ? [{ from: Number.NEGATIVE_INFINITY, to: Number.POSITIVE_INFINITY }] : [];
+/** Returns the part of a period that the machine doesn't explain, in ms: it neither stood still nor starved the nodes. */
+export function unexplainedMs(events: readonly RunEvent[], { from, to }: Span): number {
+  const intervals = foldIntervals(events);
+  const sharedMs = (one: Span, end: number) =>
+    Math.max(0, Math.min(end, one.to) - Math.max(from - NOTICE_MS, one.from));
+  // Nobody knows how long an API server needs to reach every node again, so only the time before its outage counts.
+  const outages = withCause(intervals, "backend").filter((one) => sharedMs(one, to) > 0);
+  const end = outages.reduce((first, one) => Math.min(first, one.from - NOTICE_MS), to);
+  const slowed = withCause(intervals, "stalled", "starved");
+  return Math.max(
+    0,
+    slowed.reduce((left, one) => left - sharedMs(one, end), end - from),
+  );
 }
 
-function merged(spans: readonly Span[]): readonly Span[] {
-  const all: { from: number; to: number }[] = [];
-  for (const span of spans.toSorted((a, b) => a.from - b.from)) {
-    const last = all.at(-1);
-    if (last && span.from <= last.to) last.to = Math.max(last.to, span.to);
-    else all.push({ ...span });
-  }
-  return all;
+/**
+ * Returns true if a node fell silent while pods were starved, and answered again later. Requests pile up meanwhile, and
+ * working them off can take much longer than the starvation did.
+ */
+export function isBacklog(events: readonly RunEvent[], { from, isOpen }: Pick<Silence, "from" | "isOpen">): boolean {
+  const starved = withCause(foldIntervals(events), "starved");
+  return !isOpen && starved.some(({ isInCluster, to }) => isInCluster && Math.abs(to - from) <= NOTICE_MS);
+}
+
+/** Returns true if a machine's clock was set, which shifts every later slot. */
+export function wasClockSet(events: readonly RunEvent[]): boolean {
+  return withCause(foldIntervals(events), "machine-clock").length > 0;
 }

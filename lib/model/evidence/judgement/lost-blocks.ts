@@ -5,10 +5,10 @@ import type { Arrival } from "../folds/arrivals.ts";
 import type { BlockFate } from "../folds/block-fates.ts";
 import type { SeenEvent } from "../folds/chain.ts";
 import { foldLeaders, type Made } from "../folds/leaders.ts";
+import { foldStakeAlive } from "../folds/reach.ts";
 import { aggregate } from "../folds/samples.ts";
-import { unexplainedMs } from "../folds/silence.ts";
-import { foldUndisturbed } from "../folds/undisturbed.ts";
 import { slotStart, type Window } from "../folds/window.ts";
+import { unexplainedMs, wasClockSet } from "./excuses.ts";
 
 /** Two blocks tie if their slots are at most this far apart, or this many times the median way of other blocks. */
 const LEAST_TIE_MS = 1_000;
@@ -62,19 +62,17 @@ export function judgeLostBlocks(
 ): { readonly unheard: readonly Unheard[]; readonly suspects: readonly string[] } {
   const { nodes } = plan.topology;
   const made = foldLeaders(events);
-  const undisturbed = foldUndisturbed(events, nodes, window);
+  const { isUndisturbed } = foldStakeAlive({ events, plan }, window);
   // The winner counts too: a node that comes back with a longer branch displaces the blocks of healthy nodes.
   const isFault = (node: string, { slot, loss: { rival, forkSlot } }: Lost, afterMs = afterFaultMs) => {
     const from = Math.max(slotStart(window, window.fromSlot), slotStart(window, forkSlot) - afterMs);
     const to = slotStart(window, Math.max(slot, rival.slot));
-    return [node, ...(made.get(rival.block)?.leaders ?? [])].some((name) => !undisturbed(name, from, to));
+    return [node, ...(made.get(rival.block)?.leaders ?? [])].some((name) => !isUndisturbed(name, from, to));
   };
-  // A clock that was set shifts every later slot.
-  const wasClockSet = events.some(({ type }) => type === "machine.clock");
   const isMachine = ({ slot, loss: { rival } }: Lost) => {
     const from = slotStart(window, Math.min(slot, rival.slot));
     const to = slotStart(window, Math.max(slot, rival.slot) + 1);
-    return wasClockSet || unexplainedMs(events, { from, to }) < to - from;
+    return wasClockSet(events) || unexplainedMs(events, { from, to }) < to - from;
   };
   const tooMany = (lost: number, kept: number) =>
     binomialAtLeast(lost + kept, maxLostPercent / 100, lost) <= falseAlarm / nodes.length;
@@ -117,7 +115,7 @@ export function judgeLostBlocks(
     const odd = last.filter((one) => unheardMs(one) > tie && !isFault(node, one, 0));
     const isSuspect =
       odd.length >= SUSPECT_LOSSES || since.filter((one) => !isFault(node, one, 0)).length >= SUSPECT_TIES;
-    if (isSuspect && undisturbed(node, window.closedAt, window.closedAt)) suspects.push(node);
+    if (isSuspect && isUndisturbed(node, window.closedAt, window.closedAt)) suspects.push(node);
     const streak = odd.filter((one) => !isFault(node, one));
     const tests = [
       { unexplained, kept: inChain, sinceSlot: null },

@@ -1,8 +1,9 @@
 import { CountDistribution } from "../../../core/statistics/count-distribution.ts";
 import type { Evidence } from "../../expectation.ts";
+import { stakeOf } from "../../stake.ts";
 import { foldBlockFates } from "../folds/block-fates.ts";
 import type { ChainEvidence } from "../folds/chain.ts";
-import { type StakeAlive, stakeOf } from "../folds/stake-alive.ts";
+import type { StakeAlive } from "../folds/reach.ts";
 import { slotsOf, type Window } from "../folds/window.ts";
 import { counted } from "../text.ts";
 

@@ -1,5 +1,5 @@
 import { formatDuration } from "../../../core/duration.ts";
-import { overlap, type Span } from "../../../model/evidence/folds/away.ts";
+import { overlap, type Span } from "../../../model/evidence/span.ts";
 import { names } from "../../../model/evidence/text.ts";
 import type { Objection } from "../../../model/objection.ts";
 import type { Plan } from "../../../model/plan.ts";

@@ -2,7 +2,7 @@ import { CodedError, errorText, must } from "../../../core/errors.ts";
 import { TaskSet } from "../../../core/task-set.ts";
 import { waitFor } from "../../../core/wait.ts";
 import type { RunningNode } from "../../../model/backend/cluster.ts";
-import { AFTERMATH_MS } from "../../../model/evidence/folds/timeline.ts";
+import { GRACES } from "../../../model/evidence/graces.ts";
 import { LongAnswerError } from "../../../model/node/status-error.ts";
 import type { RequestMaterial, RouteSample } from "../../../model/odd-requests.ts";
 import type { RunContext } from "../../../model/run-context.ts";
@@ -145,7 +145,7 @@ export class OddRequestsWorkload implements Workload {
       let isRevived = false;
       for (const one of this.#options.actions ? this.#held : await this.#drawFatal(ctx)) {
         // Wait after a restart, because the answers of a node that has just started aren't judged.
-        if (isRevived) await ctx.clock.sleep(AFTERMATH_MS, ctx.signal);
+        if (isRevived) await ctx.clock.sleep(GRACES.answers.ms, ctx.signal);
         const ready = await this.#prepare(ctx, one.action);
         if (!ready) this.#outcomes.end(ctx, one.n, "not-started", "its node isn't at work");
         isRevived = ready !== null && (await endsNode(ctx, ready.node, () => this.#send(ctx, one, ready)));

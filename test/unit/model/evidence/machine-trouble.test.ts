@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import type { RunEvent } from "../../../../lib/model/events/events.ts";
 import { foldMachineTrouble } from "../../../../lib/model/evidence/folds/machine-trouble.ts";
-import { isBacklog, unexplainedMs } from "../../../../lib/model/evidence/folds/silence.ts";
+import { isBacklog, unexplainedMs } from "../../../../lib/model/evidence/judgement/excuses.ts";
 
 /**
  * Returns the events of a run whose chain starts at 1 s and whose window closes at 61 s, with these events in between.

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import type { RunEvent } from "../../../../lib/model/events/events.ts";
-import { foldStakeAlive } from "../../../../lib/model/evidence/folds/stake-alive.ts";
+import { foldStakeAlive } from "../../../../lib/model/evidence/folds/reach.ts";
+import { planOf } from "../../../support/recording.ts";
 
 test("no blocks are expected from a node while its state has the notes of another", () => {
   const nodes = [30, 70].map((stake, index) => ({
@@ -21,7 +22,8 @@ test("no blocks are expected from a node while its state has the notes of anothe
     { t: 20_000, ...restored, of: "validator-1" },
   ].map((event, seq): RunEvent => ({ v: 1, seq, ...event }));
   const slots = { fromSlot: 1, toSlot: 30, chainStart: 0, slotMs: 1_000 };
-  const window = { ...slots, fromHeight: 0, openedAt: 0, closedAt: 31_000, closedSeq: events.length };
-  const { stakes } = foldStakeAlive(events, nodes, window);
+  const window = { ...slots, fromHeight: 0, openedAt: 0, openedSeq: 0, closedAt: 31_000, closedSeq: events.length };
+  const plan = planOf({ validators: 2, executors: 0 }, { topology: { layout: "full", nodes } });
+  const { stakes } = foldStakeAlive({ events, plan }, window);
   assert.deepEqual([5, 15, 25].map(stakes), [[30, 70], [30], [30, 70]]);
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { foldStakeAlive } from "../../../../lib/model/evidence/folds/stake-alive.ts";
+import { foldStakeAlive } from "../../../../lib/model/evidence/folds/reach.ts";
 import { findWindow } from "../../../../lib/model/evidence/folds/window.ts";
 import { planOf, Recording } from "../../../support/recording.ts";
 
@@ -11,7 +11,7 @@ function alive(write: (recording: Recording) => void) {
   write(recording);
   const search = findWindow(recording.closed(40, 1).events);
   assert.ok("window" in search);
-  return foldStakeAlive(recording.events, plan.topology.nodes, search.window);
+  return foldStakeAlive(recording, search.window);
 }
 
 const counts = (write: (recording: Recording) => void, slots: readonly number[]) => {
@@ -70,7 +70,7 @@ test("a node that never answered never counts as online", () => {
   recording.opened(2, 1).closed(10, 1);
   const search = findWindow(recording.events);
   assert.ok("window" in search);
-  const fold = foldStakeAlive(recording.events, plan.topology.nodes, search.window);
+  const fold = foldStakeAlive(recording, search.window);
   assert.equal(fold.slotsWithout("validator-0"), 9);
 });
 

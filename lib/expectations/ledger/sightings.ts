@@ -13,18 +13,14 @@ interface Accepted {
   readonly isRepeated: boolean;
 }
 
-/** What the run's events say about the things that can explain a node's answers: faults, forks and submissions. */
-export class Circumstances {
+/** The recent forks and submissions, which can explain a node's answers. */
+export class Sightings {
   readonly accepted = new BoundedMap<TxHash, Accepted>(REMEMBERED_TXS);
   /** Nodes whose state came from a node with other keys. */
   readonly withForeignWallet = new Set<string>();
   readonly #blocks = new BoundedMap<number, EventOf<"block.seen">[]>(REMEMBERED_HEIGHTS);
   /** The nodes that showed each block as their tip. */
   readonly #tips = new BoundedMap<HeaderId, Set<string>>(REMEMBERED_HEIGHTS);
-  /** The faults that are in force, with the nodes that they name. */
-  readonly #faults = new Map<string, readonly string[]>();
-  #recovered: Set<string> | null = null;
-  #disturbedAt = Number.NEGATIVE_INFINITY;
   #read = 0;
 
   /** Reads the events that are new since the last call. */
@@ -49,52 +45,7 @@ export class Circumstances {
       case "node.restored":
         if (event.walletOf !== undefined) this.withForeignWallet.add(event.node);
         return;
-      case "window.opened":
-        // The first start of a node is no fault.
-        this.#recovered = null;
-        return;
-      case "fault.started":
-        return this.#set(event, event.fault, event.targets ?? []);
-      case "fault.healed":
-      case "fault.unhealed":
-        return this.#set(event, event.fault, null);
-      case "node.paused":
-        return this.#set(event, `pause of ${event.node}`, event.paused ? [event.node] : null);
-      case "node.clock":
-        return this.#set(event, `clock of ${event.node}`, event.offsetMs === 0 ? null : [event.node]);
-      case "links.set":
-        return this.#set(event, "links", event.conditions.length > 0 ? event.conditions.map(({ to }) => to) : null);
-      case "node.answered":
-        (this.#recovered ??= new Set()).add(event.node);
-        this.#disturbedAt = event.t;
-        return;
-      case "node.ended":
-      case "node.reachable":
-      case "machine.stalled":
-        this.#disturbedAt = event.t;
     }
-  }
-
-  /** @param nodes null if the fault is over */
-  #set({ t }: RunEvent, fault: string, nodes: readonly string[] | null): void {
-    const before = this.#faults.get(fault);
-    if (nodes) this.#faults.set(fault, nodes);
-    else if (before) {
-      this.#faults.delete(fault);
-      this.#recovered = new Set([...(this.#recovered ?? []), ...before]);
-    }
-    if (nodes ?? before) this.#disturbedAt = t;
-  }
-
-  /** Returns the nodes of the faults that have ended since the last call; null if none has. */
-  takeRecovered(): ReadonlySet<string> | null {
-    const recovered = this.#recovered;
-    this.#recovered = null;
-    return recovered;
-  }
-
-  isCalmSince(t: number): boolean {
-    return this.#faults.size === 0 && this.#disturbedAt < t;
   }
 
   /** Returns the other blocks that were seen at the height of this one. */

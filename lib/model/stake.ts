@@ -1,0 +1,11 @@
+import type { Evidence } from "./expectation.ts";
+
+export function stakeOf(nodes: readonly { readonly stake: number }[]): number {
+  return nodes.reduce((sum, { stake }) => sum + stake, 0);
+}
+
+/** Returns the probability that a slot has a block while all nodes are up. */
+export function fullOccupancy({ plan, occupancy }: Evidence): number {
+  const stakes = plan.topology.nodes.map(({ stake }) => stake);
+  return occupancy(stakes, stakeOf(plan.topology.nodes));
+}
