@@ -1,5 +1,6 @@
 import type { RunningNode } from "./backend/cluster.ts";
-import type { HeaderId, NotePublicKey, TxHash } from "./chain/types.ts";
+import type { ChannelId, HeaderId, NotePublicKey, TxHash } from "./chain/types.ts";
+import type { SeenBlock } from "./feed.ts";
 import type { NodeRequest } from "./node/node-client.ts";
 
 /** JSON whose whole numbers can have any size. */
@@ -20,6 +21,22 @@ export interface RequestMaterial {
   readonly forkDigest?: string | undefined;
 }
 
+/** What the requests of a comparison can refer to. Here, `key` belongs to a wallet that takes part in transfers. */
+export interface ProbeMaterial extends RequestMaterial {
+  /** Returns the block at this depth below the node's tip, from 0 to 4. */
+  belowTip(depth: number): SeenBlock;
+  /** Returns the block at this depth below the node's last final block, from 0 to 4. */
+  belowFinal(depth: number): SeenBlock;
+  /** A transaction that has reached the node, and that no block has yet. */
+  readonly pendingTx: TxHash | undefined;
+  /** Of the channels with several messages, the one with the latest. */
+  readonly channel: ChannelId | undefined;
+  /** Of the channels with one message, the oldest. */
+  readonly quietChannel: ChannelId | undefined;
+  /** The key of a wallet with several notes that nothing else uses. */
+  readonly spareKey: NotePublicKey | undefined;
+}
+
 export interface RequestParts {
   readonly url?: Value | undefined;
   readonly body?: Value | undefined;
@@ -32,6 +49,15 @@ export interface RouteSample {
   readonly path: string;
   /** Has only fields that the node reads. */
   sample?(material: RequestMaterial): RequestParts;
+  /**
+   * Returns the requests with which a comparison samples the route, by names that describe their parameters. None may
+   * change the chain. A request is undefined while the run lacks its material. By default, a GET route gets its sample.
+   */
+  probes?(material: ProbeMaterial): Readonly<Record<string, RequestParts | undefined>>;
+  /** Set if a request takes a proof or reserves a note, so that a comparison sends only a few. */
+  readonly isCostly?: true;
+  /** Set if the answer has a value on each line. */
+  readonly lines?: "finite" | "endless";
   /** Set if a request that the node can read would change its settings, or never end. It gets only others. */
   readonly onlyMalformed?: true;
   /** The status with which this API refuses by design, if that isn't a 4xx. */

@@ -29,7 +29,8 @@ export function contextFor(
   const { chainStart, cluster, feed, health, wallets } = network;
   const own = [...plan.workloads, ...plan.expectations].filter(({ name }) => name === piece);
   const declared = own.flatMap(({ metrics }) => metrics ?? []);
-  const custom = own.every((each) => each.custom) && !isSteps;
+  const isObserver = own.length === 0 && piece === run.observer?.name;
+  const custom = own.every((each) => each.custom) && !isSteps && !isObserver;
   const isWorkload = plan.workloads.some(({ name }) => name === piece);
   const queryUrl = plan.observability?.metricsQueryUrl;
   let shell: RunContext["$"] | undefined;

@@ -2,7 +2,7 @@
 
 /** One observed behaviour of a build, such as the status of one request. */
 export interface Fact {
-  readonly topic: "flaw" | "status" | "fields" | "type" | "value" | "depth" | "error";
+  readonly topic: "flaw" | "status" | "fields" | "type" | "value" | "relation" | "depth" | "error";
   /** The request or property that was observed, without numbers and ids specific to the run. */
   readonly subject: string;
   readonly value: string;

@@ -7,6 +7,7 @@ import { systemClock, wallNow } from "../../lib/host/machine/system-clock.ts";
 import { readSnapshot } from "../../lib/host/snapshots/read-snapshot.ts";
 import type { Deployer } from "../../lib/model/backend/deployer.ts";
 import type { RunEvent } from "../../lib/model/events/events.ts";
+import type { Expectation } from "../../lib/model/expectation.ts";
 import type { NodeKind } from "../../lib/model/node/node-kind.ts";
 import type { Plan } from "../../lib/model/plan.ts";
 import type { Registry } from "../../lib/model/registry.ts";
@@ -37,6 +38,7 @@ interface Options extends SimulationOptions {
   /** A modified version of the embedded node kind. */
   readonly nodeKind?: NodeKind;
   readonly endsAt?: SoughtFailure;
+  readonly observer?: Omit<Expectation, "judge">;
   readonly interrupt?: AbortSignal;
   readonly listener?: (event: RunEvent) => void;
 }
@@ -91,6 +93,7 @@ export async function simulate(written: WrittenPlan, options: Options): Promise<
       },
       keep: "never",
       endsAt: options.endsAt,
+      observer: options.observer,
     });
     return { plan: resolved.plan, report, events, stream: lines.join("") };
   } finally {

@@ -4,15 +4,16 @@ import { ROUTES, type RouteName } from "../../model/chain/http/routes.ts";
 import { signedTxToJson } from "../../model/chain/json.ts";
 import { signInscription } from "../../model/chain/wallet.ts";
 import type { RequestMaterial, RouteSample, Value } from "../../model/odd-requests.ts";
+import { blockProbes, headerProbes, statusProbes } from "../probes.ts";
 
 const refusesWith = REFUSALS.failed.status;
 const blobOf = ({ unknown }: RequestMaterial) => [...hexToBytes(unknown)];
 const commitments = (material: RequestMaterial) => ({ body: { blob_id: blobOf(material) } });
 
 const SAMPLES: Partial<Record<RouteName, Omit<RouteSample, "method" | "path">>> = {
-  headers: { sample: ({ tip }) => ({ url: { from: tip, to: tip } }) },
-  libStream: { onlyMalformed: true },
-  block: { sample: ({ tip }) => ({ body: tip }) },
+  headers: { sample: ({ tip }) => ({ url: { from: tip, to: tip } }), probes: headerProbes },
+  libStream: { onlyMalformed: true, lines: "endless" },
+  block: { sample: ({ tip }) => ({ body: tip }), probes: (material) => blockProbes(material, (body) => ({ body })) },
   // A valid one would open a channel, and one with a wrong parent would wait in the mempool for ever.
   submit: {
     onlyMalformed: true,
@@ -21,7 +22,7 @@ const SAMPLES: Partial<Record<RouteName, Omit<RouteSample, "method" | "path">>> 
       return { body: signedTxToJson(signed) as unknown as Value };
     },
   },
-  txStatus: { sample: ({ tx }) => ({ body: [tx] }) },
+  txStatus: { sample: ({ tx }) => ({ body: [tx] }), probes: statusProbes },
   disperse: {
     onlyMalformed: true,
     sample: ({ unknown }) => ({ body: { channel_id: unknown, parent_msg_id: unknown, signer: unknown, data: [1] } }),

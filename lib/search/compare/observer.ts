@@ -1,24 +1,19 @@
 /** Measures a run in its worker, for a comparison of builds. It judges nothing and records no events. */
 
-import { CodedError } from "../../core/errors.ts";
 import { meanOf } from "../../core/statistics/student.ts";
-import { jsonOrNull } from "../../host/files/attempt.ts";
 import type { ProcessUsage } from "../../model/backend/cluster.ts";
-import { ZERO_ID } from "../../model/chain/types.ts";
 import type { RunEvent } from "../../model/events/events.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { keyFigures } from "../../report/figures.ts";
 import type { RunReport } from "../../runner/run-report.ts";
 import type { Fact, Observed } from "../../search/observed.ts";
-import { oddRequestsTo } from "../../workloads/traffic/odd-requests/oddities.ts";
-import { routeName, UNCHANGED } from "../../workloads/traffic/odd-requests/options.ts";
-import { materialFor } from "../../workloads/traffic/odd-requests/workload.ts";
-import { factsOfAnswer } from "./answers.ts";
+import { UNCHANGED } from "../../workloads/traffic/odd-requests/options.ts";
+import { type Answer, joinFacts, shapeOf } from "./answers.ts";
 import type { FigureName } from "./figures.ts";
+import { relationsIn } from "./relations.ts";
+import { askOnce, Sampler } from "./sampler.ts";
 
-const ANSWER_MS = 5_000;
-const MOST_TIMEOUTS = 3;
 /** The cost per block is measured only over at least this many blocks. */
 const FEWEST_BLOCKS = 5;
 
@@ -31,21 +26,30 @@ interface Sample {
 
 export class ComparisonObserver {
   readonly name = "comparison";
-  readonly #answers: Fact[] = [];
+  readonly #isProbe: boolean;
+  #sampler: Sampler | undefined;
+  #lastAnswers: readonly Answer[] = [];
   #first: Sample | undefined;
   #last: Sample | undefined;
 
+  /** @param isProbe true to sample the routes all through the run, for facts about their values and relations */
+  constructor(isProbe = false) {
+    this.#isProbe = isProbe;
+  }
+
   async observe(ctx: RunContext): Promise<void> {
     this.#first = await takeSample(ctx);
+    if (this.#isProbe) this.#sampler = new Sampler(ctx);
+    await this.#sampler?.run();
   }
 
   async collect(ctx: RunContext): Promise<void> {
     this.#last = await takeSample(ctx);
-    this.#answers.push(...(await askRoutes(ctx)));
+    this.#lastAnswers = await askOnce(ctx);
   }
 
   observed(plan: Plan, report: RunReport, events: readonly RunEvent[]): Observed {
-    const facts = [...this.#answers, ...factsIn(events), ...depthIn(events, plan)];
+    const facts = [...this.#factsOfAnswers(), ...factsIn(events), ...depthIn(events, plan)];
     const repairs = events.filter(
       (event) => event.type === "peer.redialled" || (event.type === "operation.offered" && event.handedOver),
     );
@@ -57,11 +61,19 @@ export class ComparisonObserver {
     return {
       build: events.find((event) => event.type === "node.started")?.program ?? null,
       error: report.errors[0]?.code ?? null,
-      facts: [...new Map(facts.map((fact) => [JSON.stringify(fact), fact])).values()],
+      facts: joinFacts(facts),
       figures: Object.fromEntries(
         Object.entries(figures).filter((entry): entry is [string, number] => Number.isFinite(entry[1])),
       ),
     };
+  }
+
+  #factsOfAnswers(): Fact[] {
+    // What a list in a list has at one moment, such as the operations in the tip's transactions, is a matter of chance.
+    const last = shapeOf(this.#lastAnswers, 1);
+    if (!this.#sampler) return last;
+    const { snapshots, known } = this.#sampler;
+    return [...last, ...shapeOf(snapshots.flatMap(({ answers }) => answers)), ...relationsIn(snapshots, known)];
   }
 }
 
@@ -91,35 +103,6 @@ function costsBetween(first: Sample, last: Sample): Partial<Record<FigureName, n
     memory: meanOf(lived.map(({ after }) => after.privateBytes)) / 2 ** 20,
     "blocks per 100 slots": (100 * blocks) / (last.slot - first.slot),
   };
-}
-
-/** Sends one node the unmodified sample request of each GET route. */
-async function askRoutes(ctx: RunContext): Promise<Fact[]> {
-  const { cluster, nodeKind, signal } = ctx;
-  const [node] = cluster.running();
-  const routes = nodeKind.chain?.routes?.().filter(({ method }) => method === "GET") ?? [];
-  if (!node || routes.length === 0) return [];
-  const material = materialFor(ctx, node, ctx.wallets[0]?.pk ?? ZERO_ID);
-  const facts: Fact[] = [];
-  let timeouts = 0;
-  for (const route of routes) {
-    const request = oddRequestsTo(route, material).find(({ oddity }) => oddity === UNCHANGED)?.();
-    if (!request || request.isFatal) continue;
-    const sent = { method: request.method, path: request.path, server: "api", timeoutMs: ANSWER_MS, signal } as const;
-    try {
-      const { status, text } = await node.client.transport.request(sent);
-      facts.push({ topic: "status", subject: routeName(route), value: String(status) });
-      // Some routes answer with a value on each line.
-      const answer = jsonOrNull(text) ?? jsonOrNull(text.split("\n", 1)[0] ?? "");
-      if (status < 300) facts.push(...factsOfAnswer(routeName(route), answer));
-    } catch (thrown) {
-      if (signal.aborted || !(thrown instanceof CodedError)) throw thrown;
-      facts.push({ topic: "status", subject: routeName(route), value: "no answer" });
-      // Each further route would probably time out too. The checks report a node that doesn't answer.
-      if (thrown.code === "NR-NODE-TIMEOUT" && ++timeouts === MOST_TIMEOUTS) break;
-    }
-  }
-  return facts;
 }
 
 function factsIn(events: readonly RunEvent[]): Fact[] {

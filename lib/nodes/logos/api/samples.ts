@@ -1,5 +1,6 @@
 import { channelSigner } from "../../../model/chain/wallet.ts";
-import type { RequestMaterial, RouteSample, Value } from "../../../model/odd-requests.ts";
+import type { ProbeMaterial, RequestMaterial, RouteSample, Value } from "../../../model/odd-requests.ts";
+import { blockProbes, headerProbes, statusProbes } from "../../probes.ts";
 import { quic } from "../../real/network.ts";
 
 type Write = (material: RequestMaterial) => Value;
@@ -15,6 +16,9 @@ const post = (path: string, body: Write): RouteSample => ({
   sample: (material) => ({ body: body(material) }),
 });
 const malformed = (route: RouteSample): RouteSample => ({ ...route, onlyMalformed: true });
+const probed = (route: RouteSample, probes: NonNullable<RouteSample["probes"]>): RouteSample => ({ ...route, probes });
+const costly = (route: RouteSample): RouteSample => ({ ...route, isCostly: true });
+const stream = (path: string): RouteSample => ({ ...malformed(get(path)), lines: "endless" });
 
 /** The only address in any request. The run reserves it for the node's own Blend service. */
 const ownAddress = ({ node: { bound } }: RequestMaterial) => quic(bound.host, bound.testingPort);
@@ -36,10 +40,72 @@ function unpayable(material: RequestMaterial) {
   return { mantle_tx: { ...forkIn(material), ops: [{ opcode: 0, payload }] }, ops_proofs: [{ ZkSig: NO_PROOF }] };
 }
 
+const signing = ({ unknown, key }: RequestMaterial) => ({ tx_hash: unknown, pks: [key] });
+
+function funding(material: RequestMaterial) {
+  const pending_transfer = { inputs: [], outputs: [{ value: 1_000, pk: material.key }] };
+  return {
+    ...payer(material),
+    tx_builder: { mantle_tx: { ops: [] }, ledger_inputs: [], pending_transfer, channel_multi_sig_proofs: {} },
+    max_tx_fee: MAX_FEE,
+  };
+}
+
+function fundingProbes(material: ProbeMaterial) {
+  if (!material.spareKey) return {};
+  const body = funding({ ...material, key: material.spareKey });
+  return {
+    "at an older block": { body: { ...body, tip: material.belowTip(2).id } },
+    "with a priority fee": { body: { ...body, tip: null, priority_fee_percent: 50 } },
+    "with too low a limit": { body: { ...body, max_tx_fee: 1 } },
+  };
+}
+
+/** The bounds are the slots of blocks or lie next to them, so that an error of one slot adds or drops a block. */
+function finalRangeProbes({ belowFinal, slot }: ProbeMaterial) {
+  const [from, to] = [belowFinal(4).slot, belowFinal(1).slot];
+  return {
+    "at final blocks": { url: { slot_from: from, slot_to: to } },
+    "between final blocks": { url: { slot_from: from + 1, slot_to: to - 1 } },
+    "up to the tip": { url: { slot_from: belowFinal(1).slot, slot_to: slot } },
+  };
+}
+
+function rangeProbes({ belowTip, belowFinal, slot }: ProbeMaterial) {
+  const range = { slot_from: belowFinal(2).slot, slot_to: belowTip(1).slot };
+  const between = { slot_from: range.slot_from + 1, slot_to: range.slot_to - 1 };
+  return {
+    "no range": {},
+    "ascending in batches": { url: { ...range, order: "ascending", server_batch_size: 2 } },
+    "descending in batches": { url: { ...range, order: "descending", server_batch_size: 2 } },
+    "between blocks": { url: between },
+    "ascending with a limit": { url: { ...between, order: "ascending", blocks_limit: 3, server_batch_size: 2 } },
+    "past the tip with a limit": { url: { slot_to: slot + 100, blocks_limit: 2 } },
+    "only final blocks": { url: { block_filter: "immutable_only", blocks_limit: 3 } },
+    "reversed bounds": { url: { slot_from: slot, slot_to: slot - 1 } },
+    "too large a batch": { url: { blocks_limit: 1, server_batch_size: 1_001 } },
+  };
+}
+
+const ofBlock = (material: ProbeMaterial) => blockProbes(material, (id) => ({ url: { id } }));
+
+/** Returns the requests to a route that answers for the block `tip`, or for the node's tip without it. */
+function tipProbes({ tip, belowTip, unknown }: ProbeMaterial, url = {}) {
+  return {
+    "no block": { url },
+    "at the tip": { url: { ...url, tip } },
+    "at an older block": { url: { ...url, tip: belowTip(4).id } },
+    "at an unknown block": { url: { ...url, tip: unknown } },
+  };
+}
+
+const withId = (id: string | undefined) => (id ? { url: { id } } : undefined);
+
 /** Every route of `logos-blockchain-node`. A build that lacks one answers 404, which is a proper answer. */
 export const LOGOS_SAMPLES: readonly RouteSample[] = [
+  // Two builds differ in their version, so a comparison looks only at the shape of this answer.
+  probed(get("/version"), () => ({})),
   ...[
-    "/version",
     "/time/info",
     "/network/info",
     "/cryptarchia/info",
@@ -56,33 +122,67 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
     "/pow/status",
     "/pow/rewards/claimable",
   ].map((path) => get(path)),
-  malformed(get("/cryptarchia/lib-stream")),
-  malformed(get("/cryptarchia/events/blocks/stream")),
-  get("/cryptarchia/headers", ({ tip }) => ({ from: tip, to: tip })),
+  stream("/cryptarchia/lib-stream"),
+  stream("/cryptarchia/events/blocks/stream"),
+  probed(
+    get("/cryptarchia/headers", ({ tip }) => ({ from: tip, to: tip })),
+    headerProbes,
+  ),
   {
     ...get("/cryptarchia/blocks", ({ slot }) => ({ slot_from: Math.max(0, slot - 2), slot_to: slot })),
+    probes: finalRangeProbes,
     isFatal({ url }) {
       const [from = 0n, to = from] = [numberAt(url, "slot_from"), numberAt(url, "slot_to")];
       return from > to || to - from === 2n ** 64n - 1n;
     },
   },
-  get("/cryptarchia/blocks_range", ({ slot }) => ({
-    slot_from: Math.max(0, slot - 2),
-    slot_to: slot,
-    blocks_limit: 2,
-    server_batch_size: 2,
-    order: "ascending",
-  })),
-  get("/cryptarchia/blocks/{id}", ({ tip }) => ({ id: tip })),
-  get("/cryptarchia/blocks/{id}/events", ({ tip }) => ({ id: tip })),
-  get("/cryptarchia/transaction/{id}", ({ tx }) => ({ id: tx })),
-  get("/channel/{id}", ({ unknown }) => ({ id: unknown })),
+  {
+    ...get("/cryptarchia/blocks_range", ({ slot }) => ({
+      slot_from: Math.max(0, slot - 2),
+      slot_to: slot,
+      blocks_limit: 2,
+      server_batch_size: 2,
+      order: "ascending",
+    })),
+    probes: rangeProbes,
+    lines: "finite",
+  },
+  probed(
+    get("/cryptarchia/blocks/{id}", ({ tip }) => ({ id: tip })),
+    ofBlock,
+  ),
+  probed(
+    get("/cryptarchia/blocks/{id}/events", ({ tip }) => ({ id: tip })),
+    ofBlock,
+  ),
+  probed(
+    get("/cryptarchia/transaction/{id}", ({ tx }) => ({ id: tx })),
+    ({ tx, pendingTx, unknown }) => ({ included: withId(tx), pending: withId(pendingTx), unknown: withId(unknown) }),
+  ),
+  probed(
+    get("/channel/{id}", ({ unknown }) => ({ id: unknown })),
+    ({ channel, quietChannel, unknown }) => ({
+      busy: withId(channel),
+      quiet: withId(quietChannel),
+      unknown: withId(unknown),
+    }),
+  ),
   get("/mantle/sdp/finalized/declaration/{id}", ({ unknown }) => ({ id: unknown })),
-  get("/mantle/gas-prices", atTip),
-  get("/leader/claim/vouchers", atTip),
-  get("/wallet/{pk}/balance", ({ key, tip }) => ({ pk: key, tip })),
+  probed(get("/mantle/gas-prices", atTip), tipProbes),
+  probed(get("/leader/claim/vouchers", atTip), tipProbes),
+  probed(
+    get("/wallet/{pk}/balance", ({ key, tip }) => ({ pk: key, tip })),
+    (material) => ({
+      ...tipProbes(material, { pk: material.key }),
+      "several notes": material.spareKey ? { url: { pk: material.spareKey } } : undefined,
+      "an unknown key": { url: { pk: material.unknown } },
+    }),
+  ),
   { method: "POST", path: "/leader/claim" },
-  post("/mantle/status", ({ tx }) => [tx]),
+  probed(
+    post("/mantle/status", ({ tx }) => [tx]),
+    statusProbes,
+  ),
   post("/network/dial_peer", (material) => ({ addr: ownAddress(material) })),
   post("/mempool/add/tx", unpayable),
   post("/blend/transactions/disperse", unpayable),
@@ -94,17 +194,8 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
     })),
     isFatal: ({ body }) => numberAt(body, "amount") === 0n,
   },
-  post("/wallet/fund", (material) => ({
-    ...payer(material),
-    tx_builder: {
-      mantle_tx: { ops: [] },
-      ledger_inputs: [],
-      pending_transfer: { inputs: [], outputs: [{ value: 1_000, pk: material.key }] },
-      channel_multi_sig_proofs: {},
-    },
-    max_tx_fee: MAX_FEE,
-  })),
-  post("/wallet/sign/zk", ({ unknown, key }) => ({ tx_hash: unknown, pks: [key] })),
+  costly(probed(post("/wallet/fund", funding), fundingProbes)),
+  costly(probed(post("/wallet/sign/zk", signing), (material) => ({ "one key": { body: signing(material) } }))),
   post("/wallet/sign/ed25519", ({ unknown }) => ({ tx_hash: unknown, pk: channelSigner().key })),
   post("/channel/deposit", (material) => ({
     ...payer(material),

@@ -133,7 +133,7 @@ export function throughEpochs(document: WrittenDocument, plan: Plan, main: numbe
   return withDrive(epochal, EPOCHS * epochMs(epochal, plan));
 }
 
-function epochMs({ chain, consensus: { k } }: WrittenDocument, plan: Plan): number {
+export function epochMs({ chain, consensus: { k } }: WrittenDocument, plan: Plan): number {
   const consensus = { ...plan.consensus, ...(k && { k }) };
   return epochSlots({ ...plan, consensus, ...(chain && { chain }) }) * consensus.slotMs;
 }

@@ -93,6 +93,10 @@ function targetOf(path: string, url: Value | undefined): string {
   return fields.size === 0 ? filled : `${filled}?${[...fields].map((field) => field.join("=")).join("&")}`;
 }
 
+export function requestOf({ method, path }: RouteSample, { url, body }: RequestParts) {
+  return { method, path: targetOf(path, url), body: body === undefined ? undefined : jsonOf(body) };
+}
+
 /** An odd request that is built lazily, because some are large. */
 type Unwritten = (() => OddRequest) & Pick<OddRequest, "field" | "oddity">;
 
@@ -100,16 +104,11 @@ type Unwritten = (() => OddRequest) & Pick<OddRequest, "field" | "oddity">;
 export function oddRequestsTo(route: RouteSample, material: RequestMaterial): Unwritten[] {
   const sample = route.sample?.(material) ?? {};
   const { url, body } = sample;
-  const written = (parts: RequestParts) => ({
-    method: route.method,
-    path: targetOf(route.path, parts.url),
-    body: parts.body === undefined ? undefined : jsonOf(parts.body),
-  });
   const all: Unwritten[] = [];
   const add = (field: string, oddity: string, isMalformed: boolean, parts: RequestParts, more = {}) => {
     if (route.onlyMalformed && !isMalformed) return;
     const isFatal = () => !isMalformed && (route.isFatal?.(parts) ?? false);
-    const write = () => ({ ...written(parts), ...more, field, oddity, isMalformed, isFatal: isFatal() });
+    const write = () => ({ ...requestOf(route, parts), ...more, field, oddity, isMalformed, isFatal: isFatal() });
     all.push(Object.assign(write, { field, oddity }));
   };
   add("", UNCHANGED, false, sample);

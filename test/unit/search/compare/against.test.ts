@@ -3,7 +3,6 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
 import { type Random, randomStream } from "../../../../lib/core/random.ts";
-import { factsOfAnswer } from "../../../../lib/search/compare/answers.ts";
 import { compareFigures } from "../../../../lib/search/compare/figures.ts";
 import { Experiment, Hypothesis, type Side } from "../../../../lib/search/compare/hypothesis.ts";
 import { findingNamed, hasManyCauses, RunSummary, Shown } from "../../../../lib/search/compare/observations.ts";
@@ -278,24 +277,6 @@ test("a panic keeps its name when its line moves or its library is updated", () 
   const nameOf = (place: string) => findingNamed(`panic in ${place}: no parent`).subject;
   assert.equal(nameOf("/home/a/tree-1.2.0/src/lib.rs:10:5"), nameOf("/build/tree-1.3.1/src/lib.rs:14:9"));
   assert.notEqual(nameOf("ledger/src/lib.rs:10:5"), nameOf("wallet/src/lib.rs:10:5"));
-});
-
-test("an answer is compared by its fields and constants, but not by its ids or the length of its lists", () => {
-  const answer = (id: string, items: number) => ({
-    limit: 5,
-    notes: { [id.repeat(64)]: { value: items } },
-    peers: Array(items).fill("x"),
-    gone: null,
-  });
-  const facts = (id: string, items: number) =>
-    new Set(factsOfAnswer("GET /x", answer(id, items)).map((one) => `${one.topic} ${one.subject} = ${one.value}`));
-  assert.deepEqual(facts("a", 1), facts("b", 3));
-  for (const fact of [
-    "fields GET /x = gone, limit, notes, peers",
-    "value GET /x limit = 5",
-    "fields GET /x notes.* = value",
-  ])
-    assert.ok(facts("a", 1).has(fact), fact);
 });
 
 test("doubled CPU time per block is reported as a difference, but noise isn't", () => {

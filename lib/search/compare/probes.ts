@@ -1,0 +1,93 @@
+/** The short scenarios without faults in which a comparison samples the answers of all routes. */
+
+import { BUILT_IN_EXPECTATIONS } from "../../expectations/built-in.ts";
+import { DEFAULT_BLEND, LEAST_PROVIDERS } from "../../model/node/chain-definition.ts";
+import type { ChainFeature } from "../../model/operations.ts";
+import type { WrittenDocument } from "../../plan/written.ts";
+import { KINDS, type OperationKind } from "../../workloads/traffic/operations/kinds.ts";
+import { carried, OPERATION_WALLETS } from "../../workloads/traffic/operations/options.ts";
+import { withOwnWallets } from "../../workloads/traffic/own-wallets.ts";
+import { automaticExpectations } from "../generate/document.ts";
+import { type Planner, resolvedIfValid } from "../generate/planner.ts";
+import { TRANSFER_WALLETS } from "../generate/themes/basic.ts";
+import { epochMs, throughEpochs, withChain } from "../generate/themes/settings.ts";
+import { withWallets, withWorkload } from "../generate/themes/theme.ts";
+import { OLDER_BY, PROBE_WALLET } from "./sampler.ts";
+
+/** A run is sampled for this many blocks for each of its first two nodes. */
+const SAMPLED_BLOCKS = 15;
+/** With a larger k, waiting for final blocks takes too long. */
+const MOST_K = 30;
+/** Declarations and rewards take effect after two epochs. The run ends in mid-epoch, so that its last epoch is always the same. */
+const EPOCHS = 3.4;
+/** Payments to others make balances change. */
+const TRANSFERS = { rate: 3, othersPercent: 100 };
+const MESSAGES = { rate: 0.5, channels: 3 };
+
+/** The operations of a scenario, each with the share of the drive after which it begins. */
+type Script = readonly (readonly [share: number, operation: { kind: OperationKind; count?: number; seed?: number }])[];
+
+const OF_CHANNELS: Script = [
+  [0, { kind: "configuration", count: 30, seed: 1 }],
+  [0, { kind: "declaration" }],
+  [0, { kind: "declaration", seed: 2 }],
+  ...[0.45, 0.55, 0.65, 0.75, 0.85].map((share) => [share, { kind: "deposit", count: 2 }] as const),
+];
+const OF_EPOCHS: Script = [
+  [0.5, { kind: "claim" }],
+  [0.7, { kind: "claim" }],
+];
+
+/** Returns a scenario with transfers and channels, and one with epochs and Blend, as far as the nodes can carry them. */
+export function probeScenarios(base: WrittenDocument, planner: Planner): readonly WrittenDocument[] {
+  const { startedBySteps: _, ...topology } = base.topology;
+  const empty = { ...base, topology, workloads: [], expectations: [], without: [] };
+  const resolved = planner.resolve(empty);
+  const { plan, forecast } = resolved;
+  const nodeKind = planner.kindOf(resolved);
+  if (!nodeKind.chain?.routes) return [];
+  const features = nodeKind.chain.operations?.(plan).features;
+  const blockMs = Math.max(plan.consensus.slotMs, forecast.blockIntervalMs);
+  const nodes = plan.topology.nodes.length;
+
+  const funded = withWallets(empty, TRANSFER_WALLETS);
+  const paying = withWorkload(funded, "transactions", TRANSFERS);
+  /** Returns the first of these scenarios that is valid, with the script if the nodes can carry it. */
+  const firstValid = (script: Script, ...documents: WrittenDocument[]) =>
+    documents
+      .flatMap((document) => (features ? [withScript(document, script, features), document] : [document]))
+      .map(withoutWaitForFinality)
+      .find((document) => resolvedIfValid(document, planner)) ?? [];
+
+  const blocks = plan.consensus.k + OLDER_BY + SAMPLED_BLOCKS * Math.min(nodes, 2);
+  const short = lasting(paying, blocks * blockMs);
+  const writing = withWorkload(short, "inscriptions", MESSAGES);
+  const ofChannels = plan.consensus.k > MOST_K ? [] : firstValid(OF_CHANNELS, writing, short);
+  if (nodes < LEAST_PROVIDERS || !nodeKind.chainSettings?.includes("epoch")) return [ofChannels].flat();
+
+  const quick = throughEpochs(paying, plan, 0);
+  const epochal = lasting(quick, EPOCHS * epochMs(quick, plan));
+  const blended = withChain(epochal, { blend: { ...DEFAULT_BLEND, providers: LEAST_PROVIDERS } });
+  return [ofChannels, firstValid(OF_EPOCHS, blended, epochal)].flat();
+}
+
+function lasting(document: WrittenDocument, ms: number): WrittenDocument {
+  return { ...document, durationMs: 1_000 * Math.ceil(ms / 1_000) };
+}
+
+function withScript(document: WrittenDocument, script: Script, features: readonly ChainFeature[]): WrittenDocument {
+  const actions = script
+    .filter(([, { kind }]) => carried(KINDS, features).includes(kind))
+    .map(([share, one], wallet) => ({ ...one, wallet, atMs: 1 + Math.floor(share * (document.durationMs ?? 0)) }));
+  if (actions.length === 0) return document;
+  const wallets = withOwnWallets(document.wallets, [...OPERATION_WALLETS, PROBE_WALLET]);
+  return withWorkload({ ...document, wallets }, "operations", { actions });
+}
+
+/** Leaves out the checks that wait for finality, because they would lengthen these often repeated runs. */
+function withoutWaitForFinality(document: WrittenDocument): WrittenDocument {
+  const patient = automaticExpectations(document).filter(
+    ({ kind }) => BUILT_IN_EXPECTATIONS.get(kind)?.observing?.awaitsFinality,
+  );
+  return { ...document, without: patient.map(({ name }) => name) };
+}
