@@ -18,7 +18,7 @@ export type { RunContext } from "./model/run-context.ts";
 export type { Service, ServiceContext, ServiceOptions } from "./model/service.ts";
 export type { Wallet } from "./model/sign-ahead.ts";
 export type { Task, TaskContext, TaskGiven, TaskOption } from "./model/task.ts";
-export type { Judgement, Outcome } from "./model/verdict.ts";
+export type { Judgement, Outcome, OwnJudgement } from "./model/verdict.ts";
 export type { RunCondition, TestNeed } from "./plan/marks.ts";
 export { type TaskDefinition, task } from "./plan/task.ts";
 export {

@@ -6,7 +6,7 @@ import type { NodeKind } from "./node/node-kind.ts";
 import type { Objection } from "./objection.ts";
 import type { Json, Plan, PlannedPiece } from "./plan.ts";
 import type { RunContext } from "./run-context.ts";
-import type { Judgement, Margin, Topic } from "./verdict.ts";
+import type { Judgement, Margin, OwnJudgement, Topic } from "./verdict.ts";
 import type { AttachMeans, Forecast } from "./workload.ts";
 
 /** The only input that a judgement may use: the plan and the recorded events, never the live network. */
@@ -39,8 +39,8 @@ export interface Expectation {
   observe?(ctx: RunContext): Promise<void>;
   /** Runs at the end of the settle stage, while the nodes are still up, to record data that requires querying them. */
   collect?(ctx: RunContext): Promise<void>;
-  /** Returns the judgement. It must use only the evidence, so that `recheck` can judge again. */
-  judge(evidence: Evidence): Judgement;
+  /** Returns the judgement, of which only `outcome` and `summary` are required. It must use only the evidence, so that `recheck` can judge again. */
+  judge(evidence: Evidence): OwnJudgement;
 }
 
 /** Nodes that may be broken, although the evidence doesn't prove it yet. None, if it only needs more time. */

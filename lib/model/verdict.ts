@@ -45,6 +45,9 @@ export interface Judgement {
   readonly known?: readonly KnownOccurrence[] | undefined;
 }
 
+/** What a custom expectation returns: a judgement that needs only `outcome` and `summary`. */
+export type OwnJudgement = Pick<Judgement, "outcome" | "summary"> & Partial<Judgement>;
+
 /** What a line of a judgement's findings is. `text` is that line. */
 export type Detail =
   /** The machine's trouble, or a counted cause. The run adds both to what the expectation has found. */

@@ -40,7 +40,7 @@ export const EXPLAINED: Readonly<Record<string, readonly string[]>> = {
   ],
   "steps-services.md#prices-operations-and-events": ["BlockRef"],
   "services.md#steps": ["ServiceState"],
-  "own-pieces.md": ["CustomExpectation", "EventSink", "Outcome", "nodeKind", "DefinedNodeKind"],
+  "own-pieces.md": ["CustomExpectation", "EventSink", "Outcome", "OwnJudgement", "nodeKind", "DefinedNodeKind"],
   "library.md": ["run", "deploy", "FinishedRun", "Within"],
   "features.md#your-own-phrases": ["Phrases"],
   "observability.md#queries": ["PrometheusSample"],

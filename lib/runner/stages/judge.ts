@@ -1,4 +1,3 @@
-import * as v from "valibot";
 import { copyOf } from "../../core/copy.ts";
 import { errorText, must } from "../../core/errors.ts";
 import { tallyText } from "../../expectations/diagnosis/culprit-text.ts";
@@ -10,7 +9,6 @@ import { cutShort } from "../../expectations/judging/cut-short.ts";
 import { knownFaultsFor, withAbsentFaults } from "../../expectations/judging/known-faults.ts";
 import { withFirst } from "../../model/details.ts";
 import type { EventSink, RunEvent } from "../../model/events/events.ts";
-import { JudgementSchema } from "../../model/events/judgement-schema.ts";
 import { foldMachineTrouble } from "../../model/evidence/folds/machine-trouble.ts";
 import { Excuses } from "../../model/evidence/judgement/excuses.ts";
 import { counted } from "../../model/evidence/text.ts";
@@ -22,6 +20,7 @@ import { type Judgement, type Verdict, worstVerdict } from "../../model/verdict.
 import type { Conducted, JudgedExpectation } from "../judged.ts";
 import { ownError } from "../own-error-text.ts";
 import type { PlannedExpectation } from "../pieces.ts";
+import { readJudgement } from "../read-judgement.ts";
 import type { Network, Run } from "../run.ts";
 import type { Window } from "../window.ts";
 import { stopNodes, stopsNodes } from "./stop-nodes.ts";
@@ -143,15 +142,14 @@ function copyOfEvidence({ plan, events, occupancy, judgementOf }: Evidence): Evi
 }
 
 function judgeOne(expectation: Expectation, evidence: Evidence): Judgement {
+  const intro = "the judgement itself failed: ";
+  const undecided = { outcome: "inconclusive", figures: {}, limits: {}, findings: [] } as const;
   try {
-    const { success, output, issues } = v.safeParse(JudgementSchema, expectation.judge(evidence));
-    // The output is a copy, so custom code may reuse the same object for several judgements.
-    if (success) return output;
-    const [issue] = issues;
-    throw new TypeError(`it did not return a judgement: ${v.getDotPath(issue) ?? "it"}: ${issue.message}`);
+    const read = readJudgement(expectation.judge(evidence));
+    return "mistake" in read ? { ...undecided, summary: intro + read.mistake } : read;
   } catch (thrown) {
-    const { text: summary, ...place } = ownError(thrown, "the judgement itself failed: ");
-    return { outcome: "inconclusive", summary, figures: {}, limits: {}, findings: [], ...place };
+    const { text: summary, ...place } = ownError(thrown, intro);
+    return { ...undecided, summary, ...place };
   }
 }
 

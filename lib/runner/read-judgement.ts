@@ -1,0 +1,47 @@
+import * as v from "valibot";
+import { JudgementSchema } from "../model/events/judgement-schema.ts";
+import type { Judgement } from "../model/verdict.ts";
+import { shown } from "../plan/shown.ts";
+
+const EXAMPLE = '{ outcome: "passed", summary: "all reads were answered" }';
+const FIGURE = "a number, a text, true, false or null";
+
+/** What a field must be. Of a list or a record, the second text is for its entries. */
+const FORMS: Readonly<Record<string, readonly [whole: string, entry?: string]>> = {
+  outcome: ['"passed", "failed" or "inconclusive"'],
+  summary: ["a text"],
+  figures: ["an object", FIGURE],
+  limits: ["an object", FIGURE],
+  findings: ["a list of texts", "a text"],
+};
+
+/**
+ * Completes what an expectation's `judge` has returned, or says what is wrong with it. The result is a copy, so custom
+ * code may reuse the same object for several judgements.
+ */
+export function readJudgement(returned: unknown): Judgement | { readonly mistake: string } {
+  if (returned instanceof Promise) {
+    // Nobody awaits it, and its rejection would end the run.
+    returned.catch(() => undefined);
+    return { mistake: "judge returned a promise, but it can't be async. Ask the nodes in observe or collect" };
+  }
+  if (typeof returned !== "object" || returned === null || Array.isArray(returned))
+    return { mistake: `judge returned ${shown(returned)}, but must return an object such as ${EXAMPLE}` };
+  const { outcome, summary, figures, limits, findings } = returned as Partial<Judgement>;
+  const whole = {
+    ...returned,
+    outcome,
+    summary,
+    figures: figures ?? {},
+    limits: limits ?? {},
+    findings: findings ?? [],
+  };
+  const { success, output, issues } = v.safeParse(JudgementSchema, whole);
+  if (success) return output;
+  const [issue] = issues;
+  const [field = "", ...within] = issue.path?.map(({ key }) => String(key)) ?? [];
+  const form = FORMS[field]?.[within.length];
+  const found = issue.input === undefined ? "is missing" : `is ${shown(issue.input)}`;
+  const rule = form ? `must be ${form}` : "must have the form that `nomos-run docs reference/own-pieces` gives";
+  return { mistake: `its ${[field, ...within].join(".")} ${found}, but ${rule}` };
+}
