@@ -1,7 +1,7 @@
 import { writeSync } from "node:fs";
 import { isatty } from "node:tty";
 import { systemCode } from "../core/errors.ts";
-import { isDumb, type Screen, wantsColor } from "../report/screen.ts";
+import { isDumb, type PanelWriter, type Screen, wantsColor } from "../report/screen.ts";
 import { forOutput } from "./own-secrets.ts";
 
 /** Width to assume if the terminal doesn't report one. */
@@ -46,6 +46,7 @@ export function outputOf(name: StreamName): Output {
   };
   return {
     write: (text) => write(forOutput(text)),
+    share: (makeRoom) => shareTerminal((text) => write(forOutput(text)), makeRoom),
     writeNow(text) {
       const bytes = Buffer.from(forOutput(text));
       // If the stream is already open, bypassing it could overtake text that it has buffered.
@@ -72,6 +73,41 @@ export function outputOf(name: StreamName): Output {
       await new Promise<void>((done) => {
         process[name].write("", () => done());
       });
+    },
+  };
+}
+
+/** Watches both streams, because notices and a scenario's `console.log` reach the terminal without passing an output. */
+function shareTerminal(write: (text: string) => void, makeRoom: () => void): PanelWriter {
+  let isOwn = false;
+  let isReleased = false;
+  let isMidLine = false;
+  const restores = [process.stdout, process.stderr]
+    .filter(({ isTTY }) => isTTY)
+    .map((stream) => {
+      const original = Reflect.get(stream, "write");
+      const watched = (chunk: string | Uint8Array, ...rest: unknown[]): boolean => {
+        if (!isOwn && !isReleased && chunk?.length > 0) {
+          makeRoom();
+          isMidLine = chunk.at(-1) !== (typeof chunk === "string" ? "\n" : 0x0a);
+        }
+        return Reflect.apply(original, stream, [chunk, ...rest]);
+      };
+      stream.write = watched;
+      return () => {
+        if (stream.write === watched) stream.write = original;
+      };
+    });
+  return {
+    write(text) {
+      isOwn = true;
+      // The panel would overwrite a line that lacks its end.
+      write(isMidLine ? `\n${text}` : text);
+      isOwn = isMidLine = false;
+    },
+    release() {
+      isReleased = true;
+      for (const restore of restores) restore();
     },
   };
 }

@@ -10,6 +10,19 @@ export interface Screen {
   columns(): number;
   /** True if output should be coloured. */
   readonly color: boolean;
+  /** Present if other code can write to the same terminal. `makeRoom` is called before each such write. */
+  share?(makeRoom: () => void): PanelWriter;
+}
+
+/** Writes a panel that is redrawn in place. */
+export interface PanelWriter {
+  write(text: string): void;
+  release(): void;
+}
+
+/** Lets a panel erase itself before anything else is printed. Otherwise its next redraw would erase that text instead. */
+export function panelWriter(screen: Screen, erase: () => void): PanelWriter {
+  return screen.share?.(erase) ?? { write: (text) => screen.write(text), release: () => undefined };
 }
 
 type Variables = Readonly<Record<string, string | undefined>>;

@@ -4,7 +4,7 @@ import { LiveRun, leftText } from "./live-run.ts";
 import type { Weight } from "./narrator.ts";
 import { printable } from "./printable.ts";
 import type { Reporter, RunHeader } from "./reporter.ts";
-import { every, fit, paintFor, type Screen } from "./screen.ts";
+import { every, fit, paintFor, panelWriter, type Screen } from "./screen.ts";
 import { clamp } from "./shorten.ts";
 import { verdictBlock } from "./verdict-block.ts";
 
@@ -57,9 +57,10 @@ export function createTtyReporter(header: RunHeader, screen: Screen, clock: Cloc
     ];
   };
   const erase = () => {
-    if (drawn > 0) screen.write(`\r\u001b[${drawn}A\u001b[0J`);
+    if (drawn > 0) writer.write(`\r\u001b[${drawn}A\u001b[0J`);
     drawn = 0;
   };
+  const writer = panelWriter(screen, erase);
   const draw = () => {
     if (isHeld) return;
     const columns = screen.columns() - 1;
@@ -69,11 +70,11 @@ export function createTtyReporter(header: RunHeader, screen: Screen, clock: Cloc
     });
     const moveUp = drawn > 0 ? `\r\u001b[${drawn}A` : "";
     // Rewrite the lines in place, then erase what is left of longer ones. This avoids flicker.
-    screen.write(`${moveUp}${lines.map((line) => `${ERASE_LINE}${line}\n`).join("")}\u001b[0J`);
+    writer.write(`${moveUp}${lines.map((line) => `${ERASE_LINE}${line}\n`).join("")}\u001b[0J`);
     drawn = lines.length;
   };
 
-  screen.write(HIDE_CURSOR);
+  writer.write(HIDE_CURSOR);
   draw();
   const stop = every(clock, REDRAW_MS, draw);
 
@@ -81,14 +82,15 @@ export function createTtyReporter(header: RunHeader, screen: Screen, clock: Cloc
     erase();
     const lines = clamp(printable(text), screen.columns() - 11, header.verbose ? Number.POSITIVE_INFINITY : MOST_LINES);
     for (const [i, line] of lines.entries()) {
-      screen.write(`${paint("dim", (i === 0 ? seconds(t) : "").padStart(8))}  ${paint(STYLES[weight], line)}\n`);
+      writer.write(`${paint("dim", (i === 0 ? seconds(t) : "").padStart(8))}  ${paint(STYLES[weight], line)}\n`);
     }
     draw();
   };
   const leave = (last: string) => {
     stop();
     erase();
-    screen.write(`${SHOW_CURSOR}${last}`);
+    writer.write(`${SHOW_CURSOR}${last}`);
+    writer.release();
   };
 
   return {
@@ -100,10 +102,10 @@ export function createTtyReporter(header: RunHeader, screen: Screen, clock: Cloc
     hold() {
       isHeld = true;
       erase();
-      screen.write(SHOW_CURSOR);
+      writer.write(SHOW_CURSOR);
       return () => {
         isHeld = false;
-        screen.write(HIDE_CURSOR);
+        writer.write(HIDE_CURSOR);
       };
     },
     end: (report) => leave(verdictBlock(report, header, run.events, screen)),

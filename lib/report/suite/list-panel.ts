@@ -1,6 +1,6 @@
 import type { Clock } from "../../core/clock.ts";
 import { printable } from "../printable.ts";
-import { every, fit, paintFor, type Screen } from "../screen.ts";
+import { every, fit, paintFor, panelWriter, type Screen } from "../screen.ts";
 
 /** Shows the tests that are running, below the lines of those that have ended. */
 export interface ListPanel {
@@ -27,9 +27,13 @@ export function livePanel(screen: Screen, clock: Clock, status: () => ListStatus
   let isHeld = false;
   const replace = (staying: readonly string[], panel: readonly string[]) => {
     const up = drawn > 0 ? `\r\u001b[${drawn}A` : "";
-    screen.write(`${up}${[...staying, ...panel].map((line) => `\u001b[2K${line}\n`).join("")}\u001b[0J`);
+    writer.write(`${up}${[...staying, ...panel].map((line) => `\u001b[2K${line}\n`).join("")}\u001b[0J`);
     drawn = panel.length;
   };
+  const erase = () => {
+    if (drawn > 0) replace([], []);
+  };
+  const writer = panelWriter(screen, erase);
   const panel = () => {
     const { running, counts } = status();
     const cut = (line: string) => fit(printable(line), screen.columns() - 1);
@@ -40,7 +44,7 @@ export function livePanel(screen: Screen, clock: Clock, status: () => ListStatus
   return {
     print(lines) {
       // A line that wraps would keep the rest of the panel in its second row.
-      if (drawn > 0) replace([], []);
+      erase();
       replace(lines, panel());
     },
     hold() {
@@ -53,7 +57,8 @@ export function livePanel(screen: Screen, clock: Clock, status: () => ListStatus
     close() {
       stop();
       isHeld = true;
-      if (drawn > 0) replace([], []);
+      erase();
+      writer.release();
     },
   };
 }

@@ -52,6 +52,62 @@ export default scenario("asserts").topologyWith((t) => t.validators(3))
   .withRunDuration("20s").build();
 `;
 
+const TALKING = `import { scenario } from "nomos-run";
+const talking = (name) => scenario(name).topologyWith((t) => t.validators(2)).withRunDuration("20s")
+  .withWorkload({ name: "talk", async start(ctx) {
+    console.log("said on stdout");
+    await ctx.clock.sleep(1_000, ctx.signal);
+    console.error("said on stderr");
+    process.stdout.write("said without an end");
+  } }).build();
+export const first = talking("first");
+export const second = talking("second");
+`;
+
+/** Returns the lines that a terminal shows in the end. It knows only the sequences that move up and erase. */
+function linesLeftBy(written: string): readonly string[] {
+  const lines = [""];
+  let row = 0;
+  for (const [token, count, command] of written.matchAll(/\p{Cc}\[([\d;?]*)([A-Za-z])|[^\r]/gu)) {
+    if (command === "A") row = Math.max(0, row - Number(count));
+    else if (command === "K") lines[row] = "";
+    else if (command === "J") lines.splice(row, lines.length, "");
+    else if (token === "\n") lines[++row] ??= "";
+    else if (!command) lines[row] += token;
+  }
+  return lines;
+}
+
+describe("a live panel on a terminal", { concurrency: 2 }, () => {
+  for (const [what, file, runs] of [
+    ["one run", "it.scenario.ts#first", 1],
+    ["a suite", "it.scenario.ts", 2],
+  ] as const) {
+    it(`leaves the endpoints and the scenario's own output of ${what}, and nothing of itself`, async (t) => {
+      const cwd = scratch(t);
+      writeFileSync(join(cwd, "it.scenario.ts"), TALKING);
+      const env = { TERM: "xterm", CI: "", TESTNET_PRINT_ENDPOINTS: "1" };
+      const { code, stdout } = await nomosRun(t, [file, "--deployer", "sim", "--seed", "1"], {
+        cwd,
+        program: PROGRAM,
+        env,
+      });
+      const lines = linesLeftBy(stdout);
+      const screen = lines.join("\n");
+      assert.equal(code, 0, screen);
+      for (const start of [
+        "TESTNET_ENDPOINTS",
+        "TESTNET_PPROF validator_1",
+        "said on stdout",
+        "said on stderr",
+        "said without an end",
+      ])
+        assert.equal(lines.filter((line) => line.startsWith(start)).length, runs, `${start} in\n${screen}`);
+      assert.doesNotMatch(screen, /of 2 up| to go$/m);
+    });
+  }
+});
+
 describe("the verdict on a terminal of 100 x 35", { concurrency: 2 }, () => {
   it("fills at most 20 lines after a chaos run that passed, and names each expectation", async (t) => {
     const cwd = scratch(t);
