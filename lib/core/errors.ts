@@ -50,6 +50,17 @@ export function errorText(thrown: unknown): string {
   }
 }
 
+/**
+ * Describes an unexpected error for a node's log. Summaries and pages quote logs, so a stack has no place there. An
+ * error that points to a bug names the function that threw it.
+ */
+export function crashText(thrown: unknown): string {
+  if (!(thrown instanceof Error)) return errorText(thrown);
+  const isBug = thrown.name !== "Error";
+  const place = isBug ? /^ {4}at (?:async )?(\S+) \(/m.exec(String(thrown.stack))?.[1] : undefined;
+  return `${thrown.name}: ${errorText(thrown)}${place ? ` (in ${place})` : ""}`;
+}
+
 /** Returns the `code` of a Node system error (`ECONNREFUSED`), or of the first of its causes that has one. */
 export function systemCode(thrown: unknown): string | undefined {
   for (let error = thrown; error instanceof Error; error = error.cause) {

@@ -1,4 +1,4 @@
-import { CodedError, errorText } from "../../core/errors.ts";
+import { CodedError, crashText, errorText } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import { pause } from "../../core/wait.ts";
 import { VERSION } from "../../host/runtime/build-stamp.ts";
@@ -110,7 +110,7 @@ export class SimulatedNode extends BackendNode<Life> {
 
   /** Terminates the node after its state machine has thrown an exception. */
   crash(error: unknown): void {
-    this.#log("ERROR", "nomos_node", error instanceof Error ? (error.stack ?? error.message) : errorText(error));
+    this.#log("ERROR", "nomos_node", crashText(error));
     this.end(false, `exit code 1, not by us: ${errorText(error)}`);
   }
 

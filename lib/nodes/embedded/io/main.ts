@@ -1,4 +1,4 @@
-import { CodedError } from "../../../core/errors.ts";
+import { CodedError, crashText } from "../../../core/errors.ts";
 import { placeCarried } from "../../../host/docker/containers/carried-files.ts";
 import { loadConfig } from "./config.ts";
 import { serveNode } from "./node.ts";
@@ -41,7 +41,7 @@ export async function runNode({ args, env, folder, output, errors, terminate }: 
     return NODE_EXIT.ended;
   } catch (error) {
     if (!(error instanceof CodedError)) {
-      errors.write(`${error instanceof Error ? error.stack : String(error)}\n`);
+      errors.write(`${crashText(error)}\n`);
       return NODE_EXIT.internal;
     }
     errors.write(`${error.code} ${error.message}\n`);

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { bytesToHex } from "../../../core/bytes.ts";
 import { DisposalStack } from "../../../core/disposal-stack.ts";
+import { crashText } from "../../../core/errors.ts";
 import { randomStream } from "../../../core/random.ts";
 import { systemClock as clock, wallNow } from "../../../host/machine/system-clock.ts";
 import type { ApiPort } from "../../../model/chain/http/route.ts";
@@ -115,7 +116,7 @@ export async function serveNode(
       dispatch: new Dispatch({ role, port: api, handlers, clock, timeoutMs: http.timeoutMs }),
       clock,
       onAnswered: (status) => answered.set(status, (answered.get(status) ?? 0) + 1),
-      onError: (request, error) => log("ERROR", "nomos_node::http", `${request} failed: ${stackOf(error)}`),
+      onError: (request, error) => log("ERROR", "nomos_node::http", `${request} failed: ${crashText(error)}`),
     });
     teardown.defer(close);
   };
@@ -140,10 +141,6 @@ function rememberLast<K extends object, V>(make: (key: K) => V): (key: K) => V {
     if (last?.key !== key) last = { key, value: make(key) };
     return last.value;
   };
-}
-
-function stackOf(error: unknown): string {
-  return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }
 
 function startupLine(config: NodeConfig, genesis: Genesis, machine: Machine): string {
