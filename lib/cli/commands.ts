@@ -126,8 +126,8 @@ const BY_USAGE: Readonly<Record<string, Pick<ListedCommand, "summary" | "load" |
     summary: "Print or copy the manual and the example scenarios",
     load: async () => (await import("./commands/docs.ts")).docsCommand,
   },
-  "explain [code]": {
-    summary: "Explain an error code: what it means, what causes it, what to do",
+  "explain [name]": {
+    summary: "Explain an error code, a check, a rule or a kind of violation",
     load: async () => (await import("./commands/explain.ts")).explainCommand,
   },
   "completion <shell>": {

@@ -284,8 +284,8 @@ const REFUSALS: readonly Refusal[] = [
   {
     what: "an unknown error code",
     line: "explain NR-PLAN-TXRATE",
-    says: `error NR-CLI-VALUE: there is no error code "NR-PLAN-TXRATE"
-  Did you mean NR-PLAN-TX-RATE? \`nomos-run explain\` lists all codes.`,
+    says: `error NR-CLI-VALUE: there is no error code, check or rule "NR-PLAN-TXRATE"
+  Did you mean NR-PLAN-TX-RATE? \`nomos-run explain\` lists them all.`,
   },
   {
     what: "a variable that would change the network",

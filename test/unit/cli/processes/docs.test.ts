@@ -24,3 +24,15 @@ test("docs refuses an unknown page, and writes nothing if one of the files exist
   assert.match(stderr, /README\.md already exists/);
   assert.deepEqual(readdirSync(cwd), ["README.md"]);
 });
+
+test("explain describes a check, a rule and a kind of violation, and suggests the nearest name", async (t) => {
+  const cwd = scratch(t);
+  const explain = (name: string) => ask(["explain", name], { cwd });
+  assert.match((await explain("liveness")).stdout, /^liveness: a check\n[^]*Passes if: the chain grew[^]*gap-too-long/);
+  assert.match(
+    (await explain("slots-rise")).stdout,
+    /^slots-rise: part of the check chain-rules\n[^]*later slot than its parent/,
+  );
+  assert.match((await explain("status-5xx")).stdout, /of the check operations\n[^]*of the check odd-requests\n/);
+  assert.match((await explain("slot-rise")).stderr, /NR-CLI-VALUE[^]*Did you mean slots-rise/);
+});

@@ -177,14 +177,14 @@ export const LINE_ROWS: readonly OddInput[] = [
   {
     what: "an error code named __proto__",
     line: "explain __proto__",
-    says: `error NR-CLI-VALUE: there is no error code "__proto__"
-  \`nomos-run explain\` lists all codes.`,
+    says: `error NR-CLI-VALUE: there is no error code, check or rule "__proto__"
+  \`nomos-run explain\` lists them all.`,
   },
   {
     what: "explain with two codes",
     line: "explain NR-PLAN-COUNT NR-PLAN-COUNT",
     says: `error NR-CLI-ARGUMENT: \`nomos-run explain\` doesn't take "NR-PLAN-COUNT"
-  Usage: nomos-run explain [code]`,
+  Usage: nomos-run explain [name]`,
   },
   {
     what: "an argument to the env command",
