@@ -11,7 +11,7 @@ import type { Caveats } from "./remarks.ts";
 export type Fields = readonly (readonly [name: string, value: string])[];
 
 /** A finished run, as the command's summary lists it. */
-export interface Ended extends Pick<RunReport, "name" | "verdict" | "why" | "seed"> {
+export interface Ended extends Pick<RunReport, "name" | "verdict" | "why" | "seed" | "deployer"> {
   /** Absent for a run that is known only by its folder. */
   readonly test?: Test | undefined;
   readonly tags?: readonly string[] | undefined;
@@ -19,6 +19,12 @@ export interface Ended extends Pick<RunReport, "name" | "verdict" | "why" | "see
   readonly folder: string;
   readonly fields: Fields;
   readonly command: string;
+  /** The kind of its nodes and their program, in words. */
+  readonly nodes: string;
+  /** In ISO 8601. A stored simulation has no date. */
+  readonly startedAt: string | undefined;
+  /** A stored simulation knows only its virtual time. */
+  readonly took: { readonly ms: number; readonly isVirtual: boolean };
   readonly headlines: Fields;
   /** What its verdict doesn't say: known bugs, warnings, and the checks that examined nothing. */
   readonly caveats: Caveats;

@@ -1,26 +1,17 @@
-import { basename, relative, sep } from "node:path";
+import { basename } from "node:path";
 import { counted } from "../model/evidence/text.ts";
 import { VERDICTS_WORST_FIRST, type Verdict } from "../model/verdict.ts";
+import { nodesText } from "../plan/topology/check-program.ts";
 import type { RunReport } from "../runner/run-report.ts";
-import { countsAs, markedEnd, type State, stateOf } from "../scenario/suite/outcome.ts";
+import { markedEnd, type State, stateOf } from "../scenario/suite/outcome.ts";
 import { type CommandResult, countRuns, type Ended, fieldsText, verdictOfRuns } from "./command-result.ts";
-import { type Comparison, isOneSided, outcomeOf } from "./comparison.ts";
-import {
-  changeRows,
-  comparisonTables,
-  comparisonVerdict,
-  NOTHING_COMPARED,
-  oneSidedText,
-  regressionsOf,
-} from "./comparison-text.ts";
-import { escapeHtml, htmlDocument } from "./page/html.ts";
+import { outcomeOf } from "./comparison.ts";
+import { comparisonTables, comparisonVerdict, regressionsOf } from "./comparison-text.ts";
 import { printable } from "./printable.ts";
 import { caveatsOf } from "./remarks.ts";
-import { PAGE_FILE } from "./reporter.ts";
 import { STYLES } from "./result-lines.ts";
 import { fit, paintFor, type Screen, tableText } from "./screen.ts";
 import { testCounts, testsOf } from "./suite/tests.ts";
-import { testsHtml } from "./suite/tests-html.ts";
 
 /** The key figures that the summary shows for each run: title, expectation kind, figure name and unit. */
 const HEADLINES = [
@@ -38,6 +29,8 @@ export function highlightsOf(report: RunReport): Omit<Ended, "test" | "folder" |
     const value = expectations.find((one) => one.kind === kind)?.figures[figure];
     return typeof value === "number" ? [[title, `${value}${unit}`] as const] : [];
   });
+  // Virtual time begins in 1970.
+  const isVirtual = Date.parse(report.startedAt) === 0;
   return {
     name: title,
     tags,
@@ -45,6 +38,13 @@ export function highlightsOf(report: RunReport): Omit<Ended, "test" | "folder" |
     why,
     seed,
     marked: markedEnd(report),
+    nodes: nodesText(
+      report.nodeKind,
+      report.nodeProgram && { ...report.nodeProgram, program: basename(report.nodeProgram.program) },
+    ),
+    deployer: report.deployer,
+    startedAt: isVirtual ? undefined : report.startedAt,
+    took: { ms: Date.parse(report.endedAt) - Date.parse(report.startedAt) || 0, isVirtual },
     headlines,
     caveats: caveatsOf(expectations),
   };
@@ -113,7 +113,7 @@ const CAVEAT_LABELS = [
 ] as const;
 
 /** Groups the caveats of all runs by their kind. The label counts the runs that have one. */
-function caveatGroups({ ended }: CommandResult) {
+export function caveatGroups({ ended }: CommandResult) {
   return CAVEAT_LABELS.flatMap(([kind, label]) => {
     const items = ended.flatMap((run) =>
       run.caveats.filter((one) => one.kind === kind).map((one) => ({ ...one, run })),
@@ -121,14 +121,6 @@ function caveatGroups({ ended }: CommandResult) {
     const runs = new Set(items.map(({ run }) => run)).size;
     return runs === 0 ? [] : [{ label: `${label} in ${counted(runs, "run")}`, items }];
   });
-}
-
-/** Lists each caveat once, with the scenarios that have it. */
-function caveatsHtml({ label, items }: ReturnType<typeof caveatGroups>[number]): string {
-  const lines = [...Map.groupBy(items, ({ expectation, text }) => `${expectation}: ${text}`)].map(
-    ([text, same]) => `${text} (${[...new Set(same.map(({ run }) => run.name))].join(", ")})`,
-  );
-  return listHtml(label.charAt(0).toUpperCase() + label.slice(1), lines);
 }
 
 function runCounts({ ended, planned, absent, unfinished, stoppedBy, skipped, repeated }: CommandResult): string[] {
@@ -149,7 +141,7 @@ function runCounts({ ended, planned, absent, unfinished, stoppedBy, skipped, rep
 }
 
 /** Counts all that decides a command's verdict. */
-function tally(result: CommandResult): string {
+export function tally(result: CommandResult): string {
   const { comparisons, searches } = result;
   const regressed = comparisons.filter((comparison) => regressionsOf(comparison).length > 0).length;
   const isOpen = comparisons.length > 0 && outcomeOf(comparisons) === "inconclusive";
@@ -159,76 +151,4 @@ function tally(result: CommandResult): string {
     ...(isOpen ? ["nothing compared with the baseline"] : []),
     ...searches.map(({ name, verdict }) => `search ${printable(name)}: ${verdict}`),
   ].join(", ");
-}
-
-/** Renders a page with the tests, a row for each run, and all else that decides the verdict. @param folder the page's folder */
-export function summaryHtml(result: CommandResult, folder: string): string {
-  const { verdict, ended, unfinished, error, comparisons, searches, leftOut } = result;
-  const pathTo = (run: string) => relative(folder, run).split(sep).map(encodeURIComponent).join("/") || ".";
-  const columns = (["fields", "headlines"] as const).flatMap((part) =>
-    [...new Set(ended.flatMap((run) => run[part].map(([name]) => name)))].map((name) => ({ part, name })),
-  );
-  const link = (run: Ended, text: string) =>
-    `<a class="${run.marked?.state === "repeated" ? run.verdict : countsAs(run)}" href="${pathTo(run.folder)}/${PAGE_FILE}">${text}</a>`;
-  const rows = ended.map((run) => [
-    link(run, stateOf(run)),
-    ...[run.name, ...columns.map(({ part, name }) => new Map(run[part]).get(name) ?? "-")].map(escapeHtml),
-  ]);
-  const title = tally(result);
-  const parts = [
-    `<h1>${escapeHtml(title)}</h1>`,
-    `<p>The verdict is ${stateHtml(verdict)}.</p>`,
-    testsHtml(testsOf(result), link),
-    listHtml("The command broke off", error ? [`${error.code}: ${error.message}`] : []),
-    listHtml(
-      "No verdict",
-      unfinished.map((one) => one.title),
-    ),
-    ...comparisons.filter((comparison) => !isOneSided(comparison)).map(comparisonHtml),
-    listHtml("Not compared", [
-      ...(comparisons.length > 0 && outcomeOf(comparisons) === "inconclusive" ? [NOTHING_COMPARED] : []),
-      ...comparisons.filter(isOneSided).map(oneSidedText),
-    ]),
-    ...searches.map(
-      (one) =>
-        `<h2>${stateHtml(one.verdict)} search ${escapeHtml(one.name)}</h2>${itemsHtml([one.why, ...one.failures])}`,
-    ),
-    ...result.repeated.map((run) => `<h2>${link(run, "repeated")} ${escapeHtml(run.name)}</h2>${itemsHtml([run.why])}`),
-    ...caveatGroups(result).map(caveatsHtml),
-    listHtml(
-      "Left out",
-      leftOut.map(({ path, why }) => `${path}: ${why}`),
-    ),
-    ended.length === 0
-      ? ""
-      : `<h2>All runs</h2>${tableHtml(["verdict", "scenario", ...columns.map(({ name }) => name)], rows)}`,
-  ];
-  return htmlDocument(title, `<main>${parts.filter((part) => part !== "").join("\n")}</main>`);
-}
-
-function comparisonHtml(comparison: Comparison): string {
-  const regressions = regressionsOf(comparison);
-  const state = regressions.length > 0 ? `${stateHtml("failed", "regressed")} ` : "";
-  const rows = changeRows(comparison).map((row) => row.map(escapeHtml));
-  const table = tableHtml(["figure", "baseline", "now", "change", "outcome"], rows);
-  return `<h2>${state}${escapeHtml(comparison.title)} against the baseline</h2>${itemsHtml(regressions)}${table}`;
-}
-
-function stateHtml(verdict: Verdict, word: string = verdict): string {
-  return `<strong class="${verdict}">${word}</strong>`;
-}
-
-/** @param rows cells that are HTML already */
-function tableHtml(head: readonly string[], rows: readonly (readonly string[])[]): string {
-  const top = head.map((name) => `<th scope="col">${escapeHtml(name)}</th>`).join("");
-  const body = rows.map((row) => `<tr>${row.map((cell) => `<td>${cell}</td>`).join("")}</tr>`).join("\n");
-  return `<div class="scroll" tabindex="0"><table><thead><tr>${top}</tr></thead><tbody>${body}</tbody></table></div>`;
-}
-
-function listHtml(title: string, items: readonly string[]): string {
-  return items.length === 0 ? "" : `<h2>${title}</h2>${itemsHtml(items)}`;
-}
-
-function itemsHtml(items: readonly string[]): string {
-  return items.length === 0 ? "" : `<ul>${items.map((item) => `<li>${escapeHtml(item)}</li>`).join("")}</ul>`;
 }

@@ -8,7 +8,7 @@ import { attempt } from "../host/files/attempt.ts";
 import { isSummaryPage, removeOwnFile, replaceable } from "../host/files/own-files.ts";
 import { makeFolderSync } from "../host/files/paths.ts";
 import type { CommandResult, Ended } from "../report/command-result.ts";
-import { summaryHtml } from "../report/summary.ts";
+import { summaryHtml } from "../report/suite/summary-page.ts";
 import type { Skipped } from "../scenario/suite/test.ts";
 import type { Baseline } from "./baseline.ts";
 import { earlierComparisons, earlierRepeats, type JobRecord, saveJobRecord } from "./job-record.ts";

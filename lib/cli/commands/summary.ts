@@ -11,7 +11,8 @@ import { commandResult, countRuns, type Ended, labelled } from "../../report/com
 import { REPORTER_TRAITS, REPORTERS } from "../../report/create.ts";
 import { printable } from "../../report/printable.ts";
 import { shortPath } from "../../report/result-lines.ts";
-import { highlightsOf, resultText, summaryHtml } from "../../report/summary.ts";
+import { summaryHtml } from "../../report/suite/summary-page.ts";
+import { highlightsOf, resultText } from "../../report/summary.ts";
 import { WATCHED_EVENTS } from "../../report/watched-run.ts";
 import { joinSearches, weighedRuns } from "../../search/store/shard-results.ts";
 import { joinFolders, type Listed } from "../../suites/joined-folders.ts";

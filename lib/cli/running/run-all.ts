@@ -276,9 +276,10 @@ function commandOf({ again }: PreparedRun, { settings, world }: Call): string {
   return commandLine(settings.inCluster ? [...again, "--in-cluster"] : again, world.env);
 }
 
-function finished(run: PreparedRun, report: RunReport, folder: string, call: Call): Ended {
+function finished(run: PreparedRun, report: RunReport, folder: string, begunAt: number, call: Call): Ended {
   const { test, fields = [] } = run;
-  return { test, folder, fields, command: commandOf(run, call), ...highlightsOf(report) };
+  const real = { startedAt: new Date(begunAt).toISOString(), took: { ms: wallNow() - begunAt, isVirtual: false } };
+  return { test, folder, fields, command: commandOf(run, call), ...highlightsOf(report), ...real };
 }
 
 /** Adds `isRepeated` to the report of a run that a repeat replaces. */
@@ -308,7 +309,7 @@ async function runHere(run: PreparedRun, call: Call, marking: Marking): Promise<
     tellParent(folder, world);
     const report = marking(outcome.report);
     must(call.watched, "the reporter of a run").end(report);
-    return finished(run, report, folder, call);
+    return finished(run, report, folder, begunAt, call);
   } catch (thrown) {
     call.watched?.abandon();
     throw thrown;
@@ -334,7 +335,7 @@ async function runConcurrently(run: PreparedRun, call: Call, marking: Marking): 
   for (const line of eventLines(join(folder, "events.ndjson")))
     if (line.endsWith("}")) reporter.event(JSON.parse(line));
   reporter.end(report);
-  return finished(run, report, folder, call);
+  return finished(run, report, folder, begunAt, call);
 }
 
 export function interruptNotice(signal: EndSignal): string {

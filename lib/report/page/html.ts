@@ -1,45 +1,51 @@
 import { createHash } from "node:crypto";
 import { CodedError } from "../../core/errors.ts";
 import { builtFile } from "../../host/runtime/self.ts";
-import { printable } from "../printable.ts";
 import type { PageData } from "./data.ts";
+import { Html, html } from "./markup.ts";
 import { STYLE } from "./style.ts";
 
-export function escapeHtml(text: string): string {
-  return printable(text).replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
+/** The parts of a page that is one file. */
+interface Page {
+  readonly title: string;
+  /** CI servers often block scripts in the artifacts that they show, so this must have the verdict. */
+  readonly body: Html;
+  /** The only script that may run. */
+  readonly script?: string;
+  /** The script finds it as JSON in the element `#data`. */
+  readonly data?: object;
+  /** True if the script may ask the page's server for updates. */
+  readonly isLive?: boolean | undefined;
 }
 
-/**
- * Returns a complete HTML document. Its content security policy forbids all requests and scripts.
- * @param allowed exceptions to that policy
- */
-export function htmlDocument(title: string, body: string, allowed = ""): string {
-  return `<!doctype html>
+/** Returns a complete HTML document, with the style sheet of all pages. Its content security policy forbids requests. */
+export function htmlDocument({ title, body, script, data, isLive }: Page): string {
+  const digest = script && createHash("sha256").update(script).digest("base64");
+  const allowed = `${digest ? `script-src 'sha256-${digest}'` : ""}${isLive ? "; connect-src 'self'" : ""}`;
+  const json = data && JSON.stringify(data).replaceAll("<", "\\u003c");
+  return html`<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
-<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'; img-src data:; ${allowed}">
+<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'; img-src data:; ${new Html(allowed)}">
 <link rel="icon" href="data:,">
-<title>${escapeHtml(title)}</title>
-<style>${STYLE}</style>
+<title>${title}</title>
+<style>${new Html(STYLE)}</style>
 ${body}
-</html>
-`;
+${json && new Html(`<script type="application/json" id="data">${json}</script>\n`)}${script && new Html(`<script>${script}</script>\n`)}</html>
+`.source;
 }
 
 /** Returns the report as a self-contained HTML page. @throws CodedError NR-HOST-PAGE */
 export function pageHtml(data: PageData): string {
-  const script = pageScript();
-  const digest = createHash("sha256").update(script).digest("base64");
-  // CI servers often block scripts in the artifacts that they show, so the verdicts are also in plain HTML.
-  const verdicts = data.runs.map(
-    ({ verdict, name, why }) => `<h1>${verdict} ${escapeHtml(name)}</h1><p>${escapeHtml(why)}</p>`,
-  );
-  const body = `<main>${verdicts.join("")}<p>The rest of this report needs JavaScript. Save the file, and open it from your disk.</p></main>
-<script type="application/json" id="data">${JSON.stringify(data).replaceAll("<", "\\u003c")}</script>
-<script>${script}</script>`;
-  const title = data.runs.map(({ name, verdict }) => `${name}: ${verdict}`).join(" | ");
-  return htmlDocument(title, body, `script-src 'sha256-${digest}'${data.isLive ? "; connect-src 'self'" : ""}`);
+  const verdicts = data.runs.map(({ verdict, name, why }) => html`<h1>${verdict} ${name}</h1><p>${why}</p>`);
+  return htmlDocument({
+    title: data.runs.map(({ name, verdict }) => `${name}: ${verdict}`).join(" | "),
+    body: html`<main>${verdicts}<p>The rest of this report needs JavaScript. Save the file, and open it from your disk.</p></main>`,
+    script: pageScript(),
+    data,
+    isLive: data.isLive,
+  });
 }
 
 function pageScript(): string {

@@ -13,6 +13,7 @@ import { type Outlet, SILENT } from "../reporter.ts";
 import { every } from "../screen.ts";
 import type { PageData } from "./data.ts";
 import { htmlDocument, pageHtml } from "./html.ts";
+import { html } from "./markup.ts";
 import { progressOf } from "./progress.ts";
 import { runData } from "./run-data.ts";
 
@@ -64,7 +65,9 @@ export async function servePage(registry: Registry, clock: Clock): Promise<PageS
       if (!isLive) sendUpdate();
     } else if (url !== path) begin(404, "plain").end("Use the full URL that nomos-run printed.\n");
     else if (!record)
-      begin(200, "html").end(htmlDocument("starting", '<meta http-equiv="refresh" content="1">The run is starting.'));
+      begin(200, "html").end(
+        htmlDocument({ title: "starting", body: html`<meta http-equiv="refresh" content="1">The run is starting.` }),
+      );
     else {
       try {
         const page = pageHtml(dataOf(record));

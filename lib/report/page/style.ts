@@ -72,7 +72,8 @@ progress { display: block; width: 100%; height: 18px; accent-color: var(--link) 
 .tiles { display: grid; gap: 14px; grid-template-columns: repeat(auto-fit, minmax(140px, 1fr)) }
 .tile { padding: 10px 14px; font-size: 12px }
 .tile strong { display: block; font-size: 24px; line-height: 1.3; font-weight: 650; letter-spacing: -.02em }
-.tile.broken { border-color: var(--bad); background: color-mix(in srgb, var(--bad) 6%, var(--card)) }
+.card.broken { border-color: var(--bad) }
+.tile.broken { background: color-mix(in srgb, var(--bad) 6%, var(--card)) }
 .tile.broken strong { color: var(--bad) }
 .gauge { display: inline-flex; width: 32px; height: 5px; margin-right: 7px; border-radius: 3px; overflow: hidden;
   vertical-align: 2px; background: var(--line) }
@@ -180,6 +181,35 @@ main .u-legend .u-marker { width: 8px; height: 8px; border-radius: 50% }
 .key .rest { margin-left: auto }
 `;
 
+const LISTS = `
+.filters { display: flex; flex-wrap: wrap; gap: 6px 24px; align-items: center; margin-bottom: 10px }
+.filters fieldset { display: flex; flex-wrap: wrap; gap: 4px; align-items: center; min-width: 0; margin: 0; padding: 0; border: 0 }
+.filters legend { float: left; margin-right: 4px; padding: 0; font-size: 12px; color: var(--dim) }
+.filters label { position: relative; margin: 0; padding: 2px 10px; border: 1px solid var(--line); border-radius: 99px;
+  font-size: 13px; color: var(--ink); cursor: pointer }
+.filters label:has(:checked) { border-color: var(--link); background: color-mix(in srgb, var(--link) 12%, transparent) }
+.filters label:has(:focus-visible) { outline: 2px solid var(--link); outline-offset: 2px }
+.filters [type=radio] { position: absolute; inset: 0; width: 100%; height: 100%; margin: 0; opacity: 0; cursor: inherit }
+.filters [type=search] { margin-left: auto }
+.entry { padding: 7px 0; border-top: 1px solid var(--line) }
+.entry summary { display: grid; gap: 12px; grid-template-columns: minmax(92px, auto) minmax(0, 1fr) auto 12px;
+  font-variant-numeric: tabular-nums }
+.entry summary::after { color: var(--dim); content: "+" }
+.entry[open] summary::after { content: "−" }
+.entry b { font-weight: 600 }
+.entry b ~ .dim { margin-left: 8px; font-size: 13px }
+.entry .gauge { width: 72px; margin: 0 0 0 10px }
+.entry > div { margin: 0 24px 0 104px }
+.entry .glance { display: block; overflow: hidden; text-overflow: ellipsis; white-space: nowrap; font-size: 13px }
+.entry[open] .glance { display: none }
+.entry p a { margin-right: 6px; color: var(--link) }
+.entry pre { margin: 4px 0; padding-block: 5px }
+@media (max-width: 639px) {
+  .entry > div { margin: 0 }
+  .entry .gauge { display: none }
+}
+`;
+
 const PRINT = `
 @media print {
   :root { color-scheme: light; --paper: #fff; print-color-adjust: exact }
@@ -194,4 +224,4 @@ const PRINT = `
 `;
 
 /** The style sheet of all pages. */
-export const STYLE = BASE + DASHBOARD + CHARTS + PRINT;
+export const STYLE = BASE + DASHBOARD + CHARTS + LISTS + PRINT;

@@ -87,7 +87,7 @@ test("a job that dies counts as unfinished, although another job passes after it
   assert.match(stderr, /NR-RUN-JOB/);
   assert.deepEqual(suites(), ["ok green", "stop red"]);
   assert.deepEqual(lastJson(), { type: "unfinished", runs: 1 });
-  assert.match(read(".nomos-run/summary.html"), /<h1>1 passed, 1 not run</);
+  assert.match(read(".nomos-run/summary.html"), /<\/strong> 1 passed, 1 not run<\/h1>/);
   assert.deepEqual(await repeated(), ["stop s"]);
 });
 

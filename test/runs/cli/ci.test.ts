@@ -43,7 +43,10 @@ test("a slower run exits with 1 against its baseline, and diff does so only with
   const joined = await say("summary");
   assert.equal(joined.code, 1, "the summary of a command that regressed");
   assert.match(joined.stdout, /^REGRESSED load /m);
-  assert.match(read(".nomos-run/summary.html"), /<h1>1 passed, 1 plan regressed<.*p50 latency went from/s);
+  assert.match(
+    read(".nomos-run/summary.html"),
+    />failed<\/strong> 1 passed, 1 plan regressed<.*p50 latency went from/s,
+  );
   assert.deepEqual([verdict, seed], ["passed", "a"]);
 
   const plain = await say("diff main/latest latest");

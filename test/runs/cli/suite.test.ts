@@ -55,7 +55,7 @@ export const c = judged("edge nodes", () => "passed").needs("blend").build();`,
     [last.verdict, last.runs[1].marked.state, last.skipped[0].title],
     ["passed", "failed as expected", "edge nodes"],
   );
-  assert.match(read(".nomos-run/summary.html"), /&#60;b&#62;pays.*>skipped<\/strong> edge nodes/s);
+  assert.match(read(".nomos-run/summary.html"), /&#60;b&#62;pays.*>skipped<\/strong><\/span> <span><b>edge nodes/s);
   const joined = await ask(["summary"], { cwd });
   assert.deepEqual([joined.code, joined.stdout.split("\n").at(-2)], [0, "1 passed, 1 failed as expected, 1 skipped"]);
 });
@@ -120,7 +120,7 @@ export const b = judged("wrong", () => "failed").build();`,
   assert.match(stdout, /^ {2}failed {3}wrong .*\s+0 of 3 passed; failed with every seed$/m);
   assert.equal(stdout.match(/^\d\) /gm)?.length, 2, "each failure is explained once");
   assert.match(stdout, /\nruns: 5 failed, 1 passed\ntests: 1 failed, 1 flaky\n$/);
-  assert.match(read(".nomos-run/summary.html"), />flaky<\/strong> hasty/);
+  assert.match(read(".nomos-run/summary.html"), />flaky<\/strong><\/span> <span><b>hasty/);
 });
 
 test("--retries repeats only an inconclusive run, and all outputs agree", async (t) => {

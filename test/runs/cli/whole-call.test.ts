@@ -64,7 +64,7 @@ test("labels matrix runs with their values, prints a summary, and reruns the fai
   ];
   assert.deepEqual(
     rows.map((row) => row.slice(2).join(" ")),
-    ["passed &#60;good&#62; 10", "passed &#60;good&#62; 11", "failed bad 10", "failed bad 11"],
+    ["failed bad 10", "failed bad 11", "passed &#60;good&#62; 10", "passed &#60;good&#62; 11"],
   );
   for (const [, page = ""] of rows) assert.ok(existsSync(join(cwd, ".nomos-run", page)), page);
 

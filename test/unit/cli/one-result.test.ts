@@ -11,7 +11,8 @@ import { VERDICTS_WORST_FIRST, type Verdict } from "../../../lib/model/verdict.t
 import { commandResult, countRuns } from "../../../lib/report/command-result.ts";
 import { compareRuns, type Sample } from "../../../lib/report/comparison.ts";
 import { REPORTERS } from "../../../lib/report/create.ts";
-import { highlightsOf, resultText, summaryHtml } from "../../../lib/report/summary.ts";
+import { summaryHtml } from "../../../lib/report/suite/summary-page.ts";
+import { highlightsOf, resultText } from "../../../lib/report/summary.ts";
 import type { RunReport } from "../../../lib/runner/run-report.ts";
 import { scratch } from "../../support/program.ts";
 import { header, paper, report, story } from "../report/fixture.ts";
@@ -94,7 +95,7 @@ test("for any mix of verdicts, regressions, lost jobs and missing shards, all ou
     const lastJson = JSON.parse(read("json").trimEnd().split("\n").at(-1) ?? "");
     const isGreen = {
       terminal: /^(\d+ passed|NO REGRESSION .*|PASSED .*)$/.test(terminal.trimEnd().split("\n").at(-1) ?? ""),
-      page: summaryHtml(result, folder).includes('The verdict is <strong class="passed">'),
+      page: summaryHtml(result, folder).includes('<h1><strong class="state passed">'),
       junit: !/<(failure|error) /.test(read("junit")),
       annotations: !/^::(error|warning) /m.test(read("github")),
       jobSummary: !/^### (?!.* against the baseline$|.*: passed$|Left out$)/m.test(read("job.md")),
