@@ -223,7 +223,7 @@ function checkSamples(limit: ThresholdLimit, { over, piece, metric }: Subject<"s
   const samples = context.evidence.events
     .filter((event) => event.type === "metric.recorded")
     .filter(({ by, name, node }) => by === piece && name === metric && appliesTo(limit, node))
-    .map(({ value, node, t }) => ({ value, of: node === undefined ? atTime(t) : `${node} ${atTime(t)}` }));
+    .map(({ value, node, t }) => ({ value, of: node === undefined ? atTime(t) : `on ${node} ${atTime(t)}` }));
   const values = samples.map((one) => one.value);
   const value = aggregate(over, values);
   if (value === null) return undecided(`${piece} recorded no samples`);
@@ -259,11 +259,12 @@ function checkNodes(limit: ThresholdLimit, subject: Subject<"metric" | "usage">,
     subject.kind === "metric"
       ? metricSamples(evidence.events, subject.metric, window)
       : usageSamples(evidence.events, subject.measure, window);
+  const byNode = Map.groupBy(samples, ({ node }) => node);
   const found: (PercentileResult & { readonly node: string; readonly value: number })[] = [];
   const missing: string[] = [];
   const judgedBy = percentileLimit(limit, context);
   for (const { name: node } of evidence.plan.topology.nodes.filter(({ name }) => appliesTo(limit, name))) {
-    const own = samples.get(node) ?? [];
+    const own = byNode.get(node)?.map(({ value }) => value) ?? [];
     const value = aggregate(subject.over, own);
     if (value === null) missing.push(node);
     else found.push({ node, value, ...judgePercentile(own, percentOf(subject.over), value, judgedBy) });

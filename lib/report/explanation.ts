@@ -71,11 +71,11 @@ function reasonOf(judged: JudgedExpectation, trouble: readonly string[], history
   const causes = tallies.flatMap((tally) => tallyText(tally, history));
   const own = findingsOf(judged, { machine: trouble, cause: causes })
     // For a near miss, keep the findings that the summary quotes, because its title shows margins instead.
-    .filter(({ kind }) => kind === "samples" || kind === "own" || (kind === "summarised" && outcome === "passed"))
-    .map(({ text }) => text);
-  // Lost blocks say why nodes disagree, but not on what. Other counted causes replace the findings.
+    .filter(({ kind }) => kind === "samples" || kind === "own" || (kind === "summarised" && outcome === "passed"));
+  // Lost blocks say why nodes disagree, but not on what. Other counted causes replace all but the worst samples.
   const most = causes.length === 0 ? own.length : tallies.some(({ topic }) => topic === "lost-blocks") ? EXAMPLES : 0;
-  return [{ title: `${expectation} ${how}: ${detail}`, culprits: [...causes, ...own.slice(0, most).map(shortIds)] }];
+  const shown = own.filter(({ kind }, i) => i < most || kind === "samples").map(({ text }) => shortIds(text));
+  return [{ title: `${expectation} ${how}: ${detail}`, culprits: [...causes, ...shown] }];
 }
 
 /** Quotes the warnings about the culprits. */

@@ -7,7 +7,7 @@ import { findWindow } from "../model/evidence/folds/window.ts";
 import { latencyFigures } from "../model/evidence/latency.ts";
 import { isSteps } from "../model/steps.ts";
 import { isExpectationThat } from "../model/traits.ts";
-import type { Figure, Margin } from "../model/verdict.ts";
+import type { Detail, Figure, Margin } from "../model/verdict.ts";
 import type { JudgedExpectation } from "../runner/judged.ts";
 import type { RunReport } from "../runner/run-report.ts";
 
@@ -244,6 +244,13 @@ export function brokenLimits(judged: JudgedExpectation): readonly ShownLimit[] {
     if (value === limit) return judged.limits[`${figure} ${side === "at most" ? "<" : ">"}`] === limit;
     return side === "at most" ? value > limit : value < limit;
   });
+}
+
+/** Returns the broken limits that can stand for a failure's summary. They can't if they omit a result, as that of `==`. */
+export function headlineLimits(judged: JudgedExpectation): readonly ShownLimit[] {
+  const broken = judged.outcome === "failed" ? brokenLimits(judged) : [];
+  const isOmitted = (one: Detail) => one.kind === "result" && !broken.some(({ figure }) => figure === one.figure);
+  return hasTrait("limitsFigures")(judged) && judged.details?.some(isOmitted) ? [] : broken;
 }
 
 /** Words a figure and its limit: `p95 latency was 7.67s, limit 6s`. */

@@ -12,7 +12,7 @@ import type { Place } from "../plan/call-site.ts";
 import type { JudgedExpectation } from "../runner/judged.ts";
 import type { ReportedError, RunReport } from "../runner/run-report.ts";
 import { messageLines } from "./error-text.ts";
-import { brokenLimits, labelOf, limitSentence, limitsOf } from "./figures.ts";
+import { headlineLimits, labelOf, limitSentence, limitsOf } from "./figures.ts";
 import { type Remark, remarksOf } from "./remarks.ts";
 import { type WorkloadProblem, workloadProblems } from "./workload-problems.ts";
 
@@ -95,7 +95,7 @@ function rowOf(judged: JudgedExpectation): Row {
 
 /** Names the limits that broke, or else what the expectation found. */
 function headlineOf(judged: JudgedExpectation): string {
-  const broken = judged.outcome === "failed" ? brokenLimits(judged) : [];
+  const broken = headlineLimits(judged);
   return broken.length > 0 ? broken.map(limitSentence).join("; ") : summaryOf(judged).first;
 }
 
@@ -104,7 +104,7 @@ function judgementFailure(judged: JudgedExpectation, trouble: readonly string[])
   const outcome = judged.outcome === "failed" ? "failed" : "inconclusive";
   const headline = headlineOf(judged);
   const { first, quoted } = summaryOf(judged);
-  const showsSummary = outcome !== "failed" || brokenLimits(judged).length === 0;
+  const showsSummary = headlineLimits(judged).length === 0;
   const own = findingsOf(judged, { machine: trouble })
     .filter(({ kind, text }) => kind !== "machine" && text !== judged.summary)
     .filter(({ kind }) => !showsSummary || (kind !== "summarised" && kind !== "result"))

@@ -20,13 +20,14 @@ import { notesTo } from "../notes.ts";
 import { findRunFolder, OUT_OPTION } from "../recorded/run-places.ts";
 import { builtIn } from "../registry.ts";
 
-/** Explains the verdict of a recorded run, or shows the history of one transaction, blob, block, node or fault. */
+/** Explains the verdict of a recorded run, or shows the history of one transaction, blob, block, node, fault or metric. */
 export const whyCommand: CommandDetail = {
   options: [JSON_OPTION, OUT_OPTION],
   examples: [
     ["why latest", "show what caused the newest verdict, and which limits were nearly exceeded"],
     ["why latest 27479a0614", "trace a transaction, blob or block by a prefix of its id"],
     ["why latest validator-1", "show the history of a node"],
+    ["why latest reads.readMs", "show the extreme samples of your own metric, with the faults at their times"],
     ["why latest chaos 2", "trace a fault; transactions 78, slot 31 and height 20 work too"],
   ],
   async run(args, world) {
@@ -73,8 +74,8 @@ function givenUp(events: readonly RunEvent[]): readonly Reason[] {
   return culprits.length === 0 ? [] : [{ title: "the run gave up waiting", culprits }];
 }
 
-function notFound(wanted: string, { nodes, faults }: History): CodedError {
-  const names = [...nodes, ...faults].map(({ name }) => name);
+function notFound(wanted: string, { nodes, faults, metrics = [] }: History): CodedError {
+  const names = [...nodes, ...faults, ...metrics].map(({ name }) => name);
   return argumentError(
     `nothing in the run has the name or id ${JSON.stringify(wanted)}`,
     `${didYouMean(wanted, names)}Give at least four digits of an id, or a name such as validator-0, chaos 1, transactions 7 or slot 30.`,

@@ -115,6 +115,13 @@ export function blameForLoss({ slot, leader, seenBy, isShared }: BlockHistory, k
   // A fault that never healed stays in force, but it isn't what keeps the node on its branch.
   if (trouble?.fault && fork && fork.t <= from && !known.faults.some(isHarmed)) return blame("forked", from, node);
   if (trouble) return trouble;
+  if (known.nodes.length === 1) {
+    // A lone node has neither rivals nor listeners, so only the end of its process can cost it a block.
+    const ended = known.faults.find(
+      ({ inForce, harm }) => inForce && inForce.from >= from && (harm.effect === "down" || harm.effect === "wiped"),
+    );
+    return ended ? blameFault(ended, instant(from)) : blame("unknown", from);
+  }
   if (!isShared) return blame("unheard", from, node);
   // Other nodes had the block, so the leader of the branch that won must have missed it.
   const everyone = known.nodes.map(({ name }) => name);

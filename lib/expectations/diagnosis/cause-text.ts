@@ -44,7 +44,12 @@ const EFFECTS: Readonly<Record<Harm["effect"], (nodes: string, was: string) => s
 };
 
 /** Describes a cause in words that can follow a count: `while validator-0 was down (kill, chaos 1)`. */
-export function causeText(one: Pick<Blame, "cause" | "node" | "fault">, history: Pick<History, "faults">): string {
+export function causeText(
+  one: Pick<Blame, "cause" | "node" | "fault">,
+  history: Pick<History, "faults" | "nodes">,
+): string {
+  // A lone node has nobody to pass transactions on to.
+  if (one.cause === "dropped" && history.nodes.length === 1) return `because ${one.node} dropped them`;
   if (one.cause !== "fault") return CAUSES[one.cause](one.node ?? "a node");
   const [fault] = faultsOf(one, history);
   if (!fault) return `during ${one.fault}`;

@@ -1,13 +1,14 @@
+import { must } from "../../core/errors.ts";
 import { atTime, counted, duration } from "../../model/evidence/text.ts";
-import type { Topic } from "../../model/verdict.ts";
 import { hopelessText } from "../transactions/healthy-latency.ts";
+import { limitsTotal, samplesUnder } from "./bad-samples.ts";
 import { causeText } from "./cause-text.ts";
 import type { Tally } from "./culprits.ts";
 import { nodeFate } from "./fates.ts";
 import type { History } from "./history.ts";
 import { lookUp } from "./lives.ts";
 import { slowAbove } from "./victims.ts";
-import { few } from "./words.ts";
+import { few, sampleText } from "./words.ts";
 
 type Headline = (count: number, tally: Tally, history: History) => string;
 
@@ -18,8 +19,17 @@ const took =
 const was = (count: number) => (count === 1 ? "was" : "were");
 const lostBlocks: Headline = (count) => `${counted(count, "block")} didn't reach the chain`;
 
+const badSamples: Headline = (count, { broken }) => {
+  const { metric, limit, isTooHigh } = must(broken, "the metric of a tally");
+  if (limitsTotal(limit)) return `${counted(count, "sample")} added to ${limit.subject}`;
+  const all = counted(samplesUnder(limit, metric).length, "sample");
+  const side = `${limit.op.includes("=") ? "" : "at or "}${isTooHigh ? "above" : "below"}`;
+  const where = limit.node === null ? "" : ` on ${limit.node}`;
+  return `${count} of ${all} of ${metric.name}${where} ${was(count)} ${side} ${sampleText(limit.limit, metric)}`;
+};
+
 /** Null where there is nothing to count. */
-const HEADLINES: Readonly<Record<Topic, Headline | null>> = {
+const HEADLINES: Readonly<Record<Tally["topic"], Headline | null>> = {
   "slow-transactions": took("transaction"),
   "slow-blobs": took("blob"),
   "lost-transactions": (count) => `${counted(count, "transaction")} never reached the chain`,
@@ -29,6 +39,7 @@ const HEADLINES: Readonly<Record<Topic, Headline | null>> = {
   lag: (count) => `${counted(count, "node")} fell behind`,
   "lost-blocks": lostBlocks,
   "unheard-nodes": lostBlocks,
+  samples: badSamples,
   stalls: null,
   exits: null,
   contradictions: null,
@@ -61,6 +72,8 @@ export function tallyText(tally: Tally, history: History): readonly string[] {
       ? ` ${causeText(first, history)}`
       : `: ${[...each, ...(rest > 0 ? [`${rest} for other reasons`] : [])].join(", ")}`;
   const counts = headline(sum(culprits), tally, history) + causes;
+  // The judgement itself lists the worst samples.
+  if (topic === "samples") return [counts];
   if (headline === lostBlocks) {
     const forked = history.nodes.filter(
       ({ name, fork }) => fork && culprits.some(({ node, cause }) => node === name && cause === "forked"),

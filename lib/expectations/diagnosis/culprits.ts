@@ -1,7 +1,8 @@
 import { largest } from "../../core/statistics/extremes.ts";
 import type { Finding, Judgement, Margin, Topic } from "../../model/verdict.ts";
-import { BUILT_IN_EXPECTATIONS } from "../built-in.ts";
+import { BUILT_IN_EXPECTATIONS, hasTrait } from "../built-in.ts";
 import { healthyLatencyMs } from "../transactions/healthy-latency.ts";
+import { type BrokenMetric, badSamples, brokenMetrics } from "./bad-samples.ts";
 import { stepTroubles } from "./failed-step.ts";
 import type { Cause, History } from "./history.ts";
 import { tight, usedBy } from "./margin.ts";
@@ -14,7 +15,7 @@ export interface Culprit {
   readonly node: string | null;
   /** The name of the fault, such as `chaos 1`; null if no fault is to blame. */
   readonly fault: string | null;
-  /** The number of transactions, blobs, slots, blocks or nodes that it harmed. */
+  /** The number of transactions, blobs, slots, blocks, nodes or samples that it harmed. */
   readonly count: number;
   /** The times at which it first and last did harm, in ms on the run's clock. */
   readonly firstAt: number;
@@ -25,7 +26,9 @@ export interface Culprit {
 
 /** Everything of one topic that went wrong, counted by cause. */
 export interface Tally {
-  readonly topic: Topic;
+  readonly topic: Topic | "samples";
+  /** The metric and its limit, if the topic is `samples`. */
+  readonly broken?: BrokenMetric;
   /** The figure and its limit; null if the topic has none. */
   readonly margin: Margin | null;
   /** The latency, lag or gap above which one counts; null if the limit is on something else. */
@@ -45,7 +48,7 @@ type Judged = Judgement & { readonly kind: string };
 export interface RunCulprit extends Culprit {
   /** The expectation that it made fail. */
   readonly expectation: string;
-  readonly topic: Topic | "step" | "rule";
+  readonly topic: Tally["topic"] | "step" | "rule";
 }
 
 /**
@@ -103,9 +106,20 @@ export function talliesOf(judged: Judged, history: () => History): readonly Tall
   const margins = tight(marginsIn(judged)).filter((margin) => !hasFailed || usedBy(margin) >= 1);
   const own = (hasFailed && BUILT_IN_EXPECTATIONS.get(judged.kind)?.results?.topics) || [];
   const topics = new Set([...own, ...margins.flatMap(({ topic }) => topic ?? [])]);
-  return [...topics]
-    .map((topic) => tally(topic, margins.find((margin) => margin.topic === topic) ?? null, history()))
-    .filter(({ culprits }) => culprits.length > 0);
+  return [
+    ...[...topics].map((topic) => tally(topic, margins.find((margin) => margin.topic === topic) ?? null, history())),
+    ...(hasFailed && hasTrait("limitsFigures")(judged) ? sampleTallies(judged, history()) : []),
+  ].filter(({ culprits }) => culprits.length > 0);
+}
+
+function sampleTallies(judged: Judged, history: History): readonly Tally[] {
+  const hadFaults = history.faults.some(({ inForce }) => inForce !== null);
+  return brokenMetrics(judged, history).flatMap((broken) => {
+    const culprits = culpritsAmong(badSamples(broken, history));
+    // Without faults, it is no news that nothing explains the samples.
+    const isNews = hadFaults || culprits.some(({ cause }) => cause !== "unknown");
+    return isNews ? { topic: "samples" as const, broken, margin: null, above: null, healthyMs: null, culprits } : [];
+  });
 }
 
 /** The topics whose victims have a size, which an upper limit restricts. */

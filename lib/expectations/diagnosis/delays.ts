@@ -51,16 +51,12 @@ export function txDelays(tx: TxHistory, history: History): readonly Delay[] {
     ),
   ];
   if (!first) return longestFirst(tx, delays, history);
-  // If a later node accepts the transaction as new, the earlier nodes never forwarded it.
   const until = blockOf(tx, history)?.seenAt ?? history.end;
   const fresh = acceptances.filter((one) => one === first || (!one.duplicate && one.t < until));
-  for (const [i, { node, t }] of fresh.entries()) {
+  for (const [i, taken] of fresh.entries()) {
     const next = fresh[i + 1];
     if (!next) break;
-    const cause = whyUnshared(node, t, next, history);
-    const text = (fault: string) =>
-      `${node} accepted it but didn't forward it${fault}, so it was new to ${next.node} ${atTime(next.t)}`;
-    delays.push(delay(next.t - t, cause, history, text));
+    delays.push(untilAcceptedAgain(tx, taken, next, history));
   }
   return longestFirst(tx, [...delays, ...chainDelays(tx, fresh.at(-1) ?? first, history)], history);
 }
@@ -76,13 +72,26 @@ function forwarding(t: number, { slotMs }: History) {
   return { from: t, to: t + slotMs / 10 };
 }
 
-/** Finds why the next node didn't have a transaction: the first didn't send it, or the next didn't get or keep it. */
-function whyUnshared(node: string, t: number, next: Taken, history: History): Blame {
-  return (
-    troubleOf(forwarding(t, history), [node], history) ??
-    troubleOf({ from: t, to: next.t }, [next.node], history) ??
-    blame("dropped", t, node)
-  );
+/** Explains why a node accepted a transaction as new, although it or another node had accepted it before. */
+function untilAcceptedAgain(tx: TxHistory, { node, t }: Taken, next: Taken, history: History): Delay {
+  const ofSender = troubleOf(forwarding(t, history), [node], history);
+  const ofReceiver = troubleOf({ from: t, to: next.t }, [next.node], history);
+  const cause = ofSender ?? ofReceiver ?? blame("dropped", t, node);
+  const isBetween = (time: number) => t <= time && time <= next.t;
+  const text = (fault: string) => {
+    const when = atTime(next.t);
+    if (next.node === node) return `${node} accepted it but lost it${fault}, and accepted it again ${when}`;
+    const hadSpread =
+      tx.acceptances.some((one) => one.duplicate && one.node !== node && isBetween(one.t)) ||
+      tx.abandonedIn.some((place) => {
+        const block = history.blocks[place];
+        return block?.leader && block.leader !== node && isBetween(block.seenAt);
+      });
+    return hadSpread || (!ofSender && ofReceiver)
+      ? `${node} accepted it, but ${next.node} didn't get or keep it${fault}, and took it as new ${when}`
+      : `${node} accepted it but didn't forward it${fault}, so it was new to ${next.node} ${when}`;
+  };
+  return delay(next.t - t, cause, history, text);
 }
 
 /** Finds what delayed a blob, longest delay first. */

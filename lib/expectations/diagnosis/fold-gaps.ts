@@ -162,8 +162,10 @@ function byLostBlock(found: Case): Explained | undefined {
     return block ? blameForLoss(block, known) : other;
   });
   const faults = faultsOf(blames[first.slot - gap.fromSlot], known);
-  const fate = first.isShared ? "lost to another branch" : `was only ever seen on ${first.seenBy}`;
-  const cause = faults.length > 0 ? "fault" : first.isShared ? "fork" : "withheld";
+  const isAlone = known.nodes.length === 1;
+  const unshared = isAlone ? "was lost" : `was only ever seen on ${first.seenBy}`;
+  const fate = first.isShared ? "lost to another branch" : unshared;
+  const cause = faults.length > 0 ? "fault" : first.isShared ? "fork" : isAlone ? "unknown" : "withheld";
   return { cause, text: `${blockName(first)} ${fate}${during(faults)}`, blames };
 }
 

@@ -15,6 +15,7 @@ import { serviceNames } from "../../model/service.ts";
 import { stakeOf } from "../../model/stake.ts";
 import { foldFaultHistories } from "./fold-faults.ts";
 import { foldGaps, type Recorded } from "./fold-gaps.ts";
+import { foldMetrics } from "./fold-metrics.ts";
 import { foldNodes } from "./fold-nodes.ts";
 import { foldServices } from "./fold-services.ts";
 import type { BlockHistory, FailedStep, History, NodeHistory } from "./history.ts";
@@ -53,6 +54,7 @@ export function foldHistory(recorded: Recorded): History {
     end: closedAt,
     failedStep: failedStepIn(events),
     blindTimes: blindTimes(events),
+    metrics: foldMetrics(events, plan, window),
     ...known,
     ...(plan.services && { services: foldServices(events, serviceNames(plan), closedAt) }),
     gaps: foldGaps({ ...recorded, events }, known, window),

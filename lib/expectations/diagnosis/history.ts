@@ -2,6 +2,7 @@
 
 import type { ProgramBuild } from "../../model/events/events.ts";
 import type { FaultState } from "../../model/evidence/folds/faults.ts";
+import type { TimedSample } from "../../model/evidence/folds/samples.ts";
 import type { Absence } from "../../model/evidence/folds/timeline.ts";
 import { overlap, type Span } from "../../model/evidence/span.ts";
 
@@ -28,6 +29,32 @@ export interface History {
   /** The periods in which the runner couldn't reach the pods of a cluster. */
   readonly blindTimes: readonly Span[];
   readonly failedStep: FailedStep | null;
+  /** The HTML report leaves them out, because it has their charts. */
+  readonly metrics?: readonly MetricHistory[];
+}
+
+/** A metric of the scenario's own code, or one of the nodes that a threshold limits. */
+export interface MetricHistory {
+  /** As thresholds write it, such as `reads.readMs`. */
+  readonly name: string;
+  /** True if its values are durations in ms. */
+  readonly isTime: boolean;
+  /** True if its limits apply to each node, and false if they apply to all samples together. */
+  readonly isPerNode: boolean;
+  readonly samples: readonly TimedSample[];
+  readonly limits: readonly MetricLimit[];
+}
+
+/** A threshold on a metric. */
+export interface MetricLimit {
+  /** The name of its figure, such as `p99(reads.readMs)`. */
+  readonly subject: string;
+  /** The function that reduces the samples to that figure, such as `p99`. */
+  readonly over: string;
+  /** The only node that it applies to; null if it applies to all. */
+  readonly node: string | null;
+  readonly op: "<" | "<=" | ">" | ">=" | "==";
+  readonly limit: number;
 }
 
 /** The step of the scenario that failed first, from its start to its failure. */

@@ -8,17 +8,18 @@ import {
   faultsDuring,
   type Gap,
   type History,
+  type MetricHistory,
   type NodeHistory,
   type Scheduled,
   type ServiceHistory,
   type Step,
   type TxHistory,
 } from "./history.ts";
-import { blockName, faultName, few, shortId } from "./words.ts";
+import { blockName, during, faultName, few, sampleText, shortId } from "./words.ts";
 
 /** The outcome and timeline of one item that `why` can look up. */
 export interface Life {
-  readonly kind: "transaction" | "blob" | "block" | "node" | "service" | "fault" | "gap";
+  readonly kind: "transaction" | "blob" | "block" | "node" | "service" | "fault" | "gap" | "metric";
   /** The item's full id, or its name if it has no id. */
   readonly id: string;
   readonly fate: string;
@@ -31,7 +32,7 @@ const MAX_RESULTS = 10;
 
 /**
  * Finds items by the first four or more digits of their id, or by a name such as `validator-1`, `chaos 2`,
- * `transactions 78`, `slot 31` or `height 20`.
+ * `transactions 78`, `slot 31`, `height 20` or `reads.readMs`.
  */
 export function lookUp(written: string, history: History): readonly Life[] {
   const wanted = written.trim();
@@ -47,6 +48,7 @@ export function lookUp(written: string, history: History): readonly Life[] {
     ...lives(history.nodes.filter(is), nodeLife),
     ...lives(history.services?.filter(is) ?? [], serviceLife),
     ...lives(history.faults.filter(is), faultLife),
+    ...lives(history.metrics?.filter(is) ?? [], metricLife),
     ...lives(history.blocks.filter(isBlock), blockLife),
     ...lives(
       history.gaps.filter(({ fromSlot, toSlot }) => fromSlot <= wantedSlot && wantedSlot <= toSlot),
@@ -158,6 +160,25 @@ function faultLife(fault: FaultHistory): Life {
   const { name, intended, state, steps } = fault;
   const end = state === "planned" ? "never started" : steps.at(-1)?.text;
   return { kind: "fault", id: name, fate: `${faultName(fault)} was due ${atTime(intended)}, and ${end}`, steps };
+}
+
+/** A metric's history has this many of its highest samples, and as many of its lowest. */
+const EXTREME_SAMPLES = 5;
+
+function metricLife(metric: MetricHistory, { faults }: History): Life {
+  const { name } = metric;
+  const sorted = metric.samples.toSorted((a, b) => a.value - b.value);
+  const [least, median, most] = [0, Math.ceil(sorted.length / 2) - 1, -1].map((place) =>
+    sampleText(sorted.at(place)?.value ?? 0, metric),
+  );
+  const extremes = new Set([...sorted.slice(0, EXTREME_SAMPLES), ...sorted.slice(-EXTREME_SAMPLES)]);
+  const steps = [...extremes].map(({ t, node, value }) => {
+    const active = faults.filter(({ inForce }) => inForce && inForce.from <= t && t <= inForce.to);
+    return { t, text: `was ${sampleText(value, metric)}${node === null ? "" : ` on ${node}`}${during(active)}` };
+  });
+  const range =
+    sorted.length === 0 ? "" : ` from ${least} to ${most}, with a median of ${median}; these are the extremes`;
+  return { kind: "metric", id: name, fate: `${name} has ${counted(sorted.length, "sample")}${range}`, steps };
 }
 
 function gapLife({ from, to, fromSlot, toSlot, text }: Gap): Life {

@@ -1,5 +1,5 @@
-import { few } from "../../model/evidence/text.ts";
-import type { BlockHistory, FaultHistory, Scheduled } from "./history.ts";
+import { duration, few } from "../../model/evidence/text.ts";
+import type { BlockHistory, FaultHistory, MetricHistory, Scheduled } from "./history.ts";
 
 export { few };
 
@@ -21,6 +21,10 @@ export function scheduledName(noun: string, { id, name }: Scheduled): string {
 
 export function blockName({ id, slot, leader }: BlockHistory): string {
   return `block ${shortId(id)} (slot ${slot}${leader === null ? "" : `, by ${leader}`})`;
+}
+
+export function sampleText(value: number, { isTime }: MetricHistory): string {
+  return isTime && value >= 1_000 ? duration(value) : `${Number(value.toPrecision(6))}${isTime ? "ms" : ""}`;
 }
 
 export function faultName({ name, kind, target }: FaultHistory): string {

@@ -1,5 +1,13 @@
 import uPlot from "uplot";
-import { type ChartName, type Focus, type Limit, type Lines, MOST_LINES, type RunData } from "../page/data.ts";
+import {
+  type ChartName,
+  type Focus,
+  type Limit,
+  type Lines,
+  type MetricChart,
+  MOST_LINES,
+  type RunData,
+} from "../page/data.ts";
 import { brief } from "./dom.ts";
 
 /** The content of one chart. Its x values are ms of the run, or durations in a histogram. */
@@ -11,6 +19,8 @@ export interface Chart {
   /** The unit of the y values; empty for counts. */
   readonly unit: "" | "ms" | "%" | "MiB";
   readonly limits: readonly Limit[];
+  /** Set for a metric, whose values may be fractions, negative, or all 0. Its limits are shown however far away they are. */
+  readonly isMetric?: true;
 }
 
 /** These colours are readable on both light and dark backgrounds. */
@@ -67,6 +77,7 @@ export function chartsOf(run: RunData): readonly Chart[] {
     .join(", ");
   const ofNodes = run.lanes.length > MOST_LINES ? `the first ${MOST_LINES} nodes` : "each node";
   const charts: readonly Omit<Chart, "limits">[] = [
+    ...run.metrics.filter(({ lines }) => lines.length > 0).map(metric),
     { name: "heights", title: `Height of ${ofNodes}`, unit: "", ...heights(run) },
     { name: "lag", title: `Time that ${ofNodes} was behind the network`, unit: "ms", ...drawn(lag, LINE) },
     { name: "leaders", title: `Blocks of ${ofNodes} that reached the chain`, unit: "", ...leaders(run) },
@@ -87,7 +98,7 @@ export function chartsOf(run: RunData): readonly Chart[] {
     ...Object.entries(histograms).map(([title, bins]) => histogram(title, bins)),
   ];
   return charts
-    .filter(({ data: [, ...lines] }) => lines.some((line) => line.some(Boolean)))
+    .filter(({ isMetric, data: [, ...lines] }) => isMetric || lines.some((line) => line.some(Boolean)))
     .map((chart) => ({ ...chart, limits: run.limits.filter((limit) => limit.chart === chart.name) }));
 }
 
@@ -97,6 +108,21 @@ function drawn({ times, values }: Lines, style: uPlot.Series): Drawn {
   return {
     data: [[...times], ...Object.values(values).map((line) => [...line])],
     series: Object.keys(values).map((label, i) => ({ label, stroke: colour(i), ...style })),
+  };
+}
+
+function metric({ lines, isTotal, ...chart }: MetricChart): Omit<Chart, "limits"> {
+  // Samples may share a time, and `uPlot.join` would keep only one of them.
+  const all = lines
+    .flatMap(({ points }, line) => points.map(([t, value]) => ({ t, value, line })))
+    .sort((a, b) => a.t - b.t);
+  const values = lines.map((_, i) => all.map(({ value, line }) => (line === i ? value : null)));
+  const marks = all.length > 2_000 ? specks : dots;
+  return {
+    ...chart,
+    isMetric: true,
+    data: [all.map(({ t }) => t), ...(isTotal ? values.map(held) : values)],
+    series: lines.map(({ label }, i) => (isTotal ? { label, stroke: colour(i), ...STEPS } : marks(label, colour(i)))),
   };
 }
 
@@ -186,10 +212,18 @@ function held(line: ArrayLike<number | null | undefined>): (number | null)[] {
 }
 
 /** Returns the highest value that a chart must have room for. */
-export function peakOf({ data: [, ...lines], limits }: Chart): number {
+export function peakOf({ data: [, ...lines], limits, isMetric }: Chart): number {
   let peak = 0;
   for (const line of lines) for (const value of line) peak = Math.max(peak, value ?? 0);
   // A limit that is far away would flatten the lines.
-  const near = limits.filter(({ value, isBroken }) => isBroken || value <= 5 * peak);
+  const near = limits.filter(({ value, isBroken }) => isBroken || isMetric || value <= 5 * peak);
   return Math.max(peak, ...near.map(({ value }) => value));
+}
+
+/** Returns the lowest value that a chart must have room for. Only a metric goes below 0. */
+export function floorOf({ data: [, ...lines], limits, isMetric }: Chart): number {
+  if (!isMetric) return 0;
+  let floor = Math.min(0, ...limits.map(({ value }) => value));
+  for (const line of lines) for (const value of line) floor = Math.min(floor, value ?? 0);
+  return floor;
 }

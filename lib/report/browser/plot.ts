@@ -1,6 +1,6 @@
 import uPlot from "uplot";
 import type { Span } from "../../model/evidence/span.ts";
-import type { Chart } from "./charts.ts";
+import { type Chart, floorOf } from "./charts.ts";
 import { box, brief, h, LONG_MS } from "./dom.ts";
 import type { TimeAxis } from "./time-axis.ts";
 
@@ -20,6 +20,7 @@ const ROUND_MS = [0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 50, 100, 200, 500].concat(
   [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1_200, 1_800, 3_600, 7_200, 21_600, 86_400, 604_800].map((s) => 1_000 * s),
 );
 const WHOLE = Array.from({ length: 10 }, (_, power) => [1, 2, 5].map((digit) => digit * 10 ** power)).flat();
+const ANY = Array.from({ length: 28 }, (_, i) => [1, 2, 5].map((digit) => Number(`${digit}e${i - 9}`))).flat();
 
 /** The lines of these charts end at the top right, so the label of a limit is on the left. */
 const RISING: ReadonlySet<Chart["name"]> = new Set(["heights", "transactions", "refusals", "blobs"]);
@@ -45,9 +46,15 @@ export function figureOf(title: string, ...above: readonly Node[]): HTMLElement 
 }
 
 export function plot(chart: Chart, figure: HTMLElement, options: PlotOptions): uPlot {
-  const { name, unit, data, series } = chart;
-  const top = 1.12 * options.peak;
-  const text = (value: number) => (unit === "ms" ? brief(value) : `${value.toLocaleString("en")} ${unit}`.trim());
+  const { name, unit, data, series, isMetric } = chart;
+  const floor = floorOf(chart);
+  const span = options.peak - floor || 1;
+  // A metric's lowest dots need room below them.
+  const [bottom, top] = [floor - (isMetric ? 0.04 * span : 0), floor + 1.12 * span];
+  const text = (value: number) =>
+    unit === "ms"
+      ? brief(value)
+      : `${value.toLocaleString("en", isMetric && Math.abs(value) < 1 ? { maximumSignificantDigits: 3 } : {})} ${unit}`.trim();
   const tip = h("div", { className: "tip", hidden: true });
   const onTime = name === "histogram" ? null : onTimeAxis(options);
   // Leaves room for the outer halves of the first and the last bar.
@@ -58,7 +65,7 @@ export function plot(chart: Chart, figure: HTMLElement, options: PlotOptions): u
       width: figure.clientWidth,
       height: options.height,
       padding: [4, MARGIN, 0, 0],
-      scales: { x: { time: false, range: [from, to] }, y: { range: [0, top] } },
+      scales: { x: { time: false, range: [from, to] }, y: { range: [bottom, top] } },
       axes: [
         {
           ...AXIS,
@@ -72,7 +79,7 @@ export function plot(chart: Chart, figure: HTMLElement, options: PlotOptions): u
           ...AXIS,
           size: gutter(),
           space: 28,
-          incrs: unit === "ms" ? ROUND_MS : WHOLE,
+          incrs: unit === "ms" ? ROUND_MS : isMetric ? ANY : WHOLE,
           values: (_plot, ticks) => ticks.map(text),
         },
       ],
@@ -91,8 +98,12 @@ export function plot(chart: Chart, figure: HTMLElement, options: PlotOptions): u
   const limits = chart.limits
     .filter(({ value }) => value <= top)
     .map(({ value, label, isBroken }, i) => {
-      const className = `limit ${isBroken ? "failed" : ""} ${i % 2 === 1 ? "middle" : RISING.has(name) ? "left" : ""}`;
-      return h("div", { className, style: `bottom: ${(100 * value) / top}%` }, h("span", {}, label));
+      const className = `limit ${isBroken ? "failed" : ""} ${i % 2 === 1 ? "middle" : RISING.has(name) || isMetric ? "left" : ""}`;
+      return h(
+        "div",
+        { className, style: `bottom: ${(100 * (value - bottom)) / (top - bottom)}%` },
+        h("span", {}, label),
+      );
     });
   drawn.over.append(...limits, ...(onTime ? [box("now")] : []), tip);
   return drawn;

@@ -81,7 +81,7 @@ export function timelineView(axis: TimeAxis, links: Links, others: () => readonl
     const bands = [...run.history.gaps.map(({ from, to }) => ({ from, to, colour: "#8882" })), ...bandsOf(run)];
     return figures.map(({ chart, figure }) => {
       const isAlike = ({ name, title }: Chart) =>
-        name === chart.name && (name !== "histogram" || title === chart.title);
+        chart.isMetric || chart.name === "histogram" ? title === chart.title : name === chart.name;
       const alike = [chart, ...beside.filter(isAlike)];
       const longest = Math.max(...alike.map(({ data }) => data[0].at(-1) ?? 0));
       return plot(chart, figure, { height: 160, peak: Math.max(...alike.map(peakOf)), longest, axis, bands });

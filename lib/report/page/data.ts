@@ -42,11 +42,12 @@ export interface RunData {
   readonly lanes: readonly Lane[];
   readonly stages: readonly { readonly stage: string; readonly outcome: string; readonly ms: number }[];
   readonly plan: string;
-  readonly history: Omit<History, "transactions">;
+  readonly history: Omit<History, "transactions" | "metrics">;
   /** For a very large run, this holds only the slowest transactions. */
   readonly transactions: readonly TxRow[];
   readonly omittedTransactions: number;
   readonly series: Series;
+  readonly metrics: readonly MetricChart[];
   readonly logs: readonly (readonly [t: number, node: string, text: string])[];
   /** Nodes whose oldest lines are missing from `logs`. */
   readonly shortenedLogs: readonly string[];
@@ -122,7 +123,8 @@ export type ChartName =
   | "blobs"
   | "memory"
   | "waits"
-  | "histogram";
+  | "histogram"
+  | `metric ${number}`;
 
 /** The place at which the reader should look first. */
 export interface Focus {
@@ -156,6 +158,19 @@ export interface Lane {
 export interface Lines {
   readonly times: readonly number[];
   readonly values: Readonly<Record<string, readonly (number | null)[]>>;
+}
+
+/** The samples of a metric over time, or their running total. */
+export interface MetricChart {
+  readonly name: ChartName;
+  readonly title: string;
+  readonly unit: "" | "ms" | "%" | "MiB";
+  readonly isTotal: boolean;
+  /** One for each node. Points that would overlap are left out. */
+  readonly lines: readonly {
+    readonly label: string;
+    readonly points: readonly (readonly [t: number, value: number])[];
+  }[];
 }
 
 export interface Series {

@@ -41,5 +41,6 @@ export function focusOf(judged: readonly JudgedExpectation[], history: History, 
 /** Returns the charts that can explain a verdict, the best first. */
 export function explainingCharts({ step, charts }: Focus, limits: readonly Limit[]): readonly ChartName[] {
   const broken = limits.filter(({ isBroken }) => isBroken).map(({ chart }) => chart);
-  return [...(step === null ? [...broken, ...charts] : charts), "latency", "heights"];
+  const metrics = limits.map(({ chart }) => chart).filter((chart) => chart.startsWith("metric "));
+  return [...(step === null ? [...broken, ...charts] : charts), ...metrics, "latency", "heights"];
 }

@@ -1,6 +1,9 @@
 import { hasTrait } from "../../expectations/built-in.ts";
+import { thresholdsOf } from "../../expectations/diagnosis/fold-metrics.ts";
+import { LATENCY_BOUNDS } from "../../expectations/transactions/inclusion-time.ts";
 import type { RunEvent } from "../../model/events/events.ts";
 import { STARVED_PERCENT } from "../../model/evidence/folds/intervals.ts";
+import type { Plan } from "../../model/plan.ts";
 import type { JudgedExpectation } from "../../runner/judged.ts";
 import { brokenLimits, limitsOf, type ShownLimit, valueText } from "../figures.ts";
 import type { Limit, Series } from "./data.ts";
@@ -28,6 +31,34 @@ export function linesOf(judged: JudgedExpectation, series: Series, events: reado
   const { withinMs } = judged.limits;
   if (!hasTrait("limitsLag")(judged) || judged.outcome === "passed" || typeof withinMs !== "number") return lines;
   return [{ chart: "lag", value: withinMs, label: `keep-up: limit ${valueText(withinMs, "ms")}`, isBroken: true }];
+}
+
+/** Returns the lines of those of the plan's checks that have no judgement, as in a run in progress. */
+export function plannedLines(
+  plan: Plan,
+  judged: readonly JudgedExpectation[],
+  series: Series,
+  events: readonly RunEvent[],
+): readonly Limit[] {
+  const thresholds = thresholdsOf(plan);
+  // A limit is paired with a figure, and any value will do for a line that isn't broken.
+  const names = [
+    ...LATENCY_BOUNDS.map(([figure]) => figure),
+    "residentMiB",
+    ...thresholds.map(({ subject }) => subject),
+  ];
+  const figures = Object.fromEntries(names.map((name) => [name, 0]));
+  return plan.expectations
+    .filter(({ name, custom }) => !custom && !judged.some(({ expectation }) => expectation === name))
+    .flatMap(({ name, kind, options }) => {
+      const limits = Object.fromEntries(
+        hasTrait("limitsFigures")({ kind })
+          ? thresholds.map(({ subject, op, limit }) => [`${subject} ${op}`, limit])
+          : Object.entries(options).flatMap(([key, value]) => (typeof value === "number" ? [[key, value]] : [])),
+      );
+      const open = { expectation: name, kind, outcome: "passed", summary: "", figures, limits, findings: [] } as const;
+      return linesOf(open, series, events);
+    });
 }
 
 interface Place extends Pick<Limit, "chart" | "value"> {

@@ -16,7 +16,8 @@ import { MOST_LINES, type RunData } from "./data.ts";
 import { descriptionOf } from "./description.ts";
 import { explainingCharts, focusOf } from "./focus.ts";
 import { lagsOf, lanesOf } from "./lanes.ts";
-import { linesOf, STARVATION } from "./limits.ts";
+import { linesOf, plannedLines, STARVATION } from "./limits.ts";
+import { metricCharts } from "./metric-charts.ts";
 import { seriesOf } from "./series.ts";
 import { sentenceOf, shownFailure, warningsAbout } from "./shown-failure.ts";
 import { shownExpectations, tilesOf, worstFirst } from "./shown-figures.ts";
@@ -32,7 +33,7 @@ export function runData(record: RunRecord, registry: Registry): RunData {
   const { events, report } = record;
   const plan = record.hide?.(record.plan) ?? record.plan;
   const history = foldHistory(evidenceOf(plan, events, registry));
-  const { transactions: all, ...rest } = history;
+  const { transactions: all, metrics: _metrics, ...rest } = history;
   const transactions = worstTransactions(history).map(rowOf);
   const shown = { ...record, plan };
   const judged = worstFirst(record);
@@ -46,7 +47,17 @@ export function runData(record: RunRecord, registry: Registry): RunData {
     .map(({ node }) => [node, lags.get(node) ?? []] as const);
   const series = seriesOf(history, events, Object.fromEntries(lines));
   const isDisturbed = report?.verdict === "inconclusive" && trouble.length > 0;
-  const limits = [...(isDisturbed ? [STARVATION] : []), ...judged.flatMap((one) => linesOf(one, series, events))];
+  const metrics = metricCharts(
+    history,
+    judged,
+    lanes.map(({ node }) => node),
+  );
+  const limits = [
+    ...(isDisturbed ? [STARVATION] : []),
+    ...judged.flatMap((one) => linesOf(one, series, events)),
+    ...plannedLines(plan, judged, series, events),
+    ...metrics.limits,
+  ];
   // No reasons are given until the run ends, because transactions in flight would count as lost.
   const reasons = report ? reasonsFor(report, trouble, history) : [];
   const logged = logsOf(record);
@@ -62,6 +73,7 @@ export function runData(record: RunRecord, registry: Registry): RunData {
       failure: report && shownFailure(record, failures, reasons, warnings, history),
       focus: { ...focus, charts: explainingCharts(focus, limits) },
       limits,
+      metrics: metrics.charts,
       facts: factsOf(shown),
       reasons: [...reasons, ...warnings],
       expectations: shownExpectations(rows),

@@ -1,14 +1,13 @@
 import { causeText } from "../../expectations/diagnosis/cause-text.ts";
 import { tallyText } from "../../expectations/diagnosis/culprit-text.ts";
-import { runCulprits, talliesOf } from "../../expectations/diagnosis/culprits.ts";
+import { runCulprits, type Tally, talliesOf } from "../../expectations/diagnosis/culprits.ts";
 import { stepText } from "../../expectations/diagnosis/failed-step.ts";
 import type { History } from "../../expectations/diagnosis/history.ts";
 import { commonestWarnings } from "../../expectations/diagnosis/warnings.ts";
 import { counted } from "../../model/evidence/text.ts";
-import type { Topic } from "../../model/verdict.ts";
 import type { RunRecord } from "../../runner/start.ts";
 import { warningReasons } from "../explanation.ts";
-import { brokenLimits, limitSentence } from "../figures.ts";
+import { headlineLimits, limitSentence } from "../figures.ts";
 import type { Failure } from "../results.ts";
 import { firstClauses, shortIds } from "../shorten.ts";
 import type { RunData, ShownFailure } from "./data.ts";
@@ -16,13 +15,14 @@ import { worstFirst } from "./shown-figures.ts";
 import { keptLines } from "./shown-steps.ts";
 
 /** The things that the causes of these topics have harmed. The causes of other topics are told in sentences. */
-const COUNTED: Readonly<Partial<Record<Topic, string>>> = {
+const COUNTED: Readonly<Partial<Record<Tally["topic"], string>>> = {
   "slow-transactions": "Slow transactions",
   "lost-transactions": "Lost transactions",
   refusals: "Refused transactions",
   "slow-blobs": "Slow blobs",
   "lost-blobs": "Lost blobs",
   gaps: "Empty slots",
+  samples: "Bad samples",
 };
 
 /** The length of a sentence that fits on one line of the first screen. */
@@ -36,7 +36,7 @@ export function sentenceOf(record: RunRecord, failures: readonly Failure[], trou
   const [first, ...others] = failures;
   if (!report || !first || !["failed", "error", "inconclusive"].includes(report.verdict)) return report?.why ?? "";
   const [worst] = worstFirst(record);
-  const broken = worst?.outcome === "failed" && first.expectation === worst.expectation ? brokenLimits(worst) : [];
+  const broken = worst && first.expectation === worst.expectation ? headlineLimits(worst) : [];
   const machine = report.verdict === "inconclusive" ? trouble[0] : undefined;
   const text = machine ?? (broken.map(limitSentence).join("; ") || first.title);
   const more = others.filter(({ outcome }) => outcome === "failed").length;
@@ -46,29 +46,37 @@ export function sentenceOf(record: RunRecord, failures: readonly Failure[], trou
 /** Returns what the first screen says about the most important failure. */
 export function shownFailure(
   record: RunRecord,
-  [first]: readonly Failure[],
+  failures: readonly Failure[],
   reasons: RunData["reasons"],
   warnings: RunData["reasons"],
   history: History,
 ): ShownFailure | null {
+  const [worstFailure] = failures;
+  // A check that says nothing but its summary, which is the verdict's sentence, leaves the room to the next failure.
+  const first = failures.find((one) => one.outcome === worstFailure?.outcome && !isBare(one)) ?? worstFailure;
   if (!first) return null;
   const { facts = [], quoted = [], source } = first;
   const step = stepText(history);
-  const [worst] = worstFirst(record);
-  const tally = (
-    worst?.outcome === "failed" && first.expectation === worst.expectation ? talliesOf(worst, () => history) : []
-  ).find(({ topic, healthyMs }) => COUNTED[topic] !== undefined && healthyMs === null);
+  const judged = worstFirst(record).find(({ expectation }) => expectation === first.expectation);
+  const tally = (judged?.outcome === "failed" ? talliesOf(judged, () => history) : []).find(
+    ({ topic, healthyMs }) => COUNTED[topic] !== undefined && healthyMs === null,
+  );
   // The facts have a step's first two lines, and the bars have the first line of a tally.
   const told = [
     ...(step && history.failedStep?.failure ? step.lines.slice(0, 2) : []),
     tally && tallyText(tally, history)[0],
   ];
   // A workload's error has no findings, and the run's extremes don't explain it.
-  const causes = step || first.findings ? (reasons[0]?.culprits ?? []) : first.hint ? [first.hint] : [];
+  const explained = first === worstFailure ? reasons[0]?.culprits : first.findings;
+  const causes = step || first.findings ? (explained ?? []) : first.hint ? [first.hint] : [];
   // The verdict's sentence has only the first clauses of a long title.
   const lines = causes.length === 0 && first.title.length > SENTENCE ? [shortIds(first.title)] : causes;
   return {
-    title: tally ? `${COUNTED[tally.topic]}, by cause` : step ? "The step that failed" : "What went wrong",
+    title: tally
+      ? `${COUNTED[tally.topic]}${tally.broken ? ` of ${tally.broken.metric.name}` : ""}, by cause`
+      : step
+        ? "The step that failed"
+        : "What went wrong",
     counts: tally?.culprits.map((culprit) => [causeText(culprit, history), culprit.count] as const) ?? [],
     facts,
     quoted,
@@ -82,6 +90,10 @@ export function shownFailure(
       ...warnings.flatMap(({ title, culprits }) => culprits.map((quote) => `${title}: ${quote}`)),
     ],
   };
+}
+
+function isBare({ expectation, title, findings = [], quoted = [], source }: Failure): boolean {
+  return expectation !== undefined && title.length <= SENTENCE && findings.length + quoted.length === 0 && !source;
 }
 
 /** Quotes the most frequent warning about the worst culprit, unless a fault explains that node. */

@@ -1,4 +1,3 @@
-import { getOrMake } from "../../../core/get-or-make.ts";
 import type { EventOf, RunEvent } from "../../events/events.ts";
 import type { Window } from "./window.ts";
 
@@ -8,17 +7,20 @@ export const MIB = 1024 ** 2;
 export const USAGE_MEASURES = ["cpuPercent", "residentMiB", "privateMiB"] as const;
 export type UsageMeasure = (typeof USAGE_MEASURES)[number];
 
-/** Returns a metric's samples on each node within the judged window, in chronological order. */
-export function metricSamples(
-  events: readonly RunEvent[],
-  metric: string,
-  window: Window,
-): ReadonlyMap<string, readonly number[]> {
-  const samples = new Map<string, number[]>();
+/** A value, with the time at which it was taken and the node that it belongs to. */
+export interface TimedSample {
+  readonly t: number;
+  readonly node: string | null;
+  readonly value: number;
+}
+
+/** Returns the samples of a node's metric within the judged window, in chronological order. */
+export function metricSamples(events: readonly RunEvent[], metric: string, window: Window): readonly TimedSample[] {
+  const samples: TimedSample[] = [];
   for (const event of events) {
     if (event.type !== "node.metrics" || event.t < window.openedAt || event.seq > window.closedSeq) continue;
     const value = event.values[metric];
-    if (value !== undefined) getOrMake(samples, event.node, () => []).push(value);
+    if (value !== undefined) samples.push({ t: event.t, node: event.node, value });
   }
   return samples;
 }
@@ -31,17 +33,17 @@ export function usageSamples(
   events: readonly RunEvent[],
   measure: UsageMeasure,
   window: Window,
-): ReadonlyMap<string, readonly number[]> {
-  const samples = new Map<string, number[]>();
+): readonly TimedSample[] {
+  const samples: TimedSample[] = [];
   const before = new Map<string, EventOf<"node.usage">>();
   for (const event of events) {
     if (event.type !== "node.usage" || event.t < window.openedAt || event.seq > window.closedSeq) continue;
-    const own = getOrMake(samples, event.node, () => []);
+    const add = (value: number) => samples.push({ t: event.t, node: event.node, value });
     const last = before.get(event.node);
-    if (measure === "residentMiB") own.push(event.residentBytes / MIB);
-    if (measure === "privateMiB") own.push(event.privateBytes / MIB);
+    if (measure === "residentMiB") add(event.residentBytes / MIB);
+    if (measure === "privateMiB") add(event.privateBytes / MIB);
     if (measure === "cpuPercent" && last?.start === event.start && event.t > last.t) {
-      own.push((100 * (event.cpuSeconds - last.cpuSeconds)) / ((event.t - last.t) / 1_000));
+      add((100 * (event.cpuSeconds - last.cpuSeconds)) / ((event.t - last.t) / 1_000));
     }
     before.set(event.node, event);
   }
