@@ -56,6 +56,8 @@ export interface RouteSample {
   probes?(material: ProbeMaterial): Readonly<Record<string, RequestParts | undefined>>;
   /** Set if a request takes a proof or reserves a note, so that a comparison sends only a few. */
   readonly isCostly?: true;
+  /** Set if a healthy node accepts the sample, and then has a transaction more. A comparison sends it only once. */
+  readonly addsTransaction?: true;
   /** Set if the answer has a value on each line. */
   readonly lines?: "finite" | "endless";
   /** Set if a request that the node can read would change its settings, or never end. It gets only others. */

@@ -2,8 +2,10 @@
 
 import { BUILT_IN_EXPECTATIONS } from "../../expectations/built-in.ts";
 import { DEFAULT_BLEND, LEAST_PROVIDERS } from "../../model/node/chain-definition.ts";
+import type { RouteSample } from "../../model/odd-requests.ts";
 import type { ChainFeature } from "../../model/operations.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
+import { REQUEST_WALLET, routeName } from "../../workloads/traffic/odd-requests/options.ts";
 import { KINDS, type OperationKind } from "../../workloads/traffic/operations/kinds.ts";
 import { carried, OPERATION_WALLETS } from "../../workloads/traffic/operations/options.ts";
 import { withOwnWallets } from "../../workloads/traffic/own-wallets.ts";
@@ -61,7 +63,7 @@ export function probeScenarios(base: WrittenDocument, planner: Planner): readonl
 
   const blocks = plan.consensus.k + OLDER_BY + SAMPLED_BLOCKS * Math.min(nodes, 2);
   const short = lasting(paying, blocks * blockMs);
-  const writing = withWorkload(short, "inscriptions", MESSAGES);
+  const writing = withSubmissions(withWorkload(short, "inscriptions", MESSAGES), nodeKind.chain.routes());
   const ofChannels = plan.consensus.k > MOST_K ? [] : firstValid(OF_CHANNELS, writing, short);
   if (nodes < LEAST_PROVIDERS || !nodeKind.chainSettings?.includes("epoch")) return [ofChannels].flat();
 
@@ -82,6 +84,13 @@ function withScript(document: WrittenDocument, script: Script, features: readonl
   if (actions.length === 0) return document;
   const wallets = withOwnWallets(document.wallets, [...OPERATION_WALLETS, PROBE_WALLET]);
   return withWorkload({ ...document, wallets }, "operations", { actions });
+}
+
+/** Sends the sample of each route that adds a transaction, so that its status is compared too. */
+function withSubmissions(document: WrittenDocument, routes: readonly RouteSample[]): WrittenDocument {
+  const actions = routes.filter(({ addsTransaction }) => addsTransaction).map((route) => ({ route: routeName(route) }));
+  const wallets = withOwnWallets(document.wallets, [REQUEST_WALLET]);
+  return actions.length === 0 ? document : withWorkload({ ...document, wallets }, "odd-requests", { actions });
 }
 
 /** Leaves out the checks that wait for finality, because they would lengthen these often repeated runs. */

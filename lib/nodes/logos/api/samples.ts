@@ -66,6 +66,7 @@ function finalRangeProbes({ belowFinal, slot }: ProbeMaterial) {
   const [from, to] = [belowFinal(4).slot, belowFinal(1).slot];
   return {
     "at final blocks": { url: { slot_from: from, slot_to: to } },
+    "one slot": { url: { slot_from: to, slot_to: to } },
     "between final blocks": { url: { slot_from: from + 1, slot_to: to - 1 } },
     "up to the tip": { url: { slot_from: belowFinal(1).slot, slot_to: slot } },
   };
@@ -80,7 +81,7 @@ function rangeProbes({ belowTip, belowFinal, slot }: ProbeMaterial) {
     "descending in batches": { url: { ...range, order: "descending", server_batch_size: 2 } },
     "between blocks": { url: between },
     "ascending with a limit": { url: { ...between, order: "ascending", blocks_limit: 3, server_batch_size: 2 } },
-    "past the tip with a limit": { url: { slot_to: slot + 100, blocks_limit: 2 } },
+    "past the tip with a limit": { url: { slot_to: slot + 100, blocks_limit: 8 } },
     "only final blocks": { url: { block_filter: "immutable_only", blocks_limit: 3 } },
     "reversed bounds": { url: { slot_from: slot, slot_to: slot - 1 } },
     "too large a batch": { url: { blocks_limit: 1, server_batch_size: 1_001 } },
@@ -184,14 +185,15 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
     statusProbes,
   ),
   post("/network/dial_peer", (material) => ({ addr: ownAddress(material) })),
-  post("/mempool/add/tx", unpayable),
-  post("/blend/transactions/disperse", unpayable),
+  { ...post("/mempool/add/tx", unpayable), addsTransaction: true },
+  { ...post("/blend/transactions/disperse", unpayable), addsTransaction: true },
   {
     ...post("/wallet/transactions/transfer-funds", (material) => ({
       ...payer(material),
       recipient_public_key: material.key,
       amount: 1_000,
     })),
+    addsTransaction: true,
     isFatal: ({ body }) => numberAt(body, "amount") === 0n,
   },
   costly(probed(post("/wallet/fund", funding), fundingProbes)),

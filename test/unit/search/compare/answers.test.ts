@@ -90,7 +90,10 @@ test("real nodes get a probe with channels and one with Blend, and a single node
     probesFor(nodes, k, "logos").map(({ document: { workloads, chain } }) =>
       [...workloads.map(({ kind }) => kind), ...Object.keys(chain ?? {})].join(" "),
     );
-  const [channels, blend] = ["transactions inscriptions operations", "transactions operations epoch blend"];
+  const [channels, blend] = [
+    "transactions inscriptions odd-requests operations",
+    "transactions operations epoch blend",
+  ];
   assert.deepEqual(outline(3, 10), [channels, blend]);
   assert.deepEqual(outline(1, 10), [channels]);
   assert.deepEqual(outline(3, 120), [blend]);
