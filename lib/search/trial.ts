@@ -1,5 +1,5 @@
 import type { Verdict } from "../model/verdict.ts";
-import type { WrittenDocument } from "../plan/written.ts";
+import { RefusedPlan, type WrittenDocument } from "../plan/written.ts";
 import type { ExpectedFailure, MarkedEnd } from "../scenario/suite/outcome.ts";
 import type { Coverage } from "./generate/coverage.ts";
 import type { Observed } from "./observed.ts";
@@ -34,6 +34,8 @@ export interface Trial {
     readonly naturalConflict: number;
     /** The nodes that it tested, in words. */
     readonly build: string;
+    /** The programs that it started. Empty for this program's own embedded nodes. */
+    readonly programs?: readonly TestedProgram[];
     /** Set if the search compares two builds. */
     readonly observed?: Observed | undefined;
     /** Null unless the run has a failure or a lead, and its folder was kept. */
@@ -41,12 +43,41 @@ export interface Trial {
   };
 }
 
-export function shows({ failures }: Trial, wanted: Failure): boolean {
-  return failures.some((failure) => isSame(failure, wanted));
+export interface TestedProgram {
+  /** Says which program this is, as the subject of a sentence. */
+  readonly name: string;
+  /** Changes whenever the program does. */
+  readonly digest: string;
 }
 
-export function showsLead({ leads = [] }: Trial, { id }: Pick<Lead, "id">): boolean {
-  return leads.some((lead) => lead.id === id);
+/** Says whether a run shows something. It returns undefined if the run had no chance to. */
+export type Symptom = (trial: Trial) => boolean | undefined;
+
+/** Of `runs` runs that had a chance to show a symptom, `failed` did. */
+export interface Rate {
+  readonly failed: number;
+  readonly runs: number;
+}
+
+/** `tries` also counts the runs that had no chance. */
+export interface Tally extends Rate {
+  readonly tries: number;
+}
+
+/** Returns how many further runs a measurement wants now. They may run side by side. */
+export type StoppingRule = (tally: Tally) => number;
+
+export function tallyOf(trials: readonly Trial[], symptom: Symptom): Tally {
+  const answers = trials.map(symptom).filter((answer) => answer !== undefined);
+  return { failed: answers.filter(Boolean).length, runs: answers.length, tries: trials.length };
+}
+
+export function symptomOf(failure: Failure): Symptom {
+  return (trial) => shows(trial, failure) || (isDecided(trial) ? false : undefined);
+}
+
+export function shows({ failures }: Trial, wanted: Failure): boolean {
+  return failures.some((failure) => isSame(failure, wanted));
 }
 
 /** Returns true if a run says something about the nodes. */
@@ -64,13 +95,19 @@ export function runsToRuleOut(rate: number, confidence = 0.95): number {
   return Math.max(1, Math.ceil(Math.log(1 - confidence) / Math.log(1 - rate)));
 }
 
+/** The nodes' program can refuse a plan that has passed all other checks. */
+export function asError(thrown: unknown): Trial {
+  if (thrown instanceof RefusedPlan) return { verdict: "error", why: thrown.message, failures: [] };
+  throw thrown;
+}
+
 /** Runs `jobs` copies of a loop side by side. */
 export async function inParallel(jobs: number, loop: () => Promise<void>): Promise<void> {
   await Promise.all(Array.from({ length: jobs }, loop));
 }
 
 /** Returns a rate that the true one exceeds with 90 % confidence: the lower end of Wilson's interval. */
-export function leastRate({ failed, runs }: { readonly failed: number; readonly runs: number }): number {
+export function leastRate({ failed, runs }: Rate): number {
   if (failed === 0) return 0;
   const z = 1.2816;
   return (failed + z ** 2 / 2 - z * Math.sqrt((failed * (runs - failed)) / runs + z ** 2 / 4)) / (runs + z ** 2);

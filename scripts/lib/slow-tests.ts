@@ -27,6 +27,7 @@ const SLOW = {
   "unit/scripts/processes": ["run-test-files"],
   "unit/search": [
     "compare/answers",
+    "compare/suspect",
     "compare/processes/against",
     "explore/processes/findings",
     "explore/processes/pace",
@@ -64,6 +65,7 @@ const MAIN_PATHS = {
   "runs/services/services": ["services start in order"],
   "unit/docs/processes/code": ["in README and docs compiles", "accepts every command line"],
   "unit/search/compare/answers": ["changes one fact"],
+  "unit/search/compare/suspect": ["takes eight runs", "an incompatibility needs two runs"],
   "unit/search/compare/processes/against": ["an error that only the new build logs"],
   "unit/tasks/processes/circuits": ["downloads circuits"],
   "unit/tasks/processes/doctor": ["the local backend works"],

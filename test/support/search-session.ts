@@ -21,5 +21,5 @@ export async function openSearch(t: TestContext, { document }: WrittenPlan, isCo
   t.after(() => session[Symbol.asyncDispose]());
   const setting = await openSetting(common, world);
   const space = spaceOf(document, setting.planner.resolve(document), document.explore ?? {}, true);
-  return { session, setting, space, jobs: 1, saved: join(world.folder, "found"), out: world.folder };
+  return { session, setting, space, subject: "nodes", jobs: 1, saved: join(world.folder, "found"), out: world.folder };
 }

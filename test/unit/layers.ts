@@ -102,7 +102,7 @@ export const LAYERS: readonly Layer[] = [
     content: "generates scenarios, triages and shrinks their failures, and compares builds",
     packages: ["valibot"],
     pure: [],
-    except: ["compare", "explore", "store", "workers"],
+    except: ["compare", "explore", "runs", "store", "workers"],
   },
   { name: "cli", content: "the commands", packages: ["cac", "consola", "valibot"] },
 ];

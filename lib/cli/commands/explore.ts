@@ -15,7 +15,6 @@ import { RefusedPlan } from "../../plan/written.ts";
 import { printable } from "../../report/printable.ts";
 import { readTarget } from "../../scenario/loader/loader.ts";
 import { beginWithChanges } from "../../search/compare/changed-code.ts";
-import { Comparison } from "../../search/compare/comparison.ts";
 import { comparisonPage } from "../../search/compare/text.ts";
 import { Exploration } from "../../search/explore/exploring.ts";
 import { SearchLines } from "../../search/explore/lines.ts";
@@ -176,7 +175,7 @@ export const exploreCommand: CommandDetail = {
     session.note(
       `exploring ${what}: ${kindName(plan.nodeKind)} nodes on ${plan.deployer}, ${atOnce}, seed ${plan.seed}`,
     );
-    const options = {
+    const search = new Exploration({
       session,
       setting,
       space,
@@ -193,10 +192,10 @@ export const exploreCommand: CommandDetail = {
       shrinkMs: shrinkMs ?? (loaded || budgetMs === Infinity ? usualBudgetMs(isSimulated) : undefined),
       untilFailure: args.has("until-failure"),
       isUnguided: given.environment?.values.unguided,
-    };
-    const comparison = old ? new Comparison({ old, new: NEW_BUILD }, options, args.values("accept")) : undefined;
-    // In a comparison, `--until-failure` stops only at a finding that the old build lacks.
-    const search = new Exploration({ ...options, ...(comparison && { companion: comparison, untilFailure: false }) });
+      subject: loaded ? plan.name : subject,
+      against: old ? { builds: { old, new: NEW_BUILD }, accept: args.values("accept") } : undefined,
+    });
+    const { comparison } = search;
     if (space.faults.length === 0)
       session.note("no faults are drawn; .exploreWith({ faultCount: [1, 3] }) asks for some");
     const lengthens = { lengthens: space.lengthens };

@@ -8,15 +8,15 @@ import { withLaterOptions } from "../../plan/later-options.ts";
 import { withCustomNodeKind } from "../../plan/topology/custom-node-kind.ts";
 import { withNodeEnv } from "../../plan/topology/node-env.ts";
 import { printable, printableJson } from "../../report/printable.ts";
-import { beforeRealTime, withRealTime } from "../../search/explore/real-time.ts";
 import { type Row, rowsText, shrunkRows } from "../../search/explore/results.ts";
 import { type Shrunk, shrinkInto } from "../../search/explore/shrinking.ts";
 import { withRecordedActions } from "../../search/generate/actions.ts";
 import { documentOf, fixedSchedule, withFaults } from "../../search/generate/document.ts";
+import { Queue } from "../../search/runs/queue.ts";
+import { Table } from "../../search/runs/table.ts";
 import { withPlannedRestart } from "../../search/shrink/planned-restart.ts";
-import { FailureFile, freePath } from "../../search/store/failure-file.ts";
+import { evidenceIn, FailureFile, freePath } from "../../search/store/failure-file.ts";
 import { type Failure, failuresOf, identityOf } from "../../search/triage/failure.ts";
-import { bundlesOf } from "../../search/triage/symptoms.ts";
 import { testedBuild, tracedFailures } from "../../search/workers/remains.ts";
 import { type RecordedRun, readRecordedRun } from "../../suites/recorded/recorded-run.ts";
 import type { Arguments } from "../arguments.ts";
@@ -55,7 +55,7 @@ export const shrinkCommand: CommandDetail = {
     ["shrink ./copied/run --budget 4h --to bug.scenario.ts", "shrink a run from CI, for up to four hours"],
   ],
   async run(args, world) {
-    const budgetMs = readBudget(args, "budget");
+    const askedMs = readBudget(args, "budget");
     const folder = findRunFolder(args.positionals[0] ?? "", args, world);
     const recorded = readRecordedRun(folder);
     const { lock, events } = recorded;
@@ -88,34 +88,21 @@ export const shrinkCommand: CommandDetail = {
     const document = withPlannedRestart(withFaults(listed, fixedSchedule(plan, events)), failure, setting.planner);
     const clock = await searchClock(readClock(args), setting.planner.resolve(document), setting.parts, world);
     const pace = readPace(args, plan, await new ProofPace(nodeBinary, registry, world).proofMs(plan), clock);
-    const means = {
-      setting,
-      jobs: pace.jobs,
-      budgetMs: budgetMs ?? usualBudgetMs(setting.isSimulated(plan)),
-    };
+    const isSimulated = setting.isSimulated(plan);
+    const budgetMs = askedMs ?? usualBudgetMs(isSimulated);
 
     await using session = new Session({ ...common, clock }, args, world, pace);
     const file = new FailureFile(path, failure, setting, session);
-    session.note(`shrinking ${identityOf(failure)} into ${file.shown}, for up to ${duration(means.budgetMs)}`);
-    const smallest = await shrinkInto(file, document, {
-      ...means,
-      session,
-      budgetMs: beforeRealTime(means.budgetMs, session),
-    });
+    file.evidence = evidenceIn(withTraces, failure, session.shown(folder));
+    session.note(`shrinking ${identityOf(failure)} into ${file.shown}, for up to ${duration(budgetMs)}`);
+    const queue = new Queue({ session, table: new Table(), jobs: pace.jobs, budgetMs, isSimulated });
+    const onStatus = (status: () => string) => (session.status = status);
+    const smallest = await shrinkInto(file, document, { session, setting, queue, jobs: () => pace.jobs, onStatus });
     session.status = () => "repeating the failure in real time";
-    const shrunk = await withRealTime(smallest, file, {
-      ...means,
-      session,
-      budgetMs: means.budgetMs - 1_000 * session.seconds,
-    });
-    const symptoms = bundlesOf(withTraces).find(({ lead }) => lead === failure)?.symptoms ?? [];
-    file.writePage({
-      build: testedBuild(recorded.report, events),
-      folder: session.shown(folder),
-      symptoms,
-      otherRuns: [],
-      shrunk,
-    });
+    const shrunk = (await smallest.withRealTime) ?? smallest.shrunk;
+    await queue.finish();
+    file.writePage({ build: testedBuild(recorded.report, events), otherRuns: [session.shown(folder)], shrunk });
+    if (queue.table.replaced) session.note(`warning: ${queue.table.replaced}, so the shrinking has ended`);
     const result = {
       v: 1,
       ...failure,

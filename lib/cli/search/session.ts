@@ -35,6 +35,7 @@ const QUIET_MS = 60_000;
 export class Session implements SearchSession, AsyncDisposable {
   readonly world: World;
   readonly workers: Workers;
+  readonly admit: SearchSession["admit"];
   readonly interrupts: Interrupts;
   readonly hide = hideOwnSecrets;
   status: () => string = () => "starting";
@@ -60,7 +61,7 @@ export class Session implements SearchSession, AsyncDisposable {
       this.interrupts.second,
       pace?.launcher ?? localLauncher(world.folder, world.env),
     );
-    this.workers.admit = pace?.admit;
+    this.admit = pace?.admit;
     this.workers.onLost = (why) => this.note(`a run is made again, because ${why}`);
     this.workers.onRealTime = (refusal) => this.note(realTimeNote(refusal));
     this.isInJob = pace?.launcher !== undefined;
@@ -152,7 +153,7 @@ export const JOBS_OPTION: OptionSpec = {
 export interface Pace {
   readonly jobs: number;
   /** Set if that number is only the most, and each run waits until the machine has room. */
-  readonly admit?: Workers["admit"];
+  readonly admit?: SearchSession["admit"];
   /** Set in the Job of `--in-cluster`, whose workers are in other pods. */
   readonly launcher?: WorkerLauncher;
 }

@@ -41,7 +41,13 @@ import {
   type Request,
   type SearchClock,
 } from "../../search/workers/protocol.ts";
-import { dropIdleState, loggedSignals, testedBuild, tracedFailures } from "../../search/workers/remains.ts";
+import {
+  dropIdleState,
+  loggedSignals,
+  testedBuild,
+  testedPrograms,
+  tracedFailures,
+} from "../../search/workers/remains.ts";
 import { listenForSignals } from "../interrupts.ts";
 import { type LoadedPlan } from "../planning/load-plans.ts";
 import { commandLine, flagWords } from "../running/again.ts";
@@ -169,7 +175,7 @@ async function runJob(
   const unrun = skipped(job, resolved);
   if (unrun) return unrun;
   const events: RunEvent[] = [];
-  const observer = isCompared ? new ComparisonObserver() : undefined;
+  const observer = isCompared ? new ComparisonObserver(job.type === "document" && job.isProbe) : undefined;
   const started = await startRun({
     parts,
     resolved,
@@ -218,6 +224,7 @@ async function runJob(
     },
     naturalConflict: forecast.naturalConflict,
     build: testedBuild(report, events),
+    programs: await testedPrograms(report, plan, events),
     observed: observer?.observed(plan, report, events),
     folder: isEvidence ? started.folder : null,
   };

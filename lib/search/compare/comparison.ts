@@ -1,26 +1,19 @@
-/**
- * Checks whether the old build also shows what a search finds in the new build. These runs alternate with the trials.
- */
+/** Checks whether the old build also shows what a search finds in the new build. Its runs go on beside the trials. */
 
-import { digestOf } from "../../core/canonical-json.ts";
 import { CodedError } from "../../core/errors.ts";
+import { getOrMake } from "../../core/get-or-make.ts";
 import { isConfirmedIn } from "../../expectations/judging/known-faults.ts";
-import { BUILD } from "../../host/runtime/build-stamp.ts";
-import { counted } from "../../model/evidence/text.ts";
 import type { KnownFault } from "../../model/node/known-fault.ts";
 import { RefusedPlan } from "../../plan/written.ts";
-import type { Observed } from "../../search/observed.ts";
-import { inParallel, type Trial } from "../../search/trial.ts";
-import type { Companion, ExploreOptions } from "../explore/exploring.ts";
 import type { Findings } from "../explore/findings.ts";
-import { settingsDigest } from "../explore/given-settings.ts";
-import { type SavedRun, savedRun } from "../explore/saved-scenarios.ts";
-import { asError } from "../explore/shrinking.ts";
-import { type Failure, mainFailures } from "../triage/failure.ts";
-import { failedToStart } from "../triage/start-failure.ts";
-import { compareFigures, type Pair } from "./figures.ts";
-import { Hypotheses } from "./hypotheses.ts";
-import { Experiment, Hypothesis, type Side } from "./hypothesis.ts";
+import { type FindingsOptions, type SavedRun, savedRun } from "../explore/saved-scenarios.ts";
+import type { Space } from "../generate/space.ts";
+import type { Observed } from "../observed.ts";
+import type { Purpose, Side } from "../runs/entries.ts";
+import { resultsOf, times } from "../runs/measure.ts";
+import type { Queue } from "../runs/queue.ts";
+import type { EndedRun, Scenario } from "../runs/table.ts";
+import { bugOf, type Failure, mainFailures } from "../triage/failure.ts";
 import {
   findingNamed,
   findingOf,
@@ -29,79 +22,90 @@ import {
   isFault,
   nameOf,
   type Observation,
-  RunSummary,
+  observationsOf,
   Shown,
-} from "./observations.ts";
-import { OldBuilds } from "./old-builds.ts";
-import { Allowance, byUrgency, RANK, rankOf, type Task } from "./priorities.ts";
+  wasJudged,
+} from "../triage/observations.ts";
+import { failedToStart } from "../triage/start-failure.ts";
+import { asError, hasEndedEarly, type StoppingRule, type Trial } from "../trial.ts";
+import { compareFigures, type Pair } from "./figures.ts";
+import { probeScenarios } from "./probes.ts";
 import { type Builds, Scenarios } from "./scenarios.ts";
+import { type Background, type Sighting, Suspect } from "./suspect.ts";
 import { Together, WAYS } from "./together.ts";
 
-type Options = Omit<ExploreOptions, "companion">;
+export interface Against {
+  readonly builds: Builds;
+  /** The names of intended changes. */
+  readonly accept: readonly string[];
+}
 
-const WANTED_PAIRS = 8;
+interface Options extends FindingsOptions {
+  readonly space: Space;
+  readonly shard: { readonly index: number };
+  readonly untilFailure: boolean;
+  readonly differences?: Readonly<Record<string, string>>;
+  readonly queue: Queue;
+  readonly findings: Findings;
+}
+
 /** A larger sample would mostly have trials that the old build never runs, which prove nothing. */
-const MOST_SAMPLED = 11;
+const MAX_SAMPLED = 11;
 const MIXED_EVERY = 3;
-/** The trial number for findings from the scenario without traffic and faults. */
-const CALM_TRIAL = 0;
-/** This share of the time budget is reserved for deciding whether the remaining findings are new. */
-const LAST_SHARE = 0.25;
-/** A trial starts only if this many of its length fit into the budget, because the old build may have to run it too. */
-const RUNS_PER_TRIAL = 2;
+/** Each build runs each probe at least this often, and up to this often while a figure seems to have changed. */
+const PROBE_RUNS = { least: 2, most: 8 };
+/** The trial number for findings from the comparison's own scenarios. */
+const NO_TRIAL = 0;
 
-export class Comparison implements Companion {
+export class Comparison {
   readonly builds: Builds;
   readonly knownFaults: readonly KnownFault[];
-  /** What each build has shown in any scenario. For the old build, that includes earlier searches. */
-  readonly shown: Record<Side, Shown> = { new: new Shown(), old: new Shown(), mixed: new Shown() };
+  /** What each build has shown in any scenario of this search. */
+  readonly shown: Readonly<Record<Side, Shown>> = { new: new Shown(), old: new Shown(), mixed: new Shown() };
   readonly identities: Partial<Record<Side, Observed["build"]>> = {};
-  readonly pairs: Pair[] = [];
-  readonly runs: Record<Side, number> = { new: 0, old: 0, mixed: 0 };
-  /** True for each run that ended without an error. `together` judges its own runs, so they are left out. */
-  readonly completed: Record<Side, boolean[]> = { new: [], old: [], mixed: [] };
-  /** The names of the faults with a single cause that the old build has shown. They excuse other shards too. */
+  /** The names of the bugs with a single cause that the old build has shown. They excuse other shards too. */
   readonly oldFaults = new Set<string>();
   /** The test of both builds in one network. Null if another shard runs it, or if the builds are identical. */
   together: Together | null = null;
-  /** Says which build's file has changed since the start. That ends the comparison. */
-  replaced: string | undefined;
-  readonly #enough = new AbortController();
-  readonly enough: AbortSignal = this.#enough.signal;
+  /** True if `--until-failure` has ended the search. */
+  hasEnded = false;
+  readonly queue: Queue;
   readonly #options: Options;
   readonly #accept: readonly string[];
   readonly #scenarios: Scenarios;
-  readonly #calm: Experiment;
-  readonly #allowance: Allowance;
-  readonly #memory: OldBuilds;
-  readonly #hypotheses = new Hypotheses(
-    this.shown,
-    ({ side, experiment, first }) => side === "mixed" && this.together?.speaksFor(experiment, first) === true,
-  );
-  readonly #underWay = new Set<Promise<unknown>>();
-  /** The first trials that ran to their end. The old build runs them too, even if they have passed. */
-  readonly #sample: Experiment[] = [];
-  #extras: Task[] = [];
+  readonly #calm: Scenario;
+  readonly #probes: readonly Scenario[];
+  readonly #suspects = new Map<string, Suspect>();
+  readonly #investigations = new Map<Suspect, Promise<void>>();
+  readonly #sample: Sighting[] = [];
+  readonly #background: Background;
+  /** The names of what earlier searches have seen on the same old build, with the same variables, settings and clock. */
+  #recalled: ReadonlySet<string> = new Set();
+  #testingTogether: Promise<void> | undefined;
+  #isStarted = false;
   #trials = 0;
-  #trialSeconds = 0;
-  #digest: string | undefined;
-  #findings: Findings | undefined;
 
-  /**
-   * Prepares a comparison.
-   * @param accept the names of intended changes
-   * @throws CodedError NR-HOST-WRITE
-   */
-  constructor(builds: Builds, options: Options, accept: readonly string[] = []) {
-    const { space, setting, saved } = options;
+  constructor({ builds, accept }: Against, options: Options) {
+    const { space, setting, queue, shard } = options;
     this.builds = builds;
+    this.queue = queue;
     this.knownFaults = setting.planner.kindOf(setting.planner.resolve(space.base)).knownFaults ?? [];
     this.#options = options;
     this.#accept = accept;
     this.#scenarios = new Scenarios(space.base, builds, setting.planner);
-    this.#calm = this.#scenarios.alone(this.#scenarios.calm, CALM_TRIAL);
-    this.#allowance = new Allowance(options.jobs, this.#calm);
-    this.#memory = new OldBuilds(saved);
+    this.#calm = this.#scenarios.alone({ type: "document", document: this.#scenarios.calm }, NO_TRIAL);
+    const probes = shard.index === 1 ? probeScenarios(space.base, setting.planner) : [];
+    this.#probes = probes.map((document) =>
+      this.#scenarios.alone({ type: "document", document, isProbe: true }, NO_TRIAL),
+    );
+    this.#background = {
+      table: queue.table,
+      sample: this.#sample,
+      hasShown: (side, observation) => this.#hasShown(side, observation),
+      isListed: (observation) => this.#isListed(observation),
+      isExplained: (sighting, observation) => this.#isExplained(sighting, observation),
+    };
+    queue.listeners.push((ended) => this.#take(ended));
   }
 
   /**
@@ -109,50 +113,35 @@ export class Comparison implements Companion {
    * @throws CodedError NR-NODE-PROGRAM, RefusedPlan
    */
   async begin(): Promise<void> {
-    const { session, jobs, shard, space, setting } = this.#options;
+    const { session, shard, queue } = this.#options;
     session.status = () => "checking that both builds start";
-    const sides = (["old", "new"] as const).values();
-    const trials = new Map<Side, Trial>();
-    const failed = new AbortController();
-    const signal = AbortSignal.any([session.interrupted, failed.signal]);
-    await inParallel(Math.min(jobs, 2), async () => {
-      for (const side of sides) {
-        const trial = await session.workers.run(
-          this.#calm.jobFor(side),
-          signal,
-          ({ verdict }) => side === "new" && verdict === "failed",
-        );
-        trials.set(side, trial);
-        if (trial.verdict !== "error" && !failedToStart(trial)) continue;
-        const hint = "nomos-run doctor --node-bin FILE shows what a build lacks.";
-        const differences = Object.values((side === "new" && this.#options.differences) || {});
-        const message = [`the ${side} build forms no network: ${trial.why}`, ...differences].join("; ");
-        failed.abort(new CodedError("NR-NODE-PROGRAM", message, { hint }));
-      }
-    }).catch((thrown: unknown) => failed.abort(thrown));
-    failed.signal.throwIfAborted();
-    for (const [side, { run }] of trials) this.identities[side] = run?.observed?.build ?? null;
-    const { old } = this.identities;
-    if (old) {
-      const clock = trials.get("old")?.run?.clock ? ["fast clock"] : [];
-      const { sha256 = "", genesisDigest = "", version } = old;
-      // What a build has shown with other variables or settings excuses nothing.
-      const given = settingsDigest(space, { setting, session });
-      // The digest includes the version of nomos-run, because another version may name the same bug differently.
-      this.#digest = digestOf([
-        BUILD,
-        sha256,
-        genesisDigest,
-        version,
-        this.builds.old.embeddedPatch ?? {},
-        given,
-        ...clock,
-      ]);
-      this.shown.old = this.#memory.recall(this.#digest);
-    }
+    for (const side of ["old", "new"] as const) queue.spawn(this.#checkStart(side));
+    await queue.finish();
+    const own = queue.table.rows.find(({ side }) => side === "old");
+    const earlier = queue.table.earlierRows.filter(
+      ({ side, program, clock }) => side === "old" && program === own?.program && clock === own.clock,
+    );
+    // Nothing identifies an old build without a version.
+    if (this.identities.old) this.#recalled = new Set(earlier.flatMap(({ seen }) => seen));
     if (this.isSameFile) session.note("both builds are identical, so they aren't tested together in one network");
-    else if (shard.index === 1) this.together = new Together(this.#scenarios, this.shown.old);
-    for (const [side, trial] of trials) if (trial.verdict !== "interrupted") this.#take(this.#calm, side, trial);
+    else if (shard.index === 1)
+      this.together = new Together(this.#scenarios, queue.table, (one) => this.#hasShown("old", one));
+  }
+
+  async #checkStart(side: "old" | "new"): Promise<void> {
+    const keeps = ({ verdict }: Trial) => side === "new" && verdict === "failed";
+    const onRefusal = (thrown: unknown) => {
+      throw thrown;
+    };
+    const job = this.#calm.jobFor(side, 1);
+    const trial = await this.queue.run("start", { job, side, scenario: this.#calm, keeps, onRefusal });
+    this.identities[side] = trial.run?.observed?.build ?? null;
+    if (trial.verdict !== "error" && !failedToStart(trial)) return;
+    const differences = Object.values((side === "new" && this.#options.differences) || {});
+    const message = [`the ${side} build forms no network: ${trial.why}`, ...differences].join("; ");
+    throw new CodedError("NR-NODE-PROGRAM", message, {
+      hint: "nomos-run doctor --node-bin FILE shows what a build lacks.",
+    });
   }
 
   get isSameFile(): boolean {
@@ -160,233 +149,218 @@ export class Comparison implements Companion {
     return old?.sha256 !== undefined && old.sha256 === mine?.sha256 && old.genesisDigest === mine.genesisDigest;
   }
 
-  afterSaved(runs: readonly SavedRun[], findings: Findings): void {
-    const options = this.#options;
-    // Add the bugs of the first, fault-free runs only now, when it is known whether a saved file already covers them.
-    this.#findings = findings;
-    for (const { trial } of this.#calm.summaries.new) if (findings.isNew(trial)) findings.add(trial, CALM_TRIAL);
-    for (const { path, trial, bugs } of runs.filter(({ state }) => state !== "skipped")) {
-      const file = options.session.shown(path);
-      const clock = trial.run && !trial.run.clock && ({ isInRealTime: true } as const);
-      const experiment = new Experiment(
-        (side) => ({ type: "file", file, round: 1, ...clock, programs: this.#scenarios.programsOf(side) }),
-        undefined,
-        (ran) => savedRun(path, ran, options).trial,
+  /** Starts all investigations that need no trial. */
+  start(savedRuns: readonly SavedRun[]): void {
+    const { queue, findings } = this.#options;
+    this.#isStarted = true;
+    for (const trial of queue.table.resultsOf(this.#calm, "new"))
+      if (findings.isNew(trial)) findings.add(trial, NO_TRIAL);
+    for (const run of savedRuns) if (run.state !== "skipped") this.#compareSaved(run);
+    for (const suspect of this.#suspects.values()) this.#investigate(suspect);
+    if (this.#probes.length > 0) queue.spawn(this.#probe());
+    this.#testingTogether = this.together?.test(async (scenario, side) => {
+      const before = queue.table.resultsOf(scenario, side).length;
+      return (await this.#measure("confirm", scenario, side, times(before + 1))).length > before;
+    });
+    if (this.#testingTogether) queue.spawn(this.#testingTogether);
+  }
+
+  #compareSaved({ path, trial, bugs }: SavedRun): void {
+    const clock = trial.run && !trial.run.clock && ({ isInRealTime: true } as const);
+    const scenario = {
+      ...this.#scenarios.alone({ type: "file", file: this.#options.session.shown(path), round: 1, ...clock }),
+      renamed: (ran: Trial) => savedRun(path, ran, this.#options).trial,
+    };
+    this.#observe({ scenario, first: trial, seconds: 0 }, "new");
+    const subjects = trial.failures.map((failure) => findingOf(failure).subject);
+    // If the saved file no longer shows its bug, run it on the old build to confirm that the new build fixed it.
+    if (bugs.some((bug) => !subjects.includes(findingNamed(bug).subject)))
+      this.queue.spawn(this.#measure("confirm", scenario, "old", times(1)));
+  }
+
+  /** Compares the answers of both builds in the probes, whose runs also give pairs of figures. */
+  async #probe(): Promise<void> {
+    const run = (purpose: Purpose, runs: number) =>
+      this.#probes.flatMap((scenario) =>
+        (["new", "old"] as const).map((side) => this.#measure(purpose, scenario, side, times(runs))),
       );
-      this.#record(experiment, "new", trial);
-      const subjects = trial.failures.map((failure) => findingOf(failure).subject);
-      // If the saved file no longer shows its bug, run it on the old build to confirm that the new build fixed it.
-      if (bugs.some((bug) => !subjects.includes(findingNamed(bug).subject)))
-        this.#extras.push({ experiment, side: "old", rank: RANK.saved });
+    const suspectsFigure = () => compareFigures(this.pairs).some(({ outcome }) => outcome === "unconfirmed");
+    await Promise.all(run("confirm", PROBE_RUNS.least));
+    for (let runs = PROBE_RUNS.least + 1; runs <= PROBE_RUNS.most && suspectsFigure(); runs++)
+      await Promise.all(run("difference", runs));
+  }
+
+  /** Runs a trial's scenario as a mixed network or an upgrade, if the builds support that. */
+  async #mix({ document }: NonNullable<Trial["run"]>, mayUpgrade: boolean): Promise<void> {
+    await this.#testingTogether;
+    if (!this.together?.canMix || document.snapshot !== undefined) return;
+    const upgrades = mayUpgrade && this.together.resultOf("rollback").is === "working";
+    const scenario = (upgrades && this.#scenarios.upgradeWithin(document)) || this.#scenarios.mixed(document);
+    if (scenario) await this.#measure("difference", scenario, "mixed", times(1));
+  }
+
+  /** Runs a suspect's scenarios on both sides, round by round, until it is decided. */
+  async #decide(suspect: Suspect): Promise<void> {
+    for (
+      let round = suspect.nextRound;
+      round && !this.queue.signalOf(round.purpose).aborted;
+      round = suspect.nextRound
+    ) {
+      const { sighting, purpose, runs } = round;
+      const { scenario, first } = sighting;
+      const isCurrent = (now = suspect.nextRound) => now?.sighting === sighting && now.purpose === purpose;
+      const until =
+        (count: number): StoppingRule =>
+        (tally) =>
+          isCurrent() ? times(count)(tally) : 0;
+      // The run that first showed it is no repeat.
+      const own = runs.own + Number(this.queue.table.resultsOf(scenario, suspect.side).includes(first));
+      await Promise.all([
+        this.#measure(purpose, scenario, suspect.otherSide, until(runs.other)),
+        this.#measure(purpose, scenario, suspect.side, until(own)),
+      ]);
     }
   }
 
-  afterTrial(trial: Trial, number: number, seconds: number, isOpening = false): void {
-    this.#allowance.earn(isOpening);
-    if (!trial.run) return;
-    this.#trialSeconds += seconds;
-    const experiment = this.#scenarios.alone(trial.run.document, number);
-    experiment.seconds = seconds;
-    const summary = this.#record(experiment, "new", trial);
-    const mixed = ++this.#trials % MIXED_EVERY === 0 && this.#mixedFormOf(trial.run);
-    if (mixed) this.#extras.push({ experiment: mixed, side: "mixed", rank: RANK.difference });
-    if (!this.#wantsPairs || !summary.wasJudged || summary.hasEndedEarly) return;
-    if (this.#sample.length < MOST_SAMPLED) this.#sample.push(experiment);
-    this.#extras.push({ experiment, side: "old", rank: RANK.extra });
+  #investigate(suspect: Suspect): void {
+    if (!this.#isStarted || this.#investigations.has(suspect) || !suspect.nextRound) return;
+    const investigation = this.#decide(suspect).finally(() => this.#investigations.delete(suspect));
+    this.#investigations.set(suspect, investigation);
+    this.queue.spawn(investigation);
   }
 
-  runDue(turn: Disposable, signal: AbortSignal): Promise<void> | undefined {
-    if (signal.aborted || this.#hasFound) return undefined;
-    const task = this.#allowance.take(this.#tasks());
-    return task && this.#make(task, signal, turn);
-  }
-
-  /** True if a figure seems to have changed, but needs more pairs of runs. */
-  get #suspectsFigure(): boolean {
-    return compareFigures(this.pairs).some(({ outcome }) => outcome === "unconfirmed");
-  }
-
-  get #wantsPairs(): boolean {
-    return this.pairs.length < WANTED_PAIRS * (this.#suspectsFigure ? 2 : 1);
-  }
-
-  /** Turns a trial's scenario into a mixed network or an upgrade, if earlier runs show that these builds support it. */
-  #mixedFormOf({ document }: NonNullable<Trial["run"]>): Experiment | null {
-    if (!this.together?.canMix || document.snapshot !== undefined) return null;
-    const upgrades = this.together.standingOf("rollback").is === "working" && this.#trials % (2 * MIXED_EVERY) === 0;
-    return (upgrades && this.#scenarios.upgradeWithin(document)) || this.#scenarios.mixed(document);
-  }
-
-  get endsTrials(): boolean {
-    const { session, budgetMs } = this.#options;
-    const isLate = 1_000 * session.seconds >= (1 - LAST_SHARE) * budgetMs;
-    const neededSeconds = (RUNS_PER_TRIAL * this.#trialSeconds) / Math.max(1, this.#trials);
-    const isTooLate = 1_000 * (session.seconds + neededSeconds) >= budgetMs;
-    return this.#hasFound || isTooLate || (isLate && this.#tasks(RANK.difference).length > 0);
-  }
-
-  get #hasFound(): boolean {
-    if (!this.#options.untilFailure) return false;
-    const { hypotheses, together } = this;
-    if (WAYS.some((way) => together?.standingOf(way).is === "broken" && !isAccepted(way, this.#accept))) return true;
-    const accepted = hypotheses.filter(({ observation }) => isAccepted(nameOf(observation), this.#accept));
-    // Ignore the other failures of a run with an accepted failure, because they may be its symptoms.
-    const follows = ({ observation, first }: Hypothesis) =>
-      observation.failure && accepted.some((one) => one.observation.failure && one.first === first);
-    return hypotheses.some((one) => one.isNew && !accepted.includes(one) && !follows(one));
-  }
-
-  isOld(failure: Failure): boolean {
-    return this.#hypotheses.isOld(findingOf(failure));
-  }
-
-  /** Makes runs to decide which findings are new, until the budget ends. */
-  async settle(trials: ReadonlySet<Promise<void>>): Promise<void> {
-    const { session, budgetMs } = this.#options;
-    const leftMs = budgetMs - 1_000 * session.seconds;
-    if (leftMs <= 0) return;
-    const signal = AbortSignal.any([session.within(leftMs), this.enough]);
-    const open = () => this.hypotheses.filter((one) => one.isDecisive && !one.isConfirmed).length;
-    const status = () => `comparing the builds: ${counted(open(), "finding")} undecided`;
-    for (;;) {
-      using turn = await session.workers.turnToChoose();
-      if (signal.aborted || this.#hasFound) return;
-      if (trials.size === 0) session.status = status;
-      const [task] = this.#tasks(this.#lastRank);
-      if (task) {
-        await this.#make(task, signal, turn);
-        continue;
-      }
-      turn[Symbol.dispose]();
-      if (this.#underWay.size + trials.size === 0) return;
-      await Promise.race([...this.#underWay, ...trials]);
-    }
-  }
-
-  /** The last rank that still gets runs. If shrinking needs the remaining budget, mere differences get none. */
-  get #lastRank(): number {
-    const mustShare = this.#options.shrinkMs === undefined && (this.#findings?.unshrunk.length ?? 0) > 0;
-    return mustShare ? RANK.stubborn : RANK.extra;
-  }
-
-  get shared(): readonly Hypothesis[] {
-    return this.#hypotheses.shared;
-  }
-
-  get hypotheses(): readonly Hypothesis[] {
-    return this.#hypotheses.open;
-  }
-
-  get #leftSeconds(): number {
-    return this.#options.budgetMs / 1_000 - this.#options.session.seconds;
-  }
-
-  #tasks(lastRank: number = RANK.spare): Task[] {
-    const testing = this.hypotheses.flatMap((hypothesis): Task[] => {
-      const side = hypothesis.wanted;
-      return side ? [{ experiment: hypothesis.experiment, side, rank: rankOf(hypothesis) }] : [];
-    });
-    const mixing = WAYS.flatMap((way): Task[] => {
-      const standing = this.together?.standingOf(way);
-      const run = standing?.is === "open" && standing.next;
-      return run && run.experiment.running[run.side] === 0 ? [{ ...run, rank: RANK.together }] : [];
-    });
-    const isUseful = ({ rank }: Task) => rank !== RANK.extra || this.#wantsPairs;
-    this.#extras = this.#extras.filter((task) => task.experiment.begun(task.side) === 0 && isUseful(task));
-    const mostRank = this.#suspectsFigure ? RANK.difference : RANK.extra;
-    const extras = this.#extras.map((task) => ({ ...task, rank: Math.min(task.rank, mostRank) }));
-    return byUrgency([...testing, ...mixing, ...extras], this.#leftSeconds).filter(({ rank }) => rank <= lastRank);
-  }
-
-  async #make({ experiment, side }: Task, signal: AbortSignal, turn: Disposable): Promise<void> {
-    const refused = (thrown: unknown) => {
-      if (thrown instanceof RefusedPlan && side === "mixed" && this.together?.wayOf(experiment))
+  /** Every run tells about all suspects, so each of them reads its own tally from the table. */
+  #measure(purpose: Purpose, scenario: Scenario, side: Side, until: StoppingRule): Promise<readonly Trial[]> {
+    const isUnseen = (one: Observation) => one.failure && !Object.values(this.shown).some((shown) => shown.has(one));
+    const keeps = (trial: Trial) =>
+      side === "mixed"
+        ? observationsOf(trial).some(isUnseen)
+        : side === "new" && scenario.trial !== undefined && this.#options.findings.isNew(trial);
+    const onRefusal = (thrown: unknown) => {
+      if (thrown instanceof RefusedPlan && side === "mixed" && this.together?.wayOf(scenario))
         this.together.refuse(thrown.problems[0]?.message ?? thrown.message);
       return asError(thrown);
     };
-    experiment.running[side]++;
-    const making = this.#options.session.workers
-      .run(experiment.jobFor(side), signal, this.#keeps(experiment, side), () => turn[Symbol.dispose]())
-      .catch(refused)
-      .then((trial) => {
-        experiment.running[side]--;
-        if (trial.verdict !== "interrupted") this.#take(experiment, side, experiment.renamed(trial));
-      });
-    this.#underWay.add(making);
-    await making.finally(() => this.#underWay.delete(making));
+    return resultsOf(this.queue, { purpose, scenario, side, symptom: wasJudged, until, keeps, onRefusal });
   }
 
-  /**
-   * Returns a predicate that keeps the folder of the first run with each failure of the new build or a mixed network.
-   */
-  #keeps(experiment: Experiment, side: Side): (trial: Trial) => boolean {
-    return (trial) => {
-      if (side === "new") return experiment.number !== undefined && this.#findings?.isNew(trial) === true;
-      const isUnseen = (observation: Observation) =>
-        observation.failure && !Object.values(this.shown).some((shown) => shown.has(observation));
-      return side === "mixed" && new RunSummary(trial, false).observations.some(isUnseen);
-    };
+  #take({ purpose, scenario, side, trial, seconds }: EndedRun): void {
+    if (purpose === "trial") this.#takeTrial(trial, scenario.trial, seconds);
+    else if (["start", "confirm", "difference"].includes(purpose)) {
+      this.#log(scenario, side, trial);
+      this.#observe({ scenario, first: trial, seconds }, side);
+    }
+    if (!this.#options.untilFailure || !this.#hasFound) return;
+    this.hasEnded = true;
+    this.queue.close("trial", "confirm", "difference");
   }
 
-  #checkBuild({ run }: Trial): void {
-    const { name, sha256 } = run?.observed?.build ?? {};
-    const side = name === this.builds.old.name ? "old" : "new";
-    const first = this.identities[side]?.sha256;
-    if (!first || !sha256 || first === sha256) return;
-    const { source } = this.builds[side];
-    this.replaced ??= `the ${side} build${source ? `, ${source.name},` : ""} was replaced during the comparison`;
-    this.#enough.abort();
+  #takeTrial(trial: Trial, number: number | undefined, seconds: number): void {
+    if (!trial.run) return;
+    const scenario = this.#scenarios.alone({ type: "document", document: trial.run.document }, number);
+    const sighting = { scenario, first: trial, seconds };
+    if (this.#sample.length < MAX_SAMPLED && wasJudged(trial) && !hasEndedEarly(trial)) {
+      this.#sample.push(sighting);
+      this.queue.spawn(this.#measure("difference", scenario, "old", times(1)));
+    }
+    if (++this.#trials % MIXED_EVERY === 0)
+      this.queue.spawn(this.#mix(trial.run, this.#trials % (2 * MIXED_EVERY) === 0));
+    this.#observe(sighting, "new");
   }
 
-  #take(experiment: Experiment, side: Side, trial: Trial): void {
-    this.#checkBuild(trial);
-    if (this.replaced) return;
-    const { number } = experiment;
-    const found = mainFailures(trial.failures).map(({ trace, expectation }) => trace?.bug ?? expectation);
-    const who = side === "mixed" ? "both builds together" : `the ${side} build`;
-    const way = this.together?.wayOf(experiment);
-    const place = number === CALM_TRIAL ? " in a calm network" : ` in trial ${number}`;
-    const what = way ? ` (${way})` : number === undefined ? "" : place;
-    const detail = trial.verdict === "passed" ? "" : `, ${found.join("; ") || trial.why}`;
-    this.runs[side]++;
-    if (!way) this.completed[side].push(trial.verdict !== "error");
-    this.#options.session.log(`${who}${what}: ${trial.verdict}${detail}`);
-    // A repeat can show a bug that its trial didn't.
-    if (side === "new" && number !== undefined && this.#findings?.isNew(trial)) this.#findings.add(trial, number);
-    this.#record(experiment, side, trial);
-    if (this.#hasFound) this.#enough.abort();
-  }
-
-  #record(experiment: Experiment, side: Side, trial: Trial): RunSummary {
-    const summary = new RunSummary(trial, experiment === this.#calm);
-    const index = experiment.summaries[side].push(summary) - 1;
-    const pair = [experiment.summaries.old[index], experiment.summaries.new[index]];
-    const [old, mine] = pair.map(figuresOf);
-    const isSameClock = pair[0]?.trial.run?.clock === pair[1]?.trial.run?.clock;
-    if (side !== "mixed" && old && mine && isSameClock) this.pairs.push({ old, new: mine });
-    for (const observation of summary.observations) this.shown[side].add(nameOf(observation), observation.value);
-    if (side === "old" && this.#digest) this.#memory.add(this.#digest, summary);
-    for (const observation of summary.observations) {
+  #observe(sighting: Sighting, side: Side): void {
+    const { scenario, first: trial } = sighting;
+    this.shown[side].add(trial);
+    // The new build never runs the control of a mixed scenario.
+    const isControl = side === "old" && this.queue.table.resultsOf(scenario, "mixed").length > 0;
+    for (const observation of observationsOf(trial)) {
       if (side === "old" && isFault(observation) && !hasManyCauses(observation))
         this.oldFaults.add(nameOf(observation));
-      // Take values only from the new build: one hypothesis covers a change, and a mixed network answers with either
-      // build.
-      if (side !== "new" && observation.value !== "") continue;
-      // Skip the control run of a mixed scenario, because the new build never runs it for comparison.
-      if (side === "old" && experiment.summaries.mixed.length > 0) continue;
-      const mayBeOld = () => this.#isListed(observation) || this.shown.old.has(observation);
-      this.#hypotheses.add(new Hypothesis(observation, side, experiment, summary, { mayBeOld, sample: this.#sample }));
+      // Values come only from the new build: one suspect covers a change, and a mixed network answers with either build.
+      if (isControl || (side !== "new" && observation.value !== "")) continue;
+      const key = keyOf(side, observation);
+      getOrMake(this.#suspects, key, () => new Suspect(observation, side, this.#background)).add(sighting);
     }
-    this.#hypotheses.review(this.#leftSeconds);
-    return summary;
+    // A run of one side can give a suspect of the other a reason for more runs.
+    for (const suspect of this.#suspects.values()) this.#investigate(suspect);
+  }
+
+  #log(scenario: Scenario, side: Side, trial: Trial): void {
+    const who = side === "mixed" ? "both builds together" : `the ${side} build`;
+    const way = this.together?.wayOf(scenario);
+    const own = scenario === this.#calm ? " in a calm network" : " in a probe of its answers";
+    const place = scenario.trial === NO_TRIAL ? own : scenario.trial === undefined ? "" : ` in trial ${scenario.trial}`;
+    const detail =
+      trial.verdict === "passed" ? "" : `, ${mainFailures(trial.failures).map(bugOf).join("; ") || trial.why}`;
+    this.#options.session.log(`${who}${way ? ` (${way})` : place}: ${trial.verdict}${detail}`);
+  }
+
+  get suspects(): readonly Suspect[] {
+    return [...this.#suspects.values()];
+  }
+
+  /** Waits until a failure is decided as far as the budget allows. Returns true if it isn't the new build's. */
+  async isOld(failure: Failure): Promise<boolean> {
+    const observation = findingOf(failure);
+    // The run that shows the failure may not have been taken yet.
+    await Promise.resolve();
+    const suspect = this.#suspects.get(keyOf("new", observation));
+    if (suspect) await this.#investigations.get(suspect);
+    return suspect ? suspect.isShared : this.#hasShown("old", observation);
+  }
+
+  /** The figures of each run of the old build, with those of the same scenario on the new one. */
+  get pairs(): Pair[] {
+    const { table } = this.queue;
+    const own = [this.#calm, ...this.#probes].map((scenario) => ({ scenario, runs: table.resultsOf(scenario, "new") }));
+    const sampled = this.#sample.map(({ scenario, first }) => ({
+      scenario,
+      runs: [first, ...table.resultsOf(scenario, "new")],
+    }));
+    return [...own, ...sampled].flatMap(({ scenario, runs }) =>
+      table.resultsOf(scenario, "old").flatMap((other, i) => {
+        const [old, mine] = [figuresOf(other), figuresOf(runs[i])];
+        return old && mine && other.run?.clock === runs[i]?.run?.clock ? { old, new: mine } : [];
+      }),
+    );
+  }
+
+  get #hasFound(): boolean {
+    if (WAYS.some((way) => this.together?.resultOf(way).is === "broken" && !isAccepted(way, this.#accept))) return true;
+    const bugs = this.suspects.filter(({ observation }) => isFault(observation));
+    const accepted = bugs.filter(({ observation }) => isAccepted(nameOf(observation), this.#accept));
+    const runOf = ({ observation, openTests }: Suspect) => observation.failure && openTests[0]?.sighting.first;
+    // Ignore the other failures of a run with an accepted failure, because they may be its symptoms.
+    const follows = (one: Suspect) => runOf(one) && accepted.some((other) => runOf(other) === runOf(one));
+    return bugs.some((one) => one.state === "new" && !accepted.includes(one) && !follows(one));
+  }
+
+  #hasShown(side: Side, observation: Observation): boolean {
+    const { failure, lead } = observation;
+    // The machine may have caused an earlier search's delays and undecided checks.
+    const lasts = isFault(observation) && failure?.trace?.role !== "symptom" && (lead?.kind ?? "error") === "error";
+    return this.shown[side].has(observation) || (side === "old" && lasts && this.#recalled.has(nameOf(observation)));
   }
 
   #isListed({ topic, subject }: Observation): boolean {
-    const fault = topic === "known fault" && this.knownFaults.find(({ id }) => id === subject);
-    return !!fault && isConfirmedIn(fault, this.identities.old?.version ?? "");
+    const known = topic === "known fault" && this.knownFaults.find(({ id }) => id === subject);
+    return !!known && isConfirmedIn(known, this.identities.old?.version ?? "");
+  }
+
+  /** Returns true if an incompatibility, or the new build alone, accounts for what a mixed network has shown. */
+  #isExplained({ scenario, first }: Sighting, observation: Observation): boolean {
+    if (!this.queue.table.resultsOf(scenario, "mixed").includes(first)) return false;
+    if (this.together?.speaksFor(scenario, first)) return true;
+    if (!hasManyCauses(observation)) return this.shown.new.has(observation);
+    const { state } = this.#suspects.get(keyOf("new", observation)) ?? {};
+    return state === "new" || state === "undecided";
   }
 }
 
-function figuresOf(summary: RunSummary | undefined): Pair["old"] | undefined {
-  return summary?.wasJudged && !summary.hasEndedEarly ? summary.trial.run?.observed?.figures : undefined;
+function keyOf(side: Side, observation: Observation): string {
+  return JSON.stringify([side, nameOf(observation), observation.value]);
+}
+
+function figuresOf(trial: Trial | undefined): Pair["old"] | undefined {
+  return trial && wasJudged(trial) && !hasEndedEarly(trial) ? trial.run?.observed?.figures : undefined;
 }

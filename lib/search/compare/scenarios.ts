@@ -16,8 +16,9 @@ import { type Planner, resolvedIfValid } from "../generate/planner.ts";
 import { TRANSFER_WALLETS } from "../generate/themes/basic.ts";
 import { throughEpochs } from "../generate/themes/settings.ts";
 import { withDrive, withWallets, withWorkload } from "../generate/themes/theme.ts";
+import type { Side } from "../runs/entries.ts";
+import { idOf, type Scenario } from "../runs/table.ts";
 import type { Job } from "../workers/protocol.ts";
-import { Experiment } from "./hypothesis.ts";
 
 /** The two builds, as named programs. */
 export type Builds = Readonly<Record<"old" | "new", WrittenProgram>>;
@@ -63,17 +64,14 @@ export class Scenarios {
     return 1_000 * Math.ceil((blocks * this.#blockMs) / 1_000);
   }
 
-  /** Returns an experiment that runs a scenario on each build separately. */
-  alone(document: WrittenDocument, number?: number): Experiment {
-    return new Experiment((side) => ({ type: "document", document, programs: this.programsOf(side) }), number);
-  }
-
-  programsOf(side: "old" | "new" | "mixed"): readonly WrittenProgram[] {
-    return [side === "old" ? this.#builds.old : this.#builds.new];
+  /** Returns a scenario that runs on each build separately. */
+  alone(job: Job, trial?: number): Scenario {
+    const programsOf = (side: Side) => [side === "old" ? this.#builds.old : this.#builds.new];
+    return { id: idOf([job, "compared"]), trial, jobFor: (side) => ({ ...job, programs: programsOf(side) }) };
   }
 
   /** Gives every second node the new build. Returns null if the resulting plan is invalid. */
-  mixed(document = withDrive(this.#busy, this.#timeOf(MIXED_BLOCKS))): Experiment | null {
+  mixed(document = withDrive(this.#busy, this.#timeOf(MIXED_BLOCKS))): Scenario | null {
     const nodes = roster(document.topology).flatMap(({ name }, i) => (i % 2 === 1 ? name : []));
     return nodes.length === 0 ? null : this.#together(document, nodes, document);
   }
@@ -82,7 +80,7 @@ export class Scenarios {
    * Mixes the builds for several epochs, because another nonce, stake estimate or price splits them only then. The new
    * build makes most blocks. Returns null if the length of these nodes' epochs can't be set.
    */
-  acrossEpochs(): Experiment | null {
+  acrossEpochs(): Scenario | null {
     const resolved = this.#planner.resolve(this.#busy);
     const nodeKind = this.#planner.kindOf(resolved);
     if (!nodeKind.chain || !nodeKind.chainSettings?.includes("epoch")) return null;
@@ -90,14 +88,14 @@ export class Scenarios {
   }
 
   /** Upgrades all nodes at once, so that each must recover from its own disk instead of from a peer. */
-  upgradeOfAll(rollback: boolean): Experiment | null {
+  upgradeOfAll(rollback: boolean): Scenario | null {
     const targets = roster(this.#busy.topology).map(({ name }) => name);
     const atMs = this.#timeOf(Math.min(this.#k + TURN_BLOCKS, MOST_BLOCKS_BEFORE));
     return this.#upgrade(this.#busy, { targets, atOnce: true, rollback }, atMs);
   }
 
   /** Upgrades one node amid the traffic and faults of a trial, and rolls it back. */
-  upgradeWithin(document: WrittenDocument): Experiment | null {
+  upgradeWithin(document: WrittenDocument): Scenario | null {
     const hit = faultsOf(document).flatMap(({ targets }) => (Array.isArray(targets) ? targets : []));
     const spared = roster(document.topology).findLast(({ name }) => !hit.includes(name));
     const options = { targets: spared ? [spared.name] : [], atOnce: false, rollback: true };
@@ -124,14 +122,15 @@ export class Scenarios {
   }
 
   /**
-   * Returns an experiment with both builds in one network; null if its plan is invalid.
+   * Returns a scenario with both builds in one network; null if its plan is invalid.
    * @param nodes the nodes that start with the new build
    * @param control the scenario for the old build alone
    */
-  #together(document: WrittenDocument, nodes: readonly string[], control: WrittenDocument): Experiment | null {
+  #together(document: WrittenDocument, nodes: readonly string[], control: WrittenDocument): Scenario | null {
     const programs = [this.#builds.old, { ...this.#builds.new, nodes }];
     if (!resolvedIfValid({ ...document, programs }, this.#planner)) return null;
     const both: Job = { type: "document", document, programs };
-    return new Experiment((side) => (side === "mixed" ? both : this.alone(control).jobFor(side)));
+    const alone = this.alone({ type: "document", document: control });
+    return { id: idOf(both), jobFor: (side, round) => (side === "mixed" ? both : alone.jobFor(side, round)) };
   }
 }

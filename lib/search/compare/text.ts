@@ -6,9 +6,9 @@ import type { Screen } from "../../report/screen.ts";
 import { type ExploreResult, type Row, rowsText } from "../explore/results.ts";
 import { neverReached } from "../generate/coverage.ts";
 import { code, prose } from "../triage/markdown.ts";
+import { isAccepted } from "../triage/observations.ts";
 import { changedCodeText } from "./changed-code.ts";
 import { compareFigures } from "./figures.ts";
-import { isAccepted } from "./observations.ts";
 import { comparedVerdict, type Entry, entriesOf, type Outcome, type State } from "./outcome.ts";
 
 type Searched = Pick<ExploreResult, "trials" | "themes">;
@@ -84,7 +84,9 @@ function uncompared({ pairs, uncompared: answers }: Outcome): string[] {
   const figures = pairs.length === 0 ? "all figures" : few.map(({ name }) => name).join(", ");
   return [
     ...(figures ? [`${figures} (too few runs)`] : []),
-    ...(answers > 0 ? [`${counted(answers, "answer")} of the new build (too few repeats)`] : []),
+    ...(answers > 0
+      ? [`${counted(answers, "answer")} of the new build (the old build had no time for their trials)`]
+      : []),
   ];
 }
 

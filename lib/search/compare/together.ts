@@ -2,34 +2,32 @@
 
 import { compatibility } from "../../expectations/compatibility.ts";
 import { isExpectationThat } from "../../model/traits.ts";
+import type { Side } from "../runs/entries.ts";
+import type { Scenario, Table } from "../runs/table.ts";
+import { hasManyCauses, type Observation, observationsOf, shownIn, wasJudged } from "../triage/observations.ts";
 import { failedToStart } from "../triage/start-failure.ts";
-import type { Experiment, Side } from "./hypothesis.ts";
-import { hasManyCauses, type Observation, type RunSummary, Shown } from "./observations.ts";
+import { hasEndedEarly, type Trial } from "../trial.ts";
 import type { Scenarios } from "./scenarios.ts";
 
 export const WAYS = ["mixed network", "upgrade", "rollback", "mixed network across epochs"] as const;
 export type Way = (typeof WAYS)[number];
 
-interface Run {
-  readonly experiment: Experiment;
-  readonly side: Side;
-}
-
-export type Standing =
+export type WayResult =
   | { readonly is: "working" }
   | { readonly is: "broken"; readonly evidence: string; readonly folder: string | null }
-  /** Not decided yet. `next` is the run that can decide it; null if there is none. */
-  | { readonly is: "open"; readonly why: string; readonly next: Run | null }
+  /** Not decided. `next` is the side whose run can decide it; null if there is none. */
+  | { readonly is: "open"; readonly why: string; readonly next: Side | null }
   /** Not tested, because the plan or another incompatibility rules it out. */
   | { readonly is: "needless" };
 
 /** An incompatibility must show in this many runs, because a single run can fail for another reason. */
 const BREAKING_RUNS = 2;
-const MOST_RUNS = 4;
-const MOST_CONTROLS = 2;
+const MAX_RUNS = 4;
+const MAX_CONTROLS = 2;
+const NEEDLESS = { is: "needless" } as const;
 
 /** Returns the evidence that a run's builds are incompatible, if any. Each build is known to start on its own. */
-export function breakIn({ trial }: RunSummary): string | undefined {
+function breakIn(trial: Trial): string | undefined {
   const { failures, run, why } = trial;
   const failure =
     failures.find(({ expectation }) => expectation === compatibility.kind) ??
@@ -39,31 +37,27 @@ export function breakIn({ trial }: RunSummary): string | undefined {
 }
 
 /** Returns true if the old build alone has failed in a way that can explain the failure of the mixed run. */
-function failsAlike(control: RunSummary, broken: RunSummary): boolean {
-  const isCause = ({ failure }: Observation) => control.hasEndedEarly || failure?.trace?.role === "crash";
-  return !!breakIn(control) || control.observations.some((one) => one.failure && isCause(one) && broken.shown.has(one));
-}
-
-/** Judges a repeated failure of a mixed scenario. It is an incompatibility only if the old build alone gets through. */
-function afterControls(experiment: Experiment, broken: RunSummary, evidence: string): Standing {
-  const controls = experiment.summaries.old;
-  if (controls.some((control) => failsAlike(control, broken)))
-    return { is: "open", why: "the old build alone fails in this scenario too", next: null };
-  if (controls.some((control) => control.wasJudged && !control.hasEndedEarly))
-    return { is: "broken", evidence, folder: broken.trial.run?.folder ?? null };
-  return { is: "open", why: evidence, next: controls.length < MOST_CONTROLS ? { experiment, side: "old" } : null };
+function failsAlike(control: Trial, broken: Trial): boolean {
+  const isCause = (one: Observation) => one.failure && hasEndedEarly(control) && shownIn(broken).has(one);
+  return breakIn(control) !== undefined || observationsOf(control).some(isCause);
 }
 
 export class Together {
-  readonly #experiments: Readonly<Record<Way, Experiment | null>>;
-  readonly #old: Shown;
+  readonly #scenarios: Readonly<Record<Way, Scenario | null>>;
+  readonly #table: Pick<Table, "resultsOf">;
+  readonly #isOld: (observation: Observation) => boolean;
   /** Set if the builds' configuration files already show that they can't share a chain. */
   #refusal: string | undefined;
 
-  /** @param old all that the old build has shown; it grows during the comparison */
-  constructor(scenarios: Pick<Scenarios, "mixed" | "acrossEpochs" | "upgradeOfAll">, old = new Shown()) {
-    this.#old = old;
-    this.#experiments = {
+  /** @param isOld returns true if the old build has shown something in any scenario */
+  constructor(
+    scenarios: Pick<Scenarios, "mixed" | "acrossEpochs" | "upgradeOfAll">,
+    table: Pick<Table, "resultsOf">,
+    isOld: (observation: Observation) => boolean,
+  ) {
+    this.#table = table;
+    this.#isOld = isOld;
+    this.#scenarios = {
       "mixed network": scenarios.mixed(),
       upgrade: scenarios.upgradeOfAll(false),
       rollback: scenarios.upgradeOfAll(true),
@@ -71,68 +65,92 @@ export class Together {
     };
   }
 
-  wayOf(experiment: Experiment): Way | undefined {
-    return WAYS.find((way) => this.#experiments[way] === experiment);
+  /**
+   * Tries the ways. A rollback includes an upgrade, so the upgrade needs its own runs only if a rollback has failed.
+   * @param runAgain makes one more run, and returns false if the budget has ended
+   */
+  async test(runAgain: (scenario: Scenario, side: Side) => Promise<boolean>): Promise<void> {
+    const decide = async (way: Way, isWanted = () => true) => {
+      const scenario = this.#scenarios[way];
+      for (let now = this.#own(way); scenario && now.is === "open" && now.next; now = this.#own(way))
+        if (this.#refusal !== undefined || !isWanted() || !(await runAgain(scenario, now.next))) return;
+    };
+    const mix = async () => {
+      await decide("mixed network");
+      await decide("mixed network across epochs", () => this.#own("mixed network").is !== "broken");
+    };
+    const upgrade = async () => {
+      await decide("rollback", () => !this.#suspectsUpgrade);
+      await decide("upgrade", () => this.#suspectsUpgrade);
+      await decide("rollback", () => this.#own("upgrade").is === "working");
+    };
+    await Promise.all([mix(), upgrade()]);
   }
 
-  /**
-   * Returns true if this run's failure is already reported as an incompatibility, which takes more than one such run.
-   */
-  speaksFor(experiment: Experiment, summary: RunSummary): boolean {
-    const way = this.wayOf(experiment);
-    if (!way || !breakIn(summary)) return false;
-    const { is } = this.standingOf(way);
-    return is === "needless" || (is !== "working" && this.#breaksOf(experiment).length >= BREAKING_RUNS);
+  wayOf({ id }: Pick<Scenario, "id">): Way | undefined {
+    return WAYS.find((way) => this.#scenarios[way]?.id === id);
+  }
+
+  /** Returns true if this run's failure is already reported as an incompatibility, which takes several such runs. */
+  speaksFor(scenario: Scenario, trial: Trial): boolean {
+    const way = this.wayOf(scenario);
+    if (!way || !breakIn(trial)) return false;
+    const { is } = this.resultOf(way);
+    return is === "needless" || (is !== "working" && this.#breaksOf(scenario).length >= BREAKING_RUNS);
   }
 
   /** True once the builds are known to stay on one chain, so that trials can mix them. */
   get canMix(): boolean {
-    const later = this.standingOf("mixed network across epochs").is;
-    return this.standingOf("mixed network").is === "working" && (later === "working" || later === "needless");
+    const later = this.resultOf("mixed network across epochs").is;
+    return this.resultOf("mixed network").is === "working" && (later === "working" || later === "needless");
   }
 
   refuse(why: string): void {
     this.#refusal ??= why;
   }
 
-  standingOf(way: Way): Standing {
+  resultOf(way: Way): WayResult {
     if (this.#refusal !== undefined)
-      return way === "mixed network" ? { is: "broken", evidence: this.#refusal, folder: null } : { is: "needless" };
-    const own = this.#ownStanding(way);
+      return way === "mixed network" ? { is: "broken", evidence: this.#refusal, folder: null } : NEEDLESS;
+    const own = this.#own(way);
     if (way === "mixed network") return own;
     if (way === "mixed network across epochs")
-      return this.#experiments[way] && this.#ownStanding("mixed network").is !== "broken" ? own : { is: "needless" };
-    // A rollback includes an upgrade, so the upgrade needs its own run only after a rollback has failed.
-    const [upgrade, rollback] = [this.#ownStanding("upgrade"), this.#ownStanding("rollback")];
-    const isSuspect = this.#experiments.rollback?.summaries.mixed.some(breakIn) ?? true;
+      return this.#scenarios[way] && this.#own("mixed network").is !== "broken" ? own : NEEDLESS;
+    const [upgrade, rollback] = [this.#own("upgrade"), this.#own("rollback")];
     if (rollback.is === "working") return rollback;
-    if (way === "upgrade") return isSuspect ? upgrade : rollback;
-    if (upgrade.is === "broken") return { is: "needless" };
-    return isSuspect && upgrade.is === "open" ? upgrade : own;
+    if (way === "upgrade") return this.#suspectsUpgrade ? upgrade : rollback;
+    if (upgrade.is === "broken") return NEEDLESS;
+    return this.#suspectsUpgrade && upgrade.is === "open" ? upgrade : own;
+  }
+
+  get #suspectsUpgrade(): boolean {
+    const { rollback } = this.#scenarios;
+    return !rollback || this.#table.resultsOf(rollback, "mixed").some(breakIn);
   }
 
   /** Returns the mixed runs that show an incompatibility. A run with a crash of the old build proves none. */
-  #breaksOf({ summaries }: Experiment): RunSummary[] {
-    const isOld = (one: Observation) =>
-      one.failure?.trace?.role === "crash" && !hasManyCauses(one) && this.#old.has(one);
-    return summaries.mixed.filter((summary) => breakIn(summary) && !summary.observations.some(isOld));
+  #breaksOf(scenario: Scenario): Trial[] {
+    const isOld = (one: Observation) => one.failure?.trace?.role === "crash" && !hasManyCauses(one) && this.#isOld(one);
+    return this.#table.resultsOf(scenario, "mixed").filter((one) => breakIn(one) && !observationsOf(one).some(isOld));
   }
 
-  #ownStanding(way: Way): Standing {
-    const experiment = this.#experiments[way];
-    if (!experiment) return { is: "open", why: "the plan for this test is invalid for these nodes", next: null };
-    const summaries = experiment.summaries.mixed;
-    const works = (summary: RunSummary) =>
-      summary.trial.run?.coverage.sometimes[compatibility.kind] === true && !breakIn(summary);
-    if (summaries.some(works)) return { is: "working" };
-    const [first, ...more] = this.#breaksOf(experiment);
+  /** Judges the runs of one way. A repeated failure is an incompatibility only if the old build alone gets through. */
+  #own(way: Way): WayResult {
+    const scenario = this.#scenarios[way];
+    if (!scenario) return { is: "open", why: "the plan for this test is invalid for these nodes", next: null };
+    const [runs, controls] = [this.#table.resultsOf(scenario, "mixed"), this.#table.resultsOf(scenario, "old")];
+    if (runs.some((one) => one.run?.coverage.sometimes[compatibility.kind] && !breakIn(one))) return { is: "working" };
+    const breaks = this.#breaksOf(scenario);
+    const [first] = breaks;
     const evidence = first && breakIn(first);
-    if (evidence && more.length + 1 >= BREAKING_RUNS) return afterControls(experiment, first, evidence);
-    const last = summaries.at(-1)?.trial.why ?? "the budget ended before it was tried";
-    return {
-      is: "open",
-      why: evidence ?? last,
-      next: summaries.length < MOST_RUNS ? { experiment, side: "mixed" } : null,
-    };
+    if (!evidence || breaks.length < BREAKING_RUNS) {
+      const why = evidence ?? runs.at(-1)?.why ?? "the budget ended before it was tried";
+      return { is: "open", why, next: runs.length < MAX_RUNS ? "mixed" : null };
+    }
+    if (controls.some((control) => failsAlike(control, first)))
+      return { is: "open", why: "the old build alone fails in this scenario too", next: null };
+    if (controls.some((control) => wasJudged(control) && !hasEndedEarly(control)))
+      return { is: "broken", evidence, folder: first.run?.folder ?? null };
+    return { is: "open", why: evidence, next: controls.length < MAX_CONTROLS ? "old" : null };
   }
 }

@@ -10,6 +10,8 @@ import type { Workers } from "../workers/workers.ts";
 /** Runs trials, keeps the time and reports progress. */
 export interface SearchSession {
   readonly workers: Workers;
+  /** Waits until the machine has room for a run. It resolves with null if the signal aborts. */
+  readonly admit?: ((signal: AbortSignal) => Promise<Disposable | null>) | undefined;
   /** True if the workers are in other pods, with disks of their own. */
   readonly isInJob: boolean;
   /** Aborts when the user interrupts the command. */
@@ -42,4 +44,9 @@ export interface SearchSetting {
   readonly original: LoadedScenario | null;
   readonly planner: Planner;
   isSimulated(plan: Plan): boolean;
+}
+
+export interface Means {
+  readonly session: SearchSession;
+  readonly setting: SearchSetting;
 }

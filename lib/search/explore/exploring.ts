@@ -1,57 +1,52 @@
+import { Changes } from "../../core/changes.ts";
+import { must } from "../../core/errors.ts";
 import { counted } from "../../model/evidence/text.ts";
 import type { Verdict } from "../../model/verdict.ts";
 import { RefusedPlan } from "../../plan/written.ts";
+import { type Against, Comparison } from "../compare/comparison.ts";
 import { type Coverage, CoverageTotals, count, reasonOf } from "../generate/coverage.ts";
 import { SEARCH_FALSE_ALARM } from "../generate/false-alarms.ts";
 import { families } from "../generate/families.ts";
 import { reachedBy } from "../generate/gaps.ts";
+import { scenarioOf } from "../runs/measure.ts";
+import { migratedEntries } from "../runs/migration.ts";
+import { Queue, type Turn } from "../runs/queue.ts";
+import { type EndedRun, Table } from "../runs/table.ts";
+import { TableFile } from "../runs/table-file.ts";
 import { FailureFile, freePath } from "../store/failure-file.ts";
-import { Leads } from "../store/leads.ts";
-import { bugOf, type Failure, mainFailures } from "../triage/failure.ts";
+import { bugOf, mainFailures } from "../triage/failure.ts";
 import { asStartError, failedToStart, hasStarted } from "../triage/start-failure.ts";
 import { hasEndedEarly, inParallel, isDecided, type Trial } from "../trial.ts";
 import type { TrialJob } from "../workers/protocol.ts";
 import { Findings } from "./findings.ts";
-import { FollowUps } from "./follow-ups.ts";
+import { settingsDigest } from "./given-settings.ts";
+import type { Group } from "./group.ts";
 import { GrownChain } from "./grown-chain.ts";
 import { Guide, type GuideOptions } from "./guide.ts";
-import { runSavedScenarios, type SavedRun, type SavedState } from "./saved-scenarios.ts";
-import type { Means } from "./shrinking.ts";
+import { Leads } from "./leads.ts";
+import { type FindingsOptions, runSavedScenarios, type SavedState } from "./saved-scenarios.ts";
 
-export interface ExploreOptions extends Means, GuideOptions {
+export interface ExploreOptions extends FindingsOptions, GuideOptions {
+  /** The node kind and the backend, or the name of the scenario that the search varies. */
+  readonly subject: string;
+  readonly jobs: number;
+  readonly budgetMs: number;
   /** The number of trials of all shards together. */
   readonly trials: number;
   readonly untilFailure: boolean;
   /** The folder that stores runs. */
   readonly out: string;
-  /** How long to shrink each finding. If absent, the findings share the last part of the budget. */
+  /** How long to shrink each finding after the trials. If absent, shrinking shares the budget with them. */
   readonly shrinkMs: number | undefined;
   /** The assumptions of nomos-run that the build breaks, each with the difference. */
   readonly differences?: Readonly<Record<string, string>>;
-  readonly companion?: Companion | undefined;
-}
-
-/** Work that alternates with the trials, such as a comparison with an old build. It also investigates their leads. */
-export interface Companion {
-  afterSaved(runs: readonly SavedRun[], findings: Findings): void;
-  /** @param isOpening true while some theme waits for its first trial */
-  afterTrial(trial: Trial, number: number, seconds: number, isOpening?: boolean): void;
-  /** Makes a run that is due before the next trial; undefined if none is. It ends the turn when the run starts. */
-  runDue(turn: Disposable, signal: AbortSignal): Promise<void> | undefined;
-  /** Gives work to a worker that makes no more trials. The trials that are still in progress can add to that work. */
-  settle(trials: ReadonlySet<Promise<void>>): Promise<void>;
-  /** True if no further trial should begin. */
-  readonly endsTrials: boolean;
-  /** Aborts when the trials in progress are no longer needed either. */
-  readonly enough: AbortSignal;
-  /** Returns true for a bug that isn't worth shrinking. */
-  isOld(failure: Failure): boolean;
+  readonly against?: Against | undefined;
 }
 
 /** After this many errors in a row, the machine or the nodes can't run any plan. */
 const MOST_ERRORS = 3;
-/** This share of the budget is kept for shrinking, if there is something to shrink. */
-const SHRINKING_SHARE = 0.25;
+/** After the last trial, the repeats of leads may amount to this share of the trials, and at least to this number. */
+const LAST_REPEATS = { share: 0.25, least: 4 };
 
 /** A search for failures, and its results so far. */
 export class Exploration {
@@ -60,7 +55,8 @@ export class Exploration {
   readonly coverage = new CoverageTotals();
   readonly findings: Findings;
   readonly leads: Leads;
-  readonly followUps: FollowUps;
+  readonly queue: Queue;
+  readonly comparison: Comparison | undefined;
   readonly guide: Guide;
   /** The verdict of each saved scenario, by its path. */
   readonly saved = new Map<string, Verdict | SavedState>();
@@ -73,19 +69,24 @@ export class Exploration {
   /** The trials that failed to start, by number. They wait until another network shows that these nodes can start. */
   readonly #unstarted = new Map<number, Trial>();
   #hasStarted = false;
-  readonly #enough = new AbortController();
-  readonly #signal: AbortSignal;
+  /** The themes of each trial that is chosen and hasn't ended, by its number. */
+  readonly #underWay = new Map<number, readonly string[]>();
+  /** The bugs whose shrinking is under way or waits to begin. */
+  readonly #shrinking = new Set<string>();
+  readonly #changes = new Changes();
 
+  /** @throws CodedError NR-HOST-WRITE if the table of earlier searches is damaged */
   constructor(options: ExploreOptions) {
+    const { session, space, saved, subject, carried, against } = options;
     this.options = options;
+    const search = { subject, settings: settingsDigest(space, options) };
+    const file = new TableFile(saved, session.hide, !carried);
+    const table = new Table(search, file, migratedEntries(saved, search, space.base));
+    this.queue = new Queue({ ...options, table, isSimulated: space.isSimulated, isCompared: against !== undefined });
     this.findings = new Findings(options);
-    this.leads = new Leads(options, this.findings);
-    const onRun = (trial: Trial, number: number) => this.#takeRepeat(trial, number);
-    this.followUps = new FollowUps(options, { leads: this.leads, findings: this.findings, onRun });
-    this.guide = new Guide(options);
-    const { session, budgetMs, companion } = options;
-    const ends = [session.within(budgetMs), this.#enough.signal];
-    this.#signal = AbortSignal.any(companion ? [...ends, companion.enough] : ends);
+    this.guide = new Guide(options, table);
+    this.comparison = against && new Comparison(against, { ...options, queue: this.queue, findings: this.findings });
+    this.leads = new Leads(options, this.findings, this.queue);
   }
 
   get trials(): number {
@@ -104,9 +105,11 @@ export class Exploration {
 
   async runSaved(): Promise<void> {
     const { session, space } = this.options;
-    const runs = await runSavedScenarios(this.options, !space.base.failOnKnownFaults);
+    const runs = await runSavedScenarios(this.options, this.queue, !space.base.failOnKnownFaults);
     this.findings.addSaved(runs);
-    this.options.companion?.afterSaved(runs, this.findings);
+    // Findings are taken only from now on, when it is known which of them a saved file already covers.
+    this.queue.listeners.unshift((ended) => this.#takeRepeat(ended));
+    this.comparison?.start(runs);
     for (const run of runs) {
       const [file, trial] = [session.shown(run.path), this.#withoutKnown(run.trial)];
       const state = trial.verdict === "failed" ? undefined : run.state;
@@ -123,100 +126,146 @@ export class Exploration {
     this.#endIfFound();
   }
 
-  /** @throws RefusedPlan if no plan can be drawn */
+  /** Makes the trials, and investigates what they show beside them. @throws RefusedPlan if no plan can be drawn */
   async search(): Promise<void> {
-    const { session, setting, space, jobs, saved, budgetMs, companion } = this.options;
-    const { findings, leads, followUps, guide } = this;
+    const { session, setting, saved, jobs } = this.options;
+    const { queue, findings, leads, guide, comparison } = this;
     const waiting = this.#families();
     const places = { scratch: session.workers.scratch, saved, shown: (path: string) => session.shown(path) };
     // Another build would refuse the snapshot of a grown chain.
-    const chain = this.#adapts && !session.isInJob && !companion ? new GrownChain(setting.planner, places) : null;
-    const running = new Map<number, readonly string[]>();
-    const runningThemes = () => (this.#adapts ? [...running.values()].flat() : []);
-    // With a fixed number of simulated trials, repeats wait until the end, so that the results don't depend on timing.
-    const followsAtOnce = !companion && (!space.isSimulated || budgetMs < Infinity);
+    const chain = this.#adapts && !session.isInJob && !comparison ? new GrownChain(setting.planner, places) : null;
     session.status = () => `exploring: ${counted(this.trials, "trial")}, ${counted(findings.groups.size, "finding")}`;
-    const make = async (job: TrialJob, number: number, turn: Disposable) => {
-      let begunAt = session.seconds;
-      const onStart = () => {
-        begunAt = session.seconds;
-        turn[Symbol.dispose]();
-      };
-      const run = (one: TrialJob) => {
-        running.set(number, (one.type === "draw" && one.mix) || []);
-        return this.#run(one, number, onStart);
-      };
-      const ran = await followUps.beside(() => (chain && job.type === "draw" ? chain.trial(job, run) : run(job)));
-      running.delete(number);
-      guide.add(ran, number);
-      if (ran.verdict === "interrupted") return;
-      const isSaved = this.#wants(ran, number) || (ran.verdict === "error" && !this.firstError);
-      const trial = chain && isSaved ? chain.lasting(ran) : ran;
-      this.#take(trial, number);
-      leads.add(trial, { trial: number, seconds: session.seconds - begunAt });
-      companion?.afterTrial(trial, number, session.seconds - begunAt, guide.mixes?.isOpening);
-    };
-    const underWay = new Set<Promise<void>>();
-    const endTrials = () => {
-      waiting.return(undefined);
-      guide.close();
-    };
-    const makeFamily = async (family: readonly number[], turn: Disposable) => {
-      for (const [number, job] of await guide.jobsOf(family, runningThemes)) {
-        if (this.#signal.aborted || this.#isTimeToShrink || companion?.endsTrials) return endTrials();
-        const making = make(job, number, turn);
-        underWay.add(making);
-        await making.finally(() => underWay.delete(making));
-        if (followsAtOnce && !this.#isTimeToShrink) await followUps.keepUp(this.#signal);
-        if (this.#unstarted.size < MOST_ERRORS) continue;
-        // A node dies at its start within seconds, while the networks that did start need minutes to say so.
-        await Promise.allSettled(underWay);
-        this.#countUnstarted();
-      }
-    };
-    const nextFamily = (turn: Disposable) => {
-      const next = waiting.next();
-      return next.done ? undefined : makeFamily(next.value, turn);
-    };
+    this.#investigate();
     const lane = async () => {
-      for (;;) {
-        using turn = await session.workers.turnToChoose();
-        const work = companion?.runDue(turn, this.#signal) ?? nextFamily(turn);
-        if (!work) break;
-        await work.catch((thrown: unknown) => {
-          endTrials();
-          throw thrown;
-        });
-      }
-      await companion?.settle(underWay);
+      for (const family of waiting) if (!(await this.#makeFamily(family, chain))) break;
     };
-    if (followsAtOnce) await followUps.begin(this.#signal);
-    await inParallel(jobs, lane).finally(() => guide.close());
+    const trials = Array.from({ length: jobs }, lane);
+    for (const one of trials) queue.spawn(one);
+    await Promise.allSettled(trials);
+    guide.close();
     this.#countUnstarted();
-    session.status = () => `following up leads: ${counted(followUps.runs, "repeat")}`;
-    if (!companion && !this.#isTimeToShrink) await inParallel(jobs, () => followUps.finish(this.trials, this.#signal));
+    queue.limit("lead", Math.max(LAST_REPEATS.least, LAST_REPEATS.share * this.trials, leads.repeats));
+    if (!comparison) leads.follow();
+    await queue.finish();
     findings.listLeads(leads.results);
   }
 
-  #wants(trial: Trial, number: number): boolean {
-    return this.findings.wants(trial, number) || this.leads.wants(trial);
-  }
-
-  /** Records the findings and the false-alarm probability of a repeat. It isn't counted as a trial. */
-  #takeRepeat(trial: Trial, number: number): void {
-    this.coverage.falseAlarm += trial.run?.coverage.falseAlarm ?? 0;
-    if (!failedToStart(trial) || this.#hasStarted) this.findings.add(trial, number);
-    this.#endIfFound();
-  }
-
-  async #run(job: TrialJob, number: number, onStart: () => void): Promise<Trial> {
+  /** Returns false if the queue takes no more trials. */
+  async #makeFamily(family: readonly number[], chain: GrownChain | null): Promise<boolean> {
+    const running = () => (this.#adapts ? [...this.#underWay.values()].flat() : []);
+    let jobs: ReadonlyMap<number, TrialJob> | undefined;
+    let isWhole = false;
+    for (const number of family) this.#underWay.set(number, []);
     try {
-      return await this.options.session.workers.run(job, this.#signal, (ended) => this.#wants(ended, number), onStart);
-    } catch (thrown) {
-      // One mix that finds no room says nothing about the others.
-      if ((job.type !== "draw" || job.mix) && thrown instanceof RefusedPlan) return undrawn(thrown);
-      throw thrown;
+      for (const number of family) {
+        using turn = await this.queue.turn("trial");
+        if (!turn) return false;
+        // Choose as late as possible, because the trials that have ended meanwhile guide the choice.
+        jobs ??= await this.guide.jobsOf(family, running);
+        await this.#makeTrial(must(jobs.get(number), "the trial's job"), number, turn, chain);
+        turn[Symbol.dispose]();
+        this.#changes.notify();
+        await this.#awaitDoubtfulStarts();
+      }
+      isWhole = true;
+      return true;
+    } finally {
+      // A trial that is never made mustn't keep others waiting for its result.
+      if (!isWhole) this.guide.close();
+      for (const number of family) this.#underWay.delete(number);
+      this.#changes.notify();
     }
+  }
+
+  async #makeTrial(chosen: TrialJob, number: number, turn: Turn, chain: GrownChain | null): Promise<void> {
+    const wants = (trial: Trial) => this.findings.wants(trial, number) || this.leads.wants(trial);
+    const run = (job: TrialJob) => {
+      this.#underWay.set(number, (job.type === "draw" && job.mix) || []);
+      const scenario = ({ run: ran }: Trial) =>
+        scenarioOf({ type: "document", document: ran?.document ?? this.options.space.base }, number);
+      const onRefusal = (thrown: unknown) => {
+        // One mix that finds no room says nothing about the others.
+        if ((job.type !== "draw" || job.mix) && thrown instanceof RefusedPlan) return undrawn(thrown);
+        throw thrown;
+      };
+      return turn.run({ job, side: "new", scenario, keeps: wants, onRefusal });
+    };
+    const ran = await (chain && chosen.type === "draw" ? chain.trial(chosen, run) : run(chosen));
+    this.#underWay.delete(number);
+    this.guide.add(ran, number);
+    if (ran.verdict === "interrupted") return;
+    const isSaved = wants(ran) || (ran.verdict === "error" && !this.firstError);
+    const trial = chain && isSaved ? chain.lasting(ran) : ran;
+    this.#take(trial, number);
+    this.leads.add(trial, number);
+    this.#investigate();
+  }
+
+  /** A node dies at its start within seconds, while the networks that did start need minutes to say so. */
+  async #awaitDoubtfulStarts(): Promise<void> {
+    if (this.#unstarted.size < MOST_ERRORS) return;
+    await this.#changes.until(() => !this.queue.running.some(({ purpose }) => purpose === "trial"));
+    this.#countUnstarted();
+  }
+
+  /** Starts to follow up the new leads, and to shrink the new findings. */
+  #investigate(): void {
+    const { space, budgetMs, shrinkMs } = this.options;
+    // With a fixed number of simulated trials, repeats wait until the end, so that the results don't depend on timing.
+    if (!this.comparison && (!space.isSimulated || budgetMs < Infinity)) this.leads.follow();
+    for (const bug of shrinkMs === undefined ? this.findings.unshrunk.map(({ file }) => bugOf(file.failure)) : []) {
+      if (this.#shrinking.has(bug)) continue;
+      this.#shrinking.add(bug);
+      this.queue.spawn(this.#shrinkBeside(bug));
+    }
+    this.#changes.notify();
+  }
+
+  async #shrinkBeside(bug: string): Promise<void> {
+    const { findings, queue, comparison } = this;
+    const groupOf = () => must(findings.groups.get(bug), "the finding");
+    // An earlier trial may still show the bug, and a seed must give the same findings with any number of workers.
+    const isFirst = () => [...this.#underWay.keys()].every((number) => number >= (groupOf().trial ?? 0));
+    if (queue.isSimulated) await this.#changes.until(isFirst);
+    if (await comparison?.isOld(groupOf().file.failure)) return;
+    // Candidates that run ahead are often wasted, so several findings use the workers better.
+    const isBusy = ({ isShrinking, shrunk }: Group) => isShrinking && !shrunk;
+    const jobs = () => Math.max(1, Math.floor(queue.jobs / [...findings.groups.values()].filter(isBusy).length));
+    if (findings.unshrunk.includes(groupOf())) await findings.shrink(groupOf(), { queue, jobs });
+    this.#investigate();
+  }
+
+  /** Shrinks the findings that have a budget of their own. Real runs often wait, so several shrink side by side. */
+  async shrink(): Promise<void> {
+    const { session, jobs, shrinkMs: budgetMs, space } = this.options;
+    if (!budgetMs) return;
+    const { findings, comparison } = this;
+    const old = new Set<Group>();
+    for (const group of findings.unshrunk) if (await comparison?.isOld(group.file.failure)) old.add(group);
+    const waiting = () => findings.unshrunk.filter((group) => !old.has(group));
+    const lanes = space.isSimulated ? 1 : Math.max(1, Math.min(jobs, waiting().length));
+    const own = { session, table: this.queue.table, jobs: Math.floor(jobs / lanes), isSimulated: space.isSimulated };
+    const queues: Queue[] = [];
+    session.status = () => `shrinking: ${counted(waiting().length, "finding")} waiting`;
+    await inParallel(lanes, async () => {
+      for (let [group] = waiting(); group && !session.interrupted.aborted; [group] = waiting()) {
+        const queue = new Queue({ ...own, budgetMs });
+        queues.push(queue);
+        await findings.shrink(group, { queue, jobs: () => queue.jobs });
+      }
+    });
+    session.status = () => "repeating the findings in real time";
+    await Promise.all(queues.map((queue) => queue.finish()));
+  }
+
+  /** A repeat can show a bug that its trial didn't. It isn't counted as a trial. */
+  #takeRepeat({ purpose, side, scenario, trial }: EndedRun): void {
+    if (purpose === "trial" || side !== "new" || scenario.trial === undefined) return;
+    this.coverage.falseAlarm += trial.run?.coverage.falseAlarm ?? 0;
+    if (!this.findings.isNew(trial) || (failedToStart(trial) && !this.#hasStarted)) return;
+    this.findings.add(trial, scenario.trial);
+    this.#endIfFound();
+    this.#investigate();
   }
 
   #take(trial: Trial, number: number): void {
@@ -237,18 +286,6 @@ export class Exploration {
     return !this.options.space.isSimulated && this.options.shard.count === 1;
   }
 
-  get #isTimeToShrink(): boolean {
-    const { session, budgetMs, shrinkMs } = this.options;
-    const isLate = 1_000 * session.seconds >= (1 - SHRINKING_SHARE) * budgetMs;
-    return shrinkMs === undefined && isLate && this.findings.unshrunk.length > 0;
-  }
-
-  async shrink(): Promise<void> {
-    const { session, budgetMs, shrinkMs, space } = this.options;
-    const budget = shrinkMs === undefined ? { allMs: budgetMs - 1_000 * session.seconds } : { eachMs: shrinkMs };
-    await this.findings.shrink(budget, space.isSimulated);
-  }
-
   #count(trial: Trial, number: number): void {
     const { jobs, shard, session } = this.options;
     count(this.verdicts, trial.verdict);
@@ -261,7 +298,7 @@ export class Exploration {
     this.#endIfFound();
     const ahead = jobs * (trial.run?.coverage.falseAlarm ?? 0);
     this.isOutOfChance ||= this.coverage.falseAlarm + ahead > SEARCH_FALSE_ALARM / shard.count;
-    if (this.isOutOfChance || this.#errorsInARow === MOST_ERRORS) this.#enough.abort();
+    if (this.isOutOfChance || this.#errorsInARow === MOST_ERRORS) this.queue.close("trial", "lead");
   }
 
   /** An error says nothing about the nodes, so its scenario doesn't join the saved ones. */
@@ -293,16 +330,18 @@ export class Exploration {
   }
 
   #endIfFound(): void {
-    if (this.options.untilFailure && this.findings.groups.size > 0) this.#enough.abort();
+    // A comparison ends only at a finding that the old build lacks.
+    if (this.options.untilFailure && !this.comparison && this.findings.groups.size > 0)
+      this.queue.close("trial", "lead", "confirm");
   }
 
-  /** A run that only known faults have failed is no finding. It is a pass only if all else was judged to its end. */
+  /** A run that only known bugs have failed is no finding. It is a pass only if all else was judged to its end. */
   #withoutKnown(trial: Trial): Trial {
     if (trial.failures.length === 0 || this.findings.mainFailures(trial).length > 0) return trial;
     // A symptom can hide another one of the same node.
     const isWhole = !hasEndedEarly(trial) && trial.failures.every(({ trace }) => trace?.role === "proof");
     if (isWhole && trial.run?.coverage.undecided.length === 0) return { ...trial, verdict: "passed" };
-    return { ...trial, verdict: "inconclusive", why: "a known fault spoiled the trial" };
+    return { ...trial, verdict: "inconclusive", why: "a known bug spoiled the trial" };
   }
 
   /** Returns the rest of a trial's line in a log. */

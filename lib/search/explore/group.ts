@@ -3,7 +3,6 @@
 import type { WrittenDocument } from "../../plan/written.ts";
 import type { FailureFile, PageFacts } from "../store/failure-file.ts";
 import type { Failure } from "../triage/failure.ts";
-import { distanceOf } from "../triage/symptoms.ts";
 import type { Trial } from "../trial.ts";
 import type { Shrunk } from "./shrinking.ts";
 
@@ -11,6 +10,8 @@ import type { Shrunk } from "./shrinking.ts";
 export interface Sighting {
   readonly trial: number;
   readonly failure: Failure;
+  /** All failures of the trial. */
+  readonly failures: readonly Failure[];
   /** The run of the trial. Its folder is a path for display. */
   readonly run: NonNullable<Trial["run"]>;
 }
@@ -31,13 +32,12 @@ export interface Group {
   readonly isNew: boolean;
   /** The other failures with the same cause, by bug name. */
   readonly symptoms: Map<string, Failure>;
-  /** The findings that were merged into this one, each with the text of its scenario. */
-  readonly joined: Map<string, string>;
+  /** The findings that earlier versions merged into this one, each with the text of its scenario. */
+  readonly joined: Readonly<Record<string, string>>;
   /** The trials whose folders are kept. */
   kept: readonly Sighting[];
-  /** The bugs that occurred in every run of this group. */
-  alongside: readonly string[];
   runs: number;
+  isShrinking?: true;
   shrunk?: Shrunk;
 }
 
@@ -54,17 +54,7 @@ export function worthKeeping<T extends Pick<Sighting, "trial" | "failure">>(all:
   return sorted.filter((one, i) => i < MOST_KEPT || one === plain);
 }
 
-export function pageFacts({ build, folder, symptoms, joined, kept, shrunk }: Group): PageFacts {
-  return {
-    build,
-    folder,
-    symptoms: [...symptoms]
-      .sort(([a, one], [b, other]) => distanceOf(one) - distanceOf(other) || (a < b ? -1 : 1))
-      .map(([, symptom]) => symptom),
-    joined: Object.fromEntries(joined),
-    otherRuns: kept.flatMap(({ run, failure: { summary } }) =>
-      run.folder === null || run.folder === folder ? [] : { folder: run.folder, summary },
-    ),
-    shrunk,
-  };
+export function pageFacts({ build, symptoms, joined, kept, shrunk }: Group): PageFacts {
+  const otherRuns = kept.flatMap(({ run }) => run.folder ?? []);
+  return { build, elsewhere: [...symptoms.keys()].sort(), joined, otherRuns, shrunk };
 }

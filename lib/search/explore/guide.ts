@@ -1,13 +1,11 @@
 /** Chooses what each trial does, based on the coverage and the failures of earlier trials. */
-import { join } from "node:path";
-import * as v from "valibot";
 import { Changes } from "../../core/changes.ts";
 import { type Random, randomStream } from "../../core/random.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
 import type { Shard } from "../../suites/shard.ts";
 import { KINDS } from "../../workloads/traffic/operations/kinds.ts";
 import { carried as carriedBy } from "../../workloads/traffic/operations/options.ts";
-import { Corpus, type CorpusContent, type KeptTrial } from "../generate/corpus.ts";
+import { Corpus, type KeptTrial } from "../generate/corpus.ts";
 import { faultsOf, withFaults } from "../generate/document.ts";
 import { Gaps, type Reach, reachedBy } from "../generate/gaps.ts";
 import { Mixes, NOTHING_COVERED } from "../generate/mixes.ts";
@@ -15,43 +13,21 @@ import { possibleFaults, type Space } from "../generate/space.ts";
 import type { Carried } from "../generate/themes/carried.ts";
 import { avoiding, type Part, partText, Triggers } from "../generate/triggers.ts";
 import { varied } from "../generate/variations.ts";
+import type { Table } from "../runs/table.ts";
 import type { Memory } from "../store/memory.ts";
-import { DocumentSchema, StoredFile } from "../store/stored-file.ts";
 import { hasEndedEarly, type Trial } from "../trial.ts";
 import type { TrialJob } from "../workers/protocol.ts";
-import { settingsDigest } from "./given-settings.ts";
-import type { Means } from "./shrinking.ts";
+import type { Means } from "./context.ts";
 
-export interface GuideOptions extends Pick<Means, "session" | "setting"> {
+export interface GuideOptions extends Means {
   readonly space: Space;
   readonly seed: string;
   readonly shard: Shard;
-  /** The folder of the saved scenarios. */
-  readonly saved: string;
   /** The themes that the nodes support. Set only for a search without a scenario file. */
   readonly carried?: Carried | undefined;
   readonly memory?: Memory | undefined;
   /** True if every trial is a fresh draw, to compare such a search with a guided one. */
   readonly isUnguided?: boolean | undefined;
-}
-
-export const CORPUS_FILE = "corpus.json";
-
-const names = v.array(v.string());
-const kept = v.object({
-  document: DocumentSchema,
-  themes: names,
-  signals: names,
-  varied: v.number(),
-  settings: v.exactOptional(v.string()),
-});
-const schema = v.object({
-  "nomos-run": v.literal("corpus 1"),
-  subjects: v.record(v.string(), v.object({ build: v.string(), seen: names, trials: v.array(kept) })),
-});
-interface Stored {
-  readonly "nomos-run": "corpus 1";
-  readonly subjects: Record<string, CorpusContent & { readonly build: string }>;
 }
 
 /**
@@ -70,14 +46,13 @@ const MOST_FIRST = 6;
 
 export class Guide {
   readonly mixes: Mixes | undefined;
+  readonly corpus: Corpus;
   /** The kinds of operation that a search without a file can send. */
   readonly operations: Reach["operations"] = [];
   /** The number of trials that varied a corpus entry, that aimed at a coverage gap, and that avoided each trigger. */
   readonly counts = { varied: 0, aimed: 0, avoided: new Map<string, number>() };
   readonly #options: GuideOptions;
-  readonly #corpus: Corpus;
-  readonly #settings: string;
-  readonly #file: StoredFile<Stored> | undefined;
+  readonly #table: Table;
   readonly #gaps: Gaps | undefined;
   readonly #triggers = new Triggers();
   /** The simulated trials that have ended, but whose results must not guide the search yet. */
@@ -90,13 +65,10 @@ export class Guide {
   #mixed = 0;
   #isClosed = false;
 
-  /**
-   * Loads the stored corpus, if there is one.
-   * @throws CodedError NR-HOST-WRITE
-   */
-  constructor(options: GuideOptions) {
-    const { carried, seed, memory, shard, saved, space, setting } = options;
+  constructor(options: GuideOptions, table: Table) {
+    const { carried, seed, memory, shard, space, setting } = options;
     this.#options = options;
+    this.#table = table;
     // Shards ignore the stored coverage, because they must agree on the themes of each trial.
     this.mixes = carried && new Mixes(carried.themes, seed, (shard.count === 1 && memory?.earlier) || NOTHING_COVERED);
     if (carried) {
@@ -106,38 +78,28 @@ export class Guide {
       const reach = { themes: carried.themes, operations: this.operations, faults: possibleFaults(calm) };
       this.#gaps = new Gaps(reach, memory?.earlier.reached ?? []);
     }
-    // A search with a scenario file stores no corpus, because that would go stale when the file changes.
-    if (carried && memory && this.#isGuiding) {
-      const empty = (): Stored => ({ "nomos-run": "corpus 1", subjects: {} });
-      const format = { schema, empty, loss: "the kept trials are unknown", isCompact: true } as const;
-      this.#file = new StoredFile<Stored>(join(saved, CORPUS_FILE), format);
-    }
-    const earlier = this.#file?.read().subjects[memory?.subject ?? ""];
-    this.#settings = settingsDigest(space, options);
-    const suits = (trial: KeptTrial) => this.#suits(trial);
-    // For a new build or new settings, reset the coverage but keep the corpus, which helps to regain it quickly.
-    const isSame = earlier?.build === memory?.build && earlier?.trials.some(suits);
-    this.#corpus = new Corpus(earlier && { ...earlier, seen: isSame ? earlier.seen : [] }, suits);
+    // The trials of a scenario file go stale when that file changes.
+    this.corpus = new Corpus(carried && this.#isGuiding ? this.#keptEarlier() : []);
   }
 
-  /** A kept trial has the variables and settings of its own search, and may last for hours in real time. */
-  #suits({ document, settings = this.#settings }: KeptTrial): boolean {
+  /** Returns the trials of earlier searches that reached new coverage. They help a new build to regain it quickly. */
+  #keptEarlier(): Omit<KeptTrial, "varied">[] {
     const { base, isOnFastClock } = this.#options.space;
-    const isTooLong = !isOnFastClock && document.chain?.publicNetwork && !base.chain?.publicNetwork;
-    return settings === this.#settings && !isTooLong;
+    return this.#table.earlierRows.flatMap(({ scenario, themes, signals }) => {
+      const document = this.#table.documentOf(scenario);
+      // Such a trial lasts for hours in real time.
+      const isTooLong = !isOnFastClock && document?.chain?.publicNetwork && !base.chain?.publicNetwork;
+      return document && signals && !isTooLong ? { document, themes, signals } : [];
+    });
   }
 
   get #isGuiding(): boolean {
     return !this.#options.isUnguided && this.#options.shard.count === 1;
   }
 
-  get corpus(): CorpusContent {
-    return this.#corpus.content;
-  }
-
   /** Schedules first the corpus trials that have a signal with one of these prefixes. Returns their number. */
   beginWith(starts: readonly string[]): number {
-    this.#first = this.#corpus.reaching(starts).slice(0, MOST_FIRST);
+    this.#first = this.corpus.reaching(starts).slice(0, MOST_FIRST);
     return this.#first.length;
   }
 
@@ -170,7 +132,6 @@ export class Guide {
     this.#isClosed = true;
     for (const [, trial] of [...this.#ended].sort(([a], [b]) => a - b)) this.#learn(trial);
     this.#ended.clear();
-    if (this.counts.varied > 0) this.#store();
     this.#changes.notify();
   }
 
@@ -193,17 +154,8 @@ export class Guide {
     this.#triggers.add(document, hasEndedEarly(trial));
     // Keep only passed trials, because variations of a failed one would fail again. Skip those on a temporary snapshot.
     if (verdict !== "passed" || document.snapshot !== this.#options.space.base.snapshot) return;
-    if (this.#corpus.add({ document, themes: coverage.themes, signals, settings: this.#settings })) this.#store();
-  }
-
-  #store(): void {
-    const { memory, session } = this.#options;
-    if (!memory) return;
-    this.#file?.change(({ subjects }) => {
-      const other = subjects[memory.subject];
-      const own = other?.build === memory.build ? this.#corpus.joinedWith(other) : this.corpus;
-      subjects[memory.subject] = { build: memory.build, ...session.hide(own) };
-    });
+    const unreached = signals.filter((signal) => !this.#table.wasReached(signal));
+    this.corpus.add({ document, themes: coverage.themes, signals: unreached });
   }
 
   #jobOf(number: number, first: number, running: readonly string[]): TrialJob {
@@ -234,7 +186,7 @@ export class Guide {
   #variation(number: number, random: Random, avoid: readonly Part[]): TrialJob | undefined {
     const { seed, setting, space, carried } = this.#options;
     const { planner } = setting;
-    const parent = this.#corpus.take(random);
+    const parent = this.corpus.take(random);
     const kept = parent && this.#options.session.reveal(parent.document);
     if (!parent || !kept) return undefined;
     const { durationMs: parentMs } = parent.document;

@@ -9,13 +9,13 @@ import { paintFor, type Screen } from "../../report/screen.ts";
 import { clamp, shortIds } from "../../report/shorten.ts";
 import { actName } from "../../workloads/traffic/operations/plainest.ts";
 import { neverReached, pairsOf } from "../generate/coverage.ts";
-import type { Rate } from "../shrink/shrink.ts";
 import { sizeOf, sizeText } from "../store/failure-file.ts";
 import { bugOf, identityOf } from "../triage/failure.ts";
 import { IN_REAL_TIME } from "../triage/finding-page.ts";
 import { HARMS, isPrivate, WORST_FIRST } from "../triage/harm.ts";
-import { type LeadResult, openLeadsText } from "../triage/inquiry.ts";
-import { leastRate } from "../trial.ts";
+import { type LeadResult, openLeadsText } from "../triage/lead.ts";
+import { stepsInWords } from "../triage/steps-in-words.ts";
+import { leastRate, type Rate } from "../trial.ts";
 import type { Exploration } from "./exploring.ts";
 import type { Findings } from "./findings.ts";
 import type { Group } from "./group.ts";
@@ -100,7 +100,7 @@ export function exploreResult(search: Exploration) {
     rules: Object.fromEntries(coverage.rules),
     guidance: { ...guided, avoided: Object.fromEntries(guided.avoided), kept: corpus.trials.length },
     leads,
-    repeats: search.followUps.runs,
+    repeats: search.leads.repeats,
     undecided: Object.fromEntries(coverage.undecided),
     reasons: Object.fromEntries(coverage.reasons),
     refused: Object.fromEntries(coverage.refused),
@@ -115,6 +115,7 @@ export function exploreResult(search: Exploration) {
 function groupResult(group: Group, findings: Findings) {
   const { file, document, trial, seconds, runs, naturalConflict, folder, shrunk, isNew } = group;
   const { title, harm } = findings.summaryOf(group);
+  const linked = file.evidence.otherBugs.filter((bug) => findings.groups.has(bug));
   const symptoms = [...group.symptoms.values()].map((failure) => identityOf(failure));
   const found = { trial, isNew, seconds, runs, naturalConflict, size: sizeOf(document), shrunk: shrunk ?? null };
   return {
@@ -125,6 +126,8 @@ function groupResult(group: Group, findings: Findings) {
     title,
     harm,
     symptoms,
+    linked,
+    steps: stepsInWords(file.written?.document ?? document),
     file: file.shown,
     page: file.page,
     command: file.command,
@@ -150,7 +153,10 @@ function verdictOf(search: Exploration): { verdict: Verdict; why: string } {
   const news = saved.size > 0 ? `, ${fresh || "none"} new` : "";
   const differing = Object.keys(options.differences ?? {});
   const doubt = differing.length > 0 ? `; the build also breaks assumptions of nomos-run: ${names(differing)}` : "";
-  if (groups.size > 0) return { verdict: "failed", why: counted(groups.size, "finding") + news + doubt };
+  const { replaced } = search.queue.table;
+  const cut = replaced ? `; ${replaced}` : "";
+  if (groups.size > 0) return { verdict: "failed", why: counted(groups.size, "finding") + news + doubt + cut };
+  if (replaced) return { verdict: "error", why: replaced };
   if (options.session.interrupted.aborted) return { verdict: "interrupted", why: none };
   if (firstError !== null) return { verdict: "error", why: "not every run could be completed" };
   if (search.isSpare) return { verdict: "passed", why: "the other shards make all trials" };
@@ -260,7 +266,7 @@ export function coverageRows(
     ["not reached", hasThemes ? never.join(", ") : null],
     ["operations", outcomesText(result.operations, "kinds succeeded")],
     ["rules", outcomesText(result.rules, "judged something")],
-    ["known faults", countsText(result.known)],
+    ["known bugs", countsText(result.known)],
     // Omit the warnings if there are leads, which describe them in more detail.
     ...(result.leads.length > 0 ? [] : warningRows(result.warnings)),
     ["states", countsText({ ...result.states, ...result.sometimes })],

@@ -1,13 +1,16 @@
 /** Runs the scenarios that earlier searches saved. */
 
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
+import { attempt } from "../../host/files/attempt.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { counted } from "../../model/evidence/text.ts";
 import { kindName } from "../../model/traits.ts";
 import { RefusedPlan } from "../../plan/written.ts";
 import { every } from "../../report/screen.ts";
 import { folderContent } from "../../scenario/loader/folder.ts";
+import type { Queue } from "../runs/queue.ts";
+import { idOf } from "../runs/table.ts";
 import { namedInHeading, wordsInHeading } from "../store/failure-file.ts";
 import type { Memory, StoredFinding } from "../store/memory.ts";
 import {
@@ -20,10 +23,9 @@ import {
   withFormerName,
 } from "../triage/failure.ts";
 import { asStartError, failedToStart } from "../triage/start-failure.ts";
-import { inParallel, isDecided, type Trial } from "../trial.ts";
+import { asError, isDecided, type Trial } from "../trial.ts";
 import type { Job } from "../workers/protocol.ts";
-import type { Means } from "./shrinking.ts";
-import { asError } from "./shrinking.ts";
+import type { Means } from "./context.ts";
 
 /** The end of a saved scenario that doesn't count as its verdict says. */
 export type SavedState = "failed as expected" | "passed unexpectedly" | "skipped" | "undecided";
@@ -45,35 +47,33 @@ export interface SavedRun {
 
 /** The budget ends only runs that are stuck, or a failure that was found before could go unseen. */
 export async function runSavedScenarios(
-  options: FindingsOptions & Means,
+  options: FindingsOptions,
+  queue: Queue,
   heedsMarks: boolean,
 ): Promise<readonly SavedRun[]> {
-  const { session, saved, jobs, budgetMs } = options;
+  const { session, saved } = options;
   const paths = existsSync(saved) ? folderContent(saved).files.map((file) => join(saved, file)) : [];
-  const waiting = paths.values();
-  const runs: SavedRun[] = [];
-  session.status = () => `${runs.length} of ${counted(paths.length, "saved scenario")} run`;
+  let ended = 0;
+  session.status = () => `${ended} of ${counted(paths.length, "saved scenario")} run`;
   const endProbes = every(systemClock, PROBE_MS, () => {
-    if (1_000 * session.seconds >= budgetMs) session.workers.probe();
+    if (!queue.hasTimeFor(0)) session.workers.probe();
   });
-  await inParallel(jobs, async () => {
-    for (const path of waiting) runs.push(await runSaved(path, options, heedsMarks));
-  }).finally(endProbes);
-  return runs.sort((a, b) => paths.indexOf(a.path) - paths.indexOf(b.path));
+  const runs = paths.map((path) => runSaved(path, options, queue, heedsMarks).finally(() => ended++));
+  return await Promise.all(runs).finally(endProbes);
 }
 
-async function runSaved(path: string, options: FindingsOptions, heedsMarks: boolean): Promise<SavedRun> {
+async function runSaved(path: string, options: FindingsOptions, queue: Queue, heedsMarks: boolean): Promise<SavedRun> {
   const { session, setting } = options;
   const words = wordsInHeading(path);
   const foundOn = words && (valueOf("--clock", words) === "fast" ? "fast" : "real");
   const job = { type: "file", file: session.shown(path), round: 1, saved: { foundOn } } as const;
-  const make = (one: Job) =>
-    session.workers
-      .run(one, session.interrupted, () => true)
-      .then(
-        (trial) => savedRun(path, heedsMarks ? trial : { ...trial, expectedFailure: undefined }, options),
-        (thrown: unknown) => refusedRun(path, thrown, options),
-      );
+  const make = async (one: Job) => {
+    let refused: SavedRun | undefined;
+    const onRefusal = (thrown: unknown) => (refused = refusedRun(path, thrown, options)).trial;
+    const scenario = { id: idOf([one, attempt(() => readFileSync(path, "utf8"))]), jobFor: () => one };
+    const trial = await queue.run("saved", { job: one, side: "new", scenario, keeps: () => true, onRefusal });
+    return refused ?? savedRun(path, heedsMarks ? trial : { ...trial, expectedFailure: undefined }, options);
+  };
   const run = await make(job);
   const { trial, bugs } = run;
   if (trial.isSkipped) return { ...run, state: "skipped", doubt: `didn't run, because ${trial.why}` };
@@ -148,9 +148,8 @@ function refusedRun(path: string, thrown: unknown, options: FindingsOptions): Sa
   return isOutdated && run.bugs.length > 0 ? { ...run, state: "skipped", doubt } : run;
 }
 
-export interface FindingsOptions extends Omit<Means, "budgetMs"> {
+export interface FindingsOptions extends Means {
   /** The folder of the saved scenarios. */
   readonly saved: string;
   readonly memory?: Memory | undefined;
-  readonly companion?: { isOld(failure: Failure): boolean } | undefined;
 }

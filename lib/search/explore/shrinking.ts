@@ -1,13 +1,17 @@
+/** Shrinks a failing scenario into its file, and measures how often the result fails. */
 import { keepUp, NODE_BEHIND } from "../../expectations/keep-up.ts";
 import { counted } from "../../model/evidence/text.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
-import { RefusedPlan } from "../../plan/written.ts";
-import { measureRate, type Rate, Shrinker } from "../shrink/shrink.ts";
-import { type FailureFile, type Size, sizeOf, sizeText } from "../store/failure-file.ts";
-import { type Failure, isSame } from "../triage/failure.ts";
+import type { SoughtFailure } from "../../runner/run.ts";
+import { type Measurement, measure, resultsOf, scenarioOf, times } from "../runs/measure.ts";
+import type { Queue } from "../runs/queue.ts";
+import { idOf, type Scenario } from "../runs/table.ts";
+import { forRate, rateOf, Shrinker } from "../shrink/shrink.ts";
+import { evidenceIn, type FailureFile, type Size, sizeOf, sizeText } from "../store/failure-file.ts";
+import type { Failure } from "../triage/failure.ts";
 import type { RealTimeOutcome } from "../triage/finding-page.ts";
-import { isDecided, shows, type Trial } from "../trial.ts";
-import type { SearchSession, SearchSetting } from "./context.ts";
+import { hasEndedEarly, isDecided, type Rate, shows, symptomOf, type Trial } from "../trial.ts";
+import type { Means } from "./context.ts";
 
 export interface Shrunk {
   /** `smallest` if no further change keeps the failure, and `lost` if even the unchanged scenario didn't show it. */
@@ -29,156 +33,196 @@ export interface Shrunk {
   readonly inRealTime?: RealTimeOutcome;
 }
 
-export interface Means {
-  readonly session: SearchSession;
-  readonly setting: SearchSetting;
-  readonly jobs: number;
-  readonly budgetMs: number;
+export interface ShrinkMeans extends Means {
+  readonly queue: Queue;
+  /** Returns how many candidates to try side by side. */
+  jobs(): number;
+  /** Is told what the shrinking is doing. */
+  readonly onStatus?: (status: () => string) => void;
 }
 
-/** In real time, this share of the budget is left for measuring the result. */
-const MEASURING_SHARE = 0.2;
-/** A failure that needs luck leaves this share instead, because a longer form of the result is measured too. */
-const LUCK_SHARE = 0.5;
 /** A test of a fix should fail at least this often. */
 const RELIABLE = 0.8;
 /** A single pass or failure says too little about a rate. */
 const TELLING_RUNS = 2;
-const isUnreliable = ({ failed, runs }: Rate) => failed > 0 && failed < RELIABLE * runs;
-/** A simulation tries other seeds for that share of its budget, and this much longer. */
-const MEASURING_MS = 10_000;
+const UNMEASURED: Rate = { failed: 0, runs: 0 };
 
-/** Shrinks a failing scenario. The file always holds the smallest form so far, so nothing is lost if the command dies. */
+/**
+ * Shrinks a failing scenario. The file always holds the smallest form so far, so nothing is lost if the command dies.
+ * On the fast clock, `withRealTime` has the result together with that of one run in real time.
+ */
 export async function shrinkInto(
   file: FailureFile,
   document: WrittenDocument,
-  means: Means,
+  means: ShrinkMeans,
   onWritten?: () => void,
-): Promise<Shrunk> {
-  const { session, setting, jobs, budgetMs } = means;
-  const { failure } = file;
-  const isExact = setting.isSimulated(setting.planner.resolve(document).plan);
-  const sooner = new AbortController();
-  const signal = AbortSignal.any([
-    session.within(isExact ? budgetMs : budgetMs * (1 - MEASURING_SHARE)),
-    sooner.signal,
-  ]);
-  const endSooner = () => sooner.abort();
-  const ifLucky = session.within(budgetMs * (1 - LUCK_SHARE));
-  const measuring = { failure, isExact, jobs, signal: session.within(isExact ? Infinity : budgetMs) };
-  const before = session.workers.runs;
-  let best = document;
-  let undecided: string | null = null;
-  const doing = (what: string) => {
-    session.status = () => `${what}, ${counted(session.workers.runs - before, "run")}: ${sizeText(sizeOf(best))}`;
+): Promise<{ readonly shrunk: Shrunk; readonly withRealTime: Promise<Shrunk> | undefined }> {
+  const shrinking = new Shrinking(file, document, means, onWritten);
+  const { end, rateBefore } = await shrinking.shrink();
+  const inRealTime = file.clock === "fast" && repeatInRealTime(file, means);
+  // The rate of an edited file says nothing about the scenario on the page.
+  const unmeasured = { rate: end === "lost" ? rateBefore : UNMEASURED, shownBy: null };
+  const result = end === "lost" || file.isEdited ? unmeasured : await shrinking.measureLikeliest();
+  const rateOverSeeds = result.rate.failed > 0 ? await shrinking.measureSeeds() : UNMEASURED;
+  const sizes = { from: sizeOf(document), to: sizeOf(shrinking.best) };
+  const shrunk = { end, ...sizes, rateBefore, ...result, rateOverSeeds, undecided: shrinking.undecided };
+  return {
+    shrunk,
+    withRealTime: inRealTime ? inRealTime.then((outcome) => ({ ...shrunk, inRealTime: outcome })) : undefined,
   };
-  const noted = (trial: Trial) => {
-    file.experiments.add(trial);
-    if (!isDecided(trial) && trial.verdict !== "interrupted") undecided = trial.why;
-    return trial;
-  };
-  // A symptom, such as a late transaction, may still pass. The written file runs to its end in any case.
-  const { expectation, finding, trace } = failure;
+}
+
+class Shrinking {
+  best: WrittenDocument;
+  undecided: string | null = null;
+  readonly #file: FailureFile;
+  readonly #means: ShrinkMeans;
+  readonly #onWritten: (() => void) | undefined;
+  readonly #isExact: boolean;
+  readonly #shrinker: Shrinker;
+  readonly #edited = new AbortController();
+  readonly #signal: AbortSignal;
+
+  constructor(file: FailureFile, document: WrittenDocument, means: ShrinkMeans, onWritten?: () => void) {
+    const { setting, queue } = means;
+    this.best = document;
+    this.#file = file;
+    this.#means = means;
+    this.#onWritten = onWritten;
+    this.#isExact = setting.isSimulated(setting.planner.resolve(document).plan);
+    this.#signal = AbortSignal.any([queue.signalOf("shrink"), this.#edited.signal]);
+    const endsAt = this.#isExact ? undefined : earlyEndFor(file.failure);
+    const candidate = (one: WrittenDocument) => scenarioOf({ type: "document", document: one, endsAt });
+    this.#shrinker = new Shrinker(document, {
+      failure: file.failure,
+      planner: setting.planner,
+      isExact: this.#isExact,
+      signal: this.#signal,
+      get jobs() {
+        return means.jobs();
+      },
+      measure: (one, until, signal) => this.#measure({ purpose: "shrink", scenario: candidate(one), until, signal }),
+      onSmaller: (smaller) => this.#write(smaller, smaller, this.#failedRunOf(candidate(smaller))),
+    });
+  }
+
+  async shrink(): Promise<Pick<Shrunk, "end" | "rateBefore">> {
+    this.#write(this.best, this.best);
+    this.#doing("repeating the failure");
+    const rateBefore = await this.#shrinker.reproduce();
+    this.#doing(`shrinking ${this.#file.failure.expectation}`);
+    if (rateBefore.failed > 0) await this.#shrinker.shrink(rateBefore);
+    if (!this.#signal.aborted) return { end: rateBefore.failed > 0 ? "smallest" : "lost", rateBefore };
+    return { end: this.#means.session.interrupted.aborted ? "interrupted" : "budget", rateBefore };
+  }
+
+  /** Measures the written file. If that seldom fails, it tries a longer form, and keeps the one that fails more often. */
+  async measureLikeliest(): Promise<Pick<Shrunk, "rate" | "shownBy">> {
+    const [file, smallest] = [this.#file, this.best];
+    const isUnreliable = ({ failed, runs }: Rate) => !this.#isExact && failed > 0 && failed < RELIABLE * runs;
+    const likelierFor = (rate: Rate) => (isUnreliable(rate) ? this.#shrinker.likelier(rate) : null);
+    this.#doing("running the written file");
+    const short = await this.#measureFile(
+      (rate) => rate.runs - rate.failed >= TELLING_RUNS && likelierFor(rate) !== null,
+    );
+    const likelier = !this.#means.queue.signalOf("rate").aborted && !file.isEdited && likelierFor(short.rate);
+    if (!likelier) return short;
+    this.#doing("making the failure likelier");
+    const { evidence } = file;
+    file.write(likelier, smallest);
+    const long = await this.#measureFile(() => false);
+    const isBetter =
+      long.rate.failed >= TELLING_RUNS && long.rate.failed / long.rate.runs > short.rate.failed / short.rate.runs;
+    if (!isBetter) file.evidence = evidence;
+    this.#write(isBetter ? likelier : smallest, smallest);
+    return isBetter ? long : short;
+  }
+
+  /** Runs the written file as `bisect` would. Its own seed was chosen because it fails, so that one doesn't count. */
+  async measureSeeds(): Promise<Rate> {
+    if (this.#file.isEdited || this.#means.setting.planner.resolve(this.best).plan.snapshot) return UNMEASURED;
+    this.#doing("trying other seeds");
+    const scenario = this.#writtenFile("other seeds", (round) => round + 1);
+    return rateOf(await this.#measure({ purpose: "seeds", scenario, until: forRate(false) }));
+  }
+
+  /** Runs the written file as `run` would. Its first failure becomes the evidence of the page. */
+  async #measureFile(isEnough: (rate: Rate) => boolean): Promise<Pick<Shrunk, "rate" | "shownBy">> {
+    const file = this.#file;
+    const scenario = this.#writtenFile("own seed", () => 1);
+    const keeps = (trial: Trial) => shows(trial, file.failure) && !this.#failedRunOf(scenario);
+    const until: Measurement["until"] = (tally) => (isEnough(tally) ? 0 : forRate(this.#isExact)(tally));
+    const rate = rateOf(await this.#measure({ purpose: "rate", scenario, until, keeps }));
+    const failed = this.#failedRunOf(scenario);
+    if (failed) this.#describe(failed);
+    const { finding, summary, trace } = file.evidence.failure;
+    const { folder } = file.evidence;
+    return { rate, shownBy: failed && folder ? { finding, summary, trace, folder } : null };
+  }
+
+  #writtenFile(seeds: string, roundOf: (round: number) => number): Scenario {
+    const { shown, written } = this.#file;
+    return {
+      id: idOf([shown, written?.source ?? "", seeds]),
+      jobFor: (_, round) => ({ type: "file", file: shown, round: roundOf(round) }),
+    };
+  }
+
+  async #measure(measurement: Omit<Measurement, "symptom">) {
+    const { queue } = this.#means;
+    const tally = await measure(queue, { ...measurement, symptom: symptomOf(this.#file.failure) });
+    for (const trial of queue.table.resultsOf(measurement.scenario, "new")) {
+      this.#file.experiments.add(trial);
+      if (!isDecided(trial)) this.undecided = trial.why;
+    }
+    return tally;
+  }
+
+  /** Prefers a run whose folder was kept. */
+  #failedRunOf(scenario: Scenario): Trial | undefined {
+    const failed = this.#means.queue.table.resultsOf(scenario, "new").filter((one) => shows(one, this.#file.failure));
+    return failed.find(({ run }) => run?.folder) ?? failed[0];
+  }
+
+  #describe({ failures, run }: Trial): void {
+    const folder = run?.folder ? this.#means.session.shown(run.folder) : null;
+    this.#file.evidence = evidenceIn(failures, this.#file.failure, folder);
+  }
+
+  #write(document: WrittenDocument, smallest: WrittenDocument, shownBy?: Trial): void {
+    const file = this.#file;
+    if (file.isEdited) {
+      this.#means.session.note(`${file.shown} was edited, so it isn't shrunk any further`);
+      return this.#edited.abort();
+    }
+    this.best = document;
+    file.write(document, smallest);
+    if (shownBy) this.#describe(shownBy);
+    this.#onWritten?.();
+  }
+
+  #doing(what: string): void {
+    const { onStatus, queue } = this.#means;
+    onStatus?.(() => `${what}, ${counted(queue.table.rows.length, "run")}: ${sizeText(sizeOf(this.best))}`);
+  }
+}
+
+/** Returns the failure at which a candidate's run may end. The written file runs to its end in any case. */
+function earlyEndFor({ expectation, finding, trace }: Failure): SoughtFailure | undefined {
+  // A symptom, such as a late transaction, may still pass.
   const isCertain = trace?.role !== "symptom" || (expectation === keepUp.kind && finding === NODE_BEHIND);
   // A run can't tell the variants of a failure apart, so it might end at another one.
-  const mayEndEarly = !isExact && trace && isCertain && trace.variant === undefined;
-  const endsAt = mayEndEarly ? { expectation, finding } : undefined;
-  const write = (next: WrittenDocument, smallest = next) => {
-    if (file.isEdited) {
-      session.note(`${file.shown} was edited, so it isn't shrunk any further`);
-      return sooner.abort();
-    }
-    best = next;
-    file.write(best, smallest);
-    onWritten?.();
-  };
-  const shrinker = new Shrinker(document, {
-    ...measuring,
-    signal,
-    planner: setting.planner,
-    run: (candidate, cancel) =>
-      session.workers.run({ type: "document", document: candidate, endsAt }, cancel).catch(asError).then(noted),
-    onSmaller: write,
-    onLuck() {
-      if (ifLucky.aborted) endSooner();
-      else ifLucky.addEventListener("abort", endSooner);
-    },
-  });
-  write(best);
-  doing("repeating the failure");
-  const rateBefore = await shrinker.reproduce();
-  doing(`shrinking ${failure.expectation}`);
-  if (rateBefore.failed > 0) await shrinker.shrink(rateBefore);
-  const early = session.interrupted.aborted ? "interrupted" : "budget";
-  const end = signal.aborted ? early : rateBefore.failed > 0 ? "smallest" : "lost";
-  doing("running the written file");
-  const likelierFor = (rate: Rate) => (!isExact && isUnreliable(rate) ? shrinker.likelier(rate) : null);
-  const isHopeless = (rate: Rate) => rate.runs - rate.failed >= TELLING_RUNS && likelierFor(rate) !== null;
-  const measure = (isEnough?: (rate: Rate) => boolean) => measureFile(file, session, measuring, noted, isEnough);
-  // The rate of an edited file says nothing about the scenario on the page.
-  const unmeasured = { rate: end === "lost" ? rateBefore : { failed: 0, runs: 0 }, shownBy: null };
-  let result = end === "lost" || file.isEdited ? unmeasured : await measure(isHopeless);
-  const likelier = !measuring.signal.aborted && !file.isEdited && likelierFor(result.rate);
-  if (likelier) {
-    doing("making the failure likelier");
-    const smallest = best;
-    write(likelier, smallest);
-    const longer = await measure();
-    const isBetter = longer.rate.failed / longer.rate.runs > result.rate.failed / result.rate.runs;
-    if (isBetter && longer.rate.failed >= TELLING_RUNS) result = longer;
-    else write(smallest);
-  }
-  doing("trying other seeds");
-  const last = isExact ? session.within(budgetMs * MEASURING_SHARE + MEASURING_MS) : measuring.signal;
-  const canVary = result.rate.failed > 0 && !file.isEdited && !setting.planner.resolve(best).plan.snapshot;
-  const rateOverSeeds = canVary
-    ? await measureSeeds(file, session, { ...measuring, signal: last }, noted)
-    : { failed: 0, runs: 0 };
-  return { end, from: sizeOf(document), to: sizeOf(best), rateBefore, ...result, rateOverSeeds, undecided };
+  return trace && isCertain && trace.variant === undefined ? { expectation, finding } : undefined;
 }
 
-/** The nodes' program can refuse a plan that has passed all other checks. */
-export function asError(thrown: unknown): Trial {
-  if (thrown instanceof RefusedPlan) return { verdict: "error", why: thrown.message, failures: [] };
-  throw thrown;
-}
-
-/** Runs the written file as `run` would, and keeps the folder of its first failure. */
-async function measureFile(
-  { failure, shown }: FailureFile,
-  session: SearchSession,
-  options: Parameters<typeof measureRate>[1],
-  noted: (trial: Trial) => Trial,
-  isEnough?: (rate: Rate) => boolean,
-): Promise<Pick<Shrunk, "rate" | "shownBy">> {
-  let shownBy: Shrunk["shownBy"] = null;
-  const keeps = (trial: Trial) => shownBy === null && shows(trial, failure);
-  const run = async () => {
-    const trial = await session.workers
-      .run({ type: "file", file: shown, round: 1 }, options.signal, keeps)
-      .catch(asError);
-    const same = trial.failures.find((one) => isSame(one, failure));
-    if (same && trial.run?.folder)
-      shownBy = {
-        finding: same.finding,
-        summary: same.summary,
-        trace: same.trace,
-        folder: session.shown(trial.run.folder),
-      };
-    return noted(trial);
-  };
-  const rate = await measureRate(run, options, isEnough);
-  return { rate, shownBy };
-}
-
-/** Runs the written file as `bisect` would. Its own seed was chosen because it fails, so that one doesn't count. */
-function measureSeeds(
-  { shown }: FailureFile,
-  session: SearchSession,
-  options: Parameters<typeof measureRate>[1],
-  noted: (trial: Trial) => Trial,
-): Promise<Rate> {
-  let round = 1;
-  const run = () => session.workers.run({ type: "file", file: shown, round: ++round }, options.signal).catch(asError);
-  return measureRate(() => run().then(noted), { ...options, isExact: false });
+/** Repeats a finding of the fast clock in real time, to show that the clock didn't cause it. */
+async function repeatInRealTime({ written, failure }: FailureFile, means: ShrinkMeans): Promise<RealTimeOutcome> {
+  const { setting, queue } = means;
+  if (!written || !queue.hasTimeFor(setting.planner.resolve(written.document).plan.durationMs)) return "no time";
+  const scenario = scenarioOf({ type: "document", document: written.document, isInRealTime: true });
+  const symptom = symptomOf(failure);
+  const [trial] = await resultsOf(queue, { purpose: "real time", scenario, symptom, until: times(1) });
+  if (!trial) return "no time";
+  if (shows(trial, failure)) return "shown";
+  return isDecided(trial) && !hasEndedEarly(trial) ? "not shown" : "undecided";
 }

@@ -1,4 +1,4 @@
-/** Each run that shrinking makes is an experiment. Together they show what a failure needs, and what comes with it. */
+/** Each run that shrinking makes is an experiment. Together they show what a failure needs. */
 
 import { canonicalJson } from "../../core/canonical-json.ts";
 import { listedActions } from "../../model/actions.ts";
@@ -9,7 +9,7 @@ import { faultsOf, isChaos } from "../generate/document.ts";
 import { searched } from "../generate/workloads.ts";
 import { type Failure, isSame } from "../triage/failure.ts";
 import type { Trigger } from "../triage/story.ts";
-import { isDecided, type Trial } from "../trial.ts";
+import { hasEndedEarly, isDecided, type Trial } from "../trial.ts";
 
 /** A part of a scenario that an experiment can leave out. */
 interface Part {
@@ -29,9 +29,6 @@ export interface Need {
 interface Experiment {
   readonly parts: readonly Part[];
   readonly durationMs: number;
-  readonly failures: readonly Failure[];
-  /** True if the run ended at a failure, so that later failures couldn't show. */
-  readonly isCut: boolean;
   /** The failure as this run showed it. */
   readonly shown: Failure | undefined;
 }
@@ -42,6 +39,7 @@ const ENOUGH_RUNS = 4;
 export class Experiments {
   readonly #failure: Failure;
   readonly #all: Experiment[] = [];
+  readonly #added = new WeakSet<Trial>();
 
   constructor(failure: Failure) {
     this.#failure = failure;
@@ -50,19 +48,19 @@ export class Experiments {
   add(trial: Trial): void {
     const { run, failures } = trial;
     const shown = failures.find((one) => isSame(one, this.#failure));
-    if (!run || !isDecided(trial)) return;
+    if (!run || !isDecided(trial) || this.#added.has(trial)) return;
+    this.#added.add(trial);
     // Another failure may have ended the run before this one could show.
-    if (!shown && (run.coverage.isCut || failures.some(({ trace }) => trace?.role === "crash"))) return;
-    const { document, coverage } = run;
-    const durationMs = document.durationMs ?? 0;
-    this.#all.push({ parts: partsOf(document), durationMs, failures, isCut: coverage.isCut, shown });
+    if (!shown && hasEndedEarly(trial)) return;
+    this.#all.push({ parts: partsOf(run.document), durationMs: run.document.durationMs ?? 0, shown });
   }
 
-  /** Returns what came before the failure in each of these runs. */
-  triggers(): readonly Trigger[] {
-    const all = [this.#failure, ...this.#all.flatMap(({ shown }) => shown ?? [])];
-    const lists = all.map(({ trace }) => trace?.story?.triggers ?? []);
-    const notByChance = (lists.at(-1) ?? []).filter(({ isCommon }) => !isCommon || lists.length >= ENOUGH_RUNS);
+  /** Returns what came before a failure, and also before that of each other run. */
+  triggers(last: Failure): readonly Trigger[] {
+    const all = new Set([this.#failure, ...this.#all.flatMap(({ shown }) => shown ?? []), last]);
+    const triggersOf = ({ trace }: Failure) => trace?.story?.triggers ?? [];
+    const lists = [...all].map(triggersOf);
+    const notByChance = triggersOf(last).filter(({ isCommon }) => !isCommon || lists.length >= ENOUGH_RUNS);
     return notByChance.filter(({ name }) => lists.every((list) => list.some((one) => one.name === name)));
   }
 
@@ -88,21 +86,6 @@ export class Experiments {
     );
     const isNeeded = [...this.#controls(smallest).keys()].some(({ name }) => stopping.includes(name));
     return isNeeded && all.every(({ trace }) => trace?.story?.isAfterRestart);
-  }
-
-  /**
-   * Returns true if another failure comes and goes with this one: the smallest scenario always shows both, neither
-   * shows without one of its parts, and no run shows the other alone. A bug that shows in every run would otherwise belong to every finding.
-   */
-  comesWith(other: Failure, smallest: WrittenDocument): boolean {
-    const hasOther = ({ failures, shown }: Experiment) => failures.some((one) => one !== shown && isSame(one, other));
-    if (this.#all.some((one) => !one.shown && hasOther(one))) return false;
-    const parts = partsOf(smallest);
-    const own = this.#all
-      .filter((one) => one.shown && lacking(one.parts, parts).length === 0)
-      .filter((one) => !one.isCut || hasOther(one));
-    const hasControl = [...this.#controls(smallest).keys()].some(({ type }) => type !== "node");
-    return own.length > 1 && own.every(hasOther) && hasControl;
   }
 
   /** Returns the runs that had all of the smallest scenario except one part, if none of them failed. */

@@ -4,17 +4,11 @@ import { RefusedPlan } from "../../plan/written.ts";
 import { checked, type Planner } from "../generate/planner.ts";
 import type { Failure } from "../triage/failure.ts";
 import { isOfStart } from "../triage/start-failure.ts";
-import { inParallel, isDecided, leastRate, runsToRuleOut, shows, type Trial } from "../trial.ts";
+import { leastRate, type Rate, runsToRuleOut, type StoppingRule, type Tally } from "../trial.ts";
 import type { Candidate, Cut } from "./candidate.ts";
 import { BOLD_CUTS, CUTS } from "./cuts.ts";
 import { type Accept, guesses } from "./guesses.ts";
 import { repeated } from "./repeated.ts";
-
-/** Of `runs` decided runs, `failed` showed the failure. */
-export interface Rate {
-  readonly failed: number;
-  readonly runs: number;
-}
 
 export interface ShrinkOptions {
   readonly failure: Failure;
@@ -24,10 +18,9 @@ export interface ShrinkOptions {
   readonly jobs: number;
   /** Ends the shrinking. The smallest scenario so far stays. */
   readonly signal: AbortSignal;
-  run(document: WrittenDocument, signal: AbortSignal): Promise<Trial>;
+  /** Tells how often a scenario shows the failure. Its earlier runs count too. */
+  measure(document: WrittenDocument, until: StoppingRule, signal: AbortSignal): Promise<Tally>;
   onSmaller(document: WrittenDocument): void;
-  /** The same scenario has shown the failure in one run and not in another. */
-  onLuck?(): void;
 }
 
 /** A measurement ends when it has seen the failure this often, or after this many runs. */
@@ -48,29 +41,21 @@ const BLOCKS_AROUND_DRIVE = 15;
 const ALL_CUTS: Cut = (...now) =>
   CUTS.flatMap((cut, i) => [...cut(...now)].map(([change, document]): Candidate => [`${i} ${change}`, document]));
 
-/** Measures how often runs show a failure. @param isEnough ends the measurement sooner */
-export async function measureRate(
-  run: () => Promise<Trial>,
-  { failure, isExact, jobs, signal }: Pick<ShrinkOptions, "failure" | "isExact" | "jobs" | "signal">,
-  isEnough: (rate: Rate) => boolean = () => false,
-): Promise<Rate> {
-  const rate = { failed: 0, runs: 0 };
-  let left = isExact ? 1 : MOST_MEASURED;
-  while (!signal.aborted && rate.failed < ENOUGH_FAILURES && left > 0 && !isEnough(rate)) {
-    // More runs than the rate so far calls for would only keep candidates waiting.
-    const needed = Math.ceil(((ENOUGH_FAILURES - rate.failed) * (rate.runs + 1)) / (rate.failed + 1));
-    await inParallel(Math.min(jobs, needed, left), async () => {
-      left--;
-      const trial = await run();
-      rate.runs += Number(isDecided(trial));
-      rate.failed += Number(shows(trial, failure));
-    });
-  }
-  return rate;
+/** Wants enough runs for a rate. A seed repeats a simulation exactly, so one run is enough there. */
+export function forRate(isExact: boolean): StoppingRule {
+  return ({ failed, runs, tries }) => {
+    // More runs than the rate so far calls for would only keep other work waiting.
+    const needed = Math.ceil(((ENOUGH_FAILURES - failed) * (runs + 1)) / (failed + 1));
+    return Math.min(needed, (isExact ? 1 : MOST_MEASURED) - tries);
+  };
+}
+
+export function rateOf({ failed, runs }: Rate): Rate {
+  return { failed, runs };
 }
 
 /** Returns a careful estimate of a failure's probability: a few failures in a row don't prove that it always happens. */
-export function probabilityOf({ failed, runs }: Rate): number {
+function probabilityOf({ failed, runs }: Rate): number {
   return failed / (runs + 1);
 }
 
@@ -80,9 +65,9 @@ export class Shrinker {
   readonly #original: ResolvedPlan;
   /** The digests of the plans that were accepted or ruled out. */
   readonly #tried = new Set<string>();
-  /** Says for each plan's digest whether its last decided run showed the failure. */
-  readonly #outcomes = new Map<string, boolean>();
   #best: WrittenDocument;
+  /** True while the scenario is the original, and has failed only in the run that found the failure. */
+  #isUnproven = true;
   /** The changes that have kept the failure in some run beside the last accepted one. */
   #promising = new Set<string>();
 
@@ -99,10 +84,11 @@ export class Shrinker {
    * that fails makes this needless, and the rate is that of the one run which found the failure.
    */
   async reproduce(): Promise<Rate> {
-    const { signal, isExact, failure } = this.#options;
+    const { signal, isExact, failure, measure } = this.#options;
     const guessed = isExact ? [] : guesses(this.#best, failure, this.#accept);
     if (await this.#tryOnce(() => this.#takeFirst(guessed, new Set(), 1))) return { failed: 1, runs: 1 };
-    const rate = await measureRate(() => this.#run(this.#best, signal), this.#options);
+    const rate = rateOf(await measure(this.#best, forRate(isExact), signal));
+    this.#isUnproven = rate.runs === 0;
     if (rate.failed > 0 || !isExact || this.#original.plan.snapshot) return rate;
     const isFound = await this.#takeFirst(this.#reseeded(["", this.#best], MOST_MEASURED), new Set(), 1);
     return isFound ? { failed: 1, runs: 1 } : rate;
@@ -130,17 +116,6 @@ export class Shrinker {
     return document && this.#accept(document) && document;
   }
 
-  async #run(document: WrittenDocument, signal: AbortSignal): Promise<Trial> {
-    const { run, planner, failure, onLuck } = this.#options;
-    const trial = await run(document, signal);
-    if (!isDecided(trial)) return trial;
-    const { digest } = planner.resolve(document);
-    const isShown = shows(trial, failure);
-    if (this.#outcomes.get(digest) === !isShown) onLuck?.();
-    this.#outcomes.set(digest, isShown);
-    return trial;
-  }
-
   /** One pass doesn't rule a candidate out, so those of this work get their full number of runs later. */
   async #tryOnce<T>(work: () => Promise<T>): Promise<T> {
     const result = await work();
@@ -151,11 +126,15 @@ export class Shrinker {
 
   /** A seed may fail only by luck, which any change undoes. Then a smaller scenario still fails, but with other seeds. */
   async #cutWithOtherSeeds(): Promise<void> {
-    const { run, signal } = this.#options;
-    const others = this.#reseeded(["", this.#best], MOST_MEASURED).map(([, document]) => document);
-    const next = () => run(others.pop() ?? this.#best, signal);
+    const { measure, signal } = this.#options;
+    const rate = { failed: 0, runs: 0 };
     // Several runs at a time would make the rate, and so the result, depend on which ends first.
-    const rate = await measureRate(next, { ...this.#options, isExact: false, jobs: 1 });
+    for (const [, document] of this.#reseeded(["", this.#best], MOST_MEASURED).toReversed()) {
+      if (rate.failed === ENOUGH_FAILURES) break;
+      const { failed, runs } = await measure(document, forRate(true), signal);
+      rate.failed += failed;
+      rate.runs += runs;
+    }
     const seeds = runsToRuleOut(Math.max(LEAST_RATE, leastRate(rate)), SEEDS_CONFIDENCE);
     for (const cut of BOLD_CUTS) {
       await this.#exhaust((...now) => [...cut(...now)].flatMap((one) => this.#reseeded(one, seeds)), 1);
@@ -210,6 +189,7 @@ export class Shrinker {
         await Promise.all(running.map((one) => one.fails));
         this.#promising.delete(change);
         this.#best = document;
+        this.#isUnproven = false;
         onSmaller(document);
         return true;
       }
@@ -243,25 +223,21 @@ export class Shrinker {
 
   /** In real time a candidate must fail twice. One lucky run could lead to a scenario that hardly ever fails. */
   async #fails([change, document]: Candidate, repeats: number, signal: AbortSignal): Promise<boolean> {
-    const { failure, isExact, run } = this.#options;
-    if (isExact) return shows(await run(document, signal), failure);
-    const failsOnce = async () => {
-      for (let [decided, all] = [0, 0]; decided < repeats && all < 2 * repeats && !signal.aborted; all++) {
-        const trial = await this.#run(document, signal);
-        if (shows(trial, failure)) return true;
-        decided += Number(isDecided(trial));
-      }
-      return false;
-    };
-    if (!(await failsOnce())) return false;
+    const { isExact, measure } = this.#options;
+    if (isExact) return (await measure(document, forRate(true), signal)).failed > 0;
+    const first = await measure(document, failsOnceMore({ failed: 0, runs: 0, tries: 0 }, repeats), signal);
+    if (first.failed !== 1) return first.failed > 1;
     this.#promising.add(change);
-    if (await failsOnce()) return true;
-    const digestOf = (one: WrittenDocument) => this.#options.planner.resolve(one).digest;
-    const { digest } = this.#original;
+    const second = await measure(document, failsOnceMore(first, repeats), signal);
     // If the original has failed only once too, it needn't stay when there is no time for a second run.
-    const isAsGood = digestOf(this.#best) === digest && !this.#outcomes.has(digest);
-    return isAsGood && this.#options.signal.aborted && this.#outcomes.get(digestOf(document)) === true;
+    return second.failed > 1 || (this.#isUnproven && this.#options.signal.aborted && second.runs === first.runs);
   }
+}
+
+/** Wants one run after the other, until one fails or `repeats` have passed. As many may be undecided. */
+function failsOnceMore(before: Tally, repeats: number): StoppingRule {
+  return ({ failed, runs, tries }) =>
+    Number(failed <= before.failed && runs - before.runs < repeats && tries - before.tries < 2 * repeats);
 }
 
 function* chained<T>(first: Iterable<T>, second: Iterable<T>): Generator<T> {

@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, realpathSync, rmSync } from "node:fs";
+import { mkdirSync, readFileSync, realpathSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { must } from "../../core/errors.ts";
 import { BUILT_IN_EXPECTATIONS } from "../../expectations/built-in.ts";
@@ -21,31 +21,47 @@ import { resolvedIfValid } from "../generate/planner.ts";
 import { type Lender, scenarioSource } from "../generate/print.ts";
 import { comment } from "../generate/source-text.ts";
 import { Experiments } from "../shrink/experiments.ts";
-import type { Rate } from "../shrink/shrink.ts";
-import { type Failure, identityOf, withFormerName } from "../triage/failure.ts";
+import { bugOf, type Failure, identityOf, isSame, withFormerName } from "../triage/failure.ts";
 import { type FindingFacts, findingPage, type RealTimeOutcome } from "../triage/finding-page.ts";
 import { titleOf } from "../triage/finding-title.ts";
 import { harmOf } from "../triage/harm.ts";
 import { isUnedited } from "../triage/markdown.ts";
 import type { Move } from "../triage/requests.ts";
 import { stepsInWords } from "../triage/steps-in-words.ts";
+import { bundlesOf } from "../triage/symptoms.ts";
+import type { Rate } from "../trial.ts";
 import { BodyFiles, curlLines, hasOnlyRequests } from "./curl-lines.ts";
 
-export interface PageFacts extends Pick<FindingFacts, "build" | "folder" | "symptoms" | "joined" | "otherRuns"> {
+export interface PageFacts extends Pick<FindingFacts, "build" | "elsewhere" | "joined" | "otherRuns"> {
+  /** Returns the page of another finding. */
+  linkTo?(bug: string): FindingFacts["linked"][number] | undefined;
   readonly shrunk?:
     | {
         readonly end: "smallest" | "budget" | "interrupted" | "lost";
         readonly rate: Rate;
         readonly rateOverSeeds: Rate;
         readonly inRealTime?: RealTimeOutcome;
-        readonly shownBy: {
-          readonly finding: string;
-          readonly summary: string;
-          readonly folder: string;
-          readonly trace: Failure["trace"];
-        } | null;
       }
     | undefined;
+}
+
+/** The one run that a page describes. It is a run of the scenario on that page. */
+export interface Evidence {
+  readonly failure: Failure;
+  /** The run's further failures with the same cause, and the names of its other bugs. */
+  readonly symptoms: readonly Failure[];
+  readonly otherBugs: readonly string[];
+  /** A path for display. Null if the folder wasn't kept. */
+  readonly folder: string | null;
+}
+
+export function evidenceIn(failures: readonly Failure[], wanted: Failure, folder: string | null): Evidence {
+  const alike = failures.filter((one) => isSame(one, wanted));
+  const failure = alike.find((one) => bugOf(one) === bugOf(wanted)) ?? alike[0] ?? wanted;
+  const { own = [], others = [] } = Object.groupBy(bundlesOf(failures), ({ lead }) =>
+    lead === failure ? "own" : "others",
+  );
+  return { failure, symptoms: own[0]?.symptoms ?? [], otherBugs: others.map(({ lead }) => bugOf(lead)), folder };
 }
 
 /** Returns the command that runs a saved scenario as the search did. */
@@ -104,13 +120,13 @@ export class FailureFile {
   readonly path: string;
   /** Records every run that shrinking makes. */
   readonly experiments: Experiments;
+  /** Whoever writes another scenario must replace this too. */
+  evidence: Evidence;
   readonly #setting: SearchSetting;
   readonly #session: SearchSession;
   #written:
     | { readonly document: WrittenDocument; readonly smallest: WrittenDocument; readonly source: string }
     | undefined;
-  /** The first scenario written to the file, which is the one that failed in the trial. */
-  #first: WrittenDocument | undefined;
   /** The file's original text, if the file already existed. */
   readonly #found: string | undefined;
 
@@ -127,6 +143,7 @@ export class FailureFile {
     this.command = runCommand(this.shown, setting, session, clock);
     this.path = path;
     this.experiments = new Experiments(failure);
+    this.evidence = { failure, symptoms: [], otherBugs: [], folder: null };
     this.#setting = setting;
     this.#session = session;
     this.#found = this.#text();
@@ -161,20 +178,11 @@ export class FailureFile {
     writeFileAtomicallySync(this.path, source);
     this.#session.workers.forget(this.shown);
     this.#written = { document, smallest, source };
-    this.#first ??= document;
   }
 
   /** The scenario that was last written; undefined before the first write. */
   get written() {
     return this.#written;
-  }
-
-  /** Removes the scenario and its page, and returns true. It leaves both if the user has changed one. */
-  remove(): boolean {
-    if (!isOwnFile(this.path, (text) => text === this.#written?.source) || !this.mayWritePage) return false;
-    rmSync(this.path, { force: true });
-    this.#changePage(() => rmSync(pageOf(this.path), { force: true }));
-    return true;
   }
 
   /** False if the user has edited the page, or has a file of that name. */
@@ -188,23 +196,21 @@ export class FailureFile {
   }
 
   /** Returns the title and the harm of the finding, based on the experiments so far. */
-  describe(document: WrittenDocument, { symptoms, shrunk }: Pick<PageFacts, "symptoms" | "shrunk">) {
-    const { finding, summary, trace } = { ...this.failure, ...shrunk?.shownBy };
-    const failure = { ...this.failure, finding, summary, trace };
+  describe(document: WrittenDocument, { shrunk }: Pick<PageFacts, "shrunk">) {
+    const { failure, symptoms } = this.evidence;
     const needs = this.experiments.needs(this.#written?.smallest ?? document);
     const isShrunk = shrunk?.end === "smallest" || needs.length > 0;
-    const all = [failure, ...symptoms];
     return {
-      failure,
       needs,
-      title: this.#session.hide(titleOf(failure, this.experiments.triggers(), document, isShrunk)),
-      harm: harmOf(all, needs, faultsOf(document).length > 0),
+      title: this.#session.hide(titleOf(failure, this.experiments.triggers(failure), document, isShrunk)),
+      harm: harmOf([failure, ...symptoms], needs, faultsOf(document).length > 0),
     };
   }
 
   /** Writes the page beside the written scenario. A page that the user has edited stays. @throws as `write` */
   writePage(given: PageFacts): void {
-    const { build, folder, symptoms, joined = {}, otherRuns, shrunk } = given;
+    const { build, elsewhere = [], joined = {}, otherRuns, shrunk } = given;
+    const { failure, symptoms, otherBugs, folder } = this.evidence;
     if (!this.mayWritePage) {
       if (shrunk)
         this.#session.note(`${pageOf(this.shown)} contains your own text, so the search doesn't update the page`);
@@ -213,14 +219,15 @@ export class FailureFile {
     const { document, source } = must(this.#written, "the written scenario");
     const { needs, ...described } = this.describe(document, given);
     const resolved = resolvedIfValid(document, this.#setting.planner);
-    const own = shrunk?.shownBy?.folder ?? folder;
-    const first = folder === null || folder === own ? [] : [{ folder, summary: this.failure.summary }];
     const facts = {
       ...described,
+      failure,
       symptoms,
+      elsewhere,
       joined,
+      linked: otherBugs.flatMap((bug) => given.linkTo?.(bug) ?? []),
       steps: stepsInWords(document),
-      expected: resolved ? demandsOf(described.failure, resolved) : [],
+      expected: resolved ? demandsOf(failure, resolved) : [],
       shrunk: shrunk
         ? { isSmallest: shrunk.end === "smallest", own: shrunk.rate, overSeeds: shrunk.rateOverSeeds, needs }
         : null,
@@ -234,17 +241,17 @@ export class FailureFile {
           command: runCommand(this.shown, this.#setting, this.#session, "real"),
         },
       }),
-      folder: own,
-      otherRuns: [...first, ...otherRuns],
+      folder,
+      otherRuns: otherRuns.filter((other) => other !== folder),
       snapshot: document.snapshot,
     };
-    const { moves = [] } = described.failure.trace?.story ?? {};
-    // Show the requests only if they were recorded from this scenario. Others may name nodes and notes that it lacks.
-    const isRepeatable = resolved && hasOnlyRequests(document) && (shrunk?.shownBy || document === this.#first);
-    this.#changePage((files) => {
-      const requests = isRepeatable ? this.#requestLines(moves, resolved, files) : [];
-      writeFileAtomicallySync(pageOf(this.path), findingPage(this.#session.hide({ ...facts, requests })));
-    });
+    const { moves = [] } = failure.trace?.story ?? {};
+    const page = pageOf(this.path);
+    const earlier = attempt(() => readFileSync(page, "utf8")) ?? "";
+    const files = new BodyFiles(page, pageOf(this.shown), this.#session.hide);
+    const requests = resolved && hasOnlyRequests(document) ? this.#requestLines(moves, resolved, files) : [];
+    writeFileAtomicallySync(page, findingPage(this.#session.hide({ ...facts, requests })));
+    files.removeOthers(earlier);
   }
 
   /** Returns the commands that start the network and send the requests of a failure. */
@@ -258,15 +265,6 @@ export class FailureFile {
       ...(backend < 0 ? flags : flags.with(backend + 1, "local")),
     ]);
     return curlLines(moves, { plan, nodeKind: planner.kindOf(resolved), up }, files);
-  }
-
-  /** Changes the page, and then removes the request body files that it no longer refers to. */
-  #changePage(change: (files: BodyFiles) => void): void {
-    const page = pageOf(this.path);
-    const earlier = attempt(() => readFileSync(page, "utf8")) ?? "";
-    const files = new BodyFiles(page, pageOf(this.shown), this.#session.hide);
-    change(files);
-    files.removeOthers(earlier);
   }
 }
 

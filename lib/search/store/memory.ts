@@ -38,7 +38,7 @@ const FindingSchema = v.object({
    * The bugs that the finding's page lists as symptoms. They aren't reported separately in a run that shows this bug.
    */
   symptoms: v.optional(v.array(v.string())),
-  /** The bugs that were merged into this finding, each with the text of its former scenario. */
+  /** The bugs that earlier versions merged into this finding, each with the text of its former scenario. */
   joined: v.optional(v.record(v.string(), v.string())),
   /** Set if experiments have shown that the bug needs a restart. The same failure without a restart is another bug. */
   needsRestart: v.optional(v.literal(true)),
@@ -120,10 +120,6 @@ export class Memory {
       const stored = findings[name];
       if (stored) findings[name] = { ...stored, ...facts };
     });
-  }
-
-  removeFinding(name: string): void {
-    this.#file.change(({ findings }) => void Reflect.deleteProperty(findings, name));
   }
 
   /** Returns the bug for which a search saved this file. */

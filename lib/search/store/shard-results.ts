@@ -23,8 +23,7 @@ import { joinLines } from "../explore/lines.ts";
 import { coverageRows, type ExploreResult, leadsText, type Row, rowsText, verdictLine } from "../explore/results.ts";
 import { count, neverReached } from "../generate/coverage.ts";
 import { identityOf } from "../triage/failure.ts";
-import { LEAD_STATES, type LeadResult, openLeadsText } from "../triage/inquiry.ts";
-import { LEAD_KINDS } from "../triage/lead.ts";
+import { LEAD_KINDS, LEAD_STATES, type LeadResult, openLeadsText } from "../triage/lead.ts";
 
 const counts = v.record(v.string(), v.number());
 const COUNTS = {

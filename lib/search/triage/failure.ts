@@ -68,6 +68,9 @@ export interface Trace {
   readonly driveAtMs?: number | undefined;
 }
 
+/** The suffix for a bug that needs no restart, if another bug with the same name does need one. */
+export const APART = ", without a restart";
+
 export function bugOf(failure: Failure): string {
   return failure.trace?.bug ?? identityOf(failure);
 }

@@ -3,8 +3,8 @@
 import { shortIds } from "../../expectations/diagnosis/words.ts";
 import { wholeWords } from "../../model/evidence/text.ts";
 import { HARMS, type Harm, isPrivate, WORST_FIRST } from "./harm.ts";
-import type { LeadResult } from "./inquiry.ts";
-import { code, prose, sealed } from "./markdown.ts";
+import type { LeadResult } from "./lead.ts";
+import { code, link, prose, sealed } from "./markdown.ts";
 
 const STATES = ["new", "known", "marked", "undecided", "gone"] as const;
 
@@ -32,7 +32,7 @@ export function findingIndex(entries: readonly IndexEntry[], leads: readonly Lea
     )
     .map(({ state, title, harm, path }) => {
       const words = harm ? `${HARMS[harm]}${isPrivate(harm) ? " (**private**)" : ""}` : "";
-      return `| ${STATE_WORDS[state]} | ${words} | [${prose(title)}](${linkTo(path)}) |`;
+      return `| ${STATE_WORDS[state]} | ${words} | ${link(title, path)} |`;
     });
   const findings = [
     `The worst come first. A finding is *new* if the last search was the first to see it, *known* if it has shown again, and *gone* if the last search didn't see it, not even with its saved scenario. It is *undecided* if its scenario had no verdict. A *marked* finding has ${code(".fail")} in its scenario.`,
@@ -45,7 +45,7 @@ function leadParts(leads: readonly LeadEntry[]): readonly string[] {
   if (leads.length === 0) return [];
   const rows = leads.map(({ state, id, text, why, trials, path, folder }) => {
     const logs = folder === null ? "" : prose(folder);
-    const cells = [state === "open" ? "**open**" : state, `[${prose(id)}](${linkTo(path)})`, prose(why), trials];
+    const cells = [state === "open" ? "**open**" : state, link(id, path), prose(why), trials];
     return `| ${[...cells, prose(wholeWords(shortIds(text), 300)), logs].join(" | ")} |`;
   });
   return [
@@ -53,8 +53,4 @@ function leadParts(leads: readonly LeadEntry[]): readonly string[] {
     "A lead is suspicious behaviour that fails no check. Each lead links to the scenario that first showed it.",
     ["| State | Lead | Why | Trials | First seen | Logs |", "|---|---|---|--:|---|---|", ...rows].join("\n"),
   ];
-}
-
-function linkTo(path: string): string {
-  return encodeURIComponent(path).replaceAll("%2F", "/").replace(/[()]/g, "\\$&");
 }

@@ -2,17 +2,11 @@
 import { shortIds } from "../../expectations/diagnosis/words.ts";
 import { counted, few, seconds } from "../../model/evidence/text.ts";
 import type { Need } from "../shrink/experiments.ts";
-import type { Rate } from "../shrink/shrink.ts";
+import type { Rate } from "../trial.ts";
 import { bugOf, type Failure, identityOf, type Trace } from "./failure.ts";
 import { HARMS, type Harm, isPrivate } from "./harm.ts";
 import type { Quote } from "./log-clues.ts";
-import { block, code, prose, sealed } from "./markdown.ts";
-
-/** A further run that showed the failure. */
-export interface OtherRun {
-  readonly summary: string;
-  readonly folder: string;
-}
+import { block, code, link, prose, sealed } from "./markdown.ts";
 
 /** What became of a finding's repeat in real time. */
 export const IN_REAL_TIME = {
@@ -27,9 +21,12 @@ export interface FindingFacts {
   readonly title: string;
   readonly harm: Harm;
   readonly failure: Failure;
-  /** The further failures with the same cause. */
+  /** The run's further failures with the same cause, and the names of those that only other runs had. */
   readonly symptoms: readonly Failure[];
-  /** The scenarios of the findings that experiments have joined to this one, by their bugs. */
+  readonly elsewhere?: readonly string[];
+  /** The other findings that the run shows. Each path is relative to the page. */
+  readonly linked: readonly { readonly title: string; readonly path: string }[];
+  /** The scenarios of the findings that earlier versions merged into this one, by their bugs. */
   readonly joined?: Readonly<Record<string, string>>;
   readonly steps: readonly string[];
   /** What the failed check demands. */
@@ -52,7 +49,8 @@ export interface FindingFacts {
   /** The shell commands that reproduce the bug with HTTP requests. Empty if requests alone aren't enough. */
   readonly requests: readonly string[];
   readonly folder: string | null;
-  readonly otherRuns: readonly OtherRun[];
+  /** The folders of the trials that showed it too. */
+  readonly otherRuns: readonly string[];
   /** The folder of the snapshot from which the scenario starts. */
   readonly snapshot?: string | undefined;
 }
@@ -65,8 +63,7 @@ export function findingPage(facts: FindingFacts): string {
     ...warning(facts),
     steps.map((step, i) => `${i + 1}. ${prose(step)}`).join("\n"),
     ...(expected.length > 0 ? [`**Expected:** ${prose(expected.join("; "))}.`] : []),
-    // The evidence comes from a run of the written file if one has failed.
-    shrunk?.own.failed === 0 ? "**Actual, before shrinking:**" : "**Actual:**",
+    "**Actual:**",
     block(shortIds(actual(failure).join("\n"))),
     [
       `- Rate: ${rateText(shrunk)}`,
@@ -77,6 +74,7 @@ export function findingPage(facts: FindingFacts): string {
     ].join("\n"),
     ...(trace ? [...backtrace(trace), ...timeline(trace), ...logs(trace)] : []),
     ...symptoms(facts),
+    ...linkedFindings(facts),
     ...repeating(facts),
     ...runs(facts),
   ]);
@@ -107,6 +105,7 @@ function warning({ harm, shrunk }: FindingFacts): string[] {
 function rateText(shrunk: FindingFacts["shrunk"]): string {
   if (!shrunk || shrunk.own.runs === 0) return "not measured yet";
   const { own, overSeeds } = shrunk;
+  if (own.failed === 0) return `it showed in the run on this page, but in 0 of ${counted(own.runs, "further run")}`;
   const text = ({ failed, runs }: Rate) => `${failed} of ${counted(runs, "run")}`;
   return `fails in ${text(own)} with its seed${overSeeds.runs === 0 ? "" : `, and in ${text(overSeeds)} with other seeds`}`;
 }
@@ -186,13 +185,21 @@ function symptoms(facts: FindingFacts): string[] {
     `This scenario shows ${code(bug)}:`,
     block(source, "ts"),
   ]);
-  if (lines.length + scenarios.length === 0) return [];
+  const elsewhere = (facts.elsewhere ?? []).filter((bug) => ![facts.failure, ...all].map(bugOf).includes(bug));
+  if (lines.length + scenarios.length + elsewhere.length === 0) return [];
   return [
     "## Other symptoms",
-    "These failures came with this bug, in this run or in others. One that occurs alone becomes a finding of its own.",
+    "These failures came with this bug. One that occurs alone becomes a finding of its own.",
     ...(lines.length > 0 ? [block(shortIds(lines.join("\n")))] : []),
+    ...(elsewhere.length > 0 ? [`Only in other runs: ${elsewhere.map(code).join(", ")}.`] : []),
     ...scenarios,
   ];
+}
+
+function linkedFindings({ linked }: FindingFacts): string[] {
+  if (linked.length === 0) return [];
+  const items = linked.map(({ title, path }) => `- ${link(title, path)}`);
+  return ["## Linked findings", "The same run shows these too. They may have the same cause.", items.join("\n")];
 }
 
 function repeating({ requests, file, snapshot, source, command }: FindingFacts): string[] {
@@ -214,7 +221,7 @@ function repeating({ requests, file, snapshot, source, command }: FindingFacts):
 function runs({ folder, otherRuns }: FindingFacts): string[] {
   const lines = [
     ...(folder === null ? [] : [`- ${code(folder)} is the run that this page describes`]),
-    ...otherRuns.map((run) => `- ${code(run.folder)}: ${code(shortIds(run.summary))}`),
+    ...otherRuns.map((other) => `- ${code(other)} is a trial that showed the bug in another scenario`),
   ];
   return lines.length > 0 ? ["## Runs", lines.join("\n")] : [];
 }

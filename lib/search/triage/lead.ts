@@ -1,5 +1,6 @@
 /** Finds leads: suspicious behaviour in a run that fails none of its checks. */
 
+import * as v from "valibot";
 import { hasTrait } from "../../expectations/built-in.ts";
 import { CLOCK_SLACK_MS } from "../../expectations/log-errors/moments.ts";
 import { FAILED_WRITE } from "../../expectations/log-errors/read.ts";
@@ -7,7 +8,7 @@ import { foldMachineTrouble } from "../../model/evidence/folds/machine-trouble.t
 import { Timeline } from "../../model/evidence/folds/timeline.ts";
 import { findWindow } from "../../model/evidence/folds/window.ts";
 import { stemOf } from "../../model/evidence/log-groups.ts";
-import { atTime, seconds } from "../../model/evidence/text.ts";
+import { atTime, counted, seconds } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import type { Finding, Verdict } from "../../model/verdict.ts";
 import type { JudgedExpectation } from "../../runner/judged.ts";
@@ -37,6 +38,53 @@ export interface Lead {
   readonly isDuringFault?: true | undefined;
   /** Set if the machine had trouble in this run. */
   readonly wasBusy?: true | undefined;
+}
+
+export const LeadSchema: v.GenericSchema<unknown, Lead> = v.object({
+  id: v.string(),
+  kind: v.picklist(LEAD_KINDS),
+  text: v.string(),
+  count: v.number(),
+  atMs: v.optional(v.number()),
+  stem: v.optional(v.string()),
+  isDuringFault: v.optional(v.literal(true)),
+  wasBusy: v.optional(v.literal(true)),
+});
+
+export const LEAD_STATES = ["open", "finding", "explained"] as const;
+
+/** A lead in the results of a search. Its paths are for display. */
+export interface LeadResult extends Pick<Lead, "id" | "kind" | "text"> {
+  readonly state: (typeof LEAD_STATES)[number];
+  readonly why: string;
+  /** The number of this search's trials that showed the lead. */
+  readonly trials: number;
+  readonly file: string;
+  readonly command: string;
+  readonly folder: string | null;
+}
+
+/** Returns the count of open leads as a suffix for the verdict's line. */
+export function openLeadsText(leads: readonly Pick<LeadResult, "state">[]): string {
+  const { length } = leads.filter(({ state }) => state === "open");
+  return length === 0 ? "" : `; ${counted(length, "open lead")}`;
+}
+
+/** An error counts as frequent if one node logs it this often. A healthy node logs a few when a peer stops. */
+const FREQUENT = 10;
+
+export function isFrequentError({ kind, count }: Pick<Lead, "kind" | "count">): boolean {
+  return kind === "error" && count >= FREQUENT;
+}
+
+/** Returns true for a delay or an undecided check. */
+export function isHarm({ kind }: Lead): boolean {
+  return kind === "undecided" || kind === "tolerance";
+}
+
+/** Returns true if a run's leads include harm that a busy machine doesn't explain. */
+export function showHarm(leads: readonly Lead[] = []): boolean {
+  return leads.some((lead) => isHarm(lead) && !lead.wasBusy);
 }
 
 type Recorded = Pick<Evidence, "plan" | "events">;

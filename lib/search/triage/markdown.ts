@@ -44,3 +44,7 @@ export function block(text: string, language = "text"): string {
   const fence = fenceFor(text, 3);
   return `${fence}${language}\n${text.replace(/[^\P{Cc}\n\t]/gu, " ").trimEnd()}\n${fence}`;
 }
+
+export function link(text: string, path: string): string {
+  return `[${prose(text)}](${encodeURIComponent(path).replaceAll("%2F", "/").replace(/[()]/g, "\\$&")})`;
+}

@@ -2,6 +2,7 @@
 
 import { hasTrait } from "../../expectations/built-in.ts";
 import { bugOf, type Failure, mainFailures } from "./failure.ts";
+import { harmOf } from "./harm.ts";
 import { NOTICE_MS } from "./story.ts";
 
 /** The failures of one bug in one run. */
@@ -28,6 +29,8 @@ function isLogged({ expectation: kind }: Failure): boolean {
 export function beginsWith(failure: Failure, lead: Failure): boolean {
   const [own, other] = [failure.trace, lead.trace];
   if (own?.atMs === undefined || other?.atMs === undefined || own.role === "crash") return false;
+  // A way to make money must not hide on the page of a lesser bug.
+  if (harmOf([failure], [], true) === "money" && harmOf([lead], [], true) !== "money") return false;
   const apartMs = Math.abs(own.atMs - other.atMs);
   // The nodes may differ here, because one node can log an error that delays another.
   if (isLogged(lead) && other.role === "proof" && own.role === "symptom") return apartMs <= NOTICE_MS;

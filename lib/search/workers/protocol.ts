@@ -37,6 +37,8 @@ type Work =
       readonly type: "document";
       readonly document: WrittenDocument;
       readonly endsAt?: SoughtFailure | undefined;
+      /** Set to ask the nodes' routes throughout the run, for a comparison of their answers. */
+      readonly isProbe?: true;
       /** Set to treat the run like a generated trial: it collects coverage signals, and keeps its folder for a lead. */
       readonly asTrial?: { readonly themes: readonly string[] };
     }

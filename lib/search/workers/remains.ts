@@ -1,9 +1,11 @@
 /** Reads failures, logs and coverage signals from the folder of a finished run. */
 import { rmSync } from "node:fs";
-import { join } from "node:path";
+import { isAbsolute, join } from "node:path";
+import { canonicalJson } from "../../core/canonical-json.ts";
 import { nodeFolder } from "../../deployers/managed/node-files.ts";
 import { foldHistory } from "../../expectations/diagnosis/fold-history.ts";
 import { attempt } from "../../host/files/attempt.ts";
+import { programDigest } from "../../host/programs/running-program.ts";
 import { logLines } from "../../host/run-folder/log-lines.ts";
 import { logNames } from "../../host/run-folder/node-logs.ts";
 import type { RunEvent } from "../../model/events/events.ts";
@@ -16,6 +18,7 @@ import { logSignals } from "../generate/signals.ts";
 import { traced } from "../triage/causes.ts";
 import { type Failure, failuresOf, type Trace } from "../triage/failure.ts";
 import { type Logs, lastWords, logClues } from "../triage/log-clues.ts";
+import type { TestedProgram } from "../trial.ts";
 
 interface FailedRun {
   readonly folder: string;
@@ -87,6 +90,24 @@ export function testedBuild({ nodeKind, nodeProgram, build }: RunReport, events:
   // Prefer the version from the running node, because only that includes the commit of a build from source.
   const { version } = events.find((event) => event.type === "build.found") ?? nodeProgram;
   return `${nodeKind} node ${version}, ${nodeProgram.program}`;
+}
+
+/** Identifies the programs of a run, so that a search notices if a compiler replaces one. */
+export async function testedPrograms(
+  { nodeKind, nodeProgram }: RunReport,
+  { programs }: Plan,
+  events: readonly RunEvent[],
+): Promise<TestedProgram[]> {
+  const started = events.flatMap((event) => (event.type === "node.started" && event.program) || []);
+  const named = [...new Map(started.map((build) => [build.name, build])).values()].map(({ name, ...build }) => {
+    const source = programs?.find((one) => one.name === name)?.source?.name;
+    return { name: source ? `the ${name} build, ${source},` : `the ${name} build`, digest: canonicalJson(build) };
+  });
+  if (named.length > 0 || !nodeProgram || nodeKindHas(nodeKind, "isEmbedded")) return named;
+  const { program, version } = nodeProgram;
+  // The run has started the program, so a file that is gone has been replaced. An image has only its version.
+  const sha256 = isAbsolute(program) ? await programDigest(program).catch(() => "gone") : "";
+  return [{ name: program, digest: `${version} ${sha256}` }];
 }
 
 /**

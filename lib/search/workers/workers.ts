@@ -45,10 +45,6 @@ export class Workers implements AsyncDisposable {
   runs = 0;
   /** The names of the run folders that were kept as evidence. */
   readonly keptRuns: string[] = [];
-  /** The most runs that have been in progress at once. */
-  mostAtOnce = 0;
-  /** Waits until the machine has room for a run. It resolves with null if the signal aborts. */
-  admit: ((signal: AbortSignal) => Promise<Disposable | null>) | undefined;
   /** Is told why a run is made again. */
   onLost: (why: string) => void = () => undefined;
   /** Is told why the search has left the fast clock. */
@@ -62,8 +58,6 @@ export class Workers implements AsyncDisposable {
   readonly #all = new Set<Worker>();
   #idle: Worker[] = [];
   #turns: symbol[] = [];
-  #running = 0;
-  #lastChoice: Promise<void> = Promise.resolve();
   readonly #closed = new AbortController();
 
   /** @param forced kills all workers */
@@ -93,29 +87,10 @@ export class Workers implements AsyncDisposable {
   }
 
   /**
-   * Waits until the previous caller's run has started. The caller then chooses its own run, and disposes of the result
-   * when that starts. Otherwise runs would be chosen many minutes ahead, and wait in a long queue for room.
-   */
-  async turnToChoose(): Promise<Disposable> {
-    const [previous, { promise, resolve }] = [this.#lastChoice, Promise.withResolvers<void>()];
-    this.#lastChoice = promise;
-    if (this.admit) await previous;
-    return { [Symbol.dispose]: () => resolve() };
-  }
-
-  /**
    * Makes one run. Its folder is kept only if the run has a failure or a lead and `keeps` returns true.
-   * @param onStart is called when the machine has room for the run
    * @throws RefusedPlan
    */
-  async run(job: Job, signal: AbortSignal, keeps?: (trial: Trial) => boolean, onStart?: () => void): Promise<Trial> {
-    using _room = await this.admit?.(signal);
-    onStart?.();
-    this.mostAtOnce = Math.max(this.mostAtOnce, ++this.#running);
-    return await this.#untilAnswered(job, signal, keeps).finally(() => this.#running--);
-  }
-
-  async #untilAnswered(job: Job, signal: AbortSignal, keeps?: (trial: Trial) => boolean): Promise<Trial> {
+  async run(job: Job, signal: AbortSignal, keeps?: (trial: Trial) => boolean): Promise<Trial> {
     let unfetched: Trial | undefined;
     for (let losses = 1; ; losses++) {
       const reply = await this.#onSomeClock(job, signal, keeps);

@@ -7,6 +7,7 @@ import { documentOf } from "../../../lib/search/generate/document.ts";
 import { Shrinker } from "../../../lib/search/shrink/shrink.ts";
 import { failuresOf } from "../../../lib/search/triage/failure.ts";
 import { stepsInWords } from "../../../lib/search/triage/steps-in-words.ts";
+import { shrinkingWith } from "../../support/scripted-queue.ts";
 import { type SimulatedRun, simulate } from "../../support/simulate.ts";
 import { plannerOf, registry } from "../../unit/search/support.ts";
 
@@ -104,21 +105,24 @@ test("shrinking reduces random operations to the one action that the violation n
   assert.equal(failure.actions?.named?.action["kind"], "rivals");
   let best = recorded(written, first);
   const sizes: number[] = [];
-  const shrinker = new Shrinker(best, {
-    failure,
-    isExact: true,
-    jobs: 1,
-    planner: plannerOf(written),
-    signal: new AbortController().signal,
-    async run(document) {
-      const run = await simulate({ ...written, document }, { seed: String(document.seed) });
-      return { verdict: run.report.verdict, why: "", failures: failuresOf(run.report, run) };
-    },
-    onSmaller(smaller) {
-      sizes.push(actionsOf(smaller).length);
-      best = smaller;
-    },
-  });
+  const shrinker = new Shrinker(
+    best,
+    shrinkingWith({
+      failure,
+      isExact: true,
+      jobs: 1,
+      planner: plannerOf(written),
+      signal: new AbortController().signal,
+      async run(document) {
+        const run = await simulate({ ...written, document }, { seed: String(document.seed) });
+        return { verdict: run.report.verdict, why: "", failures: failuresOf(run.report, run) };
+      },
+      onSmaller(smaller) {
+        sizes.push(actionsOf(smaller).length);
+        best = smaller;
+      },
+    }),
+  );
   await shrinker.shrink({ failed: 1, runs: 1 });
   assert.equal(sizes[0], 1);
   assert.deepEqual(stepsInWords(best), [

@@ -75,25 +75,10 @@ test("the corpus keeps only trials with new coverage, and picks a trial less oft
   const corpus = new Corpus();
   const add = (...signals: string[]) => corpus.add({ document: drawing, themes: [], signals });
   assert.deepEqual([add("a", "b"), add("b"), add("b", "c")], [true, false, true]);
-  assert.deepEqual(corpus.content.trials.at(-1)?.signals, ["c"]);
+  assert.deepEqual(corpus.trials.at(-1)?.signals, ["c"]);
   const random = randomStream("1", "corpus");
   const taken = Array.from({ length: 200 }, () => corpus.take(random)).filter(Boolean).length;
   assert.ok(taken > 10 && taken < 100, `${taken}`);
-});
-
-test("a corpus that two searches share keeps the trials of both", () => {
-  const [own, other] = [new Corpus(), new Corpus()];
-  own.add({ document: drawing, themes: ["own"], signals: ["a"] });
-  other.add({ document: drawing, themes: ["same"], signals: ["a"] });
-  other.add({ document: drawing, themes: ["other"], signals: ["b"] });
-  const { seen, trials } = own.joinedWith(other.content);
-  assert.deepEqual(
-    [seen, trials.flatMap(({ themes }) => themes).sort()],
-    [
-      ["a", "b"],
-      ["other", "own"],
-    ],
-  );
 });
 
 test("a longer rerun repeats only the faults and actions that came just before the lead", () => {
@@ -147,11 +132,4 @@ test("a trial omits a suspected fault, unless the search's bounds require that m
   assert.equal(actionsOf(avoiding(having(), split, planner, 0)).length, 1);
   const kinds = avoiding(drawing, split, planner, 0).workloads[0]?.options["kinds"] as readonly string[];
   assert.deepEqual([kinds.includes("payment"), kinds.includes("split")], [true, false]);
-});
-
-test("a corpus whose coverage was reset doesn't store its earlier trials twice", () => {
-  const earlier = new Corpus();
-  earlier.add({ document: drawing, themes: [], signals: ["a"] });
-  const reset = new Corpus({ ...earlier.content, seen: [] });
-  assert.equal(reset.joinedWith(earlier.content).trials.length, 1);
 });

@@ -9,7 +9,7 @@ import { attempt } from "../../../host/files/attempt.ts";
 import { writeError } from "../../../host/files/disk-errors.ts";
 import { isTaken } from "../../../host/files/own-files.ts";
 import { documentIn } from "../../../host/run-folder/regular-file.ts";
-import { LEADS_FOLDER } from "../../../search/store/leads.ts";
+import { LEADS_FOLDER } from "../../../search/explore/leads.ts";
 import { ERROR_FILE, LAYOUT_FILE, type Layout, LayoutSchema } from "./job-folder.ts";
 
 /** In the client's run folder, this folder has each finding as the Job was last seen to have it. */

@@ -12,9 +12,8 @@ import type { RenderedFile } from "../../../model/node/node-program.ts";
 import { bundleFolderOf, neededFiles } from "../../../scenario/loader/bundle.ts";
 import { folderContent } from "../../../scenario/loader/folder.ts";
 import { commonFolder } from "../../../scenario/loader/layout.ts";
-import { OLD_BUILDS_FILE } from "../../../search/compare/old-builds.ts";
-import { CORPUS_FILE } from "../../../search/explore/guide.ts";
-import { LEADS_FILE } from "../../../search/store/leads.ts";
+import { EARLIER_FILES } from "../../../search/runs/migration.ts";
+import { TABLE_FILE } from "../../../search/runs/table-file.ts";
 import type { LoadedPlan } from "../../planning/load-plans.ts";
 import { cacheFolder } from "../../setup/cache-folder.ts";
 import type { World } from "../../world.ts";
@@ -50,7 +49,7 @@ export function jobFolder({ loaded, ...given }: Places, world: World) {
   const gone = scenarios.find((path) => !isFile(path));
   if (gone) throw valueError(`the saved scenario ${gone} is a link that leads nowhere`, "Mend the link, or remove it.");
   const pages = namesIn(saved).filter(
-    (name) => name.endsWith(".md") || ["coverage.json", CORPUS_FILE, LEADS_FILE, OLD_BUILDS_FILE].includes(name),
+    (name) => name.endsWith(".md") || ["coverage.json", TABLE_FILE, ...Object.values(EARLIER_FILES)].includes(name),
   );
   const findings = [...scenarios, ...pages.map((name) => join(saved, name))].filter(isFile);
   const bundle = loaded && bundleFolderOf(loaded.path);

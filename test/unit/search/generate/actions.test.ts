@@ -10,6 +10,7 @@ import { repeated } from "../../../../lib/search/shrink/repeated.ts";
 import { Shrinker } from "../../../../lib/search/shrink/shrink.ts";
 import type { Failure } from "../../../../lib/search/triage/failure.ts";
 import { stepsInWords } from "../../../../lib/search/triage/steps-in-words.ts";
+import { shrinkingWith } from "../../../support/scripted-queue.ts";
 import { plannerOf, registry } from "../support.ts";
 
 const failure = { expectation: "operations", finding: "valid-refused", summary: "" };
@@ -32,21 +33,24 @@ const forty = scenario("forty")
 async function shrunk(fails: (actions: readonly Action[]) => boolean, wanted: Failure = failure) {
   let best = forty.document;
   const tried: Action[][] = [];
-  const shrinker = new Shrinker(best, {
-    failure: wanted,
-    isExact: true,
-    jobs: 1,
-    planner: plannerOf(forty),
-    signal: new AbortController().signal,
-    async run(document) {
-      tried.push(listIn(document));
-      const failures = fails(listIn(document)) ? [failure] : [];
-      return { verdict: failures.length > 0 ? "failed" : "passed", why: "", failures };
-    },
-    onSmaller(smaller) {
-      best = smaller;
-    },
-  });
+  const shrinker = new Shrinker(
+    best,
+    shrinkingWith({
+      failure: wanted,
+      isExact: true,
+      jobs: 1,
+      planner: plannerOf(forty),
+      signal: new AbortController().signal,
+      async run(document) {
+        tried.push(listIn(document));
+        const failures = fails(listIn(document)) ? [failure] : [];
+        return { verdict: failures.length > 0 ? "failed" : "passed", why: "", failures };
+      },
+      onSmaller(smaller) {
+        best = smaller;
+      },
+    }),
+  );
   await shrinker.shrink({ failed: 1, runs: 1 });
   return { best, tried };
 }

@@ -6,9 +6,10 @@ import { scenario } from "../../../../lib/index.ts";
 import type { WrittenDocument } from "../../../../lib/plan/written.ts";
 import { faultsOf } from "../../../../lib/search/generate/document.ts";
 import { guesses } from "../../../../lib/search/shrink/guesses.ts";
-import { measureRate, Shrinker } from "../../../../lib/search/shrink/shrink.ts";
+import { Shrinker } from "../../../../lib/search/shrink/shrink.ts";
 import { stepsInWords } from "../../../../lib/search/triage/steps-in-words.ts";
 import { runsToRuleOut, type Trial } from "../../../../lib/search/trial.ts";
+import { shrinkingWith } from "../../../support/scripted-queue.ts";
 import { plannerOf } from "../support.ts";
 
 const failure = { expectation: "keep-up", finding: "node behind", summary: "" };
@@ -16,7 +17,7 @@ const FAILED: Trial = { verdict: "failed", why: "", failures: [failure] };
 const PASSED: Trial = { verdict: "passed", why: "", failures: [] };
 
 /** Shrinks twenty faults under a rule that says whether a run fails if it has both the wipe and the pause. */
-async function shrunk(outcome: (hasBoth: boolean) => Trial, { isExact = true, jobs = 2, onLuck = () => {} } = {}) {
+async function shrunk(outcome: (hasBoth: boolean) => Trial, { isExact = true, jobs = 2 } = {}) {
   const written = scenario("twenty")
     .topologyWith((t) => t.networkFull().validators(8))
     .enableNodeControl()
@@ -31,18 +32,20 @@ async function shrunk(outcome: (hasBoth: boolean) => Trial, { isExact = true, jo
     .withRunDuration("12m")
     .build();
   let best = written.document;
-  const shrinker = new Shrinker(best, {
-    failure,
-    isExact,
-    jobs,
-    onLuck,
-    planner: plannerOf(written),
-    signal: new AbortController().signal,
-    run: async (document) => outcome(faultsOf(document).filter(({ kind }) => kind !== "kill").length === 2),
-    onSmaller(smaller) {
-      best = smaller;
-    },
-  });
+  const shrinker = new Shrinker(
+    best,
+    shrinkingWith({
+      failure,
+      isExact,
+      jobs,
+      planner: plannerOf(written),
+      signal: new AbortController().signal,
+      run: async (document) => outcome(faultsOf(document).filter(({ kind }) => kind !== "kill").length === 2),
+      onSmaller(smaller) {
+        best = smaller;
+      },
+    }),
+  );
   await shrinker.shrink(await shrinker.reproduce());
   return { ...best, kinds: faultsOf(best).map(({ kind }) => kind) };
 }
@@ -72,25 +75,11 @@ test("a failure that shows every second time shrinks, even among inconclusive ru
   assert.deepEqual((await shrunk(outcome, { isExact: false })).kinds, ["wipe", "pause"]);
 });
 
-test("shrinking notices an intermittent failure, even if its first runs all fail", async (t) => {
-  const [steady, lucky] = [t.mock.fn(), t.mock.fn()];
-  await shrunk((hasBoth) => (hasBoth ? FAILED : PASSED), { isExact: false, onLuck: steady });
-  let runs = 0;
-  await shrunk((hasBoth) => (hasBoth && ++runs % 7 > 0 ? FAILED : PASSED), { isExact: false, onLuck: lucky });
-  assert.deepEqual([steady.mock.callCount(), lucky.mock.callCount() > 0], [0, true]);
-});
-
 test("a rarer failure needs more passes to be ruled out", () => {
   assert.deepEqual(
     [1, 0.5, 0.2].map((rate) => runsToRuleOut(rate)),
     [1, 5, 14],
   );
-});
-
-test("a failure that always occurs is repeated only four times, however many workers are free", async () => {
-  const options = { failure, isExact: false, jobs: 16, signal: new AbortController().signal };
-  assert.deepEqual(await measureRate(async () => FAILED, options), { failed: 4, runs: 4 });
-  assert.deepEqual(await measureRate(async () => PASSED, options), { failed: 0, runs: 20 });
 });
 
 test("outside the simulation, shrinking tries the blamed node's last fault before it repeats the original scenario", async () => {
@@ -106,24 +95,27 @@ test("outside the simulation, shrinking tries the blamed node's last fault befor
     .withRunDuration("8m")
     .build();
   const ran: [string, number, boolean][] = [];
-  await new Shrinker(written.document, {
-    failure: { ...failure, trace: { bug: "behind", role: "proof", node: "validator-4", atMs: 100_000 } },
-    isExact: false,
-    jobs: 1,
-    planner: plannerOf(written),
-    signal: new AbortController().signal,
-    async run(document) {
-      ran.push([
-        faultsOf(document)
-          .map(({ kind }) => kind)
-          .join(),
-        document.topology.validators,
-        Number(document.durationMs) < 60_000,
-      ]);
-      return FAILED;
-    },
-    onSmaller: () => undefined,
-  }).reproduce();
+  await new Shrinker(
+    written.document,
+    shrinkingWith({
+      failure: { ...failure, trace: { bug: "behind", role: "proof", node: "validator-4", atMs: 100_000 } },
+      isExact: false,
+      jobs: 1,
+      planner: plannerOf(written),
+      signal: new AbortController().signal,
+      async run(document) {
+        ran.push([
+          faultsOf(document)
+            .map(({ kind }) => kind)
+            .join(),
+          document.topology.validators,
+          Number(document.durationMs) < 60_000,
+        ]);
+        return FAILED;
+      },
+      onSmaller: () => undefined,
+    }),
+  ).reproduce();
   assert.deepEqual(ran, [
     ["wipe", 3, true],
     ["wipe", 3, true],
@@ -158,17 +150,20 @@ test("a fault that needs a final block waits for one, and the drive keeps room f
   const planner = plannerOf(written);
   const finalMs = 21 * planner.resolve(written.document).forecast.blockIntervalMs;
   let best = written.document;
-  const shrinker = new Shrinker(best, {
-    failure,
-    isExact: true,
-    jobs: 1,
-    planner,
-    signal: new AbortController().signal,
-    run: async (document) => (faultsOf(document).some(({ atMs, when }) => when || atMs > finalMs) ? FAILED : PASSED),
-    onSmaller(smaller) {
-      best = smaller;
-    },
-  });
+  const shrinker = new Shrinker(
+    best,
+    shrinkingWith({
+      failure,
+      isExact: true,
+      jobs: 1,
+      planner,
+      signal: new AbortController().signal,
+      run: async (document) => (faultsOf(document).some(({ atMs, when }) => when || atMs > finalMs) ? FAILED : PASSED),
+      onSmaller(smaller) {
+        best = smaller;
+      },
+    }),
+  );
   await shrinker.shrink(await shrinker.reproduce());
   assert.match(stepsInWords(best)[1] ?? "", /^Kill validator-\d for \S+, as soon as it has a final block$/);
   assert.ok(Number(best.durationMs) > 1.5 * finalMs, `the drive has ${best.durationMs} ms`);
@@ -187,18 +182,21 @@ function ofWipe(jobs: number, onSmaller: (document: WrittenDocument) => void) {
     .chaosWith((chaos) => chaos.join({ at: "20s", targets: "validator-1" }).wipe({ at: "50s", targets: "validator-0" }))
     .withRunDuration("8m")
     .build();
-  return new Shrinker(written.document, {
-    failure,
-    isExact: false,
-    jobs,
-    planner: plannerOf(written),
-    signal: new AbortController().signal,
-    async run(document) {
-      await setImmediate();
-      return faultsOf(document).some(({ kind }) => kind === "wipe") ? FAILED : PASSED;
-    },
-    onSmaller,
-  });
+  return new Shrinker(
+    written.document,
+    shrinkingWith({
+      failure,
+      isExact: false,
+      jobs,
+      planner: plannerOf(written),
+      signal: new AbortController().signal,
+      async run(document) {
+        await setImmediate();
+        return faultsOf(document).some(({ kind }) => kind === "wipe") ? FAILED : PASSED;
+      },
+      onSmaller,
+    }),
+  );
 }
 
 test("outside the simulation, shrinking combines the parallel changes that each kept the failure into one step", async () => {
@@ -223,18 +221,21 @@ async function guessedAtEnd(verdict: Trial["verdict"]): Promise<number[]> {
   const budget = new AbortController();
   const trials: Trial[] = [{ ...FAILED, failures: [late] }];
   const nodes: number[] = [];
-  await new Shrinker(written.document, {
-    failure: late,
-    isExact: false,
-    jobs: 1,
-    planner: plannerOf(written),
-    signal: budget.signal,
-    async run() {
-      if (trials.length === 0) budget.abort();
-      return trials.pop() ?? { ...PASSED, verdict };
-    },
-    onSmaller: ({ topology }) => nodes.push(topology.validators),
-  }).reproduce();
+  await new Shrinker(
+    written.document,
+    shrinkingWith({
+      failure: late,
+      isExact: false,
+      jobs: 1,
+      planner: plannerOf(written),
+      signal: budget.signal,
+      async run() {
+        if (trials.length === 0) budget.abort();
+        return trials.pop() ?? { ...PASSED, verdict };
+      },
+      onSmaller: ({ topology }) => nodes.push(topology.validators),
+    }),
+  ).reproduce();
   return nodes;
 }
 
@@ -264,15 +265,18 @@ test("if a network doesn't form, shrinking first removes its traffic and faults"
     .build();
   const stuck = { expectation: "start", finding: "", summary: "", trace: { bug: "start", role: "crash" } } as const;
   const steps: WrittenDocument[] = [];
-  await new Shrinker(written.document, {
-    failure: stuck,
-    isExact: false,
-    jobs: 1,
-    planner: plannerOf(written),
-    signal: new AbortController().signal,
-    run: async () => ({ ...FAILED, failures: [stuck] }),
-    onSmaller: (smaller) => steps.push(smaller),
-  }).reproduce();
+  await new Shrinker(
+    written.document,
+    shrinkingWith({
+      failure: stuck,
+      isExact: false,
+      jobs: 1,
+      planner: plannerOf(written),
+      signal: new AbortController().signal,
+      run: async () => ({ ...FAILED, failures: [stuck] }),
+      onSmaller: (smaller) => steps.push(smaller),
+    }),
+  ).reproduce();
   assert.deepEqual(steps.map(stepsInWords), [["Start 3 validators"]]);
 });
 
@@ -284,7 +288,7 @@ test("a rare failure of an idle network gets several times the blocks of a whole
   const planner = plannerOf(written);
   const { signal } = new AbortController();
   const options = { failure, isExact: false, jobs: 1, planner, signal, run: async () => PASSED, onSmaller() {} };
-  const likelier = new Shrinker(written.document, options).likelier({ failed: 1, runs: 2 });
+  const likelier = new Shrinker(written.document, shrinkingWith(options)).likelier({ failed: 1, runs: 2 });
   const blocks = Number(likelier?.durationMs) / planner.resolve(written.document).forecast.blockIntervalMs;
   assert.ok(blocks >= 75, `the drive has ${blocks} blocks`);
 });

@@ -4,7 +4,6 @@ import { foldHistory } from "../../../../lib/expectations/diagnosis/fold-history
 import { scenario } from "../../../../lib/index.ts";
 import type { RunEvent } from "../../../../lib/model/events/events.ts";
 import type { JudgedExpectation } from "../../../../lib/runner/judged.ts";
-import { isAccepted, nameOf, RunSummary } from "../../../../lib/search/compare/observations.ts";
 import { CoverageTotals, coverageOf } from "../../../../lib/search/generate/coverage.ts";
 import { traced } from "../../../../lib/search/triage/causes.ts";
 import {
@@ -15,6 +14,7 @@ import {
   mainFailures,
   type Trace,
 } from "../../../../lib/search/triage/failure.ts";
+import { isAccepted, nameOf, observationsOf } from "../../../../lib/search/triage/observations.ts";
 import { Recording } from "../../../support/recording.ts";
 import { plannerOf } from "../support.ts";
 
@@ -202,7 +202,7 @@ test("a comparison tells panics apart by the later words of their messages, but 
     const run = { plan, events: [], expectations, complaints: [], usualErrors: [] };
     const history = foldHistory({ ...run, occupancy: () => 0.9 });
     const failures = traced(failuresOf({ verdict: "failed", expectations }, run), { ...run, history });
-    return new RunSummary({ verdict: "failed", why: "", failures }, false).observations.map(nameOf).join();
+    return observationsOf({ verdict: "failed", why: "", failures }).map(nameOf).join();
   };
   const name = nameFor("a.rs:7:1", "ParentMissing(12D3KooWx, [ab, 3]) in /tmp/one");
   assert.equal(nameFor("a.rs:9:1", "ParentMissing(12D3KooWy, [4]) in /tmp/two"), name);

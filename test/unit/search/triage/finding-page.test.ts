@@ -29,7 +29,7 @@ function failure(expectation: string, trace: Partial<Trace> = {}, summary = ""):
 
 function pageOf(more: Partial<FindingFacts>): string {
   const shrunk = { isSmallest: true, own: { failed: 1, runs: 1 }, overSeeds: { failed: 4, runs: 9 }, needs: [] };
-  const lists = { symptoms: [], steps: [], expected: [], requests: [], otherRuns: [] };
+  const lists = { symptoms: [], linked: [], steps: [], expected: [], requests: [], otherRuns: [] };
   const texts = { title: "t", build: "b", source: "// s", file: "f", command: "c", folder: null };
   return findingPage({ ...lists, ...texts, shrunk, harm: "rule", failure: failure("ledger"), ...more });
 }

@@ -8,7 +8,9 @@ import { scenario } from "../../../../../lib/index.ts";
 import { Findings } from "../../../../../lib/search/explore/findings.ts";
 import { savedRun } from "../../../../../lib/search/explore/saved-scenarios.ts";
 import { coverageOf } from "../../../../../lib/search/generate/coverage.ts";
-import { faultsOf, fixedFault, withFaults } from "../../../../../lib/search/generate/document.ts";
+import { fixedFault, withFaults } from "../../../../../lib/search/generate/document.ts";
+import { Queue } from "../../../../../lib/search/runs/queue.ts";
+import { Table } from "../../../../../lib/search/runs/table.ts";
 import { Experiments } from "../../../../../lib/search/shrink/experiments.ts";
 import { repeated } from "../../../../../lib/search/shrink/repeated.ts";
 import { FailureFile } from "../../../../../lib/search/store/failure-file.ts";
@@ -162,7 +164,13 @@ async function searches(t: TestContext) {
     findings.addSaved(runs);
     return findings;
   };
-  return { ...opened, begin, read: (name: string) => readFileSync(join(opened.saved, name), "utf8") };
+  /** Shrinks without any run, so that only the experiments of the test count. */
+  const shrink = async (findings: Findings) => {
+    const queue = new Queue({ ...opened, table: new Table(), budgetMs: Infinity, isSimulated: true });
+    queue.close("shrink", "rate");
+    for (const group of findings.unshrunk) await findings.shrink(group, { queue, jobs: () => 1 });
+  };
+  return { ...opened, begin, shrink, read: (name: string) => readFileSync(join(opened.saved, name), "utf8") };
 }
 
 /** Adds two experiments that show the failures `shown`, and one without the restart that shows `without`. */
@@ -192,33 +200,42 @@ test("failures that begin together after a restart share a page, and a .fail mar
   );
 });
 
-test("findings that always occur together in experiments are merged, unless the user has edited a page", async (t) => {
-  const { begin, read, saved } = await searches(t);
-  const all = ["ledger", "logs", "growth", "resources"].map((name, i) => afterRestart(name, 6_000 + 20_000 * i));
+test("findings of one run link to each other, but no page names a private finding", async (t) => {
+  const { begin, read } = await searches(t);
+  const money = failure("operations", { rule: "value-created" });
+  begin().add(failing("1", [afterRestart("ledger", 6_000), afterRestart("logs", 60_000), money], RESTARTING), 1);
+  const linksOf = (name: string) => read(name).match(/(?<=\]\()\w+\.md/g);
+  assert.deepEqual(["ledger.md", "logs.md", "operations.md"].map(linksOf), [
+    ["logs.md"],
+    ["ledger.md"],
+    ["ledger.md", "logs.md"],
+  ]);
+});
+
+test("a page takes its text and its harm from one run, and only names what other runs add", async (t) => {
+  const { begin, read } = await searches(t);
   const findings = begin();
-  findings.add(failing("1", all, RESTARTING), 1);
-  writeFileSync(join(saved, "resources.md"), "my notes");
-  // The bug of `growth` needs no restart.
-  experiment(findings, "ledger", all, all.slice(2, 3));
-  await findings.shrink({ eachMs: 1 }, true);
-  assert.deepEqual([...findings.groups.keys()], ["ledger", "growth", "resources"]);
-  assert.deepEqual(
-    readdirSync(saved).filter((name) => name.startsWith("logs")),
-    [],
-  );
-  assert.match(read("ledger.md"), /0 of 1 run without the restart.*logs: logs is broken/s);
-  assert.equal(read("resources.md"), "my notes");
+  findings.add(failing("1", [afterRestart("ledger", 6_000)]), 1);
+  const fatal = afterRestart("odd-requests", 7_000);
+  const other = {
+    ...fatal,
+    summary: "validator-7 has ended",
+    trace: { ...must(fatal.trace, "its trace"), rule: "exit-on-request" },
+  };
+  findings.add(failing("2", [afterRestart("ledger", 6_000), other]), 2);
+  assert.match(read("ledger.md"), /Only in other runs: `odd-requests`/);
+  assert.doesNotMatch(read("ledger.md"), /validator-7|private/);
 });
 
 test("the same failure without a restart is a second finding, which the first finding's .fail mark doesn't hide", async (t) => {
-  const { begin } = await searches(t);
+  const { begin, shrink } = await searches(t);
   const restarted = afterRestart("ledger", 6_000);
   const first = begin();
   for (const number of [1, 2, 3]) first.add(failing("1", [restarted], RESTARTING), number);
   assert.ok(first.wants(failing("9", [PLAIN]), 9));
   first.add(failing("9", [PLAIN]), 9);
   experiment(first, "ledger", [restarted]);
-  await first.shrink({ eachMs: 1 }, true);
+  await shrink(first);
   assert.deepEqual([...first.groups.keys()], ["ledger", "ledger, without a restart"]);
 
   const marked = { ...failing("1", [restarted]), expectedFailure: { reason: "tracked" } };
@@ -259,12 +276,12 @@ test("a bug that returns after its scenario has passed has one row in the index"
 });
 
 test("a scenario that the user edits during a search is neither replaced nor shrunk", async (t) => {
-  const { begin, read, saved } = await searches(t);
+  const { begin, shrink, read, saved } = await searches(t);
   const findings = begin();
   findings.add(failing("late"), 2);
   writeFileSync(join(saved, "ledger.scenario.ts"), "// mine");
   findings.add(failing("early"), 1);
-  await findings.shrink({ eachMs: 1 }, true);
+  await shrink(findings);
   assert.equal(read("ledger.scenario.ts"), "// mine");
 });
 
@@ -293,39 +310,7 @@ test("a bug marked with .fail isn't listed as gone if a trial shows it after its
   assert.match(read("index.md"), /^\| known, marked \|/m);
 });
 
-const PAUSE = fixedFault({ kind: "pause", targets: ["validator-1"], forMs: 3_000 }, 30_000);
-const PAUSING = withFaults(written.document, [PAUSE]);
 const CRASH = failure("no-unexpected-exit", { role: "crash", atMs: 40_000 });
-
-function addExperiments(findings: Findings, bug: string, trials: readonly Trial[]) {
-  for (const trial of trials) findings.groups.get(bug)?.file.experiments.add(trial);
-}
-
-test("two bugs that fail the same check stay two findings after their experiments", async (t) => {
-  const findings = (await searches(t)).begin();
-  const astray = (bug: string) => failure("convergence", { role: "symptom", bug, atMs: 9_000 });
-  findings.add(failing("1", [astray("after a restart")], RESTARTING), 1);
-  const paused = failing("2", [astray("after a pause")], PAUSING);
-  findings.add(paused, 2);
-  addExperiments(findings, "after a pause", [paused, paused, failing("calm", [])]);
-  await findings.shrink({ eachMs: 1 }, true);
-  assert.deepEqual([...findings.groups.keys()], ["after a restart", "after a pause"]);
-});
-
-test("a failure that occurs alone in one experiment stays a separate finding", async (t) => {
-  const findings = (await searches(t)).begin();
-  const low = afterRestart("ledger", 6_000);
-  const both = failing("1", [CRASH, low], withFaults(written.document, [...faultsOf(RESTARTING), PAUSE]));
-  findings.add(both, 1);
-  addExperiments(findings, "no-unexpected-exit", [
-    both,
-    both,
-    failing("c", [low], RESTARTING),
-    failing("d", [], PAUSING),
-  ]);
-  await findings.shrink({ eachMs: 1 }, true);
-  assert.deepEqual([...findings.groups.keys()], ["no-unexpected-exit", "ledger"]);
-});
 
 test("a .fail mark doesn't hide a listed symptom that occurs much later on another node", async (t) => {
   const { begin } = await searches(t);
@@ -336,31 +321,20 @@ test("a .fail mark doesn't hide a listed symptom that occurs much later on anoth
   assert.deepEqual(second.mainFailures(failing("2", [lead, other])), [other]);
 });
 
-test("a later search keeps merged findings merged, and keeps the merged scenario on the page", async (t) => {
-  const { begin, read } = await searches(t);
+test("findings that an earlier version merged stay merged, and the page keeps the merged scenario", async (t) => {
+  const { begin, shrink, read, saved } = await searches(t);
   const all = [CRASH, afterRestart("ledger", 6_000)];
-  const first = begin();
-  first.add(failing("1", all, RESTARTING), 1);
-  experiment(first, "no-unexpected-exit", all);
-  await first.shrink({ eachMs: 1 }, true);
+  begin().add(failing("1", [CRASH], RESTARTING), 1);
+  new Memory(saved, "nodes", "build").describeFinding("no-unexpected-exit.scenario.ts", {
+    joined: { ledger: "// merged" },
+  });
 
   const second = begin({ "no-unexpected-exit": failing("1", all, RESTARTING) });
-  await second.shrink({ eachMs: 1 }, true);
+  await shrink(second);
   assert.deepEqual([...second.groups.keys()], ["no-unexpected-exit"]);
   assert.match(read("no-unexpected-exit.md"), /This scenario shows `ledger`/);
   const elsewhere = failure("ledger", { node: "validator-2", atMs: 300_000 });
   assert.deepEqual(second.mainFailures(failing("2", [CRASH, elsewhere])), [CRASH, elsewhere]);
-});
-
-test("no experiment removes the files of an earlier search", async (t) => {
-  const { begin, read } = await searches(t);
-  const low = afterRestart("ledger", 6_000);
-  begin().add(failing("1", [low], RESTARTING), 1);
-  const second = begin({ ledger: failing("1", [low], RESTARTING) });
-  second.add(failing("2", [CRASH], RESTARTING), 1);
-  experiment(second, "ledger", [CRASH, low]);
-  await second.shrink({ eachMs: 1 }, true);
-  assert.match(read("ledger.scenario.ts"), /\.restart\(/);
 });
 
 test("a run that another failure ended early doesn't prove that a removed part is necessary", () => {
@@ -381,7 +355,7 @@ test("a crash caused by traffic alone stays private when its scenario is repeate
   file.experiments.add(failing("calm", [], { ...document, workloads: [] }));
   const longer = must(repeated(document, { ...plan, durationMs: 60_000 }, 4), "the longer scenario");
   file.write(longer, document);
-  assert.equal(file.describe(longer, { symptoms: [] }).harm, "attack");
+  assert.equal(file.describe(longer, {}).harm, "attack");
 });
 
 test("a saved bug is renamed after the node's error message only if an earlier version recorded it", async (t) => {

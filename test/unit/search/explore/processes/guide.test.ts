@@ -1,6 +1,4 @@
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { scenario } from "../../../../../lib/index.ts";
 import { Guide, type GuideOptions } from "../../../../../lib/search/explore/guide.ts";
@@ -8,6 +6,9 @@ import { coverageOf } from "../../../../../lib/search/generate/coverage.ts";
 import { faultsOf, fixedFault, withFaults } from "../../../../../lib/search/generate/document.ts";
 import { families } from "../../../../../lib/search/generate/families.ts";
 import { badTime, restarts } from "../../../../../lib/search/generate/themes/basic.ts";
+import { scenarioOf } from "../../../../../lib/search/runs/measure.ts";
+import { Table } from "../../../../../lib/search/runs/table.ts";
+import { TableFile } from "../../../../../lib/search/runs/table-file.ts";
 import { Memory } from "../../../../../lib/search/store/memory.ts";
 import { inParallel, type Trial } from "../../../../../lib/search/trial.ts";
 import type { TrialJob } from "../../../../../lib/search/workers/protocol.ts";
@@ -40,10 +41,26 @@ function outcomeOf(number: number): Trial {
   return { verdict: isCut ? "failed" : "passed", why: "", failures: [], signals: [`signal ${number}`], run };
 }
 
-async function optionsFor(t: TestContext): Promise<GuideOptions> {
+async function optionsFor(t: TestContext) {
   const opened = await openSearch(t, written);
   const carried = { themes: [restarts, badTime], leftOut: {} };
   return { ...opened, seed: "s", shard: SHARD, carried, memory: new Memory(opened.saved, "nodes", "one") };
+}
+
+/** Opens a search's guide and table. @param earlier the trials that an earlier search has made */
+function guideAfter(
+  options: GuideOptions & { saved: string },
+  earlier: readonly Trial[] = [],
+  settings = "usual",
+): Guide {
+  const open = (own: string) =>
+    new Table({ subject: "nodes", settings: own }, new TableFile(options.saved, options.session.hide, false));
+  const first = open("usual");
+  for (const trial of earlier) {
+    const job = { type: "document", document: trial.run?.document ?? written.document } as const;
+    first.add({ purpose: "trial", side: "new", scenario: scenarioOf(job), job, trial, atSeconds: 0, seconds: 0 });
+  }
+  return new Guide(options, open(settings));
 }
 
 /** Returns the jobs of 64 trials. With several workers, later trials end before earlier ones. */
@@ -64,63 +81,38 @@ async function jobsOf(guide: Guide, lanes: number): Promise<TrialJob[]> {
 }
 
 test("simulated trials vary the corpus and avoid a trigger, in the same way with any number of workers", async (t) => {
-  const guide = new Guide(await optionsFor(t));
+  const guide = guideAfter(await optionsFor(t));
   const jobs = await jobsOf(guide, 1);
   assert.ok(jobs.some(({ type }) => type === "document"));
   assert.deepEqual([...guide.counts.avoided.keys()], ["fault kill"]);
-  assert.deepEqual(await jobsOf(new Guide(await optionsFor(t)), 6), jobs);
+  assert.deepEqual(await jobsOf(guideAfter(await optionsFor(t)), 6), jobs);
 });
 
 test("without guidance, and in a shard, every trial is generated from scratch", async (t) => {
   for (const more of [{ isUnguided: true }, { shard: { index: 1, count: 2 } }]) {
-    const jobs = await jobsOf(new Guide({ ...(await optionsFor(t)), ...more }), 1);
+    const jobs = await jobsOf(guideAfter({ ...(await optionsFor(t)), ...more }), 1);
     assert.ok(jobs.every((job) => job.type === "draw" && !job.avoid));
   }
 });
 
 test("a search first reruns the corpus trials that have the wanted coverage signals, unchanged", async (t) => {
-  const options = await optionsFor(t);
-  const first = new Guide(options);
-  for (const number of [1, 2, 4]) first.add(outcomeOf(number), number);
-  first.close();
-  const next = new Guide({ ...options, memory: new Memory(options.saved, "nodes", "two") });
+  const next = guideAfter(await optionsFor(t), [1, 2, 4].map(outcomeOf));
   assert.equal(next.beginWith(["signal 2", "unknown"]), 1);
   const [one, two] = await jobsOf(next, 1);
   assert.deepEqual(one?.type === "document" && faultsOf(one.document).map(({ atMs }) => atMs), [10_200]);
   assert.equal(two?.type, "draw");
 });
 
-test("the next search loads the corpus, a new build resets its coverage, and a damaged corpus file is refused", async (t) => {
+test("a search leaves out kept trials that had other settings, or that need the fast clock", async (t) => {
   const options = await optionsFor(t);
-  const first = new Guide(options);
-  first.add(outcomeOf(1), 1);
-  first.close();
-  const sizes = (build: string) => {
-    const { seen, trials } = new Guide({ ...options, memory: new Memory(options.saved, "nodes", build) }).corpus;
-    return [seen.length, trials.length];
-  };
-  assert.deepEqual(
-    [sizes("one"), sizes("two")],
-    [
-      [1, 1],
-      [0, 1],
-    ],
-  );
-  writeFileSync(join(options.saved, "corpus.json"), "<<<<<<< ours");
-  assert.throws(() => sizes("one"), { code: "NR-HOST-WRITE" });
-});
-
-test("a search leaves out kept trials that had other variables, or that need the fast clock", async (t) => {
-  const options = await optionsFor(t);
-  const { space } = options;
-  const fast = { ...space, isOnFastClock: true };
-  const first = new Guide({ ...options, space: fast });
+  const fast = { ...options, space: { ...options.space, isOnFastClock: true } };
   const long = outcomeOf(2);
   assert.ok(long.run);
-  first.add(outcomeOf(1), 1);
-  first.add({ ...long, run: { ...long.run, document: { ...long.run.document, chain: { publicNetwork: true } } } }, 2);
-  first.close();
-  const other = { ...fast, base: { ...space.base, nodeEnv: { FAST_SYNC: "1" } } };
-  const usable = [fast, space, other].map((each) => new Guide({ ...options, space: each }).beginWith(["signal"]));
-  assert.deepEqual(usable, [2, 1, 0]);
+  const document = { ...long.run.document, chain: { publicNetwork: true } } as const;
+  const first = guideAfter(fast, [outcomeOf(1), { ...long, run: { ...long.run, document } }]);
+  const guides = [first, guideAfter(options), guideAfter(fast, [], "other")];
+  assert.deepEqual(
+    guides.map(({ corpus }) => corpus.trials.length),
+    [2, 1, 0],
+  );
 });

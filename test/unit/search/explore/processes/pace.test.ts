@@ -15,7 +15,7 @@ const SMALL = scenario("small")
 test("only one trial waits for room, however many jobs a search may have", async (t) => {
   const parts = await openSearch(t, SMALL);
   const room = { isTaken: false, waiting: 0, mostWaiting: 0, changes: new Changes() };
-  parts.session.workers.admit = async () => {
+  const admit = async () => {
     room.mostWaiting = Math.max(room.mostWaiting, ++room.waiting);
     await room.changes.until(() => !room.isTaken && (room.isTaken = true));
     room.waiting--;
@@ -26,11 +26,12 @@ test("only one trial waits for room, however many jobs a search may have", async
       },
     };
   };
+  Object.assign(parts.session, { admit });
   const limits = { jobs: 4, trials: 4, shard: { index: 1, count: 1 }, budgetMs: Infinity, shrinkMs: 0 };
   const memory = new Memory(parts.saved, "small", "");
   const search = new Exploration({ ...parts, ...limits, seed: "1", untilFailure: false, memory });
   await search.search();
-  assert.deepEqual([search.trials, room.mostWaiting, parts.session.workers.mostAtOnce], [4, 1, 1]);
+  assert.deepEqual([search.trials, room.mostWaiting], [4, 1]);
 });
 
 test("work without a time limit ends when its search is closed", async (t) => {

@@ -4,14 +4,10 @@ import { scenario } from "../../../../lib/index.ts";
 import type { RunEvent } from "../../../../lib/model/events/events.ts";
 import type { Finding, Judgement } from "../../../../lib/model/verdict.ts";
 import { leavesTrialDecided } from "../../../../lib/search/generate/coverage.ts";
-import {
-  type Inquiry,
-  provocationIn,
-  type Step,
-  standingOf,
-  unprovoked,
-} from "../../../../lib/search/triage/inquiry.ts";
+import { fixedFault, withFaults } from "../../../../lib/search/generate/document.ts";
+import { followUp } from "../../../../lib/search/triage/follow-ups.ts";
 import { doubtsOf, type Lead, leadsIn } from "../../../../lib/search/triage/lead.ts";
+import { provocationIn, unprovoked } from "../../../../lib/search/triage/provocation.ts";
 import { Recording } from "../../../support/recording.ts";
 import { plannerOf } from "../support.ts";
 
@@ -128,65 +124,78 @@ test("a failed run still reports its undecided checks, unless the failure ended 
   assert.deepEqual([doubts([]).length, doubts([cut]).length], [1, 0]);
 });
 
-type Answers = Partial<Record<Step, number | null>>;
+const FAULTY = withFaults(written.document, [fixedFault({ kind: "restart", targets: ["validator-1"] }, 5_000)]);
+const WRONG = {
+  ...written.document,
+  workloads: [{ kind: "transactions", name: "t", custom: false, options: { rate: 1, invalid: { percent: 10 } } }],
+};
 
-/** Follows a lead to its end. Each repeat shows it as often as `answers` says. */
-function followed(lead: Partial<Lead>, answers: Answers, facts: Partial<Inquiry> = {}): string {
-  const whole: Lead = { id: "", kind: "error", text: "", count: 20, ...lead };
-  let inquiry: Inquiry = { lead: whole, hasHarm: false, provocation: null, repeats: [], ...facts };
-  for (let step = standingOf(inquiry).next; step; step = standingOf(inquiry).next) {
-    const count = answers[step];
-    assert.notEqual(count, undefined, `no answer for ${step}`);
-    const repeats = [...inquiry.repeats, { step, count: count ?? null, hasHarm: false }];
-    inquiry = { ...inquiry, repeats, ...(step === "strict" && count ? { bug: "its own" } : {}) };
-  }
-  return [...inquiry.repeats.map(({ step }) => step), standingOf(inquiry).state].join(" ");
+type Answers = Partial<Record<"longer" | "plain" | "strict", number | null>>;
+
+/** Follows a lead to its end. Each form of its scenario shows it as often as `answers` says. */
+async function followed(
+  lead: Partial<Lead>,
+  answers: Answers,
+  { document = written.document, hasHarm = false, companion = "" } = {},
+) {
+  const longer = { ...document };
+  const repeats = new Map<string, number>();
+  const { state } = await followUp({
+    lead: { id: "", kind: "error", text: "", count: 20, ...lead },
+    ...{ document, longer, hasHarm },
+    steadyCompanion: () => companion || undefined,
+    async repeat(one, { misses = 1, isUrgent }) {
+      const form = isUrgent ? "strict" : one === longer ? "longer" : "plain";
+      const count = answers[form];
+      assert.ok(count !== undefined, `no answer for ${form}`);
+      repeats.set(form, count === 0 ? misses : 1);
+      return { count, hasHarm: false, bug: isUrgent && count ? "its own" : undefined };
+    },
+  });
+  return [...[...repeats].flatMap(([form, runs]) => Array<string>(runs).fill(form)), state].join(" ");
 }
 
-test("an error that repeats becomes a finding if it comes with harm, or if nothing provokes it", () => {
-  const faults = { provocation: "faults" } as const;
-  assert.equal(followed({}, { strict: 5 }, { ...faults, hasHarm: true }), "strict finding");
-  assert.equal(followed({}, { strict: 9 }), "strict finding");
-  assert.equal(followed({ count: 6 }, { more: 12, strict: 9 }), "more strict finding");
-  assert.equal(followed({}, { more: 30, calm: 20, strict: 5 }, faults), "more calm strict finding");
-  assert.equal(followed({ count: 6 }, { more: 12, strict: 0 }), "more strict open");
-  assert.equal(followed({ count: 1 }, { more: 1 }), "more open");
+test("an error that repeats becomes a finding if it comes with harm, or if nothing provokes it", async () => {
+  assert.equal(await followed({}, { strict: 5 }, { document: FAULTY, hasHarm: true }), "strict finding");
+  assert.equal(await followed({}, { strict: 9 }), "strict finding");
+  assert.equal(await followed({ count: 6 }, { longer: 12, strict: 9 }), "longer strict finding");
+  assert.equal(
+    await followed({}, { longer: 30, plain: 20, strict: 5 }, { document: FAULTY }),
+    "longer plain strict finding",
+  );
+  assert.equal(await followed({ count: 6 }, { longer: 12, strict: 0 }), "longer strict open");
+  assert.equal(await followed({ count: 1 }, { longer: 1 }), "longer open");
 });
 
-test("an error counts as explained only if invalid input causes it, or if it stops when its fault ends", () => {
-  const gone = { more: 2, calm: 0 };
-  assert.equal(followed({}, gone, { provocation: "wrong input" }), "more calm explained");
-  assert.equal(followed({ isDuringFault: true }, gone, { provocation: "faults" }), "more calm explained");
-  assert.equal(followed({}, gone, { provocation: "faults" }), "more calm open");
-  assert.equal(followed({ count: 1 }, gone, { provocation: "wrong input", hasHarm: true }), "more calm open");
-  assert.equal(followed({}, { more: 2, calm: null }, { provocation: "wrong input" }), "more calm open");
+test("an error counts as explained only if invalid input causes it, or if it stops when its fault ends", async () => {
+  const gone = { longer: 2, plain: 0 };
+  assert.equal(await followed({}, gone, { document: WRONG }), "longer plain explained");
+  assert.equal(await followed({ isDuringFault: true }, gone, { document: FAULTY }), "longer plain explained");
+  assert.equal(await followed({}, gone, { document: FAULTY }), "longer plain open");
+  assert.equal(await followed({ count: 1 }, gone, { document: WRONG, hasHarm: true }), "longer plain open");
+  assert.equal(await followed({}, { longer: 2, plain: null }, { document: WRONG }), "longer plain open");
 });
 
-test("an error stays an open lead if the scenario's own code may have provoked it", () => {
-  const own = scenario("own")
+test("an error stays an open lead if the scenario's own code may have provoked it", async () => {
+  const { document } = scenario("own")
     .topologyWith((t) => t.validators(3))
     .steps(async ({ nodes: [node] }) => await node.stop())
     .build();
-  const provocation = provocationIn(own.document);
-  assert.equal(followed({}, { more: 30, calm: 30, strict: 30 }, { provocation }), "more open");
+  assert.equal(await followed({}, { longer: 30, plain: 30, strict: 30 }, { document }), "longer open");
 });
 
-test("a busy machine explains a lead only if the lead disappears in a rerun with the machine to itself", () => {
-  const busy = { kind: "undecided", wasBusy: true } as const;
-  assert.equal(followed(busy, { alone: 0 }), "alone explained");
-  assert.equal(followed(busy, { alone: 1, more: 1 }), "alone more open");
-  assert.equal(followed(busy, { alone: null, more: null }), "alone more open");
+test("a busy machine explains a lead only if the lead disappears in a repeat", async () => {
+  const busy = { kind: "tolerance", wasBusy: true } as const;
+  assert.equal(await followed(busy, { longer: 0 }), "longer explained");
+  assert.equal(await followed(busy, { longer: 1 }), "longer open");
+  assert.equal(await followed(busy, { longer: null }), "longer open");
 });
 
-test("a lead that doesn't recur stays open until three reruns have missed it, unless chance explains it", () => {
-  const miss = { step: "more", count: 0, hasHarm: false } as const;
-  assert.equal(followed({ kind: "repair" }, { more: 0 }), "more open");
-  assert.equal(followed({ kind: "repair" }, {}, { repeats: [miss, miss, miss] }), "more more more explained");
-  assert.equal(followed({ kind: "chance" }, { more: 0 }), "more explained");
+test("a lead that doesn't recur is closed after three repeats, or after one if chance explains it", async () => {
+  assert.equal(await followed({ kind: "repair" }, { longer: 0 }), "longer longer longer explained");
+  assert.equal(await followed({ kind: "chance" }, { longer: 0 }), "longer explained");
 });
 
-test("a lead stays open if trials keep showing it, or if it only stands for too many others", () => {
-  const repeats = [{ step: "more", count: 0, hasHarm: false }] as const;
-  assert.equal(followed({ kind: "chance" }, {}, { repeats, keepsComing: true }), "more open");
-  assert.equal(followed({ kind: "warning", id: "further leads beyond the limit" }, {}), "open");
+test("a lead that always comes with one finding belongs to it, without a repeat", async () => {
+  assert.equal(await followed({ kind: "repair" }, {}, { companion: "ledger" }), "finding");
 });

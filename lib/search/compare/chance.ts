@@ -1,0 +1,25 @@
+/** Decides whether the runs of two builds differ by more than chance. */
+import { binomialAtLeast } from "../../core/statistics/binomial.ts";
+
+/**
+ * The significance levels for blaming one build. `always` applies if every repeat showed the observation. `sometimes`
+ * is stricter, because the test is then repeated after each run. Together they give an error rate below 1 %.
+ */
+export const MAX_CHANCE = { always: 0.005, sometimes: 0.001 };
+const RATES = Array.from({ length: 99 }, (_, i) => (i + 1) / 100);
+
+export interface Counts {
+  /** The repeats on the build that showed an observation, and how many showed it again. The first run isn't counted. */
+  readonly repeats: number;
+  readonly hits: number;
+  /** The runs of the other build that didn't show it. */
+  readonly controls: number;
+}
+
+/** Returns true if these counts are unlikely for every rate that both builds could have in common. */
+export function isBeyondChance(
+  { repeats, hits, controls }: Counts,
+  max = hits === repeats ? MAX_CHANCE.always : MAX_CHANCE.sometimes,
+): boolean {
+  return hits > 0 && RATES.every((rate) => binomialAtLeast(repeats, rate, hits) * (1 - rate) ** controls < max);
+}

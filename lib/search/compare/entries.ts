@@ -1,0 +1,179 @@
+/** Turns what a comparison has learnt into its outcome. */
+
+import { counted, names, wholeWords } from "../../model/evidence/text.ts";
+import type { ExploreResult } from "../explore/results.ts";
+import type { Side } from "../runs/entries.ts";
+import { harmOf, isPrivate } from "../triage/harm.ts";
+import { findingNamed, hasManyCauses, isAccepted, isFault, nameOf, shownIn } from "../triage/observations.ts";
+import { FIELD_SEPARATOR } from "./answers.ts";
+import type { ChangedCode } from "./changed-code.ts";
+import type { Comparison } from "./comparison.ts";
+import { distinct, type Entry, type Outcome, type State } from "./outcome.ts";
+import type { Suspect } from "./suspect.ts";
+import { WAYS, type Way } from "./together.ts";
+
+/** The reason for an inconclusive run is cut to this length, because it can name many checks. */
+const REASON_CHARACTERS = 200;
+
+interface Surroundings {
+  readonly against: string;
+  readonly accept: readonly string[];
+  /** The assumptions of nomos-run that only the new build breaks, each with the difference. */
+  readonly assumptions: Readonly<Record<string, string>>;
+  readonly changed?: ChangedCode | undefined;
+  readonly isInterrupted: boolean;
+  shown(path: string): string;
+}
+
+export function outcomeOf(comparison: Comparison, search: ExploreResult, given: Surroundings): Outcome {
+  const { suspects, together, identities, queue } = comparison;
+  const { against, accept, assumptions, shown } = given;
+  const ways = WAYS.map((name) => ({ name, result: together?.resultOf(name) }));
+  const isDoubted = (way: Way) =>
+    suspects.some(
+      ({ state, openTests: [test] }) =>
+        (state === "new" || state === "undecided") && test && together?.wayOf(test.sighting.scenario) === way,
+    );
+  const entries = [
+    ...suspects.flatMap((suspect) => {
+      const { state } = suspect;
+      return state && !isSymptom(suspect, suspects, search) ? describe(suspect, state, comparison, search, given) : [];
+    }),
+    ...ways.flatMap(({ name, result }): Entry[] => {
+      if (result?.is === "open") return [{ state: "undecided", name, what: wholeWords(result.why, REASON_CHARACTERS) }];
+      if (result?.is !== "broken") return [];
+      const path = result.folder === null ? undefined : shown(result.folder);
+      return [{ state: "new", name, what: "it doesn't work", evidence: result.evidence, path }];
+    }),
+    ...Object.entries(assumptions).map(
+      ([name, what]): Entry => ({ state: "differs", name: `assumption ${name}`, what }),
+    ),
+  ];
+  const blinding = Object.keys(assumptions).filter((name) => !isAccepted(`assumption ${name}`, accept));
+  const decided = (search.verdicts["passed"] ?? 0) + (search.verdicts["failed"] ?? 0);
+  const error = queue.table.replaced ?? (search.firstError && "not every run could be completed");
+  const label = (side: "old" | "new") => {
+    const { version = "unknown", sha256 } = identities[side] ?? {};
+    return sha256 ? `${version} [${sha256.slice(0, 8)}]` : version;
+  };
+  const own = queue.table.rows.filter(({ purpose }) => ["start", "confirm", "difference"].includes(purpose));
+  const rowsOf = (wanted: Side) => own.filter(({ side }) => side === wanted);
+  const mostlyFails = (side: Side) => {
+    // The tests of both builds together judge their own errors.
+    const rows = rowsOf(side).filter(({ scenario }) => !together?.wayOf({ id: scenario }));
+    return 2 * rows.filter(({ verdict }) => verdict === "error").length > rows.length;
+  };
+  const isUncompared = ({ observation, side, openTests: [test] }: Suspect) =>
+    !isFault(observation) && side === "new" && test?.tries.other === 0;
+  return {
+    against,
+    builds: { old: label("old"), new: label("new") },
+    isSameFile: comparison.isSameFile,
+    accept: [...accept],
+    entries: distinct(entries),
+    oldFaults: [...comparison.oldFaults],
+    pairs: comparison.pairs,
+    together: ways.flatMap(({ name, result }) => (result?.is === "working" && !isDoubted(name) ? name : [])),
+    runs: { old: rowsOf("old").length, new: rowsOf("new").length, mixed: rowsOf("mixed").length },
+    uncompared: suspects.filter(isUncompared).length,
+    changed: given.changed,
+    trouble: given.isInterrupted
+      ? { verdict: "interrupted", why: "the search was interrupted" }
+      : error
+        ? { verdict: "error", why: error }
+        : null,
+    doubts: [
+      ...(comparison.hasEnded ? ["--until-failure ended the search early"] : []),
+      ...(search.trials === 0 && search.verdict !== "passed" ? ["no trial ended in time"] : []),
+      ...(2 * decided < search.trials ? ["most trials couldn't be judged"] : []),
+      ...(["new", "old", "mixed"] as const)
+        .filter(mostlyFails)
+        .map((side) => `most runs of ${side === "mixed" ? "both builds together" : `the ${side} build`} had an error`),
+      ...(blinding.length > 0 ? [`the new build breaks assumptions of nomos-run: ${names(blinding)}`] : []),
+    ],
+  };
+}
+
+function findingOf({ observation }: Suspect, { failures }: ExploreResult) {
+  const alike = failures.filter(({ bug }) => observation.failure && findingNamed(bug).subject === observation.subject);
+  return alike.find(({ trace }) => trace?.rest === observation.rest) ?? alike[0];
+}
+
+/** Returns true if this failure is a symptom on the page of a new finding, so that it needs no entry of its own. */
+function isSymptom(suspect: Suspect, all: readonly Suspect[], search: ExploreResult): boolean {
+  const runOf = ({ openTests }: Suspect) => openTests[0]?.sighting.first;
+  const isLead = (other: Suspect) =>
+    findingOf(other, search) && other.state === "new" && runOf(other) === runOf(suspect);
+  return suspect.observation.failure !== undefined && !findingOf(suspect, search) && all.some(isLead);
+}
+
+function describe(
+  suspect: Suspect,
+  state: State,
+  comparison: Comparison,
+  search: ExploreResult,
+  { shown }: Surroundings,
+): Entry {
+  const { observation, side, isShared } = suspect;
+  const { topic, subject, value, failure, lead } = observation;
+  const [test] = suspect.openTests;
+  const finding = findingOf(suspect, search);
+  const folder = side === "mixed" ? test?.sighting.first.run?.folder : null;
+  const known = topic === "known fault" ? comparison.knownFaults.find(({ id }) => id === subject)?.title : undefined;
+  const logged = topic === "error" ? `only in the logs${WHERE[side] || " of the new build"}` : lead?.text;
+  const change = value === "" || state === "in both" ? value : changeOf(suspect, comparison);
+  const evidence = evidenceOf(suspect, comparison);
+  return {
+    state,
+    name: nameOf(observation),
+    what: change || (known ?? (state === "in both" ? undefined : (logged ?? failure?.summary))),
+    evidence: state === "in both" && evidence ? `presumed: ${evidence}` : evidence,
+    path: finding?.page ?? finding?.file ?? (folder ? shown(folder) : undefined),
+    isWeak: (state === "in both" && (hasManyCauses(observation) || !isShared)) || undefined,
+    isPrivate: mayBeAttack(suspect, search) || undefined,
+  };
+}
+
+const WHERE: Readonly<Record<Side, string>> = { new: "", old: " of the old build", mixed: " with both builds" };
+
+/** Describes the runs of a suspect that only one side has shown. */
+function evidenceOf(suspect: Suspect, { queue }: Comparison): string | undefined {
+  const { side, otherSide, provingTrials, scenarios } = suspect;
+  const [test] = suspect.openTests;
+  if (!test) return undefined;
+  const { hits, repeats, controls } = provingTrials ?? test;
+  const blind = controls === 0 && queue.table.resultsOf(test.sighting.scenario, otherSide).at(-1)?.why;
+  const tries = provingTrials ? counted(controls, "other trial") : counted(repeats, "repeat");
+  const own = repeats > 0 ? `in ${hits} of ${tries}` : scenarios > 1 ? `seen in ${scenarios} scenarios` : "seen once";
+  const other = blind
+    ? `the ${otherSide} build's run couldn't decide it: ${wholeWords(blind, REASON_CHARACTERS)}`
+    : controls === 0
+      ? `not tried on the ${otherSide} build`
+      : `in 0 of ${counted(controls, "run")} of the ${otherSide} build`;
+  return `${own}${WHERE[side]}, and ${other}`;
+}
+
+/** Returns true if an attacker might trigger a failure. That is assumed for a crash or standstill until it is shrunk. */
+function mayBeAttack(suspect: Suspect, search: ExploreResult): boolean {
+  const { failure } = suspect.observation;
+  if (!failure) return false;
+  const finding = findingOf(suspect, search);
+  if (finding?.shrunk?.end === "smallest") return isPrivate(finding.harm);
+  const harms = [harmOf([failure], [], true), ...(finding ? [finding.harm] : [])];
+  return harms.some((harm) => isPrivate(harm) || harm === "crash" || harm === "standstill");
+}
+
+function changeOf({ observation, openTests: [test] }: Suspect, { queue, shown }: Comparison): string {
+  const { topic, value } = observation;
+  const controls = test ? queue.table.resultsOf(test.sighting.scenario, "old") : [];
+  const here = [...new Set(controls.flatMap((trial) => shownIn(trial).of(observation)))];
+  const old = (here.length > 0 ? here : shown.old.of(observation)).filter((one) => one !== value);
+  if (old.length === 0) return value;
+  const [mine, theirs] = [value.split(FIELD_SEPARATOR), old.flatMap((one) => one.split(FIELD_SEPARATOR))];
+  const [lost, gained] = [theirs.filter((one) => !mine.includes(one)), mine.filter((one) => !theirs.includes(one))];
+  if (topic !== "fields" || lost.length + gained.length === 0)
+    return `${value}, but ${old.join(" or ")} on the old build`;
+  return [lost.length > 0 && `lacks ${names(lost)}`, gained.length > 0 && `adds ${names(gained)}`]
+    .filter(Boolean)
+    .join("; ");
+}

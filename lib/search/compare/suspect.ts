@@ -1,0 +1,233 @@
+/** Something that one build has shown and the other may lack. All that is known about it follows from the table. */
+import type { Purpose, Side } from "../runs/entries.ts";
+import type { Scenario, Table } from "../runs/table.ts";
+import { hasManyCauses, isFault, isLocal, type Observation, showing, shownIn } from "../triage/observations.ts";
+import { type Trial, tallyOf } from "../trial.ts";
+import { type Counts, isBeyondChance, MAX_CHANCE } from "./chance.ts";
+import type { State } from "./outcome.ts";
+
+/** The first run of a scenario that showed the observation. */
+export interface Sighting {
+  readonly scenario: Scenario;
+  readonly first: Trial;
+  readonly seconds: number;
+}
+
+/** What a comparison knows beyond a suspect's own scenarios. */
+export interface Background {
+  readonly table: Pick<Table, "resultsOf">;
+  /** The first trials that ran to their end. The old build runs them too. The list grows. */
+  readonly sample: readonly Sighting[];
+  /** Returns true if a side has shown the observation in any scenario. */
+  hasShown(side: Side, observation: Observation): boolean;
+  /** Returns true if the table of known bugs lists the observation for the old build's version. */
+  isListed(observation: Observation): boolean;
+  /** Returns true if a run of both builds is reported in another way. */
+  isExplained(sighting: Sighting, observation: Observation): boolean;
+}
+
+/** The runs of one scenario on both sides. */
+export interface Test extends Counts {
+  readonly sighting: Sighting;
+  /** All runs of each side, including those that had no chance to show the observation. */
+  readonly tries: { readonly own: number; readonly other: number };
+  /** True if the other build has shown it in this scenario too. */
+  readonly isShared: boolean;
+}
+
+/** The next runs of an investigation: each side is to have this many in all. */
+export interface Round {
+  readonly sighting: Sighting;
+  readonly purpose: Purpose;
+  readonly runs: Test["tries"];
+}
+
+/** The numbers of runs on each side after which the counts are looked at. Four are the fewest that prove anything. */
+const ROUNDS = [4, 6, 10, 15, 22, 30];
+/** A mere difference is left unconfirmed after this many runs of each build. */
+const MAX_RUNS_OF_DIFFERENCE = 6;
+/** A build that had no chance to show an observation in this many runs probably can't run the scenario. */
+const MAX_BLIND = 3;
+/** A failure counts as too rare to reproduce after this many repeats without it. */
+const MISSED_REPEATS = 3;
+/** A symptom with many causes counts as old once both builds have shown it in this many scenarios. */
+const ENOUGH_SHARED = 3;
+/** Limits the memory of a long search, where one scenario can decide for all. */
+const MAX_SIGHTINGS = 4;
+
+const isPromising = ({ hits, repeats }: Counts) => 2 * hits >= repeats;
+
+export class Suspect {
+  readonly observation: Observation;
+  /** The build that showed the observation, and the build that it is compared with. */
+  readonly side: Side;
+  readonly otherSide: Side;
+  /** The number of scenarios that have shown it on this side. */
+  scenarios = 0;
+  readonly #sightings: Sighting[] = [];
+  readonly #background: Background;
+
+  constructor(observation: Observation, side: Side, background: Background) {
+    this.observation = observation;
+    this.side = side;
+    this.otherSide = side === "old" ? "new" : "old";
+    this.#background = background;
+  }
+
+  add(sighting: Sighting): void {
+    if (this.#sightings.some(({ scenario }) => scenario.id === sighting.scenario.id)) return;
+    this.scenarios++;
+    const isNeeded = this.#isPerScenario
+      ? this.#sharedTests < this.#enoughShared
+      : this.#sightings.length < MAX_SIGHTINGS;
+    if (isNeeded) this.#sightings.push(sighting);
+  }
+
+  /** True if each scenario must be decided by itself, because the observation can have another cause in each. */
+  get #isPerScenario(): boolean {
+    return this.side !== "old" && (hasManyCauses(this.observation) || isLocal(this.observation));
+  }
+
+  get #enoughShared(): number {
+    return isLocal(this.observation) ? Infinity : this.observation.lead ? 1 : ENOUGH_SHARED;
+  }
+
+  get #sharedTests(): number {
+    return this.#tests.filter(({ isShared }) => isShared).length;
+  }
+
+  /** True if the other build has shown it too. */
+  get isShared(): boolean {
+    if (!this.#isPerScenario) return this.#background.hasShown(this.otherSide, this.observation);
+    return this.#sharedTests >= Math.min(this.#enoughShared, this.#sightings.length);
+  }
+
+  get #tests(): Test[] {
+    const { observation, side, otherSide } = this;
+    const { table } = this.#background;
+    return this.#sightings.map((sighting) => {
+      const { scenario, first } = sighting;
+      const symptom = showing(observation, first);
+      const repeats = table.resultsOf(scenario, side).filter((trial) => trial !== first);
+      const [own, other] = [tallyOf(repeats, symptom), tallyOf(table.resultsOf(scenario, otherSide), symptom)];
+      const counts = { repeats: own.runs, hits: own.failed, controls: other.runs - other.failed };
+      return { sighting, ...counts, tries: { own: own.tries, other: other.tries }, isShared: other.failed > 0 };
+    });
+  }
+
+  /** The scenarios in which only this side has shown it, the most telling first. */
+  get openTests(): Test[] {
+    if (this.isShared) return [];
+    const { observation } = this;
+    const isOpen = (test: Test) =>
+      !test.isShared && !this.#isNoise(test) && !this.#background.isExplained(test.sighting, observation);
+    // A scenario whose repeats all miss it makes room for the others.
+    const rankOf = (test: Test) => (this.#proves(test) ? 0 : test.hits > 0 ? 1 : test.repeats < MISSED_REPEATS ? 2 : 3);
+    return this.#tests.filter(isOpen).sort((a, b) => rankOf(a) - rankOf(b) || a.sighting.seconds - b.sighting.seconds);
+  }
+
+  /** Returns true for a value that varies between the runs of one build. */
+  #isNoise({ sighting: { scenario } }: Test): boolean {
+    const valuesOf = (side: Side) =>
+      this.#background.table.resultsOf(scenario, side).flatMap((trial) => shownIn(trial).of(this.observation));
+    return isLocal(this.observation) && [this.side, this.otherSide].some((side) => new Set(valuesOf(side)).size > 1);
+  }
+
+  /** A scenario has hundreds of values, so they get the stricter level. */
+  #proves(counts: Counts): boolean {
+    return isBeyondChance(counts, isLocal(this.observation) ? MAX_CHANCE.sometimes : undefined);
+  }
+
+  /** For each other trial of the sample, whether the new build showed it, and whether the old one did. */
+  get #paired(): { readonly mine: boolean; readonly old: boolean | undefined }[] {
+    const { observation } = this;
+    const { sample, table } = this.#background;
+    const others = this.side === "new" ? sample.filter(({ first }) => first !== this.#sightings[0]?.first) : [];
+    return others.map(({ scenario, first }) => {
+      const answers = table.resultsOf(scenario, "old").map(showing(observation, first));
+      return { mine: shownIn(first).has(observation), old: answers.includes(true) || answers[0] };
+    });
+  }
+
+  /**
+   * The counts of the sample's other trials, if they prove the difference. A frequent bug then needs no repeats. A trial
+   * is a hit only if the old build has run it too, because some scenarios can't show the bug at all.
+   */
+  get provingTrials(): Counts | undefined {
+    const paired = this.#paired;
+    if (paired.some(({ old }) => old)) return undefined;
+    // A later trial counts as a miss until the old build has run it, which must not undo a proof.
+    const counts = paired.map((_, last) => {
+      const controlled = paired.slice(0, last + 1).filter(({ old }) => old === false);
+      return { repeats: last + 1, hits: controlled.filter(({ mine }) => mine).length, controls: controlled.length };
+    });
+    return counts.findLast((some) => isBeyondChance(some, MAX_CHANCE.sometimes));
+  }
+
+  /** True if at least half of the sample's other trials showed it too, and only on the new build. */
+  get #isFrequent(): boolean {
+    const paired = this.#paired;
+    const hits = paired.filter(({ mine }) => mine).length;
+    return hits > 1 && 2 * hits >= paired.length && !paired.some(({ old }) => old);
+  }
+
+  /** Returns true if the verdict depends on a test. */
+  #isDecisive(test: Test): boolean {
+    const { observation } = this;
+    if (!isFault(observation) || this.side === "old") return false;
+    if (this.#isFrequent) return true;
+    const isUneven = test.hits > 0 && test.controls > 0;
+    // Healthy nodes give many rare leads.
+    if (observation.lead) return isUneven && isPromising(test);
+    // The list goes by the version, which a build with a fix can share with one without. So the runs can overrule it.
+    if (this.#background.isListed(observation)) return isUneven;
+    const isRare = test.hits === 0 && test.repeats >= MISSED_REPEATS;
+    return !isRare || !this.#background.hasShown("old", observation);
+  }
+
+  /** The state to report; null if there is nothing to say. */
+  get state(): State | null {
+    const { observation, side } = this;
+    const isBug = isFault(observation);
+    if (this.isShared) return isBug && side === "new" ? "in both" : null;
+    const tests = this.openTests;
+    const [best] = tests;
+    if (!best) return null;
+    if (this.#proves(best) || this.provingTrials) return !isBug ? "differs" : side === "old" ? "fixed" : "new";
+    if (tests.some((test) => this.#isDecisive(test))) return "undecided";
+    if (isBug && side !== "old") return observation.lead ? "open lead" : "in both";
+    const isLikely = observation.failure || (best.hits > 0 && best.hits === best.repeats);
+    // A value can be equal in two runs by chance, so it must be steady on the other build too.
+    return isLikely && best.controls > Number(isLocal(observation)) ? "unconfirmed" : null;
+  }
+
+  /** The runs that can tell more; undefined if it is decided, or if none can help. */
+  get nextRound(): Round | undefined {
+    const tests = this.openTests;
+    if (!tests[0] || this.#proves(tests[0]) || this.provingTrials) return undefined;
+    const rounds = tests.flatMap((test) => this.#roundOf(test) ?? []);
+    return rounds.find(({ purpose }) => purpose === "confirm") ?? rounds[0];
+  }
+
+  #roundOf(test: Test): Round | undefined {
+    const { observation } = this;
+    const { sighting, tries, repeats, controls } = test;
+    const isDecisive = this.#isDecisive(test);
+    const maxBlind = isDecisive ? MAX_BLIND : 1;
+    if ((controls === 0 && tries.other >= maxBlind) || (repeats === 0 && tries.own >= MAX_BLIND)) return undefined;
+    const isOtherAnswer = observation.value !== "" && controls > 0;
+    const isUrgent = isDecisive ? isPromising(test) || repeats < MISSED_REPEATS : isOtherAnswer;
+    const round = (runs: Round["runs"]): Round => ({ sighting, purpose: isUrgent ? "confirm" : "difference", runs });
+    // One run of the other build decides most suspects. One repeat decides most of the rest.
+    if (controls === 0) return round({ own: 0, other: tries.other + 1 });
+    // A crash or a broken rule depends less on luck than a delay does.
+    const willRepeat = this.side !== "mixed" && observation.failure && observation.failure.trace?.role !== "symptom";
+    if (repeats === 0 && !(isDecisive && (willRepeat || this.#isFrequent)))
+      return round({ own: tries.own + 1, other: 0 });
+    if (!isDecisive && !isPromising(test)) return undefined;
+    const runs = ROUNDS.find((count) => count > Math.min(tries.own, tries.other));
+    // A failure of the old build deserves more runs than a difference, because it may have been fixed.
+    const isWorthMore = isDecisive || observation.failure !== undefined;
+    return runs && (isWorthMore || runs <= MAX_RUNS_OF_DIFFERENCE) ? round({ own: runs, other: runs }) : undefined;
+  }
+}

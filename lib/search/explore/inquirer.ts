@@ -1,0 +1,158 @@
+/** Makes the runs that the ways of `follow-ups.ts` ask for. */
+import { counted } from "../../model/evidence/text.ts";
+import type { WrittenDocument } from "../../plan/written.ts";
+import { withMoreBefore, withSeed } from "../generate/variations.ts";
+import { resultsOf } from "../runs/measure.ts";
+import type { Queue } from "../runs/queue.ts";
+import { idOf, type Scenario } from "../runs/table.ts";
+import { bugOf } from "../triage/failure.ts";
+import {
+  belongsTo,
+  type Conclusion,
+  followUp,
+  type Inquiry,
+  type Repeated,
+  type Repeating,
+} from "../triage/follow-ups.ts";
+import { isHarm, type Lead, showHarm } from "../triage/lead.ts";
+import { leadNamed, nameOf } from "../triage/observations.ts";
+import { hasEndedEarly, type StoppingRule, type Trial, tallyOf } from "../trial.ts";
+import type { Means } from "./context.ts";
+import type { Findings } from "./findings.ts";
+
+/** Ends an inquiry whose next run the queue has refused. */
+class OutOfRuns extends Error {}
+
+/** Returns the bug that may have caused the leads of a run. A broken rule counts only if it ended the run early. */
+export function causeOf(trial: Trial, findings: Findings): string | undefined {
+  const cause = findings.mainFailures(trial).find(({ trace }) => hasEndedEarly(trial) || trace?.role !== "proof");
+  return cause && bugOf(cause);
+}
+
+/** Returns how often a run shows a lead. Null if it doesn't, but may have ended too early to tell. */
+function countIn(trial: Trial, lead: Lead): number | null {
+  const { verdict, leads = [] } = trial;
+  // An undecided check can hide a delay.
+  const isHidden = isHarm(lead) && leads.some(({ kind }) => kind === "undecided");
+  const isWhole = verdict !== "error" && !hasEndedEarly(trial) && !isHidden;
+  return leads.find(({ id }) => id === lead.id)?.count ?? (isWhole ? 0 : null);
+}
+
+export class Inquirer {
+  /** The number of repeats that have ended. */
+  runs = 0;
+  readonly #means: Means;
+  readonly #findings: Findings;
+  readonly #queue: Queue;
+  readonly #hasNewLeads: (trial: Trial) => boolean;
+  /** Describes each repeated scenario for the log, by its id. */
+  readonly #words = new Map<string, string>();
+
+  constructor(means: Means, findings: Findings, queue: Queue, hasNewLeads: (trial: Trial) => boolean) {
+    this.#means = means;
+    this.#findings = findings;
+    this.#queue = queue;
+    this.#hasNewLeads = hasNewLeads;
+    queue.listeners.push(({ scenario, trial }) => {
+      const words = this.#words.get(scenario.id);
+      if (words === undefined) return;
+      this.runs++;
+      means.session.log(`trial ${scenario.trial} again, ${words}: ${trial.verdict}`);
+    });
+  }
+
+  /**
+   * Follows up a lead. Returns undefined if the budget ends before the first repeat.
+   * @param times the times of all leads of its trial
+   * @param isWanted returns false once another trial shows the lead better
+   */
+  async inquire(
+    given: Pick<Inquiry, "lead" | "document" | "hasHarm"> & { readonly trial: number },
+    times: readonly (number | undefined)[],
+    isWanted: () => boolean,
+  ): Promise<Conclusion | undefined> {
+    const { lead, document, trial } = given;
+    const { session, setting } = this.#means;
+    // On the fast clock, such a trial took minutes. In real time it needs hours.
+    const realMs = document.chain?.publicNetwork && session.workers.clock === "real" ? document.durationMs : 0;
+    if (realMs && !this.#queue.hasTimeFor(realMs)) return undefined;
+    let runs = 0;
+    const repeat = async (form: WrittenDocument, how: Repeating) => {
+      const scenario = this.#scenarioOf(form, how, trial);
+      const { results, isDone } = await this.#repeat(scenario, lead, how, isWanted);
+      runs += results.length;
+      if (!isDone) throw new OutOfRuns();
+      return this.#outcomeOf(results, lead);
+    };
+    const longer = withMoreBefore(document, times, setting.planner);
+    const steadyCompanion = () => this.#steadyCompanion(lead);
+    return await followUp({ ...given, longer, repeat, steadyCompanion }).catch(
+      (thrown: unknown): Conclusion | undefined => {
+        if (!(thrown instanceof OutOfRuns)) throw thrown;
+        const bug = steadyCompanion();
+        if (bug !== undefined) return belongsTo(bug);
+        return runs === 0
+          ? undefined
+          : { state: "open", why: `the search ended after ${counted(runs, "repeat")} of it` };
+      },
+    );
+  }
+
+  #scenarioOf(document: WrittenDocument, { words, isReseeded = false }: Repeating, trial: number): Scenario {
+    const id = idOf([document, words, isReseeded]);
+    this.#words.set(id, words);
+    const seeded = (round: number) => (isReseeded ? withSeed(document, `${document.seed}-${round}`) : document);
+    return {
+      id,
+      trial,
+      jobFor: (_, round) => ({ type: "document", document: seeded(round), asTrial: { themes: [] } }),
+    };
+  }
+
+  async #repeat(scenario: Scenario, lead: Lead, { misses = 1, isUrgent }: Repeating, isWanted: () => boolean) {
+    const findings = this.#findings;
+    const symptom = (trial: Trial) => {
+      const count = countIn(trial, lead);
+      return this.#bugOf(trial, lead) !== undefined || (count === null ? undefined : count > 0);
+    };
+    const rule: StoppingRule = ({ failed, runs, tries }) => Number(failed === 0 && runs < misses && tries === runs);
+    // An urgent repeat is saved as a finding, so it opens no leads.
+    const keeps = (trial: Trial) => findings.isNew(trial) || (!isUrgent && this.#hasNewLeads(trial));
+    const until: StoppingRule = (tally) => (isWanted() ? rule(tally) : 0);
+    const purpose = isUrgent ? "confirm" : "lead";
+    const results = await resultsOf(this.#queue, { purpose, scenario, symptom, until, keeps });
+    return { results, isDone: rule(tallyOf(results, symptom)) === 0 };
+  }
+
+  /** Other leads may have asked for more runs than this one, so the most telling run counts. */
+  #outcomeOf(results: readonly Trial[], lead: Lead): Repeated {
+    const all = results.map((trial) => ({
+      count: countIn(trial, lead),
+      hasHarm: showHarm(trial.leads),
+      bug: this.#bugOf(trial, lead),
+    }));
+    const telling =
+      all.find(({ bug }) => bug) ?? all.find(({ count }) => count) ?? all.find(({ count }) => count === null);
+    return telling ?? { count: 0, hasHarm: false, bug: undefined };
+  }
+
+  /** Returns the finding that a repeat ties a lead to. */
+  #bugOf(trial: Trial, lead: Lead): string | undefined {
+    const findings = this.#findings;
+    const { stem } = lead;
+    const strict = stem === undefined ? undefined : trial.failures.find(({ finding }) => finding.includes(stem));
+    if (strict) return bugOf(strict);
+    // If the behaviour now fails a check, the run no longer lists it as a lead. Only a logged error is still listed.
+    const fresh = lead.kind !== "error" || countIn(trial, lead) ? findings.openedBy(trial) : undefined;
+    return fresh ?? (isHarm(lead) && !hasEndedEarly(trial) ? causeOf(trial, findings) : undefined);
+  }
+
+  #steadyCompanion(lead: Lead): string | undefined {
+    const name = nameOf(leadNamed(lead));
+    const trials = this.#queue.table.rows.filter(({ purpose }) => purpose === "trial");
+    const showing = trials.filter(({ seen }) => seen.includes(name));
+    const isRare = (bug: string) => 2 * trials.filter(({ bugs }) => bugs.includes(bug)).length < trials.length;
+    const isSteady = (bug: string) => this.#findings.groups.has(bug) && showing.every(({ bugs }) => bugs.includes(bug));
+    return showing.length > 1 ? showing[0]?.bugs.find((bug) => isSteady(bug) && isRare(bug)) : undefined;
+  }
+}

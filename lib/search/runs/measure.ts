@@ -1,0 +1,68 @@
+/** Answers the one question of all investigations: how often does this scenario show this symptom on this build? */
+import type { WrittenDocument } from "../../plan/written.ts";
+import { asError, type StoppingRule, type Symptom, type Tally, type Trial, tallyOf } from "../trial.ts";
+import type { Job } from "../workers/protocol.ts";
+import type { Purpose, Side } from "./entries.ts";
+import type { Queue, Request, Turn } from "./queue.ts";
+import { idOf, type Scenario } from "./table.ts";
+
+export interface Measurement {
+  readonly purpose: Purpose;
+  readonly scenario: Scenario;
+  /** The build under test by default. */
+  readonly side?: Side;
+  readonly symptom: Symptom;
+  readonly until: StoppingRule;
+  /** Ends the measurement and its runs. */
+  readonly signal?: AbortSignal | undefined;
+  readonly keeps?: Request["keeps"];
+  readonly onRefusal?: Request["onRefusal"];
+}
+
+/**
+ * Counts the runs that the table already has, and asks the queue only for the missing ones. Measurements of one
+ * scenario share their runs. If the budget ends first, it returns the tally so far.
+ */
+export async function measure(queue: Queue, measurement: Measurement): Promise<Tally> {
+  const { purpose, scenario, side = "new", symptom, until, signal, keeps, onRefusal = asError } = measurement;
+  const results = () => queue.table.resultsOf(scenario, side);
+  const tally = () => tallyOf(results(), symptom);
+  const isSame = ({ scenario: other, side: its }: Request) => its === side && "id" in other && other.id === scenario.id;
+  const running = () => queue.running.filter(({ request }) => isSame(request)).length;
+  const wants = () => {
+    const wanted = until(tally());
+    return wanted <= 0 ? "no" : wanted > running() ? "now" : "later";
+  };
+  const make = async (granted: Turn) => {
+    using turn = granted;
+    const job = scenario.jobFor(side, results().length + running() + 1);
+    await turn.run({ job, side, scenario, keeps, onRefusal });
+  };
+  const own: Promise<void>[] = [];
+  while (wants() !== "no") {
+    const turn = await queue.turn(purpose, signal, wants);
+    if (!turn) break;
+    const run = make(turn);
+    own.push(run);
+    queue.spawn(run);
+  }
+  await Promise.all(own);
+  return tally();
+}
+
+/** Returns a scenario that is the same job in every run. */
+export function scenarioOf(job: Extract<Job, { document: WrittenDocument }>, trial?: number): Scenario {
+  return { id: idOf(job), jobFor: () => job, trial };
+}
+
+/** Wants this many runs, whatever they show. */
+export const times =
+  (count: number): StoppingRule =>
+  ({ tries }) =>
+    count - tries;
+
+/** Returns the results of a measurement's runs, for a caller that needs more than their tally. */
+export async function resultsOf(queue: Queue, measurement: Measurement): Promise<readonly Trial[]> {
+  await measure(queue, measurement);
+  return queue.table.resultsOf(measurement.scenario, measurement.side ?? "new");
+}

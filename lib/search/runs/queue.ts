@@ -1,0 +1,297 @@
+/** Decides which run starts next. Nothing else in a search knows its budget, or how many runs fit the machine. */
+import { setImmediate } from "node:timers";
+import { Changes } from "../../core/changes.ts";
+import { getOrMake } from "../../core/get-or-make.ts";
+import type { SearchSession } from "../explore/context.ts";
+import type { Trial } from "../trial.ts";
+import type { Job } from "../workers/protocol.ts";
+import type { Workers } from "../workers/workers.ts";
+import type { Purpose, Side } from "./entries.ts";
+import type { EndedRun, Scenario, Table } from "./table.ts";
+
+/**
+ * Purposes that wait for a run share the workers' time in these proportions. One that had nothing to do catches up,
+ * so the first finding of a long search is shrunk at once.
+ */
+const SHARES: Readonly<Record<Purpose, number>> = {
+  /** Checks that both builds of a comparison form a network. */
+  start: Infinity,
+  /** The scenarios that earlier searches saved. */
+  saved: Infinity,
+  /** The runs on which the verdict depends: whether a bug is new, or a lead is a bug. */
+  confirm: 12,
+  /** Measures how often the smallest form of a finding fails: with its own seed, and with others. */
+  rate: 6,
+  seeds: 1,
+  trial: 6,
+  shrink: 3,
+  /** The runs of a comparison that can't change its verdict. */
+  difference: 2,
+  lead: 2,
+  /** Repeats a finding of the fast clock. Such runs mostly wait, so they have workers of their own. */
+  "real time": Infinity,
+};
+
+/** In this last part of the budget, trials wait for the runs that finish what has been found. */
+const LATE = { share: 0.5, maxMs: 45 * 60_000 };
+const FINISHING: readonly Purpose[] = ["confirm", "shrink", "rate"];
+/** Shrinking ends before this last part, in which its results are measured. */
+const MEASURING = { share: 0.2, maxMs: 10 * 60_000 };
+/** A simulation measures within seconds, so it may exceed its budget by this. */
+const SIMULATED_SEEDS_MS = 10_000;
+/** A comparison begins no trial without time for this many runs of the usual length, because it must decide what that shows. */
+const DECIDING = { runs: 4, maxShare: 0.4 };
+
+export interface QueueOptions {
+  readonly session: Pick<SearchSession, "admit" | "interrupted" | "seconds" | "within"> & {
+    readonly workers: Pick<Workers, "run">;
+  };
+  readonly table: Table;
+  readonly jobs: number;
+  readonly budgetMs: number;
+  readonly isSimulated: boolean;
+  readonly isCompared?: boolean;
+}
+
+export interface Request {
+  readonly job: Job;
+  readonly side: Side;
+  /** A trial's scenario is known only once it has run. */
+  readonly scenario: Scenario | ((trial: Trial) => Scenario);
+  /** Returns true if the run's folder is to be kept. */
+  readonly keeps?: ((trial: Trial) => boolean) | undefined;
+  /** Turns a refused plan into a result, or throws. */
+  onRefusal(thrown: unknown): Trial;
+}
+
+/** Room for one run. */
+export interface Turn extends Disposable {
+  run(request: Request): Promise<Trial>;
+}
+
+interface Waiter {
+  readonly purpose: Purpose;
+  readonly signal: AbortSignal;
+  wants(): "now" | "later" | "no";
+  resolve(turn: Turn | null): void;
+}
+
+const ENDED: Trial = { verdict: "interrupted", why: "the search has ended", failures: [] };
+
+export class Queue {
+  readonly table: Table;
+  readonly jobs: number;
+  readonly isSimulated: boolean;
+  /** Each is told of every run that counts, before the caller that asked for it. */
+  readonly listeners: ((ended: EndedRun) => void)[] = [];
+  readonly #options: QueueOptions;
+  readonly #begunAt: number;
+  readonly #ends = new Map<Purpose, { readonly closed: AbortController; readonly signal: AbortSignal }>();
+  readonly #accounts = new Map<Purpose, { runs: number; seconds: number; maxRuns: number }>();
+  readonly #turns = new Set<{ readonly purpose: Purpose; readonly since: number; request?: Request }>();
+  readonly #tasks = new Set<Promise<void>>();
+  readonly #changes = new Changes();
+  #waiters: Waiter[] = [];
+  #failure: { readonly thrown: unknown } | undefined;
+  #isScheduled = false;
+  #isAdmitting = false;
+
+  constructor(options: QueueOptions) {
+    this.#options = options;
+    this.table = options.table;
+    this.jobs = options.jobs;
+    this.isSimulated = options.isSimulated;
+    this.#begunAt = options.session.seconds;
+    for (const purpose of Object.keys(SHARES) as Purpose[]) {
+      const closed = new AbortController();
+      const signal = AbortSignal.any([closed.signal, options.session.within(this.#deadlineOf(purpose))]);
+      signal.addEventListener("abort", () => this.#schedule());
+      this.#ends.set(purpose, { closed, signal });
+    }
+  }
+
+  #deadlineOf(purpose: Purpose): number {
+    const { budgetMs, isSimulated } = this.#options;
+    // A failure that was found before must not go unseen.
+    if (purpose === "start" || purpose === "saved" || (isSimulated && purpose === "rate")) return Infinity;
+    if (isSimulated) return purpose === "seeds" ? budgetMs + SIMULATED_SEEDS_MS : budgetMs;
+    return purpose === "shrink" ? budgetMs - Math.min(MEASURING.share * budgetMs, MEASURING.maxMs) : budgetMs;
+  }
+
+  get #leftMs(): number {
+    const { budgetMs, session } = this.#options;
+    return budgetMs - 1_000 * (session.seconds - this.#begunAt);
+  }
+
+  /** Returns true if a run of this length can end within the budget. */
+  hasTimeFor(ms: number): boolean {
+    return ms <= this.#leftMs;
+  }
+
+  /** Returns the signal that ends the runs of a purpose. */
+  signalOf(purpose: Purpose): AbortSignal {
+    return this.#ends.get(purpose)?.signal ?? AbortSignal.abort();
+  }
+
+  /** Ends the runs of these purposes, and starts no more. */
+  close(...purposes: readonly Purpose[]): void {
+    for (const purpose of purposes) this.#ends.get(purpose)?.closed.abort();
+  }
+
+  /** Lets a purpose have this many runs in all. */
+  limit(purpose: Purpose, maxRuns: number): void {
+    this.#accountOf(purpose).maxRuns = maxRuns;
+  }
+
+  /** The runs in progress, each with the search's time at its start. */
+  get running(): readonly { readonly purpose: Purpose; readonly since: number; readonly request: Request }[] {
+    return [...this.#turns].flatMap(({ request, ...turn }) => (request ? { ...turn, request } : []));
+  }
+
+  /**
+   * Waits for room for a run. It resolves with null if there will be none, or if it isn't wanted any more.
+   * @param wants is asked again whenever a run starts or ends
+   */
+  turn(purpose: Purpose, cancel?: AbortSignal, wants: Waiter["wants"] = () => "now"): Promise<Turn | null> {
+    const signal = cancel ? AbortSignal.any([cancel, this.signalOf(purpose)]) : this.signalOf(purpose);
+    const { promise, resolve } = Promise.withResolvers<Turn | null>();
+    const schedule = () => this.#schedule();
+    cancel?.addEventListener("abort", schedule);
+    this.#waiters.push({ purpose, signal, wants, resolve });
+    this.#schedule();
+    return promise.finally(() => cancel?.removeEventListener("abort", schedule));
+  }
+
+  /** Waits for room, and makes one run. */
+  async run(purpose: Purpose, request: Request): Promise<Trial> {
+    using turn = await this.turn(purpose);
+    return turn ? await turn.run(request) : ENDED;
+  }
+
+  /** Does work beside the caller. If it throws, all runs end, and `finish` throws the same. */
+  spawn(work: Promise<unknown>): void {
+    const onError = (thrown: unknown) => {
+      this.#failure ??= { thrown };
+      this.close(...this.#ends.keys());
+    };
+    const task = work
+      .then(() => undefined, onError)
+      .then(() => {
+        this.#tasks.delete(task);
+        this.#changes.notify();
+      });
+    this.#tasks.add(task);
+  }
+
+  /** Waits until all spawned work has ended. */
+  async finish(): Promise<void> {
+    await this.#changes.until(() => this.#tasks.size === 0);
+    if (this.#failure) throw this.#failure.thrown;
+  }
+
+  /** The next choice waits for callers to ask again. Otherwise a trial would take the place of each sequence of runs. */
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    setImmediate(() => {
+      this.#isScheduled = false;
+      const { over = [], waiting = [] } = Object.groupBy(this.#waiters, (one) =>
+        this.#isOver(one) ? "over" : "waiting",
+      );
+      this.#waiters = waiting;
+      for (const waiter of over) waiter.resolve(null);
+      if (over.length > 0) this.#schedule();
+      else if (!this.#isAdmitting) void this.#admit();
+    });
+  }
+
+  #isOver({ purpose, signal, wants }: Waiter): boolean {
+    const { runs, seconds, maxRuns } = this.#accountOf(purpose);
+    if (signal.aborted || runs + this.#turnsOf(purpose).length >= maxRuns || wants() === "no") return true;
+    if (purpose !== "trial" || !this.#options.isCompared || runs === 0) return false;
+    return !this.hasTimeFor(
+      Math.min((1_000 * DECIDING.runs * seconds) / runs, DECIDING.maxShare * this.#options.budgetMs),
+    );
+  }
+
+  /** Chooses only once the machine has room, because that can take minutes. */
+  async #admit(): Promise<void> {
+    const first = this.#next();
+    if (!first) return;
+    this.#isAdmitting = true;
+    const room = await this.#options.session.admit?.(first.signal);
+    this.#isAdmitting = false;
+    const waiter = room === null ? undefined : this.#next();
+    if (waiter) {
+      this.#waiters = this.#waiters.filter((other) => other !== waiter);
+      waiter.resolve(this.#open(waiter, room));
+    } else room?.[Symbol.dispose]();
+    this.#schedule();
+  }
+
+  #next(): Waiter | undefined {
+    const { budgetMs, jobs } = this.#options;
+    const inRealTime = this.#turnsOf("real time").length;
+    const hasRoom = ({ purpose }: Waiter) =>
+      (purpose === "real time" ? inRealTime : this.#turns.size - inRealTime) < jobs;
+    const ready = this.#waiters.filter((one) => hasRoom(one) && !this.#isOver(one) && one.wants() === "now");
+    const isLate = this.#leftMs < Math.min(LATE.share * budgetMs, LATE.maxMs);
+    const byPurpose = Map.groupBy(ready, ({ purpose }) => purpose);
+    if (isLate && FINISHING.some((purpose) => byPurpose.has(purpose))) byPurpose.delete("trial");
+    const [purpose] = [...byPurpose.keys()].sort((a, b) => this.#usedShare(a) - this.#usedShare(b));
+    return purpose && byPurpose.get(purpose)?.[0];
+  }
+
+  /** Returns the time of a purpose for each of its shares. The runs in progress and the next one count as usual ones. */
+  #usedShare(purpose: Purpose): number {
+    const all = [...this.#accounts.values()];
+    const usual =
+      Math.max(
+        1,
+        all.reduce((sum, { seconds }) => sum + seconds, 0),
+      ) / Math.max(1, this.table.rows.length);
+    const { seconds: now } = this.#options.session;
+    const running = this.#turnsOf(purpose).reduce((sum, { since }) => sum + Math.max(usual, now - since), 0);
+    return (this.#accountOf(purpose).seconds + running + usual) / SHARES[purpose];
+  }
+
+  #turnsOf(purpose: Purpose) {
+    return [...this.#turns].filter((turn) => turn.purpose === purpose);
+  }
+
+  #accountOf(purpose: Purpose) {
+    return getOrMake(this.#accounts, purpose, () => ({ runs: 0, seconds: 0, maxRuns: Infinity }));
+  }
+
+  #open({ purpose, signal }: Waiter, room: Disposable | null | undefined): Turn {
+    const { session } = this.#options;
+    const turn: { purpose: Purpose; since: number; request?: Request } = { purpose, since: session.seconds };
+    this.#turns.add(turn);
+    const run = async (request: Request) => {
+      const { job, side, keeps, onRefusal } = request;
+      turn.request = request;
+      const ran = await session.workers.run(job, signal, keeps).catch(onRefusal);
+      const seconds = Math.round(10 * (session.seconds - turn.since)) / 10;
+      this.#accountOf(purpose).seconds += seconds;
+      if (ran.verdict === "interrupted") return ran;
+      const scenario = typeof request.scenario === "function" ? request.scenario(ran) : request.scenario;
+      const trial = scenario.renamed?.(ran) ?? ran;
+      return this.#count({ purpose, scenario, side, job, trial, atSeconds: session.seconds, seconds });
+    };
+    const dispose = () => {
+      if (this.#turns.delete(turn)) room?.[Symbol.dispose]();
+      this.#schedule();
+    };
+    return { run, [Symbol.dispose]: dispose };
+  }
+
+  #count(ended: EndedRun): Trial {
+    if (!this.table.add(ended)) {
+      this.close(...this.#ends.keys());
+      return ENDED;
+    }
+    this.#accountOf(ended.purpose).runs++;
+    for (const listener of this.listeners) listener(ended);
+    return ended.trial;
+  }
+}

@@ -1,0 +1,112 @@
+/** Stores the table with one line of JSON for each entry. Searches only append, so they can share it or be killed. */
+import { appendFileSync, mkdirSync, readFileSync, statSync } from "node:fs";
+import { dirname, join } from "node:path";
+import * as v from "valibot";
+import { CodedError } from "../../core/errors.ts";
+import type { Hide } from "../../core/secrets.ts";
+import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
+import { attempt, jsonOrNull } from "../../host/files/attempt.ts";
+import { writeError } from "../../host/files/disk-errors.ts";
+import { isTaken } from "../../host/files/own-files.ts";
+import { type Entry, EntrySchema, type Row } from "./entries.ts";
+
+export const TABLE_FILE = "runs.ndjson";
+
+/** The first line of the file. Two searches that begin together may both write it. */
+const HEADING = '{"nomos-run":"runs 1"}';
+/** A longer file loses the entries that no view uses. */
+const MAX_CHARACTERS = 8 * 2 ** 20;
+/** It then keeps this many of the newest trials with new coverage, and as many rows of old builds, for each subject. */
+const MAX_KEPT_ROWS = 200;
+
+export class TableFile {
+  /** The entries of earlier searches. */
+  readonly entries: readonly Entry[];
+  readonly #path: string;
+  readonly #hide: Hide;
+  /** Holds entries back until a later search could use one. Null once the file is being written. */
+  #waiting: Entry[] | null;
+  /** Set if the file must be replaced before anything is added. */
+  #mustRewrite: boolean;
+
+  /**
+   * Reads the file.
+   * @param isLazy true if a search that finds nothing must leave no folder
+   * @throws CodedError NR-HOST-WRITE if it is damaged
+   */
+  constructor(folder: string, hide: Hide, isLazy: boolean) {
+    this.#path = join(folder, TABLE_FILE);
+    this.#hide = hide;
+    this.#waiting = isLazy ? [] : null;
+    const text = isTaken(this.#path) ? attempt(() => readFileSync(this.#path, "utf8")) : "";
+    if (text === null)
+      throw new CodedError(
+        "NR-HOST-WRITE",
+        `${this.#path} can't be read, so the runs of earlier searches are unknown`,
+        {
+          hint: "Check that it is a file, and that you may read it.",
+        },
+      );
+    const all = this.#parse(text);
+    const isLong = text.length > MAX_CHARACTERS;
+    this.entries = isLong ? stillUsed(all) : all;
+    this.#mustRewrite = isLong || (text !== "" && !text.endsWith("\n"));
+  }
+
+  #parse(text: string): Entry[] {
+    const lines = text.replace(/^\uFEFF/, "").split(/\r?\n/);
+    if (text !== "" && lines[0] !== HEADING) throw this.#damaged(1);
+    return lines.flatMap((line, i) => {
+      if (line === "" || line === HEADING) return [];
+      const entry = v.safeParse(EntrySchema, jsonOrNull(line));
+      if (entry.success) return entry.output;
+      // A full disk can cut the last line short.
+      if (i === lines.length - 1 && line.startsWith('{"type":')) return [];
+      throw this.#damaged(i + 1);
+    });
+  }
+
+  #damaged(line: number): CodedError {
+    const message = `line ${line} of ${this.#path} is damaged or from a later version, so the runs of earlier searches are unknown`;
+    return new CodedError("NR-HOST-WRITE", message, {
+      hint: "Restore the file, or resolve its merge conflict. To start afresh, move it away; the findings stay.",
+    });
+  }
+
+  /** @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */
+  append(entries: readonly Entry[]): void {
+    if (this.#waiting && !entries.some(isOfLaterUse)) return void this.#waiting.push(...entries);
+    const lines = this.#linesOf([...(this.#waiting ?? []), ...entries]);
+    this.#waiting = null;
+    if (this.#mustRewrite) writeFileAtomicallySync(this.#path, `${HEADING}\n${this.#linesOf(this.entries)}`);
+    this.#mustRewrite = false;
+    try {
+      mkdirSync(dirname(this.#path), { recursive: true });
+      const isEmpty = !attempt(() => statSync(this.#path))?.size;
+      appendFileSync(this.#path, isEmpty ? `${HEADING}\n${lines}` : lines);
+    } catch (thrown) {
+      throw writeError(this.#path, thrown, "findings");
+    }
+  }
+
+  #linesOf(entries: readonly Entry[]): string {
+    return entries.map((entry) => `${JSON.stringify(this.#hide(entry))}\n`).join("");
+  }
+}
+
+function isOfLaterUse(entry: Entry): boolean {
+  return entry.type === "lead" || (entry.type === "run" && entry.bugs.length > 0);
+}
+
+function stillUsed(all: readonly Entry[]): readonly Entry[] {
+  const rows = all.filter((entry) => entry.type === "run");
+  const newest = (some: readonly Row[]) =>
+    [...Map.groupBy(some, ({ subject }) => subject).values()].flatMap((own) => own.slice(-MAX_KEPT_ROWS));
+  const covering = newest(rows.filter(({ signals }) => signals));
+  const ofOldBuilds = newest(rows.filter(({ side, seen }) => side === "old" && seen.length > 0));
+  const leads = all.filter((entry) => entry.type === "lead");
+  const lastOfLeads = [...new Map(leads.map((entry) => [`${entry.subject} ${entry.lead.id}`, entry])).values()];
+  const ids = new Set([...covering, ...lastOfLeads].map(({ scenario }) => scenario));
+  const used = new Set<Entry>([...covering, ...ofOldBuilds, ...lastOfLeads]);
+  return all.filter((entry) => (entry.type === "scenario" ? ids.delete(entry.id) : used.has(entry)));
+}

@@ -1,0 +1,143 @@
+/** The ways to follow up a lead. Each is a function that repeats a form of the lead's scenario, and may conclude. */
+import { logErrors } from "../../expectations/log-errors.ts";
+import { counted } from "../../model/evidence/text.ts";
+import type { WrittenDocument } from "../../plan/written.ts";
+import { withExpectation } from "../generate/themes/theme.ts";
+import { isFrequentError, type Lead, type LeadResult } from "./lead.ts";
+import { provocationIn, unprovoked } from "./provocation.ts";
+
+/** What became of a lead. */
+export interface Conclusion extends Pick<LeadResult, "state" | "why"> {
+  /** The finding that it belongs to. */
+  readonly bug?: string | undefined;
+  /** The part of its scenario that explains it. */
+  readonly needs?: "faults" | "wrong input" | undefined;
+}
+
+export interface Repeating {
+  /** Names the repeat in the log, such as `without faults and wrong input`. */
+  readonly words: string;
+  /** It runs until one run shows the lead, or this many don't. One by default. */
+  readonly misses?: number;
+  /** True to give each run another lottery. */
+  readonly isReseeded?: boolean;
+  /** True if it will probably give a finding, so that it needn't wait for other leads. */
+  readonly isUrgent?: boolean;
+}
+
+export interface Repeated {
+  /** How often the last run showed the lead. Null if it didn't, but may have ended too early to tell. */
+  readonly count: number | null;
+  /** True if that run left a check undecided or had a delay, although the machine had no trouble. */
+  readonly hasHarm: boolean;
+  /** The finding that the lead has turned into, or that has caused it. */
+  readonly bug: string | undefined;
+}
+
+/** One lead, and the means to follow it up. */
+export interface Inquiry {
+  readonly lead: Lead;
+  /** The scenario of the trial that showed it, and whether that trial had harm. */
+  readonly document: WrittenDocument;
+  readonly hasHarm: boolean;
+  /** That scenario with more of what came just before its leads. */
+  readonly longer: WrittenDocument;
+  /** Runs a scenario, unless this search already has. If the budget ends first, the lead stays open. */
+  repeat(document: WrittenDocument, how: Repeating): Promise<Repeated>;
+  /** Returns a finding that has come in every run with this lead, although most trials lack it. */
+  steadyCompanion(): string | undefined;
+}
+
+/** Returns undefined to leave the lead to the next way. */
+type FollowUp = (inquiry: Inquiry) => Promise<Conclusion | undefined>;
+
+const open = (why: string): Conclusion => ({ state: "open", why });
+const explained = (why: string): Conclusion => ({ state: "explained", why });
+export const belongsTo = (bug: string): Conclusion => ({
+  state: "finding",
+  why: `it belongs to the finding ${bug}`,
+  bug,
+});
+
+/** A lead is closed after this many longer repeats without it. */
+const MISSES = 3;
+
+/** Makes an error fail its scenario, so that it becomes a finding. */
+async function failOnError({ lead, repeat }: Inquiry, document: WrittenDocument): Promise<Conclusion | undefined> {
+  const strict = withExpectation(document, logErrors.kind, { failOn: [lead.stem ?? ""] });
+  const { bug } = await repeat(strict, { words: "with a check that fails on its logged error", isUrgent: true });
+  return bug === undefined ? undefined : belongsTo(bug);
+}
+
+/** A frequent error is a bug if it comes with harm, or if nothing provokes it. */
+const failOnFrequentError: FollowUp = async (inquiry) => {
+  const { lead, hasHarm, document } = inquiry;
+  const isSuspect = isFrequentError(lead) && (hasHarm || provocationIn(document) === null);
+  return isSuspect ? await failOnError(inquiry, document) : undefined;
+};
+
+const matchWithFinding: FollowUp = async ({ steadyCompanion }) => {
+  const bug = steadyCompanion();
+  return bug === undefined ? undefined : belongsTo(bug);
+};
+
+/** Says what one longer repeat without a lead proves, if it is enough. */
+function plainReason({ kind, wasBusy }: Lead): string | undefined {
+  if (kind === "undecided") return "a longer repeat decided all its checks";
+  if (kind === "chance") return "a longer repeat with another lottery didn't show it";
+  return wasBusy && kind !== "error" ? "the machine was busy, and a longer repeat didn't show it" : undefined;
+}
+
+function repeatLonger({ lead, longer, repeat }: Inquiry): Promise<Repeated> {
+  const words = "with more of what preceded the suspicious behaviour";
+  return repeat(longer, { words, misses: plainReason(lead) ? 1 : MISSES, isReseeded: lead.kind === "chance" });
+}
+
+/** More of what came before a lead may break a rule. If the lead doesn't even come again, it is closed. */
+const amplify: FollowUp = async (inquiry) => {
+  const { lead, longer } = inquiry;
+  const { count, hasHarm, bug } = await repeatLonger(inquiry);
+  if (bug !== undefined) return belongsTo(bug);
+  if (count === null) return open("its repeat couldn't be judged");
+  if (count === 0) return explained(plainReason(lead) ?? `it didn't come again in ${counted(MISSES, "longer repeat")}`);
+  if (!hasHarm || !isFrequentError({ ...lead, count })) return undefined;
+  const why = "it keeps coming, together with a delay or an undecided check, but not in every run";
+  return (await failOnError(inquiry, longer)) ?? open(why);
+};
+
+/** An error that wrong input or a passing fault causes is harmless. One that needs neither is a bug. */
+const removeProvocation: FollowUp = async (inquiry) => {
+  const { lead, document, repeat } = inquiry;
+  const needs = provocationIn(document);
+  if (lead.kind !== "error") return undefined;
+  if (needs === "own code") return open("it came again, but the scenario's own code may provoke it");
+  const longer = await repeatLonger(inquiry);
+  const plain = needs ? unprovoked(document) : inquiry.longer;
+  const { count } = needs ? await repeat(plain, { words: "without faults and wrong input" }) : longer;
+  if (count === null) return open(`it came again, and the repeat without ${needs} couldn't be judged`);
+  if (isFrequentError({ ...lead, count })) {
+    const why = "it keeps coming, even without faults or wrong input, but not in every run";
+    return (await failOnError(inquiry, plain)) ?? open(why);
+  }
+  if (count > 0 || !needs) return open("it comes now and then, even without faults or wrong input");
+  if (inquiry.hasHarm || longer.hasHarm)
+    return open(`it needs ${needs}, and has come with a delay or an undecided check`);
+  // An error that outlasts its fault may show damage that no check sees.
+  const passes =
+    needs === "wrong input" || (lead.isDuringFault && !isFrequentError({ ...lead, count: longer.count ?? 0 }));
+  const why = `it needs ${needs}, and more of that did no harm`;
+  return passes ? { ...explained(why), needs } : open(why);
+};
+
+/** They are tried in this order, until one concludes. */
+const FOLLOW_UPS: readonly FollowUp[] = [failOnFrequentError, matchWithFinding, amplify, removeProvocation];
+
+export async function followUp(inquiry: Inquiry): Promise<Conclusion> {
+  for (const way of FOLLOW_UPS) {
+    const conclusion = await way(inquiry);
+    if (conclusion) return conclusion;
+  }
+  return open(
+    `it came again in a longer repeat, but ${inquiry.lead.kind === "undecided" ? "nothing" : "no check"} failed`,
+  );
+}

@@ -1,0 +1,122 @@
+/** An observation is a bug, known bug, lead or fact of a run, under a name that holds across builds. */
+
+import { wholeWords } from "../../model/evidence/text.ts";
+import type { Fact } from "../observed.ts";
+import { hasEndedEarly, type Symptom, type Trial } from "../trial.ts";
+import { APART, bugOf, type Failure, GENERIC_PANIC, mainFailures, portable } from "./failure.ts";
+import type { Lead } from "./lead.ts";
+
+export interface Observation {
+  readonly topic: Fact["topic"] | "finding" | "known fault" | "operation" | "lead";
+  readonly subject: string;
+  /** The words that follow a subject which is cut short. */
+  readonly rest?: string | undefined;
+  /** The observed value, such as a status. Empty if the observation is only present or absent. */
+  readonly value: string;
+  readonly failure?: Failure;
+  readonly lead?: Lead;
+}
+
+const TAKEN = "taken";
+const SUBJECT_CHARACTERS = 120;
+
+/** Returns the name that the table stores for an observation, and that `--accept` takes. */
+export function nameOf({ topic, subject, rest }: Pick<Observation, "topic" | "subject" | "rest">): string {
+  return `${topic} ${wholeWords(subject, SUBJECT_CHARACTERS)}${rest ? ` ${rest}` : ""}`;
+}
+
+/** Returns true if an observation fails a comparison when only the new build shows it. */
+export function isFault({ topic, value }: Observation): boolean {
+  return ["finding", "known fault", "lead"].includes(topic) || (topic === "operation" && value !== TAKEN);
+}
+
+/** Returns true for a symptom with many possible causes. Seeing it in another scenario doesn't prove the same bug. */
+export function hasManyCauses(observation: Observation): boolean {
+  const { topic, subject, failure, lead } = observation;
+  const isDelay = failure?.trace?.role === "symptom" || lead?.kind === "tolerance";
+  return isFault(observation) && (topic === "operation" || isDelay || GENERIC_PANIC.test(subject));
+}
+
+/** Returns true for a fact that holds only for its own scenario, such as the length of a list. */
+export function isLocal({ topic }: Observation): boolean {
+  return ["value", "relation"].includes(topic);
+}
+
+export function isAccepted(name: string, accept: readonly string[]): boolean {
+  return accept.some((one) => (/[*…]$/.test(one) ? name.startsWith(one.replace(/\*$/, "")) : name === one));
+}
+
+export function findingNamed(bug: string, rest?: string): Observation {
+  return { topic: "finding", subject: portable(bug.replace(APART, "")), rest, value: "" };
+}
+
+export function findingOf(failure: Failure): Observation {
+  return { ...findingNamed(bugOf(failure), failure.trace?.rest), failure };
+}
+
+export function leadNamed(lead: Lead): Observation {
+  return { topic: "lead", subject: portable(lead.id), value: "", lead };
+}
+
+/** Returns the observations of a run. It leaves out the failures that are only symptoms of another one. */
+export function observationsOf({ failures, leads = [], run }: Trial): readonly Observation[] {
+  const { known = [], probed = [], untested = {} } = run?.coverage ?? {};
+  return [
+    ...mainFailures(failures).map(findingOf),
+    ...known.map((subject): Observation => ({ topic: "known fault", subject, value: "" })),
+    ...probed.map(
+      (act): Observation => ({ topic: "operation", subject: act, value: untested[act] ? "not taken" : TAKEN }),
+    ),
+    ...leads.map(leadNamed),
+    ...(run?.observed?.facts ?? []),
+  ];
+}
+
+/** The values that runs have shown, by the name of their observation. */
+export class Shown {
+  readonly #values = new Map<string, Set<string>>();
+
+  add(trial: Trial): this {
+    for (const observation of [...observationsOf(trial), ...trial.failures.map(findingOf)]) {
+      const name = nameOf(observation);
+      this.#values.set(name, (this.#values.get(name) ?? new Set<string>()).add(observation.value));
+    }
+    return this;
+  }
+
+  has(observation: Observation): boolean {
+    return this.#values.get(nameOf(observation))?.has(observation.value) === true;
+  }
+
+  of(observation: Observation): readonly string[] {
+    return [...(this.#values.get(nameOf(observation)) ?? [])].sort();
+  }
+}
+
+const shownByTrial = new WeakMap<Trial, Shown>();
+
+export function shownIn(trial: Trial): Shown {
+  const shown = shownByTrial.get(trial) ?? new Shown().add(trial);
+  shownByTrial.set(trial, shown);
+  return shown;
+}
+
+/** Returns false if the run didn't start, was interrupted or ended with an error. */
+export function wasJudged({ run, verdict }: Trial): boolean {
+  return run !== undefined && verdict !== "error" && verdict !== "interrupted";
+}
+
+/** @param first the run that showed the observation first */
+export function showing(observation: Observation, first: Trial): Symptom {
+  return (trial) => {
+    const shown = shownIn(trial);
+    if (shown.has(observation)) return true;
+    if (observation.value !== "") return shown.of(observation).length > 0 ? false : undefined;
+    if (!wasJudged(trial) || trial.run?.coverage.undecided.includes(observation.failure?.expectation ?? ""))
+      return undefined;
+    // If the same failure ended both runs early, they had the same chance to show the observation.
+    const endsAlike = () =>
+      hasEndedEarly(first) && mainFailures(trial.failures).every((one) => shownIn(first).has(findingOf(one)));
+    return !hasEndedEarly(trial) || endsAlike() ? false : undefined;
+  };
+}

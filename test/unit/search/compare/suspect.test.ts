@@ -1,0 +1,312 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { getOrMake } from "../../../../lib/core/get-or-make.ts";
+import { randomStream } from "../../../../lib/core/random.ts";
+import { type Sighting, Suspect } from "../../../../lib/search/compare/suspect.ts";
+import { Together, WAYS, type Way } from "../../../../lib/search/compare/together.ts";
+import type { Side } from "../../../../lib/search/runs/entries.ts";
+import type { Scenario } from "../../../../lib/search/runs/table.ts";
+import type { Lead } from "../../../../lib/search/triage/lead.ts";
+import { hasManyCauses, observationsOf, Shown } from "../../../../lib/search/triage/observations.ts";
+import type { Trial } from "../../../../lib/search/trial.ts";
+
+/** Returns a run with these bugs. Only the fields that a comparison reads are set. */
+function runWith(bugs: readonly string[], coverage = {}, expectation = "ledger", role = "proof"): Trial {
+  const failures = bugs.map((bug) => ({ expectation, finding: "", summary: bug, trace: { bug, role } }));
+  const run = { coverage: { isCut: false, undecided: [], sometimes: {}, ...coverage } };
+  return { verdict: bugs.length > 0 ? "failed" : "passed", why: "", failures, run } as unknown as Trial;
+}
+
+const clean = () => runWith([]);
+const bug = () => runWith(["bug"]);
+const known = () => runWith([], { known: ["rare"] });
+const missed = () => runWith([], { probed: ["deposit"], untested: { deposit: 1 } });
+const taken = () => runWith([], { probed: ["deposit"] });
+const lead = (kind: Lead["kind"] = "error"): Trial => ({
+  ...clean(),
+  leads: [{ id: "odd", kind, text: "", count: 1 }],
+});
+const answering = (value: string) => (): Trial =>
+  ({
+    ...clean(),
+    run: { ...clean().run, observed: { facts: [{ topic: "value", subject: "limit", value }] } },
+  }) as unknown as Trial;
+
+const scenarioNamed = (id: string): Scenario => ({ id, jobFor: () => assert.fail("no job is needed") });
+
+function results() {
+  const all = new Map<string, Trial[]>();
+  return {
+    resultsOf: ({ id }: Pick<Scenario, "id">, side: Side) => getOrMake(all, `${side} ${id}`, (): Trial[] => []),
+  };
+}
+
+/** Suspects what `showing` shows. Scenarios have numbers, and a higher one is longer. */
+function suspecting(showing: () => Trial, { side = "new" as Side, isListed = false } = {}) {
+  const table = results();
+  const shown = { new: new Shown(), old: new Shown(), mixed: new Shown() };
+  const sample: Sighting[] = [];
+  const [observation] = observationsOf(showing());
+  assert.ok(observation);
+  const suspect = new Suspect(observation, side, {
+    table,
+    sample,
+    hasShown: (one, what) => shown[one].has(what),
+    isListed: () => isListed,
+    isExplained: () => false,
+  });
+  const see = (number: number, first = showing()) => {
+    const sighting = { scenario: scenarioNamed(`${number}`), first, seconds: number };
+    shown[side].add(first);
+    if (new Shown().add(first).has(observation)) suspect.add(sighting);
+    return sighting;
+  };
+  const run = (number: number, on: Side, make: () => Trial, count = 1) => {
+    for (const trial of Array.from({ length: count }, make)) {
+      table.resultsOf({ id: `${number}` }, on).push(trial);
+      shown[on].add(trial);
+    }
+  };
+  /** Makes the runs that the suspect wants, one at a time, and returns their number. */
+  const decide = (make: (on: Side) => Trial) => {
+    let runs = 0;
+    for (let round = suspect.nextRound; round; round = suspect.nextRound, runs++) {
+      const { scenario } = round.sighting;
+      const lacks = (on: Side, wanted: number) => wanted - table.resultsOf(scenario, on).length;
+      const on = lacks(side, round.runs.own) > lacks(suspect.otherSide, round.runs.other) ? side : suspect.otherSide;
+      run(Number(scenario.id), on, () => make(on));
+    }
+    return runs;
+  };
+  /** Adds trials with what the new and the old build showed in each. Null is no run. */
+  const addTrials = (pairs: readonly (readonly [mine: boolean, old: boolean | null])[]) => {
+    for (const [mine, old] of pairs) {
+      const number = 100 + sample.length;
+      sample.push(see(number, mine ? showing() : clean()));
+      if (old !== null) run(number, "old", old ? showing : clean);
+    }
+    return suspect;
+  };
+  see(1);
+  const next = () => Number(suspect.nextRound?.sighting.scenario.id);
+  return { suspect, see, run, decide, addTrials, next };
+}
+
+function decided(make: (side: Side) => Trial, showing = bug, options = {}) {
+  const { suspect, decide } = suspecting(showing, options);
+  const runs = decide(make);
+  return { state: suspect.state, runs };
+}
+
+const shareOf = (rounds: number, holds: () => boolean) => Array.from({ length: rounds }).filter(holds).length / rounds;
+const times = (length: number, mine: boolean, old: boolean | null) =>
+  Array.from({ length }, () => [mine, old] as const);
+
+test("a bug that is equally frequent in both builds is rarely called new, even when tested after every run", () => {
+  const random = randomStream("equal builds");
+  for (const rate of [0.2, 0.3, 0.5]) {
+    const share = shareOf(1_000, () => decided(() => (random.float() < rate ? bug() : clean())).state === "new");
+    assert.ok(share < 0.01, `${share} at the rate ${rate}`);
+  }
+});
+
+test("confirming a bug that only the new build has takes eight runs, and more if it is rare", () => {
+  assert.deepEqual(
+    decided((side) => (side === "new" ? bug() : clean())),
+    { state: "new", runs: 8 },
+  );
+  const random = randomStream("rare bug");
+  const isNew = () => decided((side) => (side === "new" && random.float() < 0.5 ? bug() : clean())).state === "new";
+  assert.ok(shareOf(50, isNew) > 0.9);
+});
+
+test("a bug that most trials show only on the new build is new without a repeat, if the old build ran those trials", () => {
+  const after = (...pairs: (readonly [boolean, boolean | null])[]) => suspecting(bug).addTrials(pairs);
+  const frequent = after(...times(7, true, false), ...times(2, false, false));
+  assert.deepEqual([frequent.state, frequent.nextRound], ["new", undefined]);
+  assert.equal(after(...times(7, true, null), ...times(9, false, false)).state, "undecided");
+  assert.equal(after(...times(9, true, false), ...times(1, false, true)).state, "in both");
+  assert.equal(after(...times(5, true, false), [true, null]).state, "new", "a later trial undoes no proof");
+});
+
+test("other trials rarely prove a bug that both builds have, even if the old one runs only those that showed it", () => {
+  const random = randomStream("equal trials");
+  for (const rate of [0.1, 0.3, 0.5]) {
+    const pair = () => (random.float() < rate ? ([true, random.float() < rate] as const) : ([false, null] as const));
+    const share = shareOf(1_000, () => suspecting(bug).addTrials(Array.from({ length: 11 }, pair)).state === "new");
+    assert.ok(share < 0.005, `${share} at the rate ${rate}`);
+  }
+});
+
+test("the repeats of a bug start together after one run of the old build, if it is frequent or breaks a rule", () => {
+  const afterControl = (showing: () => Trial, isFrequent: boolean) => {
+    const { run, addTrials } = suspecting(showing);
+    run(1, "old", clean);
+    return addTrials(times(3, isFrequent, null)).nextRound?.runs.own;
+  };
+  assert.deepEqual([afterControl(known, false), afterControl(known, true), afterControl(bug, false)], [1, 4, 4]);
+});
+
+test("a run of the old build that had no chance to show a bug doesn't count against the new one", () => {
+  for (const blind of [runWith(["other"], { isCut: true }), runWith([], { undecided: ["ledger"] })])
+    assert.deepEqual(
+      decided((side) => (side === "new" ? bug() : blind)),
+      { state: "undecided", runs: 3 },
+    );
+});
+
+test("a known bug of the old build's version is presumed old, until it repeats on the new build alone", () => {
+  const stateAfter = (mine: () => Trial, isListed: boolean) =>
+    decided((side) => (side === "new" ? mine() : clean()), known, { isListed }).state;
+  assert.deepEqual([stateAfter(clean, true), stateAfter(clean, false)], ["in both", "undecided"]);
+  assert.equal(stateAfter(known, true), "new");
+});
+
+test("a lead is open until it repeats, and undecided until enough runs confirm it as new", () => {
+  const { suspect, run, decide } = suspecting(lead);
+  run(1, "old", clean);
+  assert.equal(suspect.state, "open lead");
+  run(1, "new", lead);
+  assert.equal(suspect.state, "undecided");
+  let repeats = 1;
+  decide((side) => (side === "new" && repeats++ % 5 !== 3 ? lead() : clean()));
+  assert.equal(suspect.state, "new");
+});
+
+test("a lead that most trials show is undecided, unless the old build has shown it in one of them", () => {
+  const delay = () => lead("tolerance");
+  assert.equal(
+    suspecting(delay).addTrials([
+      [true, null],
+      [false, null],
+      [true, null],
+    ]).state,
+    "undecided",
+  );
+  assert.equal(
+    suspecting(delay).addTrials([
+      [true, true],
+      [true, null],
+    ]).state,
+    "in both",
+  );
+});
+
+test("a failure of the old build is confirmed as fixed, even if one of its repeats misses it", () => {
+  let repeats = 0;
+  const { state } = decided((side) => (side === "old" && repeats++ !== 1 ? bug() : clean()), bug, { side: "old" });
+  assert.equal(state, "fixed");
+});
+
+test("a value differs only if it is steady on each build", () => {
+  const stateWith = (...old: string[]) => {
+    let runs = 0;
+    const make = (side: Side) => answering(side === "new" ? "5" : (old[runs++ % old.length] ?? ""))();
+    return decided(make, answering("5")).state;
+  };
+  assert.deepEqual(
+    [stateWith("6"), stateWith("6", "7"), stateWith("6", "6", "5"), stateWith("5")],
+    ["differs", null, null, null],
+  );
+});
+
+test("a delay or a generic panic of the old build excuses the new build only in the same scenario", () => {
+  const panic = (message: string) => runWith([`panic in ledger/src/lib.rs:10:5: ${message}`]);
+  const runs = [lead("tolerance"), panic("called `Result::unwrap()` on an `Err` …"), lead(), panic("no LIB")];
+  assert.deepEqual(
+    runs.map((trial) => observationsOf(trial).some(hasManyCauses)),
+    [true, true, false, false],
+  );
+});
+
+test("an operation that the old build missed in another scenario excuses the new build only if its miss doesn't repeat", () => {
+  const after = (mine: () => Trial, old: () => Trial) => {
+    const { suspect, run, decide } = suspecting(missed);
+    run(9, "old", missed);
+    decide((side) => (side === "new" ? mine() : old()));
+    return [suspect.state, suspect.isShared];
+  };
+  assert.deepEqual(after(missed, taken), ["new", false]);
+  assert.deepEqual(after(taken, taken), ["in both", false]);
+  assert.deepEqual(after(missed, missed), ["in both", true]);
+});
+
+test("a miss that doesn't repeat doesn't excuse the other scenarios that showed it, and the shortest comes first", () => {
+  const { suspect, see, run, next } = suspecting(missed);
+  run(9, "old", missed);
+  for (const number of [5, 4, 3, 2]) see(number);
+  for (const number of [1, 2, 3, 4, 5]) {
+    assert.deepEqual([suspect.state, next()], ["undecided", number]);
+    run(number, "new", taken, 3);
+  }
+  assert.equal(suspect.state, "in both");
+  run(1, "new", missed);
+  assert.equal(suspect.state, "undecided", "a late repeat counts");
+});
+
+test("a miss of both builds doesn't excuse a scenario that the old build couldn't run", () => {
+  const { suspect, see, run, next } = suspecting(missed);
+  run(1, "old", clean, 3);
+  see(2);
+  assert.equal(next(), 2);
+  run(2, "old", missed);
+  assert.deepEqual([suspect.state, suspect.nextRound], ["undecided", undefined]);
+});
+
+test("a miss counts as old everywhere only after both builds have shown it in three scenarios", () => {
+  const { suspect, see, run } = suspecting(missed);
+  for (const number of [1, 2, 3, 4]) see(number);
+  for (const number of [1, 2, 3]) {
+    assert.equal(suspect.state, "undecided");
+    run(number, "old", missed, 2);
+  }
+  assert.equal(suspect.state, "in both");
+});
+
+const split = () => runWith(["exit"], { isCut: true }, "compatibility");
+const joined = () => runWith([], { sometimes: { compatibility: true } });
+
+/** Tests all ways of two builds together. */
+async function together(make: (way: Way, side: Side) => Trial, isOld = () => false) {
+  const table = results();
+  const scenarios = {
+    mixed: () => scenarioNamed("mixed network"),
+    acrossEpochs: () => scenarioNamed("mixed network across epochs"),
+    upgradeOfAll: (back: boolean) => scenarioNamed(back ? "rollback" : "upgrade"),
+  };
+  const tested = new Together(scenarios, table, isOld);
+  let runs = 0;
+  await tested.test(async (scenario, side) => {
+    table.resultsOf(scenario, side).push(make(scenario.id as Way, side));
+    return ++runs > 0;
+  });
+  const mixed = scenarios.mixed();
+  const isExplained = table.resultsOf(mixed, "mixed").some((trial) => tested.speaksFor(mixed, trial));
+  return { summary: [...WAYS.map((way) => tested.resultOf(way).is), runs].join(" "), isExplained };
+}
+
+test("an incompatibility needs two runs and a control run, and is reported only for its simplest way", async () => {
+  const breaking = async (...broken: Way[]) =>
+    (await together((way, side) => (side === "mixed" && broken.includes(way) ? split() : joined()))).summary;
+  assert.equal(await breaking(), "working working working working 3");
+  assert.equal(await breaking("mixed network"), "broken working working needless 4");
+  assert.equal(await breaking("mixed network across epochs"), "working working working broken 5");
+  assert.equal(await breaking("rollback"), "working working broken working 6");
+  assert.equal(await breaking("upgrade", "rollback"), "working broken needless working 6");
+});
+
+test("an incompatibility explains its run's failures only if it repeats, and is new only if the old build alone passes", async () => {
+  assert.match(
+    (await together((_, side) => (side === "old" ? runWith(["exit"], { isCut: true }) : split()))).summary,
+    /^open/,
+  );
+  assert.equal((await together((_, side) => (side === "old" ? clean() : split()))).isExplained, true);
+  let runs = 0;
+  assert.equal((await together(() => (runs++ === 0 ? split() : joined()))).isExplained, false);
+});
+
+test("a crash that the old build has shown in another scenario proves no incompatibility", async () => {
+  const make = (_: Way, side: Side) => (side === "old" ? clean() : runWith(["exit"], {}, "compatibility", "crash"));
+  assert.match((await together(make)).summary, /^broken/);
+  assert.match((await together(make, () => true)).summary, /^open/);
+});

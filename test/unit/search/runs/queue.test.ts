@@ -1,0 +1,125 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
+import type { Purpose } from "../../../../lib/search/runs/entries.ts";
+import { measure, times } from "../../../../lib/search/runs/measure.ts";
+import type { Queue, QueueOptions } from "../../../../lib/search/runs/queue.ts";
+import type { Scenario } from "../../../../lib/search/runs/table.ts";
+import { forRate } from "../../../../lib/search/shrink/shrink.ts";
+import { isDecided, type StoppingRule, type Trial } from "../../../../lib/search/trial.ts";
+import { scriptedQueue } from "../../../support/scripted-queue.ts";
+
+const PASSED: Trial = { verdict: "passed", why: "", failures: [] };
+const FAILED: Trial = { ...PASSED, verdict: "failed" };
+const symptom = (trial: Trial) => (isDecided(trial) ? trial.verdict === "failed" : undefined);
+const named = (id: string): Scenario => ({ id, jobFor: (_, round) => ({ type: "file", file: id, round }) });
+
+function measured(queue: Queue, id: string, until: StoppingRule, purpose: Purpose = "shrink") {
+  return measure(queue, { purpose, scenario: named(id), symptom, until });
+}
+
+/** Returns a queue in which each run takes ten seconds. */
+function timed(more: Partial<QueueOptions> = {}) {
+  const { queue, session } = scriptedQueue(() => {
+    session.seconds += 10;
+    return PASSED;
+  }, more);
+  const makeTrials = async (count: number) => {
+    for (let i = 0; i < count; i++)
+      await measured(queue, `trial ${i}`, () => Number(queue.table.rows.at(-1)?.scenario !== `trial ${i}`), "trial");
+  };
+  return { queue, makeTrials, purposes: () => queue.table.rows.map(({ purpose }) => purpose) };
+}
+
+test("measurements of one scenario share their runs, and a later one asks only for the missing ones", async () => {
+  const { queue } = scriptedQueue(() => setImmediate(FAILED), { jobs: 8 });
+  await Promise.all([measured(queue, "a", times(3)), measured(queue, "a", times(2), "lead")]);
+  assert.equal(queue.table.rows.length, 3);
+  assert.deepEqual(await measured(queue, "a", times(4)), { failed: 4, runs: 4, tries: 4 });
+  assert.equal(queue.table.rows.length, 4);
+});
+
+test("the runs of one build don't count for another", async () => {
+  const { queue } = scriptedQueue(() => FAILED);
+  await measured(queue, "a", times(2));
+  const old = await measure(queue, { purpose: "confirm", scenario: named("a"), side: "old", symptom, until: times(1) });
+  assert.deepEqual([old.tries, queue.table.rows.length], [1, 3]);
+});
+
+test("a failure that always occurs is repeated only four times, however many workers are free", async () => {
+  const rateOf = (trial: Trial) =>
+    measured(scriptedQueue(() => setImmediate(trial), { jobs: 16 }).queue, "a", forRate(false));
+  assert.deepEqual(await rateOf(FAILED), { failed: 4, runs: 4, tries: 4 });
+  assert.deepEqual(await rateOf(PASSED), { failed: 0, runs: 20, tries: 20 });
+  assert.deepEqual(await rateOf({ ...PASSED, verdict: "inconclusive" }), { failed: 0, runs: 0, tries: 20 });
+});
+
+test("no more runs than jobs are in progress, apart from those in real time", async () => {
+  let most = 0;
+  const { queue } = scriptedQueue(
+    async () => {
+      for (let turns = 0; turns < 9; turns++) await setImmediate();
+      most = Math.max(most, queue.running.length);
+      return PASSED;
+    },
+    { jobs: 2 },
+  );
+  await measured(queue, "a", times(6));
+  assert.equal(most, 2);
+  await Promise.all([measured(queue, "b", times(6)), measured(queue, "c", times(1), "real time")]);
+  assert.equal(most, 3);
+});
+
+test("leads get a quarter of the time while trials wait too", async () => {
+  const { queue, makeTrials, purposes } = timed();
+  await Promise.all([makeTrials(30), measured(queue, "lead", times(30), "lead")]);
+  assert.equal(
+    purposes()
+      .slice(0, 40)
+      .filter((purpose) => purpose === "lead").length,
+    10,
+  );
+});
+
+test("trials wait for shrinking in the second half of the budget", async () => {
+  const { queue, makeTrials, purposes } = timed({ budgetMs: 600_000 });
+  await Promise.all([makeTrials(40), measured(queue, "finding", times(20))]);
+  assert.equal(
+    purposes()
+      .slice(0, 30)
+      .filter((purpose) => purpose === "trial").length,
+    20,
+  );
+  assert.deepEqual(new Set(purposes().slice(31, 40)), new Set(["shrink"]));
+});
+
+test("a comparison begins no trial that it couldn't decide in time", async () => {
+  const { makeTrials, purposes } = timed({ budgetMs: 200_000, isCompared: true });
+  await makeTrials(20);
+  assert.equal(purposes().length, 17);
+});
+
+test("a measurement returns what it has when its purpose reaches its limit or is closed", async () => {
+  const { queue } = scriptedQueue(() => PASSED, { jobs: 4 });
+  queue.limit("lead", 2);
+  assert.equal((await measured(queue, "a", times(9), "lead")).tries, 2);
+  queue.close("shrink");
+  assert.equal((await measured(queue, "a", times(9))).tries, 2);
+});
+
+test("an error in one investigation ends the others, and reaches the caller", async () => {
+  const { queue } = scriptedQueue(() => PASSED);
+  queue.spawn(measured(queue, "endless", () => 1));
+  queue.spawn(Promise.reject(new Error("the disk is full")));
+  await assert.rejects(queue.finish(), /the disk is full/);
+});
+
+test("no run counts once a program has been replaced", async () => {
+  const digests = ["a", "a", "b"];
+  const { queue } = scriptedQueue(() => {
+    const run = { programs: [{ name: "./node", digest: digests.shift() }], coverage: {} };
+    return { ...PASSED, run } as unknown as Trial;
+  });
+  assert.equal((await measured(queue, "a", times(9))).tries, 2);
+  assert.equal(queue.table.replaced, "./node was replaced during the search");
+});
