@@ -53,27 +53,36 @@ export function itemsOf(part: object): readonly unknown[] | null {
  * @param mostLists how many lists deep to look
  */
 export function shapeOf(answers: readonly Answer[], mostLists = MOST_DEPTH): Fact[] {
-  const facts = new Map<string, Fact>();
-  const add = (topic: Fact["topic"], subject: string, value: string) =>
-    facts.set(`${topic} ${subject} ${value}`, { topic, subject, value });
-  const walk = (name: string, part: unknown, path: readonly string[]): void => {
+  const facts: Fact[] = [];
+  /** Takes all values at one path together, because a probe has the same paths in thousands of blocks. */
+  const walk = (route: string, parts: readonly unknown[], path: readonly string[]): void => {
+    if (path.length > MOST_DEPTH || path.filter((key) => key === "*").length > mostLists) return;
+    const subject = `${route} ${path.join(".")}`.trim();
+    const types = new Set<string>();
+    const members = new Map<string, unknown[]>();
+    const add = (key: string, member: unknown) => members.get(key)?.push(member) ?? members.set(key, [member]);
     // Skip null values, because they don't show the type of an optional field.
-    if (part === null || path.length > MOST_DEPTH || path.filter((key) => key === "*").length > mostLists) return;
-    const subject = `${name} ${path.join(".")}`.trim();
-    add("type", subject, Array.isArray(part) ? "list" : typeof part);
-    if (typeof part !== "object") return;
-    const items = itemsOf(part);
-    for (const item of items ?? []) walk(name, item, [...path, "*"]);
-    for (const [key, member] of items ? [] : Object.entries(part)) {
-      add("fields", subject, key);
-      walk(name, member, [...path, key]);
+    for (const part of parts.filter((one) => one !== null)) {
+      types.add(Array.isArray(part) ? "list" : typeof part);
+      if (typeof part !== "object") continue;
+      const items = itemsOf(part as object);
+      if (items) for (const item of items) add("*", item);
+      else for (const [key, member] of Object.entries(part as object)) add(key, member);
+    }
+    for (const value of types) facts.push({ topic: "type", subject, value });
+    for (const [key, values] of members) {
+      if (key !== "*") facts.push({ topic: "fields", subject, value: key });
+      walk(route, values, [...path, key]);
     }
   };
   for (const answer of answers) {
-    add("status", requestName(answer), String(answer.status ?? "no answer"));
-    if (isSuccess(answer)) walk(answer.route, answer.body, []);
+    facts.push({ topic: "status", subject: requestName(answer), value: String(answer.status ?? "no answer") });
   }
-  return [...facts.values()];
+  for (const [route, own] of Map.groupBy(answers.filter(isSuccess), (answer) => answer.route)) {
+    const bodies = own.map(({ body }) => body);
+    walk(route, bodies, []);
+  }
+  return facts;
 }
 
 /** Joins the values of each subject into one, which doesn't depend on their order. */

@@ -15,6 +15,8 @@ const VALUES_PER_EXCEPTION = 12;
 /** An order needs this many different pairs of neighbours, and this share of them must keep it. */
 const FEWEST_PAIRS = 12;
 const ORDERED_SHARE = 0.9;
+/** A list is unordered below this share. In between, chance would decide, so it gets no fact. */
+const UNORDERED_SHARE = 0.7;
 /** Only a number from this size on has a steady count of digits, and never equals a reference by chance. */
 const LARGE = 1e9;
 const SHOWN_CHARACTERS = 60;
@@ -199,9 +201,11 @@ function orderOf(lists: readonly (readonly Scalar[])[], known: KnownIds): string
   }
   if (steps.size < FEWEST_PAIRS) return undefined;
   const all = [...steps.values()];
-  const mostly = (holds: (step: number) => boolean) => all.filter(holds).length >= ORDERED_SHARE * all.length;
-  const order = mostly((step) => step >= 0) ? "ascending" : mostly((step) => step <= 0) ? "descending" : "unordered";
-  if (!lists.every((list) => list.every((id) => blockOf(id, known))) || order === "unordered") return order;
+  const [rising, falling] = [all.filter((step) => step >= 0).length, all.filter((step) => step <= 0).length];
+  const share = Math.max(rising, falling) / all.length;
+  if (share < ORDERED_SHARE) return share < UNORDERED_SHARE ? "unordered" : undefined;
+  const order = rising >= falling ? "ascending" : "descending";
+  if (!lists.every((list) => list.every((id) => blockOf(id, known)))) return order;
   const flaws = [all.some((step) => Math.abs(step) > 1) && "gaps", all.includes(0) && "repeats"].filter(Boolean);
   return flaws.length === 0 ? order : `${order}, with ${flaws.join(" and ")}`;
 }
