@@ -31,7 +31,7 @@ import { asError, hasEndedEarly, type StoppingRule, type Trial } from "../trial.
 import { compareFigures, type Pair } from "./figures.ts";
 import { probeScenarios } from "./probes.ts";
 import { type Builds, Scenarios } from "./scenarios.ts";
-import { type Background, type Sighting, Suspect } from "./suspect.ts";
+import { type Background, type Round, type Sighting, Suspect } from "./suspect.ts";
 import { Together, WAYS } from "./together.ts";
 
 export interface Against {
@@ -77,6 +77,8 @@ export class Comparison {
   readonly #probes: readonly Scenario[];
   readonly #suspects = new Map<string, Suspect>();
   readonly #investigations = new Map<Suspect, Promise<void>>();
+  /** The queue asks thousands of suspects again and again, but their answers change only with a run. */
+  readonly #rounds = new Map<Suspect, Round | null>();
   readonly #sample: Sighting[] = [];
   readonly #background: Background;
   /** The names of what earlier searches have seen on the same old build, with the same variables, settings and clock. */
@@ -202,13 +204,13 @@ export class Comparison {
   /** Runs a suspect's scenarios on both sides, round by round, until it is decided. */
   async #decide(suspect: Suspect): Promise<void> {
     for (
-      let round = suspect.nextRound;
+      let round = this.#nextRoundOf(suspect);
       round && !this.queue.signalOf(round.purpose).aborted;
-      round = suspect.nextRound
+      round = this.#nextRoundOf(suspect)
     ) {
       const { sighting, purpose, runs } = round;
       const { scenario, first } = sighting;
-      const isCurrent = (now = suspect.nextRound) => now?.sighting === sighting && now.purpose === purpose;
+      const isCurrent = (now = this.#nextRoundOf(suspect)) => now?.sighting === sighting && now.purpose === purpose;
       const until =
         (count: number): StoppingRule =>
         (tally) =>
@@ -222,8 +224,12 @@ export class Comparison {
     }
   }
 
+  #nextRoundOf(suspect: Suspect): Round | null {
+    return getOrMake(this.#rounds, suspect, () => suspect.nextRound ?? null);
+  }
+
   #investigate(suspect: Suspect): void {
-    if (!this.#isStarted || this.#investigations.has(suspect) || !suspect.nextRound) return;
+    if (!this.#isStarted || this.#investigations.has(suspect) || !this.#nextRoundOf(suspect)) return;
     const investigation = this.#decide(suspect).finally(() => this.#investigations.delete(suspect));
     this.#investigations.set(suspect, investigation);
     this.queue.spawn(investigation);
@@ -271,6 +277,7 @@ export class Comparison {
   #observe(sighting: Sighting, side: Side): void {
     const { scenario, first: trial } = sighting;
     this.shown[side].add(trial);
+    this.#rounds.clear();
     // The new build never runs the control of a mixed scenario.
     const isControl = side === "old" && this.queue.table.resultsOf(scenario, "mixed").length > 0;
     for (const observation of observationsOf(trial)) {

@@ -238,7 +238,7 @@ export class Exploration {
   /** Shrinks the findings that have a budget of their own. Real runs often wait, so several shrink side by side. */
   async shrink(): Promise<void> {
     const { session, jobs, shrinkMs: budgetMs, space } = this.options;
-    if (!budgetMs) return;
+    if (!budgetMs || this.queue.table.replaced) return;
     const { findings, comparison } = this;
     const old = new Set<Group>();
     for (const group of findings.unshrunk) if (await comparison?.isOld(group.file.failure)) old.add(group);
