@@ -2,7 +2,6 @@ import * as v from "valibot";
 import type { RunEvent } from "../model/events/events.ts";
 import { branchOf, type ChainEvidence, foldChain } from "../model/evidence/folds/chain.ts";
 import { type Exchange, foldExchanges } from "../model/evidence/folds/exchanges.ts";
-import { foldWipes } from "../model/evidence/folds/faults.ts";
 import { foldLeaders, NO_LEADER } from "../model/evidence/folds/leaders.ts";
 import { excused, foldMachineTrouble } from "../model/evidence/folds/machine-trouble.ts";
 import {
@@ -24,6 +23,7 @@ import { isExpectationThat } from "../model/traits.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { notNegative } from "../plan/bounds.ts";
 import { inWindow, listed, notJudged, resultWith } from "./judging/findings.ts";
+import { foldWipes } from "./judging/wipes.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
 const KIND = "compatibility";

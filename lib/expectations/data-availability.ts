@@ -1,6 +1,5 @@
 import * as v from "valibot";
 import { type BlobLife, foldBlobs } from "../model/evidence/folds/blobs.ts";
-import { foldWipes } from "../model/evidence/folds/faults.ts";
 import { latencyOf, MAX_UNHEALTHY_PERCENT } from "../model/evidence/folds/start.ts";
 import { Timeline } from "../model/evidence/folds/timeline.ts";
 import type { Window } from "../model/evidence/folds/window.ts";
@@ -28,6 +27,7 @@ import { conclude, inWindow, listed, percentOf, percentText } from "./judging/fi
 import { lateIn, tooMany, violated } from "./judging/lateness.ts";
 import { marginsOf } from "./judging/margins.ts";
 import type { Sample } from "./judging/percentiles.ts";
+import { foldWipes } from "./judging/wipes.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { readBack, sampleBlobs } from "./read-back.ts";
 

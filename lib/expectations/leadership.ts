@@ -1,6 +1,5 @@
 import * as v from "valibot";
 import type { RunEvent } from "../model/events/events.ts";
-import { foldWipes } from "../model/evidence/folds/faults.ts";
 import { foldLeaders, NO_LEADER } from "../model/evidence/folds/leaders.ts";
 import {
   foldLeading,
@@ -19,6 +18,7 @@ import type { Finding, Judgement } from "../model/verdict.ts";
 import { chance } from "../plan/shown.ts";
 import { notJudged, suspectsIn } from "./judging/findings.ts";
 import { judgeViolations } from "./judging/violations.ts";
+import { foldWipes } from "./judging/wipes.ts";
 import { standingCheck } from "./kind.ts";
 
 const schema = v.strictObject({

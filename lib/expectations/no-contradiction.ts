@@ -1,11 +1,11 @@
 import type { HeaderId } from "../model/chain/types.ts";
 import type { EventOf, RunEvent } from "../model/events/events.ts";
 import type { SeenEvent } from "../model/evidence/folds/chain.ts";
-import { foldWipes, type Wipe } from "../model/evidence/folds/faults.ts";
 import { foldLeaders } from "../model/evidence/folds/leaders.ts";
 import { atTime, counted, names } from "../model/evidence/text.ts";
 import { noOptions } from "../plan/bounds.ts";
 import { listed, undecided } from "./judging/findings.ts";
+import { foldWipes, type Wipe } from "./judging/wipes.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
 /**

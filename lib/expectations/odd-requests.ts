@@ -6,6 +6,7 @@ import type { Evidence } from "../model/expectation.ts";
 import type { Finding, Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
 import { ANSWER_MS } from "../workloads/traffic/odd-requests/options.ts";
+import { mayFailRequests } from "./judging/fault-times.ts";
 import { undecided } from "./judging/findings.ts";
 import { judgeViolations, kindsBy, merged } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
@@ -47,7 +48,7 @@ function judge(evidence: Evidence): Judgement {
   const ends = events.filter((event) => event.type === "node.ended");
   // No fault excuses a node that accepts a malformed request.
   const judged = all.filter(
-    (one) => isWronglyAccepted(one) || !timeline.explains("failed-request", { from: one.sentAt, to: one.t }, one.node),
+    (one) => isWronglyAccepted(one) || !mayFailRequests(timeline, { from: one.sentAt, to: one.t }, one.node),
   );
   if (judged.length === 0) return undecided(`all ${counted(all.length, "odd request")} met a node under a fault`);
   // Only a request that is known to end a node gets an exit that names its panics. It is the last of that start.

@@ -8,10 +8,11 @@ import type { Evidence } from "../model/expectation.ts";
 import { nodeKindHas } from "../model/traits.ts";
 import type { Finding, Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
+import { mayFailRequests } from "./judging/fault-times.ts";
 import { inWindow } from "./judging/findings.ts";
 import { judgeViolations, kindsBy, merged } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
-import { handOvers, neverDone } from "./operations/repaired-operations.ts";
+import { handOvers, neverDone, unexplainedResends } from "./operations/repaired-operations.ts";
 import { withUnsent } from "./operations/unsent-actions.ts";
 import { untestedClaims, untestedIn } from "./operations/untested-operations.ts";
 
@@ -84,15 +85,22 @@ function judge(evidence: Evidence, window: Window): Judgement {
   // A probe tests only one build, so it proves nothing in a run with several programs.
   const isFormKnown = probes.length > 0 && (evidence.plan.programs?.length ?? 1) === 1;
   // A real node's mempool doesn't know the chain, so missing blocks can't make it refuse a transaction.
-  const refusal = nodeKindHas(evidence.plan.nodeKind, "isEmbedded") ? "stale-state" : "failed-request";
+  const knowsChain = nodeKindHas(evidence.plan.nodeKind, "isEmbedded");
   const isExcused = ({ answer, node, t }: EventOf<"operation.offered">) =>
-    timeline.explains(answer === "failed" ? "failed-request" : refusal, { from: t, to: t }, node);
+    knowsChain && answer !== "failed"
+      ? timeline.explains("stale-state", { from: t, to: t }, node)
+      : mayFailRequests(timeline, { from: t, to: t }, node);
+  // `valid-left-out` already names a transaction that never got in.
+  const resends = unexplainedResends(evidence, window).filter(
+    ({ fields }) => !missing.flat().some(({ made, stuck }) => stuck && made.tx === fields["tx"]),
+  );
   const violations = [
     ...withRole("wrong").flatMap(wronglyIncluded),
     ...groups.flatMap(bothIncluded),
     ...events.filter((event) => event.type === "operation.funded").flatMap(fundedTwice),
     ...missing.flat().flatMap(leftOut),
     ...lives.flatMap((life) => life.offers.flatMap((one) => misanswered(life, one, isFormKnown, isExcused(one)))),
+    ...resends,
   ];
   const count = (type: RunEvent["type"]) => events.filter((event) => event.type === type).length;
   const offered = (has: (offer: EventOf<"operation.offered">) => unknown) =>
@@ -129,7 +137,9 @@ function judge(evidence: Evidence, window: Window): Judgement {
       String(fields["operation"]),
     ),
     ...neverDone(events, timeline),
-    ...merged(evidence, handOvers(events, timeline), ({ node }) => String(node)),
+    ...merged(evidence, handOvers(events, timeline), ({ node }) => String(node)).filter(
+      ({ node }) => !resends.some((one) => one.node === node),
+    ),
     ...events.filter((event) => event.type === "operation.unsupported").map(unsupported),
   ];
   const judgement = judgeViolations(evidence, {

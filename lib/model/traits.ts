@@ -27,26 +27,6 @@ const NODE_KINDS = {
   nomos: ["isReal", "lacksIPv6", "needsProver", "samplesBlobs"],
 } as const;
 
-const FAULTS = {
-  restart: ["hitsProcesses", "restartsAtOnce"],
-  "rolling-restart": ["hitsProcesses"],
-  stop: ["hitsProcesses"],
-  kill: ["hitsProcesses", "kills"],
-  pause: ["hitsProcesses", "freezes"],
-  wipe: ["hitsProcesses", "erasesState"],
-  "power-cut": ["erasesState"],
-  "disk-full": ["fillsDisk"],
-  declare: ["asksProvider"],
-  withdraw: ["asksProvider"],
-  // These leave a node's process and disk alone, so it still answers requests.
-  flap: ["endsByItself", "sparesRequests"],
-  partition: ["sparesRequests"],
-  delay: ["sparesRequests"],
-  loss: ["sparesRequests"],
-  bandwidth: ["sparesRequests"],
-  "clock-offset": ["sparesRequests"],
-} as const;
-
 /** How each backend runs its nodes. */
 const BACKENDS = {
   local: "processes",
@@ -84,14 +64,6 @@ export function isWorkloadThat(trait: TraitOf<typeof WORKLOADS>): (piece: Piece)
 
 export function nodeKindHas(name: string | undefined, trait: TraitOf<typeof NODE_KINDS>): boolean {
   return name !== undefined && has(NODE_KINDS, name, trait);
-}
-
-export function faultHas(name: string | undefined, trait: TraitOf<typeof FAULTS>): boolean {
-  return name !== undefined && has(FAULTS, name, trait);
-}
-
-export function faultsThat(trait: TraitOf<typeof FAULTS>): string[] {
-  return Object.keys(FAULTS).filter((name) => faultHas(name, trait));
 }
 
 /** Returns true if the backend of this name runs its nodes in that way. */

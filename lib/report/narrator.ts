@@ -2,7 +2,7 @@ import { formatDuration } from "../core/duration.ts";
 import type { EventData, EventOf, RunEvent } from "../model/events/events.ts";
 import { duration, seconds } from "../model/evidence/text.ts";
 import { standingOf } from "../model/standing.ts";
-import { faultHas } from "../model/traits.ts";
+import { faultHas } from "../workloads/faults/kinds.ts";
 import { printable } from "./printable.ts";
 import { shortIds } from "./shorten.ts";
 

@@ -3,14 +3,13 @@ import type { HeaderId } from "../../model/chain/types.ts";
 import type { SeenEvent } from "../../model/evidence/folds/chain.ts";
 import { atTime, counted } from "../../model/evidence/text.ts";
 import type { Finding } from "../../model/verdict.ts";
+import { ROOMY } from "../judging/resends.ts";
 import { breach, type Facts, isOnlineAt, moves, short } from "./facts.ts";
 
 /** A node puts the transactions back a moment after it has changed its tip. In ms. */
 const RETURN_MS = 500;
 /** The run's view of a node can be this old, in ms. */
 const STALE_MS = 2_000;
-/** A block below both of these sizes had room for more. */
-const ROOMY = { txs: 100, bytes: 50_000 };
 
 /** A leader's next block has the transactions of its abandoned blocks, except for as many as it logs as removed. */
 export function* abandonedTransactionsReturn(facts: Facts): Iterable<Finding> {

@@ -4,7 +4,7 @@ import { connectedGroups } from "../../model/evidence/folds/peering.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
 import { stakeOf } from "../../model/stake.ts";
 import { mostHops } from "../../plan/checks/late-blocks.ts";
-import type { FaultName } from "../../workloads/faults/kinds.ts";
+import { kindNamed } from "../../workloads/faults/kinds.ts";
 import type { FaultHistory, Harm } from "./history.ts";
 
 const FAULT_STEPS = {
@@ -52,27 +52,6 @@ export function foldFaultHistories(events: readonly RunEvent[], plan: Plan, end:
 
 type Link = EventOf<"links.set">["conditions"][number];
 
-const EFFECTS: Readonly<Record<FaultName, Harm["effect"]>> = {
-  restart: "down",
-  "rolling-restart": "down",
-  upgrade: "down",
-  stop: "down",
-  kill: "down",
-  wipe: "wiped",
-  "disk-full": "down",
-  "power-cut": "down",
-  declare: "role",
-  withdraw: "role",
-  join: "joining",
-  pause: "paused",
-  "clock-offset": "clock",
-  partition: "cut",
-  flap: "cut",
-  loss: "loss",
-  delay: "delay",
-  bandwidth: "bandwidth",
-};
-
 /** The strength of an effect that a link has gained. The events list the links of all faults together, so this tells them apart. */
 const GAINS: Readonly<Partial<Record<Harm["effect"], (link: Link, before: Link | undefined) => number>>> = {
   cut: ({ loss }) => Math.floor(loss),
@@ -110,7 +89,7 @@ function harmOf(
   plan: Plan,
 ): Omit<Harm, "until"> {
   const { nodes } = plan.topology;
-  const effect = Object.hasOwn(EFFECTS, kind) ? EFFECTS[kind as FaultName] : "down";
+  const effect = kindNamed(kind)?.effect ?? "down";
   if (effect === "role") return { effect, nodes: [], severity: 0, delayMs: null };
   const gainOf = GAINS[effect];
   if (!gainOf) {

@@ -5,6 +5,7 @@ import type { FaultState } from "../../model/evidence/folds/faults.ts";
 import type { TimedSample } from "../../model/evidence/folds/samples.ts";
 import type { Absence } from "../../model/evidence/folds/timeline.ts";
 import { overlap, type Span } from "../../model/evidence/span.ts";
+import type { FaultEffect } from "../../workloads/faults/kind.ts";
 
 /** Everything that happened to the nodes, blocks, transactions, blobs and faults of a run. */
 export interface History {
@@ -172,7 +173,7 @@ export interface FaultHistory {
 
 /** A fault's effect on the network. */
 export interface Harm {
-  readonly effect: "down" | "wiped" | "joining" | "paused" | "clock" | "role" | "cut" | "loss" | "delay" | "bandwidth";
+  readonly effect: FaultEffect;
   /** The nodes that it took down, and those whose every path to most of the stake it hit. */
   readonly nodes: readonly string[];
   /** From 0 to 1: roughly the probability that it lost or held up a message of these nodes. */

@@ -1,6 +1,5 @@
 import type { EventOf } from "../../model/events/events.ts";
 import type { BlobLife, ChannelLife } from "../../model/evidence/folds/blobs.ts";
-import { foldWipes, type Wipe } from "../../model/evidence/folds/faults.ts";
 import { foldStakeAlive } from "../../model/evidence/folds/reach.ts";
 import type { Window } from "../../model/evidence/folds/window.ts";
 import { GRACES } from "../../model/evidence/graces.ts";
@@ -9,6 +8,7 @@ import { atTime, counted, names } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import type { Figure } from "../../model/verdict.ts";
 import { lateIn } from "./lateness.ts";
+import { foldWipes, type Wipe } from "./wipes.ts";
 
 type Holder = NonNullable<BlobLife["read"]>["holders"][number];
 

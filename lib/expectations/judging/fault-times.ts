@@ -3,13 +3,13 @@ import { Timeline } from "../../model/evidence/folds/timeline.ts";
 import type { Span } from "../../model/evidence/span.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import { fullOccupancy } from "../../model/stake.ts";
-import { FAULT_KINDS } from "../../workloads/faults/kinds.ts";
+import { faultHas, kindNamed } from "../../workloads/faults/kinds.ts";
 import { hitsServices } from "../../workloads/faults/services.ts";
 
-/** The kinds of fault whose targets have no process for a while. */
-const STOPPING: ReadonlySet<string> = new Set(
-  Object.entries(FAULT_KINDS).flatMap(([kind, { takesDown }]) => (takesDown === "stopped" ? [kind] : [])),
-);
+/** Returns true if a fault of its process or disk may have made a node answer late, with an error or not at all. */
+export function mayFailRequests(timeline: Timeline, span: Span, node: string): boolean {
+  return timeline.hitting(span, node).some((one) => one.cause !== "fault" || !faultHas(one.kind, "sparesRequests"));
+}
 
 /** Returns the period from the start of each planned fault until the network recovered from it. */
 export function faultTimes(
@@ -22,7 +22,7 @@ export function faultTimes(
     .map(({ from, to, kind, targets }) => ({
       from,
       to,
-      stopsAll: STOPPING.has(kind) && targets?.length === nodes.length,
+      stopsAll: kindNamed(kind)?.takesDown === "stopped" && targets?.length === nodes.length,
     }));
 }
 

@@ -25,6 +25,7 @@ import { type Funded, leftOut, unusableNote } from "./fundings.ts";
 import { inspect, type Scope } from "./inspect.ts";
 import { AuditRecord } from "./record.ts";
 import { Replay } from "./replay.ts";
+import { Reservations } from "./reservations.ts";
 import { genesisState } from "./rules.ts";
 import { Sightings } from "./sightings.ts";
 import { lookForStuck } from "./spread.ts";
@@ -92,6 +93,7 @@ class Audit {
   /** The nodes whose last visit ended with a status of 500 or more. */
   readonly #erred = new Map<string, StatusError["answer"]>();
   readonly #fundings = new Set<Funded>();
+  readonly #reservations: Reservations;
   #foreign: string | null | undefined;
   #watching: Promise<void> = Promise.resolve();
 
@@ -106,11 +108,21 @@ class Audit {
     for (let parent = feed.block(root.parent); parent && root.height > 0; parent = feed.block(root.parent))
       root = parent;
     this.#replay = new Replay(genesisState(root.id, ledger.genesis), plan.consensus.k + SPARE_STATES);
+    this.#reservations = new Reservations(ledger.reservedBlocks ?? 0, (finding) => this.#record.violation(finding));
     ledger.onFunded?.((funding) => {
       const t = clock.now();
-      const shownTip = feed.views().find(({ node }) => node === funding.node)?.tip;
+      const view = feed.views().find(({ node }) => node === funding.node);
+      if (!view || this.#closing.signal.aborted) return;
       const slot = Math.ceil((t - chainStart) / plan.consensus.slotMs);
-      if (shownTip && !this.#closing.signal.aborted) this.#fundings.add({ ...funding, t, slot, shownTip });
+      this.#fundings.add({ ...funding, t, slot, shownTip: view.tip });
+      // A step may have given the node other settings.
+      if (ctx.recorded?.some((event) => event.type === "node.altered" && event.node === view.node)) return;
+      const heights = {
+        height: view.height,
+        finalHeight: feed.block(view.lib)?.height ?? 0,
+        headHeight: feed.head().height,
+      };
+      this.#reservations.add({ ...funding, ...heights, t, start: ctx.cluster.node(view.node).start });
     });
   }
 
@@ -262,6 +274,7 @@ class Audit {
       const doubts = await inspect(visit, scope ?? scopeOf(visit), this.#record);
       this.#visited.set(visit.name, visit.state.block.height);
       this.#checkFundings(visit);
+      await this.#readAbandoned(visit);
       if (doubts.length === 0 || (await node.client.info(visit.options)).tip === visit.info.tip) return doubts;
       const subjects = this.#subjectsOf(doubts);
       scope = { subjects, accounts: this.#accountsAmong(subjects) };
@@ -283,7 +296,10 @@ class Audit {
       const block = await reader.block(id, isLive, options);
       // A damaged copy would make the model accuse the nodes that have the right one.
       const txs = new Set(block?.txs.map((tx) => tx.id));
-      if (block && (feed.block(id)?.txs ?? []).every((tx) => txs.has(tx))) return block;
+      if (block && (feed.block(id)?.txs ?? []).every((tx) => txs.has(tx))) {
+        this.#reservations.read(block);
+        return block;
+      }
       throw new CodedError("NR-NODE-ANSWER", `${name} doesn't serve block ${id} of its own chain as it was first seen`);
     };
     const state = await this.#replay.at(info.tip, {
@@ -322,6 +338,20 @@ class Audit {
 
   #accountsAmong(subjects: ReadonlySet<string>): Account[] {
     return [...subjects].flatMap((key) => this.#accounts.get(key) ?? []).slice(0, GLANCE.accounts);
+  }
+
+  /** Only an abandoned block may ever show the notes of a payment that it had. */
+  async #readAbandoned({ line, finalHeight, sightings, reader, options }: Visit): Promise<void> {
+    const rivals = line.flatMap(({ block }) => (block.height > finalHeight ? sightings.rivalsOf(block) : []));
+    for (const { block, txs } of rivals) {
+      if (!txs.some((tx) => this.#reservations.isUnread(tx))) continue;
+      const decoded = await reader.block(block, false, options).catch((thrown: unknown) => {
+        // The node may never have had the block, or have pruned it.
+        if (thrown instanceof CodedError && !options.signal?.aborted) return null;
+        throw thrown;
+      });
+      if (decoded) this.#reservations.read(decoded);
+    }
   }
 
   #checkFundings(visit: Visit): void {

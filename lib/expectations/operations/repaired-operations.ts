@@ -1,14 +1,52 @@
-/** Warns of what the workload `operations` worked around, because each workaround could hide a bug. */
+/** Reports what the workload `operations` worked around, because each workaround could hide a bug. */
 
 import type { RunEvent } from "../../model/events/events.ts";
+import { foldChain } from "../../model/evidence/folds/chain.ts";
 import type { Timeline } from "../../model/evidence/folds/timeline.ts";
-import { atTime } from "../../model/evidence/text.ts";
+import type { Window } from "../../model/evidence/folds/window.ts";
+import { atTime, counted } from "../../model/evidence/text.ts";
+import type { Evidence } from "../../model/expectation.ts";
 import type { Finding } from "../../model/verdict.ts";
+import { lateIn } from "../judging/lateness.ts";
+import { missedBlocksFinder } from "../judging/resends.ts";
 
 /** A healthy node fails an operation now and then, but not this many of one kind without a success. */
 const FAIR_ATTEMPTS = 3;
 
-/** Finds the transactions that a wallet had to give to another node, although no fault explains that. */
+/** Gossip and leaders get this many blocks with room to include a transaction. */
+const FAIR_BLOCKS = 3;
+
+/** Finds the valid transactions that a wallet had to send again, although no fault or rule of the protocol explains it. */
+export function unexplainedResends(evidence: Evidence, window: Window): Finding[] {
+  const { events } = evidence;
+  const offers = Map.groupBy(
+    events.filter((event) => event.type === "operation.offered"),
+    ({ tx }) => tx,
+  );
+  if (![...offers.values()].some(({ length }) => length > 1)) return [];
+  const missedBlocks = missedBlocksFinder(evidence, window);
+  const { canonical } = foldChain(events, window.closedSeq);
+  const includedAt = new Map(canonical.flatMap(({ txs, t }) => txs.map((tx) => [tx, t] as const)));
+  return events
+    .filter((event) => event.type === "operation.made")
+    .flatMap(({ tx, role, after, twinOf, what, n }): Finding[] => {
+      const [first, ...others] = offers.get(tx) ?? [];
+      const last = others.find(({ handedOver }) => handedOver) ?? others.at(-1);
+      // A twin can have the id of its wrong transaction, which gossip has seen before.
+      if (role !== "valid" || twinOf || first?.answer !== "accepted" || !last) return [];
+      // A neighbour that lacks its input may refuse it, and gossip offers it only once.
+      if (after === undefined || (includedAt.get(after) ?? Infinity) > first.t - window.slotMs) return [];
+      const wait = { tx, from: first.t, to: last.t };
+      const { length } = missedBlocks(wait);
+      if (length < FAIR_BLOCKS) return [];
+      const then = last.handedOver ? `${last.node} got it` : "it was sent again";
+      const text = `${first.node} accepted transaction ${tx} (${what}), but ${counted(length, "block")} with room left it out without a fault, so ${then} ${atTime(last.t)}`;
+      const kind = last.handedOver ? "handed-over" : "unexplained-resend";
+      return [{ kind, text, node: first.node, ...lateIn(wait), fields: { tx, action: n } }];
+    });
+}
+
+/** Finds the transactions that a wallet gave to another node without a fault. A rule of the protocol may explain that. */
 export function handOvers(events: readonly RunEvent[], timeline: Timeline): Finding[] {
   const offers = Map.groupBy(
     events.filter((event) => event.type === "operation.offered"),

@@ -7,6 +7,7 @@ import { overlap } from "../../model/evidence/span.ts";
 import { atTime, counted } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import type { Examined } from "../judging/violations.ts";
+import { unexplainedResends } from "./transaction-resends.ts";
 import { unspread } from "./transaction-spread.ts";
 import type { Loss, Tracing } from "./transaction-tracing.ts";
 
@@ -31,7 +32,9 @@ export function examineLosses(
   }
   const traced = foldTraces(events, chain);
   const tracing = { evidence, window, rules, traced, accepted, forgetting: new Forgetting(events, chain, rules) };
-  const losses = traced.length === 0 ? [] : [...forgotten(tracing, tolerated), ...unspread(tracing)];
+  const withCause = traced.length === 0 ? [] : [...forgotten(tracing, tolerated), ...unspread(tracing)];
+  // A node that forgets or withholds transactions causes resends too, and needs no second violation.
+  const losses = withCause.length > 0 ? withCause : unexplainedResends(tracing, tolerated);
   const blamed = new Set(losses.flatMap(({ txs }) => txs));
   const lossesAllowed = resent.filter(
     ({ acceptances, tx }) => !acceptances.some(({ made }) => blamed.has(made ?? tx ?? "")),

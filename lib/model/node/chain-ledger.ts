@@ -146,6 +146,8 @@ export interface ChainLedger {
   readonly hasRewards?: boolean;
   /** True if nodes forget declarations that were never withdrawn. */
   readonly declarationsLapse?: boolean;
+  /** A node's wallet keeps the notes of a payment from other payments for this many blocks. Absent if that is unknown. */
+  readonly reservedBlocks?: number;
   /** Says what these nodes can't be asked, for the verdict. */
   readonly limits?: string;
   readerOf(node: RunningNode): LedgerReader;

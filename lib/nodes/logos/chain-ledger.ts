@@ -40,6 +40,9 @@ interface Network {
   readonly onFunded: (listener: (funding: Funding) => void) => void;
 }
 
+/** The default of a node's `pending_note_expiry_blocks`. */
+const RESERVED_BLOCKS = 10;
+
 /** Describes a chain of `logos-blockchain-node` to the model of the ledger. */
 export function logosLedger({ plan, dialect, chain, onFunded }: Network): ChainLedger {
   const genesis = decodeGenesis(genesisOps(parseYaml(chain.deployment, "the deployment file")));
@@ -48,6 +51,9 @@ export function logosLedger({ plan, dialect, chain, onFunded }: Network): ChainL
   const prices: Prices = new BoundedMap(PRICED_BLOCKS);
   const isKnownBuild = chain.genesisId !== null;
   const hasUsualGas = isKnownBuild && !patchesGas(plan);
+  // 0.2.0 reserves no notes, and a patch or another program may change the time.
+  const isUsual = !plan.programs && !plan.topology.nodes.some(({ configPatch }) => configPatch);
+  const reservesNotes = isUsual && "layout" in dialect && !dialect.layout.hasRetention;
   const aliases = new Map<string, string>();
   noteAliases(genesis, aliases);
   return {
@@ -57,6 +63,7 @@ export function logosLedger({ plan, dialect, chain, onFunded }: Network): ChainL
     hasRewards: true,
     declarationsLapse: !("layout" in dialect) || dialect.layout.hasRetention === true,
     ...(!hasUsualGas && { limits: "fees are not judged, because this build may count gas differently" }),
+    ...(reservesNotes && { reservedBlocks: RESERVED_BLOCKS }),
     onFunded,
     readerOf(node) {
       const asked = readerOf(node, hasUsualGas ? prices : null);

@@ -6,32 +6,11 @@ import { counted, names } from "../../model/evidence/text.ts";
 import { isSteps } from "../../model/steps.ts";
 import { roster } from "../../plan/topology/topology.ts";
 import type { WrittenDocument, WrittenPiece } from "../../plan/written.ts";
-import { type FaultName, kindOf } from "../../workloads/faults/kinds.ts";
+import { kindOf } from "../../workloads/faults/kinds.ts";
 import { FIRST_WAIT_MS } from "../../workloads/faults/moments.ts";
 import type { FaultOptions } from "../../workloads/faults/options.ts";
 import { chaosOf, isChaos } from "../generate/document.ts";
 import { searched } from "../generate/workloads.ts";
-
-const FAULT_WORDS: Readonly<Record<FaultName, (whom: string) => string>> = {
-  restart: (whom) => `restart ${whom}`,
-  "rolling-restart": (whom) => `restart ${whom}, one after the other`,
-  stop: (whom) => `stop ${whom}`,
-  kill: (whom) => `kill ${whom}`,
-  pause: (whom) => `freeze ${whom}`,
-  wipe: (whom) => `delete the state of ${whom}, and keep it down`,
-  join: (whom) => `start ${whom} for the first time`,
-  partition: (whom) => `cut ${whom} off from the other nodes`,
-  delay: (whom) => `delay the links of ${whom}`,
-  loss: (whom) => `drop packets on the links of ${whom}`,
-  flap: (whom) => `cut the links of ${whom} again and again`,
-  bandwidth: (whom) => `slow down the links of ${whom}`,
-  "clock-offset": (whom) => `shift the clock of ${whom}`,
-  upgrade: (whom) => `upgrade ${whom}`,
-  "disk-full": (whom) => `fill the disk of ${whom}`,
-  "power-cut": (whom) => `cut the power of ${whom}`,
-  declare: (whom) => `declare ${whom} as a Blend provider`,
-  withdraw: (whom) => `withdraw ${whom} as a Blend provider`,
-};
 
 const PICKS = {
   one: "one node",
@@ -135,8 +114,9 @@ function whatHappens(fault: FaultOptions): string {
   if ("groups" in fault && fault.groups) {
     return `split the network into ${fault.groups.map((side) => side.join(" and ")).join(" | ")}`;
   }
-  if ("links" in fault && fault.links) return FAULT_WORDS[kind](names(fault.links.map((ends) => ends.join(" with "))));
-  return FAULT_WORDS[kind](Array.isArray(targets) ? names(targets) : PICKS[targets.pick]);
+  if ("links" in fault && fault.links)
+    return kindOf({ kind }).words(names(fault.links.map((ends) => ends.join(" with "))));
+  return kindOf({ kind }).words(Array.isArray(targets) ? names(targets) : PICKS[targets.pick]);
 }
 
 function timed(atMs: number | null | undefined, text: string): string {

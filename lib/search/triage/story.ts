@@ -4,8 +4,8 @@ import type { FaultHistory, History } from "../../expectations/diagnosis/history
 import type { EventOf, RunEvent } from "../../model/events/events.ts";
 import { findWindow } from "../../model/evidence/folds/window.ts";
 import { counted } from "../../model/evidence/text.ts";
-import { faultHas } from "../../model/traits.ts";
 import type { Finding } from "../../model/verdict.ts";
+import { faultHas } from "../../workloads/faults/kinds.ts";
 import { type Move, movesOf } from "./requests.ts";
 
 /** Something that happened before a failure: to the node at fault, to another node, or as traffic. */

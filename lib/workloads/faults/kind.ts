@@ -78,10 +78,41 @@ export interface FaultRoom {
   readonly forMs: number;
 }
 
+/** What a fault does to its targets. The diagnosis blames it by this, and a search's themes choose it by this. */
+export type FaultEffect =
+  | "down"
+  | "wiped"
+  | "joining"
+  | "paused"
+  | "clock"
+  | "role"
+  | "cut"
+  | "loss"
+  | "delay"
+  | "bandwidth";
+
+/** What other code asks about a fault, instead of comparing its name. */
+export type FaultTrait =
+  /** It acts only on processes, so it can hit services too. */
+  | "hitsProcesses"
+  | "restartsAtOnce"
+  | "kills"
+  | "freezes"
+  | "erasesState"
+  | "fillsDisk"
+  | "asksProvider"
+  | "endsByItself"
+  /** It leaves a node's process and disk alone, so the node still answers requests. */
+  | "sparesRequests";
+
 /** Defines a kind of fault: its options, its checks and how to inject it. */
 export interface FaultKind<Options = unknown> {
   /** The fault's options, by the names that authors use. Messages list them in this order. */
   readonly fields: Readonly<Record<string, Field>>;
+  readonly effect: FaultEffect;
+  readonly traits: readonly FaultTrait[];
+  /** Tells a person to inject it, such as `freeze validator-1`. */
+  words(whom: string): string;
   /** Capabilities that backend and node kind must have. */
   readonly needs: readonly Capability[];
   /** Whether the fault stops or freezes its targets. If it does, the remaining nodes must keep a quorum. */

@@ -1,4 +1,4 @@
-import type { FaultKind } from "./kind.ts";
+import type { FaultKind, FaultTrait } from "./kind.ts";
 import { bandwidth } from "./kinds/bandwidth.ts";
 import { clockOffset } from "./kinds/clock-offset.ts";
 import { delay } from "./kinds/delay.ts";
@@ -45,6 +45,20 @@ export function kindOf(fault: {
   readonly options?: { readonly kind: FaultName };
 }): FaultKind {
   return FAULT_KINDS[fault.options?.kind ?? fault.kind];
+}
+
+/** Returns the kind with this name. A stored run may have one that this version doesn't know. */
+export function kindNamed(name: string | undefined): FaultKind | undefined {
+  return name !== undefined && Object.hasOwn(FAULT_KINDS, name) ? FAULT_KINDS[name as FaultName] : undefined;
+}
+
+export function faultHas(name: string | undefined, trait: FaultTrait): boolean {
+  return kindNamed(name)?.traits.includes(trait) === true;
+}
+
+/** Returns the names of the kinds that pass a test, in the order of the table. */
+export function faultsThat(test: (kind: FaultKind) => boolean): FaultName[] {
+  return (Object.keys(FAULT_KINDS) as FaultName[]).filter((name) => test(FAULT_KINDS[name]));
 }
 
 type CamelCase<Name extends string> = Name extends `${infer First}-${infer Rest}`

@@ -2,11 +2,11 @@
 
 import type { Objection } from "../../model/objection.ts";
 import type { PlannedService } from "../../model/plan.ts";
-import { faultHas, faultsThat } from "../../model/traits.ts";
 import type { RosterEntry } from "../../model/workload.ts";
+import { faultHas, faultsThat } from "./kinds.ts";
 import type { FaultOptions } from "./options.ts";
 
-const KINDS = faultsThat("hitsProcesses");
+const KINDS: readonly string[] = faultsThat(({ traits }) => traits.includes("hitsProcesses"));
 
 /** Returns true if a checked fault hits services. Its targets are then all services. */
 export function hitsServices(

@@ -3,7 +3,7 @@ import type { RunningNode } from "../../model/backend/cluster.ts";
 import type { TxHash } from "../../model/chain/types.ts";
 import { tracedFromMs } from "../../model/evidence/folds/traces.ts";
 import type { RunContext } from "../../model/run-context.ts";
-import type { Offered } from "./resend.ts";
+import type { Offered } from "./scheduled.ts";
 import type { WorkloadStage } from "./stage.ts";
 
 /** These limits keep the questions from adding to an overload. */
@@ -14,7 +14,7 @@ const WITNESSES = 3;
 const CALL_TIMEOUT_MS = 2_000;
 
 /** A transaction outside the canonical chain. */
-interface Pending extends Pick<Offered, "node" | "acceptedAt"> {
+interface Pending extends Offered {
   readonly tx: TxHash | undefined;
 }
 

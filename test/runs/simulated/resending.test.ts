@@ -51,3 +51,25 @@ test("a node isn't blamed for transactions that are new to another node while th
   assert.notEqual(inclusion?.outcome, "failed", inclusion?.summary ?? "");
   assert.match(inclusion?.summary ?? "", /(\d+) of \1 accepted transactions included/);
 });
+
+test("a wallet that hands its transaction to another node doesn't hide the node that kept it", async () => {
+  const written = scenario("kept")
+    .topologyWith((t) =>
+      t
+        .networkFull()
+        .validators(3)
+        .stake(2, 1)
+        .nodeConfigPatch(2, { misbehave: { kind: "withhold-transactions", percent: 100 } }),
+    )
+    .operationsWith((ops) =>
+      ops.send("payment", { node: "validator-0" }).send("payment", { at: "12s", node: "validator-2" }),
+    )
+    .withRunDuration("20s")
+    .build();
+  const { report } = await simulate(written, { seed: "1" });
+  const violations = report.expectations.find(({ kind }) => kind === "operations")?.violations ?? [];
+  assert.deepEqual(
+    violations.map(({ kind, node }) => [kind, node]),
+    [["handed-over", "validator-2"]],
+  );
+});

@@ -52,7 +52,7 @@ test("a node may refuse a transaction that comes before the one that it depends 
 
 const warnings = (run: Recording) => judged(run).warnings?.map(({ kind }) => kind) ?? [];
 
-test("a transaction that gets in only through another node is a warning, unless a fault explains it", () => {
+test("a transaction that gets in only through another node is at least a warning, unless a fault explains it", () => {
   const handed = (run: Recording) =>
     run
       .at(10_000, "operation.made", { n: 0, tx: "t", role: "valid", what: "a payment" })

@@ -17,11 +17,14 @@ interface Story {
   /** The nodes that have it then. */
   readonly pending: readonly string[];
   readonly options?: object;
+  /** The height of the block that has it in the end. */
+  readonly height?: number;
 }
 
 /** Judges a run whose only transaction reaches the chain after it was sent again. */
-function judge({ rules = EMBEDDED, before, between, pending, options }: Story) {
-  const it = new Recording(planOf({ validators: 3, executors: 0 })).boot().block(1).opened(2, 1);
+function judge({ rules = EMBEDDED, before, between, pending, options, height = 2 }: Story) {
+  const nodeKind = rules === REAL ? "logos" : "reference";
+  const it = new Recording(planOf({ validators: 3, executors: 0 }, { nodeKind })).boot().block(1).opened(2, 1);
   const send = (t: number, node: string) =>
     it
       .at(t, "tx.submitted", { workload: "w", n: 0, tx: "t", node, intended: 100_000 })
@@ -35,7 +38,7 @@ function judge({ rules = EMBEDDED, before, between, pending, options }: Story) {
   const unknown = [HUB, A, B].filter((node) => !pending.includes(node));
   if (rules) it.at(112_000, "tx.traced", { tx: "t", askedAt: 112_000, waiting: 1, pending: [...pending], unknown });
   send(112_010, B);
-  it.block(2, { slot: 60, txs: ["t"] }).closed(70, 2);
+  it.block(height, { slot: 60, txs: ["t"] }).closed(70, height);
   return transactionInclusion.judge(it.evidence(), optionsOf(transactionInclusion, options));
 }
 
@@ -121,4 +124,23 @@ test("neighbours that lead often don't hide a mute node, which is a known bug on
   assert.deepEqual(amongLeaders(25), ["passed", "mute-after-restart"]);
   assert.deepEqual(amongLeaders(25, { downMs: 30_000 }), ["failed"]);
   assert.deepEqual(amongLeaders(25, { from: 15 }), ["failed"], "it published at first");
+});
+
+/** Judges a run in which `A` makes two empty blocks before its transaction is sent again. */
+function leftOut(rules: typeof REAL, meanwhile?: (it: Recording) => unknown, leader = A) {
+  const between = (it: Recording) => {
+    meanwhile?.(it);
+    it.block(2, { slot: 53, leader }).block(3, { slot: 54, leader });
+  };
+  const { violations = [] } = judge({ rules, between, pending: [HUB, A, B], height: 4 });
+  return violations.map(({ kind }) => kind);
+}
+
+test("a resend is a violation if leaders had the transaction and room, unless a fault or a rule explains it", () => {
+  assert.deepEqual(leftOut(EMBEDDED), ["unexplained-resend"]);
+  assert.deepEqual(leftOut(REAL, removes(0)), ["unexplained-resend"]);
+  assert.deepEqual(leftOut(REAL, removes(1)), [], "a leader removed one");
+  assert.deepEqual(leftOut(EMBEDDED, restart(B, 101_000)), [], "a node restarted");
+  assert.deepEqual(leftOut(EMBEDDED, includes), [], "its block was abandoned");
+  assert.deepEqual(leftOut(EMBEDDED, undefined, B), [], "nobody saw that the leader had it");
 });

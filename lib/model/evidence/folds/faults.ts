@@ -1,6 +1,4 @@
 import type { RunEvent } from "../../events/events.ts";
-import { faultHas } from "../../traits.ts";
-import type { Span } from "../span.ts";
 import type { Draft } from "./start.ts";
 
 /** The last state that a fault reached. */
@@ -57,29 +55,4 @@ export function faultsAt(events: readonly RunEvent[]): (t: number) => readonly F
 
 export function isFaultEvent(event: RunEvent): event is Extract<RunEvent, { type: `fault.${string}` }> {
   return event.type.startsWith("fault.");
-}
-
-/** A wipe of one node's disk. It lasts from the start of the fault until the node restarts, which may never happen. */
-export interface Wipe extends Span {
-  /** Set if the node got a saved state in place of its own. */
-  readonly isRestore?: true;
-  readonly node: string;
-}
-
-/** Returns one entry for each disk that was wiped, or replaced from a snapshot. A single fault can wipe several. */
-export function foldWipes(events: readonly RunEvent[]): readonly Wipe[] {
-  const ended = new Map(events.flatMap((event) => (event.type === "fault.ended" ? [[event.fault, event.t]] : [])));
-  const restores = events.flatMap((event) =>
-    event.type === "node.restored" ? [{ node: event.node, from: event.t, to: event.t, isRestore: true as const }] : [],
-  );
-  const wipes = events.flatMap((event) =>
-    event.type === "fault.started" && faultHas(event.kind, "erasesState")
-      ? (event.targets ?? []).map((node) => ({
-          node,
-          from: event.t,
-          to: ended.get(event.fault) ?? Number.POSITIVE_INFINITY,
-        }))
-      : [],
-  );
-  return [...wipes, ...restores];
 }

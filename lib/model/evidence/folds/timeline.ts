@@ -1,7 +1,6 @@
 import { largest } from "../../../core/statistics/extremes.ts";
 import type { RunEvent } from "../../events/events.ts";
 import type { Evidence } from "../../expectation.ts";
-import { faultHas } from "../../traits.ts";
 import { GRACES, NOTICE_MS } from "../graces.ts";
 import { joined, type Span, touch } from "../span.ts";
 import { foldIntervals, type Interval, type IntervalOf, neverStarted, withCause } from "./intervals.ts";
@@ -9,8 +8,6 @@ import type { Window } from "./window.ts";
 
 /** The effects that a fault can have. Accepting invalid input isn't listed, because no fault excuses that. */
 export type Effect =
-  /** A node answers late, with an error or not at all. */
-  | "failed-request"
   /** A node lacks blocks or transactions that others have, so it may refuse what builds on them. */
   | "stale-state"
   /** A message between any two nodes gets lost or is late. Every absent node and every impaired link counts. */
@@ -33,11 +30,9 @@ export interface Silence extends Span {
 /** Connections survive a silence shorter than this, so a node that was only busy loses no messages. */
 const CONNECTION_KEPT_MS = 10_000;
 
-const OF_PROCESS: readonly Effect[] = ["failed-request", "stale-state"];
-
-/** A period in which some effects are excused. */
-interface Excuse extends Span {
-  readonly effects: readonly Effect[];
+/** A period in which a node may lack what others have. */
+interface StaleTime extends Span {
+  readonly cause: Interval;
   /** The affected nodes; undefined if every node can be affected. */
   readonly nodes?: readonly string[] | undefined;
 }
@@ -50,7 +45,8 @@ export class Timeline {
   readonly #nodes: readonly string[];
   readonly #intervals: readonly Interval[];
   #absences: ReadonlyMap<string, readonly NodeAbsence[]> | undefined;
-  #excuses: readonly Excuse[] | undefined;
+  #staleTimes: readonly StaleTime[] | undefined;
+  #lossyTimes: readonly Span[] | undefined;
 
   /** @param untilSeq the last event that counts. What had not ended by then has no end */
   constructor({ events, plan }: Pick<Evidence, "events" | "plan">, untilSeq = Infinity) {
@@ -70,15 +66,19 @@ export class Timeline {
 
   /** Returns true if a disturbance with this effect touches the period. Without `node`, it may affect any node. */
   explains(effect: Effect, span: Span, node?: string): boolean {
-    const hits = ({ nodes }: Excuse) => node === undefined || (nodes?.includes(node) ?? true);
-    this.#excuses ??= [
-      ...this.#intervals.flatMap(excusesOfNodes),
-      ...this.#lossyTimes().map(({ from, to }): Excuse => ({ from, to, effects: ["lost-message"] })),
-    ];
-    return this.#excuses.some((one) => touch(one, span) && one.effects.includes(effect) && hits(one));
+    if (effect === "stale-state") return this.hitting(span, node).length > 0;
+    this.#lossyTimes ??= this.#findLossyTimes();
+    return this.#lossyTimes.some((one) => touch(one, span));
   }
 
-  #lossyTimes(): Span[] {
+  /** Returns the disturbances that hit a node in this period, or shortly before. Without `node`, any node counts. */
+  hitting(span: Span, node?: string): Interval[] {
+    const hits = ({ nodes }: StaleTime) => node === undefined || (nodes?.includes(node) ?? true);
+    this.#staleTimes ??= this.#intervals.flatMap(staleTimes);
+    return this.#staleTimes.filter((one) => touch(one, span) && hits(one)).map(({ cause }) => cause);
+  }
+
+  #findLossyTimes(): Span[] {
     const isLong = ({ from, to }: Span) => to - from >= CONNECTION_KEPT_MS;
     const absences = this.#nodes
       .map((node) => this.absencesOf(node))
@@ -154,22 +154,19 @@ export class Timeline {
   }
 }
 
-/** Returns what an interval excuses on the nodes that it hit. */
-function excusesOfNodes(one: Interval): Excuse[] {
+function staleTimes(one: Interval): StaleTime[] {
   const { from, to } = one;
   const answersAt = to + GRACES.answers.ms;
   switch (one.cause) {
-    case "fault": {
-      const effects = faultHas(one.kind, "sparesRequests") ? (["stale-state"] as const) : OF_PROCESS;
-      return [{ from, to: one.isHealed ? answersAt : Infinity, effects, nodes: one.targets }];
-    }
+    case "fault":
+      return [{ from, to: one.isHealed ? answersAt : Infinity, cause: one, nodes: one.targets }];
     case "paused":
-      return [{ from, to: answersAt, effects: OF_PROCESS, nodes: [one.node] }];
+      return [{ from, to: answersAt, cause: one, nodes: [one.node] }];
     case "ending":
-      return [{ from, to, effects: OF_PROCESS, nodes: [one.node] }];
+      return [{ from, to, cause: one, nodes: [one.node] }];
     case "stopped":
       // The first start is no fault.
-      return from === -Infinity ? [] : [{ from: to, to: answersAt, effects: OF_PROCESS, nodes: [one.node] }];
+      return from === -Infinity ? [] : [{ from: to, to: answersAt, cause: one, nodes: [one.node] }];
     default:
       return [];
   }

@@ -46,15 +46,17 @@ export function foldTraces(events: readonly RunEvent[], chain: ChainEvidence): r
 /** The runner's view of a node can be this far behind the node or ahead of its mempool, in ms. */
 const SLACK_MS = 5_000;
 
+type MempoolRules = Pick<EventOf<"mempool.rules">, "evictsWhenLeading" | "reportsIncluded">;
+
 /** Tells whether a healthy node could answer that it doesn't know a transaction which it has had. */
 export class Forgetting {
-  readonly #rules: EventOf<"mempool.rules">;
+  readonly #rules: MempoolRules;
   readonly #chain: ChainEvidence;
   readonly #views: ReadonlyMap<string, readonly EventOf<"chain.view">[]>;
   readonly #proposals: ReadonlyMap<string, readonly EventOf<"block.proposed">[]>;
   readonly #branches = new Map<string, ReadonlySet<string>>();
 
-  constructor(events: readonly RunEvent[], chain: ChainEvidence, rules: EventOf<"mempool.rules">) {
+  constructor(events: readonly RunEvent[], chain: ChainEvidence, rules: MempoolRules) {
     this.#rules = rules;
     this.#chain = chain;
     this.#views = Map.groupBy(

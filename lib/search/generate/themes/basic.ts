@@ -1,4 +1,8 @@
 /** The themes of steady traffic, and of faults at drawn times. */
+
+import { DISK_FAULTS } from "../../../model/backend/capability.ts";
+import type { FaultEffect } from "../../../workloads/faults/kind.ts";
+import { faultsThat } from "../../../workloads/faults/kinds.ts";
 import { chaosOf, faultsOf, withFaults } from "../document.ts";
 import { type Theme, withWallets, withWorkload } from "./theme.ts";
 
@@ -22,10 +26,14 @@ export const messages: Theme = {
     withWorkload(document, "inscriptions", { rate: random.pick([0.5, 1]), size: random.pick([1, 100, 10_000]) }),
 };
 
+/** Themes choose their faults by effect, so that a search draws a new kind at once. */
+const faultsWith = (...effects: readonly FaultEffect[]) =>
+  effects.flatMap((wanted) => faultsThat(({ effect }) => effect === wanted));
+
 export const restarts: Theme = {
   name: "restarts",
   about: "nodes stop, die and start again",
-  faults: ["restart", "rolling-restart", "stop", "kill", "upgrade"],
+  faults: faultsThat(({ effect, needs }) => effect === "down" && !needs.some((need) => DISK_FAULTS.includes(need))),
   *cut(document) {
     const { maxUnavailable, allowsQuorumLoss } = chaosOf(document);
     if (allowsQuorumLoss) yield ["keep a quorum", withFaults(document, faultsOf(document), maxUnavailable, false)];
@@ -35,23 +43,23 @@ export const restarts: Theme = {
 export const newcomers: Theme = {
   name: "newcomers",
   about: "nodes join late, or lose their state",
-  faults: ["join", "wipe"],
+  faults: faultsWith("joining", "wiped"),
 };
 
 export const partitions: Theme = {
   name: "partitions",
   about: "links are cut, once or again and again",
-  faults: ["partition", "flap"],
+  faults: faultsWith("cut"),
 };
 
 export const badLinks: Theme = {
   name: "bad-links",
   about: "links are slow, narrow or lossy",
-  faults: ["delay", "loss", "bandwidth"],
+  faults: faultsWith("delay", "loss", "bandwidth"),
 };
 
 export const badTime: Theme = {
   name: "bad-time",
   about: "nodes freeze, or their clocks are wrong",
-  faults: ["pause", "clock-offset"],
+  faults: faultsWith("paused", "clock"),
 };

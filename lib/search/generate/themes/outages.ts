@@ -1,9 +1,10 @@
 /** The themes of a node's life with its operator: it joins, is away, returns, and fails at a bad moment. */
 
+import { DISK_FAULTS } from "../../../model/backend/capability.ts";
 import { epochSlots, providersOf } from "../../../model/node/chain-definition.ts";
 import { isWorkloadThat } from "../../../model/traits.ts";
-import { FAULT_KINDS } from "../../../workloads/faults/kinds.ts";
-import { momentsFor } from "../../../workloads/faults/moments.ts";
+import { momentsFor } from "../../../workloads/faults/checks/moments.ts";
+import { FAULT_KINDS, faultsThat } from "../../../workloads/faults/kinds.ts";
 import { faultsOf, withFaults } from "../document.ts";
 import { RECONNECT_MS } from "../episodes.ts";
 import { lacksSetting, withSettings } from "./settings.ts";
@@ -186,5 +187,5 @@ export const providers: Theme = {
 export const badDisks: Theme = {
   name: "bad-disks",
   about: "disks fill up, or lose their newest writes in a power cut",
-  faults: ["disk-full", "power-cut"],
+  faults: faultsThat(({ needs }) => needs.some((need) => DISK_FAULTS.includes(need))),
 };

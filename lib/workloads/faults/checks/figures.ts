@@ -8,7 +8,7 @@ import { within } from "../../../plan/problem.ts";
 import { stakeOf } from "../../../plan/topology/topology.ts";
 import type { PlannedChaos } from "../foresee.ts";
 import { kindOf } from "../kinds.ts";
-import { awaitedBy, checkMoment } from "../moments.ts";
+import { awaitedBy } from "../moments.ts";
 import type { ChaosOptions } from "../options.ts";
 import { absentAt, type PlannedFault } from "../schedule.ts";
 import { hitsServices, writtenNames } from "../services.ts";
@@ -16,6 +16,7 @@ import { spanMs } from "../span.ts";
 import { keepsQuorum, stakePercent } from "../targets.ts";
 import { checkCuts, checkSilence } from "./cuts.ts";
 import { checkOverlappingDelays } from "./delays.ts";
+import { checkMoment } from "./moments.ts";
 import { checkUpgrades } from "./upgrades.ts";
 
 /** The maximum number of peers that a hint lists. */

@@ -40,6 +40,9 @@ const links: LinkEffect<Options> = { effect: ({ rateKbit }) => ({ bandwidthKbit:
 /** Limits the bandwidth of links. */
 export const bandwidth: FaultKind<Options> = {
   fields,
+  effect: "bandwidth",
+  traits: ["sparesRequests"],
+  words: (whom) => `slow down the links of ${whom}`,
   needs: ["link.bandwidth"],
   takesDown: false,
   links,

@@ -22,6 +22,9 @@ const fields = {
 /** Sets clocks ahead or back. An affected node and its peers then reject each other's blocks. */
 export const clockOffset: FaultKind<OptionsOf<typeof fields>> = {
   fields,
+  effect: "clock",
+  traits: ["sparesRequests"],
+  words: (whom) => `shift the clock of ${whom}`,
   needs: ["clock.offset"],
   takesDown: false,
   links: null,

@@ -34,6 +34,9 @@ const links: LinkEffect<Options> = { effect: ({ delayMs, jitterMs }) => ({ delay
 /** Delays messages on links. */
 export const delay: FaultKind<Options> = {
   fields,
+  effect: "delay",
+  traits: ["sparesRequests"],
+  words: (whom) => `delay the links of ${whom}`,
   needs: ["link.delay"],
   takesDown: false,
   links,

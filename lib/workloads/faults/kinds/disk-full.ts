@@ -9,6 +9,9 @@ import { doneIf, everyLook, killRunning, startAll } from "../run/processes.ts";
 /** Makes every write of a node fail. The node may exit. At the end it gets room again, and a new process. */
 export const diskFull: FaultKind<OptionsOf<typeof LASTING_FIELDS>> = {
   fields: LASTING_FIELDS,
+  effect: "down",
+  traits: ["fillsDisk"],
+  words: (whom) => `fill the disk of ${whom}`,
   needs: ["node.kill", "disk.full"],
   takesDown: "stopped",
   links: null,

@@ -31,6 +31,9 @@ const RECONNECT_MS = 2_000;
 /** Cuts and restores links repeatedly. */
 export const flap: FaultKind<Options> = {
   fields,
+  effect: "cut",
+  traits: ["endsByItself", "sparesRequests"],
+  words: (whom) => `cut the links of ${whom} again and again`,
   needs: ["link.partition"],
   takesDown: false,
   links,

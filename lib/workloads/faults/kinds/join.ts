@@ -20,6 +20,9 @@ const fields = {
 /** Starts nodes during the run, not at its beginning. */
 export const join: FaultKind<OptionsOf<typeof fields>> = {
   fields,
+  effect: "joining",
+  traits: [],
+  words: (whom) => `start ${whom} for the first time`,
   needs: ["node.join"],
   takesDown: false,
   joins: true,

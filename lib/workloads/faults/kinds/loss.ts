@@ -32,6 +32,9 @@ const links: LinkEffect<Options> = { effect: ({ loss }) => ({ loss }), pairs: li
 /** Drops a share of the messages on links. */
 export const loss: FaultKind<Options> = {
   fields,
+  effect: "loss",
+  traits: ["sparesRequests"],
+  words: (whom) => `drop packets on the links of ${whom}`,
   needs: ["link.loss"],
   takesDown: false,
   links,

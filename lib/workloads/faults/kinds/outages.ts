@@ -14,6 +14,9 @@ export const kill = outage("kill");
 function outage(how: "stop" | "kill"): FaultKind<OptionsOf<typeof LASTING_FIELDS>> {
   return {
     fields: LASTING_FIELDS,
+    effect: "down",
+    traits: how === "kill" ? ["hitsProcesses", "kills"] : ["hitsProcesses"],
+    words: (whom) => `${how} ${whom}`,
     needs: [`node.${how}`],
     takesDown: "stopped",
     links: null,

@@ -47,6 +47,9 @@ const links: LinkEffect<Options> = {
 /** Splits the network into sides that can't communicate. */
 export const partition: FaultKind<Options> = {
   fields,
+  effect: "cut",
+  traits: ["sparesRequests"],
+  words: (whom) => `cut ${whom} off from the other nodes`,
   needs: ["link.partition"],
   takesDown: false,
   links,

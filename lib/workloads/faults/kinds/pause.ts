@@ -5,6 +5,9 @@ import { everyLook, onAll } from "../run/processes.ts";
 /** Freezes processes, so they accept connections but never answer. Verified by the process state that the OS reports. */
 export const pause: FaultKind<OptionsOf<typeof LASTING_FIELDS>> = {
   fields: LASTING_FIELDS,
+  effect: "paused",
+  traits: ["hitsProcesses", "freezes"],
+  words: (whom) => `freeze ${whom}`,
   needs: ["node.pause"],
   takesDown: "frozen",
   links: null,

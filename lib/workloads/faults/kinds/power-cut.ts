@@ -21,6 +21,9 @@ const fields = {
 /** Kills nodes, and takes their newest writes from their disks. */
 export const powerCut: FaultKind<OptionsOf<typeof fields>> = {
   fields,
+  effect: "down",
+  traits: ["erasesState"],
+  words: (whom) => `cut the power of ${whom}`,
   needs: ["node.kill", "disk.power-cut"],
   takesDown: "stopped",
   links: null,

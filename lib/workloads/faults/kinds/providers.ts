@@ -71,6 +71,9 @@ export const withdraw = kindOf({
 function kindOf(change: Change): FaultKind<Options> {
   return {
     fields,
+    effect: "role",
+    traits: ["asksProvider"],
+    words: (whom) => `${change.verb} ${whom} as a Blend provider`,
     needs: [],
     takesDown: false,
     links: null,

@@ -8,6 +8,9 @@ const fields = { targets: targets("one") } satisfies Fields<NodeFault>;
 /** Restarts nodes with the same files and addresses. */
 export const restart: FaultKind<OptionsOf<typeof fields>> = {
   fields,
+  effect: "down",
+  traits: ["hitsProcesses", "restartsAtOnce"],
+  words: (whom) => `restart ${whom}`,
   needs: ["node.restart"],
   takesDown: "stopped",
   links: null,

@@ -21,6 +21,9 @@ const fields = {
 /** Restarts nodes one by one. */
 export const rollingRestart: FaultKind<OptionsOf<typeof fields>> = {
   fields,
+  effect: "down",
+  traits: ["hitsProcesses"],
+  words: (whom) => `restart ${whom}, one after the other`,
   needs: ["node.restart"],
   takesDown: "stopped",
   inTurn: () => true,

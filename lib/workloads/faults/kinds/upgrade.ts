@@ -45,6 +45,9 @@ type Options = OptionsOf<typeof fields>;
 /** Restarts nodes with another program, on the state that the old one left. */
 export const upgrade: FaultKind<Options> = {
   fields,
+  effect: "down",
+  traits: [],
+  words: (whom) => `upgrade ${whom}`,
   needs: ["node.restart"],
   takesDown: "stopped",
   links: null,

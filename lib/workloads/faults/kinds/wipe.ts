@@ -9,6 +9,9 @@ import { CALL_TIMEOUT_MS, doneIf, everyLook, gauge, orNotYet, startAll } from ".
 /** Deletes the state of nodes, which must then fetch the whole chain again. */
 export const wipe: FaultKind<OptionsOf<typeof LASTING_FIELDS>> = {
   fields: LASTING_FIELDS,
+  effect: "wiped",
+  traits: ["hitsProcesses", "erasesState"],
+  words: (whom) => `delete the state of ${whom}, and keep it down`,
   needs: ["node.stop", "disk.wipe"],
   takesDown: "stopped",
   links: null,

@@ -6,7 +6,7 @@ import { messageId } from "../../../model/chain/suite.ts";
 import { type BlobId, type ChannelId, type MessageId, type SignedTx, ZERO_ID } from "../../../model/chain/types.ts";
 import { blobMessageId, signBlobOp, signInscription } from "../../../model/chain/wallet.ts";
 import type { BlockFeed, HeadChange, SeenBlock } from "../../../model/feed.ts";
-import { isOverdue } from "../resend.ts";
+import { type Tracked, UNSENT } from "../tracker.ts";
 
 export type Content =
   | { readonly type: "inscription"; readonly inscription: Uint8Array }
@@ -14,9 +14,8 @@ export type Content =
   /** The message is final and will never be resent, so its bytes have been dropped. */
   | { readonly type: "buried" };
 
-export interface Message {
-  /** Position in the channel, from 0. Messages must enter the chain in this order. */
-  readonly index: number;
+/** `n` is its position in the channel, from 0. `sentAt` is null until a node has accepted it. */
+export interface Message extends Tracked {
   content: Content;
   /** Scheduled time, ms on the run's clock. */
   readonly intended: number;
@@ -32,10 +31,6 @@ export interface Message {
   readonly recorded: Set<BlobId>;
   /** The last node that the message was sent to; null if it was never sent. */
   askedOf: string | null;
-  /** True while the message is being delivered. */
-  sending: boolean;
-  /** Height of the chain when a node last accepted the message; null if none has. */
-  deliveredAt: number | null;
   /** The error of the last failed delivery. */
   lastError: string | null;
 }
@@ -77,7 +72,8 @@ export class Channel {
 
   append(content: Content, intended: number): Message {
     const message: Message = {
-      index: this.#messages.length,
+      ...UNSENT,
+      n: this.#messages.length,
       content,
       intended,
       parent: ZERO_ID,
@@ -86,8 +82,6 @@ export class Channel {
       earlier: [],
       recorded: new Set(),
       askedOf: null,
-      sending: false,
-      deliveredAt: null,
       lastError: null,
     };
     this.#messages.push(message);
@@ -101,17 +95,12 @@ export class Channel {
   }
 
   isConfirmed(message: Message): boolean {
-    return message.index < this.#confirmed();
+    return message.n < this.#confirmed();
   }
 
-  /** Returns messages to deliver (again): no node has accepted them, or the node that did has probably lost them. */
-  due(headHeight: number): readonly Message[] {
-    const what = this.#layout === null ? "built message" : "signed message";
-    // Without a layout, the parent of a later message isn't known until the chain has the one before it.
-    const sendable = this.underWay().slice(0, this.#layout === null ? 1 : undefined);
-    return sendable.filter(
-      ({ sending, deliveredAt }) => !sending && (deliveredAt === null || isOverdue(what, deliveredAt, headHeight)),
-    );
+  /** Returns the messages that can still be sent, oldest first. */
+  unburied(): readonly Message[] {
+    return this.#messages.slice(this.#buried);
   }
 
   /** Gives a message other bytes, and so another id, for its next attempt. */
@@ -136,7 +125,7 @@ export class Channel {
     if (left > 0) this.#canonical.splice(-left);
     this.#extend(change.added.flatMap((block) => this.#ownIn(block)));
     // Real nodes forget a message once it was in a block, so there is no use in waiting for an abandoned one.
-    if (left > 0 && this.#layout === null) for (const message of this.underWay()) message.deliveredAt = null;
+    if (left > 0 && this.#layout === null) for (const message of this.underWay()) message.sentAt = null;
     this.#bury();
   }
 
@@ -163,7 +152,7 @@ export class Channel {
       if (!message) continue;
       message.blob = blob;
       const isEarlierAttempt = this.#layout === null && blob !== null && !message.recorded.has(blob);
-      if (message.deliveredAt === null || isEarlierAttempt) this.#unanswered.push(message);
+      if (message.sentAt === null || isEarlierAttempt) this.#unanswered.push(message);
       if (message.id === id) continue;
       message.id = id;
       for (const later of this.#messages.slice(this.#canonical.length)) this.#link(later);
@@ -171,11 +160,11 @@ export class Channel {
   }
 
   #link(message: Message): void {
-    const before = this.#messages[message.index - 1];
+    const before = this.#messages[message.n - 1];
     const parent = before ? (before.id ?? ZERO_ID) : ZERO_ID;
     if (message.parent === parent && message.id !== null) return;
     message.parent = parent;
-    message.deliveredAt = null;
+    message.sentAt = null;
     this.#predict(message);
   }
 

@@ -6,10 +6,12 @@ import { blake2b256 } from "../../../model/chain/blake2b.ts";
 import { txHash } from "../../../model/chain/suite.ts";
 import type { BlobId, SignedTx } from "../../../model/chain/types.ts";
 import { channelSigner } from "../../../model/chain/wallet.ts";
+import type { HeadChange } from "../../../model/feed.ts";
 import type { RunContext } from "../../../model/run-context.ts";
 import { inscribe } from "../inscribe.ts";
 import { offerTx, requestError } from "../offer.ts";
 import { WorkloadStage } from "../stage.ts";
+import { Tracker } from "../tracker.ts";
 import type { Channel, Content, Message } from "./channel.ts";
 
 /**
@@ -24,47 +26,58 @@ type BlobContent = Extract<Content, { type: "blob" }>;
 
 /** Delivers the channels' messages to nodes during one stage, and records the outcome. */
 export class Delivery extends WorkloadStage {
-  readonly #channels: readonly Channel[];
+  readonly #trackers: ReadonlyMap<Channel, Tracker<Message>>;
   readonly #executors: Random;
 
   constructor(workload: string, ctx: RunContext, channels: readonly Channel[]) {
     super(workload, ctx);
-    this.#channels = channels;
+    this.#trackers = new Map(channels.map((channel) => [channel, this.#trackerOf(channel)]));
     this.#executors = ctx.random("executors");
+  }
+
+  #trackerOf(channel: Channel): Tracker<Message> {
+    const tracker = new Tracker<Message>({
+      attempt: (_, message) => this.#deliver(channel, message),
+      // The channel follows the chain by position, and knows itself what is final.
+      depthOf: (message) => (channel.isConfirmed(message) ? 0 : undefined),
+      finalDepth: Infinity,
+      // If only a node can compute an id, the parent of a message is unknown until the chain has the one before it.
+      ...(this.ctx.nodeKind.chain?.predictableMessageIds && this.ctx.plan.da
+        ? { kind: "signed message" }
+        : { kind: "built message", senderOf: () => channel }),
+    });
+    for (const message of channel.unburied()) tracker.add(message);
+    return tracker;
   }
 
   /** Follows the chain while `main` runs. Calls `moved` after each change of the canonical chain. */
   during(main: () => Promise<void>, moved?: () => void): Promise<void> {
-    for (const channel of this.#channels) {
-      channel.resync(this.ctx.feed);
-      this.#recordUnanswered(channel);
-    }
-    return this.followChain(main, (change) => {
-      for (const channel of this.#channels) {
-        channel.follow(change);
+    const follow = (change?: HeadChange) => {
+      for (const [channel, tracker] of this.#trackers) {
+        if (change) channel.follow(change);
+        else channel.resync(this.ctx.feed);
         this.#recordUnanswered(channel);
-        this.resume(channel);
+        tracker.follow(this, change);
       }
+    };
+    follow();
+    return this.followChain(main, (change) => {
+      follow(change);
       moved?.();
     });
   }
 
-  /** Delivers a message in the background. */
+  /** Delivers a new message in the background. */
   send(channel: Channel, message: Message): void {
-    this.tasks.add(this.#deliver(channel, message));
-  }
-
-  /** Resends the messages that no node has accepted, or that a node has probably lost. */
-  resume(channel: Channel): void {
-    for (const message of channel.due(this.ctx.feed.head().height)) this.send(channel, message);
+    must(this.#trackers.get(channel), `the tracker of channel ${channel.id}`).send(this, message);
   }
 
   /** Records the messages that were never delivered. */
   giveUp(): void {
     const { events } = this.ctx;
-    for (const channel of this.#channels) {
-      for (const { content, deliveredAt, lastError } of channel.underWay()) {
-        if (deliveredAt !== null) continue;
+    for (const channel of this.#trackers.keys()) {
+      for (const { content, sentAt, lastError } of channel.underWay()) {
+        if (sentAt !== null) continue;
         const why = lastError ?? "no node answered before the run settled";
         if (content.type === "inscription") events.emit("inscription.failed", { channel: channel.id, why });
         if (content.type === "blob") events.emit("blob.failed", { workload: this.workload, n: content.n, why });
@@ -73,22 +86,15 @@ export class Delivery extends WorkloadStage {
   }
 
   /** Retries every half slot until a node accepts the message or it appears in the chain. */
-  async #deliver(channel: Channel, message: Message): Promise<void> {
-    const { clock, feed, plan, signal } = this.ctx;
-    message.sending = true;
-    try {
-      while (!channel.isConfirmed(message)) {
-        const { parent } = message;
-        // A reorganisation may have replaced the parent meanwhile.
-        if ((await this.#deliverOnce(channel, message)) && message.parent === parent) {
-          message.deliveredAt = feed.head().height;
-          return;
-        }
-        await clock.sleep(plan.consensus.slotMs / 2, signal);
-      }
-    } finally {
-      message.sending = false;
+  async #deliver(channel: Channel, message: Message): Promise<boolean> {
+    const { clock, plan, signal } = this.ctx;
+    while (!channel.isConfirmed(message)) {
+      const { parent } = message;
+      // A reorganisation may have replaced the parent meanwhile.
+      if ((await this.#deliverOnce(channel, message)) && message.parent === parent) return true;
+      await clock.sleep(plan.consensus.slotMs / 2, signal);
     }
+    return false;
   }
 
   /** Records messages that reached the chain although no node acknowledged them. */
@@ -96,7 +102,7 @@ export class Delivery extends WorkloadStage {
     const { events, feed, nodeKind } = this.ctx;
     for (const message of channel.takeUnanswered()) {
       const { content, id, blob, askedOf: node } = message;
-      message.deliveredAt = feed.head().height;
+      message.sentAt = feed.head().height;
       if (id === null || node === null) continue;
       if (content.type === "inscription") events.emit("inscription.accepted", { channel: channel.id, message: id });
       if (content.type !== "blob" || blob === null) continue;
@@ -117,10 +123,10 @@ export class Delivery extends WorkloadStage {
    * its dispersal failed or its block was abandoned.
    */
   #renew(channel: Channel, message: Message): void {
-    const { content, askedOf, earlier, index } = message;
+    const { content, askedOf, earlier, n } = message;
     if (askedOf === null || content.type === "buried" || this.ctx.nodeKind.chain?.predictableMessageIds) return;
     const { length } = content.type === "blob" ? content.data : content.inscription;
-    channel.renew(message, this.ctx.random(`retry ${channel.id} ${index} ${earlier.length}`).bytes(length));
+    channel.renew(message, this.ctx.random(`retry ${channel.id} ${n} ${earlier.length}`).bytes(length));
   }
 
   /**
@@ -128,13 +134,13 @@ export class Delivery extends WorkloadStage {
    * shares, so a retry only resubmits the transaction.
    */
   async #deliverOnce(channel: Channel, message: Message): Promise<boolean> {
-    const { content, deliveredAt } = message;
+    const { content, sentAt } = message;
     if (content.type === "buried") return true;
     if (content.type === "inscription" && this.ctx.nodeKind.chain?.keptWallets) {
       this.#renew(channel, message);
       return this.#inscribeByNode(channel, message);
     }
-    if (content.type === "blob" && deliveredAt === null) return this.#disperse(channel, message);
+    if (content.type === "blob" && sentAt === null) return this.#disperse(channel, message);
     const signed = channel.transactionOf(message);
     if (content.type === "inscription") return signed !== null && this.#inscribe(channel, message, signed);
     if (signed !== null && (await this.#offerAgain(channel, message, content.n, signed))) return true;

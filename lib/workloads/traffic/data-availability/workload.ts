@@ -83,7 +83,7 @@ export class DataAvailabilityWorkload implements Workload {
   }
 
   async resend(ctx: RunContext): Promise<void> {
-    await this.#resendDuring(new Delivery(this.name, ctx, this.#channels), () => untilOver(ctx));
+    await new Delivery(this.name, ctx, this.#channels).during(() => untilOver(ctx));
   }
 
   /** Resends lost messages until the chain has all of them. Those that no node ever accepted count as failed. */
@@ -94,16 +94,9 @@ export class DataAvailabilityWorkload implements Workload {
       return left[0] ? `${left.length} are missing; ${left[0].lastError ?? "a node accepted the first one"}` : null;
     };
     try {
-      await this.#resendDuring(delivery, () => allIncluded(ctx, "channel message", pending));
+      await delivery.during(() => allIncluded(ctx, "channel message", pending));
     } finally {
       delivery.giveUp();
     }
-  }
-
-  #resendDuring(delivery: Delivery, wait: () => Promise<void>): Promise<void> {
-    return delivery.during(() => {
-      for (const channel of this.#channels) delivery.resume(channel);
-      return wait();
-    });
   }
 }

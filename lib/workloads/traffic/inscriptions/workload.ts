@@ -9,6 +9,7 @@ import { channelIdOf } from "../data-availability/channel.ts";
 import { inscribe } from "../inscribe.ts";
 import { steady } from "../open-loop.ts";
 import { Senders, type TxSender } from "../senders.ts";
+import { WorkloadStage } from "../stage.ts";
 import { ratePerMs } from "../transactions/load.ts";
 import { channelCount, type InscriptionsOptions } from "./options.ts";
 
@@ -28,16 +29,16 @@ export class InscriptionsWorkload implements Workload {
     const interval = blockIntervalMs(ctx.plan, ctx.nodeKind);
     const count = channelCount(this.#options, interval);
     const senders = Array.from({ length: count }, (_, index) => channel(channelIdOf(this.name, index), size, ctx));
-    this.#senders = new Senders(this.name, senders);
+    this.#senders = new Senders(this.name, senders, ctx.plan.consensus.k);
     await this.#senders.drive(ctx, steady(1 / ratePerMs(rate, per, interval)), "channel");
   }
 
   async resend(ctx: RunContext): Promise<void> {
-    await this.#senders?.resend(ctx);
+    await this.#senders?.tracker.resend(new WorkloadStage(this.name, ctx));
   }
 
   async settle(ctx: RunContext): Promise<void> {
-    await this.#senders?.settle(ctx);
+    await this.#senders?.tracker.settle(new WorkloadStage(this.name, ctx));
   }
 }
 

@@ -1,10 +1,11 @@
-import { CodedError, errorText } from "../../../core/errors.ts";
+import { CodedError, errorText, must } from "../../../core/errors.ts";
 import type { RunningNode } from "../../../model/backend/cluster.ts";
 import type { TxHash } from "../../../model/chain/types.ts";
 import type { EventData } from "../../../model/events/events.ts";
 import type { BuiltTx, ChainOperations } from "../../../model/operations.ts";
 import type { RunContext } from "../../../model/run-context.ts";
-import { isOverdue } from "../resend.ts";
+import type { WorkloadStage } from "../stage.ts";
+import { type Tracked, Tracker, UNSENT } from "../tracker.ts";
 
 /** A wallet resends to the same node this many times before it tries others, like a client that has only one node. */
 const OWN_ROUNDS = 2;
@@ -64,32 +65,43 @@ export function nodeOfRound<Node extends { planned: { stake: number } }>(
   return running.reduce((most, node) => (node.planned.stake > most.planned.stake ? node : most), next);
 }
 
+/** An entry has several transactions if they are rivals. One of them is enough. */
+interface Entry extends Tracked {
+  readonly rivals: readonly Posted[];
+  /** How often it has become the oldest missing one. That happens again whenever its block loses. */
+  misses: number;
+}
+
 /**
  * The transactions of one wallet that aren't final. Only this wallet spends their notes, so they stay valid in their
  * order on every branch, and sending the same bytes again repairs any loss.
  */
 export class Outbox {
   readonly #chain: ChainOperations;
-  /** An entry has several transactions if they are rivals. One of them is enough. */
-  #entries: (readonly Posted[])[] = [];
+  readonly #tracker: Tracker<Entry>;
+  #added = 0;
   readonly #wrong: TxHash[] = [];
-  /** How often each entry has become the oldest missing one. That happens again whenever its block loses. */
-  readonly #misses = new WeakMap<readonly Posted[], number>();
   /** The oldest missing entry, and what has happened since it became that. */
-  #wait:
-    | { entry: readonly Posted[]; from: number; since: number; at: number; rounds: number; taken: number }
-    | undefined;
+  #wait: { entry: Entry; from: number; since: number; rounds: number; taken: number } | undefined;
 
-  constructor(chain: ChainOperations) {
+  /** @param k the chain's security parameter */
+  constructor(chain: ChainOperations, k: number) {
     this.#chain = chain;
+    this.#tracker = new Tracker({
+      kind: "operation",
+      attempt: ({ ctx }) => this.#nextRound(ctx),
+      depthOf: ({ rivals }, feed) => rivals.map(({ tx }) => feed.txDepth(tx.id)).find((depth) => depth !== undefined),
+      finalDepth: 2 * k + 1,
+      senderOf: () => this,
+    });
   }
 
-  add(entry: readonly Posted[]): void {
-    this.#entries.push(entry);
+  add(rivals: readonly Posted[]): void {
+    this.#tracker.add({ ...UNSENT, n: this.#added++, rivals, misses: 0 });
   }
 
   remove(posted: Posted): void {
-    this.#entries = this.#entries.filter((entry) => !entry.includes(posted));
+    for (const entry of this.#tracker.missing()) if (entry.rivals.includes(posted)) this.#tracker.remove(entry);
   }
 
   addWrong(tx: TxHash): void {
@@ -104,61 +116,52 @@ export class Outbox {
     return this.#wrong.some((tx) => feed.txDepth(tx) !== undefined);
   }
 
-  missing(ctx: RunContext): (readonly Posted[])[] {
-    const { feed } = ctx;
-    if (this.isSpoilt(ctx)) return [];
-    return this.#entries.filter((entry) => entry.every(({ tx }) => feed.txDepth(tx.id) === undefined));
+  missing(ctx: RunContext): readonly Entry[] {
+    this.#tracker.update(ctx.feed);
+    return this.isSpoilt(ctx) ? [] : this.#tracker.missing();
   }
 
   /** Sends all missing transactions again if the oldest is overdue. */
-  async repair(ctx: RunContext): Promise<void> {
-    const { feed, clock, plan, events } = ctx;
-    const isFinal = ({ tx }: Posted) => (feed.txDepth(tx.id) ?? 0) > 2 * plan.consensus.k;
-    this.#entries = this.#entries.filter((entry) => !entry.some(isFinal));
+  async repair(stage: WorkloadStage): Promise<void> {
+    const { ctx } = stage;
     const missing = this.missing(ctx);
     const [entry] = missing;
-    const { height } = feed.head();
-    if (entry !== this.#wait?.entry) {
-      this.#wait = entry && { entry, from: height, since: clock.now(), at: height, rounds: 0, taken: 0 };
-      if (entry) await this.#afterLostBlocks(ctx, entry, missing);
+    const { height } = ctx.feed.head();
+    if (entry === this.#wait?.entry) {
+      if (entry && this.#tracker.due(height).includes(entry)) await this.#tracker.attempt(stage, entry);
+      return;
     }
-    const wait = this.#wait;
-    if (!wait || !isOverdue("operation", wait.at, height)) return;
+    this.#wait = entry && { entry, from: height, since: ctx.clock.now(), rounds: 0, taken: 0 };
+    if (!entry) return;
+    // It couldn't get in before the earlier ones, so its wait begins now.
+    entry.sentAt = height;
+    // A node that nobody hears puts a transaction into one losing block after another, so that it never becomes overdue.
+    const losses = entry.misses++;
+    if (losses > OWN_ROUNDS) await this.#resendAll(ctx, missing, losses);
+  }
+
+  async #nextRound(ctx: RunContext): Promise<boolean> {
+    const wait = must(this.#wait, "the wait of an overdue transaction");
     if (wait.taken === STUCK_ROUNDS) {
-      for (const { tx, takers } of wait.entry) {
-        events.emit("operation.stuck", {
-          tx: tx.id,
-          blocks: height - wait.from,
-          nodes: [...takers],
-          since: wait.since,
-        });
+      const blocks = ctx.feed.head().height - wait.from;
+      for (const { tx, takers } of wait.entry.rivals) {
+        ctx.events.emit("operation.stuck", { tx: tx.id, blocks, nodes: [...takers], since: wait.since });
       }
     }
-    wait.rounds++;
-    for (const one of missing) {
-      const isTaken = await this.#resend(ctx, one, wait.rounds);
-      if (one === entry) wait.taken = isTaken ? wait.taken + 1 : 0;
-      // The later ones depend on it.
-      if (!isTaken) break;
-    }
-    wait.at = feed.head().height;
+    const taken = await this.#resendAll(ctx, this.#tracker.missing(), ++wait.rounds);
+    wait.taken = taken > 0 ? wait.taken + 1 : 0;
+    return true;
   }
 
-  /** A node that nobody hears puts a transaction into one losing block after another, so that it never becomes overdue. */
-  async #afterLostBlocks(
-    ctx: RunContext,
-    oldest: readonly Posted[],
-    missing: readonly (readonly Posted[])[],
-  ): Promise<void> {
-    const losses = this.#misses.get(oldest) ?? 0;
-    this.#misses.set(oldest, losses + 1);
-    if (losses <= OWN_ROUNDS) return;
-    for (const entry of missing) if (!(await this.#resend(ctx, entry, losses))) break;
+  /** Returns how many entries nodes took. It ends at the first that none took, because the later ones depend on it. */
+  async #resendAll(ctx: RunContext, entries: readonly Entry[], round: number): Promise<number> {
+    for (const [taken, { rivals }] of entries.entries()) if (!(await this.#resend(ctx, rivals, round))) return taken;
+    return entries.length;
   }
 
-  async #resend(ctx: RunContext, entry: readonly Posted[], round: number): Promise<boolean> {
+  async #resend(ctx: RunContext, rivals: readonly Posted[], round: number): Promise<boolean> {
     let isTaken = false;
-    for (const posted of entry) {
+    for (const posted of rivals) {
       if (ctx.feed.txDepth(posted.tx.id) !== undefined) return true;
       const running = ctx.cluster.running();
       const own = running.find(({ planned }) => planned.name === posted.node);

@@ -3,8 +3,8 @@
 import type { Random } from "../../../core/random.ts";
 import type { RunningNode } from "../../../model/backend/cluster.ts";
 import type { RunContext } from "../../../model/run-context.ts";
-import { faultHas } from "../../../model/traits.ts";
 import { blockIntervalMs } from "../../../plan/forecast.ts";
+import { faultHas } from "../../faults/kinds.ts";
 import { unevenly } from "../draws.ts";
 import type { Operation } from "./action.ts";
 

@@ -32,7 +32,7 @@ export class OperationWallets {
     this.#named = must(nodeKind.chain?.namedWallets?.(plan), "the named wallets");
     this.all = OPERATION_WALLETS.map(({ name }) => ({
       key: this.#named.keyOf(name),
-      outbox: new Outbox(this.#chain),
+      outbox: new Outbox(this.#chain, plan.consensus.k),
     }));
     this.#features = this.#chain.features;
   }

@@ -138,7 +138,7 @@ export class OperationsWorkload implements Workload {
 
   settle(ctx: RunContext): Promise<void> {
     const pending = () => {
-      const missing = this.#usable.flatMap(({ outbox }) => outbox.missing(ctx)).flat();
+      const missing = this.#usable.flatMap(({ outbox }) => outbox.missing(ctx)).flatMap(({ rivals }) => rivals);
       return missing[0] ? `${missing.length} are missing, the first is ${missing[0].tx.id}` : null;
     };
     return this.#repairing(ctx, () => allIncluded(ctx, "transaction", pending));
@@ -153,7 +153,7 @@ export class OperationsWorkload implements Workload {
     const repair = async (wallet: OwnWallet) => {
       while (!inner.signal.aborted) {
         wallet.isSpoilt ||= wallet.outbox.isSpoilt(inner);
-        await wallet.outbox.repair(inner);
+        await wallet.outbox.repair(stage);
         await pause(ctx.clock, ctx.plan.consensus.slotMs, inner.signal);
       }
     };

@@ -7,19 +7,18 @@ import {
 } from "../../../model/chain/wallet.ts";
 import type { SignedAhead, Wallet } from "../../../model/sign-ahead.ts";
 import type { PlannedStart } from "../open-loop.ts";
-import type { Offered } from "../resend.ts";
+import type { Offered } from "../scheduled.ts";
+import { type Tracked, UNSENT } from "../tracker.ts";
 import type { Material, OwnedNote } from "./material.ts";
 
 /** A lane's transaction that isn't final: it has yet to enter the chain, or a reorganisation can still remove it. */
-export interface Transfer extends PlannedStart, Offered {
+export interface Transfer extends Tracked, PlannedStart, Offered {
   readonly lane: Lane;
   /** The note that the transfer creates. Cached, because computing the id costs as much as signing. */
   readonly note: NoteId;
   readonly owner: KeyedWallet;
   readonly signed: SignedTx;
   readonly tx: TxHash;
-  /** Height of the canonical block that contains the transfer; null while it is pending. */
-  height: number | null;
 }
 
 /** A chain of transfers that begins with a wallet's note. Each one spends the note that the previous one created. */
@@ -65,10 +64,8 @@ export class Lane {
       signed,
       tx,
       note,
-      height: null,
       node: undefined,
-      offering: false,
-      offeredAt: 0,
+      ...UNSENT,
     };
     this.#transfers.push(transfer);
     this.#length++;
@@ -99,8 +96,8 @@ export class Lane {
     this.#length--;
   }
 
-  /** Removes and returns transfers in blocks up to `height`, which no reorganisation can reach any more. */
-  forget(height: number): readonly Transfer[] {
+  /** Removes the transfers in blocks up to `height`, which no reorganisation can reach any more. */
+  forget(height: number): void {
     let count = 0;
     for (const transfer of this.#transfers) {
       if (transfer.height === null || transfer.height > height) break;
@@ -108,6 +105,6 @@ export class Lane {
       this.#base = { note: transfer.note, owner: transfer.owner };
       count++;
     }
-    return this.#transfers.splice(0, count);
+    this.#transfers.splice(0, count);
   }
 }

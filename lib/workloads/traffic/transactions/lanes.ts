@@ -1,11 +1,11 @@
-import { getOrMake } from "../../../core/get-or-make.ts";
 import type { Random } from "../../../core/random.ts";
-import type { TxHash } from "../../../model/chain/types.ts";
 import type { Wallet as KeyedWallet } from "../../../model/chain/wallet.ts";
-import type { BlockFeed, HeadChange, SeenBlock } from "../../../model/feed.ts";
 import type { SignAhead, Wallet } from "../../../model/sign-ahead.ts";
-import type { PlannedStart } from "../open-loop.ts";
-import { isOverdue } from "../resend.ts";
+import { submitTo } from "../offer.ts";
+import { offerScheduled } from "../scheduled.ts";
+import type { WorkloadStage } from "../stage.ts";
+import { traceWaiting } from "../tracing.ts";
+import { Tracker } from "../tracker.ts";
 import { Lane, type Transfer } from "./lane.ts";
 import { REUSE_DEPTH_BLOCKS } from "./load.ts";
 import type { Material } from "./material.ts";
@@ -13,13 +13,7 @@ import type { Material } from "./material.ts";
 /** The lanes of all participating wallets, with their transfers that aren't final yet. */
 export class Lanes {
   readonly #lanes: readonly Lane[];
-  readonly #finalityDepth: number;
-  /** Transfers that are not final yet, by id. */
-  readonly #transfers = new Map<TxHash, Transfer>();
-  /** Transfers that are not in the canonical chain. */
-  readonly #pending = new Set<Transfer>();
-  /** Lanes with a transfer in the canonical block at each height, to be updated when that block becomes final. */
-  readonly #byHeight = new Map<number, Lane[]>();
+  readonly tracker: Tracker<Transfer>;
   /** Lanes in the order of their last use, oldest first. */
   readonly #queue: Lane[];
 
@@ -30,7 +24,15 @@ export class Lanes {
   constructor(wallets: readonly Wallet[], finalityDepth: number, ahead?: Pick<SignAhead, "take">) {
     this.#lanes = wallets.map((wallet, row) => new Lane(wallet, ahead && ((index) => ahead.take(row, index))));
     this.#queue = [...this.#lanes];
-    this.#finalityDepth = finalityDepth;
+    this.tracker = new Tracker({
+      kind: "signed transfer",
+      attempt: (stage, transfer) => this.#offer(stage, transfer),
+      depthOf: ({ tx }, feed) => feed.txDepth(tx),
+      finalDepth: finalityDepth,
+      onFinal: ({ lane }, height) => lane.forget(height),
+      resendsAbandoned: true,
+      inspect: traceWaiting,
+    });
   }
 
   /**
@@ -55,19 +57,6 @@ export class Lanes {
     return lane;
   }
 
-  /** Signs the lane's next transfer and starts tracking it. */
-  open(lane: Lane, start: PlannedStart, to?: KeyedWallet): Transfer {
-    const transfer = lane.next(start, to);
-    this.#transfers.set(transfer.tx, transfer);
-    this.#pending.add(transfer);
-    return transfer;
-  }
-
-  /** Returns the tracked transfers that a block contains. */
-  transfersIn({ txs }: SeenBlock): readonly Transfer[] {
-    return txs.map((tx) => this.#transfers.get(tx)).filter((transfer) => transfer !== undefined);
-  }
-
   /** Returns the participating wallets in their original order. */
   wallets(): readonly KeyedWallet[] {
     return this.#lanes.map(({ wallet }) => wallet);
@@ -78,64 +67,14 @@ export class Lanes {
     return random.pick(this.#lanes).material();
   }
 
-  /** Stops tracking a transfer that every node refused. */
-  withdraw(transfer: Transfer): void {
+  async #offer(stage: WorkloadStage, transfer: Transfer): Promise<boolean> {
+    const isTaken = await offerScheduled(stage, transfer, {
+      nextId: () => transfer.tx,
+      submit: (node) => submitTo(node, transfer.signed, stage.ctx.signal),
+    });
+    if (isTaken || transfer.height !== null) return true;
     transfer.lane.withdraw(transfer);
-    this.#transfers.delete(transfer.tx);
-    this.#pending.delete(transfer);
-  }
-
-  /** Applies a change of the canonical chain. @returns transfers that are no longer in the chain, oldest first */
-  follow(change: HeadChange): readonly Transfer[] {
-    const orphaned = new Set(change.removed.flatMap((block) => this.transfersIn(block)));
-    for (const transfer of orphaned) this.#place(transfer, null);
-    for (const block of change.added) {
-      for (const transfer of this.transfersIn(block)) {
-        this.#place(transfer, block.height);
-        orphaned.delete(transfer);
-      }
-    }
-    const height = change.added.at(-1)?.height;
-    if (height !== undefined) this.#forget(height - this.#finalityDepth);
-    return [...orphaned].sort((a, b) => a.n - b.n);
-  }
-
-  /** Looks up every transfer in the feed, to catch up on chain changes that weren't followed. */
-  resync(feed: BlockFeed): void {
-    for (const transfer of this.#transfers.values()) {
-      const depth = feed.txDepth(transfer.tx);
-      this.#place(transfer, depth === undefined ? null : feed.head().height - depth);
-    }
-  }
-
-  #place(transfer: Transfer, height: number | null): void {
-    transfer.height = height;
-    if (height === null) {
-      this.#pending.add(transfer);
-      return;
-    }
-    this.#pending.delete(transfer);
-    getOrMake(this.#byHeight, height, () => []).push(transfer.lane);
-  }
-
-  /** Drops final transfers. It visits only the affected lanes, because a slow pass would delay the next sends. */
-  #forget(height: number): void {
-    for (const [at, lanes] of this.#byHeight) {
-      if (at > height) continue;
-      this.#byHeight.delete(at);
-      for (const lane of lanes) for (const { tx } of lane.forget(height)) this.#transfers.delete(tx);
-    }
-  }
-
-  /** Returns the transfers that are not in the canonical chain, oldest first. */
-  underWay(): readonly Transfer[] {
-    return [...this.#pending].sort((a, b) => a.n - b.n);
-  }
-
-  /** Returns the transfers that have been pending for so long that their node has probably lost them. */
-  overdue(headHeight: number): readonly Transfer[] {
-    return this.underWay().filter(
-      ({ offering, offeredAt }) => !offering && isOverdue("signed transfer", offeredAt, headHeight),
-    );
+    this.tracker.remove(transfer);
+    return false;
   }
 }

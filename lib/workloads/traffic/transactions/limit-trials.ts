@@ -1,4 +1,5 @@
 import { CodedError } from "../../../core/errors.ts";
+import type { TxHash } from "../../../model/chain/types.ts";
 import type { SlotClock } from "../../../model/evidence/folds/window.ts";
 import {
   isLost,
@@ -47,11 +48,11 @@ export class LimitTrials {
   /** Handles a change of the canonical chain. */
   moved({ added }: HeadChange): void {
     if (!this.#current) return;
-    const { ctx, lanes } = this.#options;
+    const { ctx } = this.#options;
     const { watch, loop, stop } = this.#current;
     loop.dispatch();
     const now = ctx.clock.now();
-    for (const { n } of added.flatMap((block) => lanes.transfersIn(block))) watch.included(n, now);
+    for (const tx of added.flatMap(({ txs }) => txs)) watch.included(tx, now);
     if (!watch.isLost(now, this.#samples)) return;
     stop.abort(new CodedError("NR-CORE-INTERRUPTED", "the rate is known to be too high"));
   }
@@ -104,7 +105,7 @@ export class LimitTrials {
   async #drained(): Promise<boolean> {
     const { ctx, limit, lanes } = this.#options;
     const pending = () => {
-      const left = lanes.underWay().length;
+      const left = lanes.tracker.missing().length;
       return left === 0 ? null : `${left} are missing`;
     };
     const { plan, nodeKind } = ctx;
@@ -131,6 +132,7 @@ export class ProbeWatch {
   readonly #chain: SlotClock;
   readonly #countFrom: number;
   readonly #starts = new Map<number, Watched>();
+  readonly #signed = new Map<TxHash, Watched>();
 
   /** @param countFrom transactions scheduled before this time don't count */
   constructor(search: LimitOptions, chain: SlotClock, countFrom: number) {
@@ -148,8 +150,13 @@ export class ProbeWatch {
     this.#starts.delete(n);
   }
 
-  included(n: number, at: number): void {
+  signed({ n, tx }: { readonly n: number; readonly tx: TxHash }): void {
     const start = this.#starts.get(n);
+    if (start) this.#signed.set(tx, start);
+  }
+
+  included(tx: TxHash, at: number): void {
+    const start = this.#signed.get(tx);
     if (start) start.includedAt ??= at;
   }
 

@@ -75,28 +75,18 @@ test("messages removed from the chain are sent again in order, with the same ids
   assert.deepEqual(made.underWay().map(idOf), ids.slice(2));
 });
 
-test("a message is resent if two blocks pass without including it", () => {
-  const { channel: made, row } = channel(1);
-  assert.deepEqual(made.due(5), row);
-  for (const message of row) message.deliveredAt = 5;
-  assert.deepEqual(made.due(6), []);
-  assert.deepEqual(made.due(7), row);
-  (row[0] as Message).sending = true;
-  assert.deepEqual(made.due(7), row.slice(1));
-});
-
 test("a channel continues after an unexpected message from someone else", () => {
   const { channel: made, row } = channel(2);
-  for (const message of row) message.deliveredAt = 1;
+  for (const message of row) message.sentAt = 1;
   made.follow({ removed: [], added: [blockOf(1, [idOf(row[0]), STRANGER])] });
   assert.deepEqual(made.underWay(), row.slice(2));
   assert.equal(row[2]?.parent, STRANGER);
-  assert.equal(row[2]?.deliveredAt, null, "its transaction names the wrong parent and must be replaced");
+  assert.equal(row[2]?.sentAt, null, "its transaction names the wrong parent and must be replaced");
 });
 
 test("a message that is included without being acknowledged is reported once", () => {
   const { channel: made, row } = channel(1);
-  (row[0] as Message).deliveredAt = 1;
+  (row[0] as Message).sentAt = 1;
   made.follow({ removed: [], added: [blockOf(1, row.map(idOf))] });
   assert.deepEqual(made.takeUnanswered(), row.slice(1));
   assert.deepEqual(made.takeUnanswered(), []);
@@ -133,13 +123,19 @@ test("a channel drops the data of messages that no reorganisation can reach", ()
   );
 });
 
-test("without a layout, a message of an abandoned block is due at once, and the one after it waits for its parent", () => {
+test("without a layout, a message of an abandoned block counts as unsent", () => {
   const { channel: made, row } = channel(2, null);
   const blocks = [blockOf(1, [idOf(row[0])]), blockOf(2, ["a".repeat(64)]), blockOf(3, ["b".repeat(64)])];
   made.follow({ removed: [], added: blocks });
-  for (const message of row) message.deliveredAt = 2;
+  for (const message of row) message.sentAt = 2;
   made.follow({ removed: blocks.slice(1), added: [blockOf(2, []), blockOf(3, [])] });
-  assert.deepEqual(made.due(3), [row[1]]);
+  assert.deepEqual(
+    made.underWay().map(({ n, sentAt }) => [n, sentAt]),
+    [
+      [1, null],
+      [2, null],
+    ],
+  );
 });
 
 test("a renewed message remembers its earlier bytes, and is reported if one of them reaches the chain", () => {
@@ -151,9 +147,9 @@ test("a renewed message remembers its earlier bytes, and is reported if one of t
   assert.notEqual(idOf(opening), first);
   made.renew(blob, data(7));
   assert.deepEqual([blob.content, blob.earlier], [{ type: "blob", n: 0, data: data(7) }, [data(0)]]);
-  opening.deliveredAt = 1;
+  opening.sentAt = 1;
   made.follow({ removed: [], added: [blockOf(1, [first])] });
-  blob.deliveredAt = 1;
+  blob.sentAt = 1;
   blob.recorded.add("new");
   made.follow({ removed: [], added: [{ ...blockOf(2, []), messages: [{ channel: ID, id: STRANGER, blob: "old" }] }] });
   assert.deepEqual(made.takeUnanswered(), [blob]);

@@ -3,6 +3,7 @@ import test from "node:test";
 import type { ChainOperations } from "../../../../lib/model/operations.ts";
 import type { RunContext } from "../../../../lib/model/run-context.ts";
 import { nodeOfRound, Outbox } from "../../../../lib/workloads/traffic/operations/outbox.ts";
+import type { WorkloadStage } from "../../../../lib/workloads/traffic/stage.ts";
 
 test("a missing transaction is resent to the node with the most stake before it counts as left out", () => {
   for (let leader = 0; leader < 7; leader++) {
@@ -16,8 +17,8 @@ test("a missing transaction is resent to the node with the most stake before it 
 
 test("a wallet reports no missing transactions once the chain has one of its invalid ones, however late", () => {
   const chain = new Map<string, number>();
-  const ctx = { feed: { txDepth: (tx: string) => chain.get(tx) } } as RunContext;
-  const outbox = new Outbox({} as ChainOperations);
+  const ctx = { feed: { txDepth: (tx: string) => chain.get(tx), head: () => ({ height: 1 }) } } as RunContext;
+  const outbox = new Outbox({} as ChainOperations, 20);
   const twin = { id: "twin", body: null, noteOf: () => assert.fail() };
   outbox.addWrong("wrong");
   outbox.add([{ tx: twin, node: "validator-0", takers: new Set() }]);
@@ -30,17 +31,17 @@ test("a transaction goes to another node if its own keeps putting it into blocks
   const nodes = [1, 9].map((stake, i) => ({ planned: { name: `validator-${i}`, stake } }));
   const asked: unknown[] = [];
   const at = (node: unknown) => ({ submit: async () => asked.push(node) && { type: "accepted" } });
-  const outbox = new Outbox({ at } as unknown as ChainOperations);
+  const outbox = new Outbox({ at } as unknown as ChainOperations, 20);
   outbox.add([{ tx: { id: "tx", body: null, noteOf: () => assert.fail() }, node: "validator-1", takers: new Set() }]);
   for (let height = 1; height <= 20; height++) {
-    await outbox.repair({
+    const ctx = {
       // The own node's block is the highest for a moment, at every third height.
       feed: { txDepth: () => (height % 3 === 0 ? 0 : undefined), head: () => ({ height }) },
       clock: { now: () => height },
-      plan: { consensus: { k: 20 } },
       events: { emit: (type: string) => assert.notEqual(type, "operation.stuck") },
       cluster: { running: () => nodes },
-    } as unknown as RunContext);
+    };
+    await outbox.repair({ ctx } as unknown as WorkloadStage);
   }
   assert.ok(asked.includes(nodes[0]));
 });

@@ -11,6 +11,7 @@ import { BlockTree } from "../../../../lib/runner/feed/block-tree.ts";
 import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
 import { steady } from "../../../../lib/workloads/traffic/open-loop.ts";
 import { Senders, type TxSender } from "../../../../lib/workloads/traffic/senders.ts";
+import { WorkloadStage } from "../../../../lib/workloads/traffic/stage.ts";
 import { runVirtually } from "../../../support/virtual-run.ts";
 
 /** Drops the events of built-in workloads, which custom ones may not record. */
@@ -18,25 +19,29 @@ const silent = (ctx: RunContext): RunContext => Object.create(ctx, { events: { v
 
 test("a transaction is resent if the drive ended before the node responded", async () => {
   let asked = 0;
-  const senders = new Senders("slow", [
-    {
-      async send({ client }, _start, signal) {
-        asked++;
-        // The first node never answers, so only the end of the drive ends this call.
-        if (asked === 1)
-          await new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
-        const signed = signInscription({ channel: "ab".repeat(32), parent: ZERO_ID, inscription: Uint8Array.of(1) });
-        await client.submit(signed);
-        return { tx: txHash(signed.tx) };
+  const senders = new Senders(
+    "slow",
+    [
+      {
+        async send({ client }, _start, signal) {
+          asked++;
+          // The first node never answers, so only the end of the drive ends this call.
+          if (asked === 1)
+            await new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
+          const signed = signInscription({ channel: "ab".repeat(32), parent: ZERO_ID, inscription: Uint8Array.of(1) });
+          await client.submit(signed);
+          return { tx: txHash(signed.tx) };
+        },
       },
-    },
-  ]);
+    ],
+    10,
+  );
   const plan = scenario("slow")
     .topologyWith((t) => t.validators(1))
     .withWorkload({
       name: "slow",
       start: (ctx) => senders.drive(silent(ctx), (n) => (n === 0 ? 0 : Number.POSITIVE_INFINITY), "channel"),
-      settle: (ctx) => senders.settle(silent(ctx)),
+      settle: (ctx) => senders.tracker.settle(new WorkloadStage("slow", silent(ctx))),
     })
     .withRunDuration("40s")
     .build();
@@ -72,7 +77,7 @@ for (const [age, everyMs] of [
         start(ctx) {
           const emit = <T extends EventType>(type: T, data: EventData<T>) => void events.push({ type, data });
           const recorded: RunContext = Object.create(ctx, { events: { value: { emit } } });
-          return new Senders("lagging", [lagging]).drive(recorded, steady(everyMs), "wallet");
+          return new Senders("lagging", [lagging], 10).drive(recorded, steady(everyMs), "wallet");
         },
       })
       .withRunDuration(4 * everyMs)
@@ -102,7 +107,7 @@ test("a transaction that every node refuses is dropped after five rounds, which 
       start(ctx) {
         const emit = (_type: EventType, data: EventData<EventType>) => "final" in data && finals.push(!!data.final);
         const recorded: RunContext = Object.create(ctx, { events: { value: { emit } } });
-        return new Senders("refused", [refused]).drive(recorded, steady(20_000), "wallet");
+        return new Senders("refused", [refused], 10).drive(recorded, steady(20_000), "wallet");
       },
     })
     .withRunDuration("40s")
@@ -150,7 +155,7 @@ test("a transaction that loses its block a second time is resent, even if its fi
       async start(ctx) {
         const scripted: RunContext = Object.create(silent(ctx), { feed: { value: feed } });
         const once = (n: number) => (n === 0 ? 0 : Number.POSITIVE_INFINITY);
-        const driven = new Senders("twice", [sender]).drive(scripted, once, "channel");
+        const driven = new Senders("twice", [sender], 4).drive(scripted, once, "channel");
         await ctx.clock.sleep(1_000);
         grow("first", 0, 1, [TX]);
         grow("main", 0, 3);

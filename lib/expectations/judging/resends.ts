@@ -1,0 +1,91 @@
+/** Workloads send a missing transaction again. That must not hide the bug that kept it out of the chain. */
+
+import { largest } from "../../core/statistics/extremes.ts";
+import { foldChain, type SeenEvent } from "../../model/evidence/folds/chain.ts";
+import { foldUnconnected } from "../../model/evidence/folds/peering.ts";
+import { Timeline } from "../../model/evidence/folds/timeline.ts";
+import { Forgetting } from "../../model/evidence/folds/traces.ts";
+import { slotStart, type Window } from "../../model/evidence/folds/window.ts";
+import { GRACES } from "../../model/evidence/graces.ts";
+import { type Span, touch } from "../../model/evidence/span.ts";
+import type { Evidence } from "../../model/expectation.ts";
+import { isWorkloadThat, nodeKindHas } from "../../model/traits.ts";
+
+/** A block below both of these sizes had room for more. */
+export const ROOMY = { txs: 100, bytes: 50_000 };
+/** A block that is made this soon after a transaction has reached its leader may lack it, in ms. */
+export const TAKEN_WITHIN_MS = 1_000;
+
+/** The time from a transaction's acceptance until it was sent again. */
+interface Wait extends Span {
+  readonly tx: string;
+}
+
+/**
+ * Returns a function that lists the canonical blocks which had room for a waiting transaction. It lists none if a fault
+ * or a rule of the protocol explains the wait.
+ */
+export function missedBlocksFinder(evidence: Evidence, window: Window): (wait: Wait) => readonly SeenEvent[] {
+  const { events, plan } = evidence;
+  // The run knows neither the settings of foreign nodes nor the other clients.
+  if (!events.some((event) => event.type === "node.started" && event.by === "run")) return () => [];
+  const chain = foldChain(events, window.closedSeq);
+  const timeline = new Timeline(evidence);
+  const unconnected = foldUnconnected(events, plan.topology.nodes);
+  const isEmbedded = nodeKindHas(plan.nodeKind, "isEmbedded");
+  const graceMs = (isEmbedded ? GRACES.embeddedGossip : GRACES.realGossip).ms;
+  // A real node can stay mute for minutes after a restart, which other rules report.
+  const restarts = isEmbedded ? [] : timeline.of("stopped").filter(({ from }) => from > -Infinity);
+  const forgetting = new Forgetting(events, chain, { evictsWhenLeading: !isEmbedded, reportsIncluded: isEmbedded });
+  const leaders = new Set(events.flatMap((event) => (event.type === "block.proposed" ? event.node : [])));
+  const hasRoom = roomFinder(evidence, chain.canonical);
+  const heights = new Map(chain.canonical.flatMap(({ txs, height }) => txs.map((tx) => [tx, height] as const)));
+  const abandoned = [...chain.blocks.values()].filter(({ block }) => !chain.isCanonical(block));
+
+  const isFault = ({ from, to }: Span) => {
+    const span = { from: Math.max(window.openedAt, from - graceMs), to };
+    return (
+      timeline.explains("lost-message", span) ||
+      unconnected.some((one) => touch(one, span)) ||
+      restarts.some((one) => one.from <= to)
+    );
+  };
+  const wasAbandoned = ({ tx, to }: Wait) =>
+    abandoned.some(({ slot, txs }) => slotStart(window, slot) <= to && txs.includes(tx));
+  // A leader removes what doesn't apply to its block, and gossip never brings it back.
+  const mayBeEvicted = ({ from, to }: Span) =>
+    (!isEmbedded && leaders.size === 0) || [...leaders].some((node) => forgetting.mayHaveEvicted(node, from, to));
+  // The transaction may spend what only an abandoned block had made so far.
+  const mayLackInput = ({ from }: Span, { height }: SeenEvent) =>
+    abandoned.some(
+      (lost) =>
+        lost.t <= from &&
+        lost.height > height - 2 * plan.consensus.k &&
+        lost.txs.some((tx) => (heights.get(tx) ?? Infinity) >= height),
+    );
+
+  return (wait) => {
+    if (wasAbandoned(wait) || isFault(wait) || mayBeEvicted(wait)) return [];
+    const passed = chain.canonical.filter(({ t }) => wait.from <= t && t <= wait.to);
+    // Under such a load, gossip queues and drops transactions.
+    if (passed.some(({ txs }) => txs.length >= ROOMY.txs)) return [];
+    return passed.filter(
+      (block) =>
+        slotStart(window, block.slot) >= wait.from + TAKEN_WITHIN_MS &&
+        block.height < (heights.get(wait.tx) ?? Infinity) &&
+        hasRoom(block) &&
+        !mayLackInput(wait, block),
+    );
+  };
+}
+
+function roomFinder({ events, plan }: Evidence, canonical: readonly SeenEvent[]): (block: SeenEvent) => boolean {
+  const bytes = new Map(events.flatMap((event) => (event.type === "block.used" ? [[event.block, event.bytes]] : [])));
+  const areAllSmall = plan.workloads.every(
+    (one) => isWorkloadThat("pays")(one) || isWorkloadThat("injectsFaults")(one),
+  );
+  // The nodes' settings may allow fewer transactions than usual.
+  const mostTxs = largest(canonical.map(({ txs }) => txs.length));
+  return ({ block, txs }) =>
+    txs.length === 0 || (txs.length < mostTxs && (areAllSmall || (bytes.get(block) ?? Infinity) < ROOMY.bytes));
+}
