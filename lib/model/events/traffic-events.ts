@@ -228,7 +228,7 @@ export const TRAFFIC_EVENTS = {
   }),
   /** Nodes kept accepting a transaction whose inputs the chain has, but this many blocks left it out. */
   "operation.stuck": v.object({ tx: id, blocks: int, nodes: v.array(id), since: ms }),
-  /** A node's wallet chose these notes for payments that were asked for at the same time. */
+  /** A node's wallet chose these notes for payments that were open at the same time. */
   "operation.funded": v.object({ n: v.optional(int), node: id, notes: v.array(v.array(id)) }),
   /** The workload `odd-requests` has this many different requests, for this many routes. */
   "requests.planned": v.object({ routes: int, requests: int }),

@@ -39,7 +39,7 @@ export class Wallet {
   readonly keys: Set<string>;
   private readonly chain: Chain;
   private readonly patience: number;
-  /** Notes reserved by a pending transaction, with the height at which each reservation expires. */
+  /** Notes reserved by a pending transaction, with the final height at which each reservation expires. */
   private readonly reserved = new Map<string, number>();
 
   constructor({ wallet }: UserConfig, chain: Chain) {
@@ -54,10 +54,10 @@ export class Wallet {
   }
 
   /**
-   * Adds a transfer that pays for the outputs and the fee. Its notes are reserved until the transaction is in a block.
+   * Adds a transfer that pays for the outputs and the fee. Its notes are reserved until more blocks are final.
    */
   pay(payment: Payment, at: Entry): { ops: Operation[]; hash: string; proof: Proof } {
-    const { height } = this.chain.tip;
+    const { height } = this.chain.final;
     const keys = new Set(payment.from.filter((key) => this.keys.has(key)));
     const providers = [...at.ledger.providers.values()];
     const named = payment.ops.flatMap(({ opcode, payload }) =>

@@ -152,6 +152,7 @@ test("every first trial can be drawn for logos nodes, and drawn faults leave the
   // Nodes often time out after a minute, so the time alone must be sometimes shorter and sometimes longer than that.
   const aloneMs = Array.from({ length: 8 }, (_, i) => {
     const { document } = drawScenario(inRealTime, { family: `s${i}`, trial: `s${i}` }, logos, ["lone-start"]);
+    assert.equal(document.chain?.settings?.downloadGivesUp, true, "only then does a node's download ever fail");
     const [cutEnds = 0, startsAt = 0] = faultsOf(document).map((fault) => endOf(fault, first.plan));
     return cutEnds - startsAt;
   });

@@ -7,7 +7,7 @@ import { momentsFor } from "../../../workloads/faults/checks/moments.ts";
 import { FAULT_KINDS, faultsThat } from "../../../workloads/faults/kinds.ts";
 import { faultsOf, withFaults } from "../document.ts";
 import { RECONNECT_MS } from "../episodes.ts";
-import { lacksSetting, withSettings } from "./settings.ts";
+import { lacksSetting, withChain, withSettings } from "./settings.ts";
 import { ANY, FEW, possible, Story } from "./story.ts";
 import type { Theme } from "./theme.ts";
 
@@ -93,12 +93,16 @@ export const blackout: Theme = {
 
 export const loneStart: Theme = {
   name: "lone-start",
-  about: "nodes start while they are cut off, wait for seconds or minutes to download the chain, and must then lead",
+  about: "a node starts while it is cut off, gives up its download, then waits for seconds or minutes, and must lead",
   needs: ["node.stop", "link.partition"],
   lacks: (subject) => lacksSetting(subject, "initialDownload"),
   add(document, draw) {
     const { random } = draw;
-    const story = new Story(withSettings(document, draw, ["initialDownload", "downloadGivesUp"]), draw, FEW);
+    const set = withSettings(document, draw, ["initialDownload"]);
+    // A node that gives up is started again and then waits, so one trial tests both.
+    const givesUp = !lacksSetting(draw, "downloadGivesUp") && { downloadGivesUp: true };
+    // Two nodes on one side of the cut could download from each other.
+    const story = new Story(withChain(set, { settings: { ...set.chain?.settings, ...givesUp } }), draw, { spare: 1 });
     const { blockMs } = story;
     const outlastedMs = Math.max(random.int(...ALONE_MS), random.int(...ALONE_MS));
     return story

@@ -19,6 +19,7 @@ import type { Theme } from "./theme.ts";
 import {
   bursts,
   channels,
+  fundingAcrossCuts,
   idleTimes,
   largeMessages,
   nodeWallets,
@@ -48,6 +49,7 @@ export const THEMES: readonly Theme[] = [
   rivalsAcrossCuts,
   channels,
   nodeWallets,
+  fundingAcrossCuts,
   largeMessages,
   bursts,
   idleTimes,

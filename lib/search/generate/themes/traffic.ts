@@ -123,6 +123,25 @@ export const nodeWallets: Theme = {
   },
 };
 
+/** A short cut ends before the wallets give their transactions to other nodes. */
+const CUT_BLOCKS = [5, 9] as const;
+const CUTS = 3;
+
+export const fundingAcrossCuts: Theme = {
+  name: "funding-across-cuts",
+  about: "a node funds payments without a pause, and loses the blocks that have them",
+  needs: ["link.partition"],
+  lacks: lacking("funding", "wallets that fund transactions"),
+  add(document, draw) {
+    const story = new Story(withKinds(document, draw, ["funded"], { rate: 2 }), draw, { leaf: 1 });
+    story.wait(story.blockMs);
+    for (let left = CUTS; left > 0; left--) {
+      story.hit("partition", story.blockMs * draw.random.int(...CUT_BLOCKS), { oneWay: false }).recover();
+    }
+    return story.end();
+  },
+};
+
 export const largeMessages: Theme = {
   name: "large-messages",
   about: "long messages, which nodes that join or lose their state must download",

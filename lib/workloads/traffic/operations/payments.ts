@@ -152,6 +152,7 @@ export const funded: KindOfOperation = {
     if (!action.canSend("fund")) throw new Abandoned("this build funds no payment", "not-started");
     await action.aged();
     const { client, wallet, ctx } = action;
+    const finalBefore = isBehindCut(action) ? await finalHeightOf(action) : undefined;
     // Send the requests at once, as separate clients might. Each must get different notes.
     const asked = times(count, async () => client.fund?.(wallet.key, gift(action), ctx.signal));
     const replies = (await Promise.all(asked)).flatMap((reply) => reply ?? []);
@@ -165,8 +166,44 @@ export const funded: KindOfOperation = {
     const made = answers.find(({ inputs }) => inputs.length === 1 && inputs[0]?.id === action.note.id);
     if (!made) throw new Abandoned("the node chose other notes than the newest");
     await action.post("a payment that the node funded", made.tx, made.change);
+    if (finalBefore !== undefined) await fundAgain(action, made.inputs, finalBefore);
   },
 };
+
+/** A wallet keeps a note reserved until ten more blocks are final. The rest is a margin for a wallet that lags. */
+const RESERVED_BLOCKS = 7;
+
+/**
+ * Keeps asking for further payments until the chain has the first one, and sends none of them. The node may put the
+ * first into a block that it abandons later, and must not hand out that payment's notes again then.
+ */
+async function fundAgain(action: ActionRun, inputs: readonly OwnedNote[], finalBefore: number): Promise<void> {
+  const { client, ctx, n, node, wallet } = action;
+  const { name } = node.planned;
+  const first = inputs.map(({ id }) => id);
+  while (wallet.outbox.missing(ctx).length > 0) {
+    await ctx.clock.sleep(ctx.plan.consensus.slotMs / 2, ctx.signal);
+    const reply = await client.fund?.(wallet.key, gift(action), ctx.signal);
+    const final = await finalHeightOf(action);
+    // A restart ends all reservations.
+    if (ctx.cluster.node(name).start !== node.start || final === undefined || final > finalBefore + RESERVED_BLOCKS)
+      return;
+    const again = reply && "tx" in reply ? reply.inputs.map(({ id }) => id) : [];
+    if (!again.some((id) => first.includes(id))) continue;
+    ctx.events.emit("operation.funded", { n, node: name, notes: [first, again] });
+    return;
+  }
+}
+
+function isBehindCut({ ctx, node }: ActionRun): boolean {
+  return (ctx.cluster.links?.() ?? []).some(({ from, loss }) => from === node.planned.name && loss === 1);
+}
+
+/** Asks the node itself, because the feed's view of it may be old. */
+async function finalHeightOf({ ctx, node }: ActionRun): Promise<number | undefined> {
+  const { lib } = await node.client.info({ signal: ctx.signal });
+  return ctx.feed.block(lib)?.height;
+}
 
 /** The node submits a claim itself, and nobody can send it again. So it may get lost. */
 export const claim: KindOfOperation = {
