@@ -70,6 +70,8 @@ export interface Finding {
   /** Names the rule or symptom, such as `final-block-fell-back`. Users' lists of known bugs refer to it. */
   readonly kind: string;
   readonly text: string;
+  /** For a custom check: what went wrong, without ids, nodes, times and counts. A search puts it into a finding's title. */
+  readonly title?: string | undefined;
   readonly node?: string | undefined;
   /** When it first showed, in ms on the run's clock. */
   readonly atMs?: number | undefined;

@@ -56,7 +56,7 @@ test("a finding gets a page beside the user's notes, and a saved finding doesn't
   );
   assert.match(
     readFileSync(join(folder, "agreement-2.md"), "utf8"),
-    /^# After a pause, nodes differ.*differs from its healthy peers.* WARN .*bans all its.*export default .*nomos-run run /s,
+    /^# After a pause, nodes disagree about a final block\n.*differs from its healthy peers.* WARN .*bans all its.*export default .*nomos-run run /s,
   );
   assert.equal(readFileSync(join(folder, "agreement.md"), "utf8"), "my notes");
 });
@@ -116,7 +116,7 @@ test("the page of a bug that a request triggers describes the step, and has curl
   const { stdout, stderr } = await nomosRun(t, ["shrink", "latest", ...flags], { cwd });
   assert.match(stdout, /page +small\.md/, stderr);
   const page = readFileSync(join(cwd, "small.md"), "utf8");
-  assert.match(page, /^# After a request to POST \/mantle\/status, .*\n2\. Send POST \/mantle\/status\n/s);
+  assert.match(page, /^# A node answers POST \/mantle\/status with status 5.*\n2\. Send POST \/mantle\/status\n/s);
   assert.match(
     page,
     /nomos-run up small\.scenario\.ts --backend local --json.*\n.*\ncurl .* -X POST "\$\(api 0\)"\/mantle\/status .*--data-raw '/,

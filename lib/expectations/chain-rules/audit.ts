@@ -120,7 +120,9 @@ export class Auditor {
     const said = answer === null ? "no list of events" : summaryOf(answer);
     if (seen === undefined) this.#told.set(id, said);
     else this.answers++;
-    return seen === undefined || seen === said ? [] : [{ about: "changed-block", block: id, said, seen }];
+    return seen === undefined || seen === said
+      ? []
+      : [{ about: "changed-block", part: "events", block: id, said, seen }];
   }
 
   /** Returns undefined if the node gives no valid answer. Other checks report a node that is silent. */
@@ -281,17 +283,24 @@ function blockMismatch(block: SeenBlock, served: BlockOutline | CodedError | nul
   if (!part) return [];
   const [said, seen] = [part.text(served), part.text(block)];
   return [
-    { about: "changed-block", block: block.id, said, seen: seen === said ? "others, or in another order" : seen },
+    {
+      about: "changed-block",
+      part: part.name,
+      block: block.id,
+      said,
+      seen: seen === said ? "others, or in another order" : seen,
+    },
   ];
 }
 
 type Content = Omit<SeenBlock, "height">;
 
-const PARTS: readonly { of(block: Content): unknown; text(block: Content): string }[] = [
-  { of: ({ parent }) => parent, text: ({ parent }) => `the parent ${short(parent)}` },
-  { of: ({ slot }) => slot, text: ({ slot }) => `slot ${slot}` },
-  { of: ({ txs }) => txs.join(), text: ({ txs }) => counted(txs.length, "transaction") },
+const PARTS: readonly { name: string; of(block: Content): unknown; text(block: Content): string }[] = [
+  { name: "parent", of: ({ parent }) => parent, text: ({ parent }) => `the parent ${short(parent)}` },
+  { name: "slot", of: ({ slot }) => slot, text: ({ slot }) => `slot ${slot}` },
+  { name: "transactions", of: ({ txs }) => txs.join(), text: ({ txs }) => counted(txs.length, "transaction") },
   {
+    name: "messages",
     of: ({ messages }) => messages.map(({ id }) => id).join(),
     text: ({ messages }) => counted(messages.length, "message"),
   },

@@ -48,9 +48,9 @@ export function* pricesFollowUse(facts: Facts): Iterable<Finding> {
     const [parent] = byBlock.get(seen?.parent ?? "") ?? [];
     for (const price of ["execution", "storage"] as const) {
       const said = priced[price];
-      const wrong = (kind: string, why: string) => {
+      const wrong = (kind: string, why: string, more = {}) => {
         const did = `had a price of ${said} for ${price} after block ${short(priced.block)} at height ${seen?.height}, ${why}`;
-        return breach(kind, priced, did, { price, block: priced.block, said });
+        return breach(kind, priced, did, { price, block: priced.block, said, ...more });
       };
       if (said === 0) yield wrong("price-fell-to-zero", "from which it can never rise; prices must be rounded up");
       else if (said !== first[price]) yield wrong("prices-differ", `but ${first.node} had ${first[price]}`);
@@ -59,7 +59,8 @@ export function* pricesFollowUse(facts: Facts): Iterable<Finding> {
         const [least, most] = PRICES[price](parent, use);
         const due = least === most ? least : `${least} to ${most}`;
         if (said < least || said > most) {
-          yield wrong("price-off-rule", `but the price of ${parent[price]} before it and the use since give ${due}`);
+          const why = `but the price of ${parent[price]} before it and the use since give ${due}`;
+          yield wrong("price-off-rule", why, { due: said < least ? least : most });
         }
       }
     }

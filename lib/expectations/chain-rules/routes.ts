@@ -41,7 +41,7 @@ const MISMATCHES: Readonly<Record<Mismatch["about"], { kind: string; did(found: 
 export function* routesAgree(facts: Facts): Iterable<Finding> {
   facts.tally(facts.all("chain.audited").reduce((sum, { answers }) => sum + answers, 0));
   for (const found of facts.all("chain.mismatch")) {
-    const { about, block, said, seen } = found;
+    const { about, part, block, said, seen } = found;
     const life = lifeOf(facts, found);
     // The plan says which branch is better, and a clock that is set back falls behind the tip.
     if (about === "better-branch" && !(life && keepsPlan(facts, life))) continue;
@@ -49,7 +49,7 @@ export function* routesAgree(facts: Facts): Iterable<Finding> {
     // A node that is stopping may have closed its database already.
     if ((about === "missing-block" || about === "final-blocks") && wasEnding(life, found)) continue;
     const { kind, did } = MISMATCHES[about];
-    yield breach(kind, found, `${did(found)} (${atTime(found.t)})`, { block, said, seen });
+    yield breach(kind, found, `${did(found)} (${atTime(found.t)})`, { block, said, seen, ...(part && { part }) });
   }
 }
 

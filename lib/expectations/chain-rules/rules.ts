@@ -5,6 +5,7 @@ import type { Finding, Judgement } from "../../model/verdict.ts";
 import { notJudged } from "../judging/findings.ts";
 import { KnownFaults } from "../judging/known-faults.ts";
 import { judgeViolations } from "../judging/violations.ts";
+import { nameViolation } from "../titles.ts";
 import { abandonedTransactionsReturn } from "./abandoned.ts";
 import { coresHavePeers, membersMatchLedger, requestsTakeEffect } from "./blend.ts";
 import { providersSeemActive, providersStayActive } from "./blend-activity.ts";
@@ -115,6 +116,7 @@ function firstOfLike(found: readonly Finding[], evidence: Evidence): readonly Fi
     const { block: _block, left: _left, final: _final, said: _said, seen: _seen, ...others } = fields;
     return JSON.stringify([
       kind,
+      nameViolation(finding)?.way,
       node,
       lateSinceMs === undefined,
       known.take(finding)?.id,

@@ -1,6 +1,7 @@
 import type { EventData, EventSink } from "../../model/events/events.ts";
 import { type KnownFault, recognises } from "../../model/node/known-fault.ts";
 import type { Finding } from "../../model/verdict.ts";
+import { nameViolation } from "../titles.ts";
 import type { Replayed } from "./rules.ts";
 import { blockText } from "./state.ts";
 import { findingOn } from "./visit.ts";
@@ -35,11 +36,12 @@ export class AuditRecord {
     this.#events = events;
   }
 
-  /** Records the first violation of its kind on its node. */
+  /** Records the first violation of its kind and way on its node. */
   violation(finding: Finding): void {
     const { kind, node, text, fields } = finding;
     // A known bug must not use up the room of an unknown one.
-    const key = `${kind} ${fields["after"]} ${this.#listed.map((fault) => recognises(fault, finding)).join()}`;
+    const known = this.#listed.map((fault) => recognises(fault, finding));
+    const key = `${kind} ${nameViolation(finding)?.way} ${fields["after"]} ${known.join()}`;
     const nodes = this.#accused.get(key) ?? new Set();
     if (nodes.has(node) || nodes.size >= NODES_PER_KIND) return;
     this.#accused.set(key, nodes.add(node));

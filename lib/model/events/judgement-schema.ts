@@ -8,6 +8,7 @@ export const figures = v.record(v.string(), v.union([v.string(), v.number(), v.b
 const finding = v.object({
   kind: v.string(),
   text: v.string(),
+  title: v.optional(v.string()),
   node: v.optional(v.string()),
   atMs: v.optional(ms),
   lateSinceMs: v.optional(ms),

@@ -71,6 +71,8 @@ export const CHAIN_RULE_EVENTS = {
   "chain.mismatch": v.object({
     ...ofStart,
     about: v.picklist(["headers", "final-blocks", "missing-block", "changed-block", "better-branch", "own-clock"]),
+    /** The part of a block that has changed, such as `parent`. */
+    part: v.optional(v.string()),
     block: id,
     said: v.string(),
     seen: v.string(),

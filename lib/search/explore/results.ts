@@ -127,7 +127,7 @@ function groupResult(group: Group, findings: Findings) {
     harm,
     symptoms,
     linked,
-    steps: stepsInWords(file.written?.document ?? document),
+    steps: stepsInWords(file.written?.document ?? document, file.failure.expectation),
     file: file.shown,
     page: file.page,
     command: file.command,

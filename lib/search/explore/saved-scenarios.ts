@@ -102,7 +102,9 @@ function hasOtherNodes(found: readonly string[], now: readonly string[]): boolea
 export function savedRun(path: string, ran: Trial, options: FindingsOptions): SavedRun {
   const own = findingOf(path, ran, options);
   const failures = ran.failures.map((one) =>
-    own && one.trace && bugOf(one) === own.alias ? { ...one, trace: { ...one.trace, bug: own.bug } } : one,
+    own && one.trace && withFormerName(one).some((named) => bugOf(named) === own.alias)
+      ? { ...one, trace: { ...one.trace, bug: own.bug } }
+      : one,
   );
   const isError = failedToStart(ran) && !failures.some((one) => bugOf(one) === own?.bug);
   const trial = isError ? asStartError(ran) : { ...ran, failures };

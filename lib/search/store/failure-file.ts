@@ -226,7 +226,7 @@ export class FailureFile {
       elsewhere,
       joined,
       linked: otherBugs.flatMap((bug) => given.linkTo?.(bug) ?? []),
-      steps: stepsInWords(document),
+      steps: stepsInWords(document, failure.expectation),
       expected: resolved ? demandsOf(failure, resolved) : [],
       shrunk: shrunk
         ? { isSmallest: shrunk.end === "smallest", own: shrunk.rate, overSeeds: shrunk.rateOverSeeds, needs }

@@ -4,6 +4,7 @@ import { BUILT_IN_EXPECTATIONS, hasTrait } from "../../expectations/built-in.ts"
 import { talliesOf } from "../../expectations/diagnosis/culprits.ts";
 import type { Cause, History } from "../../expectations/diagnosis/history.ts";
 import type { Logged } from "../../expectations/diagnosis/warnings.ts";
+import { type Named, nameFailure, nameViolation, panicTitle, quoted, refusalIn } from "../../expectations/titles.ts";
 import type { EventOf, RunEvent } from "../../model/events/events.ts";
 import { findWindow } from "../../model/evidence/folds/window.ts";
 import { complaintIn } from "../../model/evidence/log-groups.ts";
@@ -52,45 +53,48 @@ export function traced(failures: readonly Failure[], remains: Remains): readonly
   const warningsOf = (node: string) => (unusual ??= unusualWarnings(remains))(node);
   const known = remains.expectations.flatMap((one) => one.known ?? []);
   const knownFaults = [...new Set(known.map(({ id, title }) => `${id}: ${title}`))];
+  const began = remains.events.find((event) => event.type === "run.started")?.wallTime ?? undefined;
+  const driveAtMs = remains.events.find((event) => event.type === "window.opened")?.t;
   const all = failures.flatMap((failure): Failure[] => {
     const judged = remains.expectations.find(({ expectation }) => expectation === failure.expectation);
-    const traces = judged ? tracesOf(failure, judged, remains, warningsOf) : [];
-    if (traces.length === 0) return [{ ...failure, trace: { bug: identityOf(failure), role: "proof" } }];
-    const violations = judged ? violationsOf(judged, failure.finding, remains) : [];
-    const texts = judged?.violations ? violations.map(({ text }) => text) : judged?.findings;
-    const details = texts?.filter((text) => !failure.summary.includes(text)).slice(0, MOST_DETAILS) ?? [];
-    const began = remains.events.find((event) => event.type === "run.started")?.wallTime ?? undefined;
-    const driveAtMs = remains.events.find((event) => event.type === "window.opened")?.t;
+    if (!judged) {
+      const title = `the workload ${failure.expectation} fails with ${quoted(failure.summary)}`;
+      return [{ ...failure, trace: { bug: identityOf(failure), title, role: "proof" } }];
+    }
+    const violations = violationsOf(judged, failure.finding, remains);
+    const texts = judged.violations ? violations.map(({ text }) => text) : judged.findings;
+    const details = texts.filter((text) => !failure.summary.includes(text)).slice(0, MOST_DETAILS);
     // Use the first finding as the symptom, because the summary of a check without violations only has counts.
-    const found = judged?.findings.find((line) => !judged.details?.some(({ text }) => text === line));
-    return traces.map((trace) => {
-      const alike = violations.filter(
-        (one) => trace.role !== "proof" || variantOf(one, failure, judged) === trace.variant,
-      );
+    const found = judged.findings.find((line) => !judged.details?.some(({ text }) => text === line));
+    const nameOf = (violation: Finding | undefined) => named(violation, failure, judged, remains.events);
+    return tracesOf(failure, judged, remains, warningsOf).map((trace) => {
+      const hasVariant = (one: Finding) => nameOf(one).variant === trace.variant;
+      const alike = violations.filter((one) => trace.role !== "proof" || hasVariant(one));
       const violation = alike.find(({ node }) => node === trace.node) ?? alike[0];
+      const { title, way, isPeriodic } = nameOf(violation);
       const flaw = violation?.fields["flaw"];
       const isNamed = trace.role === "proof" && trace.node !== undefined && found?.startsWith(trace.node);
-      const symptom = trace.symptom ?? violation?.text ?? (isNamed ? found : undefined);
-      const story = storyOf(trace, violation, remains.events, remains.history);
       // `failure.actions` describes only the first variant, so later variants need their own hints.
       const isLater = violation !== undefined && !alike.includes(violations[0] ?? violation);
       const actions = isLater ? cluesOf(failure.expectation, violation, remains) : failure.actions;
-      const siblings = (judged?.violations ?? []).filter(
-        (one) => one !== violation && trace.variant !== undefined && variantOf(one, failure, judged) === trace.variant,
+      const siblings = (judged.violations ?? []).filter(
+        (one) => one !== violation && trace.variant !== undefined && hasVariant(one),
       );
       const others = siblings.flatMap((one) => cluesOf(failure.expectation, one, remains)?.named ?? []);
       const busy = busyBefore(trace.atMs ?? Infinity, remains.events);
       return {
         ...failure,
+        ...(way !== undefined && trace.variant !== undefined && { formerly: failure.finding }),
         ...(isLater && { summary: violation.text }),
         ...((actions || busy.length > 0) && { actions: { ...actions, alike: others, busy } }),
         trace: {
           ...trace,
           ...(typeof flaw === "string" && { flaw }),
           ...(violation?.fields["endsService"] === true && { endsService: true as const }),
+          title: trace.title ?? title,
           rule: violation?.kind,
-          symptom,
-          story,
+          symptom: trace.symptom ?? violation?.text ?? (isNamed ? found : undefined),
+          story: storyOf({ ...trace, isPeriodic }, violation, remains.events, remains.history),
           details,
           began,
           driveAtMs,
@@ -124,47 +128,50 @@ function tracesOf(
   }
   const panics = violations.filter(({ kind }) => kind === "panic");
   if (panics.length > 0) {
-    return panics.map(({ node, atMs, fields: { location, message } }) => ({
-      ...panicName(location ? String(location) : undefined, String(message)),
-      role: "crash",
-      node,
-      atMs,
-      symptom: panicText(node, location ? String(location) : undefined, String(message)),
-    }));
+    return panics.map(({ node, atMs, fields: { location, message } }) =>
+      panicTrace(node, atMs, location ? String(location) : undefined, String(message)),
+    );
   }
   const [first] = violations;
   const isSymptom = hasTrait("seesSymptoms")(judged) && (first?.lateSinceMs !== undefined || !first);
   if (isSymptom) return [symptomTrace(bug, judged, first, remains, warningsOf)];
+  const variantOf = (violation?: Finding) => named(violation, failure, judged, remains.events).variant;
+  const proof = (variant: string | undefined, node?: string, atMs?: number): Trace => ({
+    ...(variant === undefined ? { bug } : { bug: variant, variant }),
+    role: "proof",
+    node,
+    atMs,
+  });
   if (first) {
-    return [...Map.groupBy(violations, (one) => variantOf(one, failure, judged))].map(
-      ([variant, [{ node, atMs } = first]]) => ({
-        role: "proof",
-        node,
-        atMs,
-        ...(variant === undefined ? { bug } : { bug: variant, variant }),
-      }),
+    return [...Map.groupBy(violations, variantOf)].map(([variant, [one = first]]) =>
+      proof(variant, one.node, one.atMs),
     );
   }
   // Some checks report no structured violations, so take the node from the diagnosis of causes.
   const culprit = culpritOf(judged, remains);
-  return [{ bug, role: "proof", node: culprit?.node ?? undefined, atMs: culprit?.firstAt }];
+  return [proof(variantOf(), culprit?.node ?? undefined, culprit?.firstAt)];
 }
 
-/**
- * Distinguishes bugs that share an identity: by the node's error for a built-in check, and by rule for a custom one.
- */
-function variantOf(violation: Finding, failure: Failure, judged: JudgedExpectation | undefined): string | undefined {
-  if (!judged || BUILT_IN_EXPECTATIONS.has(judged.kind)) return answerOf(violation);
-  return violation.kind === failure.finding ? undefined : `${identityOf(failure)}: ${violation.kind}`;
-}
-
-/** Names a bug by the node's error message, which points to one place in its code, whichever request triggered it. */
-function answerOf({ fields: { status, said } }: Finding): string | undefined {
-  if (typeof status !== "number" || status < 400 || typeof said !== "string") return undefined;
-  // A quoted body may be cut off, so it needn't be valid JSON.
-  const message = (/"message":\s*"((?:[^"\\]|\\.)*)/.exec(said)?.[1] ?? said).trim();
-  if (message === "" || /^internal server error$/i.test(message)) return undefined;
-  return `the answer ${status} "${wholeWords(fingerprint(message.replace(/0x[\da-f]+/gi, "N")), NAME_CHARACTERS)}"`;
+/** Returns the title of a violation, or of a failure without one, and the name of its bug if the identity has several. */
+function named(
+  violation: Finding | undefined,
+  failure: Failure,
+  { kind: check }: JudgedExpectation,
+  events: readonly RunEvent[],
+): Named & Pick<Trace, "variant"> {
+  const { expectation, finding, summary } = failure;
+  if (!BUILT_IN_EXPECTATIONS.has(check)) {
+    if (!violation) return { title: `the check ${expectation} fails with ${quoted(summary)}` };
+    const { kind, title = `the check ${expectation} finds ${kind}` } = violation;
+    return { title, variant: kind === finding ? undefined : `${identityOf(failure)}: ${kind}` };
+  }
+  const { way, ...words } = (violation && nameViolation(violation)) ?? nameFailure(check, finding, events);
+  // A node's error message points to one place in its code, whichever request has triggered it.
+  const refusal = violation && refusalIn(violation.fields);
+  if (refusal !== undefined) {
+    return { ...words, variant: `the answer ${violation?.fields["status"]} "${wholeWords(refusal, NAME_CHARACTERS)}"` };
+  }
+  return way === undefined ? words : { ...words, way, variant: `${identityOf(failure)}: ${way}` };
 }
 
 function culpritOf(judged: JudgedExpectation, { history }: Pick<Remains, "history">) {
@@ -172,24 +179,29 @@ function culpritOf(judged: JudgedExpectation, { history }: Pick<Remains, "histor
   return culprits.find(({ node, cause }) => node !== null && !INNOCENT.includes(cause));
 }
 
-function panicName(location: string | undefined, message: string): Pick<Trace, "bug" | "rest"> {
+function panicTrace(node: string | undefined, atMs: number | undefined, location: string | undefined, message: string) {
+  const place = location === undefined ? "" : ` in ${location}`;
   const start = wholeWords(fingerprint(message), NAME_CHARACTERS);
-  const named = plainWords(start);
+  const inName = plainWords(start);
   const rest = plainWords(message)
-    .filter((word) => !named.includes(word))
+    .filter((word) => !inName.includes(word))
     .slice(0, REST_WORDS)
     .join(" ");
-  return { bug: `panic${location === undefined ? "" : ` in ${location}`}: ${start}`, ...(rest !== "" && { rest }) };
+  return {
+    bug: `panic${place}: ${start}`,
+    ...(rest !== "" && { rest }),
+    title: panicTitle({ location: location ?? null, message }),
+    symptom: `${node ?? "a node"} panicked${place}: ${message}`,
+    role: "crash",
+    node,
+    atMs,
+  } satisfies Trace;
 }
 
 /** Returns the distinct words of a message's first line. Numbers, ids and paths differ between runs, so they are none. */
 function plainWords(message: string): readonly string[] {
   const parts = message.replace(/\n.*/s, "").split(/[^\w/+-]+/);
   return [...new Set(parts.filter((part) => /^[a-z_]+$/i.test(part) && !/^[a-f]+$/i.test(part)))];
-}
-
-function panicText(node: string | undefined, location: string | undefined, message: string): string {
-  return `${node ?? "a node"} panicked${location === undefined ? "" : ` in ${location}`}: ${message}`;
 }
 
 /** An exit has the name of the panic that ended this life of the node, and is known if that panic is. */
@@ -206,14 +218,7 @@ function exitTrace(bug: string, exit: EventOf<"node.ended">, { events, expectati
     !logs?.known || logs.violations?.some((one) => one.node === node && one.fields["message"] === message);
   const panic = fatal.find(isNew) ?? fatal[0];
   if (!panic) return { bug, role: "crash", node, atMs };
-  return {
-    ...panicName(panic.location, panic.message),
-    role: "crash",
-    node,
-    atMs,
-    symptom: panicText(node, panic.location, panic.message),
-    ...(!isNew(panic) && { known: true }),
-  };
+  return { ...panicTrace(node, atMs, panic.location, panic.message), ...(!isNew(panic) && { known: true }) };
 }
 
 function symptomTrace(

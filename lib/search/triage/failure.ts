@@ -18,7 +18,7 @@ export interface Failure {
   readonly expectation: string;
   /** The kind of finding, such as the figure that broke its limit. Empty if the expectation has only one. */
   readonly finding: string;
-  /** The finding's name in earlier versions, which their runs and saved scenarios still use. */
+  /** The finding's name in earlier versions, which knew no variants of it. Their runs and saved scenarios still use it. */
   readonly formerly?: string | undefined;
   readonly summary: string;
   /** Tells `shrink` which actions to try first. Absent if the run says nothing about them. */
@@ -31,6 +31,8 @@ export interface Failure {
 export interface Trace {
   /** Names the bug. Failures with the same name are one finding, even if they fail different expectations. */
   readonly bug: string;
+  /** What went wrong, in one sentence that is the same in every run. */
+  readonly title?: string | undefined;
   /** The next words of a panic whose name is cut short. They tell it from others where line numbers can't. */
   readonly rest?: string | undefined;
   /** A proof is a broken rule. A symptom, such as a late node, can follow from a crash or from another symptom. */
@@ -43,7 +45,7 @@ export interface Trace {
   /** The unusual warning that the node logged then, and all that it logged in the run, without numbers and ids. */
   readonly warning?: string | undefined;
   readonly signs?: readonly string[];
-  /** Distinguishes bugs with the same identity: the node's error message, or the rule of a custom check. */
+  /** Distinguishes bugs with the same identity: the node's error message, the way of a breach, or a custom check's rule. */
   readonly variant?: string | undefined;
   /** The flaw of the invalid transaction that caused the failure. */
   readonly flaw?: string | undefined;
@@ -79,10 +81,10 @@ export function bugOf(failure: Failure): string {
 export function withFormerName(failure: Failure): readonly Failure[] {
   const { finding, formerly, trace } = failure;
   if (formerly === undefined) return [failure];
-  return [
-    failure,
-    { ...failure, finding: formerly, trace: trace && { ...trace, bug: trace.bug.replace(finding, formerly) } },
-  ];
+  const former = { ...failure, finding: formerly };
+  if (!trace) return [failure, former];
+  const bug = trace.variant === undefined ? trace.bug : trace.bug.replace(trace.variant, identityOf(failure));
+  return [failure, { ...former, trace: { ...trace, bug: bug.replace(finding, formerly), variant: undefined } }];
 }
 
 /** Returns true if a failure reproduces the wanted one. The crash, the variant and the typical warning must match. */

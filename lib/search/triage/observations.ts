@@ -43,7 +43,10 @@ export function isLocal({ topic }: Observation): boolean {
 }
 
 export function isAccepted(name: string, accept: readonly string[]): boolean {
-  return accept.some((one) => (/[*…]$/.test(one) ? name.startsWith(one.replace(/\*$/, "")) : name === one));
+  // The name of a broken rule covers all ways to break it, as it did before those had names.
+  const covers = (one: string) =>
+    name === one || (/^finding (?!panic$)[\w-]+( \(.*\))?$/.test(one) && name.startsWith(`${one}: `));
+  return accept.some((one) => (/[*…]$/.test(one) ? name.startsWith(one.replace(/\*$/, "")) : covers(one)));
 }
 
 export function findingNamed(bug: string, rest?: string): Observation {

@@ -1,6 +1,7 @@
 /** A network that doesn't form is an error of a run. In a search whose other networks form, it shows a bug of the nodes. */
 
 import type { ErrorCode } from "../../core/error-codes.ts";
+import { quoted } from "../../expectations/titles.ts";
 import type { RunEvent } from "../../model/events/events.ts";
 import { foldMachineTrouble } from "../../model/evidence/folds/machine-trouble.ts";
 import { fingerprint } from "../../model/evidence/text.ts";
@@ -10,25 +11,30 @@ import { type Failure, identityOf } from "./failure.ts";
 
 const START = "start";
 
-const FINDINGS: Readonly<Record<string, string>> = {
-  "NR-RUN-NODE-DIED": "a node ends",
-  "NR-RUN-READY": "a node doesn't get ready",
-  "NR-RUN-BASELINE": "no common block",
-  "NR-RUN-DIVERGED": "no common block",
-} satisfies Partial<Record<ErrorCode, string>>;
+type Named = readonly [finding: string, title: string];
+
+const NO_COMMON_BLOCK: Named = ["no common block", "the nodes find no common block at their start"];
+const FINDINGS: Readonly<Record<string, Named>> = {
+  "NR-RUN-NODE-DIED": ["a node ends", "a node ends at its start"],
+  "NR-RUN-READY": ["a node doesn't get ready", "a node doesn't get ready at its start"],
+  "NR-RUN-BASELINE": NO_COMMON_BLOCK,
+  "NR-RUN-DIVERGED": NO_COMMON_BLOCK,
+} satisfies Partial<Record<ErrorCode, Named>>;
 
 /** Returns the failure of a run whose nodes didn't form a network; null if anything else may be at fault. */
 export function startFailure(
   { verdict, errors: [error] }: Pick<RunReport, "verdict" | "errors">,
   events: readonly RunEvent[],
 ): Failure | null {
-  const finding = error && FINDINGS[error.code];
-  if (verdict !== "error" || !finding || events.some(({ type }) => type === "window.opened")) return null;
+  const named = error && FINDINGS[error.code];
+  if (verdict !== "error" || !named || events.some(({ type }) => type === "window.opened")) return null;
   const exit = events.filter((event) => event.type === "node.ended").find(({ expected }) => !expected);
   if (!exit && foldMachineTrouble(events).length > 0) return null;
+  const [finding, symptom] = named;
   const failure = { expectation: START, finding, summary: error.message };
   const bug = exit ? `a node ends at its start: ${fingerprint(exit.why)}` : identityOf(failure);
-  const trace = { bug, role: "crash", node: exit?.node, atMs: exit?.t } as const;
+  const title = exit ? `a node ends at its start with ${quoted(exit.why)}` : symptom;
+  const trace = { bug, title, role: "crash", node: exit?.node, atMs: exit?.t } as const;
   return { ...failure, trace };
 }
 

@@ -2,15 +2,16 @@
 
 import { formatDuration } from "../../core/duration.ts";
 import { listedActions } from "../../model/actions.ts";
-import { counted, names } from "../../model/evidence/text.ts";
-import { isSteps } from "../../model/steps.ts";
-import { roster } from "../../plan/topology/topology.ts";
+import { names } from "../../model/evidence/text.ts";
+import { hasSteps, isSteps } from "../../model/steps.ts";
+import { isWorkloadThat } from "../../model/traits.ts";
 import type { WrittenDocument, WrittenPiece } from "../../plan/written.ts";
 import { kindOf } from "../../workloads/faults/kinds.ts";
 import { FIRST_WAIT_MS } from "../../workloads/faults/moments.ts";
 import type { FaultOptions } from "../../workloads/faults/options.ts";
 import { chaosOf, isChaos } from "../generate/document.ts";
-import { searched } from "../generate/workloads.ts";
+import { ownOptions, searched } from "../generate/workloads.ts";
+import { networkText, optionsText } from "./network-in-words.ts";
 
 const PICKS = {
   one: "one node",
@@ -38,43 +39,41 @@ interface Step {
   readonly text: string;
 }
 
-/** Returns one sentence, without a full stop, for the network and for each workload, action and fault, in their order. */
-export function stepsInWords(document: WrittenDocument): string[] {
+/**
+ * Returns one sentence, without a full stop, for the network and for each workload, action and fault, in their order.
+ * They name every setting that differs from its default.
+ * @param check the name of the check that failed. With it, a last sentence says when and how the run is judged
+ */
+export function stepsInWords(document: WrittenDocument, check?: string): string[] {
   const steps = [
     ...document.workloads.filter((one) => !isChaos(one)).flatMap(stepsOfWorkload),
     ...chaosOf(document).faults.map(stepOfFault),
     ...(chaosOf(document).restart ? [{ atMs: 0, text: "restart nodes at random times" }] : []),
   ];
-  return [networkText(document), ...steps.toSorted((a, b) => a.atMs - b.atMs).map(({ text }) => text)].map(
-    (text) => text.charAt(0).toUpperCase() + text.slice(1),
-  );
+  return [
+    networkText(document),
+    ...steps.toSorted((a, b) => a.atMs - b.atMs).map(({ text }) => text),
+    ...(check === undefined ? [] : endText(document, check)),
+  ].map((text) => text.charAt(0).toUpperCase() + text.slice(1));
 }
 
-function networkText(document: WrittenDocument): string {
-  const { topology, snapshot, chain } = document;
-  const late = chaosOf(document).faults.flatMap((fault) => (kindOf(fault).joins ? [fault.targets].flat() : []));
-  const first = roster(topology).filter(({ name }) => !late.includes(name));
-  const roles = [...Map.groupBy(first, ({ role }) => role)].map(([role, nodes]) => counted(nodes.length, role));
-  const settings = [
-    ...(chain?.blend ? ["Blend"] : []),
-    ...(chain?.epoch ? ["changed epochs"] : []),
-    ...(chain?.genesisInMs ? [`a genesis that is ${formatDuration(chain.genesisInMs)} away`] : []),
-    ...(chain?.publicNetwork ? ["the public network's values"] : []),
-    ...(chain?.genesisAgoMs ? [`a genesis ${formatDuration(chain.genesisAgoMs)} ago`] : []),
-    ...Object.entries(chain?.settings ?? {}).map(([name, value]) => `${name} set to ${value}`),
-    ...(Object.keys(topology.stakes).length > 0 ? ["changed stakes"] : []),
-    ...first.filter(({ configPatch }) => configPatch).map(({ name }) => `a changed configuration of ${name}`),
+function endText(document: WrittenDocument, check: string): string[] {
+  const { durationMs, expectations } = document;
+  const limits = optionsText(expectations.find(({ name }) => name === check)?.options ?? {});
+  const parts = [
+    // Steps end their run themselves.
+    ...(durationMs === null || hasSteps(document) ? [] : [`let it run until ${formatDuration(durationMs)}`]),
+    ...(limits === "" ? [] : [`check ${check}${limits}`]),
   ];
-  const origin = snapshot === undefined ? "" : " from a snapshot";
-  return `start ${names(roles)}${origin}${settings.length > 0 ? `, with ${names(settings)}` : ""}`;
+  return parts.length > 0 ? [parts.join(", and ")] : [];
 }
 
 function stepsOfWorkload(workload: WrittenPiece): Step[] {
   if (isSteps(workload)) return [{ atMs: 0, text: "run the scenario's own steps" }];
-  if (workload.custom) return [{ atMs: 0, text: `run the workload ${workload.name}` }];
+  if (workload.custom) return [{ atMs: 0, text: `run the workload ${workload.name}${optionsText(workload.options)}` }];
   const { about, list } = searched(workload);
   const actions = listedActions(workload.options);
-  if (!actions || !list) return [{ atMs: 0, text: about }];
+  if (!actions || !list) return [{ atMs: 0, text: about + trafficText(workload) }];
   if (actions.length > MOST_TOLD) {
     const lastMs = actions.findLast(({ atMs }) => atMs !== undefined)?.atMs;
     const period = lastMs ? `during the first ${formatDuration(1_000 * Math.ceil(lastMs / 1_000))}, ` : "";
@@ -90,6 +89,13 @@ function stepsOfWorkload(workload: WrittenPiece): Step[] {
     latestMs = action.atMs ?? latestMs;
     return { atMs: latestMs, text: timed(action.atMs, list.inWords(action)) };
   });
+}
+
+function trafficText(workload: WrittenPiece): string {
+  const { rate, per, ...others } = ownOptions(workload);
+  if (rate === undefined && per === undefined) return optionsText(others);
+  const unit = per ?? (isWorkloadThat("sendsOddRequests")(workload) ? "second" : "block");
+  return `, ${rate ?? 1} per ${unit}${optionsText(others)}`;
 }
 
 function stepOfFault(fault: FaultOptions): Step {

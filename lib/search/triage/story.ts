@@ -13,6 +13,8 @@ export interface Trigger {
   /** Completes "after ...". */
   readonly name: string;
   readonly of: "node" | "peer" | "traffic";
+  /** The part of the name that a symptom may have too, such as a route. */
+  readonly subject?: string;
   /** Set if it also happens by chance, so that one run says nothing about it. */
   readonly isCommon?: true;
 }
@@ -42,6 +44,8 @@ interface Trouble {
   readonly role: "crash" | "proof" | "symptom";
   readonly node?: string | undefined;
   readonly atMs?: number | undefined;
+  /** Set if it can show only at fixed moments, such as a change of epoch. All that came before may then be chance. */
+  readonly isPeriodic?: true | undefined;
 }
 
 interface Happening extends Moment {
@@ -56,7 +60,7 @@ const MOST_OF_A_KIND = 4;
 const MOST_MOMENTS = 24;
 
 export function storyOf(
-  { role, node, atMs }: Trouble,
+  { role, node, atMs, isPeriodic }: Trouble,
   violation: Finding | undefined,
   events: readonly RunEvent[],
   history: History,
@@ -76,7 +80,9 @@ export function storyOf(
     ...traffic(role, violation, past, history),
     ...(request ? [ofRequest(request)] : []),
   ].sort((a, b) => a.t - b.t);
-  const triggers = happenings.flatMap(({ trigger }) => trigger ?? []);
+  const triggers = happenings.flatMap(({ trigger }) =>
+    trigger ? { ...trigger, ...(isPeriodic && { isCommon: isPeriodic }) } : [],
+  );
   return {
     triggers: triggers.filter((one, i) => triggers.findLastIndex(({ name }) => name === one.name) === i),
     timeline: happenings.flatMap(({ t, text }) => (text === "" ? [] : { t, text })).slice(-MOST_MOMENTS),
@@ -214,6 +220,6 @@ function ofRequest({ node, route, field, oddity, sentAt, status, said }: EventOf
   return {
     t: sentAt,
     text: `${node} gets ${what}; its answer: ${status ?? "none"} ${said}`.trim(),
-    trigger: { name: `a request to ${route}`, of: "node" },
+    trigger: { name: `a request to ${route}`, of: "node", subject: route },
   };
 }

@@ -126,7 +126,7 @@ test("shrinking reduces random operations to the one action that the violation n
   await shrinker.shrink({ failed: 1, runs: 1 });
   assert.equal(sizes[0], 1);
   assert.deepEqual(stepsInWords(best), [
-    "Start 1 validator, with a changed configuration of validator-0",
+    'Start 1 validator, with the patch { misbehave: { kind: "accept-double-spends" } } for validator-0',
     "Send two nodes different transactions that spend the same note",
   ]);
 });

@@ -139,7 +139,7 @@ test("outside the simulation, shrinking tries the types of action that the faili
 
 test("a scenario's description gives the genesis time, and sums up a long list of actions in one sentence", () => {
   assert.deepEqual(stepsInWords({ ...forty.document, chain: { genesisInMs: 70_000 } }), [
-    "Start 5 validators, with a genesis that is 70s away",
+    "Start 5 validators, all connected to each other, with a genesis that is 70s away",
     "During the first 89s, send the 40 operations that the scenario lists",
   ]);
 });
@@ -179,7 +179,7 @@ test("a scenario's description lists its actions and faults in chronological ord
     .withRunDuration("2m")
     .build();
   assert.deepEqual(stepsInWords(document), [
-    "Start 3 validators",
+    "Start 3 validators, all connected to each other, with 20 wallets",
     "Keep sending transfers",
     "Send a transfer with 200 outputs",
     "At 20s, restart validator-1",

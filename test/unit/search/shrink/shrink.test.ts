@@ -277,7 +277,10 @@ test("if a network doesn't form, shrinking first removes its traffic and faults"
       onSmaller: (smaller) => steps.push(smaller),
     }),
   ).reproduce();
-  assert.deepEqual(steps.map(stepsInWords), [["Start 3 validators"]]);
+  assert.deepEqual(
+    steps.map((step) => stepsInWords(step)),
+    [["Start 3 validators, all connected to each other"]],
+  );
 });
 
 test("a rare failure of an idle network gets several times the blocks of a whole run, however short its drive", () => {

@@ -8,7 +8,6 @@ import type { Need } from "../../../../lib/search/shrink/experiments.ts";
 import { withPlannedRestart } from "../../../../lib/search/shrink/planned-restart.ts";
 import type { Failure, Trace } from "../../../../lib/search/triage/failure.ts";
 import { type FindingFacts, findingPage } from "../../../../lib/search/triage/finding-page.ts";
-import { titleOf } from "../../../../lib/search/triage/finding-title.ts";
 import { harmOf } from "../../../../lib/search/triage/harm.ts";
 import { type Logs, lastWords, logClues } from "../../../../lib/search/triage/log-clues.ts";
 import { isUnedited } from "../../../../lib/search/triage/markdown.ts";
@@ -67,66 +66,6 @@ test("a page asks for a private report only if the evidence shows that a strange
     [true, true, true, false, false, false],
   );
   assert.match(pageOf({ harm: "crash", shrunk: null }), /Shrink the scenario before you publish this page/);
-});
-
-test("a finding's title has the trigger and the symptom, without the names, ids and times of one run", () => {
-  const said = `validator-1 reported the height of its tip ${"ab".repeat(32)} as 6 at 1m20.5s, but its blocks show 24; and more`;
-  const triggers = ["a pause", "a restart"].map((name) => ({ name, of: "node" }) as const);
-  const title = (isShrunk: boolean) => titleOf(failure("x", {}, said), triggers, written.document, isShrunk);
-  const symptom = "a node reported the height of its tip as 6, but its blocks show 24";
-  assert.deepEqual(
-    [title(false), title(true)],
-    [`After a restart, ${symptom}`, `After a pause and a restart, ${symptom}`],
-  );
-});
-
-test("a finding's title replaces a repeated node name and a transaction's id with words", () => {
-  const said = `${node} accepted what ${node} made, which ${"ab".repeat(32)} had spent`;
-  assert.equal(
-    titleOf(failure("x", {}, said), [], written.document, true),
-    "In a calm network, a node accepted what the same node made, which another had spent",
-  );
-});
-
-test("the title of a logged error has its message, without the count and the ids of peers", () => {
-  const said = `79 errors of validator-0 and ${node}, first at 59.1s: Can't send to peer 12D3KooW${"x".repeat(44)}: too large`;
-  assert.equal(
-    titleOf(failure("x", {}, said), [], written.document, true),
-    "In a calm network, several nodes logged: Can't send to peer: too large",
-  );
-  const counted = failure("x", {}, "125 errors of 3 nodes, first at 50.4s: too large");
-  assert.equal(titleOf(counted, [], written.document, true), "In a calm network, several nodes logged: too large");
-});
-
-test("a finding's title doesn't name its trigger twice", () => {
-  const name = "the flaw no-notes in a deposit";
-  const included = failure("x", {}, `a block has the wrong transaction (wrong: ${name})`);
-  assert.equal(
-    titleOf(included, [{ name, of: "traffic" }], written.document, true),
-    `After ${name}, a block has the wrong transaction`,
-  );
-});
-
-test("a finding's title stays a whole sentence without its ids and lists of nodes", () => {
-  const id = "ab".repeat(16);
-  const titles = [
-    `its next block ${id} lacks 1 transaction, such as ${id}`,
-    `${node} reported ${id} as its tip at 23.8s, but the node has no block ${id}`,
-    "its ledger has the members validator-2, validator-0 and validator-3",
-    `a service ended: 2 errors of ${node}, first at 9s during kill of ${node}: no parent`,
-    `validator-0 was mute: it had ${id} at 112s, and 13.7s later its neighbour validator-2 didn't know it`,
-    `${node} listed nothing among its final blocks, but its chain has ${id} (at 142.4s)`,
-    `${node} listed ${id} among its final blocks, but its blocks show ${id} (at 2m3s)`,
-  ].map((said) => titleOf(failure("x", {}, said), [], written.document, true).replace("In a calm network, ", ""));
-  assert.deepEqual(titles, [
-    "its next block lacks 1 transaction",
-    "a node reported a block as its tip, but the node has no such block",
-    "its ledger has other members",
-    "a service ended: no parent",
-    "a node was mute",
-    "a node listed nothing among its final blocks, but its chain has another block",
-    "a node listed a block among its final blocks, but its blocks show another block",
-  ]);
 });
 
 function storyAt(atMs: number, { events }: Recording, violation?: Finding) {

@@ -1,0 +1,210 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { foldHistory } from "../../../../lib/expectations/diagnosis/fold-history.ts";
+import { nameViolation } from "../../../../lib/expectations/titles.ts";
+import { scenario } from "../../../../lib/index.ts";
+import type { Finding } from "../../../../lib/model/verdict.ts";
+import type { JudgedExpectation } from "../../../../lib/runner/judged.ts";
+import { traced } from "../../../../lib/search/triage/causes.ts";
+import { bugOf, type Failure, failuresOf, isSame, withFormerName } from "../../../../lib/search/triage/failure.ts";
+import { titleOf } from "../../../../lib/search/triage/finding-title.ts";
+import { findingOf, isAccepted, nameOf } from "../../../../lib/search/triage/observations.ts";
+import { stepsInWords } from "../../../../lib/search/triage/steps-in-words.ts";
+import type { Trigger } from "../../../../lib/search/triage/story.ts";
+import { bundlesOf } from "../../../../lib/search/triage/symptoms.ts";
+import { Recording } from "../../../support/recording.ts";
+import { plannerOf } from "../support.ts";
+
+const three = () => scenario("three").topologyWith((t) => t.validators(3));
+const written = three().build();
+const { plan } = plannerOf(written).resolve(written.document);
+const node = "validator-1";
+
+function violation(kind: string, fields: Finding["fields"] = {}): Finding {
+  return { kind, text: `${node} did something at 12.5s`, node, atMs: 60_000, fields };
+}
+
+function failuresIn(kind: string, more: Partial<JudgedExpectation>, { events } = new Recording(plan)) {
+  const bare = {
+    kind,
+    expectation: kind,
+    outcome: "failed",
+    summary: "",
+    figures: {},
+    limits: {},
+    findings: [],
+  } as const;
+  const expectations = [{ ...bare, ...more }];
+  const history = foldHistory({ plan, events, occupancy: () => 0.9 });
+  const remains = { plan, events, expectations, history, complaints: [], usualErrors: [] };
+  return traced(failuresOf({ verdict: "failed", expectations }, remains), remains);
+}
+
+const titlesOf = (failures: readonly Failure[]) => failures.map(({ trace }) => trace?.title);
+
+/** Returns the kinds in the manual's tables of violations, without those that are only warnings. */
+function documentedKinds(): readonly string[] {
+  const page = readFileSync(new URL("../../../../docs/reference/expectations.md", import.meta.url), "utf8");
+  return (page.match(/(?:^\|.*\n)+/gm) ?? []).flatMap((table) => {
+    const [head = [], , ...rows] = table.split("\n").map((line) => line.split("|"));
+    const column = head.findIndex((cell) => /^ (kinds? of )?violation $/i.test(cell));
+    return rows
+      .filter((cells) => !cells.some((cell) => cell.startsWith(" Warning")))
+      .flatMap((cells) => cells[column]?.match(/(?<=`)[a-z][\w-]+(?=`)/g) ?? []);
+  });
+}
+
+test("every kind of violation has a short title without numbers", () => {
+  const kinds = documentedKinds();
+  assert.ok(kinds.length > 70, `only ${kinds.length} kinds were read`);
+  // These name the failure of a whole check.
+  const ofChecks = ["silence", "standstill", "step-failed"];
+  const unfit = kinds
+    .filter((kind) => !ofChecks.includes(kind))
+    .filter((kind) => !/^[a-z][^\d.;]{10,90}$/.test(nameViolation({ kind, fields: {} })?.title ?? ""));
+  assert.deepEqual(unfit, []);
+});
+
+test("a title has the details that tell bugs apart, but not those of one run", () => {
+  const said = `{"code":500,"message":"Item 0x${"ab".repeat(32)} is already there"}`;
+  const panic = { location: "ledger/src/lib.rs:7:1", message: `no block ${"ab".repeat(32)} at validator-2\nmore` };
+  const contradiction = { node, about: "height", tip: "ab", said: "6", seen: "24" } as const;
+  assert.deepEqual(
+    titlesOf([
+      ...failuresIn("odd-requests", { violations: [violation("status-5xx", { route: "POST /a", status: 500, said })] }),
+      ...failuresIn("log-errors", { violations: [violation("panic", panic)] }),
+      ...failuresIn("log-errors", { violations: [violation("log-error", { template: "can't send # to #" })] }),
+      ...failuresIn(
+        "no-contradiction",
+        { figures: { contradictions: 1 }, limits: { contradictions: 0 } },
+        new Recording(plan).at(1_000, "node.contradiction", contradiction),
+      ),
+      ...failuresIn("keep-up", { figures: { behind: 1 } }),
+      ...failuresIn("resources", { figures: { residentMiB: 9 }, limits: { maxResidentMiB: 5 } }),
+    ]),
+    [
+      'a node answers POST /a with status 500 "Item N is already there"',
+      'a node panics in ledger/src/lib.rs:7:1: "no block N at a node"',
+      `a node logs the error "can't send # to #"`,
+      "a node reports a wrong height for its tip",
+      "a node stays behind the others",
+      'the figure "resident memory" breaks its limit',
+    ],
+  );
+});
+
+test("a scenario's own checks and workloads get titles, and a violation may bring its own", () => {
+  const violations = [violation("index-lost"), { ...violation("stale"), title: "a cache is stale" }];
+  const thrown = { workload: "pay", outcome: "failed", why: "validator-2 refused 12 payments" } as const;
+  assert.deepEqual(
+    titlesOf([
+      ...failuresIn("mine", { violations }),
+      ...failuresIn("mine", { summary: "3 caches are stale" }, new Recording(plan).at(1_000, "workload.ended", thrown)),
+    ]),
+    [
+      "the check mine finds index-lost",
+      "a cache is stale",
+      'the check mine fails with "N caches are stale"',
+      'the workload pay fails with "a node refused N payments"',
+    ],
+  );
+});
+
+function titled(title: string): Failure {
+  return { expectation: "x", finding: "", summary: "", trace: { bug: "x", role: "proof", title } };
+}
+
+test("a finding's title names only the last trigger until the scenario is shrunk", () => {
+  const triggers = ["a pause", "a restart"].map((name): Trigger => ({ name, of: "node" }));
+  assert.deepEqual(
+    [false, true].map((isShrunk) => titleOf(titled("a node lags"), triggers, written.document, isShrunk)),
+    ["After a restart, a node lags", "After a pause and a restart, a node lags"],
+  );
+});
+
+test("a finding's title doesn't name its trigger twice", () => {
+  const restart: Trigger = { name: "a restart", of: "node" };
+  const request: Trigger = { name: "a request to POST /a", of: "node", subject: "POST /a" };
+  const [lost] = failuresIn("chain-rules", { violations: [violation("height-fell-over-restart")] });
+  const title = (failure: Failure | undefined, ...triggers: Trigger[]) =>
+    failure && titleOf(failure, triggers, written.document, true);
+  assert.deepEqual(
+    [
+      title(lost, restart),
+      title(titled("a node fails POST /a"), request),
+      title(titled("a node fails POST /a"), restart, request),
+    ],
+    [
+      "After a restart, a node loses blocks that it had stored",
+      "A node fails POST /a",
+      "After a restart, a node fails POST /a",
+    ],
+  );
+});
+
+test("only a scenario without faults and workloads is called calm", () => {
+  const cut = three()
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.powerCut({ at: "5s", for: "90s", targets: "validator-1" }))
+    .withRunDuration("3m");
+  const [gap] = failuresIn("liveness", { violations: [{ ...violation("gap-too-long"), lateSinceMs: 1_000 }] });
+  assert.deepEqual(
+    [written, cut.build()].map(({ document }) => gap && titleOf(gap, [], document, true)),
+    ["In a calm network, no block is made for too long", "With the fault power-cut, no block is made for too long"],
+  );
+});
+
+test("each way to break a rule is a bug of its own, which still has the rule's name as its former one", () => {
+  const off = (price: string, said: number) => violation("price-off-rule", { price, said, due: 5 });
+  const failures = failuresIn("chain-rules", {
+    violations: [off("storage", 9), off("storage", 8), off("storage", 2), off("execution", 9)],
+  });
+  assert.deepEqual(
+    failures.map((failure) => withFormerName(failure).map(bugOf)),
+    ["storage too high", "storage too low", "execution too high"].map((way) => [
+      `chain-rules (price-off-rule): ${way}`,
+      "chain-rules (price-off-rule)",
+    ]),
+  );
+  assert.deepEqual(
+    failures.map((one) => failures.filter((other) => isSame(one, other)).length),
+    [1, 1, 1],
+  );
+  const accepts = (name: string) => failures.map((one) => isAccepted(nameOf(findingOf(one)), [`finding ${name}`]));
+  assert.deepEqual(accepts("chain-rules (price-off-rule)"), [true, true, true]);
+  assert.deepEqual(accepts("chain-rules (price-off-rule): storage too low"), [false, true, false]);
+});
+
+test("two rules that one change of epoch breaks are two findings, also after a restart", () => {
+  const run = new Recording(plan)
+    .boot()
+    .opened(1, 0)
+    .at(30_000, "node.started", { node, start: 2, handle: "", by: "fault" });
+  const findings = (...kinds: string[]) =>
+    bundlesOf(failuresIn("chain-rules", { violations: kinds.map((kind) => violation(kind)) }, run)).length;
+  assert.equal(findings("estimate-not-used", "estimate-off-rule"), 2);
+  assert.equal(findings("final-block-fell-back", "height-fell-over-restart"), 1);
+});
+
+test("a page's steps name every setting that differs from its default", () => {
+  const { document } = scenario("all")
+    .topologyWith((t) =>
+      t.networkChain().validators(3).securityParam(30).slotDuration("2s").activeSlotCoeff(0.25).stake(0, 5_000),
+    )
+    .nodeEnv({ TOKIO_WORKER_THREADS: "2" })
+    .wallets(20)
+    .enableNodeControl()
+    .transactionsWith((txs) => txs.rate(5).users(4))
+    .chaosWith((chaos) => chaos.pause({ at: "5s", targets: "validator-1", for: "7s" }))
+    .expect("transaction-inclusion", { p95: "6s" })
+    .expect("keep-up", { within: "2m" })
+    .withRunDuration("25s")
+    .build();
+  assert.deepEqual(stepsInWords(document, "transaction-inclusion"), [
+    "Start 3 validators, connected in a line, with k = 30, slots of 2s, a leader rate of f = 0.25, the stakes 5000 : 1000 : 1000, TOKIO_WORKER_THREADS=2 and 20 wallets",
+    "Keep sending transfers, 5 per block (users: 4)",
+    "At 5s, freeze validator-1 for 7s",
+    "Let it run until 25s, and check transaction-inclusion (p95: 6s)",
+  ]);
+});
