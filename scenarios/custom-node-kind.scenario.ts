@@ -96,7 +96,9 @@ export const etcd = nodeKind({
     const api = `http://${bound.host}:${bound.apiPort}`;
     // In a container, the runner uses another address than the other members.
     const listen = bound.reach ? `http://0.0.0.0:${bound.apiPort}` : api;
-    const peer = `http://${bound.host}:${bound.peerPort}`;
+    // A relay may stand before the member, so it tells the others the address that they have for it.
+    const dialled = binding.nodes.find(({ name }) => name === node.name) ?? bound;
+    const peer = `http://${dialled.host}:${dialled.peerPort}`;
     const members = binding.nodes.map(({ name, host, peerPort }) => `${name}=http://${host}:${peerPort}`);
     const flags = {
       name: node.name,

@@ -62,7 +62,7 @@ const MAIN_PATHS = {
   "runs/replay": ["replay repeats"],
   "runs/search": ["explore saves the smallest form"],
   "runs/selftest/selftest": ["only the case that is named"],
-  "runs/services/services": ["services start in order"],
+  "runs/services/services": ["services start in order", "a service is cut from one node"],
   "unit/docs/processes/code": ["in README and docs compiles", "accepts every command line"],
   "unit/search/compare/answers": ["changes one fact"],
   "unit/search/compare/suspect": ["takes eight runs", "an incompatibility needs two runs"],

@@ -12,8 +12,8 @@ import { deliverFiles } from "../managed/deliver.ts";
 import { GRACE_MS } from "../managed/driver.ts";
 import type { ManagedNode } from "../managed/managed-node.ts";
 import { RelayProcess } from "../managed/relay-process.ts";
-import { relayTasks } from "../managed/relays.ts";
-import { type Candidate, SYSTEM_ADDRESSES } from "./addresses.ts";
+import { needsGates, relayTasks } from "../managed/relays.ts";
+import { type Candidate, gateHost, SYSTEM_ADDRESSES } from "./addresses.ts";
 import { findPrlimit } from "./full-disk.ts";
 import { isListening } from "./listeners.ts";
 import { ProcessDriver } from "./process-driver.ts";
@@ -24,6 +24,7 @@ const LOCAL_CAPABILITIES = CAPABILITIES.filter((capability) => capability !== "l
 const RELAYED = [...NODE_CONDITIONS, "link.bandwidth"] as const;
 /** Delay from the reservation to slot 0. */
 const CHAIN_START_AFTER_MS = 1_000;
+const IS_LINUX = process.platform === "linux";
 const LOCK_NAME = "hold on the run's addresses";
 
 export interface LocalDeployerOptions {
@@ -39,7 +40,8 @@ export function createLocalDeployer(options: LocalDeployerOptions): Deployer {
     capabilities: () => LOCAL_CAPABILITIES.filter((capability) => capability !== "disk.full" || findPrlimit() !== null),
     needsNodes: NODE_CONDITIONS,
     relayed: RELAYED,
-    lacksProc: process.platform !== "linux",
+    lacksProc: !IS_LINUX,
+    hasGates: IS_LINUX,
     mostNodes: SYSTEM_ADDRESSES.mostNodes,
     open: (context) => openLocal(context, options),
   };
@@ -52,7 +54,9 @@ function openLocal(context: DeployContext, options: LocalDeployerOptions): Deplo
   let reservation: Reservation | undefined;
   let cluster: ManagedCluster | undefined;
   const lost = Promise.withResolvers<CodedError>();
-  const tasks = relayTasks(context, RELAYED, true);
+  const ofNodes = relayTasks(context, RELAYED, true);
+  const hasGates = IS_LINUX && needsGates(context);
+  const tasks = hasGates ? { links: false, clocks: false, ...ofNodes, gateOf: gateHost } : ofNodes;
   const relays = tasks ? new RelayProcess(context, tasks, lost.resolve) : undefined;
 
   return {

@@ -1,3 +1,4 @@
+import { CodedError } from "../../core/errors.ts";
 import { NO_RELAY_FAULTS, type RelayFaults } from "../../host/relay/protocol.ts";
 import { logLines } from "../../host/run-folder/log-lines.ts";
 import type { BoundNode } from "../../model/backend/binding.ts";
@@ -37,6 +38,7 @@ export interface ManagedClusterOptions {
 /** A cluster whose nodes the run starts and stops itself, through the backend's drivers. */
 export class ManagedCluster extends BackendCluster<ManagedNode> {
   readonly filtered?: NonNullable<Cluster["filtered"]>;
+  readonly gated?: NonNullable<Cluster["gated"]>;
   readonly isRelayed?: true;
   readonly starts = this.startsOf((name) => this.member(name));
   readonly states: NodeStates = {
@@ -50,6 +52,7 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
   readonly #firstStates: DeployContext["states"];
   readonly #folder: string;
   readonly #relays: Relays | undefined;
+  readonly #hasGatedNodes: boolean;
   #relayed = NO_RELAY_FAULTS;
   #lastRelayed: Promise<unknown> = Promise.resolve();
   #links: readonly LinkCondition[] = [];
@@ -62,6 +65,8 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
     this.#folder = folder;
     this.#firstStates = states;
     this.#relays = relays;
+    if (relays?.gateOf) this.gated = (name) => relays.counts(name);
+    this.#hasGatedNodes = this.gated !== undefined && nodeKind.program.needsGates === true;
     if (relays?.links) {
       this.isRelayed = true;
       this.filtered = async (name) => (this.node(name).state === "running" ? await relays.counts(name) : null);
@@ -90,7 +95,8 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
   readonly usage = async (name: string): Promise<ProcessUsage | null> => this.member(name).driver.usage();
   readonly write = async (name: string, text: string) => (await this.member(name).started?.write?.(text)) ?? false;
   readonly listens = async (name: string, port: number) => (await this.member(name).started?.listens?.(port)) ?? false;
-  readonly links = (): readonly LinkCondition[] => (this.isRelayed ? this.#relayed.links : this.#links);
+  readonly links = (): readonly LinkCondition[] =>
+    this.isRelayed || this.#hasGatedNodes ? this.#ofNodes(this.#relayed.links) : this.#links;
   readonly log = (name: string): Iterable<string> => {
     this.member(name);
     return plainLines(logLines(nodeLog(this.#folder, name)));
@@ -118,9 +124,16 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
     await this.#relay({ clockOffsetsMs: { ...this.#relayed.clockOffsetsMs, [name]: act.clockOffsetMs } }, signal);
   }
 
-  async setLinks(conditions: readonly LinkCondition[], signal?: AbortSignal): Promise<void> {
-    for (const { from, to } of conditions) for (const name of [from, to]) this.member(name);
-    if (this.isRelayed) return await this.#relay({ links: conditions }, signal);
+  async setLinks(all: readonly LinkCondition[], signal?: AbortSignal): Promise<void> {
+    for (const { from, to } of all) for (const name of [from, to]) this.member(name);
+    const conditions = this.#ofNodes(all);
+    if (conditions.length < all.length && !this.gated) {
+      const hint =
+        "Use --backend local on Linux, and declare the fault with allowFaults or in the needs of your workload.";
+      throw new CodedError("NR-SERVICE-USE", "this network has no relay between its services and nodes", { hint });
+    }
+    if (this.isRelayed || this.gated) await this.#relay({ links: all }, signal);
+    if (this.isRelayed || this.#hasGatedNodes) return;
     if (!this.filtered) refuseNarrowLinks(conditions);
     this.#links = conditions;
     await Promise.all(
@@ -129,6 +142,10 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
         await node.impose(signal);
       }),
     );
+  }
+
+  #ofNodes(conditions: readonly LinkCondition[]): readonly LinkCondition[] {
+    return conditions.filter(({ from, to }) => ![from, to].some((name) => isService(this.node(name).planned)));
   }
 
   /** Sends changes one at a time, so that an older state never replaces a newer one. */

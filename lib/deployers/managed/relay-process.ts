@@ -13,6 +13,7 @@ import { selfCommand } from "../../host/runtime/self.ts";
 import { type BoundNode, boundNode } from "../../model/backend/binding.ts";
 import type { DeployContext } from "../../model/backend/deployer.ts";
 import type { SpawnedProcess } from "../../model/backend/spawner.ts";
+import { isService } from "../../model/service.ts";
 import { behindRelay, type Relays, type RelayTasks } from "./relays.ts";
 
 const NAME = "link relay";
@@ -22,6 +23,7 @@ const TIMEOUT_MS = 30_000;
 export class RelayProcess implements Relays {
   readonly links: boolean;
   readonly clocks: boolean;
+  readonly gateOf: RelayTasks["gateOf"];
   readonly #context: DeployContext;
   readonly #token = randomUUID();
   readonly #logFile: string;
@@ -31,9 +33,10 @@ export class RelayProcess implements Relays {
   #isWanted = true;
 
   /** @param onLost called if the process ends before `remove` */
-  constructor(context: DeployContext, { links, clocks }: RelayTasks, onLost: (error: CodedError) => void) {
+  constructor(context: DeployContext, { links, clocks, gateOf }: RelayTasks, onLost: (error: CodedError) => void) {
     this.links = links;
     this.clocks = clocks;
+    this.gateOf = gateOf;
     this.#context = context;
     this.#logFile = join(context.folder, "guardian.log");
     this.#onLost = onLost;
@@ -45,20 +48,25 @@ export class RelayProcess implements Relays {
    * @throws CodedError NR-HOST-RELAY
    */
   async open(nodes: readonly BoundNode[], host: string, signal: AbortSignal): Promise<BoundNode[]> {
-    const { plan, runId } = this.#context;
+    const { plan, runId, nodeKind } = this.#context;
     const { seed, topology, chain } = plan;
     await this.#start(signal);
     const anyPort = { host, port: 0 };
-    const wanted = topology.nodes.map(({ name, neighbours }) => {
+    const wanted = topology.nodes.map((planned) => {
+      const { name, neighbours } = planned;
       const bound = boundNode({ nodes }, name);
       const ends = Object.fromEntries(this.links ? neighbours.map((peer) => [peer, anyPort]) : []);
       const source = { host: bound.host, port: bound.peerPort };
       const front = { target: { host: bound.host, port: bound.testingPort }, at: anyPort };
+      // Services know only the API of a chain's node.
+      const isOwn = isService(planned) || nodeKind.program.needsGates;
+      const ports = isOwn ? [bound.apiPort, bound.testingPort, bound.peerPort] : [bound.apiPort];
       return {
         name,
         source,
         ends,
         ...(this.links && chain?.blend && { front }),
+        ...(this.gateOf && { gates: { host: this.gateOf(bound.host), ports } }),
         ...(this.clocks && { time: anyPort }),
       };
     });

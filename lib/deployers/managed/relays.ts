@@ -11,6 +11,8 @@ export interface RelayTasks {
   readonly links: boolean;
   /** True if they tell each node its own time. */
   readonly clocks: boolean;
+  /** Set if they carry the connections of services and custom nodes. Returns the host that stands for a member's own. */
+  readonly gateOf?: ((host: string) => string) | undefined;
 }
 
 /** Controls the relays of a run. */
@@ -38,15 +40,22 @@ export function relayTasks(
   return links || clocks ? { links, clocks } : null;
 }
 
+/** Returns true if faults of links may hit services or custom nodes, which know nothing of relays. */
+export function needsGates({ plan, nodeKind, needs }: Pick<DeployContext, "plan" | "nodeKind" | "needs">): boolean {
+  const hasMembers = plan.services !== undefined || nodeKind.program.needsGates === true;
+  return hasMembers && needs.some((need) => need.startsWith("link."));
+}
+
 /** Adds the addresses of a node's relay to its own. */
 export function behindRelay(
   bound: BoundNode,
-  { source, ends, front, time }: RelayedNode,
+  { source, ends, front, gates, time }: RelayedNode,
   { links }: RelayTasks,
 ): BoundNode {
   return {
     ...bound,
     ...(links && { relay: { from: source.host, to: ends, ...(front && { front: front.at }) } }),
+    ...(gates && { gate: gates.host }),
     ...(time && { timeServer: `${time.host}:${time.port}` }),
   };
 }

@@ -4,7 +4,7 @@ import type { Span } from "../../model/evidence/span.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import { fullOccupancy } from "../../model/stake.ts";
 import { faultHas, kindNamed } from "../../workloads/faults/kinds.ts";
-import { hitsServices } from "../../workloads/faults/services.ts";
+import { hitsServices } from "../../workloads/faults/members.ts";
 
 /** Returns true if a fault of its process or disk may have made a node answer late, with an error or not at all. */
 export function mayFailRequests(timeline: Timeline, span: Span, node: string): boolean {

@@ -1,3 +1,4 @@
+import { Changes } from "../../core/changes.ts";
 import type { Clock } from "../../core/clock.ts";
 import type { Random } from "../../core/random.ts";
 import type { FilteredPeer } from "../../model/backend/cluster.ts";
@@ -7,6 +8,13 @@ import type { LinkCondition } from "../../model/conditions.ts";
 const MOST_WAIT_MS = 1_000;
 /** The IP and UDP headers of a packet, which count against the bandwidth. */
 const HEADER_BYTES = 28;
+
+/** TCP sends a lost packet again after this time, and doubles the time with each further loss. */
+const FIRST_RESEND_MS = 200;
+const LONGEST_RESEND_MS = 3_200;
+/** A narrow link takes a stream in pieces that need about this long, but no smaller ones than a packet. */
+const PIECE_MS = 50;
+const PACKET_BYTES = 1_400;
 
 const noCounts = () => ({ seen: 0, lost: 0, overflowed: 0, waited: 0, bytes: 0, held: 0, shortestMs: Infinity });
 type Counts = ReturnType<typeof noCounts>;
@@ -26,6 +34,7 @@ export class Line {
   readonly #random: Random;
   readonly #deliver: (packet: Uint8Array) => void;
   readonly #waiting: Waiting[] = [];
+  readonly #changes = new Changes();
   #condition: LinkCondition | undefined;
   #counts = noCounts();
   /** The time at which a narrow link has sent all that it has accepted. */
@@ -42,6 +51,38 @@ export class Line {
     if (JSON.stringify(condition) === JSON.stringify(this.#condition)) return;
     this.#condition = condition;
     this.#counts = noCounts();
+    this.#changes.notify();
+  }
+
+  /** The most bytes of a stream that `send` should get at once. */
+  get mostBytes(): number {
+    return Math.max(PACKET_BYTES, Math.ceil(((this.#condition?.bandwidthKbit ?? Infinity) * PIECE_MS) / 8));
+  }
+
+  /**
+   * Sends a piece of a TCP stream, which loses nothing: a loss or a cut only holds it up. Resolves when the link can take
+   * the next piece.
+   */
+  async send(piece: Uint8Array): Promise<{ readonly arrived: Promise<void> }> {
+    const clock = this.#clock;
+    for (let resendMs = FIRST_RESEND_MS; ; resendMs = Math.min(2 * resendMs, LONGEST_RESEND_MS)) {
+      this.#counts.seen++;
+      const loss = this.#condition?.loss ?? 0;
+      if (loss === 0 || this.#random.float() >= loss) break;
+      this.#counts.lost++;
+      await (loss === 1 ? this.#untilUp() : clock.sleep(resendMs));
+    }
+    const { delayMs = 0, jitterMs = 0, bandwidthKbit } = this.#condition ?? {};
+    const [counts, takenAt, freeAt] = [this.#counts, clock.now(), this.#freeAt];
+    const sentAt = bandwidthKbit === undefined ? takenAt : this.#squeeze(piece, takenAt, bandwidthKbit);
+    const dueAt = sentAt + delayMs + this.#random.float() * jitterMs;
+    if (bandwidthKbit !== undefined && freeAt > takenAt) await clock.sleep(freeAt - takenAt);
+    const arrive = async () => {
+      if (dueAt > clock.now()) await clock.sleep(dueAt - clock.now());
+      await this.#untilUp();
+      this.#countHeld(counts, takenAt);
+    };
+    return { arrived: arrive() };
   }
 
   /** @param deliver for a packet of another port that shares the link */
@@ -52,8 +93,8 @@ export class Line {
     const arrivedAt = this.#clock.now();
     counts.seen++;
     if (this.#random.float() < loss) return void counts.lost++;
+    if (bandwidthKbit !== undefined && this.#freeAt - arrivedAt > MOST_WAIT_MS) return void counts.overflowed++;
     const sentAt = bandwidthKbit === undefined ? arrivedAt : this.#squeeze(packet, arrivedAt, bandwidthKbit);
-    if (sentAt === null) return void counts.overflowed++;
     const dueAt = sentAt + delayMs + this.#random.float() * jitterMs;
     if (this.#waiting.push({ packet, deliver, arrivedAt, dueAt, counts }) === 1) void this.#drain();
   }
@@ -73,10 +114,9 @@ export class Line {
     ];
   }
 
-  /** Returns the time at which a narrow link has sent the packet; null if its queue is full. */
-  #squeeze(packet: Uint8Array, now: number, kbit: number): number | null {
+  /** Returns the time at which a narrow link has sent the packet. */
+  #squeeze(packet: Uint8Array, now: number, kbit: number): number {
     const waitMs = Math.max(0, this.#freeAt - now);
-    if (waitMs > MOST_WAIT_MS) return null;
     const bytes = packet.length + HEADER_BYTES;
     if (waitMs > 0) this.#counts.waited++;
     this.#counts.bytes += bytes;
@@ -91,9 +131,17 @@ export class Line {
       this.#waiting.shift();
       // A cut also takes the packets that are on their way.
       if (this.#condition?.loss === 1) continue;
-      counts.held++;
-      counts.shortestMs = Math.min(counts.shortestMs, this.#clock.now() - arrivedAt);
+      this.#countHeld(counts, arrivedAt);
       deliver(packet);
     }
+  }
+
+  #countHeld(counts: Counts, since: number): void {
+    counts.held++;
+    counts.shortestMs = Math.min(counts.shortestMs, this.#clock.now() - since);
+  }
+
+  async #untilUp(): Promise<void> {
+    await this.#changes.until(() => this.#condition?.loss !== 1);
   }
 }

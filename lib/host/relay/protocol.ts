@@ -10,6 +10,8 @@ export interface RelayedNode {
   readonly ends: Readonly<Record<string, Address>>;
   /** A further port of the node that all others dial at one address: where it listens, and that address. */
   readonly front?: { readonly target: Address; readonly at: Address };
+  /** Ports that services and custom nodes reach over TCP and UDP at another host than that of `source`. */
+  readonly gates?: { readonly host: string; readonly ports: readonly number[] };
   /** The address of the node's own time server. */
   readonly time?: Address;
 }
@@ -17,7 +19,7 @@ export interface RelayedNode {
 /** The sockets of a relay. */
 export interface RelaySpec {
   readonly seed: string;
-  /** Lets the relay find out which node of this run sends to a front. */
+  /** Lets the relay find out which node of this run sends to a front or a gate. */
   readonly runId?: string;
   readonly nodes: readonly RelayedNode[];
   /** Set if other relays serve some of the neighbours: the address of this relay, and of each neighbour's. */

@@ -7,8 +7,9 @@ import type { FilteredPeer } from "../../model/backend/cluster.ts";
 import { systemClock } from "../machine/system-clock.ts";
 import { serveTime } from "../machine/time-server.ts";
 import { Front } from "./front.ts";
+import { Gate } from "./gate.ts";
 import { Line } from "./line.ts";
-import { nodeWithUdpPort } from "./port-owner.ts";
+import { nodeWithConnection, nodeWithUdpPort } from "./port-owner.ts";
 import { NO_RELAY_FAULTS, type RelayedNode, type RelayFaults, type RelaySpec } from "./protocol.ts";
 
 /** Room for a burst of packets while this process waits for a processor. The system may allow less. */
@@ -28,13 +29,14 @@ const linkName = (from: string, to: string) => `${from}>${to}`;
 
 /**
  * Carries UDP packets between nodes, and tells them the time. Each node has its own socket for each neighbour. What it
- * sends there leaves from the socket that the neighbour has for it, so both see a peer with one address.
+ * sends there leaves from the socket that the neighbour has for it, so both see a peer with one address. Services and
+ * custom nodes reach each other through gates instead.
  */
 export class Relay {
   readonly #sockets: Socket[] = [];
   readonly #ends = new Map<string, End>();
-  readonly #fronts: Front[] = [];
-  /** The links between nodes that are no neighbours. Only fronts use them. */
+  readonly #fronts: (Front | Gate)[] = [];
+  /** The links between nodes that are no neighbours. Only fronts and gates use them. */
   readonly #otherLines = new Map<string, Line>();
   #tunnel: Socket | undefined;
   #faults = NO_RELAY_FAULTS;
@@ -53,6 +55,7 @@ export class Relay {
       const ends: Record<string, Address> = {};
       for (const [peer, at] of Object.entries(node.ends)) ends[peer] = await this.#openEnd(spec, node, peer, at);
       const front = node.front && { ...node.front, at: await this.#openFront(spec, node.name, node.front) };
+      await this.#openGates(spec, node);
       opened.push({
         ...node,
         ends,
@@ -72,7 +75,8 @@ export class Relay {
 
   /** Returns what the faults have done to the packets that a node sent. */
   counts(name: string): readonly FilteredPeer[] {
-    return [...this.#ends.values()].flatMap(({ node, line }) => (node.name === name ? line.counts() : []));
+    const lines = [...[...this.#ends].map(([link, { line }]) => [link, line] as const), ...this.#otherLines];
+    return lines.flatMap(([link, line]) => (link.startsWith(linkName(name, "")) ? line.counts() : []));
   }
 
   close(): void {
@@ -119,6 +123,34 @@ export class Relay {
     return { host: at.host, port: socket.address().port };
   }
 
+  async #openGates(spec: RelaySpec, { name, source, gates }: RelayedNode): Promise<void> {
+    if (!gates) return;
+    for (const port of gates.ports) {
+      const target = { host: source.host, port };
+      const at = { host: gates.host, port };
+      const gate = new Gate({
+        target,
+        isFaulty: () => this.#faults.links.some(({ from, to }) => from === name || to === name),
+        linesTo: (address) => {
+          const caller = this.#callerAt(spec, address, name, at);
+          return caller === null
+            ? null
+            : { in: this.#lineOf(spec, caller, name), out: this.#lineOf(spec, name, caller) };
+        },
+      });
+      this.#fronts.push(gate);
+      await gate.listen(at);
+      await this.#openFront(spec, name, { target, at });
+    }
+  }
+
+  /** A caller that has already closed its socket can't be found. It counts as one that is cut off, so that no cut leaks. */
+  #callerAt({ runId = "" }: RelaySpec, address: Address, callee: string, gate: Address): string | null {
+    const found = nodeWithConnection(runId, address, gate);
+    if (found !== undefined) return found;
+    return this.#faults.links.find(({ to, loss }) => to === callee && loss === 1)?.from ?? null;
+  }
+
   #lineOf({ seed }: RelaySpec, from: string, to: string): Line {
     const name = linkName(from, to);
     const make = () => {
@@ -158,5 +190,5 @@ function lossySocket(): Socket {
 function senderAt({ nodes, runId }: RelaySpec, { host, port }: Address): string | null {
   const there = nodes.filter(({ source }) => source.host === host);
   const node = there.length === 1 ? there[0] : there.find(({ front }) => front?.target.port === port);
-  return node?.name ?? (runId === undefined ? null : nodeWithUdpPort(runId, port));
+  return node?.name ?? (runId === undefined ? null : nodeWithUdpPort(runId, { host, port }));
 }

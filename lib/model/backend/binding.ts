@@ -31,6 +31,8 @@ const boundNodeSchema = v.object({
   relay: v.optional(
     v.object({ from: v.string(), to: v.record(v.string(), addressSchema), front: v.optional(addressSchema) }),
   ),
+  /** Set if a relay stands before its ports: the host at which services and custom nodes reach them. */
+  gate: v.optional(v.string()),
   /** The node's own time server, as `HOST:PORT`. Set if faults shift its clock. */
   timeServer: v.optional(v.string()),
 });
@@ -50,6 +52,11 @@ export const BindingSchema = v.object({
   services: v.optional(v.array(boundNodeSchema)),
 });
 export type Binding = v.InferOutput<typeof BindingSchema>;
+
+/** Returns the addresses that services and custom nodes dial, so that faults of links come between them. */
+export function asDialled(bound: BoundNode): BoundNode {
+  return { ...bound, host: bound.gate ?? bound.host };
+}
 
 /** Returns a node's addresses. */
 export function boundNode(binding: { readonly nodes: readonly BoundNode[] }, name: string): BoundNode {

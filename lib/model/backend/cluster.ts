@@ -141,6 +141,8 @@ export interface Cluster {
    * the node isn't running. Absent when nodes apply link conditions themselves.
    */
   filtered?(name: string): Promise<readonly FilteredPeer[] | null>;
+  /** Returns what faults have done to the packets that a member sent through gates. Absent if the run has none. */
+  gated?(name: string): Promise<readonly FilteredPeer[]>;
   /** Counts the messages that link conditions have delayed or dropped so far. Only a simulation knows that. */
   impaired?(from: string, to: string): { readonly delayed: number; readonly dropped: number };
   /**

@@ -105,6 +105,8 @@ export interface Deployer {
   readonly needsNodes: readonly Capability[];
   /** The faults that it makes with relays, for nodes that work with those. These need nothing else from the nodes. */
   readonly relayed?: readonly Capability[];
+  /** True if a relay can stand before the ports of any program, which gives it all faults of links. */
+  readonly hasGates?: boolean;
   /** The only node kinds that it can run; absent when it can run all. */
   readonly nodeKinds?: readonly string[];
   /** Maximum number of nodes that it has addresses for; absent when it has no limit. */

@@ -151,6 +151,8 @@ export interface NodeProgram {
   readonly threadsVariable?: string;
   /** Set if its nodes talk UDP, and use the `relay` and `timeServer` of their addresses. */
   readonly worksWithRelays?: true;
+  /** Set if its nodes dial each other at the `gate` of their addresses, where there is one. */
+  readonly needsGates?: true;
   /** False if its nodes have no API for tests, and use that port for something else. */
   readonly hasTestingApi?: false;
   /** False if its nodes store no blobs. */

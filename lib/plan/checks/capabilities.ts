@@ -39,8 +39,9 @@ export function supportOf(
   deployer: CheckContext["deployer"],
   { program }: CheckContext["nodeKind"],
 ) {
-  const { capabilities, applies = [], worksWithRelays } = program;
-  const isRelayed = !!worksWithRelays && !!deployer.relayed?.includes(capability);
+  const { capabilities, applies = [], worksWithRelays, needsGates } = program;
+  const isGated = !!needsGates && !!deployer.hasGates && capability.startsWith("link.");
+  const isRelayed = isGated || (!!worksWithRelays && !!deployer.relayed?.includes(capability));
   return {
     backend: deployer.capabilities().includes(capability) || isRelayed,
     nodeKind:
@@ -82,7 +83,7 @@ function whyUnsupported({ capability, ...has }: CapabilityRow, { deployer, nodeK
   const backends = [...registry.deployers.values()].filter((other) => other.capabilities().includes(capability));
   if (has.backend && nodeKind.program.capabilities.includes(capability)) {
     const why = `which the backend ${deployer.name} leaves to the nodes, but ${kindName(nodeKind.name)} nodes can't do that`;
-    const others = backends.filter((other) => !other.needsNodes.includes(capability) && !other.nodeKinds);
+    const others = backends.filter((other) => supportOf(capability, other, nodeKind).nodeKind && !other.nodeKinds);
     return { why, hint: useInstead("backend", others, "does it for them") };
   }
   if (deployer.attaches) {

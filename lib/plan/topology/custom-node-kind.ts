@@ -1,5 +1,5 @@
 import { CodedError, errorText } from "../../core/errors.ts";
-import { type Binding, type BoundNode, boundNode } from "../../model/backend/binding.ts";
+import { asDialled, type Binding, type BoundNode, boundNode } from "../../model/backend/binding.ts";
 import type { Node } from "../../model/backend/cluster.ts";
 import type { CallOptions, NodeClient, Transport } from "../../model/node/node-client.ts";
 import type { NodeKind } from "../../model/node/node-kind.ts";
@@ -9,8 +9,8 @@ import type { Registry } from "../../model/registry.ts";
 import { chainlessClient, withStartArgs } from "./own-program.ts";
 
 /**
- * Faults that work with any program, because a backend can inject them without the program's help. Link faults need a
- * backend that runs nodes in containers.
+ * Faults that work with any program, because a backend can inject them without the program's help. Link faults need
+ * containers or gates.
  */
 export const CUSTOM_CAPABILITIES = [
   "node.restart",
@@ -19,6 +19,7 @@ export const CUSTOM_CAPABILITIES = [
   "node.pause",
   "node.join",
   "link.partition",
+  "link.delay",
   "link.loss",
   "link.bandwidth",
 ] as const;
@@ -49,7 +50,7 @@ export interface CustomRenderRequest {
   readonly node: PlannedNode;
   /** This node's addresses. */
   readonly bound: BoundNode;
-  /** The addresses of all nodes, validators first, for lists of peers. */
+  /** The addresses of all nodes, validators first, for lists of peers. They may be those of relays, so listen on `bound`. */
   readonly binding: Binding;
 }
 
@@ -123,12 +124,14 @@ function asNodeKind(custom: CustomNodeKind): NodeKind {
     name: custom.name,
     program: {
       capabilities: custom.capabilities,
+      needsGates: true,
       attach: () => access,
       async prepare({ plan }) {
         await checkMachine(custom);
         const render = (node: PlannedNode, binding: Binding): RenderedNode => {
           const bound = boundNode(binding, node.name);
-          const { program: path, image, ...rendered } = custom.render({ plan, binding, node, bound });
+          const dialled = { ...binding, nodes: binding.nodes.map(asDialled) };
+          const { program: path, image, ...rendered } = custom.render({ plan, binding: dialled, node, bound });
           return { ...rendered, program: { path, ...(image !== undefined && { image }) }, state: [] };
         };
         return {

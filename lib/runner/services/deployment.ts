@@ -74,8 +74,16 @@ const SERVICE_EVENTS: Readonly<Partial<Record<EventType, EventType>>> = {
 
 /** Gives the events of services their own types, so that no judgement of the chain takes a service for a node. */
 function renaming(events: EventSink, services: readonly string[]): EventSink {
+  let lastLinks = "[]";
+  // The cut of a service must excuse nothing that the nodes do to each other.
+  const emitLinks = ({ conditions: all }: EventData<"links.set">) => {
+    const conditions = all.filter(({ from, to }) => !services.includes(from) && !services.includes(to));
+    if (JSON.stringify(conditions) !== lastLinks) events.emit("links.set", { conditions });
+    lastLinks = JSON.stringify(conditions);
+  };
   return {
     emit(type, data) {
+      if (type === "links.set") return emitLinks(data as EventData<"links.set">);
       const renamed = SERVICE_EVENTS[type];
       if (!renamed && type !== "node.wiped") return events.emit(type, data);
       const { node, ...rest } = data as { readonly node: string };

@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { basename } from "node:path";
 import { CodedError, errorText, must } from "../../core/errors.ts";
-import { type Binding, boundNode } from "../../model/backend/binding.ts";
+import { asDialled, type Binding, boundNode } from "../../model/backend/binding.ts";
 import type { RenderedNode } from "../../model/node/node-program.ts";
 import type { PlannedService } from "../../model/plan.ts";
 import { endpointAt, SERVICE_PORTS, type ServiceContext } from "../../model/service.ts";
@@ -62,7 +62,7 @@ export function titleOf({ sources }: Run, name: string): string {
 function contextOf({ plan, nodeKind }: Run, service: PlannedService, binding: Binding): ServiceContext {
   const boundTo = (name: string) => boundNode({ nodes: binding.services ?? [] }, name);
   const own = boundTo(service.name);
-  const nodes = binding.nodes.map(({ name, host, apiPort }) => ({ name, ...endpointAt(host, apiPort) }));
+  const nodes = binding.nodes.map(asDialled).map(({ name, host, apiPort }) => ({ name, ...endpointAt(host, apiPort) }));
   return {
     host: own.host,
     // In a container, the runner uses another address than the nodes.
@@ -72,7 +72,7 @@ function contextOf({ plan, nodeKind }: Run, service: PlannedService, binding: Bi
     node: (name) => named("node", name, nodes),
     service(name, port) {
       const field = portField(named("service", name, plan.services), port);
-      return endpointAt(boundTo(name).host, boundTo(name)[field]);
+      return endpointAt(asDialled(boundTo(name)).host, boundTo(name)[field]);
     },
     wallet(name) {
       named("wallet", name, plan.wallets.named);

@@ -30,6 +30,8 @@ export interface Act {
   lookBack?(ctx: RunContext): string | null;
   /** Undoes the fault; absent if `begin` leaves nothing to undo. */
   end?(ctx: RunContext): Promise<void>;
+  /** Returns true if the effect shows only in traffic, which the steps during the fault may be the first to cause. */
+  needsTraffic?(ctx: RunContext): boolean;
   /** True if the effect can only be verified after `end`. For example, a wipe shows only once the node is back. */
   readonly showsAfterEnd?: boolean;
   /**

@@ -4,9 +4,9 @@ import { stakeOf } from "../../plan/topology/topology.ts";
 import { sidesLeft } from "./checks/cuts.ts";
 import { mayLoseQuorum, stopsAll } from "./checks/faults.ts";
 import { kindOf } from "./kinds.ts";
+import { hitsServices } from "./members.ts";
 import type { OutageLimits } from "./options.ts";
 import type { PlannedFault } from "./schedule.ts";
-import { hitsServices } from "./services.ts";
 import { keepsQuorum } from "./targets.ts";
 
 /** The state of the network when a fault is due. */
@@ -34,7 +34,7 @@ export function missingFor(
   if (joins) return null;
   const runs = (name: string) => !stopped.has(name) && !toJoin.has(name);
   const missing = targets.filter((name) => !runs(name));
-  if (!links) return missing.length > 0 ? missing : null;
+  if (!links || hitsServices(fault, nodes)) return missing.length > 0 ? missing : null;
   const neighbours = new Map(nodes.map((node) => [node.name, node.neighbours]));
   const inUse = links
     .pairs(options, targets, nodes)
@@ -50,7 +50,8 @@ export function whyUnfit(
   { maxUnavailable, allowsQuorumLoss }: OutageLimits,
 ): string | null {
   if (hitsServices(planned, nodes)) {
-    const busy = planned.targets.find((name) => open.some(({ targets }) => targets.includes(name)));
+    const ofProcesses = kindOf(planned).links ? [] : open.filter((fault) => !kindOf(fault).links);
+    const busy = planned.targets.find((name) => ofProcesses.some(({ targets }) => targets.includes(name)));
     return busy === undefined ? null : `${busy} is down or still recovering`;
   }
   const cutting = open.find((fault) => sidesLeft(fault, nodes));

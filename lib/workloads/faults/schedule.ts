@@ -4,9 +4,9 @@ import type { NodePrograms } from "../../model/programs.ts";
 import { stakeOf } from "../../plan/topology/topology.ts";
 import { chaosTargets } from "./checks/restarts.ts";
 import { type FaultName, kindOf } from "./kinds.ts";
+import { hitsServices } from "./members.ts";
 import { FIRST_WAIT_MS } from "./moments.ts";
 import type { ChaosOptions, FaultOptions, RandomRestarts } from "./options.ts";
-import { hitsServices } from "./services.ts";
 import { candidates, chooseTargets, keepsQuorum } from "./targets.ts";
 
 /** A fault in the schedule. */
@@ -133,7 +133,7 @@ export function occurrence(options: FaultOptions, id: string, at: number, networ
   const present = stakeOf(nodes.filter(({ name }) => !absent.has(name)));
   const { takesDown, turns } = kindOf(options);
   const dispensable = ({ stake }: { stake: number }) => !takesDown || keepsQuorum(present - stake, total);
-  const targets = namedIn(options) ?? chooseTargets(options.targets, nodes, random, absent, dispensable, spared);
+  const targets = namedIn(options, nodes) ?? chooseTargets(options.targets, nodes, random, absent, dispensable, spared);
   // A sequence without targets stays in the schedule, so that the plan's checks can report it.
   if (!turns || targets.length === 0) return [{ kind: options.kind, targets, at, options }];
   const pauseMs = "pauseMs" in options ? options.pauseMs : 0;
@@ -141,10 +141,13 @@ export function occurrence(options: FaultOptions, id: string, at: number, networ
   return turns(options, targets, programs).map((turn) => ({ kind: options.kind, ...turn, at, options, sequence }));
 }
 
-/** Returns the nodes that a fault names as sides or as ends of links, instead of `targets`. */
-function namedIn(options: FaultOptions): readonly string[] | null {
+/** Returns the nodes that a fault names as sides or as ends of links, instead of `targets`. If it names services, only they count. */
+function namedIn(options: FaultOptions, nodes: readonly PlannedNode[]): readonly string[] | null {
   const named = ("groups" in options ? options.groups : null) ?? ("links" in options ? options.links : null);
-  return named && [...new Set(named.flat())];
+  if (!named) return null;
+  const names = [...new Set(named.flat())];
+  const services = names.filter((name) => hitsServices({ targets: [name] }, nodes));
+  return services.length > 0 ? services : names;
 }
 
 /** Returns the start times of a fault within the drive. */

@@ -1,29 +1,19 @@
-/** Faults of services. A service has no stake and no links, so the rules of the quorum don't apply to it. */
+/** Faults of services. A service has no stake, so the rules of the quorum and of finality don't apply to it. */
 
 import type { Objection } from "../../model/objection.ts";
-import type { PlannedService } from "../../model/plan.ts";
-import type { RosterEntry } from "../../model/workload.ts";
-import { faultHas, faultsThat } from "./kinds.ts";
+import type { Plan, PlannedService } from "../../model/plan.ts";
+import { runsIn } from "../../model/traits.ts";
+import { faultHas, faultsThat, kindOf } from "./kinds.ts";
+import { namesService, writtenNames } from "./members.ts";
 import type { FaultOptions } from "./options.ts";
 
 const KINDS: readonly string[] = faultsThat(({ traits }) => traits.includes("hitsProcesses"));
 
-/** Returns true if a checked fault hits services. Its targets are then all services. */
-export function hitsServices(
-  { targets: [first] }: { readonly targets: readonly string[] },
-  nodes: readonly RosterEntry[],
-): boolean {
-  return first !== undefined && !nodes.some(({ name }) => name === first);
-}
-
-/** Returns the names of nodes and services in a fault's options. */
-export function writtenNames(fault: FaultOptions): readonly string[] {
-  const { targets } = fault;
-  return [
-    ...(Array.isArray(targets) ? targets : []),
-    ...("groups" in fault ? (fault.groups ?? []).flat() : []),
-    ...("links" in fault ? (fault.links ?? []).flat() : []),
-  ];
+/** Refuses a fault of a service's links on a backend that has no relay for them. */
+export function checkServiceLinks(fault: FaultOptions, plan: Plan): Objection[] {
+  if (!kindOf(fault).links || !namesService(fault, plan) || runsIn(plan.deployer, "processes")) return [];
+  const message = `the backend ${plan.deployer} can't bring a ${fault.kind} between a service and the network`;
+  return [{ code: "NR-PLAN-CAPABILITY", path: "", message, hint: "Use --backend local." }];
 }
 
 /** Checks the targets of a fault that names a service. Returns null if it names none. */
@@ -36,13 +26,18 @@ export function checkServiceTargets(fault: FaultOptions, services: readonly Plan
   const objection = (message: string, hint: string): Objection[] => [
     { code: "NR-PLAN-SERVICE", path: "", message, hint },
   ];
-  if (!KINDS.includes(kind)) {
-    const hint = "Services take restart, rollingRestart, stop, kill, pause and wipe.";
+  if (!KINDS.includes(kind) && !kindOf(fault).links) {
+    const hint = "Services take restart, rollingRestart, stop, kill, pause, wipe and the faults of links.";
     return objection(`${kind} works only on nodes, but ${first.name} is a service`, hint);
   }
-  const other = written.find((target) => !hit.some(({ name }) => name === target));
+  const isHit = (target: string) => hit.some(({ name }) => name === target);
+  // A link of a service may end at a node.
+  const links = "links" in fault ? fault.links : null;
+  const other = links ? links.find((ends) => !ends.some(isHit))?.[0] : written.find((target) => !isHit(target));
   if (other !== undefined) {
-    const hint = "Use one fault for services and another for nodes. They can start at the same time.";
+    const hint = kindOf(fault).links
+      ? `Use one fault for services and another for nodes. To cut one link, use loss({ loss: 1, links: [["${first.name}", "${other}"]] }).`
+      : "Use one fault for services and another for nodes. They can start at the same time.";
     return objection(`${kind} names the service ${first.name}, and ${other}, which is no service`, hint);
   }
   const stateless = faultHas(kind, "erasesState") && hit.find(({ state }) => state.length === 0);

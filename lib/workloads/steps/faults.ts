@@ -24,12 +24,13 @@ import type { ProviderChange } from "../faults/kinds/providers.ts";
 import type { RollingRestart } from "../faults/kinds/rolling-restart.ts";
 import type { Upgrade } from "../faults/kinds/upgrade.ts";
 import { FAULT_KINDS, type FaultMethod, type FaultName, faultHas, faultMethod, kindOf } from "../faults/kinds.ts";
+import { withServices } from "../faults/members.ts";
 import { type FaultOptions, FaultSchema } from "../faults/options.ts";
 import { FaultRun, type Meanwhile } from "../faults/run/fault-run.ts";
 import { linkFaultsOf } from "../faults/run/links.ts";
 import { newestLeader } from "../faults/run/workload.ts";
 import { occurrence, type PlannedFault } from "../faults/schedule.ts";
-import { checkServiceTargets } from "../faults/services.ts";
+import { checkServiceLinks, checkServiceTargets } from "../faults/services.ts";
 import { checkKeys } from "./check.ts";
 import { argument, StepFailure, wrongUse } from "./failure.ts";
 import { Launch } from "./nodes/launch.ts";
@@ -150,8 +151,13 @@ function readFault(tools: StepTools, kind: FaultName, written: object): FaultOpt
     throw wrongUse(`${call}: ${name} is missing`, `Add the option ${name}.`);
   });
   const options = v.parse(FaultSchema, { kind, ...Object.fromEntries(entries) });
-  refuse(checkServiceTargets(options, plan.services) ?? checkNames(options, plan.topology.nodes, plan.services));
-  refuse([...(checkWritten?.(options, plan.topology.nodes) ?? []), ...(check?.(options, plan) ?? [])]);
+  const { nodes } = plan.topology;
+  const ofServices = checkServiceTargets(options, plan.services);
+  refuse([...(ofServices ?? []), ...checkNames(options, nodes, plan.services), ...checkServiceLinks(options, plan)]);
+  refuse([
+    ...(checkWritten?.(options, ofServices ? withServices(nodes, plan.services) : nodes) ?? []),
+    ...(check?.(options, plan) ?? []),
+  ]);
   return options;
 }
 

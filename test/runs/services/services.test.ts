@@ -45,6 +45,25 @@ test("services start in order, recover from faults, and answer an expectation at
     assert.equal(events.filter(({ type }) => type === "fault.healed").length, 2);
   }));
 
+test("a service is cut from one node and from all, and the nodes' own links stay whole", (t) =>
+  undisturbed(t, async (cwd) => {
+    const { report, events, said } = await run(t, cwd, join(import.meta.dirname, "links.scenario.ts"));
+    assert.equal(report.verdict, "passed", said);
+    assert.equal(events.filter(({ type }) => type === "fault.healed").length, 2);
+    assert.ok(!events.some(({ type }) => type === "links.set"));
+  }));
+
+test("custom nodes are partitioned and delayed on the fast clock", async (t) => {
+  const cwd = scratch(t);
+  const file = join(import.meta.dirname, "custom-links.scenario.ts");
+  const { code, stdout, stderr } = await nomosRun(t, [file, "--clock", "fast"], {
+    cwd,
+    env: { TEST_NODE: process.execPath },
+  });
+  assert.equal(code, 0, stdout + stderr);
+  assert.equal(readEvents(latestRun(cwd)).filter(({ type }) => type === "fault.healed").length, 2);
+});
+
 test("a service that exits by itself fails the run", async (t) => {
   const { report, said } = await runWith(
     t,

@@ -90,3 +90,23 @@ test("the counts survive a change to other links, but not to their own", () => {
   line.set(under({ loss: 0.5 }));
   assert.equal(line.counts()[0]?.dropped, 0);
 });
+
+test("a stream loses nothing: a loss holds it up, and a narrow link paces it", async () => {
+  const crossing = async (effect: Partial<LinkCondition>) => {
+    const clock = new VirtualClock();
+    const line = new Line(clock, randomStream("line"), () => undefined);
+    line.set(under(effect));
+    const sendAll = async () => {
+      for (let i = 0; i < 99; i++) await line.send(Buffer.alloc(972));
+      await (await line.send(Buffer.alloc(972))).arrived;
+    };
+    await clock.drive(sendAll());
+    return { ms: clock.now(), counts: line.counts() };
+  };
+  assert.equal((await crossing({ bandwidthKbit: 80 })).ms, 10_000);
+  assert.equal((await crossing({ delayMs: 300 })).ms, 300);
+  const { ms, counts } = await crossing({ loss: 0.3 });
+  const { seen = 0, dropped = 0 } = counts[0] ?? {};
+  assert.equal(seen - dropped, 100);
+  assert.ok(dropped > 20 && ms >= 200 * dropped, `${dropped} losses took ${ms} ms`);
+});

@@ -76,10 +76,16 @@ test("a custom node kind can't be used with chain features, the simulation or un
       .withNodeKind({ ...kind, capabilities: ["node.restart", "link.partition"] })
       .enableNodeControl()
       .chaosWith((chaos) => chaos.partition({ at: "1s", for: "1s", targets: one() }));
-  assert.deepEqual(refusals(cut), [
-    "NR-PLAN-CAPABILITY the workload chaos needs link.partition, which the backend local leaves to the nodes, but own nodes can't do that",
+  assert.deepEqual([refusals(cut), refusals(cut, "compose")], [[], []]);
+  const slow = (own: ScenarioBuilder) =>
+    own
+      .withNodeKind({ ...kind, capabilities: ["node.restart", "link.delay"] })
+      .enableNodeControl()
+      .chaosWith((chaos) => chaos.delay({ at: "1s", for: "5s", delay: "3s" }));
+  assert.deepEqual(refusals(slow), []);
+  assert.deepEqual(refusals(slow, "compose"), [
+    "NR-PLAN-CAPABILITY the workload chaos needs link.delay, which the backend compose leaves to the nodes, but own nodes can't do that",
   ]);
-  assert.deepEqual(refusals(cut, "compose"), []);
   assert.deepEqual(
     refusals((own) => own, "sim"),
     ["NR-SIM-NODE-KIND own nodes can't run on the backend sim, which only runs embedded nodes"],
@@ -104,6 +110,6 @@ test("build() rejects an invalid node kind", () => {
       .withNodeKind(wrong as CustomNodeKind)
       .build();
   assert.throws(build({ name: "own" }), /NR-PLAN-VALUE\s+withNodeKind was given .* without render/);
-  assert.throws(build({ ...kind, capabilities: ["link.delay"] }), /"link.delay" is not supported for custom nodes/);
+  assert.throws(build({ ...kind, capabilities: ["clock.offset"] }), /"clock.offset" is not supported for custom nodes/);
   assert.throws(build({ ...kind, name: "a b" }), /NR-PLAN-NAME/);
 });

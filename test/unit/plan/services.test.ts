@@ -69,7 +69,7 @@ test("refuses services that could never start", () => {
 test("refuses faults that a service can't take", () => {
   const at = "5s";
   assertRefused(
-    withFaults((chaos) => chaos.partition({ at, targets: "app" })),
+    withFaults((chaos) => chaos.clockOffset({ at, targets: "app", offset: "1s" })),
     /works only on nodes/,
   );
   assertRefused(
@@ -80,6 +80,27 @@ test("refuses faults that a service can't take", () => {
     withFaults((chaos) => chaos.kill({ at, targets: ["app", "validator-0"] })),
     /which is no service/,
   );
+});
+
+test("the links of a service take faults on the local backend, for longer than finality allows between nodes", () => {
+  const long = { at: "5s", for: "40s" } as const;
+  const links = [["validator-0", "app"]] as const;
+  const faults = withFaults((chaos) =>
+    chaos
+      .partition({ ...long, targets: "app" })
+      .delay({ ...long, links, delay: "5s" })
+      .kill({ at: "9s", for: "1s", targets: "app" }),
+  );
+  const text = describePlan(planned(faults), registry);
+  assert.match(text, /partition\s+of\s+app\s+\|/);
+  assert.doesNotMatch(text, /\(skipped/);
+  assertRefused(faults, /the backend compose can't bring a partition between a service and the network/, "compose");
+  const mixed = withFaults((chaos) =>
+    chaos.loss({ ...long, loss: 1, links: [...links, ["validator-0", "validator-1"]] }),
+  );
+  assertRefused(mixed, /validator-0, which is no service/);
+  const unknown = withFaults((chaos) => chaos.loss({ ...long, loss: 1, links: [["app", "nobody"]] }));
+  assertRefused(unknown, /no such node/);
 });
 
 test("a service that is down leaves room for a fault of a node, but not for a second of its own", () => {

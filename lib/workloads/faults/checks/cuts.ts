@@ -9,8 +9,8 @@ import { chance } from "../../../plan/shown.ts";
 import type { Apart } from "../kind.ts";
 import { kindOf } from "../kinds.ts";
 import { connectedGroups, linkConditions } from "../links.ts";
+import { hitsServices } from "../members.ts";
 import type { PlannedFault } from "../schedule.ts";
-import { hitsServices } from "../services.ts";
 import { candidates } from "../targets.ts";
 import { heldMs } from "./faults.ts";
 
@@ -30,6 +30,7 @@ const COUNTED_SIDES = 6;
 export function sidesLeft(fault: PlannedFault, nodes: readonly PlannedNode[]): Sides | null {
   const { options, targets } = fault;
   const { takesDown, isolates, links } = kindOf(fault);
+  if (hitsServices(fault, nodes)) return null;
   if (takesDown) return sidesWithout(targets, nodes);
   if (links?.effect(options).loss === 1) {
     const sides = connectedGroups(nodes, linkConditions(links, options, targets, nodes));

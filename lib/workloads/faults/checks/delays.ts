@@ -11,6 +11,7 @@ import type { PlannedChaos } from "../foresee.ts";
 import { safeDelayMs } from "../kinds/delay.ts";
 import { kindOf } from "../kinds.ts";
 import { byPair, combined, linkConditions } from "../links.ts";
+import { hitsServices } from "../members.ts";
 import type { PlannedFault } from "../schedule.ts";
 import { heldMs } from "./faults.ts";
 
@@ -32,12 +33,14 @@ interface Overlap {
   readonly key: string;
 }
 
-function overlapsIn({ options, schedule }: PlannedChaos): readonly Overlap[] {
+function overlapsIn({ options, schedule }: PlannedChaos, plan: Plan): readonly Overlap[] {
+  // Only the links between the nodes of a chain carry blocks.
+  if (plan.customNodeKind) return [];
   let open: readonly PlannedDelay[] = [];
   return schedule.flatMap((fault) => {
     const { links } = kindOf(fault);
     const { delayMs = 0, jitterMs = 0 } = links?.effect(fault.options) ?? {};
-    if (!links || delayMs + jitterMs === 0) return [];
+    if (!links || delayMs + jitterMs === 0 || hitsServices(fault, plan.topology.nodes)) return [];
     const entry = options.faults.findIndex((one) => one === fault.options);
     const latest = { ...fault, links, most: delayMs + jitterMs, entry };
     open = [...open.filter((other) => other.at + heldMs(other.options) > fault.at), latest];
@@ -60,7 +63,7 @@ export function checkOverlappingDelays(planned: PlannedChaos, plan: Plan): Objec
   const { slotMs } = plan.consensus;
   const all = plan.topology.nodes.map(({ name }) => name);
   const seen = new Set<string>();
-  for (const overlap of overlapsIn(planned)) {
+  for (const overlap of overlapsIn(planned, plan)) {
     const { latest, open, most, key } = overlap;
     if (open.length < 2 || most < slotMs || seen.has(key)) continue;
     seen.add(key);
@@ -97,7 +100,7 @@ export function delaysOverHops(planned: PlannedChaos, plan: Plan, nodeKind: Node
   };
   const crossings = new Map<string, Crossing>();
   const times: { crossing: Crossing; readonly from: number; until: number; readonly entry: number }[] = [];
-  for (const overlap of overlapsIn(planned)) {
+  for (const overlap of overlapsIn(planned, plan)) {
     if (mostHops(topology) * (HOP_MS + overlap.most) < slotMs) continue;
     const crossing = getOrMake(crossings, overlap.key, () => crossingIn(overlap));
     if (crossing.ms < slotMs) continue;

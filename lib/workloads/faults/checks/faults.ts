@@ -6,8 +6,9 @@ import { available } from "../../../plan/nearest.ts";
 import { shown } from "../../../plan/shown.ts";
 import { stakeOf } from "../../../plan/topology/topology.ts";
 import { kindOf } from "../kinds.ts";
+import { withServices, writtenNames } from "../members.ts";
 import type { FaultOptions, OutageLimits } from "../options.ts";
-import { checkServiceTargets, writtenNames } from "../services.ts";
+import { checkServiceTargets } from "../services.ts";
 import { candidates, keepsQuorum, mostTargets, stakePercent } from "../targets.ts";
 
 /** Checks one fault in isolation: its timing, the node names it uses, and the stake that stays up. */
@@ -18,11 +19,11 @@ export function checkFault(
   services?: Plan["services"],
 ): Objection[] {
   const ofServices = checkServiceTargets(fault, services);
-  if (ofServices) return [...checkTimes(fault), ...ofServices];
+  const kind = kindOf(fault);
+  if (ofServices && (ofServices.length > 0 || !kind.links)) return [...checkTimes(fault), ...ofServices];
   const names = checkNames(fault, nodes, services);
   const known = names.length === 0 && nodes.length > 0;
-  const kind = kindOf(fault);
-  const specific = known ? (kind.checkWritten?.(fault, nodes) ?? []) : [];
+  const specific = known ? (kind.checkWritten?.(fault, ofServices ? withServices(nodes, services) : nodes) ?? []) : [];
   return [
     ...checkTimes(fault),
     ...names,
@@ -81,7 +82,7 @@ export function checkNames(
       return { code: "NR-PLAN-NO-TARGET", path: "", message, hint: available(name, known) };
     });
   }
-  if (candidates(targets, nodes).length > 0) return [];
+  if (Array.isArray(targets) || candidates(targets, nodes).length > 0) return [];
   const message = `${fault.kind} targets a role that no node has`;
   return [{ code: "NR-PLAN-NO-TARGET", path: "", message, hint: "Choose from all nodes, or add nodes of that role." }];
 }

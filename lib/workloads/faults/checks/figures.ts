@@ -8,10 +8,11 @@ import { within } from "../../../plan/problem.ts";
 import { stakeOf } from "../../../plan/topology/topology.ts";
 import type { PlannedChaos } from "../foresee.ts";
 import { kindOf } from "../kinds.ts";
+import { hitsServices, writtenNames } from "../members.ts";
 import { awaitedBy } from "../moments.ts";
 import type { ChaosOptions } from "../options.ts";
 import { absentAt, type PlannedFault } from "../schedule.ts";
-import { hitsServices, writtenNames } from "../services.ts";
+import { checkServiceLinks } from "../services.ts";
 import { spanMs } from "../span.ts";
 import { keepsQuorum, stakePercent } from "../targets.ts";
 import { checkCuts, checkSilence } from "./cuts.ts";
@@ -40,7 +41,7 @@ export function checkFaultFigures(planned: PlannedChaos, plan: Plan, nodeKind: N
       ...checkFits(entry.kind, occurrences, plan),
       ...(kindOf(entry).check?.(entry, plan) ?? []),
       ...cuts(occurrences),
-      ...checkLinks(entry, plan),
+      ...(isService ? checkServiceLinks(entry, plan) : checkLinks(entry, plan)),
       ...checkEarly(occurrences, joins, plan),
     ]);
   });

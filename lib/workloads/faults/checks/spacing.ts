@@ -6,9 +6,9 @@ import { aNodeOf, isWorkloadThat } from "../../../model/traits.ts";
 import { longerDrive } from "../../../plan/fit.ts";
 import { within } from "../../../plan/problem.ts";
 import { kindOf } from "../kinds.ts";
+import { hitsServices, writtenNames } from "../members.ts";
 import { ChaosOptionsSchema, type FaultOptions, type RandomRestarts } from "../options.ts";
 import { faultSchedule, type PlannedFault, stopsNodes } from "../schedule.ts";
-import { hitsServices, writtenNames } from "../services.ts";
 import { healAllowanceMs } from "../span.ts";
 import { heldMs } from "./faults.ts";
 

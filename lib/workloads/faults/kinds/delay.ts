@@ -11,9 +11,10 @@ import type { LinkEffect } from "../act.ts";
 import { duration, LINK_FIELDS, type LinkFault } from "../fields.ts";
 import type { FaultKind, Fields, OptionsOf } from "../kind.ts";
 import { byPair, linkPairs, type Pairs } from "../links.ts";
+import { namesService } from "../members.ts";
 import { type LinkFaults, type LinkObserver, linksAct, linksInUse } from "../run/links.ts";
 import { bothWays, probeAll, type Trip } from "../run/probes.ts";
-import { doneIf } from "../run/processes.ts";
+import { doneIf, TIMER_MS } from "../run/processes.ts";
 
 export interface Delay extends LinkFault {
   /** Additional latency of every message. */
@@ -41,14 +42,15 @@ export const delay: FaultKind<Options> = {
   takesDown: false,
   links,
 
-  check({ delayMs, jitterMs }, plan) {
+  check(options, plan) {
+    const { delayMs, jitterMs } = options;
     const { slotMs } = plan.consensus;
     const longest = delayMs + jitterMs;
     if (longest === 0) {
       const hint = 'Add an option such as delay: "200ms".';
       return [{ code: "NR-PLAN-VALUE", path: "", message: "delay needs delay or jitter", hint }];
     }
-    if (longest < slotMs) return [];
+    if (longest < slotMs || plan.customNodeKind || namesService(options, plan)) return [];
     const message = `messages would take up to ${formatDuration(longest)}, but a slot lasts ${formatDuration(slotMs)}, so every block would arrive too late for the next leader`;
     const hint = `Keep delay and jitter together below ${formatDuration(safeDelayMs(plan))}.`;
     return [{ code: "NR-PLAN-IMPOSSIBLE", path: "delayMs", message, hint }];
@@ -71,8 +73,6 @@ export function safeDelayMs({ consensus: { slotMs }, topology }: Plan): number {
 
 /** The number of probe rounds before and during a delay. One round is enough if every round trip is clearly slower. */
 const ROUNDS = 5;
-/** A timer may fire this much early, because clocks are read in whole ms. */
-const TIMER_MS = 2;
 
 /**
  * Verifies a delay by measuring round trips. None may be faster than the sum of the delays in both directions. After

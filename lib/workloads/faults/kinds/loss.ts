@@ -13,6 +13,7 @@ import type { LinkEffect } from "../act.ts";
 import { LINK_FIELDS, type LinkFault } from "../fields.ts";
 import type { FaultKind, Fields, OptionsOf } from "../kind.ts";
 import { byPair, linkConditions, linkPairs, type Pairs } from "../links.ts";
+import { namesService } from "../members.ts";
 import { linksAct } from "../run/links.ts";
 import { createLossObserver } from "../run/loss-observer.ts";
 
@@ -39,7 +40,7 @@ export const loss: FaultKind<Options> = {
   takesDown: false,
   links,
   warn: (options, plan, nodeKind) =>
-    options.loss < 1 && plan.expectations.some(isExpectationThat("forbidsForks"))
+    options.loss < 1 && !namesService(options, plan) && plan.expectations.some(isExpectationThat("forbidsForks"))
       ? heavyLoss(options, plan, nodeKind)
       : [],
   size: (options) => `${figure(100 * options.loss)} %`,

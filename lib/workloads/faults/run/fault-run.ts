@@ -120,8 +120,15 @@ export class FaultRun {
     const until = clock.now() + held;
     const changes = this.#act.during?.(ctx, until);
     changes?.catch(() => undefined); // `await changes` rethrows the error below.
-    if (!this.#act.showsAfterEnd) await this.#awaitEffect(ctx, held || effectTimeoutMs(ctx));
-    await this.#meanwhile?.run();
+    const meanwhile = this.#meanwhile;
+    // A fault that changes over time has to be watched while it does.
+    if (meanwhile && !changes && this.#act.needsTraffic?.(ctx)) {
+      await meanwhile.run();
+      await this.#awaitEffect(ctx, held ? Math.max(0, until - clock.now()) : effectTimeoutMs(ctx));
+    } else {
+      if (!this.#act.showsAfterEnd) await this.#awaitEffect(ctx, held || effectTimeoutMs(ctx));
+      await meanwhile?.run();
+    }
     await clock.sleep(Math.max(0, until - clock.now()), signal);
     await changes;
   }

@@ -6,6 +6,8 @@ import { counted } from "../../../model/evidence/text.ts";
 import type { RunContext } from "../../../model/run-context.ts";
 import type { Act, LinkEffect } from "../act.ts";
 import { combined, linkConditions } from "../links.ts";
+import { hitsServices, withServices } from "../members.ts";
+import { lookAtGates } from "./gates.ts";
 
 /** Verifies that link conditions have taken effect. */
 export interface LinkObserver {
@@ -23,7 +25,12 @@ export function linksAct<Options>(
   observer: LinkObserver,
 ): Act {
   const key = {};
-  const conditions = ({ plan }: RunContext) => linkConditions(links, options, targets, plan.topology.nodes);
+  const isOfServices = ({ plan }: RunContext) => hitsServices({ targets }, plan.topology.nodes);
+  const isGated = (ctx: RunContext) => !!ctx.cluster.gated && (isOfServices(ctx) || !!ctx.nodeKind.program.needsGates);
+  const conditions = (ctx: RunContext) => {
+    const { topology, services } = ctx.plan;
+    return linkConditions(links, options, targets, withServices(topology.nodes, isOfServices(ctx) ? services : []));
+  };
   const impaired = (ctx: RunContext) =>
     conditions(ctx).reduce(
       (sum, { from, to, loss }) => sum + (ctx.cluster.impaired?.(from, to)[loss > 0 ? "dropped" : "delayed"] ?? 0),
@@ -40,13 +47,15 @@ export function linksAct<Options>(
     },
     async begin(ctx) {
       const imposed = conditions(ctx);
-      await observer.before?.(ctx, imposed);
+      if (!isGated(ctx)) await observer.before?.(ctx, imposed);
       impairedBefore ??= impaired(ctx);
       await linkFaults.impose(ctx, key, imposed);
     },
     end: (ctx) => linkFaults.lift(ctx, key),
-    look: (ctx) => observer.look(ctx, conditions(ctx)),
-    affected: (ctx) => [...new Set(conditions(ctx).flatMap(({ from, to }) => [from, to]))],
+    look: (ctx) => (isGated(ctx) ? lookAtGates : observer.look)(ctx, conditions(ctx)),
+    needsTraffic: isGated,
+    affected: (ctx) =>
+      isOfServices(ctx) ? targets : [...new Set(conditions(ctx).flatMap(({ from, to }) => [from, to]))],
   };
 }
 

@@ -54,6 +54,9 @@ export async function killRunning({ cluster, signal }: RunContext, targets: read
   await Promise.all(targets.filter(runs).map(kill));
 }
 
+/** A timer may fire this much early, because clocks are read in whole ms. */
+export const TIMER_MS = 2;
+
 /** Builds a poll result that has the same description whether the check passed or not. */
 export function doneIf(done: boolean, seen: string): Look<string> {
   return done ? { done, value: seen } : { done, seen };

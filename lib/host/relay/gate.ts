@@ -1,0 +1,95 @@
+import { once } from "node:events";
+import { connect, createServer, type Server, type Socket } from "node:net";
+import type { Address } from "../../model/backend/binding.ts";
+import type { Line } from "./line.ts";
+
+/** A sender has to wait once this many bytes are on their way, as with the window of TCP. */
+const WINDOW_BYTES = 2 ** 22;
+/** Stands for the packets that open and close a connection. They have to cross the link too. */
+const NO_DATA = new Uint8Array();
+
+export interface GateOptions {
+  /** The address at which the program behind the gate listens. */
+  readonly target: Address;
+  /** Returns true while a fault affects any link of that program. */
+  isFaulty(): boolean;
+  /** Returns both directions of the link to whoever has connected from an address; null if it is no part of the run. */
+  linesTo(caller: Address): { readonly in: Line; readonly out: Line } | null;
+}
+
+/** Stands before a TCP port of a node or service, and passes each connection over the link of its caller. */
+export class Gate {
+  readonly #options: GateOptions;
+  readonly #server: Server;
+  readonly #sockets = new Set<Socket>();
+
+  constructor(options: GateOptions) {
+    this.#options = options;
+    this.#server = createServer({ allowHalfOpen: true, noDelay: true }, (caller) => void this.#serve(caller));
+  }
+
+  /** @throws a system error */
+  async listen({ host, port }: Address): Promise<void> {
+    await once(this.#server.listen(port, host), "listening");
+    // A connection that can't be accepted fails for its caller alone.
+    this.#server.on("error", () => undefined);
+  }
+
+  close(): void {
+    this.#server.close();
+    for (const socket of this.#sockets) socket.destroy();
+  }
+
+  async #serve(caller: Socket): Promise<void> {
+    const { target, isFaulty, linesTo } = this.#options;
+    const from = { host: caller.remoteAddress ?? "", port: caller.remotePort ?? 0 };
+    this.#keep(caller);
+    // Finding the caller takes milliseconds, so only connections that meet a fault pay for it.
+    let lines: ReturnType<typeof linesTo> | undefined;
+    const line = (way: "in" | "out") => {
+      if (lines === undefined && isFaulty()) lines = linesTo(from);
+      return lines?.[way];
+    };
+    await (await line("in")?.send(NO_DATA))?.arrived;
+    if (caller.destroyed) return;
+    const callee = this.#keep(connect({ ...target, allowHalfOpen: true, noDelay: true }));
+    await Promise.all([pump(caller, callee, () => line("in")), pump(callee, caller, () => line("out"))]);
+  }
+
+  #keep(socket: Socket): Socket {
+    this.#sockets.add(socket);
+    // `pump` passes an error on to the other side.
+    return socket.on("error", () => undefined).once("close", () => this.#sockets.delete(socket));
+  }
+}
+
+/** Passes on one direction of a connection in order, and then the way in which it has ended. */
+async function pump(source: Socket, sink: Socket, lineNow: () => Line | undefined): Promise<void> {
+  let delivered: Promise<unknown> = Promise.resolve();
+  let underWay = 0;
+  const pass = async (piece: Uint8Array, deliver: () => unknown) => {
+    const sent = await lineNow()?.send(piece);
+    underWay += piece.length;
+    delivered = Promise.all([delivered, sent?.arrived]).then(async () => {
+      await deliver();
+      underWay -= piece.length;
+    });
+    if (underWay > WINDOW_BYTES) await delivered;
+  };
+  try {
+    for await (const chunk of source.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
+      for (let at = 0; at < chunk.length; ) {
+        const piece = chunk.subarray(at, at + (lineNow()?.mostBytes ?? chunk.length));
+        at += piece.length;
+        await pass(piece, () => new Promise((written) => sink.write(piece, written)));
+      }
+    }
+    await pass(NO_DATA, () => sink.end());
+    // A side that has only stopped sending may still be reset, and then nobody reads what the other one sends.
+    if (source.errored || (!source.closed && (await new Promise((closed) => source.once("close", closed))))) {
+      await pass(NO_DATA, () => sink.destroy());
+    }
+  } catch {
+    await pass(NO_DATA, () => (sink.connecting || sink.writableEnded ? sink.destroy() : sink.resetAndDestroy()));
+  }
+}

@@ -1,0 +1,88 @@
+import assert from "node:assert/strict";
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { buffer } from "node:stream/consumers";
+import test, { type TestContext } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { randomStream } from "../../../lib/core/random.ts";
+import { systemClock } from "../../../lib/host/machine/system-clock.ts";
+import { Gate } from "../../../lib/host/relay/gate.ts";
+import { Line } from "../../../lib/host/relay/line.ts";
+import { Relay } from "../../../lib/host/relay/relay.ts";
+
+const [HOST, GATE] = ["127.0.0.1", "127.0.8.1"];
+const CUT = { from: "a", to: "b", delayMs: 0, jitterMs: 0, loss: 1 };
+const onLinux = { skip: process.platform !== "linux" };
+
+async function gateBefore(t: TestContext, serve: (socket: Socket) => void) {
+  const server = createServer({ allowHalfOpen: true }, serve);
+  await once(server.listen(0, HOST), "listening");
+  const { port } = server.address() as AddressInfo;
+  const line = () => new Line(systemClock, randomStream("gate"), () => undefined);
+  const lines = { in: line(), out: line() };
+  const gate = new Gate({ target: { host: HOST, port }, isFaulty: () => true, linesTo: () => lines });
+  t.after(() => {
+    gate.close();
+    server.close();
+  });
+  await gate.listen({ host: GATE, port });
+  return { lines, server, dial: () => connect(port, GATE) };
+}
+
+test(
+  "a gate passes a large stream whole through a delay, and the answer after the caller's end",
+  onLinux,
+  async (t) => {
+    const { lines, dial } = await gateBefore(t, (socket) => socket.pipe(socket));
+    lines.in.set({ ...CUT, loss: 0, delayMs: 5, jitterMs: 20 });
+    const sent = Buffer.from(Uint32Array.from({ length: 3_000_000 }, (_, i) => i).buffer);
+    assert.ok(sent.equals(await buffer(dial().end(sent))));
+  },
+);
+
+test("a cut holds up an open connection and a new one, and both go on afterwards", onLinux, async (t) => {
+  const heard: string[] = [];
+  const { lines, dial } = await gateBefore(t, (socket) => {
+    socket.on("data", (data) => heard.push(String(data))).pipe(socket);
+  });
+  const open = dial();
+  open.write("before");
+  await once(open, "data");
+  lines.in.set(CUT);
+  const answers = Promise.all([buffer(open.end("old")), buffer(dial().end("new"))]);
+  while (lines.in.counts()[0]?.dropped !== 2) await nextTurn();
+  assert.deepEqual(heard, ["before"]);
+  lines.in.set(undefined);
+  assert.deepEqual((await answers).map(String), ["old", "new"]);
+});
+
+test("a gate resets the caller if the program resets it or doesn't listen", onLinux, async (t) => {
+  const { server, dial } = await gateBefore(t, (socket) => socket.once("data", () => socket.resetAndDestroy()));
+  const caller = dial();
+  caller.write("hello");
+  await assert.rejects(buffer(caller), { code: "ECONNRESET" });
+  server.close();
+  await assert.rejects(buffer(dial()), { code: "ECONNRESET" });
+});
+
+test("a gate carries UDP too, and a cut drops it", onLinux, async (t) => {
+  const [a, b] = [createSocket("udp4").bind(0, "127.0.0.2"), createSocket("udp4").bind(0, "127.0.0.3")];
+  await Promise.all([once(a, "listening"), once(b, "listening")]);
+  const relay = new Relay();
+  t.after(() => {
+    for (const one of [relay, a, b]) one.close();
+  });
+  const { port } = b.address();
+  const nodes = [
+    { name: "a", source: { host: "127.0.0.2", port: 1 }, ends: {} },
+    { name: "b", source: { host: "127.0.0.3", port: 1 }, ends: {}, gates: { host: GATE, ports: [port] } },
+  ];
+  await relay.open({ seed: "gate", nodes });
+  relay.set({ links: [CUT], clockOffsetsMs: {} });
+  a.send("lost", port, GATE);
+  while (relay.counts("a")[0]?.dropped !== 1) await nextTurn();
+  relay.set({ links: [], clockOffsetsMs: {} });
+  a.send("kept", port, GATE);
+  assert.equal(String((await once(b, "message"))[0]), "kept");
+});
