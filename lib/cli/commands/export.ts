@@ -22,7 +22,7 @@ export const exportCommand: CommandDetail = {
     JSON_OPTION,
     { flags: "--helm <folder>", summary: "Write the network of a run or a scenario file as a Helm chart" },
     { flags: "--k8s <folder>", summary: "Write the network as Kubernetes manifests" },
-    { flags: "--compose <folder>", summary: "Write the network as a Compose project, and build its images in Docker" },
+    { flags: "--compose <folder>", summary: "Write the network as a Compose project that builds its own images" },
     ...without(PLAN_OPTIONS, "clock", "duration", "backend", "snapshot", "fail-on-known-bugs", "retire-bug"),
     OUT_OPTION,
     ...PROJECT_OPTIONS,

@@ -8,7 +8,10 @@ import { NETWORKS, type Reservation } from "./reserve.ts";
 export type ComposeNode = Pick<
   ContainerSpec,
   "bound" | "image" | "user" | "entrypoint" | "args" | "env" | "files" | "stopSignal" | "memoryBytes" | "cpus"
->;
+> & {
+  /** The folder from which Compose builds the image if the engine lacks it. */
+  readonly build?: string;
+};
 
 /** The containers and subnets of a run's network. */
 export interface ComposeStack {
@@ -42,14 +45,16 @@ export async function composeFile({ runId, subnets, nodes }: ComposeStack): Prom
   const text = yaml.stringify(literal(stack), { ...style, aliasDuplicateObjects: false });
   return `# The network of run ${runId}. After the run, this command boots it again:
 #   docker-compose -f ${COMPOSE_FILE} up
-# The engine must have its images. "down" deletes the nodes' state.
+# The engine must have each image that no service builds. "down" deletes the nodes' state.
 ${text}`;
 }
 
-function service({ bound, image, user, entrypoint, args, env, files, stopSignal, memoryBytes, cpus }: ComposeNode) {
+function service(node: ComposeNode) {
+  const { bound, image, build, user, entrypoint, args, env, files, stopSignal, memoryBytes, cpus } = node;
   const { droppedCapabilities, securityOptions, log } = CONTAINER_SETTINGS;
   return {
     image,
+    ...(build && { build }),
     ...(entrypoint && { entrypoint }),
     command: args,
     hostname: bound.name,

@@ -10,7 +10,10 @@ import { registry as limited } from "./registry.ts";
 
 const local = { name: "local", capabilities: () => CAPABILITIES, needsNodes: [] };
 const sim = { ...local, name: "sim", nodeKinds: ["reference"] };
-const registry = { ...limited, deployers: new Map([local, sim].map((one) => [one.name, one])) };
+const registry = {
+  ...limited,
+  deployers: new Map([local, sim, { ...local, name: "compose" }].map((one) => [one.name, one])),
+};
 
 const network = () =>
   scenario("own")

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { createWriteStream } from "node:fs";
 import { Readable } from "node:stream";
-import { text } from "node:stream/consumers";
+import { buffer, text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import type Docker from "dockerode";
 import { CodedError, systemCode } from "../../../core/errors.ts";
@@ -28,17 +28,32 @@ export interface BuiltImage {
 export async function buildImage(engine: Engine, options: BuildOptions): Promise<BuiltImage> {
   const inputs = await inputsOf(options);
   return await foundOrBuilt(engine, options, inputs, async (docker, place) => {
-    const { Labels, User, WorkingDir, Entrypoint, Env } = configOf(options, inputs);
-    const changes = [
-      ...Object.entries(Labels).map(([label, value]) => `LABEL ${label}=${JSON.stringify(value)}`),
-      `ENTRYPOINT ${JSON.stringify(Entrypoint)}`,
-      `USER ${User}`,
-      `WORKDIR ${WorkingDir}`,
-      ...Env.map((each) => `ENV ${each}`),
-    ];
+    const changes = instructionsOf(options, inputs);
     const settings = { ...place, changes, platform: `linux/${engine.architecture}` };
     await progressOf(await docker.importImage(Readable.from(tarOf(entriesOf(options))), settings));
   });
+}
+
+/** Returns the name of the image that `buildImage` would make, and the files from which Docker builds it by itself. */
+export async function buildContextOf(options: BuildOptions) {
+  const inputs = await inputsOf(options);
+  const dockerfile = ["FROM scratch", "ADD root.tar /", ...instructionsOf(options, inputs), ""].join("\n");
+  const files = [
+    { path: "Dockerfile", content: dockerfile },
+    { path: "root.tar", content: await buffer(Readable.from(tarOf(entriesOf(options)))) },
+  ];
+  return { name: taggedName(options.name, inputs), files };
+}
+
+function instructionsOf(options: BuildOptions, inputs: string): string[] {
+  const { Labels, User, WorkingDir, Entrypoint, Env } = configOf(options, inputs);
+  return [
+    ...Object.entries(Labels).map(([label, value]) => `LABEL ${label}=${JSON.stringify(value)}`),
+    `ENTRYPOINT ${JSON.stringify(Entrypoint)}`,
+    `USER ${User}`,
+    `WORKDIR ${WorkingDir}`,
+    ...Env.map((each) => `ENV ${each}`),
+  ];
 }
 
 /**

@@ -14,6 +14,8 @@ test("exports the network of a recorded run as a project that docker-compose boo
   const exported = () => nomosRun(t, ["export", "latest", "--compose", "project"], { cwd });
   assert.equal((await exported()).code, 0);
   assert.match((await exported()).stderr, /already exists, and is not an empty folder/);
+  // The project names the same image as the task, so Compose needs no builder of its own here.
+  assert.equal((await nomosRun(t, ["task", "build-image"], { cwd })).code, 0);
   const file = join(cwd, "project/docker-compose.yml");
   const compose = (...args: string[]) =>
     promisify(execFile)("docker-compose", ["-p", `export-${process.pid}`, "-f", file, ...args], { timeout: 120_000 });
