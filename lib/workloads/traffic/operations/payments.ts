@@ -186,8 +186,9 @@ async function fundAgain(action: ActionRun, inputs: readonly OwnedNote[], finalB
     const reply = await client.fund?.(wallet.key, gift(action), ctx.signal);
     const final = await finalHeightOf(action);
     // A restart ends all reservations.
-    if (ctx.cluster.node(name).start !== node.start || final === undefined || final > finalBefore + RESERVED_BLOCKS)
-      return;
+    const now = ctx.cluster.node(name);
+    if (now.state === "stopped" || now.start !== node.start) return;
+    if (final === undefined || final > finalBefore + RESERVED_BLOCKS) return;
     const again = reply && "tx" in reply ? reply.inputs.map(({ id }) => id) : [];
     if (!again.some((id) => first.includes(id))) continue;
     ctx.events.emit("operation.funded", { n, node: name, notes: [first, again] });

@@ -96,7 +96,7 @@ test("a title has the details that tell bugs apart, but not those of one run", (
 
 test("a scenario's own checks and workloads get titles, and a violation may bring its own", () => {
   const violations = [violation("index-lost"), { ...violation("stale"), title: "a cache is stale" }];
-  const thrown = { workload: "pay", outcome: "failed", why: "validator-2 refused 12 payments" } as const;
+  const thrown = { workload: "pay", outcome: "failed", why: "validator-2 refused 12 payments", figures: {} } as const;
   assert.deepEqual(
     titlesOf([
       ...failuresIn("mine", { violations }),
