@@ -6,12 +6,9 @@ import { VERDICTS_WORST_FIRST, type Verdict } from "../../model/verdict.ts";
 import { isAccepted } from "../triage/observations.ts";
 import { ChangedCodeSchema, joinChangedCode } from "./changed-code.ts";
 import { compareFigures } from "./figures.ts";
+import { STATES, type State } from "./suspect.ts";
 
-/**
- * The states of an entry. If shards disagree, the one listed first wins. `unconfirmed` means too few runs showed it.
- */
-const STATES = ["accepted", "in both", "new", "undecided", "open lead", "fixed", "differs", "unconfirmed"] as const;
-export type State = (typeof STATES)[number];
+export type { State };
 
 const EntrySchema = v.object({
   state: v.picklist(STATES),

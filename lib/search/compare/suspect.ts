@@ -4,7 +4,19 @@ import type { Scenario, Table } from "../runs/table.ts";
 import { hasManyCauses, isFault, isLocal, type Observation, showing, shownIn } from "../triage/observations.ts";
 import { type Trial, tallyOf } from "../trial.ts";
 import { type Counts, isBeyondChance, MAX_CHANCE } from "./chance.ts";
-import type { State } from "./outcome.ts";
+
+/** The states of an entry. If shards disagree, the one listed first wins. `unconfirmed` means too few runs showed it. */
+export const STATES = [
+  "accepted",
+  "in both",
+  "new",
+  "undecided",
+  "open lead",
+  "fixed",
+  "differs",
+  "unconfirmed",
+] as const;
+export type State = (typeof STATES)[number];
 
 /** The first run of a scenario that showed the observation. */
 export interface Sighting {
