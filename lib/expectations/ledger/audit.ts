@@ -122,7 +122,8 @@ class Audit {
         finalHeight: feed.block(view.lib)?.height ?? 0,
         headHeight: feed.head().height,
       };
-      this.#reservations.add({ ...funding, ...heights, t, start: ctx.cluster.node(view.node).start });
+      const node = ctx.cluster.node(view.node);
+      if (node.state === "running") this.#reservations.add({ ...funding, ...heights, t, start: node.start });
     });
   }
 

@@ -24,7 +24,7 @@ export class Lanes {
   constructor(wallets: readonly Wallet[], finalityDepth: number, ahead?: Pick<SignAhead, "take">) {
     this.#lanes = wallets.map((wallet, row) => new Lane(wallet, ahead && ((index) => ahead.take(row, index))));
     this.#queue = [...this.#lanes];
-    this.tracker = new Tracker({
+    this.tracker = new Tracker<Transfer>({
       kind: "signed transfer",
       attempt: (stage, transfer) => this.#offer(stage, transfer),
       depthOf: ({ tx }, feed) => feed.txDepth(tx),
