@@ -2,14 +2,16 @@
  * Makes the README's pictures from a simulated run that fails: the verdict in the terminal, and the report's first
  * screen. It needs Chromium, and looks best with the font Inter: apt-get install chromium fonts-inter
  *
- * usage: node scripts/pictures.ts
+ * With the page of a search, it makes only the picture of that page. The page must hold no private finding.
+ *
+ * usage: node scripts/pictures.ts [SEARCH.html]
  */
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import { chromium } from "playwright-core";
+import { chromium, type Page } from "playwright-core";
 
 const REPOSITORY = resolve(import.meta.dirname, "..");
 const PICTURES = join(REPOSITORY, "docs/pictures");
@@ -60,31 +62,50 @@ function terminalHtml(output: string): string {
   return `<pre style='${style}'><span style="opacity: .6">$</span> nomos-run ${ARGS.join(" ")}\n${plain}${spans.join("")}</pre>`;
 }
 
-execFileSync(process.execPath, [join(REPOSITORY, "build.mjs")], { stdio: "inherit" });
-const cwd = mkdtempSync(join(tmpdir(), "nomos-run-pictures-"));
-try {
-  writeFileSync(join(cwd, "outage.scenario.ts"), SCENARIO);
-  // `script` provides a terminal. In CI, nomos-run prints its progress there as lines, and redraws nothing.
-  const env = { PATH: `${join(REPOSITORY, "dist")}:${process.env["PATH"]}`, HOME: cwd, TERM: "xterm", CI: "true" };
-  const command = `stty cols ${COLUMNS} rows 35; nomos-run ${ARGS.join(" ")}`;
-  const { status, stdout, stderr } = spawnSync("script", ["-qec", command, "/dev/null"], {
-    cwd,
-    env,
-    encoding: "utf8",
-  });
-  if (status !== 1) throw new Error(`the run must fail, but its exit code was ${status}\n${stdout}${stderr}`);
+async function inBrowser(use: (page: Page) => Promise<void>): Promise<void> {
   mkdirSync(PICTURES, { recursive: true });
   const browser = await chromium.launch({ executablePath: "/usr/bin/chromium", args: ["--disable-lcd-text"] });
   try {
-    const page = await browser.newPage({ viewport: { width: 1280, height: 800 } });
-    await page.setContent(terminalHtml(stdout.replaceAll(`${cwd}/`, "")));
-    await page.locator("pre").screenshot({ path: join(PICTURES, "terminal.png"), omitBackground: true });
-    await page.goto(pathToFileURL(join(cwd, ".nomos-run/latest/report.html")).href);
-    await page.screenshot({ path: join(PICTURES, "report.png") });
+    await use(await browser.newPage({ viewport: { width: 1280, height: 800 } }));
   } finally {
     await browser.close();
   }
-} finally {
-  rmSync(cwd, { recursive: true, force: true });
 }
-console.log(`wrote terminal.png and report.png to ${PICTURES}`);
+
+async function drawRun(): Promise<void> {
+  execFileSync(process.execPath, [join(REPOSITORY, "build.mjs")], { stdio: "inherit" });
+  const cwd = mkdtempSync(join(tmpdir(), "nomos-run-pictures-"));
+  try {
+    writeFileSync(join(cwd, "outage.scenario.ts"), SCENARIO);
+    // `script` provides a terminal. In CI, nomos-run prints its progress there as lines, and redraws nothing.
+    const env = { PATH: `${join(REPOSITORY, "dist")}:${process.env["PATH"]}`, HOME: cwd, TERM: "xterm", CI: "true" };
+    const command = `stty cols ${COLUMNS} rows 35; nomos-run ${ARGS.join(" ")}`;
+    const { status, stdout, stderr } = spawnSync("script", ["-qec", command, "/dev/null"], {
+      cwd,
+      env,
+      encoding: "utf8",
+    });
+    if (status !== 1) throw new Error(`the run must fail, but its exit code was ${status}\n${stdout}${stderr}`);
+    await inBrowser(async (page) => {
+      await page.setContent(terminalHtml(stdout.replaceAll(`${cwd}/`, "")));
+      await page.locator("pre").screenshot({ path: join(PICTURES, "terminal.png"), omitBackground: true });
+      await page.goto(pathToFileURL(join(cwd, ".nomos-run/latest/report.html")).href);
+      await page.screenshot({ path: join(PICTURES, "report.png") });
+    });
+  } finally {
+    rmSync(cwd, { recursive: true, force: true });
+  }
+  console.log(`wrote terminal.png and report.png to ${PICTURES}`);
+}
+
+async function drawSearch(file: string): Promise<void> {
+  await inBrowser(async (page) => {
+    await page.goto(pathToFileURL(file).href);
+    if ((await page.locator(".private").count()) > 0) throw new Error(`${file} holds private findings`);
+    await page.screenshot({ path: join(PICTURES, "search.png") });
+  });
+  console.log(`wrote search.png to ${PICTURES}`);
+}
+
+const [searchPage] = process.argv.slice(2);
+await (searchPage === undefined ? drawRun() : drawSearch(searchPage));

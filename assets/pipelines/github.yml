@@ -198,5 +198,6 @@ jobs:
           path: |
             nomos-findings
             nomos-results/runs
+            nomos-results/search.html
           overwrite: true
           retention-days: 14

@@ -115,4 +115,4 @@ nomos-run:search:
   artifacts:
     when: always
     expire_in: 14 days
-    paths: [nomos-findings, nomos-results/runs]
+    paths: [nomos-findings, nomos-results/runs, nomos-results/search.html]

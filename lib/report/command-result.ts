@@ -40,6 +40,8 @@ export interface Unfinished {
 export interface Searched extends Pick<RunReport, "name" | "verdict" | "why"> {
   /** Each kind of failure and each open lead, with the file that repeats it. */
   readonly failures: readonly string[];
+  /** The name of its own page, which lies beside the summary's. */
+  readonly link?: string | undefined;
 }
 
 /** Something that a command found, but didn't count. */

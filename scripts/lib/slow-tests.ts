@@ -61,6 +61,7 @@ const MAIN_PATHS = {
   "runs/released/released": ["list, diff and logs read", "why, report and export open"],
   "runs/replay": ["replay repeats"],
   "runs/search": ["explore saves the smallest form"],
+  "runs/search-page": ["the record of an earlier version"],
   "runs/selftest/selftest": ["only the case that is named"],
   "runs/services/services": ["services start in order", "a service is cut from one node"],
   "unit/docs/processes/code": ["in README and docs compiles", "accepts every command line"],

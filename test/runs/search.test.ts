@@ -27,7 +27,7 @@ test("explore saves the smallest form of a planted bug, runs it first next time,
   const [found] = (JSON.parse(first.stdout) as ExploreResult).failures;
   assert.deepEqual([found?.shrunk?.to.faults, found?.shrunk?.rate], [["pause"], { failed: 1, runs: 1 }]);
   assert.ok(Number(found?.shrunk?.rateOverSeeds.runs) > 1, "other seeds are measured too");
-  assert.deepEqual(readdirSync(join(cwd, ".nomos-run")), ["latest", "runs"]);
+  assert.deepEqual(readdirSync(join(cwd, ".nomos-run")), ["latest", "runs", "search.html"]);
   assert.equal(readdirSync(join(cwd, ".nomos-run/runs")).length, 2);
 
   assert.match((await nomosRun(t, [...explore, "--shard", "1/1"], { cwd })).stdout, /1 run, first in a saved scenario/);

@@ -102,7 +102,7 @@ export const LAYERS: readonly Layer[] = [
     content: "generates scenarios, triages and shrinks their failures, and compares builds",
     packages: ["valibot"],
     pure: [],
-    except: ["compare", "explore", "runs", "store", "workers"],
+    except: ["compare", "explore", "page", "runs", "store", "workers"],
   },
   { name: "cli", content: "the commands", packages: ["cac", "consola", "valibot"] },
 ];

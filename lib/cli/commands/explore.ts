@@ -14,11 +14,10 @@ import type { WrittenPlan } from "../../plan/written.ts";
 import { RefusedPlan } from "../../plan/written.ts";
 import { printable } from "../../report/printable.ts";
 import { readTarget } from "../../scenario/loader/loader.ts";
-import { beginWithChanges } from "../../search/compare/changed-code.ts";
+import { beginWithChanges, changedCode } from "../../search/compare/changed-code.ts";
 import { comparisonPage } from "../../search/compare/text.ts";
 import { Exploration } from "../../search/explore/exploring.ts";
 import { SearchLines } from "../../search/explore/lines.ts";
-import { exploreResult } from "../../search/explore/results.ts";
 import { buildMark, calmNetwork, settingsRefusedBy } from "../../search/explore/subject.ts";
 import { documentOf, withFaults } from "../../search/generate/document.ts";
 import { spaceOf } from "../../search/generate/space.ts";
@@ -28,8 +27,10 @@ import { forgetShardResult, writeShardResult } from "../../search/store/shard-re
 import { checkWritable } from "../../search/store/stored-file.ts";
 import { SHARED_SEED, sharedDigest } from "../../suites/shard.ts";
 import type { Arguments } from "../arguments.ts";
+import { isCi } from "../ci.ts";
 import { type CommandDetail, JSON_OPTION, without } from "../command.ts";
 import { verdictExit } from "../exit-codes.ts";
+import { untilSignal } from "../interrupts.ts";
 import { notesTo } from "../notes.ts";
 import { hideOwnSecrets } from "../own-secrets.ts";
 import { loadPlanFor } from "../planning/load-plans.ts";
@@ -45,16 +46,17 @@ import { readShard } from "../running/shard-flags.ts";
 import {
   AGAINST_OPTIONS,
   checkOldBuild,
-  comparedResult,
   forgetComparison,
   NEW_BUILD,
   onlyOfNewBuild,
   publishComparison,
   readOldBuild,
-  type SearchResult,
   searchOutput,
+  searchResult,
 } from "../search/against.ts";
 import { searchClock } from "../search/clock.ts";
+import { panelOf, serveSearch } from "../search/live.ts";
+import { followHistory, GrowingPage } from "../search/page.ts";
 import { JOBS_OPTION, readBudget, readPace, Session, usualBudgetMs } from "../search/session.ts";
 import { flagsFor, needsOriginal, openSetting } from "../search/setting.ts";
 import type { World } from "../world.ts";
@@ -87,6 +89,7 @@ export const exploreCommand: CommandDetail = {
     },
     ...without(PLAN_OPTIONS, "backend", "strict"),
     ...PROJECT_OPTIONS,
+    { flags: "--ui", summary: "Serve a live page during the search, and afterwards until Ctrl-C, except in CI" },
     JSON_OPTION,
     OUT_OPTION,
   ],
@@ -205,16 +208,24 @@ export const exploreCommand: CommandDetail = {
     const assumptions = comparison
       ? await onlyOfNewBuild(differences, comparison, { document, setting }, world, clock)
       : {};
+    const history = followHistory(search, plan);
+    const soFar = () => ({ ...searchResult(search, assumptions, args), history: history() });
+    // The client of a Job writes the page.
+    await using page = job ? null : new GrowingPage(search, soFar, world);
+    using server = page && args.has("ui") ? await serveSearch(page) : null;
+    if (server) session.note(`watch the search at ${server.url}`);
+    session.panel = () => panelOf(search);
     if (comparison) await beginWithChanges(comparison, search, { ...tools, signal: session.interrupted });
     await search.runSaved();
     await search.search();
     await session.workers.lines?.finish();
     await search.shrink();
-    const result: SearchResult = comparison
-      ? await comparedResult(search, comparison, assumptions, args, tools)
-      : exploreResult(search);
-    if (job) job.leaveResult(result);
-    else session.finish(searchOutput(result, args.has("json"), world.output));
+    const changed = comparison && (await changedCode(comparison, session.workers.lines?.counts.stored ?? [], tools));
+    const result = searchResult(search, assumptions, args, changed);
+    const recorded = { ...result, history: history() };
+    const shownPage = page && (await page.finish(recorded)) ? session.shown(page.path) : null;
+    if (job) job.leaveResult(recorded);
+    else session.finish(searchOutput(result, args.has("json"), world.output, shownPage));
     if (result.comparison && !job && !args.has("shard"))
       publishComparison(comparisonPage(result.comparison, result), out, world);
     if (args.has("shard")) {
@@ -223,7 +234,7 @@ export const exploreCommand: CommandDetail = {
       writeShardResult(
         out,
         {
-          ...result,
+          ...recorded,
           keptRuns: [...earlierRuns, ...session.workers.keptRuns],
           of: digestOf([
             loaded?.digest ?? "",
@@ -235,7 +246,12 @@ export const exploreCommand: CommandDetail = {
         hideOwnSecrets,
       );
     }
-    return verdictExit(result.verdict, session.interrupts.signal);
+    const exit = verdictExit(result.verdict, session.interrupts.signal);
+    if (server && !session.interrupted.aborted && !isCi(world.env)) {
+      await session[Symbol.asyncDispose]();
+      await untilSignal(`the page is available at ${server.url} until Ctrl-C`, world);
+    }
+    return exit;
   },
 };
 

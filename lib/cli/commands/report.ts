@@ -6,18 +6,20 @@ import { valueError } from "../../core/refusals.ts";
 import { Secrets } from "../../core/secrets.ts";
 import { orWriteError } from "../../host/files/disk-errors.ts";
 import { makeFolder } from "../../host/files/paths.ts";
+import { latestSearchPage } from "../../host/run-folder/latest.ts";
 import { keepYoungGenerationSmall } from "../../host/runtime/lean-heap.ts";
 import { writePage } from "../../report/page/write.ts";
 import { printable } from "../../report/printable.ts";
 import type { RunRecord } from "../../runner/start.ts";
 import { readRunSoFar } from "../../suites/recorded/recorded-run.ts";
+import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
 import { notes } from "../notes.ts";
-import { findRunFolder, OUT_OPTION } from "../recorded/run-places.ts";
+import { findRunFolder, OUT_OPTION, outFolder } from "../recorded/run-places.ts";
 import { builtIn } from "../registry.ts";
 import type { World } from "../world.ts";
 
-/** Writes the HTML report of a recorded run, or a comparison of two. */
+/** Writes the HTML report of a recorded run, or a comparison of two. After a search, `latest` is that search's page. */
 export const reportCommand: CommandDetail = {
   options: [
     { flags: "--open", summary: "Open the report in the browser set in BROWSER, or in the default browser" },
@@ -25,27 +27,32 @@ export const reportCommand: CommandDetail = {
     OUT_OPTION,
   ],
   examples: [
-    ["report latest --open", "regenerate report.html and open it"],
+    ["report latest --open", "open the page of the last search, or regenerate report.html and open it"],
     ["report ./main/run latest", "compare two runs; writes comparison.html into the second one's folder"],
   ],
   async run(args, world) {
-    const to = args.value("to");
-    if (to !== undefined && existsSync(resolve(world.folder, to))) {
-      throw valueError(`--to ${to} already exists`, "Name a new file.");
-    }
-    keepYoungGenerationSmall();
-    const { hide } = new Secrets(world.env);
-    const records = args.positionals.map((run): RunRecord => {
-      const folder = findRunFolder(run, args, world);
-      const { lock, report, events } = readRunSoFar(folder);
-      return { folder, plan: lock.plan, command: lock.environment.command, events, report, hide };
-    });
-    if (to !== undefined) await orWriteError(makeFolder(dirname(resolve(world.folder, to))), to, "file");
-    const path = await writePage(records, builtIn().registry, to && resolve(world.folder, to));
+    const isLatest = args.positionals.join() === "latest" && !args.has("to");
+    const path = (isLatest && latestSearchPage(outFolder(args, world))) || (await writeReport(args, world));
     world.output.write(`${printable(path)}\n`);
     if (args.has("open")) await open(path, world);
   },
 };
+
+async function writeReport(args: Arguments, world: World): Promise<string> {
+  const to = args.value("to");
+  if (to !== undefined && existsSync(resolve(world.folder, to))) {
+    throw valueError(`--to ${to} already exists`, "Name a new file.");
+  }
+  keepYoungGenerationSmall();
+  const { hide } = new Secrets(world.env);
+  const records = args.positionals.map((run): RunRecord => {
+    const folder = findRunFolder(run, args, world);
+    const { lock, report, events } = readRunSoFar(folder);
+    return { folder, plan: lock.plan, command: lock.environment.command, events, report, hide };
+  });
+  if (to !== undefined) await orWriteError(makeFolder(dirname(resolve(world.folder, to))), to, "file");
+  return await writePage(records, builtIn().registry, to && resolve(world.folder, to));
+}
 
 async function open(path: string, { env }: World): Promise<void> {
   const program = env["BROWSER"] || (process.platform === "darwin" ? "open" : "xdg-open");

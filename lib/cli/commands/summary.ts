@@ -5,6 +5,7 @@ import { optionError } from "../../core/refusals.ts";
 import { writeFileAtomically } from "../../host/files/atomic-files.ts";
 import { isSummaryPage, removeOwnFile, replaceable } from "../../host/files/own-files.ts";
 import { isRunFolder } from "../../host/run-folder/copied-runs.ts";
+import { SEARCH_PAGE } from "../../host/run-folder/latest.ts";
 import { eventLines } from "../../host/run-folder/log-lines.ts";
 import type { RunEvent } from "../../model/events/events.ts";
 import { commandResult, countRuns, type Ended, labelled } from "../../report/command-result.ts";
@@ -26,6 +27,7 @@ import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
 import { forgetNamedReports, forgetReports, openReporting, type Reporting } from "../running/reporting.ts";
 import { readReporters } from "../running/run-flags.ts";
 import { publishComparison } from "../search/against.ts";
+import { pageText } from "../search/page.ts";
 import type { World } from "../world.ts";
 
 /** Joins the results of shards, or of any folders with runs. */
@@ -36,7 +38,7 @@ export const summaryCommand: CommandDetail = {
       summary: "Also report all runs as junit or github. To a file: junit=report.xml",
       repeatable: true,
     },
-    { flags: "--no-report", summary: "Don't write summary.html" },
+    { flags: "--no-report", summary: "Write neither summary.html nor search.html" },
     OUT_OPTION,
   ],
   examples: [
@@ -57,7 +59,12 @@ export const summaryCommand: CommandDetail = {
     forgetReports(requests);
     if (page) removeOwnFile(page, isSummaryPage);
     const { listed, searched, ...work } = joinFolders(folders, weighedRuns);
-    const searches = joinSearches(searched, output, pageFolder);
+    const searches = [];
+    for (const [i, search] of joinSearches(searched, output, pageFolder).entries()) {
+      const file = i === 0 ? SEARCH_PAGE : `search-${i + 1}.html`;
+      const isWritten = page && (await writePage(join(pageFolder, file), pageText(search.totals, pageFolder), world));
+      searches.push({ ...search, link: isWritten ? file : undefined });
+    }
 
     const [comparison] = searches.flatMap((search) => ("page" in search ? [search.page] : []));
     const reporting = openReporting(requests, world);
@@ -72,6 +79,7 @@ export const summaryCommand: CommandDetail = {
     if (comparison) publishComparison(comparison, pageFolder, world);
     if (!reporting.isDocument) {
       if (hasPage) output.write(`summary: ${printable(page)}\n`);
+      for (const { link } of searches) if (link) output.write(`search: ${printable(join(pageFolder, link))}\n`);
       for (const { title } of result.unfinished) output.write(`no verdict: ${printable(title)}\n`);
       // A search that finds nothing keeps no runs.
       const lists = searches.length === 0 || planned + result.absent.length > 0;

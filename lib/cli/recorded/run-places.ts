@@ -6,6 +6,7 @@ import { archiveFormat } from "../../host/files/archive.ts";
 import { foldersAbove } from "../../host/files/paths.ts";
 import { listRuns } from "../../host/processes/runs.ts";
 import { isRunFolder, MADE_FIRST, runsBelow, unpackedArchive } from "../../host/run-folder/copied-runs.ts";
+import { latestSearchPage } from "../../host/run-folder/latest.ts";
 import { ENVIRONMENT, valueInForce } from "../../plan/environment.ts";
 import { nearestOrAll } from "../../plan/nearest.ts";
 import { RefusedPlan } from "../../plan/written.ts";
@@ -86,7 +87,9 @@ function findIn(root: string, written: string, folder: string): string {
     if (stray) return findIn(stray, written, folder);
     throw unknownRunError(
       "there is no latest run",
-      `Nothing has run in ${root} yet; use --out to look in a different folder.`,
+      latestSearchPage(root)
+        ? `The search in ${root} has no failed run there; nomos-run report latest --open shows its page.`
+        : `Nothing has run in ${root} yet; use --out to look in a different folder.`,
     );
   }
   const asPath = resolve(folder, written);

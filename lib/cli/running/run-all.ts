@@ -30,7 +30,7 @@ import type { ChosenShard } from "../../suites/shard.ts";
 import { longestFirst, ownTimes, TimeRecord, type Times } from "../../suites/times.ts";
 import { isCi } from "../ci.ts";
 import { type EndSignal, verdictExit } from "../exit-codes.ts";
-import { type Interrupts, listenForInterrupts } from "../interrupts.ts";
+import { type Interrupts, listenForInterrupts, untilSignal } from "../interrupts.ts";
 import { notes, notesTo } from "../notes.ts";
 import { hideOwnSecrets, ownSecrets } from "../own-secrets.ts";
 import { IS_CHILD, warnOfIdleVariables } from "../planning/idle-variables.ts";
@@ -159,12 +159,6 @@ async function serve({ registry }: Parts, { errors }: World): Promise<PageServer
   const server = await servePage(registry, systemClock);
   notesTo(errors).info(`watch the run at ${server.url}`);
   return server;
-}
-
-async function untilSignal(text: string, world: World): Promise<void> {
-  const { first, release } = listenForInterrupts(world);
-  notes.info(text);
-  await once(first, "abort").finally(release);
 }
 
 /** `failure` is the first error that left a run without a verdict. No run begins after it. */

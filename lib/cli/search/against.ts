@@ -6,14 +6,13 @@ import { errorText } from "../../core/errors.ts";
 import { optionError } from "../../core/refusals.ts";
 import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
 import { removeOwnFile, replaceable } from "../../host/files/own-files.ts";
-import type { ToolPlace } from "../../host/line-counts/llvm-tools.ts";
 import { fingerprint } from "../../model/evidence/text.ts";
 import type { Plan } from "../../model/plan.ts";
 import { RefusedPlan, type WrittenDocument, type WrittenProgram } from "../../plan/written.ts";
 import { openJobSummary } from "../../report/job-summary.ts";
 import { printable } from "../../report/printable.ts";
 import type { Screen } from "../../report/screen.ts";
-import { changedCode } from "../../search/compare/changed-code.ts";
+import type { ChangedCode } from "../../search/compare/changed-code.ts";
 import type { Comparison } from "../../search/compare/comparison.ts";
 import { outcomeOf } from "../../search/compare/entries.ts";
 import { OLD_NAME, oldBuildNamed } from "../../search/compare/old-build.ts";
@@ -110,22 +109,22 @@ export async function onlyOfNewBuild(
   return Object.fromEntries(own);
 }
 
-/** Returns the result of a search, with the verdict of its comparison. */
-export async function comparedResult(
+/** Returns the result of a search so far. A comparison has its own verdict. */
+export function searchResult(
   search: Exploration,
-  compared: Comparison,
   assumptions: Readonly<Record<string, string>>,
   args: Arguments,
-  tools: ToolPlace,
-): Promise<SearchResult> {
+  changed?: ChangedCode,
+): SearchResult {
   const { session } = search.options;
   const result = exploreResult(search);
+  if (!search.comparison) return result;
   const comparison = session.hide(
-    outcomeOf(compared, result, {
+    outcomeOf(search.comparison, result, {
       against: args.value("against") ?? "",
       accept: args.values("accept"),
       assumptions,
-      changed: await changedCode(compared, session.workers.lines?.counts.stored ?? [], tools),
+      changed,
       isInterrupted: session.interrupted.aborted,
       shown: (path) => session.shown(path),
     }),
@@ -133,15 +132,19 @@ export async function comparedResult(
   return { ...result, ...comparedVerdict(comparison), comparison };
 }
 
-/** Formats the result of a search. For a comparison, the text shows only the new and undecided findings. */
-export function searchOutput(result: SearchResult, isJson: boolean, screen: Screen): string {
+/**
+ * Formats the result of a search. For a comparison, the text shows only the new and undecided findings.
+ * @param page the path of its page, if that was written
+ */
+export function searchOutput(result: SearchResult, isJson: boolean, screen: Screen, page: string | null): string {
+  const last = page === null ? [] : [`The whole search: ${printable(page)}\n`];
   const { comparison } = result;
-  if (!comparison || isJson) return exploreOutput(result, isJson, screen);
+  if (!comparison || isJson) return exploreOutput(result, isJson, screen, last);
   const { new: fresh, undecided } = entriesOf(comparison);
   const counts = ({ bug }: { bug: string }) =>
     [...fresh, ...undecided].some(({ name }) => isAccepted(name, [nameOf(findingNamed(bug))]));
   const shown = { ...result, failures: result.failures.filter(counts), differences: {}, leads: [] };
-  return exploreOutput(shown, false, screen, [comparisonText(comparison, screen)]);
+  return exploreOutput(shown, false, screen, [comparisonText(comparison, screen), ...last]);
 }
 
 /** Removes an earlier comparison's page, so that it isn't mistaken for the result if this one ends with an error. */

@@ -9,7 +9,8 @@ import type { Plan } from "../../model/plan.ts";
 import { withClock } from "../../plan/clock.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
 import { printable } from "../../report/printable.ts";
-import { every, fit } from "../../report/screen.ts";
+import { every } from "../../report/screen.ts";
+import { type ListStatus, livePanel } from "../../report/suite/list-panel.ts";
 import type { SearchSession } from "../../search/explore/context.ts";
 import { localLauncher, type WorkerLauncher } from "../../search/workers/launcher.ts";
 import type { SearchClock, Setting } from "../../search/workers/protocol.ts";
@@ -27,11 +28,10 @@ import { readJobCount } from "../running/batch.ts";
 import type { World } from "../world.ts";
 import { realTimeNote } from "./clock.ts";
 
-const CLEAR_LINE = "\r\u001b[K";
 /** A log gets a sign of life after this time without a line. */
 const QUIET_MS = 60_000;
 
-/** The workers, the signals and the progress line of one command. */
+/** The workers, the signals and the progress of one command. */
 export class Session implements SearchSession, AsyncDisposable {
   readonly world: World;
   readonly workers: Workers;
@@ -39,6 +39,8 @@ export class Session implements SearchSession, AsyncDisposable {
   readonly interrupts: Interrupts;
   readonly hide = hideOwnSecrets;
   status: () => string = () => "starting";
+  /** Returns the lines that a terminal shows above the status. */
+  panel: () => Omit<ListStatus, "counts"> = () => ({ running: [] });
   readonly #begunAt = systemClock.now();
   #printedAt = this.#begunAt;
   readonly #closed = new AbortController();
@@ -65,12 +67,11 @@ export class Session implements SearchSession, AsyncDisposable {
     this.workers.onLost = (why) => this.note(`a run is made again, because ${why}`);
     this.workers.onRealTime = (refusal) => this.note(realTimeNote(refusal));
     this.isInJob = pace?.launcher !== undefined;
-    this.#stopProgress = every(systemClock, this.#isLive ? 500 : 2_000, () => {
-      if (!this.#isLive && systemClock.now() - this.#printedAt < QUIET_MS) return;
-      this.#printedAt = systemClock.now();
-      const line = this.#timed(this.status());
-      world.errors.write(this.#isLive ? CLEAR_LINE + fit(line, world.errors.columns() - 1) : `${line}\n`);
-    });
+    this.#stopProgress = this.#isLive
+      ? livePanel(world.errors, systemClock, () => ({ ...this.panel(), counts: this.#timed(this.status()) })).close
+      : every(systemClock, 2_000, () => {
+          if (systemClock.now() - this.#printedAt >= QUIET_MS) this.log(this.status());
+        });
   }
 
   get interrupted(): AbortSignal {
@@ -108,7 +109,6 @@ export class Session implements SearchSession, AsyncDisposable {
   }
 
   note(text: string): void {
-    if (this.#isLive) this.world.errors.write(CLEAR_LINE);
     notesTo(this.world.errors).info(printable(text));
   }
 
@@ -122,10 +122,9 @@ export class Session implements SearchSession, AsyncDisposable {
     return printable(`${formatDuration(1_000 * Math.ceil(this.seconds))}  ${text}`);
   }
 
-  /** Ends the progress line, and prints the command's result. */
+  /** Ends the progress, and prints the command's result. */
   finish(text: string): void {
     this.#stopProgress();
-    if (this.#isLive) this.world.errors.write(CLEAR_LINE);
     this.world.output.write(text);
   }
 
@@ -137,6 +136,7 @@ export class Session implements SearchSession, AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    if (this.#closed.signal.aborted) return;
     this.finish("");
     this.#closed.abort();
     await this.workers[Symbol.asyncDispose]();

@@ -1,11 +1,21 @@
 /** The link `latest`, which points at the newest run of a folder. */
-import { existsSync, readlinkSync, rmSync } from "node:fs";
+import { existsSync, lstatSync, readlinkSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { linkAtomically } from "../files/atomic-files.ts";
 import { attempt } from "../files/attempt.ts";
-import { foreignError } from "../files/own-files.ts";
+import { foreignError, isOwnFile, isSummaryPage } from "../files/own-files.ts";
 
 const TARGET = /^runs\/[^/]+$/;
+
+/** The page of the newest search. A search keeps only some of its runs, so the link can't stand for it. */
+export const SEARCH_PAGE = "search.html";
+
+/** Returns the path of a search's page, unless a run has begun since it was written. */
+export function latestSearchPage(root: string): string | null {
+  const page = join(root, SEARCH_PAGE);
+  const timeOf = (path: string) => attempt(() => lstatSync(path).mtimeMs) ?? 0;
+  return timeOf(page) >= timeOf(join(root, "latest")) && isOwnFile(page, isSummaryPage) ? page : null;
+}
 
 /** Returns where the link points; null if there is no link. */
 function targetIn(root: string): string | null {

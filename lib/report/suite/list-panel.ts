@@ -14,11 +14,14 @@ export interface ListPanel {
 /** What is under way: a line for each running test, and the counts so far. */
 export interface ListStatus {
   readonly running: readonly string[];
+  /** What a search has found so far. */
+  readonly found?: readonly string[];
   readonly counts: string;
 }
 
 const REDRAW_MS = 250;
 const MOST_RUNNING = 10;
+const MOST_FOUND = 5;
 
 /** Redraws its lines in place. */
 export function livePanel(screen: Screen, clock: Clock, status: () => ListStatus): ListPanel {
@@ -35,10 +38,11 @@ export function livePanel(screen: Screen, clock: Clock, status: () => ListStatus
   };
   const writer = panelWriter(screen, erase);
   const panel = () => {
-    const { running, counts } = status();
+    const { running, found = [], counts } = status();
     const cut = (line: string) => fit(printable(line), screen.columns() - 1);
     const rows = running.slice(0, MOST_RUNNING).map((text) => paint("cyan", cut(`  running  ${text}`)));
-    return isHeld ? [] : [...rows, paint("dim", cut(`  ${counts}`))];
+    const findings = found.slice(-MOST_FOUND).map((text) => paint("red", cut(`  found    ${text}`)));
+    return isHeld ? [] : [...findings, ...rows, paint("dim", cut(`  ${counts}`))];
   };
   const stop = every(clock, REDRAW_MS, () => isHeld || replace([], panel()));
   return {

@@ -51,7 +51,7 @@ export function summaryHtml(result: CommandResult, folder: string): string {
     ]),
     ...searches.map((one) => ({
       title: `Search ${one.name}`,
-      content: html`<p>${state(one.verdict)} ${one.why}</p>${list(one.failures)}`,
+      content: html`<p>${state(one.verdict)} ${one.why} ${one.link && html`<a href="${one.link}">page of the search</a>`}</p>${list(one.failures)}`,
       isBad: one.verdict !== "passed",
     })),
     ...listed(

@@ -36,6 +36,9 @@ export interface FigureChange {
   /** The means of both sides, with their unit. */
   readonly before: string;
   readonly after: string;
+  /** The mean change within a pair, and its standard deviation between pairs. 0.1 is a tenth more. */
+  readonly change: number;
+  readonly noise: number;
   readonly outcome: "differs" | "unconfirmed" | "within noise" | "too few runs";
 }
 
@@ -60,6 +63,8 @@ export function compareFigures(all: readonly Pair[]): FigureChange[] {
       pairs: pairs.length,
       before: mean("a"),
       after: mean("b"),
+      change: Math.expm1(meanOf(logs)),
+      noise: Math.expm1(deviation),
       outcome: isSuspect ? ifSuspect : isEnough ? "within noise" : "too few runs",
     };
   });

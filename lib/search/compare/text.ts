@@ -79,7 +79,7 @@ function changedSection({ changed }: Outcome): string[] {
   return ["### Changed code", [prose(summary), ...items.map((item) => `- ${item}`)].join("\n")];
 }
 
-function uncompared({ pairs, uncompared: answers }: Outcome): string[] {
+export function uncompared({ pairs, uncompared: answers }: Outcome): string[] {
   const few = compareFigures(pairs).filter(({ outcome }) => outcome === "too few runs");
   const figures = pairs.length === 0 ? "all figures" : few.map(({ name }) => name).join(", ");
   return [

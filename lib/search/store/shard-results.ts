@@ -6,6 +6,7 @@ import { must } from "../../core/errors.ts";
 import { withoutUrlPasswords } from "../../core/redaction.ts";
 import { valueError } from "../../core/refusals.ts";
 import type { Hide } from "../../core/secrets.ts";
+import { largest } from "../../core/statistics/extremes.ts";
 import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
 import { jsonOrNull } from "../../host/files/attempt.ts";
 import { isOwnFile, type Proof, removeOwnFile, replaceable } from "../../host/files/own-files.ts";
@@ -21,8 +22,10 @@ import { comparedVerdict, entriesOf, joinOutcomes, type Outcome, OutcomeSchema }
 import { comparisonPage, comparisonText } from "../compare/text.ts";
 import { joinLines } from "../explore/lines.ts";
 import { coverageRows, type ExploreResult, leadsText, type Row, rowsText, verdictLine } from "../explore/results.ts";
-import { count, neverReached } from "../generate/coverage.ts";
+import { neverReached } from "../generate/coverage.ts";
+import { type History, HistorySchema, joinHistories, sumOfCounts } from "../page/history.ts";
 import { identityOf } from "../triage/failure.ts";
+import { WORST_FIRST } from "../triage/harm.ts";
 import { LEAD_KINDS, LEAD_STATES, type LeadResult, openLeadsText } from "../triage/lead.ts";
 
 const counts = v.record(v.string(), v.number());
@@ -53,6 +56,30 @@ const lead = v.object({
   command: v.string(),
   folder: v.nullable(v.string()),
 });
+const texts = v.optional(v.record(v.string(), v.string()), {});
+const strings = v.optional(v.array(v.string()), []);
+const rate = v.optional(v.object({ failed: v.number(), runs: v.number() }));
+/** Older versions stored only the first four fields. */
+const failure = v.object({
+  expectation: v.string(),
+  finding: v.string(),
+  summary: v.string(),
+  file: v.string(),
+  bug: v.optional(v.string()),
+  title: v.optional(v.string()),
+  harm: v.optional(v.picklist(WORST_FIRST)),
+  steps: strings,
+  symptoms: strings,
+  linked: strings,
+  page: v.nullish(v.string()),
+  folder: v.nullish(v.string()),
+  command: v.optional(v.string()),
+  trial: v.nullish(v.number(), null),
+  seconds: v.optional(v.number(), 0),
+  runs: v.optional(v.number(), 1),
+  isNew: v.optional(v.boolean(), true),
+  shrunk: v.nullish(v.object({ end: v.string(), rate, rateOverSeeds: rate, shownBy: v.nullish(v.object({})) })),
+});
 const schema = v.object({
   v: v.literal(1),
   name: v.string(),
@@ -64,7 +91,14 @@ const schema = v.object({
   clock: v.optional(v.string()),
   trials: v.number(),
   falseAlarm: v.number(),
-  failures: v.array(v.object({ expectation: v.string(), finding: v.string(), summary: v.string(), file: v.string() })),
+  seed: v.optional(v.string(), "unknown"),
+  seconds: v.optional(v.number(), 0),
+  failures: v.array(failure),
+  leftOut: texts,
+  differences: texts,
+  untested: texts,
+  firstError: v.nullish(v.object({ why: v.string(), command: v.optional(v.string()) })),
+  history: v.optional(HistorySchema),
   leads: v.optional(v.array(lead), []),
   keptRuns: v.optional(v.array(v.string()), []),
   comparison: v.optional(OutcomeSchema),
@@ -96,10 +130,10 @@ export function forgetShardResult(out: string, name: string, shard: Shard): read
  */
 export function writeShardResult(
   out: string,
-  result: ExploreResult & { readonly of: string; readonly keptRuns: readonly string[] },
+  result: ExploreResult & { readonly of: string; readonly keptRuns: readonly string[]; readonly history: History },
   hide: Hide,
 ): void {
-  const text = withoutUrlPasswords(JSON.stringify(hide(result), null, 2));
+  const text = withoutUrlPasswords(JSON.stringify(hide(result)));
   writeFileAtomicallySync(replaceable(pathOf(out, result.name, result.shard), isRecord), `${text}\n`);
 }
 
@@ -114,10 +148,9 @@ export function joinSearches(paths: readonly string[], screen: Screen, folder: s
   return searches.map(([name, shards], i) => {
     // Line coverage is summed over all scenarios, so it is shown only once, with the last scenario.
     const lines = i === searches.length - 1 ? linesRows(joinLines(all, folder)) : [];
-    const totals = totalsOf(shards);
-    const [first, ...others] = shards.flatMap(({ comparison }) => comparison ?? []);
-    if (first) return joinedComparison(name, shards, joinOutcomes([first, ...others]), lines, screen);
-    const { verdict, why } = verdictOf(shards, totals);
+    const totals = joined(name, shards);
+    if (totals.comparison) return joinedComparison(shards, totals, totals.comparison, lines, screen);
+    const { verdict, why } = totals;
     const failures = shards.flatMap(({ shard, failures }) =>
       failures.map((one): Row => [`shard ${shard.index}`, `${identityOf(one)}: ${one.file}`, "whole"]),
     );
@@ -126,8 +159,30 @@ export function joinSearches(paths: readonly string[], screen: Screen, folder: s
     const rows = rowsText([...coverageRows(totals), ...lines, ...failures], screen) + leads;
     const open = totals.leads.filter(({ state }) => state === "open").map(({ id, file }) => `open lead ${id}: ${file}`);
     const found = [...failures.map(([shard, text]) => `${shard}: ${text}`), ...open];
-    return { name, verdict, why, failures: found, text: `\n${title}\n${rows}\n${verdictLine(verdict, why, screen)}` };
+    const text = `\n${title}\n${rows}\n${verdictLine(verdict, why, screen)}`;
+    return { name, verdict, why, failures: found, text, totals };
   });
+}
+
+/** A whole search, as its page shows it. */
+export type JoinedSearch = ReturnType<typeof joined>;
+
+function joined(name: string, shards: readonly ShardResult[]) {
+  const absence = absenceAmong(shards);
+  const [first, ...others] = shards.flatMap(({ comparison }) => comparison ?? []);
+  const outcome = first && joinOutcomes([first, ...others]);
+  const comparison = outcome && { ...outcome, trouble: absence ?? outcome.trouble };
+  const totals = totalsOf(shards);
+  const { verdict, why } = comparison ? comparedVerdict(comparison) : (absence ?? verdictOf(shards, totals));
+  return { ...totals, name, verdict, why, comparison, absence, shards: counted(shards.length, "shard") };
+}
+
+/** Returns a search by itself, even if it is a shard. @param out the folder that has its runs */
+export function asJoined(result: Pick<ExploreResult, "name" | "shard">, out: string): JoinedSearch {
+  const one = { ...v.parse(schema, result), path: pathOf(out, result.name, result.shard) };
+  const { name, verdict, why, comparison, shard } = one;
+  const shards = shard.count > 1 ? `shard ${shard.index} of ${shard.count}` : "";
+  return { ...totalsOf([one]), name, verdict, why, comparison, absence: null, shards };
 }
 
 /**
@@ -146,20 +201,18 @@ function titleOf(name: string, shards: readonly ShardResult[]): string {
 }
 
 function joinedComparison(
-  name: string,
   shards: readonly ShardResult[],
-  joined: Outcome,
+  totals: JoinedSearch,
+  comparison: Outcome,
   more: readonly Row[],
   screen: Screen,
 ) {
-  const totals = totalsOf(shards);
-  const comparison = { ...joined, trouble: absenceAmong(shards) ?? joined.trouble };
-  const { verdict, why } = comparedVerdict(comparison);
+  const { name, verdict, why } = totals;
   const title = titleOf(name, shards);
   const blocks = [rowsText([...coverageRows(totals), ...more], screen), comparisonText(comparison, screen)];
   const text = `\n${title}\n${blocks.join("\n")}\n${verdictLine(verdict, why, screen)}`;
   const failures = entriesOf(comparison).new.map((entry) => entry.name);
-  return { name, verdict, why, failures, text, page: comparisonPage(comparison, totals) };
+  return { name, verdict, why, failures, text, totals, page: comparisonPage(comparison, totals) };
 }
 
 /** Returns an error verdict if a shard left no result; otherwise null. */
@@ -176,12 +229,22 @@ function readShardResult(path: string): ShardResult {
 
 function totalsOf(shards: readonly ShardResult[]) {
   const sum = (key: "trials" | "falseAlarm") => shards.reduce((total, shard) => total + shard[key], 0);
-  const sums = (key: keyof typeof COUNTS) => {
-    const totals = new Map<string, number>();
-    for (const [name, more] of shards.flatMap((shard) => Object.entries(shard[key]))) count(totals, name, more);
-    return Object.fromEntries(totals);
-  };
+  const sums = (key: keyof typeof COUNTS) => sumOfCounts(shards.map((shard) => shard[key]));
+  const merged = (key: "leftOut" | "differences" | "untested") =>
+    Object.fromEntries(shards.flatMap((shard) => Object.entries(shard[key])));
+  const histories = shards.flatMap(({ history }) => history ?? []);
   return {
+    folders: shards.map(({ path }) => dirname(path)),
+    seeds: [...new Set(shards.map(({ seed }) => seed))],
+    seconds: largest(shards.map(({ seconds }) => seconds)),
+    clock: shards.find(({ clock }) => clock)?.clock,
+    failures: shards.flatMap(({ failures }) => failures),
+    firstError: shards.find(({ firstError }) => firstError)?.firstError,
+    // Charts of only some shards would look like those of the whole search.
+    history: histories.length === shards.length ? joinHistories(histories) : undefined,
+    leftOut: merged("leftOut"),
+    differences: merged("differences"),
+    untested: merged("untested"),
     trials: sum("trials"),
     falseAlarm: sum("falseAlarm"),
     verdicts: sums("verdicts"),
@@ -214,8 +277,6 @@ function verdictOf(
   shards: readonly ShardResult[],
   { sometimes, trials, leads }: ReturnType<typeof totalsOf>,
 ): { verdict: Verdict; why: string } {
-  const absence = absenceAmong(shards);
-  if (absence) return absence;
   const verdict = worstVerdict(shards.map((one) => one.verdict));
   const worst = must(
     shards.find((one) => one.verdict === verdict),

@@ -47,7 +47,7 @@ function placesIn(run: string): readonly string[] {
   const inRuns = ["analysis/events.ndjson", "analysis/plan.lock.json", "analysis/logs/a.log", "notes.txt"];
   return [
     ...["a.scenario.tgz", "summary.html", "chart/values.yaml", "tsconfig.json", "dashboards", "a.failures/notes"],
-    ...inOut.map((name) => `.nomos-run/${name}`),
+    ...[...inOut, "search.html"].map((name) => `.nomos-run/${name}`),
     ...inRuns.map((name) => `.nomos-run/runs/${name}`),
     ...[...inRun, ...deeper].map((name) => `.nomos-run/runs/${run}/${name}`),
   ];

@@ -6,7 +6,7 @@ import { invalidFlag, optionError, unknownRunError } from "../../../core/refusal
 import { checkSettings } from "../../../deployers/kubernetes/deployment.ts";
 import type { RunningJob } from "../../../deployers/kubernetes/jobs/running-job.ts";
 import { systemClock, wallNow } from "../../../host/machine/system-clock.ts";
-import { dropLatest, pointLatest } from "../../../host/run-folder/latest.ts";
+import { dropLatest, pointLatest, SEARCH_PAGE } from "../../../host/run-folder/latest.ts";
 import { documentIn } from "../../../host/run-folder/regular-file.ts";
 import { createRunFolder, newRunId } from "../../../host/run-folder/run-folder.ts";
 import type { Plan } from "../../../model/plan.ts";
@@ -15,8 +15,10 @@ import { runsIn } from "../../../model/traits.ts";
 import { readEnvironment } from "../../../plan/environment.ts";
 import { resolve } from "../../../plan/resolve.ts";
 import { printable, printableOutput } from "../../../report/printable.ts";
+import { shortPath } from "../../../report/result-lines.ts";
 import { scenario } from "../../../scenario/builder/scenario.ts";
 import { comparisonPage } from "../../../search/compare/text.ts";
+import { asJoined } from "../../../search/store/shard-results.ts";
 import type { Arguments } from "../../arguments.ts";
 import { type OptionSpec, without } from "../../command.ts";
 import { EXIT, verdictExit } from "../../exit-codes.ts";
@@ -29,7 +31,8 @@ import { readJobCount } from "../../running/batch.ts";
 import { type JobClient, noVerdictError, receiveJob } from "../../running/follow-job.ts";
 import { checkNodes, INTERRUPTING, launchJob } from "../../running/in-cluster.ts";
 import type { World } from "../../world.ts";
-import { publishComparison, type SearchResult, searchOutput } from "../against.ts";
+import { publishComparison, searchOutput } from "../against.ts";
+import { publishPage, type RecordedSearch } from "../page.ts";
 import { fetchEvidence, fetchFindings, fetchLayout, SEEN, write } from "./harvest.ts";
 import { jobFolder, LAYOUT_FILE, LayoutSchema, RESULT_FILE } from "./job-folder.ts";
 
@@ -100,6 +103,11 @@ export async function exploreInCluster(search: Search, world: World): Promise<nu
 function checkedWorkers({ args, plan }: Search, { env }: World): number {
   if (args.has("shard"))
     throw optionError("--in-cluster can't be used with --shard", "Leave out --shard: --jobs spreads the search.");
+  if (args.has("ui"))
+    throw optionError(
+      "--in-cluster can't be used with --ui",
+      "Leave out --ui: the page is written when the search ends.",
+    );
   if (plan.snapshot)
     throw optionError("--in-cluster can't use a snapshot, which is on this machine", "Leave out one of the two.");
   checkNodes(plan, env);
@@ -178,7 +186,7 @@ async function receiveSearch(job: RunningJob, folder: string, isJson: boolean, c
       if ((await job.files.list(RESULT_FILE, signal)).length > 0) await job.files.copy(RESULT_FILE, resultPath, signal);
     },
   });
-  const result = existsSync(resultPath) ? (JSON.parse(readFileSync(resultPath, "utf8")) as SearchResult) : null;
+  const result = existsSync(resultPath) ? (JSON.parse(readFileSync(resultPath, "utf8")) as RecordedSearch) : null;
   // This folder holds no run, so `list` and `summary` must not find it.
   rmSync(folder, { recursive: true });
   const shown = basename(result?.failures.at(-1)?.folder ?? "");
@@ -186,7 +194,10 @@ async function receiveSearch(job: RunningJob, folder: string, isJson: boolean, c
   else dropLatest(out, []);
   if (result) {
     if (result.comparison) publishComparison(comparisonPage(result.comparison, result), out, world);
-    world.output.write(searchOutput(result, isJson || layout.json === true, world.output));
+    const { history: _, ...printed } = result;
+    const page = join(out, SEARCH_PAGE);
+    const shownPage = (await publishPage(asJoined(result, out), page, world)) ? shortPath(page, world.folder) : null;
+    world.output.write(searchOutput(printed, isJson || layout.json === true, world.output, shownPage));
     return verdictExit(result.verdict, interrupts.signal);
   }
   if (interrupts.signal !== null) return verdictExit("interrupted", interrupts.signal);

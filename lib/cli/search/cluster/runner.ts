@@ -11,10 +11,10 @@ import { type Launch, launchFiles, SECRET } from "../../../deployers/kubernetes/
 import { writeFileAtomicallySync } from "../../../host/files/atomic-files.ts";
 import { systemClock } from "../../../host/machine/system-clock.ts";
 import { printable } from "../../../report/printable.ts";
-import type { ExploreResult } from "../../../search/explore/results.ts";
 import { WORKER_ARGS, type WorkerProcess } from "../../../search/workers/launcher.ts";
 import { notesTo } from "../../notes.ts";
 import type { World } from "../../world.ts";
+import type { RecordedSearch } from "../page.ts";
 import type { Pace } from "../session.ts";
 import { RESULT_FILE, TREE } from "./job-folder.ts";
 
@@ -71,7 +71,7 @@ function inHome(path: string): string {
   return relative(JOB_HOME, path);
 }
 
-/** Stores the result for the client, which prints it. */
-export function leaveResult(result: ExploreResult): void {
+/** Stores the result for the client, which prints it and writes its page. */
+export function leaveResult(result: RecordedSearch): void {
   writeFileAtomicallySync(join(JOB_HOME, RESULT_FILE), JSON.stringify(result));
 }

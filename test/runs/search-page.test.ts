@@ -1,0 +1,70 @@
+import assert from "node:assert/strict";
+import { cpSync, existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { stripVTControlCharacters } from "node:util";
+import { EXECUTABLE, nomosRun, scratch } from "../support/program.ts";
+import { writeBuggy } from "../support/search.ts";
+
+const SMALL = '.withRunDuration("30s").exploreWith({ nodes: 3, faultCount: 0 })';
+const QUICK = ["--seed", "1", "--jobs", "1", "--shrink-budget", "0s"];
+
+test("report latest opens a search's page until the next run, and the other commands keep the failed run", async (t) => {
+  const cwd = scratch(t);
+  const say = (...words: string[]) => nomosRun(t, words, { cwd });
+  const healthy = `import { scenario } from "nomos-run";
+export default scenario("calm").topologyWith((t) => t.validators(3))${SMALL}.build();`;
+  writeFileSync(join(cwd, "calm.scenario.ts"), healthy);
+  const passed = await say("explore", "calm.scenario.ts", "--trials", "1", "--json", ...QUICK);
+  assert.equal(passed.code, 0, passed.stderr);
+  assert.ok(!("history" in JSON.parse(passed.stdout)));
+  assert.match((await say("report", "latest")).stdout, /\.nomos-run\/search\.html\n$/);
+  assert.match((await say("why", "latest")).stderr, /has no failed run there/);
+
+  await say("explore", writeBuggy(cwd, { kind: "panic-in-task" }, 3, SMALL), "--trials", "1", ...QUICK);
+  assert.match((await say("report", "latest")).stdout, /search\.html\n$/);
+  assert.match((await say("logs", "latest")).stdout, /the queue of metrics is closed/);
+  await say("run", "calm.scenario.ts", "--backend", "sim");
+  assert.match((await say("report", "latest")).stdout, /\/report\.html\n$/);
+});
+
+test("summary joins the pages of copied shards, and a terminal shows a search's runs and findings meanwhile", async (t) => {
+  const cwd = scratch(t);
+  const file = writeBuggy(cwd, { kind: "panic-in-task" }, 3, SMALL);
+  const shard = (i: number) => [
+    "explore",
+    file,
+    "--trials",
+    "16",
+    "--shard",
+    `${i}/2`,
+    "--out",
+    `all/${i}`,
+    "--to",
+    `found-${i}`,
+  ];
+  const program = ["python3", join(import.meta.dirname, "cli/on-terminal.py"), "100", "35", EXECUTABLE] as const;
+  const watched = await nomosRun(t, [...shard(1), ...QUICK], { cwd, program, env: { TERM: "xterm" } });
+  assert.match(
+    stripVTControlCharacters(watched.stdout),
+    /found +\d+ runs? +panic in metrics.*\s+running +\S+ +a trial/,
+  );
+  await nomosRun(t, [...shard(2), ...QUICK], { cwd });
+  renameSync(join(cwd, "all"), join(cwd, "copied"));
+  const { code, stdout } = await nomosRun(t, ["summary", "copied"], { cwd });
+  assert.deepEqual([code, /^search: \S+copied\/search\.html$/m.test(stdout)], [1, true], stdout);
+  const page = readFileSync(join(cwd, "copied/search.html"), "utf8");
+  assert.match(page, /<title>failed: 1 finding in 16 trials<.*seen in 16 runs.*finding 1: <b>16</s);
+  const [, link = "none"] = /href="([^"]+report\.html)"/.exec(page) ?? [];
+  assert.ok(existsSync(join(cwd, "copied", link)), link);
+  assert.match(readFileSync(join(cwd, "copied/summary.html"), "utf8"), /href="search\.html"/);
+});
+
+test("the record of an earlier version gives a page without charts, which names the missing shard", async (t) => {
+  const cwd = scratch(t);
+  cpSync(join(import.meta.dirname, "released/a2e2bdb7/scenarios/shard-2"), join(cwd, "shard-2"), { recursive: true });
+  assert.equal((await nomosRun(t, ["summary", "shard-2"], { cwd })).code, 1);
+  const page = readFileSync(join(cwd, "shard-2/search.html"), "utf8");
+  assert.match(page, /publish this page.*Run the missing shards.*a node panicked in wallet.*a node panicked in chain/s);
+  assert.match(page, /An earlier version stored this search without its trials/);
+});
