@@ -34,7 +34,8 @@ export function findingsOf({ failures, comparison }: JoinedSearch) {
     const best = same.find(({ shrunk }) => shrunk?.end === "smallest") ?? same.find(({ shrunk }) => shrunk) ?? same[0];
     const [first] = same.toSorted((a, b) => a.seconds - b.seconds);
     if (!best || !first) return [];
-    const entry = entries.find(({ name }) => isAccepted(name, [nameOf(findingNamed(bug))]));
+    const own = nameOf(findingNamed(bug));
+    const entry = entries.find(({ name }) => name === own) ?? entries.find(({ name }) => isAccepted(name, [own]));
     // Only shrinking shows whether a stranger can cause a failure, and one shard may have had no time for it.
     const harm = WORST_FIRST.find((one) => same.some((other) => other.harm === one));
     return {
