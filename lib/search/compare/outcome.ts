@@ -20,7 +20,7 @@ const EntrySchema = v.object({
   evidence: v.optional(v.string()),
   /** The path of the finding's page or run folder. */
   path: v.optional(v.string()),
-  /** Set if `in both` rests only on known faults or an observation with many causes. Other shards can overrule it. */
+  /** Set if `in both` rests only on known bugs or an observation with many causes. Other shards can overrule it. */
   isWeak: v.optional(v.boolean()),
   /** Set if an attacker could exploit the bug, or if that isn't ruled out yet. */
   isPrivate: v.optional(v.boolean()),

@@ -16,7 +16,7 @@ import { THEMES } from "./themes/themes.ts";
 export interface Coverage {
   /** The themes that it had. One that is about faults counts only if one took effect. */
   readonly themes: readonly string[];
-  /** The known faults that it met. */
+  /** The known bugs that it met. */
   readonly known: readonly string[];
   /** The trial's warnings, without numbers and names. */
   readonly warnings: readonly string[];
@@ -146,7 +146,7 @@ function untestedIn({ warnings = [] }: JudgedExpectation): [string, string][] {
 }
 
 function warningsOf({ expectation, warnings = [] }: JudgedExpectation): string[] {
-  // Most trials don't meet a given known fault.
+  // Most trials don't meet a given known bug.
   return warnings
     .filter(({ kind }) => kind !== "known-fault-absent")
     .map(({ kind, fields }) => `${expectation}: ${wholeWords(String(fields["template"] ?? kind), 150)}`);

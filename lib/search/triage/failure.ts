@@ -55,7 +55,7 @@ export interface Trace {
   readonly rule?: string | undefined;
   readonly symptom?: string | undefined;
   readonly story?: Story;
-  /** The known faults that the run has met, in words. They explain some lines of its logs. */
+  /** The known bugs that the run has met, in words. They explain some lines of its logs. */
   readonly knownFaults?: readonly string[];
   readonly clues?: LogClues;
   /** The node's last log lines before the failure. */

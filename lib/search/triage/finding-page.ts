@@ -171,7 +171,7 @@ function logs({ node, knownFaults = [], clues, logLines = [], atMs, role }: Trac
   const parts = lists.flatMap(([words, lines]) => (lines.length > 0 ? [words, block(lines.join("\n"))] : []));
   const isPlain = clues && clues.own.length + clues.missing.length + clues.others.length === 0 && role !== "crash";
   const known = [
-    "The run also met these known faults, which may explain some of those lines:",
+    "The run also met these known bugs, which may explain some of those lines:",
     block(knownFaults.join("\n")),
   ];
   if (knownFaults.length > 0 && parts.length > 0) parts.push(...known);
