@@ -19,6 +19,9 @@ const SERVER = 4;
 const REPLY_FROM_MS = 100;
 const REPLY_UNTIL_MS = 400;
 
+/** A node gives up a request after this time, in ms. An older timestamp comes from another clock. */
+const REQUEST_TIMEOUT_MS = 5_000;
+
 const SYSTEM_TIME = { clock: systemClock, wallNow };
 
 const opened = new Map<string, Promise<string>>();
@@ -63,7 +66,7 @@ export function serveTime(socket: Socket, offsetMs: () => number, time = SYSTEM_
   const closed = new AbortController();
   socket.once("close", () => closed.abort());
   const reply = async (request: Buffer, { address, port }: RemoteInfo) => {
-    const arrived = time.wallNow();
+    const arrived = withoutDelay(request, time.wallNow());
     // A timer can be late, so each turn looks at the time again.
     while (!closed.signal.aborted) {
       const now = time.wallNow() + offsetMs();
@@ -79,6 +82,15 @@ export function serveTime(socket: Socket, offsetMs: () => number, time = SYSTEM_
     // Two servers that answered each other's replies would never stop.
     if (request.length >= MESSAGE_BYTES && ((request[0] ?? 0) & 7) === CLIENT) void reply(request, from);
   });
+}
+
+/**
+ * Returns the time at which a request would have arrived without a delay. A real node notes the time, and then waits for
+ * a free thread to send the request. It adds half of the round trip to the answer, so it would lead before its slot.
+ */
+function withoutDelay(request: Buffer, arrived: number): number {
+  const noted = 1_000 * (request.readUInt32BE(40) - SECONDS_TO_1970 + request.readUInt32BE(44) / 2 ** 32);
+  return noted < arrived && arrived - noted <= REQUEST_TIMEOUT_MS ? noted : arrived;
 }
 
 /** The client subtracts the time between `received` and `sent` from its round trip. */

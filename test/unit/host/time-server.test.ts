@@ -54,3 +54,19 @@ test("the SNTP server never tells a time near the start of a slot, which would c
     told.join(),
   );
 });
+
+test("a request that a busy node sends late doesn't set its clock ahead", async (t) => {
+  const [host = "", port = ""] = (await timeServer("127.0.0.1"))?.split(":") ?? [];
+  const client = createSocket("udp4");
+  t.after(() => client.close());
+  const request = Buffer.alloc(48);
+  request[0] = (4 << 3) | 3;
+  request.writeUInt32BE((Math.floor(Date.now() / 1_000) - 2 + 2_208_988_800) % 2 ** 32, 40);
+  client.send(request, Number(port), host);
+  const [answer] = (await once(client, "message", { signal: AbortSignal.timeout(30_000) })) as [Buffer];
+  const now = Date.now();
+  // This is how a real node computes its time.
+  const roundTripMs = now - timeAt(request, 40) - (timeAt(answer, 40) - timeAt(answer, 32));
+  const aheadMs = timeAt(answer, 40) + roundTripMs / 2 - now;
+  assert.ok(aheadMs <= 2, `its clock is ${aheadMs} ms ahead`);
+});
