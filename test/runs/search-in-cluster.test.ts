@@ -5,13 +5,16 @@ import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { jobFolder } from "../../lib/cli/search/cluster/job-folder.ts";
 import { processWorld } from "../../lib/cli/world.ts";
+import { LOGOS_NODE } from "../support/logos-node.ts";
 import { nomosRun, scratch } from "../support/program.ts";
 
 test("a search that needs this machine is refused before it looks for a cluster", async (t) => {
   const cwd = scratch(t);
   for (const [flags, says] of [
     [["--shard", "1/2"], /can't be used with --shard/],
-    [["--backend", "local"], /needs the backend k8s or sim/],
+    [["--backend", "compose"], /needs the backend k8s, local or sim/],
+    [["--backend", "local", "--node-kind", "logos"], /the workers need an image that has the node/],
+    [["--backend", "local", "--node-bin", LOGOS_NODE], /can't use a node's program or files from this machine/],
     [["--jobs", "201"], /at most 200 workers/],
     [["--set", "kubernetes.runner.cpu=1"], /NR-PLAN-SET-PATH/],
   ] as const) {
@@ -21,6 +24,13 @@ test("a search that needs this machine is refused before it looks for a cluster"
     assert.equal(code, 64);
   }
   assert.deepEqual(readdirSync(cwd), []);
+});
+
+test("a search whose workers run real nodes themselves needs no node on this machine", async (t) => {
+  const cwd = scratch(t);
+  const env = { KUBECONFIG: join(cwd, "none"), NOMOS_RUN_IMAGE: "registry.example/searcher:1" };
+  const { stderr } = await nomosRun(t, ["explore", "--in-cluster", "--node-kind", "logos"], { cwd, env });
+  assert.match(stderr, /NR-K8S-CONFIG/);
 });
 
 test("a Job gets the saved findings with their imports, in the places that they have here", (t) => {

@@ -11,7 +11,7 @@ import { documentIn } from "../../../host/run-folder/regular-file.ts";
 import { createRunFolder, newRunId } from "../../../host/run-folder/run-folder.ts";
 import type { Plan } from "../../../model/plan.ts";
 import type { Registry } from "../../../model/registry.ts";
-import { runsIn } from "../../../model/traits.ts";
+import { nodeKindHas, runsIn } from "../../../model/traits.ts";
 import { readEnvironment } from "../../../plan/environment.ts";
 import { resolve } from "../../../plan/resolve.ts";
 import { printable, printableOutput } from "../../../report/printable.ts";
@@ -26,6 +26,7 @@ import { listenForInterrupts } from "../../interrupts.ts";
 import { notesTo } from "../../notes.ts";
 import type { LoadedPlan } from "../../planning/load-plans.ts";
 import { readSet } from "../../planning/plan-flags.ts";
+import { nodeBinaryOf } from "../../planning/program-flags.ts";
 import { decidingWords, flagWords } from "../../running/again.ts";
 import { readJobCount } from "../../running/batch.ts";
 import { type JobClient, noVerdictError, receiveJob } from "../../running/follow-job.ts";
@@ -51,7 +52,7 @@ const RecordSchema = v.object({ ...LayoutSchema.entries, cwd: v.optional(v.strin
 
 const isOfPods = (set: string) => /^(plan\.)?kubernetes\./.test(set);
 
-/** Returns the flags that describe the trials. Simulated trials have no pods, so settings for pods are only the Job's. */
+/** Returns the flags that describe the trials. If trials have no pods, settings for pods are only the Job's. */
 export function trialArguments(args: Arguments, { env }: World): Arguments {
   if ((args.value("backend") ?? readEnvironment(env).values.deployer) === POD_BACKEND) return args;
   return { ...args, values: (flag) => args.values(flag).filter((value) => flag !== "set" || !isOfPods(value)) };
@@ -110,15 +111,30 @@ function checkedWorkers({ args, plan }: Search, { env }: World): number {
     );
   if (plan.snapshot)
     throw optionError("--in-cluster can't use a snapshot, which is on this machine", "Leave out one of the two.");
-  checkNodes(plan, env);
-  if (!plan.kubernetes && !runsIn(plan.deployer, "virtual time")) {
-    const message = `--in-cluster needs the backend k8s or sim, but the trials would use ${plan.deployer}`;
+  const isLocal = runsIn(plan.deployer, "processes");
+  if (isLocal) checkLocalNodes(args, plan, env);
+  else checkNodes(plan, env);
+  if (!isLocal && !plan.kubernetes && !runsIn(plan.deployer, "virtual time")) {
+    const message = `--in-cluster needs the backend k8s, local or sim, but the trials would use ${plan.deployer}`;
     throw optionError(message, "Use --backend k8s.");
   }
   const asked = readJobCount(args) ?? "auto";
   if (asked === "auto") return USUAL_WORKERS;
   if (asked <= MOST_WORKERS) return asked;
   throw invalidFlag("--jobs", String(asked), `A search has at most ${MOST_WORKERS} workers in a cluster.`);
+}
+
+/** Workers that run nodes as their own processes find the program in their image. @throws CodedError NR-CLI-OPTION */
+function checkLocalNodes(args: Arguments, plan: Plan, env: World["env"]): void {
+  const { image, nodeBinary } = readEnvironment(env).values;
+  const { nodeKind, nodeSource, nodeFiles, programs } = plan;
+  const hint =
+    "Use --node-kind logos, with NOMOS_RUN_IMAGE set to an image that has nomos-run and the node in /usr/bin.";
+  const isHere = (nodeBinaryOf(args) ?? nodeBinary ?? nodeSource ?? nodeFiles ?? programs) !== undefined;
+  if (isHere || nodeKindHas(nodeKind, "needsProver"))
+    throw optionError("--in-cluster can't use a node's program or files from this machine", hint);
+  if (nodeKindHas(nodeKind, "isReal") && image === undefined)
+    throw optionError(`with --backend ${plan.deployer}, the workers need an image that has the node`, hint);
 }
 
 /** Returns a plan with the settings of the Job's pods, for trials that have no pods. @throws RefusedPlan */
