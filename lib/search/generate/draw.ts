@@ -17,7 +17,7 @@ import { withFoundations } from "./mixes.ts";
 import { canLoseQuorum, losesQuorum, withOutages } from "./outage.ts";
 import { checked, type Planner } from "./planner.ts";
 import { asBuilt, possibleFaults, type Space } from "./space.ts";
-import type { Theme } from "./themes/theme.ts";
+import { type Theme, withFewFeeNotes } from "./themes/theme.ts";
 import { THEMES } from "./themes/themes.ts";
 import { searched } from "./workloads.ts";
 
@@ -65,7 +65,7 @@ export function drawScenario(space: Space, seeds: TrialSeeds, planner: Planner, 
     // Real trials are scarce, so try another network if a theme didn't fit this one, for example because of its layout.
     const lacksTheme = mix && !space.isSimulated && themes.length < mix.length;
     if (lacksTheme && left > MOST_NETWORKS - SPARE_NETWORKS) continue;
-    const network = mix ? drawn.document : plain;
+    const network = mix ? withFewFeeNotes(drawn.document, themes, planner.kindOf(resolved), resolved.plan) : plain;
     const kinds = mix
       ? possibleFaults(resolved).filter((kind) => themes.some(({ faults }) => faults?.includes(kind)))
       : space.faults;

@@ -146,6 +146,8 @@ test("every first trial can be drawn for logos nodes, and drawn faults leave the
     "real time has no room for that theme",
   );
   assert.ok(new Set(calmTrials.map(({ document }) => document.nodeEnv?.["TOKIO_WORKER_THREADS"])).size > 1);
+  const feeNotes = (mix: string[]) => drawScenario(inRealTime, seeds, logos, mix).document.wallets.ofNodes?.length;
+  assert.deepEqual([feeNotes(["transfers"]), feeNotes(["messages"])], [3, undefined]);
   // The first network of this seed gives one node most of the stake.
   const lopsided = drawScenario(inRealTime, { family: "u1-4", trial: "u1-4" }, logos, ["long-absence"]);
   assert.deepEqual(lopsided.themes, ["long-absence"]);

@@ -22,6 +22,7 @@ export const transfers: Theme = {
 export const messages: Theme = {
   name: "messages",
   about: "steady messages to channels",
+  needsFeeNotes: true,
   add: (document, { random }) =>
     withWorkload(document, "inscriptions", { rate: random.pick([0.5, 1]), size: random.pick([1, 100, 10_000]) }),
 };

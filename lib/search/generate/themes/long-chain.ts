@@ -23,6 +23,8 @@ export const longChain: Theme = {
     return resolved.isUnmeasured ? "local processes are measured only on Linux" : null;
   },
   share: 0.5,
+  // Later trials with any theme start from its chain.
+  needsFeeNotes: true,
   add(document, draw) {
     if (!draw.isGrown)
       return withDrive(withExpectation(document, "growth"), LONG_BLOCKS * draw.resolved.forecast.blockIntervalMs);

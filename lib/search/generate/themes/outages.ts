@@ -170,6 +170,7 @@ export const badMoments: Theme = {
 export const providers: Theme = {
   name: "providers",
   about: "providers of Blend come, go and fail",
+  needsFeeNotes: true,
   buildsOn: ["blend"],
   faults: ["declare", "withdraw", "stop", "kill", "partition"],
   add(document, draw) {

@@ -10,6 +10,7 @@
 import type { Random } from "../../../core/random.ts";
 import type { Capability } from "../../../model/backend/capability.ts";
 import type { NodeKind } from "../../../model/node/node-kind.ts";
+import type { Plan } from "../../../model/plan.ts";
 import { DEFAULT_FUNDS_PER_WALLET } from "../../../plan/bounds.ts";
 import type { ResolvedPlan } from "../../../plan/resolve.ts";
 import type { WrittenDocument, WrittenPiece } from "../../../plan/written.ts";
@@ -51,6 +52,8 @@ export interface Theme {
   readonly excludes?: readonly string[];
   /** Set if its trials would take hours in real time. */
   readonly needsFastClock?: true;
+  /** Set if nodes pay many fees in its trials. Other trials give them few notes for that. */
+  readonly needsFeeNotes?: true;
   /** If set, no other themes than these can share a trial with it. */
   readonly onlyWith?: readonly string[];
   /** The share of its usual mixes that it gets. Only a theme whose trials take very long has less than 1. */
@@ -91,6 +94,20 @@ function withPiece(pieces: readonly WrittenPiece[], kind: string, options: Writt
 export function withWallets(document: WrittenDocument, least: number): WrittenDocument {
   if (document.wallets.count >= least) return document;
   return { ...document, wallets: { ...document.wallets, count: least, totalFunds: least * DEFAULT_FUNDS_PER_WALLET } };
+}
+
+const FEW_FEE_NOTES = [100_000_000, 100_000_000, 100_000_000];
+
+/** Leaves out the fee notes that a trial doesn't need. A node draws the lottery for each of its notes in every slot. */
+export function withFewFeeNotes(
+  document: WrittenDocument,
+  themes: readonly Theme[],
+  { chain }: NodeKind,
+  plan: Plan,
+): WrittenDocument {
+  const hasFeeNotes = chain?.namedWallets?.(plan).feeKeyOf !== undefined;
+  if (!hasFeeNotes || plan.snapshot || themes.some(({ needsFeeNotes }) => needsFeeNotes)) return document;
+  return { ...document, wallets: { ofNodes: FEW_FEE_NOTES, ...document.wallets } };
 }
 
 /** Makes the drive of a trial at least this long. */

@@ -115,6 +115,7 @@ const BESIDE_PAYMENTS = ["deposit", "claim"] as const;
 export const nodeWallets: Theme = {
   name: "node-wallets",
   about: "nodes fund payments from wallets with locked, deposited and fresh notes, and claim rewards",
+  needsFeeNotes: true,
   lacks: lacking("node-wallet", "wallets of their own"),
   add(document, draw) {
     // A reward can be claimed only after its epoch, so short epochs are the chance for claims.
@@ -209,6 +210,7 @@ export const wrongTransactions: Theme = {
 export const oddRequests: Theme = {
   name: "odd-requests",
   about: "requests to every route, with values that are empty, repeated, or at or past a bound",
+  needsFeeNotes: true,
   lacks: ({ nodeKind }) => (nodeKind.chain?.routes ? null : "the routes of these nodes aren't described"),
   add(document, { nodeKind, isSimulated, resolved }) {
     // `shrink` can only narrow a list that the scenario has.
