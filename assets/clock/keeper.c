@@ -27,8 +27,11 @@ enum pace { REAL_TIME, NO_JUMPS, JUMPS };
 
 /* Jumps end on multiples of this, so that close deadlines share one. */
 #define GRAIN (5 * MILLISECOND)
-/* While a thread computes, the time is updated at least this often. */
-#define MAX_STEP (2 * MILLISECOND)
+/* While a thread computes, the time is updated at the next deadline, but within these limits. */
+#define MIN_STEP (2 * MILLISECOND)
+#define MAX_STEP (10 * MILLISECOND)
+/* Hardly any thread that is woken sleeps again sooner. */
+#define MIN_PAUSE (100 * MICROSECOND)
 /* Time is at most this many times as slow as real time, so that a thread that hangs in the kernel misses its deadlines. */
 #define MAX_SLOWDOWN 100
 
@@ -69,6 +72,7 @@ static void require(bool holds, const char *what) {
 }
 
 static nanos least(nanos a, nanos b) { return a < b ? a : b; }
+static nanos most(nanos a, nanos b) { return a > b ? a : b; }
 
 /* Returns -1 for the clock of a process that has ended. */
 static nanos read_clock(clockid_t id) {
@@ -267,11 +271,15 @@ static nanos wake_due(void) {
 
 static void rest(nanos duration) { nanosleep(&(struct timespec){0, duration}, NULL); }
 
-/* A whole look is futile while a thread is known to run. The longer work has lasted, the longer the pauses get. */
-static void wait_for_known_work(nanos pause, nanos until) {
+/*
+ * A whole look is futile while a thread is known to run. Each pause is a share of the time that the work has lasted, so
+ * a busy machine adds few of them.
+ */
+static void wait_for_known_work(nanos began, nanos until) {
+  nanos now = read_clock(CLOCK_MONOTONIC);
   for (struct process *process = processes; process;) {
-    rest(pause += 20 * MICROSECOND);
-    if (read_clock(CLOCK_MONOTONIC) >= until) return;
+    rest(most(MIN_PAUSE, least((now - began) / 3, until - now)));
+    if ((now = read_clock(CLOCK_MONOTONIC)) >= until) return;
     while (process && !still_runs(process)) process = process->next;
   }
 }
@@ -299,13 +307,13 @@ static void set_up(nanos wall_offset) {
 int main(int count, char **arguments) {
   require(count == 2, "usage: keeper WALL_OFFSET");
   set_up(atoll(arguments[1]));
-  nanos last_look = shared->now;
+  nanos last_look = shared->now, last_jump = last_look;
   for (int64_t looks = 1;; looks++) {
     take_news();
     nanos used = cpu_used();
     int busy = 0;
     /* A process that never sleeps can have new threads too, and they need to be woken. */
-    for (struct process *process = processes; process; process = process->next) busy += is_busy(process, looks % 32 == 0);
+    for (struct process *process = processes; process; process = process->next) busy += is_busy(process, looks % 8 == 0);
     /* A thread that ran during this look may have woken one that had already been seen asleep. */
     nanos meanwhile = busy ? 0 : cpu_used();
     bool is_idle = !busy && !meanwhile && !take_news();
@@ -316,7 +324,7 @@ int main(int count, char **arguments) {
     /* Computing takes as long as it would with a core for each process, and never longer than it really took. */
     nanos computed = least(real, (used + meanwhile) / (busy ? busy : 1) + real / MAX_SLOWDOWN);
     /* If the keeper itself had to wait for a CPU, it has woken nobody meanwhile, so that time must not count. */
-    nanos step = least(is_idle && !may_jump ? real : computed, 10 * MAX_STEP);
+    nanos step = least(is_idle && !may_jump ? real : computed, 2 * MAX_STEP);
     shared->now += pace == REAL_TIME ? real : processes->is_stopped ? 0 : step;
 
     nanos first = wake_due(), now = shared->now;
@@ -324,7 +332,8 @@ int main(int count, char **arguments) {
       shared->now += (first + GRAIN - 1) / GRAIN * GRAIN - now;
       wake_due();
       looks = 0;
+      last_jump = last_look;
     }
-    wait_for_known_work(least(looks * 20 * MICROSECOND, MILLISECOND), last_look + MAX_STEP);
+    wait_for_known_work(last_jump, last_look + most(MIN_STEP, least(first - shared->now, MAX_STEP)));
   }
 }
