@@ -6,6 +6,8 @@ import type { EventSink } from "../model/events/events.ts";
 import type { BoundNodes } from "../model/node/node-program.ts";
 
 const LOOK_MS = 500;
+/** Requests slow a fast clock down. So there, connected nodes are asked this often until a fault begins or ends. */
+const CALM_MS = 4_000;
 const CALL_TIMEOUT_MS = 2_000;
 /** A node gives up a handshake after 5 s. */
 const DIAL_TIMEOUT_MS = 6_000;
@@ -18,7 +20,7 @@ const DIAL_TIMEOUT_MS = 6_000;
 export async function keepConnected(
   cluster: Cluster,
   { contactOf }: Pick<BoundNodes, "contactOf">,
-  { clock, events }: { readonly clock: Clock; readonly events: EventSink },
+  { clock, events, isFast }: { readonly clock: Clock; readonly events: EventSink; readonly isFast: boolean },
   signal: AbortSignal,
 ): Promise<void> {
   if (!contactOf) return;
@@ -30,15 +32,28 @@ export async function keepConnected(
         .filter((to) => from < to)
         .map((to) => ({ from, to, key: `${from}>${to}`, there: contactOf(from, to), back: contactOf(to, from) })),
     );
+  let calmUntil = 0;
+  let lastFaults = "";
   while (!signal.aborted) {
-    await pause(clock, LOOK_MS, signal);
+    // The feed asks the nodes at such times too, so this process wakes only once for both.
+    await pause(clock, isFast ? LOOK_MS - (clock.now() % LOOK_MS) : LOOK_MS, signal);
+    const faults = JSON.stringify([
+      cluster.running().map(({ planned, start }) => [planned.name, start]),
+      cluster.links?.(),
+    ]);
+    if (faults === lastFaults && clock.now() < calmUntil) continue;
+    lastFaults = faults;
+    if (isFast) calmUntil = clock.now() + CALM_MS;
     const peers = await peersOf(cluster.running(), signal);
     const cuts = new Set(cluster.links?.().flatMap(({ from, to, loss }) => (loss === 1 ? [`${from}>${to}`] : [])));
     for (const { from, to, key, there, back } of links) {
       const node = cluster.node(from);
-      const isLost = peers.get(from)?.has(there.id) === false && peers.get(to)?.has(back.id) === false;
       const isCut = cuts.has(key) || cuts.has(`${to}>${from}`);
-      if (!isLost || !isLinked(cluster, from, to) || isCut || dialling.has(key) || node.state === "stopped") continue;
+      if (node.state === "stopped" || cluster.node(to).state === "stopped" || isCut || !isLinked(cluster, from, to))
+        continue;
+      const knows = [peers.get(from)?.has(there.id), peers.get(to)?.has(back.id)];
+      if (!knows.every(Boolean)) calmUntil = 0;
+      if (!knows.every((known) => known === false) || dialling.has(key)) continue;
       events.emit("peer.redialled", { node: from, peer: to });
       const dialled = orNothing(node.client.dial?.(there.address, { timeoutMs: DIAL_TIMEOUT_MS, signal }), signal);
       dialling.set(

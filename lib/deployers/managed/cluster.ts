@@ -1,6 +1,8 @@
+import { existsSync } from "node:fs";
 import { CodedError } from "../../core/errors.ts";
 import { NO_RELAY_FAULTS, type RelayFaults } from "../../host/relay/protocol.ts";
 import { logLines } from "../../host/run-folder/log-lines.ts";
+import { LogReader } from "../../host/run-folder/node-logs.ts";
 import type { BoundNode } from "../../model/backend/binding.ts";
 import type { Cluster, NodeStates, ProcessObservation, ProcessUsage } from "../../model/backend/cluster.ts";
 import type { DeployContext } from "../../model/backend/deployer.ts";
@@ -100,6 +102,11 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
   readonly log = (name: string): Iterable<string> => {
     this.member(name);
     return plainLines(logLines(nodeLog(this.#folder, name)));
+  };
+  readonly followLog = (name: string): (() => Iterable<string>) => {
+    this.member(name);
+    const reader = new LogReader(this.#folder, name);
+    return () => (existsSync(nodeLog(this.#folder, name)) ? plainLines(reader.texts()) : []);
   };
 
   /**

@@ -49,6 +49,12 @@ export class LogReader {
 
   /** Yields the lines written since the last call. @param isLast true to yield an unfinished last line too */
   *lines(isLast: boolean): Generator<LogLine> {
+    for (const text of this.texts()) yield this.#line(text);
+    if (isLast && this.#rest !== "") yield this.#line(this.#rest);
+  }
+
+  /** Yields the complete lines written since the last call, without reading their times. */
+  *texts(): Generator<string> {
     const size = this.#size();
     // The file is shorter than before, so it was replaced.
     if (size < this.#position) this.#position = 0;
@@ -60,11 +66,10 @@ export class LogReader {
       const texts = splitLines(this.#rest + this.#decoder.write(buffer.subarray(0, length)));
       this.#rest = texts.pop() ?? "";
       for (const text of texts) {
-        if (!this.#isInsideLine) yield this.#line(text);
+        if (!this.#isInsideLine) yield text;
         this.#isInsideLine = false;
       }
     }
-    if (isLast && this.#rest !== "") yield this.#line(this.#rest);
   }
 
   #line(text: string): LogLine {

@@ -134,6 +134,8 @@ export interface Cluster {
   observe(name: string): Promise<ProcessObservation>;
   /** Returns a node's log lines so far, across all restarts. Absent if the backend has no logs. */
   log?(name: string): Iterable<string>;
+  /** Returns a function that yields a node's log lines since its last call. Absent if only `log` can read them. */
+  followLog?(name: string): () => Iterable<string>;
   /** Checks whether a node has any state on disk. Absent if the backend can't check this. */
   hasState?(name: string): Promise<boolean>;
   /**

@@ -23,7 +23,7 @@ interface Logged {
   readonly wallAtStart: number;
 }
 
-/** Each pass reads the logs from their start, so the pause after it grows with them. */
+/** The pause after a pass grows with the lines that it has read. Some backends read the logs from their start each time. */
 const LEAST_PAUSE_MS = 2_000;
 const PAUSE_MS_PER_LINE = 0.5;
 
@@ -41,7 +41,11 @@ export class Proposals {
   async follow(signal: AbortSignal): Promise<void> {
     const { clock, cluster, logged } = this.#options;
     if (!logged || !cluster.log) return;
-    while (!signal.aborted) await pause(clock, Math.max(LEAST_PAUSE_MS, PAUSE_MS_PER_LINE * this.read()), signal);
+    const followers = new Map(cluster.nodes().map(({ planned: { name } }) => [name, cluster.followLog?.(name)]));
+    while (!signal.aborted) {
+      const lines = this.read((name) => followers.get(name)?.());
+      await pause(clock, Math.max(LEAST_PAUSE_MS, PAUSE_MS_PER_LINE * lines), signal);
+    }
   }
 
   /** Notes the leader that a block's header names. */
@@ -56,14 +60,17 @@ export class Proposals {
     return first;
   }
 
-  /** Records the proposals that are new in the logs. Returns the number of lines read. */
-  read(): number {
+  /**
+   * Records the proposals that are new in the logs. Returns the number of lines read.
+   * @param newLinesOf returns the lines to read in place of a node's whole log
+   */
+  read(newLinesOf?: (node: string) => Iterable<string> | undefined): number {
     const { cluster, events, logged } = this.#options;
     if (!logged || !cluster.log) return 0;
     let lines = 0;
     for (const { name } of cluster.nodes().map(({ planned }) => planned)) {
       try {
-        for (const line of cluster.log(name)) {
+        for (const line of newLinesOf?.(name) ?? cluster.log(name)) {
           lines++;
           this.#note(name, line, logged);
         }

@@ -9,6 +9,7 @@ import { bootstrapMs } from "../../model/node/chain-definition.ts";
 import type { Health, Recovery } from "../../model/node/health.ts";
 import type { Plan } from "../../model/plan.ts";
 import { isExpectationThat, isWorkloadThat } from "../../model/traits.ts";
+import { pollUnitMs } from "../../plan/clock.ts";
 import type { ClusterFeed } from "../feed/block-feed.ts";
 import { commonChains } from "./common-chain.ts";
 
@@ -35,11 +36,13 @@ export class ChainHealth implements Health {
   readonly #options: ChainHealthOptions;
   /** True if the scenario expects nodes to diverge for good. The shorter chain may then never catch up. */
   readonly #diverges: boolean;
+  readonly #feedPollMs: number;
 
   constructor(options: ChainHealthOptions) {
     this.lookMs = options.lookMs;
     this.#options = options;
     this.#diverges = options.plan.expectations.some(isExpectationThat("expectsForks"));
+    this.#feedPollMs = options.plan.clock ? pollUnitMs(options.plan) / 4 : FEED_POLL_MS;
   }
 
   async follow(signal: AbortSignal): Promise<void> {
@@ -82,7 +85,7 @@ export class ChainHealth implements Health {
       clock,
       what: "all nodes to share one tip above genesis",
       timeoutMs,
-      intervalMs: FEED_POLL_MS,
+      intervalMs: this.#feedPollMs,
       signal,
       code: "NR-RUN-BASELINE",
       look: () => {
@@ -112,7 +115,7 @@ export class ChainHealth implements Health {
       clock,
       what: `every node to move past ${this.#diverges ? "its own height" : `height ${from}`}`,
       timeoutMs,
-      intervalMs: FEED_POLL_MS,
+      intervalMs: this.#feedPollMs,
       signal,
       look: () => {
         const heights = this.#heights();
@@ -136,7 +139,7 @@ export class ChainHealth implements Health {
     return (nodes, backlogMs) => ({
       what: `${nodes.join(", ")} to move past height ${from(nodes)}${this.#diverges ? "" : " on the same chain"}`,
       timeoutMs: 30_000 + 20 * slotMs + backlogMs + bootstrapMs(plan),
-      intervalMs: slotMs / 10,
+      intervalMs: pollUnitMs(plan) / 10,
       look: () => {
         const views = new Map(feed.views().map((view) => [view.node, view]));
         const behind = nodes.flatMap((name) => {

@@ -38,7 +38,7 @@ export async function deploy(run: Run, reserved: Reserved): Promise<Network> {
   const health = withServices(followed.health, run, cluster);
   teardown.background("the block feed", (over) => health.follow(over));
   teardown.background("the dialling of lost peers", (over) =>
-    keepConnected(cluster, nodes, { clock: run.clock, events: run.recorder }, over),
+    keepConnected(cluster, nodes, { clock: run.clock, events: run.recorder, isFast: plan.clock === "fast" }, over),
   );
   const ownWallets = () => (run.nodeKind.chain?.keptWallets ? [] : walletsOf(plan, genesis));
   const wallets = found?.wallets ?? ownWallets();

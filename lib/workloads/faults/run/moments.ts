@@ -70,10 +70,11 @@ function downloading({ cluster, feed, signal }: RunContext, nodes: readonly stri
 function proposed({ cluster, feed, nodeKind: { proposalIn } }: RunContext, nodes: readonly string[]): Watch {
   const seen = `${names(nodes)} made no block`;
   if (proposalIn && cluster.log) {
-    const newest = () =>
-      nodes.map((node) => [...(cluster.log?.(node) ?? [])].findLast((line) => proposalIn(line))).join();
-    const before = newest();
-    return { intervalMs: 150, look: () => doneIf(newest() !== before, seen) };
+    const logs = nodes.map((node) => cluster.followLog?.(node) ?? (() => cluster.log?.(node) ?? []));
+    const proposals = () => logs.flatMap((lines) => [...lines()].flatMap((line) => proposalIn(line) ?? []));
+    const before = new Set(proposals());
+    const hasNew = () => proposals().some((block) => !before.has(block));
+    return { intervalMs: 150, look: () => doneIf(hasNew(), seen) };
   }
   const { slot } = feed.head();
   const isOwn = (node: string, tip: string) => (feed.block(tip)?.slot ?? 0) > slot && feed.leaderOf(tip) === node;
