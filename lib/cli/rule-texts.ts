@@ -1,5 +1,6 @@
 /* Looks up checks, their rules and their kinds of violation. The manual describes each of them once, so this reads it. */
 
+import { checkoutText } from "../host/runtime/self.ts";
 import { builtTexts } from "../scenario/loader/declarations.ts";
 
 export const RULES_PAGE = "reference/expectations";
@@ -19,7 +20,9 @@ const NAMING = /^(Expectation|Rule|Violation|Kinds? of violation)$/;
 
 /** Returns each name with its description. A kind of violation that several checks have appears once for each. */
 export function ruleTexts(): readonly RuleText[] {
-  return ruleTextsIn(builtTexts("manual.br", "the pages of the manual").get(`docs/${RULES_PAGE}.md`) ?? "");
+  const path = `docs/${RULES_PAGE}.md`;
+  // A checkout may have no build, or an old one.
+  return ruleTextsIn(checkoutText(path) ?? builtTexts("manual.br", "the pages of the manual").get(path) ?? "");
 }
 
 export function ruleTextsIn(page: string): readonly RuleText[] {
