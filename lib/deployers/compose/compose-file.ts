@@ -10,7 +10,7 @@ export type ComposeNode = Pick<
   "bound" | "image" | "user" | "entrypoint" | "args" | "env" | "files" | "stopSignal" | "memoryBytes" | "cpus"
 > & {
   /** The folder from which Compose builds the image if the engine lacks it. */
-  readonly build?: string;
+  readonly buildFolder?: string;
 };
 
 /** The containers and subnets of a run's network. */
@@ -50,11 +50,11 @@ ${text}`;
 }
 
 function service(node: ComposeNode) {
-  const { bound, image, build, user, entrypoint, args, env, files, stopSignal, memoryBytes, cpus } = node;
+  const { bound, image, buildFolder, user, entrypoint, args, env, files, stopSignal, memoryBytes, cpus } = node;
   const { droppedCapabilities, securityOptions, log } = CONTAINER_SETTINGS;
   return {
     image,
-    ...(build && { build }),
+    ...(buildFolder && { build: buildFolder }),
     ...(entrypoint && { entrypoint }),
     command: args,
     hostname: bound.name,

@@ -35,7 +35,7 @@ export async function composeFiles(network: Exported): Promise<readonly Rendered
     const image = known ?? (await exportedImage(rendered.program, `images/${images.size + 1}`, network, runId));
     images.set(key, image);
     // Compose would build an image once for each service that says how.
-    const build = !known && image.files.length > 0 && { build: `./${image.folder}` };
+    const build = !known && image.files.length > 0 && { buildFolder: `./${image.folder}` };
     nodes.push({
       ...rendered,
       ...image.settings,
