@@ -312,7 +312,11 @@ export class Comparison {
     // The run that shows the failure may not have been taken yet.
     await Promise.resolve();
     const suspect = this.#suspects.get(keyOf("new", observation));
-    if (suspect) await this.#investigations.get(suspect);
+    // Shrinking may rewrite a saved file that other suspects are still tested with.
+    const scenarios = suspect?.openTests.map(({ sighting }) => sighting.scenario) ?? [];
+    const sharesFile = ({ openTests }: Suspect) =>
+      openTests.some(({ sighting: { scenario } }) => scenario.renamed && scenarios.includes(scenario));
+    for (const [other, ended] of this.#investigations) if (other === suspect || sharesFile(other)) await ended;
     return suspect ? suspect.isShared : this.#hasShown("old", observation);
   }
 

@@ -111,6 +111,9 @@ export class Suspect {
   /** True if the other build has shown it too. */
   get isShared(): boolean {
     if (!this.#isPerScenario) return this.#background.hasShown(this.otherSide, this.observation);
+    // Other scenarios can't excuse one in which it repeats on this side alone.
+    const isUneven = ({ isShared, hits, controls }: Test) => !isShared && hits > 0 && controls > 0;
+    if (this.#tests.some(isUneven)) return false;
     return this.#sharedTests >= Math.min(this.#enoughShared, this.#sightings.length);
   }
 
@@ -236,7 +239,11 @@ export class Suspect {
     const willRepeat = this.side !== "mixed" && observation.failure && observation.failure.trace?.role !== "symptom";
     if (repeats === 0 && !(isDecisive && (willRepeat || this.#isFrequent)))
       return round({ own: tries.own + 1, other: 0 });
-    if (!isDecisive && !isPromising(test)) return undefined;
+    // A presumption needs as many misses as the budget allows.
+    if (!isDecisive && !isPromising(test)) {
+      const isUntested = this.#background.isListed(observation) && tries.own < MISSED_REPEATS;
+      return isUntested ? round({ own: MISSED_REPEATS, other: 0 }) : undefined;
+    }
     const runs = ROUNDS.find((count) => count > Math.min(tries.own, tries.other));
     // A failure of the old build deserves more runs than a difference, because it may have been fixed.
     const isWorthMore = isDecisive || observation.failure !== undefined;

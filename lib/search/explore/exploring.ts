@@ -204,8 +204,9 @@ export class Exploration {
   /** A node dies at its start within seconds, while the networks that did start need minutes to say so. */
   async #awaitDoubtfulStarts(): Promise<void> {
     if (this.#unstarted.size < MOST_ERRORS) return;
-    await this.#changes.until(() => !this.queue.running.some(({ purpose }) => purpose === "trial"));
-    this.#countUnstarted();
+    const isRunning = () => this.queue.running.some(({ purpose }) => purpose === "trial");
+    await this.#changes.until(() => this.#unstarted.size < MOST_ERRORS || !isRunning());
+    if (this.#unstarted.size >= MOST_ERRORS) this.#countUnstarted();
   }
 
   /** Starts to follow up the new leads, and to shrink the new findings. */
@@ -227,7 +228,8 @@ export class Exploration {
     // An earlier trial may still show the bug, and a seed must give the same findings with any number of workers.
     const isFirst = () => [...this.#underWay.keys()].every((number) => number >= (groupOf().trial ?? 0));
     if (queue.isSimulated) await this.#changes.until(isFirst);
-    if (await comparison?.isOld(groupOf().file.failure)) return;
+    // Another scenario may yet prove it new, so it is asked again after later runs.
+    if (await comparison?.isOld(groupOf().file.failure)) return void this.#shrinking.delete(bug);
     // Candidates that run ahead are often wasted, so several findings use the workers better.
     const isBusy = ({ isShrinking, shrunk }: Group) => isShrinking && !shrunk;
     const jobs = () => Math.max(1, Math.floor(queue.jobs / [...findings.groups.values()].filter(isBusy).length));
@@ -260,6 +262,7 @@ export class Exploration {
 
   /** A repeat can show a bug that its trial didn't. It isn't counted as a trial. */
   #takeRepeat({ purpose, side, scenario, trial }: EndedRun): void {
+    if (purpose === "confirm") this.#investigate();
     if (purpose === "trial" || side !== "new" || scenario.trial === undefined) return;
     this.coverage.falseAlarm += trial.run?.coverage.falseAlarm ?? 0;
     if (!this.findings.isNew(trial) || (failedToStart(trial) && !this.#hasStarted)) return;

@@ -46,7 +46,8 @@ export async function measure(queue: Queue, measurement: Measurement): Promise<T
     own.push(run);
     queue.spawn(run);
   }
-  await Promise.all(own);
+  // An error ends all measurements, and `finish` of the queue throws it.
+  await Promise.allSettled(own);
   return tally();
 }
 

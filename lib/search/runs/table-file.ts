@@ -38,19 +38,21 @@ export class TableFile {
     this.#path = join(folder, TABLE_FILE);
     this.#hide = hide;
     this.#waiting = isLazy ? [] : null;
+    const text = this.#read();
+    this.entries = this.#entriesIn(text);
+    this.#mustRewrite = text.length > MAX_CHARACTERS || (text !== "" && !text.endsWith("\n"));
+  }
+
+  #read(): string {
     const text = isTaken(this.#path) ? attempt(() => readFileSync(this.#path, "utf8")) : "";
-    if (text === null)
-      throw new CodedError(
-        "NR-HOST-WRITE",
-        `${this.#path} can't be read, so the runs of earlier searches are unknown`,
-        {
-          hint: "Check that it is a file, and that you may read it.",
-        },
-      );
-    const all = this.#parse(text);
-    const isLong = text.length > MAX_CHARACTERS;
-    this.entries = isLong ? stillUsed(all) : all;
-    this.#mustRewrite = isLong || (text !== "" && !text.endsWith("\n"));
+    if (text !== null) return text;
+    throw new CodedError("NR-HOST-WRITE", `${this.#path} can't be read, so the runs of earlier searches are unknown`, {
+      hint: "Check that it is a file, and that you may read it.",
+    });
+  }
+
+  #entriesIn(text: string): readonly Entry[] {
+    return text.length > MAX_CHARACTERS ? stillUsed(this.#parse(text)) : this.#parse(text);
   }
 
   #parse(text: string): Entry[] {
@@ -78,7 +80,9 @@ export class TableFile {
     if (this.#waiting && !entries.some(isOfLaterUse)) return void this.#waiting.push(...entries);
     const lines = this.#linesOf([...(this.#waiting ?? []), ...entries]);
     this.#waiting = null;
-    if (this.#mustRewrite) writeFileAtomicallySync(this.#path, `${HEADING}\n${this.#linesOf(this.entries)}`);
+    // Another search may have added to the file since this one read it.
+    if (this.#mustRewrite)
+      writeFileAtomicallySync(this.#path, `${HEADING}\n${this.#linesOf(this.#entriesIn(this.#read()))}`);
     this.#mustRewrite = false;
     try {
       mkdirSync(dirname(this.#path), { recursive: true });

@@ -56,6 +56,8 @@ export class Table {
   readonly #file: TableFile | undefined;
   readonly #earlier: readonly Entry[];
   readonly #documents = new Map<string, WrittenDocument>();
+  /** The scenarios of leads that this search has written. */
+  readonly #written = new Set<string>();
   /** The whole results of the measured runs. Trials are too many for that, and were chosen for what they showed. */
   readonly #results = new Map<string, Trial[]>();
   readonly #digests = new Map<string, string>();
@@ -129,8 +131,8 @@ export class Table {
   /** Stores the state of a lead, with its scenario. */
   addLead(entry: Omit<LeadEntry, "type" | "subject" | "scenario">, document: WrittenDocument): void {
     const id = idOf(document);
-    const scenario = this.#documents.has(id) ? [] : [{ type: "scenario", id, document } as const];
-    this.#documents.set(id, document);
+    const scenario = this.#written.has(id) ? [] : [{ type: "scenario", id, document } as const];
+    this.#written.add(id);
     this.#file?.append([...scenario, { type: "lead", subject: this.search.subject, scenario: id, ...entry }]);
   }
 

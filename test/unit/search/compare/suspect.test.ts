@@ -160,6 +160,12 @@ test("a known bug of the old build's version is presumed old, until it repeats o
     decided((side) => (side === "new" ? mine() : clean()), known, { isListed }).state;
   assert.deepEqual([stateAfter(clean, true), stateAfter(clean, false)], ["in both", "undecided"]);
   assert.equal(stateAfter(known, true), "new");
+  let repeats = 0;
+  assert.equal(
+    stateAfter(() => (repeats++ === 0 ? clean() : known()), true),
+    "new",
+    "one miss proves nothing",
+  );
 });
 
 test("a lead is open until it repeats, and undecided until enough runs confirm it as new", () => {
@@ -261,6 +267,16 @@ test("a miss counts as old everywhere only after both builds have shown it in th
     run(number, "old", missed, 2);
   }
   assert.equal(suspect.state, "in both");
+});
+
+test("scenarios in which both builds miss a deposit don't excuse one in which only the new build does", () => {
+  const { suspect, see, run, decide } = suspecting(missed);
+  decide((side) => (side === "new" ? missed() : taken()));
+  for (const number of [2, 3, 4]) {
+    see(number);
+    run(number, "old", missed);
+  }
+  assert.equal(suspect.state, "new");
 });
 
 const split = () => runWith(["exit"], { isCut: true }, "compatibility");
