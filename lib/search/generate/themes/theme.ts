@@ -105,7 +105,7 @@ export function withFewFeeNotes(
   { chain }: NodeKind,
   plan: Plan,
 ): WrittenDocument {
-  const hasFeeNotes = chain?.namedWallets?.(plan).feeKeyOf !== undefined;
+  const hasFeeNotes = chain?.keptWallets && chain.namedWallets?.(plan).hasFees;
   if (!hasFeeNotes || plan.snapshot || themes.some(({ needsFeeNotes }) => needsFeeNotes)) return document;
   return { ...document, wallets: { ofNodes: FEW_FEE_NOTES, ...document.wallets } };
 }
