@@ -39,7 +39,7 @@ export function optionsText(options: JsonObject): string {
   return all.length > 0 ? ` (${all.join(", ")})` : "";
 }
 
-function valueText(value: Json): string {
+export function valueText(value: Json): string {
   return wholeWords(typeof value === "string" ? value : literal(value), MOST_CHARACTERS);
 }
 
@@ -62,7 +62,7 @@ function ofChain(chain: ChainDefinition): string[] {
     ...(mining ? [`mining${optionsText(changed(mining, DEFAULT_MINING))}`] : []),
     ...(genesisInMs ? [`a genesis that is ${formatDuration(genesisInMs)} away`] : []),
     ...(genesisAgoMs ? [`a genesis ${formatDuration(genesisAgoMs)} ago`] : []),
-    ...Object.entries(withDurations(settings as JsonObject)).map(([name, value]) => `${name} set to ${value}`),
+    ...Object.entries(withDurations(settings as JsonObject)).map(([name, to]) => `${name} set to ${valueText(to)}`),
     ...(deploymentPatch ? [`the deployment patch ${valueText(deploymentPatch)}`] : []),
   ];
 }

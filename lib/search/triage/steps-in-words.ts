@@ -11,7 +11,7 @@ import { FIRST_WAIT_MS } from "../../workloads/faults/moments.ts";
 import type { FaultOptions } from "../../workloads/faults/options.ts";
 import { chaosOf, isChaos } from "../generate/document.ts";
 import { ownOptions, searched } from "../generate/workloads.ts";
-import { networkText, optionsText } from "./network-in-words.ts";
+import { networkText, optionsText, valueText } from "./network-in-words.ts";
 
 const PICKS = {
   one: "one node",
@@ -95,7 +95,7 @@ function trafficText(workload: WrittenPiece): string {
   const { rate, per, ...others } = ownOptions(workload);
   if (rate === undefined && per === undefined) return optionsText(others);
   const unit = per ?? (isWorkloadThat("sendsOddRequests")(workload) ? "second" : "block");
-  return `, ${rate ?? 1} per ${unit}${optionsText(others)}`;
+  return `, ${valueText(rate ?? 1)} per ${valueText(unit)}${optionsText(others)}`;
 }
 
 function stepOfFault(fault: FaultOptions): Step {
