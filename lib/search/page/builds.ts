@@ -7,7 +7,6 @@ import { COLOURS, type LinkTo } from "./findings.ts";
 /** Says whether the old build and the new one show a fault. The other states describe their own difference. */
 const SIDES: Readonly<Partial<Record<State, readonly [string, string]>>> = {
   new: ["no", "yes"],
-  undecided: ["unknown", "yes"],
   fixed: ["yes", "no"],
   "in both": ["yes", "yes"],
 };

@@ -50,9 +50,11 @@ export function searchHtml(search: JoinedSearch, { linkTo, runningAt, isLive = f
     charts(history, findings, search.seconds),
     html`<p class="dim">${trendOf(history.trials).text}</p>`,
   ];
+  const changes = { title: "Old and new", content: comparison && changesTable(comparison, linkTo) };
+  const found = { title: "Findings", content: findings.length > 0 && findingsList(findings, linkTo, !isLive) };
   const [first, ...others] = [
-    { title: "Old and new", content: comparison && changesTable(comparison, linkTo) },
-    { title: "Findings", content: findings.length > 0 && findingsList(findings, linkTo, !isLive) },
+    // Without a new finding, the table explains a comparison's verdict.
+    ...(findings[0]?.state === "new" ? [found, changes] : [changes, found]),
     { title: "Figures", content: comparison && figuresTable(comparison) },
     {
       title: "Trials over time",
