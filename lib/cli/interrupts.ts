@@ -1,4 +1,3 @@
-import { once } from "node:events";
 import { basename } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { CodedError } from "../core/errors.ts";
@@ -8,7 +7,6 @@ import { exitIfStuck } from "../host/runtime/stuck-watch.ts";
 import { renderError } from "../report/error-text.ts";
 import { uncaughtError } from "../runner/own-error-text.ts";
 import { type EndSignal, SIGNAL_EXIT } from "./exit-codes.ts";
-import { notes } from "./notes.ts";
 import type { World } from "./world.ts";
 
 /**
@@ -62,13 +60,6 @@ export function listenForInterrupts(world: World, onFirst?: (signal: EndSignal) 
       release();
     },
   });
-}
-
-/** Prints a notice, and waits for a signal. */
-export async function untilSignal(text: string, world: World): Promise<void> {
-  const { first, release } = listenForInterrupts(world);
-  notes.info(text);
-  await once(first, "abort").finally(release);
 }
 
 function handledSignals(): readonly EndSignal[] {

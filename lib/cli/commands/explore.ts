@@ -30,7 +30,6 @@ import type { Arguments } from "../arguments.ts";
 import { isCi } from "../ci.ts";
 import { type CommandDetail, JSON_OPTION, without } from "../command.ts";
 import { verdictExit } from "../exit-codes.ts";
-import { untilSignal } from "../interrupts.ts";
 import { notesTo } from "../notes.ts";
 import { hideOwnSecrets } from "../own-secrets.ts";
 import { loadPlanFor } from "../planning/load-plans.ts";
@@ -59,6 +58,7 @@ import { panelOf, serveSearch } from "../search/live.ts";
 import { followHistory, GrowingPage } from "../search/page.ts";
 import { JOBS_OPTION, readBudget, readPace, Session, usualBudgetMs } from "../search/session.ts";
 import { flagsFor, needsOriginal, openSetting } from "../search/setting.ts";
+import { untilSignal } from "../until-signal.ts";
 import type { World } from "../world.ts";
 
 const FINDINGS = "nomos-findings";
