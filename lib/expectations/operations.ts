@@ -105,14 +105,15 @@ function judge(evidence: Evidence, window: Window): Judgement {
   const count = (type: RunEvent["type"]) => events.filter((event) => event.type === type).length;
   const offered = (has: (offer: EventOf<"operation.offered">) => unknown) =>
     lives.filter(({ offers }) => offers.some(has));
+  const optional = withRole("optional").filter(({ isIncluded }) => isIncluded).length;
   const twinned = new Set(lives.flatMap(({ made, isIncluded }) => (isIncluded && made.twinOf) || []));
   const figures = {
     operations: count("operation.started"),
     kinds: new Set(lives.map(({ operation }) => operation)).size,
     missed: count("operation.missed"),
     abandoned: count("operation.abandoned") + events.filter(endsEarly).length,
-    valid: groups.length,
-    included: groups.length - missing.length,
+    valid: groups.length + optional,
+    included: groups.length - missing.length + optional,
     wrong: withRole("wrong").filter(({ made, offers }) =>
       made.hasTwin
         ? twinned.has(made.tx) && offers.some(({ answer }) => answer !== "none" && answer !== "busy")

@@ -50,6 +50,13 @@ test("a node may refuse a transaction that comes before the one that it depends 
   assert.deepEqual(violations(once().at(20_000, "operation.offered", refusal)), ["valid-refused"]);
 });
 
+test("a claim that a block takes is evidence, although a claim may also be lost", () => {
+  const claiming = () =>
+    begun().at(10_000, "operation.made", { n: 0, tx: "t", role: "optional", what: "a claim of a reward" });
+  assert.equal(judged(claiming().block(2, { slot: 16, txs: ["t"] })).outcome, "passed");
+  assert.equal(judged(claiming()).outcome, "inconclusive");
+});
+
 const warnings = (run: Recording) => judged(run).warnings?.map(({ kind }) => kind) ?? [];
 
 test("a transaction that gets in only through another node is at least a warning, unless a fault explains it", () => {
