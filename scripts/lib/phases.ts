@@ -31,8 +31,12 @@ const LONG = /\/(simulated|long)\//;
 /** Tests that keep a processor busy with programs that they start, but run no node in real time. */
 const COMPUTED_IN_CHILDREN =
   /^test\/(unit\/(docs|search\/compare)\/|runs\/(released\/|(search|features|recheck)\.|cli\/(identity|one-project|suite)\.|selftest\/selftest\.|executable\/(loading|authoring-kit))|needs\/(deno\/(equal|loading)\.|release\/(compiled-code|release)\.))/;
-/** Tests that occupy a port on all addresses, disturb the machine on purpose, or time many processes at once. */
-const ALONE = /^test\/(runs\/alone\/|needs\/machine\/|unit\/host\/processes\/guardian\/kill\.)/;
+/**
+ * Tests that occupy a port on all addresses, disturb the machine on purpose, or time many processes at once. The chaos
+ * scenario with short slots needs a whole processor on average, and more while a node restarts.
+ */
+const ALONE =
+  /^test\/(runs\/(alone\/|paced\/chaos\.)|needs\/(machine\/|compose\/run\/chaos\.)|unit\/host\/processes\/guardian\/kill\.)/;
 /** Tests of whole runs that must keep up with short slots in real time. */
 const PACED = /^test\/(runs\/paced\/|needs\/(chroot\/|compose\/run\/|deno\/(compose|run)\.))/;
 /** Tests of whole runs whose slots are long and mostly idle, so that a paced test can run beside them. */
