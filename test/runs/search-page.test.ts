@@ -65,6 +65,6 @@ test("the record of an earlier version gives a page without charts, which names 
   cpSync(join(import.meta.dirname, "released/a2e2bdb7/scenarios/shard-2"), join(cwd, "shard-2"), { recursive: true });
   assert.equal((await nomosRun(t, ["summary", "shard-2"], { cwd })).code, 1);
   const page = readFileSync(join(cwd, "shard-2/search.html"), "utf8");
-  assert.match(page, /publish this page.*Run the missing shards.*a node panicked in wallet.*a node panicked in chain/s);
+  assert.match(page, /publish this page.*a node panicked in wallet.*a node panicked in chain.*Run the missing shards/s);
   assert.match(page, /An earlier version stored this search without its trials/);
 });
