@@ -22,6 +22,8 @@ export class Gate {
   readonly #options: GateOptions;
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
+  /** Each finds the caller of an open connection, if a fault makes that necessary. */
+  readonly #finders = new Set<() => unknown>();
 
   constructor(options: GateOptions) {
     this.#options = options;
@@ -33,6 +35,11 @@ export class Gate {
     await once(this.#server.listen(port, host), "listening");
     // A connection that can't be accepted fails for its caller alone.
     this.#server.on("error", () => undefined);
+  }
+
+  /** Finds the callers when a fault begins, because one that closes its socket later can't be found any more. */
+  findCallers(): void {
+    for (const find of this.#finders) find();
   }
 
   close(): void {
@@ -50,6 +57,9 @@ export class Gate {
       if (lines === undefined && isFaulty()) lines = linesTo(from);
       return lines?.[way];
     };
+    const find = () => line("in");
+    this.#finders.add(find);
+    caller.once("close", () => this.#finders.delete(find));
     await (await line("in")?.send(NO_DATA))?.arrived;
     if (caller.destroyed) return;
     const callee = this.#keep(connect({ ...target, allowHalfOpen: true, noDelay: true }));

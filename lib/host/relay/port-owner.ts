@@ -8,11 +8,11 @@ const UNREADABLE = ["ENOENT", "ESRCH", "EACCES", "EPERM"];
 /** The inode of a connection that its process has closed. */
 const CLOSED = "0";
 
-/** Returns the node of a run whose process sends UDP from this address; null if none does, or without /proc. */
-export function nodeWithUdpPort(runId: string, from: Address): string | null {
+/** Returns the node of a run whose process sends UDP from this address; null if another process does, and undefined if it is closed. */
+export function nodeWithUdpPort(runId: string, from: Address): string | null | undefined {
   const locals = [inProc(from), inProc({ ...from, host: "0.0.0.0" })];
   const inode = inodeOf("udp", (local) => locals.some((one) => local.endsWith(one)));
-  return inode === undefined ? null : holderOf(runId, inode);
+  return inode === undefined ? undefined : holderOf(runId, inode);
 }
 
 /** Returns the node of a run that has made a TCP connection; null if another process has, and undefined if it is closed. */

@@ -4,6 +4,7 @@ import { getOrMake } from "../../core/get-or-make.ts";
 import { randomStream } from "../../core/random.ts";
 import type { Address } from "../../model/backend/binding.ts";
 import type { FilteredPeer } from "../../model/backend/cluster.ts";
+import type { LinkCondition } from "../../model/conditions.ts";
 import { systemClock } from "../machine/system-clock.ts";
 import { serveTime } from "../machine/time-server.ts";
 import { Front } from "./front.ts";
@@ -16,6 +17,12 @@ import { NO_RELAY_FAULTS, type RelayedNode, type RelayFaults, type RelaySpec } f
 const BUFFER_BYTES = 2 ** 21;
 /** In a tunnel, each packet starts with the name of the link and this byte. */
 const END_OF_NAME = 0;
+
+/**
+ * Stands for a caller that closed its socket before it could be found. It is cut off whenever any caller is, so that no
+ * cut leaks. Its packets count for no link, because it may be a healthy one.
+ */
+const UNKNOWN = "";
 
 /** The socket that stands for a neighbour, as one node sees it. */
 interface End {
@@ -38,6 +45,8 @@ export class Relay {
   readonly #fronts: (Front | Gate)[] = [];
   /** The links between nodes that are no neighbours. Only fronts and gates use them. */
   readonly #otherLines = new Map<string, Line>();
+  /** The lines from unknown callers, by the name of the callee. */
+  readonly #unknownLines = new Map<string, Line>();
   #tunnel: Socket | undefined;
   #faults = NO_RELAY_FAULTS;
 
@@ -71,6 +80,8 @@ export class Relay {
     const conditions = new Map(faults.links.map((link) => [linkName(link.from, link.to), link]));
     for (const [name, { line }] of this.#ends) line.set(conditions.get(name));
     for (const [name, line] of this.#otherLines) line.set(conditions.get(name));
+    for (const [callee, line] of this.#unknownLines) line.set(this.#cutInto(callee));
+    for (const front of this.#fronts) if (front instanceof Gate) front.findCallers();
   }
 
   /** Returns what the faults have done to the packets that a node sent. */
@@ -102,14 +113,23 @@ export class Relay {
     return { host: at.host, port: socket.address().port };
   }
 
-  async #openFront(spec: RelaySpec, name: string, { target, at }: NonNullable<RelayedNode["front"]>): Promise<Address> {
+  /** @param ifClosed the sender of a packet whose socket can't be found */
+  async #openFront(
+    spec: RelaySpec,
+    name: string,
+    { target, at }: NonNullable<RelayedNode["front"]>,
+    ifClosed: string | null = null,
+  ): Promise<Address> {
     const socket = await this.#bind(at);
     const front = new Front({
       socket,
       target,
       now: () => systemClock.now(),
       open: () => lossySocket().bind(0, at.host),
-      senderAt: (address) => senderAt(spec, address),
+      senderAt: (address) => {
+        const sender = senderAt(spec, address);
+        return sender === undefined ? ifClosed : sender;
+      },
       carry: (sender, way, packet, deliver) => {
         if (sender === null) deliver(packet);
         else
@@ -132,7 +152,8 @@ export class Relay {
         target,
         isFaulty: () => this.#faults.links.some(({ from, to }) => from === name || to === name),
         linesTo: (address) => {
-          const caller = this.#callerAt(spec, address, name, at);
+          const found = nodeWithConnection(spec.runId ?? "", address, at);
+          const caller = found === undefined ? UNKNOWN : found;
           return caller === null
             ? null
             : { in: this.#lineOf(spec, caller, name), out: this.#lineOf(spec, name, caller) };
@@ -140,24 +161,23 @@ export class Relay {
       });
       this.#fronts.push(gate);
       await gate.listen(at);
-      await this.#openFront(spec, name, { target, at });
+      await this.#openFront(spec, name, { target, at }, UNKNOWN);
     }
   }
 
-  /** A caller that has already closed its socket can't be found. It counts as one that is cut off, so that no cut leaks. */
-  #callerAt({ runId = "" }: RelaySpec, address: Address, callee: string, gate: Address): string | null {
-    const found = nodeWithConnection(runId, address, gate);
-    if (found !== undefined) return found;
-    return this.#faults.links.find(({ to, loss }) => to === callee && loss === 1)?.from ?? null;
+  #cutInto(callee: string): LinkCondition | undefined {
+    return this.#faults.links.find(({ to, loss }) => to === callee && loss === 1);
   }
 
   #lineOf({ seed }: RelaySpec, from: string, to: string): Line {
     const name = linkName(from, to);
-    const make = () => {
+    const lineWith = (condition: LinkCondition | undefined) => {
       const line = new Line(systemClock, randomStream(seed, "relay", from, to), () => undefined);
-      line.set(this.#faults.links.find((link) => link.from === from && link.to === to));
+      line.set(condition);
       return line;
     };
+    if (from === UNKNOWN) return getOrMake(this.#unknownLines, to, () => lineWith(this.#cutInto(to)));
+    const make = () => lineWith(this.#faults.links.find((link) => link.from === from && link.to === to));
     return this.#ends.get(name)?.line ?? getOrMake(this.#otherLines, name, make);
   }
 
@@ -187,7 +207,7 @@ function lossySocket(): Socket {
 }
 
 /** A node sends from its own port, from its own host, or from a port that the system has chosen for its process. */
-function senderAt({ nodes, runId }: RelaySpec, { host, port }: Address): string | null {
+function senderAt({ nodes, runId }: RelaySpec, { host, port }: Address): string | null | undefined {
   const there = nodes.filter(({ source }) => source.host === host);
   const node = there.length === 1 ? there[0] : there.find(({ front }) => front?.target.port === port);
   return node?.name ?? (runId === undefined ? null : nodeWithUdpPort(runId, { host, port }));

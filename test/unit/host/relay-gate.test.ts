@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
@@ -85,4 +86,33 @@ test("a gate carries UDP too, and a cut drops it", onLinux, async (t) => {
   relay.set({ links: [], clockOffsetsMs: {} });
   a.send("kept", port, GATE);
   assert.equal(String((await once(b, "message"))[0]), "kept");
+});
+
+test("a caller that has closed its socket neither crosses a cut nor counts as its effect", onLinux, async (t) => {
+  const heard: string[] = [];
+  const hear = (data: Buffer) => heard.push(String(data).trim());
+  const server = createServer((socket) => socket.on("data", hear));
+  await once(server.listen(0, HOST), "listening");
+  const { port } = server.address() as AddressInfo;
+  const udp = createSocket("udp4").on("message", hear);
+  await once(udp.bind(port, HOST), "listening");
+  const relay = new Relay();
+  t.after(() => {
+    for (const one of [relay, server, udp]) one.close();
+  });
+  const nodes = ["a", "b"].map((name) => ({ name, source: { host: HOST, port: 1 }, ends: {} }));
+  const gated = nodes.map((node) => (node.name === "b" ? { ...node, gates: { host: GATE, ports: [port] } } : node));
+  await relay.open({ seed: "gate", runId: "no-such-run", nodes: gated });
+  // The relay can't look at the socket before the shell has ended.
+  const sendOnce = (protocol: string, text: string) =>
+    execFileSync("bash", ["-c", `echo ${text} > /dev/${protocol}/${GATE}/${port}`]);
+  relay.set({ links: [CUT], clockOffsetsMs: {} });
+  sendOnce("udp", "dropped");
+  sendOnce("tcp", "held");
+  await systemClock.sleep(200);
+  assert.deepEqual([heard, relay.counts("a")], [[], []]);
+  relay.set({ links: [], clockOffsetsMs: {} });
+  sendOnce("udp", "later");
+  while (heard.length < 2) await nextTurn();
+  assert.deepEqual(heard.toSorted(), ["held", "later"]);
 });
