@@ -6,7 +6,7 @@ import type { StoredFinding } from "../store/memory.ts";
 import { APART, bugOf, type Failure, identityOf, withFormerName } from "../triage/failure.ts";
 import { type Harm, isPrivate } from "../triage/harm.ts";
 import type { LeadResult } from "../triage/lead.ts";
-import { type Bundle, beginsWith, bundlesOf, distanceOf } from "../triage/symptoms.ts";
+import { type Bundle, beginsWith, bundlesOf, distanceOf, isLooselyTied } from "../triage/symptoms.ts";
 import type { Trial } from "../trial.ts";
 import { type Group, lacksRestart, pageFacts, type Sighting, worthKeeping } from "./group.ts";
 import { IndexFile } from "./index-file.ts";
@@ -68,7 +68,10 @@ export class Findings {
     // An earlier finding covers only the symptoms on its page, and never becomes a symptom of another finding.
     const belongs = (failure: Failure, lead: Failure) => {
       if (isOld(failure)) return false;
-      if (!isOld(lead) && this.markOf(lead) === undefined) return beginsWith(failure, lead);
+      if (!isOld(lead) && this.markOf(lead) === undefined) {
+        const cameWithout = this.groups.get(bugOf(lead))?.symptoms.has(bugOf(failure)) === false;
+        return beginsWith(failure, lead) && !(cameWithout && isLooselyTied(failure, lead));
+      }
       const { symptoms = [], joined = {} } = this.#foundBefore.get(bugOf(lead)) ?? {};
       const nodes = new Set([failure, lead].flatMap(({ trace }) => trace?.node ?? []));
       const isJoined = Object.hasOwn(joined, bugOf(failure)) && nodes.size <= 1;
@@ -146,6 +149,7 @@ export class Findings {
     const group = isFirst ? this.#replace(old, failure, run, origin.number) : (old ?? this.#open(failure, run, origin));
     if (group !== old) group.file.evidence = evidenceIn(failures, failure, run.folder);
     if (!old && !this.#openedBy.has(trial)) this.#openedBy.set(trial, bugOf(failure));
+    if (old) this.#untie(group, failures);
     const before = { kept: group.kept, symptoms: group.symptoms.size };
     group.runs++;
     for (const symptom of symptoms.filter((one) => bugOf(one) !== bugOf(failure))) {
@@ -156,6 +160,28 @@ export class Findings {
     for (const dropped of before.kept.filter((one) => !group.kept.includes(one))) this.#dropFolder(dropped.run.folder);
     const isKept = group.kept.some((one) => one.run === run);
     if (group.file.written && (!old || isKept || group.symptoms.size > before.symptoms)) this.#writePage(group);
+  }
+
+  /** Makes a finding of each loosely tied symptom that a run of the group lacks. */
+  #untie(group: Group, shown: readonly Failure[]): void {
+    for (const sighting of group.kept) {
+      for (const symptom of sighting.failures.filter((one) => isLooselyTied(one, sighting.failure))) {
+        const bug = bugOf(symptom);
+        if (shown.some((one) => bugOf(one) === bug) || !group.symptoms.delete(bug)) continue;
+        const { evidence } = group.file;
+        const symptoms = evidence.symptoms.filter((one) => bugOf(one) !== bug);
+        if (symptoms.length < evidence.symptoms.length)
+          group.file.evidence = { ...evidence, symptoms, otherBugs: [...evidence.otherBugs, bug] };
+        this.#addAsOwn(symptom, sighting);
+        this.#writePages([bugOf(group.file.failure)]);
+      }
+    }
+  }
+
+  /** Adds a failure of a kept trial as a bug of its own. */
+  #addAsOwn(lead: Failure, { trial: number, failures, run }: Sighting): void {
+    const shown = { ...run, folder: run.folder && resolve(this.#options.session.folder, run.folder) };
+    this.#add({ lead, symptoms: [] }, { verdict: "failed", why: "", failures, run: shown }, { number });
   }
 
   /** Removes the folder of a trial, unless another finding or a lead still refers to it. */
@@ -279,6 +305,7 @@ export class Findings {
     group.shrunk = shrunk;
     const isDone = shrunk.end === "smallest" || shrunk.end === "lost" || file.isEdited;
     this.#remember(file, isDone, bugOf(file.evidence.failure).replace(APART, ""));
+    if (shrunk.shownBy) this.#untie(group, file.evidence.symptoms);
     for (const symptom of file.evidence.symptoms) group.symptoms.set(bugOf(symptom), symptom);
     group.symptoms.delete(bugOf(file.failure));
     this.#split(group);
@@ -305,10 +332,6 @@ export class Findings {
     const others = group.kept.filter((one) => lacksRestart(one.failure));
     group.kept = group.kept.filter((one) => !others.includes(one));
     group.runs -= others.length;
-    for (const { trial, failure: one, failures, run } of others) {
-      const lead = this.#toldApart(one);
-      const shown = { ...run, folder: run.folder && resolve(this.#options.session.folder, run.folder) };
-      this.#add({ lead, symptoms: [] }, { verdict: "failed", why: "", failures, run: shown }, { number: trial });
-    }
+    for (const sighting of others) this.#addAsOwn(this.#toldApart(sighting.failure), sighting);
   }
 }

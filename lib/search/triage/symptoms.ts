@@ -14,6 +14,8 @@ export interface Bundle {
 /** Checks poll a node at this interval, so they can notice the same problem this far apart. */
 const LOOK_MS = 15_000;
 const EXIT_MS = 5_000;
+/** Rules that break within this time were broken by the same answer of a node. */
+const ONE_ANSWER_MS = 1_000;
 
 /** Ranks a failure by how directly it shows its cause. Panics and logged errors rank first, as they point to code. */
 export function distanceOf(failure: Failure): number {
@@ -43,6 +45,16 @@ export function beginsWith(failure: Failure, lead: Failure): boolean {
   const hits = (one: typeof own) =>
     one.story?.triggers.filter(({ of, isCommon }) => of === "node" && !isCommon).map(({ name }) => name) ?? [];
   return apartMs <= LOOK_MS && hits(own).some((name) => hits(other).includes(name));
+}
+
+/**
+ * Returns true if both failures are broken rules, and only their timing ties them together. A bug that follows every
+ * restart would hide all other bugs of restarts, so such a tie holds only until a run shows `lead` without the failure.
+ */
+export function isLooselyTied(failure: Failure, lead: Failure): boolean {
+  const isRule = (one: Failure) => distanceOf(one) === 2;
+  const apartMs = Math.abs((failure.trace?.atMs ?? 0) - (lead.trace?.atMs ?? 0));
+  return isRule(failure) && isRule(lead) && apartMs > ONE_ANSWER_MS;
 }
 
 /**

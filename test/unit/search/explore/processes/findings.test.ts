@@ -200,6 +200,23 @@ test("failures that begin together after a restart share a page, and a .fail mar
   );
 });
 
+test("a rule that breaks soon after another is a finding of its own once the other has broken without it", async (t) => {
+  const [lead, alongside, follower] = [
+    afterRestart("ledger", 6_000),
+    afterRestart("growth", 6_000),
+    afterRestart("logs", 9_000),
+  ];
+  const trials = [failing("together", [lead, alongside, follower]), failing("alone", [lead])];
+  for (const order of [trials, trials.toReversed()]) {
+    const { begin, read } = await searches(t);
+    const findings = begin();
+    for (const [i, trial] of order.entries()) findings.add(trial, i + 1);
+    assert.deepEqual([...findings.groups.keys()], ["ledger", "logs"]);
+    assert.match(read("logs.scenario.ts"), /seed\("together"\)/);
+    assert.doesNotMatch(read("ledger.md"), /logs: logs is broken/);
+  }
+});
+
 test("findings of one run link to each other, but no page names a private finding", async (t) => {
   const { begin, read } = await searches(t);
   const money = failure("operations", { rule: "value-created" });
