@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import type { Address } from "../../model/backend/binding.ts";
 import { attempt } from "../files/attempt.ts";
+import { systemClock } from "../machine/system-clock.ts";
 import { processesOf } from "../processes/processes.ts";
 
 /** These errors occur if a process has exited or belongs to another user, or if the system has no /proc. */
@@ -8,18 +9,44 @@ const UNREADABLE = ["ENOENT", "ESRCH", "EACCES", "EPERM"];
 /** The inode of a connection that its process has closed. */
 const CLOSED = "0";
 
-/** Returns the node of a run whose process sends UDP from this address; null if another process does, and undefined if it is closed. */
-export function nodeWithUdpPort(runId: string, from: Address): string | null | undefined {
-  const locals = [inProc(from), inProc({ ...from, host: "0.0.0.0" })];
-  const inode = inodeOf("udp", (local) => locals.some((one) => local.endsWith(one)));
-  return inode === undefined ? undefined : holderOf(runId, inode);
-}
+/** A newer reading of /proc is used again, because one takes milliseconds and connections come in bursts. In ms. */
+const FRESH_MS = 500;
 
-/** Returns the node of a run that has made a TCP connection; null if another process has, and undefined if it is closed. */
-export function nodeWithConnection(runId: string, from: Address, to: Address): string | null | undefined {
-  const [near, far] = [inProc(from), inProc(to)];
-  const inode = inodeOf("tcp", (local, remote) => local.endsWith(near) && remote.endsWith(far));
-  return inode === undefined || inode === CLOSED ? undefined : holderOf(runId, inode);
+/** The node that has a socket; null if another process has it, and undefined if it is closed. */
+export type Owner = string | null | undefined;
+
+/** Finds the nodes of a run by their sockets. */
+export class PortOwners {
+  readonly #runId: string;
+  #reading: { readonly at: number; readonly owners: ReadonlyMap<string, string | null> } | undefined;
+
+  constructor(runId: string) {
+    this.#runId = runId;
+  }
+
+  ofUdpPort(from: Address): Owner {
+    return this.#find([from, { ...from, host: "0.0.0.0" }].map((one) => `udp ${inProc(one)}`));
+  }
+
+  ofConnection(from: Address, to: Address): Owner {
+    return this.#find([`tcp ${inProc(from)} ${inProc(to)}`]);
+  }
+
+  #find(keys: readonly string[]): Owner {
+    const look = () => keys.map((key) => this.#reading?.owners.get(key)).find((owner) => owner !== undefined);
+    const isFresh = this.#reading && systemClock.now() - this.#reading.at < FRESH_MS;
+    if (isFresh && look() !== undefined) return look();
+    this.#reading = { owners: this.#read(), at: systemClock.now() };
+    return look();
+  }
+
+  #read(): Map<string, string | null> {
+    // A socket that closes between these readings is missing from the second, and so isn't taken for a stranger's.
+    const before = new Set(openSockets().map(([, inode]) => inode));
+    const holders = holdersIn(this.#runId);
+    const lasting = openSockets().filter(([, inode]) => before.has(inode) || holders.has(inode));
+    return new Map(lasting.map(([key, inode]) => [key, holders.get(inode) ?? null]));
+  }
 }
 
 /** Writes an IPv4 address as /proc/net does. The table of IPv6 has it at the end of a longer one. */
@@ -28,19 +55,33 @@ function inProc({ host, port }: Address): string {
   return `${bytes.toString("hex")}:${port.toString(16).padStart(4, "0")}`.toUpperCase();
 }
 
-function inodeOf(protocol: "tcp" | "udp", fits: (local: string, remote: string) => boolean): string | undefined {
-  for (const table of [protocol, `${protocol}6`]) {
-    const rows = (attempt(() => readFileSync(`/proc/net/${table}`, "latin1"), UNREADABLE) ?? "").split("\n");
-    const found = rows.map((row) => row.trim().split(/\s+/)).find(([, local = "", remote = ""]) => fits(local, remote));
-    if (found) return found[9];
-  }
-  return undefined;
+/** The length of an address as `inProc` writes it. */
+const ADDRESS_LENGTH = 13;
+
+function openSockets(): (readonly [key: string, inode: string])[] {
+  return ["tcp", "udp"].flatMap((protocol) =>
+    [protocol, `${protocol}6`].flatMap((table) => {
+      const text = attempt(() => readFileSync(`/proc/net/${table}`, "latin1"), UNREADABLE) ?? "";
+      return text.split("\n").flatMap((row) => {
+        const fields = row.trim().split(/\s+/);
+        const addresses = fields.slice(1, protocol === "tcp" ? 3 : 2).map((one) => one.slice(-ADDRESS_LENGTH));
+        const inode = fields[9] ?? CLOSED;
+        return inode === CLOSED ? [] : [[[protocol, ...addresses].join(" "), inode] as const];
+      });
+    }),
+  );
 }
 
-function holderOf(runId: string, inode: string): string | null {
-  const holds = (pid: number) =>
-    attempt(() => readdirSync(`/proc/${pid}/fd`), UNREADABLE)?.some(
-      (fd) => attempt(() => readlinkSync(`/proc/${pid}/fd/${fd}`), UNREADABLE) === `socket:[${inode}]`,
-    );
-  return processesOf(runId).find(({ role, pid }) => role === "node" && holds(pid))?.node ?? null;
+/** Returns the nodes of a run by the inodes of their sockets. */
+function holdersIn(runId: string): Map<string, string> {
+  const holders = new Map<string, string>();
+  for (const { role, pid, node } of processesOf(runId)) {
+    if (role !== "node" || node === undefined) continue;
+    for (const fd of attempt(() => readdirSync(`/proc/${pid}/fd`), UNREADABLE) ?? []) {
+      const target = attempt(() => readlinkSync(`/proc/${pid}/fd/${fd}`), UNREADABLE);
+      const [, inode] = /^socket:\[(\d+)\]$/.exec(target ?? "") ?? [];
+      if (inode) holders.set(inode, node);
+    }
+  }
+  return holders;
 }

@@ -10,7 +10,7 @@ import { serveTime } from "../machine/time-server.ts";
 import { Front } from "./front.ts";
 import { Gate } from "./gate.ts";
 import { Line } from "./line.ts";
-import { nodeWithConnection, nodeWithUdpPort } from "./port-owner.ts";
+import { type Owner, PortOwners } from "./port-owner.ts";
 import { NO_RELAY_FAULTS, type RelayedNode, type RelayFaults, type RelaySpec } from "./protocol.ts";
 
 /** Room for a burst of packets while this process waits for a processor. The system may allow less. */
@@ -48,10 +48,12 @@ export class Relay {
   /** The lines from unknown callers, by the name of the callee. */
   readonly #unknownLines = new Map<string, Line>();
   #tunnel: Socket | undefined;
+  #owners: PortOwners | undefined;
   #faults = NO_RELAY_FAULTS;
 
   /** Opens all sockets, and returns the nodes with the ports that they got. @throws a system error */
   async open(spec: RelaySpec): Promise<readonly RelayedNode[]> {
+    if (spec.runId !== undefined) this.#owners = new PortOwners(spec.runId);
     if (spec.tunnel) {
       this.#tunnel = await this.#bind(spec.tunnel.own);
       this.#tunnel.on("message", (packet) => {
@@ -127,7 +129,7 @@ export class Relay {
       now: () => systemClock.now(),
       open: () => lossySocket().bind(0, at.host),
       senderAt: (address) => {
-        const sender = senderAt(spec, address);
+        const sender = senderAt(spec, address, this.#owners);
         return sender === undefined ? ifClosed : sender;
       },
       carry: (sender, way, packet, deliver) => {
@@ -152,7 +154,7 @@ export class Relay {
         target,
         isFaulty: () => this.#faults.links.some(({ from, to }) => from === name || to === name),
         linesTo: (address) => {
-          const found = nodeWithConnection(spec.runId ?? "", address, at);
+          const found = this.#owners?.ofConnection(address, at);
           const caller = found === undefined ? UNKNOWN : found;
           return caller === null
             ? null
@@ -207,8 +209,8 @@ function lossySocket(): Socket {
 }
 
 /** A node sends from its own port, from its own host, or from a port that the system has chosen for its process. */
-function senderAt({ nodes, runId }: RelaySpec, { host, port }: Address): string | null | undefined {
+function senderAt({ nodes }: RelaySpec, { host, port }: Address, owners: PortOwners | undefined): Owner {
   const there = nodes.filter(({ source }) => source.host === host);
   const node = there.length === 1 ? there[0] : there.find(({ front }) => front?.target.port === port);
-  return node?.name ?? (runId === undefined ? null : nodeWithUdpPort(runId, { host, port }));
+  return node?.name ?? (owners ? owners.ofUdpPort({ host, port }) : null);
 }
