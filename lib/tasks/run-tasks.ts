@@ -156,6 +156,8 @@ async function execute(prepared: PreparedTask, runner: TaskRunner, staging: Stag
   try {
     const work = lend(() => prepared.task.run(context));
     await Promise.race([work, abandoned(signal, clock)]);
+    // A failed `$.sync` of zx doesn't throw, but leaves a rejection that nobody handles. That must surface first.
+    await clock.sleep(1);
     signal.throwIfAborted();
   } catch (thrown) {
     throw signal.aborted ? signal.reason : explain(thrown);

@@ -3,6 +3,7 @@ import { CodedError } from "../../core/errors.ts";
 import { argumentError } from "../../core/refusals.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { cleanRun } from "../../host/processes/runs.ts";
+import { commandError } from "../../host/programs/shell.ts";
 import type { Task } from "../../model/task.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import { printableJson } from "../../report/printable.ts";
@@ -13,6 +14,7 @@ import {
   taskProgressOnTerminal,
 } from "../../report/task-progress.ts";
 import { outlookJson, outlookText, taskListJson, writeTaskList } from "../../report/task-text.ts";
+import { uncaughtError } from "../../runner/own-error-text.ts";
 import { knownTasks } from "../../tasks/known-tasks.ts";
 import { findTask, taskConfiguration } from "../../tasks/prepare.ts";
 import { runTasks, taskOutlooks } from "../../tasks/run-tasks.ts";
@@ -77,11 +79,15 @@ export const taskCommand: CommandDetail = {
     const interrupts = listenForInterrupts(world, (signal) => {
       if (!json) notes.warn(`${signal}: stopping the task; a second signal exits immediately`);
     });
+    const uncaught = new AbortController();
+    const stopCatching = world.onUncaught((error) =>
+      uncaught.abort(commandError(error, "a command") ?? uncaughtError(error)),
+    );
     const runner: TaskRunner = {
       ...place,
       known: tasks,
       clock: systemClock,
-      signal: interrupts.first,
+      signal: AbortSignal.any([interrupts.first, uncaught.signal]),
       runId: `task-${name}-${process.pid}`,
       force: args.has("force"),
       report: (event) => progress?.event(event),
@@ -98,6 +104,7 @@ export const taskCommand: CommandDetail = {
       if (interrupts.signal) return SIGNAL_EXIT[interrupts.signal];
       throw thrown;
     } finally {
+      stopCatching();
       progress?.close();
       interrupts.release();
     }

@@ -1,8 +1,9 @@
-import { type ChildProcess, spawn } from "node:child_process";
+import { AsyncLocalStorage } from "node:async_hooks";
+import { type ChildProcess, type SpawnSyncOptions, spawn, spawnSync } from "node:child_process";
 import { basename, resolve } from "node:path";
 import { $, defaults, type LogEntry, within } from "zx/core";
 import type { Clock } from "../../core/clock.ts";
-import { CodedError, quotedText } from "../../core/errors.ts";
+import { CodedError, quotedText, systemCode } from "../../core/errors.ts";
 import type { Shell } from "../../model/shell.ts";
 import { attempt } from "../files/attempt.ts";
 import { descendantsOf, processTable } from "../processes/process-table.ts";
@@ -52,7 +53,7 @@ export interface ShellOptions {
 export function openShell(given: ShellOptions): OpenShell {
   const { folder, env, clock, signal, onLine, secrets = {}, killsLeftovers = process.platform !== "linux" } = given;
   const leftGroups = new Set<number>();
-  replaceKill();
+  replaceDefaults();
   const running = new Set<number>();
   const start = ((command: string, _: readonly string[], options: Parameters<typeof spawn>[2]) => {
     if (signal.aborted) throw signal.reason;
@@ -72,6 +73,8 @@ export function openShell(given: ShellOptions): OpenShell {
     });
     return child;
   }) as unknown as typeof spawn;
+  const startSync = ((command: string, args: readonly string[], options: SpawnSyncOptions) =>
+    spawnSync(command, args, { ...options, env: { ...options.env, ...given.marks, ...secrets } })) as typeof spawnSync;
 
   const closing = () => void close();
   const close = async () => {
@@ -99,6 +102,7 @@ export function openShell(given: ShellOptions): OpenShell {
     cwd: folder,
     env: env as NodeJS.ProcessEnv,
     spawn: start,
+    spawnSync: startSync,
     verbose: false,
     quiet: true,
     nothrow: false,
@@ -111,14 +115,14 @@ export function openShell(given: ShellOptions): OpenShell {
     lend: (work) =>
       within(async () => {
         const before = process.cwd();
-        // The file's own settings of `$` hold, and so do its changes to `process.env`.
+        // The file's own `$.env`, `$.cwd` and `$.prefix` hold, and so do its changes to `process.env`.
         Object.assign($, settings, {
           env: $.env,
           cwd: $.cwd ?? folder,
           prefix: $.prefix && $.prefix !== BASH_PREFIX ? $.prefix : prefix,
         });
         try {
-          return await work();
+          return await lender.run(settings, work);
         } finally {
           // zx's `cd` moves the whole process.
           if (attempt(() => process.cwd()) !== before) process.chdir(before);
@@ -140,12 +144,20 @@ function quoteSecrets(word: string, variables: readonly (readonly [name: string,
 const ownGroups = new Set<number>();
 let zxKill: typeof defaults.kill | undefined;
 
+/** The shell of the task that is running. */
+const lender = new AsyncLocalStorage<Pick<typeof defaults, "spawn" | "spawnSync">>();
+
 /**
- * Replaces the function behind `timeout` and `kill`. zx's own needs `ps`, which slim container images lack. zx takes it
- * only from its global settings, so commands of a user's own `$` are passed on.
+ * Changes zx's global settings. Its own function behind `timeout` and `kill` needs `ps`, which slim container images
+ * lack. A `$({ ... })` from the top of a file keeps the global settings, but its commands must end with their task too.
  */
-function replaceKill(): void {
+function replaceDefaults(): void {
   if (zxKill) return;
+  for (const name of ["spawn", "spawnSync"] as const) {
+    const plain = defaults[name];
+    const forward = (...args: unknown[]) => Reflect.apply(lender.getStore()?.[name] ?? plain, undefined, args);
+    Object.assign(defaults, { [name]: forward });
+  }
   zxKill = defaults.kill;
   defaults.kill = async (pid, name = "SIGTERM") => {
     if (!ownGroups.has(Number(pid))) return await zxKill?.(pid, name);
@@ -155,6 +167,9 @@ function replaceKill(): void {
     for (const stray of strays) attempt(() => process.kill(stray.pid, name), ["ESRCH", "EPERM"]);
   };
 }
+
+/** Longer lines of output are passed on in pieces. */
+const LONGEST_LINE = 2 ** 20;
 
 /** Returns a log function for zx that passes on commands and their output as complete lines. */
 function logTo(onLine: ShellOptions["onLine"] = () => undefined): (entry: LogEntry) => void {
@@ -169,7 +184,10 @@ function logTo(onLine: ShellOptions["onLine"] = () => undefined): (entry: LogEnt
     if (entry.kind === "stdout" || entry.kind === "stderr") {
       const stream = `${entry.id} ${entry.kind}`;
       const lines = `${partialLines.get(stream) ?? ""}${entry.data.toString()}`.split(/[\r\n]/);
-      partialLines.set(stream, lines.pop() ?? "");
+      const rest = lines.pop() ?? "";
+      // Each chunk would copy an endless line once more.
+      if (rest.length > LONGEST_LINE) lines.push(rest);
+      partialLines.set(stream, rest.length > LONGEST_LINE ? "" : rest);
       for (const line of lines) emit(line);
     }
     if (entry.kind === "end") {
@@ -210,6 +228,16 @@ export function commandError(thrown: unknown, command: string): CodedError | nul
   const output = thrown as { exitCode?: unknown; signal?: unknown; stdall?: unknown; cause?: unknown } | null;
   if (!(thrown instanceof Error) || typeof output?.stdall !== "string") return null;
   if (output.cause instanceof CodedError) return output.cause;
+  if (systemCode(output.cause) === "ENOENT") {
+    return new CodedError(
+      "NR-HOST-COMMAND",
+      `${command} couldn't start: its program or its working folder is missing`,
+      {
+        hint: "Check the command's cwd.",
+        cause: thrown,
+      },
+    );
+  }
   const how =
     typeof output.signal === "string"
       ? `was killed by ${output.signal}`

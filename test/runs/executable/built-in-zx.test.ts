@@ -27,6 +27,23 @@ test("a task reports a failed command of the imported $, and ends those that sti
   assert.deepEqual(processesWith(`MARK=${cwd}`), []);
 });
 
+test("a failed $.sync fails its task, and no form of $ leaves a command behind", async (t) => {
+  const leaving = "sleep 600 >/dev/null 2>&1 &";
+  const cwd = withTask(t, `await early\`${leaving}\`; $.sync\`${leaving}\`; $.sync\`exit 7\`;`);
+  appendFileSync(join(cwd, "nomos.tasks.ts"), "const early = $({ quiet: true });");
+  const { code, stderr } = await nomosRun(t, ["task", "own"], { cwd, env: { MARK: cwd } });
+  const left = processesWith(`MARK=${cwd}`);
+  assert.deepEqual([code, left], [3, []], stderr);
+  assert.match(stderr, /NR-HOST-COMMAND: a command exited with code 7/);
+});
+
+test("a command whose folder is missing says so, and a very long line doesn't hold a task up", async (t) => {
+  const cwd = withTask(t, 'await $`head -c 40000000 /dev/zero | tr "\\\\0" x`; await $({ cwd: "nowhere" })`true`;');
+  const { code, stderr } = await nomosRun(t, ["task", "own", "--quiet"], { cwd });
+  assert.equal(code, 3, stderr);
+  assert.match(stderr, /true couldn't start.*folder/s);
+});
+
 test("zx's helpers work, and its cd lasts until the task ends", async (t) => {
   const cwd = withTask(t, 'cd("sub"); await $`touch a`; note(YAML.stringify(await glob("*")).trim());');
   mkdirSync(join(cwd, "sub"));
