@@ -13,7 +13,7 @@ import { bootToStay, networkOnly } from "../../runner/network-only.ts";
 import type { Run } from "../../runner/run.ts";
 import type { RunPlace, StartOptions } from "../../runner/start.ts";
 import type { Arguments } from "../arguments.ts";
-import { type CommandDetail, QUIET_OPTION, without } from "../command.ts";
+import { type CommandDetail, QUIET_OPTION, VERBOSE_OPTION, without } from "../command.ts";
 import { verdictExit } from "../exit-codes.ts";
 import { listenForInterrupts } from "../interrupts.ts";
 import { isQuiet, notes } from "../notes.ts";
@@ -38,6 +38,7 @@ export const upCommand: CommandDetail = {
       summary: "Print one JSON document with the run, its folder, the nodes' addresses and the wallets",
     },
     QUIET_OPTION,
+    VERBOSE_OPTION,
     { flags: "--timeout <time>", summary: "End the command after -- if it runs for longer; 1h by default" },
   ],
   takesTrailing: true,
@@ -74,13 +75,14 @@ export const upCommand: CommandDetail = {
     const describe = (up: readonly Node[]): NetworkDocument =>
       describeNetwork(resolved.plan, kind, must(place, "the run's folder"), up);
     const command = request && new UserCommand({ ...request, world, describe });
-    const resolved = command?.driving(network, whole.plan.expectations, kind, parts.registry) ?? network;
+    const resolved = command?.driving(network, whole.plan, kind, parts.registry) ?? network;
     const { errors } = world;
     // The live panel would draw over the command's output.
     const format = isQuiet() ? "quiet" : errors.isTerminal && !command ? "tty" : "plain";
     const onStart: StartOptions["onStart"] = (started) => {
       place = started;
-      reporter = createReporter(format, { ...started, plan: resolved.plan, cwd: world.folder }, errors, systemClock);
+      const header = { ...started, plan: resolved.plan, cwd: world.folder, verbose: args.has("verbose") };
+      reporter = createReporter(format, header, errors, systemClock);
       return reporter.event;
     };
     const act = (run: Run) => bootToStay(run, (up) => (nodes = up));

@@ -1,4 +1,4 @@
-/** What `up` offers to other programs: the addresses and wallets of a network. */
+/** The addresses and wallets of a network, which `up` offers to other programs. */
 
 import { digestOf } from "../../core/canonical-json.ts";
 import type { Node } from "../../model/backend/cluster.ts";

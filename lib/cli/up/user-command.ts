@@ -13,8 +13,9 @@ import { markVariables } from "../../host/processes/run-marks.ts";
 import { findTool } from "../../host/programs/find-tool.ts";
 import { openShell } from "../../host/programs/shell.ts";
 import type { Node } from "../../model/backend/cluster.ts";
+import { names } from "../../model/evidence/text.ts";
 import type { NodeKind } from "../../model/node/node-kind.ts";
-import type { PlannedPiece } from "../../model/plan.ts";
+import type { Plan, PlannedPiece } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import { serviceNames } from "../../model/service.ts";
 import type { CommandOptions } from "../../model/shell.ts";
@@ -56,25 +57,21 @@ export class UserCommand {
     this.#name = basename(request.words[0] ?? "");
   }
 
-  /** Returns the plan in which the command drives a network, judged by those of `expectations` that suit any run. */
-  driving(
-    network: ResolvedPlan,
-    expectations: readonly PlannedPiece[],
-    kind: NodeKind,
-    registry: Registry,
-  ): ResolvedPlan {
+  /** Returns the plan in which the command drives a network, judged by the scenario's expectations that suit any run. */
+  driving(network: ResolvedPlan, { workloads, expectations }: Plan, kind: NodeKind, registry: Registry): ResolvedPlan {
     // A task may still build the program.
     if (!network.plan.setup) this.#program();
     const comes = (piece: PlannedPiece) => builtInKind(piece, registry.expectations)?.comes ?? "on-request";
-    const left = expectations.filter((piece) => comes(piece) === "on-request").map(({ name }) => name);
-    if (left.length > 0)
-      notes.warn(printable(`not judged, because the command drives the network: ${left.join(", ")}`));
+    const standing = expectations.filter((piece) => STANDING.includes(comes(piece)));
+    const others = expectations.filter((piece) => !standing.includes(piece));
+    const left = [...new Set([...workloads, ...others].map(({ name }) => name))];
+    if (left.length > 0) notes.warn(printable(`left out, because the command drives the network: ${left.join(", ")}`));
     const steps = { kind: STEPS, name: STEPS, options: {}, custom: false };
     const plan = {
       ...network.plan,
       durationMs: this.#request.timeoutMs + SPARE_MS,
       workloads: [{ ...steps, options: { command: this.#name }, custom: true }],
-      expectations: [steps, ...expectations.filter((piece) => STANDING.includes(comes(piece)))],
+      expectations: [steps, ...standing],
     };
     const customs = { ...network.customs, steps: (tools: Steps) => this.#step(tools) };
     return { ...network, plan, customs, digest: digestOf(plan), forecast: forecast(plan, kind, registry) };
@@ -138,9 +135,15 @@ export class UserCommand {
 
 function variablesOf({ nodes, wallets }: NetworkDocument): Record<string, string | undefined> {
   const word = (name: string) => name.toUpperCase().replaceAll(/[^A-Z0-9]/g, "_");
-  return {
-    NOMOS_API: nodes[0]?.api,
-    ...Object.fromEntries(nodes.map(({ name, api }) => [`NOMOS_API_${word(name)}`, api])),
-    ...Object.fromEntries(wallets.map(({ name, publicKey }) => [`NOMOS_WALLET_${word(name)}`, publicKey])),
-  };
+  const all = [
+    ...nodes.map(({ name, api }) => ({ variable: `NOMOS_API_${word(name)}`, name, value: api })),
+    ...wallets.map(({ name, publicKey }) => ({ variable: `NOMOS_WALLET_${word(name)}`, name, value: publicKey })),
+  ];
+  const variables: Record<string, string | undefined> = { NOMOS_API: nodes[0]?.api };
+  for (const [variable, same] of Map.groupBy(all, (one) => one.variable)) {
+    variables[variable] = same.length === 1 ? same[0]?.value : undefined;
+    const sharing = names(same.map(({ name }) => name));
+    if (same.length > 1) notes.warn(printable(`${variable} isn't set, because it would stand for ${sharing}`));
+  }
+  return variables;
 }

@@ -53,10 +53,11 @@ Promise.all([[alice, 1], [alice, 2], [numbered, 100], [alice, 200001], [alice, 0
   console.log(all.join());
   while ((await (await fetch(api + "/wallet/" + bob + "/balance")).json()).balance !== 103) await new Promise((go) => setTimeout(go, 100));
 });`;
-    const { code, stdout, stderr } = await up(t, cwd, ["--timeout", "2m", "--", process.execPath, "-e", script])
-      .finished;
+    const paying = ONE_NODE.replace(".wallets(1)", ".wallets(1).transactionsWith((txs) => txs.rate(0.1))");
+    const words = ["--timeout", "2m", "--", process.execPath, "-e", script];
+    const { code, stdout, stderr } = await up(t, cwd, words, paying).finished;
     assert.deepEqual([code, stdout], [0, "200,200,200,500,422,404\n"], stderr);
-    assert.match(stderr, /^warning: not judged, .*: liveness$/m);
+    assert.match(stderr, /^warning: left out, .*: transactions, transaction-inclusion, liveness$/m);
   }));
 
 for (const [what, flags, line, exit, why] of [
@@ -109,4 +110,11 @@ test("up refuses a missing command and wrong flags before anything starts", asyn
     assert.match(stderr, message);
   }
   assert.ok(!existsSync(join(cwd, ".nomos-run")));
+});
+
+test("a variable that would stand for two wallets stays unset, with a warning", async (t) => {
+  const twins = ONE_NODE.replace(".wallets(1)", '.wallet("a-b").wallet("a_b")');
+  const { stdout, stderr } = await up(t, scratch(t), ["--", "sh", "-c", 'echo "[$NOMOS_WALLET_A_B]"'], twins).finished;
+  assert.equal(stdout, "[]\n", stderr);
+  assert.match(stderr, /^warning: NOMOS_WALLET_A_B isn't set, because it would stand for a-b and a_b$/m);
 });
