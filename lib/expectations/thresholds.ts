@@ -22,6 +22,7 @@ import { recordMetrics, recordUsage } from "./judging/poll-nodes.ts";
 import {
   COMPARISONS,
   type Known,
+  keepsTo,
   latencyPercent,
   measuresNodes,
   nodeOf,
@@ -196,7 +197,14 @@ function check(limit: ThresholdLimit, context: Context): Checked {
   const subject = readSubject(limit.subject);
   if ("message" in subject) return undecided(subject.message);
   if (subject.kind === "figure") return checkFigure(limit, subject, context);
-  return subject.kind === "sample" ? checkSamples(limit, subject, context) : checkNodes(limit, subject, context);
+  const isOwn = subject.kind === "sample";
+  const checked = isOwn ? checkSamples(limit, subject, context) : checkNodes(limit, subject, context);
+  // The samples that were never recorded may have broken the limit.
+  const observer = isOwn ? subject.piece : "thresholds";
+  const hasStopped = context.evidence.events.some((event) => event.type === "warning" && event.observer === observer);
+  return hasStopped && checked.outcome === "passed"
+    ? undecided(`${observer} stopped observing early`, checked.value)
+    : checked;
 }
 
 function checkFigure(limit: ThresholdLimit, { expectation, figure }: Subject<"figure">, context: Context): Checked {
@@ -244,7 +252,8 @@ function checkValue(
   // The run counts the causes of such a latency, and names the worst sample itself.
   const isCounted = outcome === "failed" && limit.op.startsWith("<") && topicOf(limit.subject) !== undefined;
   if (outcome === "passed" || samples.length === 0 || isCounted) return { outcome, text, value };
-  const furthest = worstText(samples, limit.op, (one) => valueText(limit, one));
+  const beyond = samples.filter((one) => !keepsTo(one.value, limit.op, limitOf(limit)));
+  const furthest = worstText(beyond.length > 0 ? beyond : samples, limit.op, (one) => valueText(limit, one));
   return { outcome, text, value, worst: `the worst were ${furthest}` };
 }
 
@@ -291,6 +300,9 @@ function appliesTo({ subject }: ThresholdLimit, node: string | undefined): boole
 
 function valueText(limit: ThresholdLimit, value: number): string {
   const rounded = Number(Math.abs(value) < 1 ? value.toPrecision(3) : value.toFixed(3));
+  // Rounding must not move a value to the other side of its limit.
+  const keeps = (one: number) => keepsTo(one, limit.op, limitOf(limit));
+  if (keeps(rounded) !== keeps(value)) return "limitMs" in limit ? `${value}ms` : String(value);
   return "limitMs" in limit ? formatDuration(rounded) : String(rounded);
 }
 

@@ -91,6 +91,7 @@ async function observe(expectation: Omit<Expectation, "judge">, context: RunCont
     context.events.emit("warning", {
       text: `expectation ${expectation.name} stopped observing: ${errorText(thrown)}`,
       gaveUp: true,
+      observer: expectation.name,
     });
   }
 }

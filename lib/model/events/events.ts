@@ -362,6 +362,8 @@ export const EVENT_SCHEMAS = {
     text: v.string(),
     /** Set if the run gave up on something. The verdict then repeats the text. */
     gaveUp: v.optional(v.literal(true)),
+    /** The expectation whose observer has failed. */
+    observer: v.optional(v.string()),
   }),
   error: v.object({
     code: v.string(),

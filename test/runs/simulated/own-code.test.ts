@@ -152,6 +152,33 @@ test("a run warns and still judges an expectation whose observe() and collect() 
   assert.match(`${report.verdict}: ${report.why}`, /^inconclusive: .*no data/);
 });
 
+/** Judges `limit` on the values that an observer records. */
+async function limited(limit: string, values: readonly number[]) {
+  const plan = own()
+    .withExpectation({
+      name: "e",
+      metrics: ["v"],
+      observe: async (ctx) => {
+        for (const value of values) ctx.metric("v", value);
+      },
+      judge: () => ({ outcome: "passed", summary: "fine" }),
+    })
+    .expectThreshold(limit)
+    .build();
+  const { report } = await simulate(plan, { seed: "limited" });
+  return report.expectations.find(({ kind }) => kind === "thresholds");
+}
+
+test("a threshold is undecided if the observer of its metric has stopped early", async () => {
+  const judged = await limited("max(e.v) <= 5", [1, Number.NaN, 100]);
+  assert.deepEqual([judged?.outcome, judged?.summary], ["inconclusive", "max(e.v) <= 5: e stopped observing early"]);
+});
+
+test("a broken threshold shows enough digits, and only the samples beyond its limit", async () => {
+  const judged = await limited("min(e.v) >= 1", [1, 0.9996, 1]);
+  assert.match(judged?.findings.join("\n") ?? "", /it was 0\.9996\n.*the worst were 0\.9996 at [\d.]+m?s$/);
+});
+
 test("a run ends with an error that names the custom code if that code sleeps for 0 ms in a loop", async () => {
   const heeds = async (ctx: RunContext) => {
     while (!ctx.signal.aborted) await ctx.clock.sleep(0, ctx.signal);
