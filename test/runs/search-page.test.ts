@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { cpSync, existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, globSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { stripVTControlCharacters } from "node:util";
@@ -58,6 +58,31 @@ test("summary joins the pages of copied shards, and a terminal shows a search's 
   const [, link = "none"] = /href="([^"]+report\.html)"/.exec(page) ?? [];
   assert.ok(existsSync(join(cwd, "copied", link)), link);
   assert.match(readFileSync(join(cwd, "copied/summary.html"), "utf8"), /href="search\.html"/);
+  assert.match(stdout, /^FAILED {2}1 finding in 2 shards$/m);
+  // Only failed trials are kept, so they give no rate.
+  assert.doesNotMatch(readFileSync(join(cwd, "copied/summary.html"), "utf8"), /every seed/);
+
+  const [record = ""] = globSync(join(cwd, "copied/2/search-*.json"));
+  writeFileSync(record, "{");
+  assert.notEqual((await nomosRun(t, ["summary", "copied"], { cwd })).code, 0);
+  assert.ok(!existsSync(join(cwd, "copied/search.html")), "an earlier page would stand in for the refused shards");
+  rmSync(join(cwd, "copied/2"), { recursive: true });
+  assert.equal((await nomosRun(t, ["summary", "copied"], { cwd })).code, 1);
+  assert.match(readFileSync(join(cwd, "copied/search.html"), "utf8"), /<title>failed: .*shard 2\/2 left no result/s);
+});
+
+test("a trial that shows only a marked bug has the same outcome in the header and in the chart", async (t) => {
+  const cwd = scratch(t);
+  const check = '.withExpectation({ name: "never", judge: () => ({ outcome: "failed", summary: "no" }) })';
+  const source = `import { scenario } from "nomos-run";
+export default scenario("odd").topologyWith((t) => t.validators(3))${check}${SMALL}.build();`;
+  writeFileSync(join(cwd, "odd.scenario.ts"), source);
+  const explore = () => nomosRun(t, ["explore", "odd.scenario.ts", "--trials", "1", ...QUICK], { cwd });
+  await explore();
+  const saved = join(cwd, "odd.failures/never.scenario.ts");
+  writeFileSync(saved, readFileSync(saved, "utf8").replace(".build()", '.fail("tracked").build()'));
+  assert.equal((await explore()).code, 0);
+  assert.match(readFileSync(join(cwd, ".nomos-run/search.html"), "utf8"), /1 passed.*passed: <b>1</s);
 });
 
 test("the record of an earlier version gives a page without charts, which names the missing shard", async (t) => {

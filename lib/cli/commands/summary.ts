@@ -58,7 +58,12 @@ export const summaryCommand: CommandDetail = {
     // If the folders are refused, no earlier success may stand in for them.
     forgetReports(requests);
     if (page) removeOwnFile(page, isSummaryPage);
-    const { listed, searched, ...work } = joinFolders(folders, weighedRuns);
+    const weighedBy = (record: string) => {
+      // A search without shards leaves no record, and its page can't be written again.
+      if (page) removeOwnFile(join(pageFolder, SEARCH_PAGE), isSummaryPage);
+      return weighedRuns(record);
+    };
+    const { listed, searched, ...work } = joinFolders(folders, weighedBy);
     const searches = [];
     for (const [i, search] of joinSearches(searched, output, pageFolder).entries()) {
       const file = i === 0 ? SEARCH_PAGE : `search-${i + 1}.html`;

@@ -16,6 +16,7 @@ import type { Exploration } from "../../search/explore/exploring.ts";
 import { findingsOf } from "../../search/page/findings.ts";
 import { type History, historyOf } from "../../search/page/history.ts";
 import { type PageOptions, searchHtml } from "../../search/page/page.ts";
+import type { Row } from "../../search/runs/entries.ts";
 import { asJoined, type JoinedSearch } from "../../search/store/shard-results.ts";
 import { readRunSoFar } from "../../suites/recorded/recorded-run.ts";
 import { notesTo } from "../notes.ts";
@@ -27,15 +28,16 @@ import type { SearchResult } from "./against.ts";
 export type RecordedSearch = SearchResult & { readonly history?: History };
 
 /** Returns a function that gives the history of a search so far. */
-export function followHistory({ queue }: Exploration, { nodeKind, deployer }: Plan): () => History {
+export function followHistory({ queue, verdictOfTrial }: Exploration, { nodeKind, deployer }: Plan): () => History {
   const nodes = `${kindName(nodeKind)} nodes on ${deployer}`;
   const startedAt = new Date(wallNow()).toISOString();
   let build: string | undefined;
   queue.listeners.push(({ side, trial }) => {
     if (side === "new") build ??= trial.run?.build;
   });
-  return () =>
-    historyOf(queue.table.rows, { nodes, isEmbedded: nodeKindHas(nodeKind, "isEmbedded"), build, startedAt });
+  const isEmbedded = nodeKindHas(nodeKind, "isEmbedded");
+  const asCounted = (row: Row) => ({ ...row, verdict: verdictOfTrial.get(row.trial ?? 0) ?? row.verdict });
+  return () => historyOf(queue.table.rows.map(asCounted), { nodes, isEmbedded, build, startedAt });
 }
 
 /** Returns the folder of a kept run. It looks beside each shard's record, because shards are copied. */

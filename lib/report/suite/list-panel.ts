@@ -14,7 +14,7 @@ export interface ListPanel {
 /** What is under way: a line for each running test, and the counts so far. */
 export interface ListStatus {
   readonly running: readonly string[];
-  /** What a search has found so far. */
+  /** A search's findings so far. */
   readonly found?: readonly string[];
   readonly counts: string;
 }

@@ -67,7 +67,7 @@ export function summaryHtml(result: CommandResult, folder: string): string {
   // A long list of tests must not hide what else has decided the verdict.
   const sections = [
     ...others.filter(({ isBad }) => isBad),
-    ...(tests.length > 0 ? [testsSection(tests, linkTo)] : []),
+    ...(tests.length > 0 ? [testsSection(tests, linkTo, searches)] : []),
     ...others.filter(({ isBad }) => !isBad),
     ...(ended.length > 0 ? [runsSection(ended, linkTo)] : []),
   ];
@@ -162,14 +162,16 @@ function tilesOf(tests: readonly TestResult[]): readonly Tile[] {
 /** The details of more runs would push the other tests off the screen. */
 const MOST_OPEN_RUNS = 3;
 
-function testsSection(tests: readonly TestResult[], linkTo: LinkTo): Section {
+function testsSection(tests: readonly TestResult[], linkTo: LinkTo, searches: CommandResult["searches"]): Section {
   const longestMs = largest(
     tests.map(({ runs }) => msOf(runs)),
     1,
   );
   const entries = tests.map((test, place): Entry => {
     const { title, tags, runs, reason } = test;
-    const facts = [test.place ?? [], tags, runs.length > 1 ? rateText(test) : [], reason ?? []].flat();
+    // A search keeps only the runs that failed, so they give no rate.
+    const rate = searches.some(({ name }) => name === title) ? counted(runs.length, "kept run") : rateText(test);
+    const facts = [test.place ?? [], tags, runs.length > 1 ? rate : [], reason ?? []].flat();
     const bad = runs.find(isBad);
     const glance = bad && html` <span class="glance">${whyOf(bad)}</span>`;
     const bar = html`<span class="gauge"><span style="width: ${Math.round((100 * msOf(runs)) / longestMs)}%"></span></span>`;

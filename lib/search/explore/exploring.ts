@@ -52,6 +52,8 @@ const LAST_REPEATS = { share: 0.25, least: 4 };
 export class Exploration {
   readonly options: ExploreOptions;
   readonly verdicts = new Map<Verdict, number>();
+  /** A trial may count with another verdict than its run has, such as if it shows only a marked bug. */
+  readonly verdictOfTrial = new Map<number, Verdict>();
   readonly coverage = new CoverageTotals();
   readonly findings: Findings;
   readonly leads: Leads;
@@ -292,6 +294,7 @@ export class Exploration {
   #count(trial: Trial, number: number): void {
     const { jobs, shard, session } = this.options;
     count(this.verdicts, trial.verdict);
+    this.verdictOfTrial.set(number, trial.verdict);
     session.log(`trial ${number}${this.#outcomeOf(trial)}`);
     this.#errorsInARow = trial.verdict === "error" ? this.#errorsInARow + 1 : 0;
     if (trial.verdict === "error") this.firstError ??= this.#saveError(trial, number);

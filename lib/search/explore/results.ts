@@ -154,7 +154,7 @@ function verdictOf(search: Exploration): { verdict: Verdict; why: string } {
   const differing = Object.keys(options.differences ?? {});
   const doubt = differing.length > 0 ? `; the build also breaks assumptions of nomos-run: ${names(differing)}` : "";
   const { replaced } = search.queue.table;
-  const cut = replaced ? `; ${replaced}` : "";
+  const cut = replaced ? `; ${replaced}` : options.session.interrupted.aborted ? "; the search was interrupted" : "";
   if (groups.size > 0) return { verdict: "failed", why: counted(groups.size, "finding") + news + doubt + cut };
   if (replaced) return { verdict: "error", why: replaced };
   if (options.session.interrupted.aborted) return { verdict: "interrupted", why: none };

@@ -38,7 +38,7 @@ export function nextSteps(search: JoinedSearch, findings: readonly Finding[]): C
 function goingOn({ history, themes }: JoinedSearch, hasFindings: boolean): Content {
   const untried = neverReached(Object.entries(themes)).length;
   if (untried > 0) return step("Search for longer.", `${counted(untried, "theme")} had no trial.`);
-  const trend = history && trendOf(history.trials);
+  const trend = history && trendOf(history);
   // More trials don't help if a finding fails nearly all of them.
   if (!trend || (trend.is === "unknown" && hasFindings)) return null;
   return step(trend.is === "flat" ? "Search another build or other settings." : "Search for longer.", trend.text);

@@ -39,7 +39,7 @@ export function charts({ trials, bugs }: History, findings: readonly Finding[], 
   );
   const ofVerdicts = (["passed", "inconclusive", "error", "failed"] as const).map((verdict) => {
     const own = others.get(verdict);
-    // These are known bugs, and networks that never started.
+    // These are networks that didn't start, and that no finding has yet.
     return own && (verdict === "failed" ? lane("other failures", "dim", own) : lane(verdict, verdict, own));
   });
   const step = TICK_SECONDS.find((one) => whole / one < MOST_TICKS) ?? whole;
@@ -65,13 +65,17 @@ function coverageCurve(trials: Trials, whole: number): Content {
 /** Fewer passed trials can't show that coverage has stopped growing. */
 const FEWEST_FOR_TREND = 20;
 
-/** Says whether the last quarter of the passed trials still reached new coverage. Only such trials record it. */
-export function trendOf(trials: Trials): { readonly is: "unknown" | "rising" | "flat"; readonly text: string } {
-  const passed = trials.filter(([, , verdict]) => verdict === "passed");
+/** Says whether the last quarter of the passed trials still reached new coverage. Only those without any bug record it. */
+export function trendOf({ trials, bugs }: History): {
+  readonly is: "unknown" | "rising" | "flat";
+  readonly text: string;
+} {
+  const withBugs = new Set(bugs.flatMap(([, numbers]) => numbers));
+  const passed = trials.filter(([number, , verdict]) => verdict === "passed" && !withBugs.has(number));
   if (passed.length < FEWEST_FOR_TREND)
     return {
       is: "unknown",
-      text: `${counted(passed.length, "trial")} passed, which is too few to judge the coverage.`,
+      text: `${counted(passed.length, "trial")} showed no bug, which is too few to judge the coverage.`,
     };
   const last = passed.slice(-Math.ceil(passed.length / 4));
   const { length } = last.filter(([, , , signals]) => signals.length > 0);

@@ -31,7 +31,8 @@ export function findingsOf({ failures, comparison }: JoinedSearch) {
     same.map((entry) => ({ ...entry, state: shown as State })),
   );
   const all = [...Map.groupBy(failures, (one) => one.bug ?? identityOf(one))].flatMap(([bug, same]) => {
-    const best = same.find(({ shrunk }) => shrunk?.end === "smallest") ?? same.find(({ shrunk }) => shrunk) ?? same[0];
+    const effort = ({ shrunk }: (typeof same)[number]) => Number(Boolean(shrunk)) + Number(shrunk?.end === "smallest");
+    const [best] = same.toSorted((a, b) => effort(b) - effort(a) || a.steps.length - b.steps.length);
     const [first] = same.toSorted((a, b) => a.seconds - b.seconds);
     if (!best || !first) return [];
     const own = nameOf(findingNamed(bug));

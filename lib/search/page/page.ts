@@ -48,7 +48,7 @@ export function searchHtml(search: JoinedSearch, { linkTo, runningAt, isLive = f
     html`<p class="notice private"><b>Don't publish this page.</b> It holds private findings, by which a stranger might stop nodes or make money.</p>`;
   const course = history && [
     charts(history, findings, search.seconds),
-    html`<p class="dim">${trendOf(history.trials).text}</p>`,
+    html`<p class="dim">${trendOf(history).text}</p>`,
   ];
   const changes = { title: "Old and new", content: comparison && changesTable(comparison, linkTo) };
   const found = { title: "Findings", content: findings.length > 0 && findingsList(findings, linkTo, !isLive) };

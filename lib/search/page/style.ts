@@ -1,4 +1,4 @@
-/** What a search's page adds to the style sheet of all pages. The second card stands beside the first and the third. */
+/** The rules that a search's page adds to the style sheet of all pages. The second card stands beside the first and the third. */
 export const SEARCH_STYLE = `
 .tiles:empty, .filters:not(:has(fieldset)) { display: none }
 @media (min-width: 1000px) {

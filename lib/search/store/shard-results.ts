@@ -173,8 +173,14 @@ function joined(name: string, shards: readonly ShardResult[]) {
   const outcome = first && joinOutcomes([first, ...others]);
   const comparison = outcome && { ...outcome, trouble: absence ?? outcome.trouble };
   const totals = totalsOf(shards);
-  const { verdict, why } = comparison ? comparedVerdict(comparison) : (absence ?? verdictOf(shards, totals));
+  const { verdict, why } = comparison ? comparedVerdict(comparison) : unlessAbsent(verdictOf(shards, totals), absence);
   return { ...totals, name, verdict, why, comparison, absence, shards: counted(shards.length, "shard") };
+}
+
+/** A finding stands, whatever the missing shards would have shown. */
+function unlessAbsent(own: ReturnType<typeof verdictOf>, absence: ReturnType<typeof absenceAmong>) {
+  if (!absence) return own;
+  return own.verdict === "failed" ? { ...own, why: `${own.why}; ${absence.why}` } : absence;
 }
 
 /** Returns a search by itself, even if it is a shard. @param out the folder that has its runs */
@@ -275,13 +281,15 @@ function joinedLeads(all: readonly LeadResult[]): readonly LeadResult[] {
 
 function verdictOf(
   shards: readonly ShardResult[],
-  { sometimes, trials, leads }: ReturnType<typeof totalsOf>,
+  { sometimes, trials, leads, failures }: ReturnType<typeof totalsOf>,
 ): { verdict: Verdict; why: string } {
   const verdict = worstVerdict(shards.map((one) => one.verdict));
-  const worst = must(
-    shards.find((one) => one.verdict === verdict),
-    "the worst shard",
-  );
+  const alike = shards.filter((one) => one.verdict === verdict);
+  if (verdict === "failed" && alike.length > 1) {
+    const { size } = new Set(failures.map((one) => one.bug ?? identityOf(one)));
+    return { verdict, why: `${counted(size, "finding")} in ${alike.length} shards${openLeadsText(leads)}` };
+  }
+  const worst = must(alike[0], "the worst shard");
   if (verdict !== "passed") return { verdict, why: `shard ${worst.shard.index}/${worst.shard.count}: ${worst.why}` };
   const never = neverReached(Object.entries(sometimes));
   if (never.length > 0)

@@ -39,10 +39,11 @@ test("coverage that several shards reach is new only once", () => {
 test("coverage has stopped growing only if the last quarter of enough passed trials added nothing", () => {
   const trend = (count: number, lastNew: number, more: Partial<Row> = {}) => {
     const rows = Array.from({ length: count }, (_, i) => row(i + 1, i < lastNew ? { signals: [`${i}`] } : more));
-    return trendOf(historyOf(rows, SUBJECT).trials);
+    return trendOf(historyOf(rows, SUBJECT));
   };
   assert.deepEqual(trend(40, 30), { is: "flat", text: "The last 10 trials that passed reached no new coverage." });
   assert.equal(trend(40, 31).is, "rising");
   assert.equal(trend(10, 1).is, "unknown");
   assert.equal(trend(40, 10, { verdict: "failed" }).is, "unknown");
+  assert.equal(trend(40, 10, { bugs: ["a marked bug"] }).is, "unknown");
 });
