@@ -22,14 +22,17 @@ export const docsCommand: CommandDetail = {
     const all = [...builtTexts("manual.br", "the pages of the manual")];
     const [written = ""] = args.positionals;
     const wanted = shortName(written.replace(/#.*|\/$/, ""));
+    const to = args.value("to");
     const file = all.find(([path]) => shortName(path) === wanted);
-    const files = file ? [file] : all.filter(([path]) => wanted === "" || `/${path}`.includes(`/${wanted}/`));
+    // A list also names a page that is called like the folder.
+    const isWanted = (path: string) =>
+      `/${path}`.includes(`/${wanted}/`) || (to === undefined && path.endsWith(`/${wanted}.md`));
+    const files = file ? [file] : all.filter(([path]) => wanted === "" || isWanted(path));
     if (files.length === 0) {
       const names = all.map(([path]) => shortName(path));
       const hint = `${didYouMean(wanted, names)}\`nomos-run docs\` lists them all.`;
       throw valueError(`there is no page or scenario ${JSON.stringify(written)}`, hint);
     }
-    const to = args.value("to");
     if (to === undefined) return output.write(file ? file[1] : files.map(([path]) => `${path}\n`).join(""));
     const taken = files.find(([path]) => existsSync(resolve(folder, to, path)));
     if (taken) throw valueError(`${join(to, taken[0])} already exists`, "Choose another folder.");
