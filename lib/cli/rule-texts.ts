@@ -5,7 +5,7 @@ import { builtTexts } from "../scenario/loader/declarations.ts";
 
 export const RULES_PAGE = "reference/expectations";
 
-/** What the manual says about a name. */
+/** The manual's text about a name. */
 export interface RuleText {
   readonly name: string;
   /** The check that it is, or that it belongs to. */

@@ -136,7 +136,10 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
       );
       return { ...undecided(why), figures, findings };
     }
-    const summary = `${counted(nodes.size, "node")} agree on every final block, up to ${reach}`;
+    const summary =
+      nodes.size === 1
+        ? `the final blocks of the only node form one chain, up to ${reach}`
+        : `${nodes.size} nodes agree on every final block, up to ${reach}`;
     return { outcome: "passed", summary, figures, limits: { conflicts: 0 }, findings: [] };
   }),
 

@@ -9,7 +9,7 @@ import { failedStep } from "../model/evidence/folds/steps.ts";
 import { fingerprint, ownFingerprint, wholeWords } from "../model/evidence/text.ts";
 import type { Finding } from "../model/verdict.ts";
 
-/** What a check has found, in words that stay the same over runs. */
+/** The title of a violation, in words that stay the same over runs. */
 export interface Named {
   readonly title: string;
   /**

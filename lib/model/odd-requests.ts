@@ -21,7 +21,7 @@ export interface RequestMaterial {
   readonly forkDigest?: string | undefined;
 }
 
-/** What the requests of a comparison can refer to. Here, `key` belongs to a wallet that takes part in transfers. */
+/** The values that the requests of a comparison can refer to. Here, `key` belongs to a wallet that takes part in transfers. */
 export interface ProbeMaterial extends RequestMaterial {
   /** Returns the block at this depth below the node's tip, from 0 to 4. */
   belowTip(depth: number): SeenBlock;

@@ -45,7 +45,7 @@ export interface Judgement {
   readonly known?: readonly KnownOccurrence[] | undefined;
 }
 
-/** What a custom expectation returns: a judgement that needs only `outcome` and `summary`. */
+/** The judgement of a custom expectation, which needs only `outcome` and `summary`. */
 export type OwnJudgement = Pick<Judgement, "outcome" | "summary"> & Partial<Judgement>;
 
 /** What a line of a judgement's findings is. `text` is that line. */

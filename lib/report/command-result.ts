@@ -26,7 +26,7 @@ export interface Ended extends Pick<RunReport, "name" | "verdict" | "why" | "see
   /** A stored simulation knows only its virtual time. */
   readonly took: { readonly ms: number; readonly isVirtual: boolean };
   readonly headlines: Fields;
-  /** What its verdict doesn't say: known bugs, warnings, and the checks that examined nothing. */
+  /** The notes beside its verdict: known bugs, warnings, and the checks that examined nothing. */
   readonly caveats: Caveats;
 }
 

@@ -6,7 +6,7 @@ import { shown } from "../plan/shown.ts";
 const EXAMPLE = '{ outcome: "passed", summary: "all reads were answered" }';
 const FIGURE = "a number, a text, true, false or null";
 
-/** What a field must be. Of a list or a record, the second text is for its entries. */
+/** The requirement for a field. Of a list or a record, the second text is for its entries. */
 const FORMS: Readonly<Record<string, readonly [whole: string, entry?: string]>> = {
   outcome: ['"passed", "failed" or "inconclusive"'],
   summary: ["a text"],

@@ -67,7 +67,7 @@ export function nodeFate(node: NodeHistory, history: History): string {
     const when = fault ? `, ${fork.t > fault.harm.until ? "after" : "during"} ${faultName(fault)},` : "";
     return `${name} left the chain at height ${fork.height} ${atTime(fork.t)}${when} and never returned`;
   }
-  if (history.nodes.length === 1) return `${name} was the only node`;
+  if (history.nodes.length === 1) return `${name} was the only node that the run watched`;
   if (!lag) return `${name} was never seen behind the other nodes`;
   const fault = faultBehindLag(node, history);
   const how =

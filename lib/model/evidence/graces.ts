@@ -1,7 +1,7 @@
 /** A time before or after a disturbance, in which checks still excuse its effects. */
 interface Grace {
   readonly ms: number;
-  /** What is excused. This and `why` are cells of the manual's table. */
+  /** The behaviour that is excused. This and `why` are cells of the manual's table. */
   readonly excuses: string;
   readonly why: string;
 }

@@ -42,7 +42,7 @@ export interface Tile {
   readonly isBad?: boolean;
 }
 
-/** What every page has, from top to bottom. */
+/** The parts of every page, from top to bottom. */
 export interface Dashboard {
   readonly verdict: string;
   readonly title: string;

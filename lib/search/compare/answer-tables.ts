@@ -8,7 +8,7 @@ import { isSuccess, itemsOf, MOST_DEPTH, requestName, type Scalar, type Snapshot
 const MOST_REPEATS = 6;
 const FEWEST_BYTES = 32;
 
-/** What the run knows about the ids in answers. */
+/** The run's facts about the ids in answers. */
 export interface KnownIds {
   block(id: string): Pick<SeenBlock, "height" | "slot" | "txs"> | undefined;
   /** Returns a transaction's place in the order in which the run sent them. */

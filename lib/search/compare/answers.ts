@@ -23,7 +23,7 @@ export interface Answer {
 /** The answers of one node at one moment. */
 export interface Snapshot {
   readonly node: string;
-  /** What the run knew at that moment, by names such as `the tip's slot`. The earlier name wins if two fit a field. */
+  /** The values that the run knew at that moment, by names such as `the tip's slot`. The earlier name wins if two fit a field. */
   readonly references: Readonly<Record<string, Scalar>>;
   readonly answers: readonly Answer[];
 }

@@ -60,7 +60,7 @@ const NO_TRIAL = 0;
 export class Comparison {
   readonly builds: Builds;
   readonly knownFaults: readonly KnownFault[];
-  /** What each build has shown in any scenario of this search. */
+  /** The observations of each build in any scenario of this search. */
   readonly shown: Readonly<Record<Side, Shown>> = { new: new Shown(), old: new Shown(), mixed: new Shown() };
   readonly identities: Partial<Record<Side, Observed["build"]>> = {};
   /** The names of the bugs with a single cause that the old build has shown. They excuse other shards too. */
@@ -354,7 +354,7 @@ export class Comparison {
   }
 
   #isListed({ topic, subject }: Observation): boolean {
-    const known = topic === "known fault" && this.knownFaults.find(({ id }) => id === subject);
+    const known = topic === "known bug" && this.knownFaults.find(({ id }) => id === subject);
     return !!known && isConfirmedIn(known, this.identities.old?.version ?? "");
   }
 

@@ -119,7 +119,7 @@ function describe(
   const [test] = suspect.openTests;
   const finding = findingOf(suspect, search);
   const folder = side === "mixed" ? test?.sighting.first.run?.folder : null;
-  const known = topic === "known fault" ? comparison.knownFaults.find(({ id }) => id === subject)?.title : undefined;
+  const known = topic === "known bug" ? comparison.knownFaults.find(({ id }) => id === subject)?.title : undefined;
   const logged = topic === "error" ? `only in the logs${WHERE[side] || " of the new build"}` : lead?.text;
   const change = value === "" || state === "in both" ? value : changeOf(suspect, comparison);
   const evidence = evidenceOf(suspect, comparison);

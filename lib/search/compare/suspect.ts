@@ -25,7 +25,7 @@ export interface Sighting {
   readonly seconds: number;
 }
 
-/** What a comparison knows beyond a suspect's own scenarios. */
+/** The evidence of a comparison beyond a suspect's own scenarios. */
 export interface Background {
   readonly table: Pick<Table, "resultsOf">;
   /** The first trials that ran to their end. The old build runs them too. The list grows. */

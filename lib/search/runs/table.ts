@@ -39,7 +39,7 @@ export interface EndedRun {
   readonly seconds: number;
 }
 
-/** What all runs of one search have in common. */
+/** The properties that all runs of one search share. */
 export interface Search {
   /** The node kind and the backend, or the name of the scenario that the search varies. */
   readonly subject: string;

@@ -31,7 +31,7 @@ export interface Failure {
 export interface Trace {
   /** Names the bug. Failures with the same name are one finding, even if they fail different expectations. */
   readonly bug: string;
-  /** What went wrong, in one sentence that is the same in every run. */
+  /** The failure in one sentence that is the same in every run. */
   readonly title?: string | undefined;
   /** The next words of a panic whose name is cut short. They tell it from others where line numbers can't. */
   readonly rest?: string | undefined;

@@ -8,7 +8,7 @@ import { HARMS, type Harm, isPrivate } from "./harm.ts";
 import type { Quote } from "./log-clues.ts";
 import { block, code, link, prose, sealed } from "./markdown.ts";
 
-/** What became of a finding's repeat in real time. */
+/** The outcome of a finding's repeat in real time. */
 export const IN_REAL_TIME = {
   shown: "it also fails in real time",
   "not shown": "one run in real time didn't show it, so the clock may be its cause",

@@ -6,7 +6,7 @@ import { withExpectation } from "../generate/themes/theme.ts";
 import { isFrequentError, type Lead, type LeadResult } from "./lead.ts";
 import { provocationIn, unprovoked } from "./provocation.ts";
 
-/** What became of a lead. */
+/** The outcome of a lead's follow-up. */
 export interface Conclusion extends Pick<LeadResult, "state" | "why"> {
   /** The finding that it belongs to. */
   readonly bug?: string | undefined;

@@ -7,7 +7,7 @@ import { APART, bugOf, type Failure, GENERIC_PANIC, mainFailures, portable } fro
 import type { Lead } from "./lead.ts";
 
 export interface Observation {
-  readonly topic: Fact["topic"] | "finding" | "known fault" | "operation" | "lead";
+  readonly topic: Fact["topic"] | "finding" | "known bug" | "operation" | "lead";
   readonly subject: string;
   /** The words that follow a subject which is cut short. */
   readonly rest?: string | undefined;
@@ -27,7 +27,7 @@ export function nameOf({ topic, subject, rest }: Pick<Observation, "topic" | "su
 
 /** Returns true if an observation fails a comparison when only the new build shows it. */
 export function isFault({ topic, value }: Observation): boolean {
-  return ["finding", "known fault", "lead"].includes(topic) || (topic === "operation" && value !== TAKEN);
+  return ["finding", "known bug", "lead"].includes(topic) || (topic === "operation" && value !== TAKEN);
 }
 
 /** Returns true for a symptom with many possible causes. Seeing it in another scenario doesn't prove the same bug. */
@@ -42,11 +42,14 @@ export function isLocal({ topic }: Observation): boolean {
   return ["value", "relation"].includes(topic);
 }
 
-export function isAccepted(name: string, accept: readonly string[]): boolean {
+export function isAccepted(written: string, accept: readonly string[]): boolean {
+  // Stored pipelines and records call a known bug a known fault.
+  const current = (one: string) => one.replace(/^known fault\b/, "known bug");
+  const name = current(written);
   // The name of a broken rule covers all ways to break it, as it did before those had names.
   const covers = (one: string) =>
     name === one || (/^finding (?!panic$)[\w-]+( \(.*\))?$/.test(one) && name.startsWith(`${one}: `));
-  return accept.some((one) => (/[*…]$/.test(one) ? name.startsWith(one.replace(/\*$/, "")) : covers(one)));
+  return accept.map(current).some((one) => (/[*…]$/.test(one) ? name.startsWith(one.replace(/\*$/, "")) : covers(one)));
 }
 
 export function findingNamed(bug: string, rest?: string): Observation {
@@ -66,7 +69,7 @@ export function observationsOf({ failures, leads = [], run }: Trial): readonly O
   const { known = [], probed = [], untested = {} } = run?.coverage ?? {};
   return [
     ...mainFailures(failures).map(findingOf),
-    ...known.map((subject): Observation => ({ topic: "known fault", subject, value: "" })),
+    ...known.map((subject): Observation => ({ topic: "known bug", subject, value: "" })),
     ...probed.map(
       (act): Observation => ({ topic: "operation", subject: act, value: untested[act] ? "not taken" : TAKEN }),
     ),

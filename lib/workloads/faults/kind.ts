@@ -78,7 +78,7 @@ export interface FaultRoom {
   readonly forMs: number;
 }
 
-/** What a fault does to its targets. The diagnosis blames it by this, and a search's themes choose it by this. */
+/** The effect of a fault on its targets. The diagnosis blames it by this, and a search's themes choose it by this. */
 export type FaultEffect =
   | "down"
   | "wiped"
@@ -91,7 +91,7 @@ export type FaultEffect =
   | "delay"
   | "bandwidth";
 
-/** What other code asks about a fault, instead of comparing its name. */
+/** The properties of a fault that other code reads, instead of comparing its name. */
 export type FaultTrait =
   /** It acts only on processes, so it can hit services too. */
   | "hitsProcesses"

@@ -28,7 +28,7 @@ export interface Tracked {
 /** The state of a new transaction. */
 export const UNSENT = { height: null, isSending: false, sentAt: null } as const;
 
-/** What differs between the workloads' transactions. */
+/** The parts of tracking that differ between the workloads. */
 export interface TrackerRules<Tx> {
   readonly kind: keyof typeof PATIENCE_BLOCKS;
   /** Builds and sends one attempt. Returns false if the transaction still counts as unsent. */

@@ -8,7 +8,7 @@ import type { Span } from "../span.ts";
 /** Nodes are starved, and can miss their slots, when they wait for a processor for this percentage of the time. */
 export const STARVED_PERCENT = 50;
 
-/** What disturbed the run. Several disturbances can affect a node at the same time. */
+/** A disturbance of the run. Several disturbances can affect a node at the same time. */
 type Disturbance =
   /** The node has no process. */
   | { readonly cause: "stopped"; readonly node: string }

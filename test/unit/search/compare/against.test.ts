@@ -7,10 +7,15 @@ import { compareFigures } from "../../../../lib/search/compare/figures.ts";
 import { oldBuildNamed } from "../../../../lib/search/compare/old-build.ts";
 import { comparedVerdict, type Entry, joinOutcomes, type Outcome } from "../../../../lib/search/compare/outcome.ts";
 import { comparisonPage } from "../../../../lib/search/compare/text.ts";
-import { findingNamed } from "../../../../lib/search/triage/observations.ts";
+import { findingNamed, isAccepted } from "../../../../lib/search/triage/observations.ts";
 import { scratch } from "../../../support/program.ts";
 
 const shareOf = (rounds: number, holds: () => boolean) => Array.from({ length: rounds }).filter(holds).length / rounds;
+
+test("--accept takes a known bug under its earlier name too", () => {
+  assert.ok(isAccepted("known bug a", ["known fault a"]) && isAccepted("known fault a", ["known bug *"]));
+  assert.ok(!isAccepted("known bug a", ["known fault b"]));
+});
 
 test("a panic keeps its name when its line moves or its library is updated", () => {
   const nameOf = (place: string) => findingNamed(`panic in ${place}: no parent`).subject;
@@ -69,9 +74,9 @@ test("a bug that one shard saw on the old build counts as old in all shards", ()
 });
 
 test("a shard that only presumes a fault to be old doesn't overrule another shard's proof", () => {
-  const presumed = outcomeWith([{ state: "in both", name: "known fault a", isWeak: true }]);
-  const proven = outcomeWith([{ state: "new", name: "known fault a" }]);
-  assert.equal(comparedVerdict(joinOutcomes([presumed, proven])).why, "1 new: known fault a");
+  const presumed = outcomeWith([{ state: "in both", name: "known bug a", isWeak: true }]);
+  const proven = outcomeWith([{ state: "new", name: "known bug a" }]);
+  assert.equal(comparedVerdict(joinOutcomes([presumed, proven])).why, "1 new: known bug a");
 });
 
 test("a change is accepted only if all shards accept it, and the page lists a name that accepts nothing", () => {
