@@ -18,14 +18,14 @@ const RESULTS = resolve("test-results");
 const REPEATS = join(RESULTS, "repeats.txt");
 
 const HELP = `scripts/test: runs the static checks, and the tests that need only this machine's processes. Series and fuzzers
-run few rounds, and slow files run only the tests of a feature's main path (scripts/lib/slow-tests.ts)
+run few rounds, and slow files run only the tests of a feature's main path (scripts/lib/slow-tests.ts). Tests whose title
+ends with "(slow)" are left out
 
 usage: scripts/test [--quick] [--all] [--thorough] [--only TEXT] [--checks-only]
                     [--require compose,k8s,browser,deno,chroot,machine,etcd,prometheus,vitest,release,pipelines,llvm]
 
-  --quick          run only the static checks and the short tests, which start no nodes. Takes less than a minute on two
-                   processors
-  --all            run all rounds, and all tests of slow files. --require, --thorough and --only imply it
+  --quick          run only the static checks and the short tests, which start no nodes
+  --all            run all rounds, and all slow tests. --require, --thorough and --only imply it
   --require LIST   also run the tests that need these components. A missing component or a skipped test is then a failure.
                    Without this flag, these tests are skipped and listed
   --thorough       repeat random experiments, such as kills at random moments, more often
@@ -150,7 +150,8 @@ async function testGroup(files: Group, lowPriority: boolean): Promise<void> {
   const reports = join(RESULTS, first.replace(/^test\/|\.test\.ts$/g, "").replaceAll("/", "-"));
   const prints = values.only !== undefined;
   const titles = runsAll || files.length > 1 ? [] : (MAIN_PATH_TITLES.get(first) ?? []);
-  const results = await runTestFiles(files, { reports, limitMs: LIMIT_MS, lowPriority, prints, titles });
+  const options = { reports, limitMs: LIMIT_MS, lowPriority, prints, titles, skipsSlow: !runsAll };
+  const results = await runTestFiles(files, options);
   const tookMs = performance.now() - started;
   // Files that share a process have only their tests' times.
   for (const [file, ms] of files.length === 1 ? [[first, tookMs] as const] : results.durations) durations.set(file, ms);
@@ -197,7 +198,7 @@ function reportLeftOut(files: readonly string[]): void {
   const lines = files.map((file) => `${file}${MAIN_PATH_TITLES.has(file) ? ", except its main paths" : ""}\n`);
   writeFileSync(join(RESULTS, "left-out.txt"), lines.join(""));
   console.log(
-    `left out: ${files.length} slow test files except their main paths (test-results/left-out.txt), and most rounds of series and fuzzers; to run them: scripts/test --all`,
+    `left out: ${files.length} slow test files except their main paths (test-results/left-out.txt), the tests marked "(slow)", and most rounds of series and fuzzers; to run them: scripts/test --all`,
   );
 }
 

@@ -6,6 +6,7 @@ const END_TO_END = /^test\/runs\/(?!simulated\/)/;
 /** Other slow files, by folder. Each takes about five CPU seconds or more. */
 const SLOW = {
   "runs/simulated": [
+    "absurd-events",
     "blobs-at-scale",
     "counted-causes",
     "deciding",
@@ -43,7 +44,7 @@ const MAIN_PATHS = {
   "runs/cli/ci": ["against its baseline", "shards divide a folder"],
   "runs/cli/interrupt": ["Ctrl-C to the process group"],
   "runs/cli/reporters": ["writes plain, JSON, JUnit and GitHub reports"],
-  "runs/cli/run": ["passes with exit code 0", "--keep leaves the nodes running", "prints text or one JSON document"],
+  "runs/cli/run": ["passes with exit code 0", "prints text or one JSON document"],
   "runs/cli/suite": ["every output shows skipped tests"],
   "runs/cli/up-command": ["pays with curl"],
   "runs/cli/up-down": ["leaves a network up"],

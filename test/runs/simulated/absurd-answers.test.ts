@@ -86,7 +86,7 @@ test("a node that floods its stream of final blocks is disconnected, and fails t
   assert.equal(report.verdict, "failed");
 });
 
-test("a run ends with a verdict, whatever numbers a node reports", async () => {
+test("a run ends with a verdict, whatever numbers a node reports (slow)", async () => {
   for (const [what, random] of rounds("answers", 8)) {
     const routes = random.pick([/info/, /^(?!.*(?:info|block))/, /metrics/, /./]);
     const share = random.pick([0.02, 1]);

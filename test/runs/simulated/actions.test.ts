@@ -20,7 +20,7 @@ function recorded(written: WrittenPlan, { plan, events }: SimulatedRun) {
   return withRecordedActions(documentOf(plan, written.document, registry), events);
 }
 
-test("listed actions go to their nodes in order, and each waits until the chain has the one before", async () => {
+test("listed actions go to their nodes in order, and each waits until the chain has the one before (slow)", async () => {
   const written = twoNodes()
     .operationsWith((ops) =>
       ops
@@ -65,7 +65,7 @@ test("a list of actions that doesn't fit into the drive is inconclusive, and eac
   assert.deepEqual([endsOf(run)[0]?.outcome, endsOf(run)[29]?.outcome], ["done", "not-started"]);
 });
 
-test("replaying the recorded actions of a rate sends the same traffic, even with one wallet's actions removed", async () => {
+test("replaying the recorded actions of a rate sends the same traffic, even with one wallet's actions removed (slow)", async () => {
   const written = twoNodes()
     .operationsWith((ops) => ops.maxBytes(5_000))
     .oddRequestsWith((requests) => requests.ratePerSecond(1))
@@ -90,7 +90,7 @@ test("replaying the recorded actions of a rate sends the same traffic, even with
   assert.deepEqual(sent(fewer).sort(), others.map(({ tx }) => tx).sort());
 });
 
-test("shrinking reduces random operations to the one action that the violation names", async () => {
+test("shrinking reduces random operations to the one action that the violation names (slow)", async () => {
   const misbehave = { kind: "accept-double-spends" };
   const written = scenario("rivals")
     .topologyWith((t) => t.validators(2).nodeConfigPatch(0, { misbehave }).nodeConfigPatch(1, { misbehave }))

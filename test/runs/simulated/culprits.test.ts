@@ -139,7 +139,7 @@ for (const [cause, written, fails, counted, named] of PLANTED) {
   });
 }
 
-test("a fault is blamed only for the empty slots in which its nodes were down", async () => {
+test("a fault is blamed only for the empty slots in which its nodes were down (slow)", async () => {
   const written = scenario("pay")
     .topologyWith((t) => t.networkFull().validators(5))
     .wallets(30)

@@ -246,7 +246,7 @@ test("a rolling restart restarts one node at a time", async () => {
   assert.deepEqual(open, [1, -1, 1, -1, 1, -1, 1, -1]);
 });
 
-test("probes confirm each of many short and slight losses, although few probes get lost by chance", async () => {
+test("probes confirm each of many short and slight losses, although few probes get lost by chance (slow)", async () => {
   const count = 80;
   const losses = (chaos: ChaosBuilder) =>
     Array.from({ length: count }).reduce<ChaosBuilder>(

@@ -72,7 +72,7 @@ for (const [lines, last, seen] of [
   });
 }
 
-test("a check of a wallet waits for a majority of nodes, unless groups keep them apart", async () => {
+test("a check of a wallet waits for a majority of nodes, unless groups keep them apart (slow)", async () => {
   const split = [...TWO_WALLETS.slice(0, -1), "| B | 2 | POOR | |", 'node "A" is at height 1 in 300 seconds'];
   const check = 'wallet "RICH" has exactly 10000 LGO in 5 seconds';
   assert.match(failureIn(await run([...split, check])).seen, /no tip has a majority/);
@@ -85,7 +85,7 @@ test("a check of a wallet waits for a majority of nodes, unless groups keep them
   assertPassed(await run([...groups, ...split, check]));
 });
 
-test("a check of a wallet outlasts its deadline while no tip has a majority, and then looks once more", async () => {
+test("a check of a wallet outlasts its deadline while no tip has a majority, and then looks once more (slow)", async () => {
   const phrases: Phrases = {
     "the nodes may part, and the branch of A wins": {
       plan: (scenario: ScenarioBuilder) => scenario.allowFaults("partition").topology().stake(1, 1),
@@ -122,7 +122,7 @@ test("a check of a wallet fails early if no transaction is under way", async () 
   assert.ok(ran.events.every(({ t }) => t < 300_000));
 });
 
-test("all nodes keep one that is down after the user's phrase, unless that phrase has stopped it", async () => {
+test("all nodes keep one that is down after the user's phrase, unless that phrase has stopped it (slow)", async () => {
   const phrases: Phrases = {
     "{node} ends behind the back of the steps": ({ ctx }, node: StepNode) =>
       ctx.cluster.control.kill(node.name, ctx.signal),

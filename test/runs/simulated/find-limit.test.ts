@@ -62,7 +62,7 @@ function limitOf(run: ConductedRun) {
 const probesOf = (run: ConductedRun) =>
   run.events.filter((event): event is EventOf<"limit.probe"> => event.type === "limit.probe");
 
-test("findLimit finds a network's highest transaction rate to the requested precision, and a recheck agrees", async () => {
+test("findLimit finds a network's highest transaction rate to the requested precision, and a recheck agrees (slow)", async () => {
   const plan = searching("limit", SEARCH);
   const perSlot = 3;
   const run = await runVirtually(plan, { seed: "limit", profile: "fast", tampering: taking(perSlot) });
@@ -100,7 +100,7 @@ test("findLimit finds a network's highest transaction rate to the requested prec
   assert.equal(again({ withinMs: 1 }).outcome, "inconclusive", "no rate is sustained if every transaction is late");
 });
 
-test("findLimit reports no limit for a network that sustains the highest rate tried", async () => {
+test("findLimit reports no limit for a network that sustains the highest rate tried (slow)", async () => {
   const plan = searching("no-limit", { ...SEARCH, to: 3 });
   const run = await runVirtually(plan, { seed: "no-limit", profile: "fast" });
   const { outcome, summary, figures } = limitOf(run);

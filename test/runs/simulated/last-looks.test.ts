@@ -119,7 +119,7 @@ test("a step's payment that its node keeps to itself is a warning", async () => 
   assert.deepEqual(mute, ["transactions-not-passed-on validator-1"]);
 });
 
-test("a node that leads in too few slots fails, even if no single gap between its blocks is long enough", async () => {
+test("a node that leads in too few slots fails, even if no single gap between its blocks is long enough (slow)", async () => {
   const rare = SELFTEST_CASES.find(({ name }) => name === "lead-rarely") ?? assert.fail("no such case");
   const run = await simulate(selftestPlan(rare), { seed: "1" });
   assert.deepEqual(failedIn(run), ["leadership"]);

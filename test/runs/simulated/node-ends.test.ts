@@ -16,7 +16,7 @@ const network = () =>
     .withRunDuration("90s");
 const judged = ({ report }: SimulatedRun, name: string) => report.expectations.find(({ kind }) => kind === name);
 
-test("a node that freezes by itself stays frozen, fails the run, and doesn't lower the bar of liveness", async () => {
+test("a node that freezes by itself stays frozen, fails the run, and doesn't lower the bar of liveness (slow)", async () => {
   const run = await simulate(network().build(), {
     seed: "frozen",
     memo,
@@ -50,7 +50,7 @@ test("the verdict quotes the panic of a node that crashed", async (t) => {
   );
 });
 
-test("a network passes a restart and a power cut of all its nodes", async () => {
+test("a network passes a restart and a power cut of all its nodes (slow)", async () => {
   const written = network()
     .topologyWith((t) => t.validators(3).executors(1))
     .daWith((da) => da.channelRate(2).blobRate(1))

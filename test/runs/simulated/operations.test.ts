@@ -26,7 +26,7 @@ const broken = (misbehave: Json) =>
     t.validators(2).nodeConfigPatch(0, { misbehave }).nodeConfigPatch(1, { misbehave }),
   );
 
-test("healthy nodes pass every kind and flaw through a partition, and nothing begins while it is idle", async () => {
+test("healthy nodes pass every kind and flaw through a partition, and nothing begins while it is idle (slow)", async () => {
   const plan = scenario("operations")
     .topologyWith((t) => t.networkFull().validators(3))
     .operationsWith((ops) => ops.rate(2).maxBytes(5_000).idle({ at: "50s", for: "10s" }))
@@ -98,7 +98,7 @@ test("reward claims are reported as untested if none succeeds although rewards a
   assert.equal(outcome(run.plan, 0, [...thrice(refused), early]), "passed");
 });
 
-test("a burst fills a block, and the rest follows", async () => {
+test("a burst fills a block, and the rest follows (slow)", async () => {
   const plan = scenario("burst")
     .topologyWith((t) => t.validators(1))
     .operationsWith((ops) => ops.kinds(["count-burst"]))

@@ -179,7 +179,7 @@ test("a broken threshold shows enough digits, and only the samples beyond its li
   assert.match(judged?.findings.join("\n") ?? "", /it was 0\.9996\n.*the worst were 0\.9996 at [\d.]+m?s$/);
 });
 
-test("a run ends with an error that names the custom code if that code sleeps for 0 ms in a loop", async () => {
+test("a run ends with an error that names the custom code if that code sleeps for 0 ms in a loop (slow)", async () => {
   const heeds = async (ctx: RunContext) => {
     while (!ctx.signal.aborted) await ctx.clock.sleep(0, ctx.signal);
   };

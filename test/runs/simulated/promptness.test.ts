@@ -26,7 +26,7 @@ const judged = ({ plan, events }: Pick<SimulatedRun, "plan" | "events">) =>
 
 const found = (ran: Parameters<typeof judged>[0]) => judged(ran).violations?.map(({ kind, node }) => `${kind} ${node}`);
 
-test("healthy nodes are prompt between faults that lose messages", async () => {
+test("healthy nodes are prompt between faults that lose messages (slow)", async () => {
   const { report } = await run(
     network()
       .wallets(10)

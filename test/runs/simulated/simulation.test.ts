@@ -40,7 +40,7 @@ const chaos = () =>
     .withRunDuration("60s")
     .build();
 
-test("the same seed gives a byte-identical event stream that contains no wall-clock time", async () => {
+test("the same seed gives a byte-identical event stream that contains no wall-clock time (slow)", async () => {
   const [one, two, other] = [
     await simulate(chaos(), { seed: "a" }),
     await simulate(chaos(), { seed: "a" }),
@@ -126,7 +126,7 @@ test("a simulation reports an expectation that waits for a real timer, but not o
   assert.match(run.report.why, /the expectation patient waits for a real timer/);
 });
 
-test("an idle virtual clock gives real I/O a grace period and then reports it as stuck", async () => {
+test("an idle virtual clock gives real I/O a grace period and then reports it as stuck (slow)", async () => {
   const { VirtualClock } = await import("../../../lib/deployers/simulation/virtual-clock.ts");
   const clock = new VirtualClock();
   assert.equal(await clock.drive(realSleep(20, "late")), "late");

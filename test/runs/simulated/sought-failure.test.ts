@@ -11,7 +11,7 @@ const miscounting = scenario("miscounting")
   .withRunDuration("4m")
   .build();
 
-test("a shrinking run ends early once it shows the wanted failure, but not for another failure", async () => {
+test("a shrinking run ends early once it shows the wanted failure, but not for another failure (slow)", async () => {
   const whole = await simulate(miscounting, { seed: "1", endsAt: { expectation: "ledger", finding: "another" } });
   assert.ok(!whole.events.some(({ type }) => type === "window.cut"));
   const [sought] = failuresOf(whole.report, whole).filter(({ expectation }) => expectation === "ledger");

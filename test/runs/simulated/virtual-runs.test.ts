@@ -27,7 +27,7 @@ const transfers = (name: string) =>
     .transactionsWith((txs) => txs.rate(5))
     .withRunDuration("30s");
 
-test("a healthy network passes every expectation while nodes restart under load", async () => {
+test("a healthy network passes every expectation while nodes restart under load (slow)", async () => {
   const plan = scenario("chaos")
     .topologyWith((t) => t.networkStar().validators(3).executors(2))
     .wallets(50)

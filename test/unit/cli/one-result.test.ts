@@ -66,7 +66,7 @@ function drawWork(random: Random) {
 
 const EXIT_CODES = { failed: 1, error: 3, inconclusive: 2, interrupted: 130, passed: 0 } as const;
 
-test("for any mix of verdicts, regressions, lost jobs and missing shards, all outputs agree with the exit code", (t) => {
+test("for any mix of verdicts, regressions, lost jobs and missing shards, all outputs agree with the exit code (slow)", (t) => {
   const folder = scratch(t);
   const random = randomStream("one result");
   const requests = (["junit", "github", "json"] as const).map((name) => ({ name, file: join(folder, name) }));

@@ -43,7 +43,7 @@ test("simulated nodes have the same configuration as on other backends, patches 
   assert.equal(simulated[1]?.logLevel, "WARN");
 });
 
-test("in a large simulated star, each node knows only its neighbours and the nodes that store shares", () => {
+test("in a large simulated star, each node knows only its neighbours and the nodes that store shares (slow)", () => {
   const { simulated } = starOf(600);
   const [hub, ...leaves] = simulated;
   assert.equal(hub?.peers.nodes.length, 599);

@@ -32,7 +32,7 @@ async function gateBefore(t: TestContext, serve: (socket: Socket) => void) {
 }
 
 test(
-  "a gate passes a large stream whole through a delay, and the answer after the caller's end",
+  "a gate passes a large stream whole through a delay, and the answer after the caller's end (slow)",
   onLinux,
   async (t) => {
     const { lines, dial } = await gateBefore(t, (socket) => socket.pipe(socket));

@@ -47,7 +47,7 @@ function spoiltShare(rate: number, window: number, chain: { p: number; slots: nu
   return spoilt / runs;
 }
 
-test("at the forecast channel capacity, at most 5 % of simulated runs miss too many blobs", () => {
+test("at the forecast channel capacity, at most 5 % of simulated runs miss too many blobs (slow)", () => {
   for (const channels of [1, 2, 8]) {
     for (const pipeline of [1, 4]) {
       for (const slots of [45, 300]) {

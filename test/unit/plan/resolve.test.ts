@@ -351,7 +351,7 @@ test("two plans have the same digest only if their seed and settings are equal",
   assert.equal(new Set([one, ...others].map(({ digest }) => digest)).size, 5);
 });
 
-test("a plan's digest is the same in another process", async () => {
+test("a plan's digest is the same in another process (slow)", async () => {
   const program = [
     `import { resolve } from ${JSON.stringify(join(import.meta.dirname, "../../../lib/plan/resolve.ts"))};`,
     `import { registry } from ${JSON.stringify(join(import.meta.dirname, "registry.ts"))};`,

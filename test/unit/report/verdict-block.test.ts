@@ -39,7 +39,7 @@ function block(run: Partial<RunReport>, events: readonly RunEvent[] = [], { colu
 
 const rowsOf = (text: string, columns = 100) => heightOf(text.trimEnd().split("\n"), columns);
 
-test("a pass fills at most 20 rows, however many expectations and fitted values it has", () => {
+test("a pass fills at most 20 rows, however many expectations and fitted values it has (slow)", () => {
   const fitted = Array.from({ length: 9 }, (_, i) => ({ path: "a.maxShare", from: 1, to: 2, reason: `reason ${i}` }));
   for (const count of [1, 11, 14, 15, 200]) {
     const text = block({ verdict: "passed", why: "all passed", expectations: many(count), fitted });
@@ -49,7 +49,7 @@ test("a pass fills at most 20 rows, however many expectations and fitted values 
   }
 });
 
-test("a failure fills at most 32 rows, however many and long its texts are, and names the command for the rest", () => {
+test("a failure fills at most 32 rows, however many and long its texts are, and names the command for the rest (slow)", () => {
   const findings = Array.from({ length: 20 }, (_, i) => `${i}: ${LONG}`);
   const log = Array.from({ length: 200 }, (_, i) => `line ${i}`).join("\n    ");
   const error = {

@@ -69,7 +69,7 @@ test("a theme that the nodes can't carry is left out with the reason, and so is 
 const drawsOf = (length: number, ...mix: string[]) =>
   Array.from({ length }, (_, i) => drawScenario(space, { family: `${i}`, trial: `${i}` }, planner, mix));
 
-test("the theme long-absence stops any node or a majority, briefly or past finality, alone or during another fault", () => {
+test("the theme long-absence stops any node or a majority, briefly or past finality, alone or during another fault (slow)", () => {
   const all = drawsOf(20, "long-absence");
   assert.ok(all.every(({ refused }) => !refused.includes("NR-PLAN-QUORUM")));
   const stories = all.map(({ document }) => faultsOf(document));
@@ -112,7 +112,7 @@ test("the node that must download long messages comes when the chain has many of
   assert.ok(Number(arrival?.atMs) >= 20 * calm.forecast.blockIntervalMs);
 });
 
-test("every first trial can be drawn for logos nodes, and drawn faults leave them the time to reconnect", () => {
+test("every first trial can be drawn for logos nodes, and drawn faults leave them the time to reconnect (slow)", () => {
   const { written: real, settings } = calmNetwork({ drawnSeed: "1", nodeKind: "logos" }, registry);
   const first = resolve(real, settings, registry);
   const logos: Planner = {

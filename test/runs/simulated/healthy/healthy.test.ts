@@ -4,7 +4,7 @@ import { binomialAtMost } from "../../../../lib/core/statistics/binomial.ts";
 import { repeats } from "../../../support/repeats.ts";
 import { caughtOf, HALF_SPEED, healthySeries, STALLED } from "./series.ts";
 
-test("healthy networks of all sizes pass, and make as many blocks as forecast", async () => {
+test("healthy networks of all sizes pass, and make as many blocks as forecast (slow)", async () => {
   const wanted = repeats({ few: 12, usual: 40 });
   const { runs, alarms, blocks, expected, sigma } = await healthySeries(wanted, "healthy");
   assert.equal(runs, wanted);
@@ -12,7 +12,7 @@ test("healthy networks of all sizes pass, and make as many blocks as forecast", 
   assert.ok(Math.abs(blocks - expected) < 3 * sigma, `${blocks} blocks, ${expected} expected, sigma ${sigma}`);
 });
 
-test("the liveness check detects a chain at half speed as often as its stated power predicts", async () => {
+test("the liveness check detects a chain at half speed as often as its stated power predicts (slow)", async () => {
   const runs = repeats({ few: 4, usual: 10 });
   const { caught, power } = await caughtOf(runs, "half", HALF_SPEED);
   assert.ok(power >= 0.95, `stated power ${power}`);

@@ -28,7 +28,7 @@ const network = (name: string, validators: number) =>
 const killing = (make: (chaos: ChaosBuilder) => ChaosBuilder) =>
   network("kills", 5).chaosWith(make).withRunDuration("150s");
 
-test("a run reports why faults were skipped, and is inconclusive if most are skipped", async () => {
+test("a run reports why faults were skipped, and is inconclusive if most are skipped (slow)", async () => {
   const some = await coverageOf(killing((c) => c.kill({ every: "15s", for: "14s", targets: one() })));
   assert.equal(some.verdict, "passed", some.why);
   assert.match(some.summary, /^3 of 9 planned faults were skipped \(.*at most 1 may be unavailable; /);

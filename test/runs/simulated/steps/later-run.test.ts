@@ -75,7 +75,7 @@ test("a later run has the saved chain and wallets, and steps go on with them", a
   assert.ok(run.stream === (await simulate(later, { seed: SEED })).stream, "the run repeats exactly");
 });
 
-test("workloads go on after a snapshot without steps, and only the new slots are judged", async () => {
+test("workloads go on after a snapshot without steps, and only the new slots are judged (slow)", async () => {
   const later = loaded(network().wallets(8).fromSnapshot(SAVED)).expectConsensusLiveness().expectConservation();
   const run = await simulate(later.build(), { seed: SEED });
   assertPassed(run);

@@ -11,7 +11,7 @@ const late = () =>
     .topologyWith((t) => t.validators(2).startedBySteps())
     .chainWith({ genesisIn: "10m" });
 
-test("a scenario without steps waits for a later genesis", async () => {
+test("a scenario without steps waits for a later genesis (slow)", async () => {
   const plan = mesh().chainWith({ genesisIn: "10m" }).expectConsensusLiveness().build();
   const run = await simulate(plan, { seed: "1" });
   assertPassed(run);
@@ -19,7 +19,7 @@ test("a scenario without steps waits for a later genesis", async () => {
   assert.ok((run.events.find(({ type }) => type === "block.seen")?.t ?? 0) > 600_000);
 });
 
-test("default deadlines allow for the time until the genesis and until a slot", async () => {
+test("default deadlines allow for the time until the genesis and until a slot (slow)", async () => {
   const run = await simulateSteps(async ({ nodes: [a, b], expect, ctx }) => {
     await a.start();
     await b.start({ peers: [a] });
@@ -34,7 +34,7 @@ test("default deadlines allow for the time until the genesis and until a slot", 
   assertPassed(run);
 });
 
-test("a run with a workload passes its stage heal if the steps end before the genesis", async () => {
+test("a run with a workload passes its stage heal if the steps end before the genesis (slow)", async () => {
   const network = late()
     .wallets(4)
     .transactionsWith((txs) => txs.rate(1));

@@ -68,7 +68,7 @@ test("nodes of equal height on different chains are not within a block", async (
   assert.match(failureIn(run).seen, /on another branch|too low/);
 });
 
-test("a default deadline follows the block rate, and catches a node that stalls", async () => {
+test("a default deadline follows the block rate, and catches a node that stalls (slow)", async () => {
   const deadlines = [];
   for (const f of [0.9, 0.1]) {
     const network = mesh().topologyWith((t) => t.activeSlotCoeff(f).nodeConfigPatch(1, { misbehave: STALL }));

@@ -27,7 +27,7 @@ describe("standard output on a full disk", {
     });
   }
 
-  it("a run finishes even if its output is on a full disk", (t) => {
+  it("a run finishes even if its output is on a full disk (slow)", (t) => {
     const { cwd, status, stderr } = onFullDisk(t, ["run", scenario("smoke"), "--deployer", "sim"]);
     assert.match(stderr, DISK_FULL);
     assert.equal(status, 3);

@@ -39,7 +39,7 @@ function assertWhole(text: string): void {
 
 const PLAN = ["plan", "long.scenario.ts", "--json"];
 
-test("no output is lost when it is piped to a slow reader", async (t) => {
+test("no output is lost when it is piped to a slow reader (slow)", async (t) => {
   const child = startIn(t, LONG, [EXECUTABLE, ...PLAN]);
   const ended = once(child, "close");
   assertWhole(await readSlowly(child));
@@ -60,7 +60,7 @@ test("a slow reader gets all output even if another program has made the pipe no
   assert.equal((await ended)[0], 0);
 });
 
-test("a slow reader receives a scenario's own output before the plan", async (t) => {
+test("a slow reader receives a scenario's own output before the plan (slow)", async (t) => {
   const child = startIn(t, `console.log(" ".repeat(${MUCH}));\n${LONG}`, [EXECUTABLE, ...PLAN]);
   const text = await readSlowly(child);
   assert.equal(text.indexOf("{"), MUCH + 1);

@@ -106,7 +106,7 @@ async function supervised(
 }
 
 describe("a supervisor and its runner", () => {
-  it("a new answer and a hang of the node arrive without a request to the API server", async (t) => {
+  it("a new answer and a hang of the node arrive without a request to the API server (slow)", async (t) => {
     const { node, gateway, transport } = await supervised(t);
     assert.equal((await transport.request(WATCHED)).text, "first");
     const before = gateway.requests;
@@ -117,7 +117,7 @@ describe("a supervisor and its runner", () => {
     assert.equal(gateway.requests, before);
   });
 
-  it("a request doesn't time out because the runner was blocked, but still does if the node is silent", async (t) => {
+  it("a request doesn't time out because the runner was blocked, but still does if the node is silent (slow)", async (t) => {
     const { node, transport } = await supervised(t);
     node.hangsOn = "/silent";
     const answered = transport.request(INFO);
@@ -127,7 +127,7 @@ describe("a supervisor and its runner", () => {
     assert.equal(text, "first");
   });
 
-  it("the runner tries a port-forward if a stream falls silent before its node has started", async (t) => {
+  it("the runner tries a port-forward if a stream falls silent before its node has started (slow)", async (t) => {
     // A firewall that closes lets the first update through, and drops the rest without an error.
     const first = { base64: "", place: { id: "", offset: 0 }, state: { start: 0, exit: null } };
     const port = await listening(
@@ -158,7 +158,7 @@ describe("a supervisor and its runner", () => {
     );
   });
 
-  it("a node's own 502 is its answer, and a gateway's 502 is trouble of the cluster", async (t) => {
+  it("a node's own 502 is its answer, and a gateway's 502 is trouble of the cluster (slow)", async (t) => {
     const { node, gateway, transport, absences } = await supervised(t);
     node.status = 502;
     assert.equal((await transport.request(INFO)).status, 502);
@@ -167,7 +167,7 @@ describe("a supervisor and its runner", () => {
     await eventually("the event", async () => assert.equal(absences()[0], "API server"));
   });
 
-  it("a silent supervisor names its machine, and its last answer no longer counts", async (t) => {
+  it("a silent supervisor names its machine, and its last answer no longer counts (slow)", async (t) => {
     const { gateway, server, machines, pod, transport, absences } = await supervised(t);
     await transport.request(WATCHED);
     void machines.watch([pod]);

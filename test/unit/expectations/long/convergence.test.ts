@@ -207,7 +207,7 @@ test("the convergence check skips a fault if the next one starts before the node
   assert.deepEqual([judgement.figures.faults, judgement.figures.overtaken], [2, 1]);
 });
 
-test("the convergence check passes in a run with restarts, and fails with a stricter limit", async () => {
+test("the convergence check passes in a run with restarts, and fails with a stricter limit (slow)", async () => {
   const written = scenario("restarts")
     .topologyWith((t) => t.networkStar().validators(4))
     .enableNodeControl()

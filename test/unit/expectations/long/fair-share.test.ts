@@ -95,7 +95,7 @@ test("blocks that no log names leave fair shares open only if they could change 
   assert.match(summary, /^100 of 399 blocks don't name their leader/);
 });
 
-test("the fair-share check passes in a run of embedded nodes with unequal stakes", async () => {
+test("the fair-share check passes in a run of embedded nodes with unequal stakes (slow)", async () => {
   const written = scenario("shares")
     .topologyWith((t) => t.networkStar().validators(4).stake(0, 2_000))
     .expectFairShare()

@@ -19,7 +19,7 @@ function wrapper(t: TestContext, script: string): string {
 }
 
 describe("a program that is asked a question", () => {
-  it("has answered when it ends, even if its child keeps the output open; the child is ended", async (t) => {
+  it("has answered when it ends, even if its child keeps the output open; the child is ended (slow)", async (t) => {
     const pipe = join(scratch(t), "pipe");
     execFileSync("mkfifo", [pipe]);
     const childEnded = once(createReadStream(pipe).resume(), "end");

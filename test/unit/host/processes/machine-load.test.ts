@@ -48,7 +48,7 @@ test("reads each process once a second, however many nodes run in containers", a
   assert.ok(reads() <= seconds + 0.001, `${reads()} reads in ${seconds} s`);
 });
 
-test("detects that a node is starved of CPU even if its main thread is idle", async (t) => {
+test("detects that a node is starved of CPU even if its main thread is idle (slow)", async (t) => {
   if (process.platform !== "linux") return t.skip("only Linux tells how long threads wait");
   // Real nodes do their work in other threads. This one runs two busy threads per core.
   const program = `const { Worker } = require("node:worker_threads");

@@ -67,7 +67,7 @@ test("wallets created in batches are the same as those created in one call", () 
   assert.deepEqual(wallets.first(5)[4], { secret: walletSecret("parts", 4), key: signer.key, isSecret: false, pk });
 });
 
-test("creating many wallets yields to other work, reports progress, and can be aborted", async () => {
+test("creating many wallets yields to other work, reports progress, and can be aborted (slow)", async () => {
   const plan = planWith("many", 1_000_000, 1_000_000);
   const lines: string[] = [];
   const events: EventSink = { emit: (type, data) => void lines.push(`${type} ${JSON.stringify(data)}`) };

@@ -64,7 +64,7 @@ test("the curve decoder accepts exactly the point encodings that noble accepts i
   }
 });
 
-test("sums and multiples of random points match noble's", () => {
+test("sums and multiples of random points match noble's (slow)", () => {
   const scalars = fc.sample(fc.bigInt(0n, ORDER - 1n), { numRuns: 200, seed: 1, unbiased: true });
   const edges = [0n, 1n, 2n, 15n, 16n, 2n ** 252n - 1n, 2n ** 252n, ORDER - 1n];
   const points = randomBytes(200).flatMap((bytes) => decodeWithNoble(bytes) ?? []);

@@ -14,7 +14,7 @@ import { scratch } from "../../../support/program.ts";
 
 const bytes = (minLength: number, maxLength = minLength) => fc.uint8Array({ minLength, maxLength });
 
-test("the fast signer's signatures pass strict verification by OpenSSL and noble", () => {
+test("the fast signer's signatures pass strict verification by OpenSSL and noble (slow)", () => {
   fc.assert(
     fc.property(bytes(32), bytes(0, 300), fc.nat(), (secret, message, at) => {
       const { key, sign } = openSignerOf(secret);

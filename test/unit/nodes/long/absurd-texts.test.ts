@@ -71,7 +71,7 @@ test("the log parsers return only numbers that an event can hold", () => {
   for (const line of LINES) for (const number of NUMBERS) readLine(line, line.replace(/\d+/g, number));
 });
 
-test("the log parsers finish in time on the longest lines", () => {
+test("the log parsers finish in time on the longest lines (slow)", () => {
   for (const part of ["said A panic occurred ", "\u009d", "UnresolvedReference "]) readLine(part, "".padEnd(MIB, part));
   for (const [what, random] of rounds("lines", 40)) {
     const line = random.pick(LINES);

@@ -82,7 +82,7 @@ test("the node client times out on a paused node that still accepts connections"
   assert.equal((await client.info({ timeoutMs: 20_000 })).height >= 0, true);
 });
 
-test("a request doesn't time out because this process was blocked, but still does if the node is silent", async (t) => {
+test("a request doesn't time out because this process was blocked, but still does if the node is silent (slow)", async (t) => {
   const { client } = await facing(t, ({ url }, response) => url === "/answers" && response.end("yes"));
   const ask = (path: string) => client.transport.request({ server: "api", method: "GET", path, timeoutMs: 2_000 });
   const answered = ask("/answers");

@@ -97,7 +97,7 @@ test("the builder accepts or refuses random arguments without crashing", () => {
   assert.ok(accepted > 0, "nothing was accepted");
 });
 
-test("random --set flags are accepted or refused without a crash", () => {
+test("random --set flags are accepted or refused without a crash (slow)", () => {
   const paths = [
     "v",
     "durationMs",

@@ -59,7 +59,7 @@ const needsBoth = (actions: readonly Action[]) =>
   actions.some(({ kind }) => kind === "join") &&
   actions.some(({ kind, count }) => kind === "split" && Number(count) >= 100);
 
-test("shrinking keeps only the needed actions, removes their times, and lowers a size to near its threshold", async () => {
+test("shrinking keeps only the needed actions, removes their times, and lowers a size to near its threshold (slow)", async () => {
   const { best } = await shrunk(needsBoth);
   const [join, split, ...others] = listIn(best);
   assert.deepEqual([join, Object.keys(split ?? {}), others], [{ kind: "join" }, ["kind", "count"], []]);
@@ -67,7 +67,7 @@ test("shrinking keeps only the needed actions, removes their times, and lowers a
   assert.equal(best.topology.validators, 1);
 });
 
-test("shrinking first tries the blamed action alone, and then the list without the actions that never started", async () => {
+test("shrinking first tries the blamed action alone, and then the list without the actions that never started (slow)", async () => {
   const all = actionsOf(forty.document);
   const { tried } = await shrunk(needsBoth, { ...failure, actions: { named: all[28], unstarted: all.slice(30) } });
   assert.deepEqual(tried.slice(0, 2), [[all[28]?.action], listIn(forty.document).slice(0, 30)]);
@@ -84,7 +84,7 @@ function guessed(written: WrittenPlan, wanted: Failure, nodeKind?: string) {
   return guesses(written.document, wanted, accept).map(([, document]) => document);
 }
 
-test("outside the simulation, shrinking first tries only the blamed operation, in its simplest form and in a short run", () => {
+test("outside the simulation, shrinking first tries only the blamed operation, in its simplest form and in a short run (slow)", () => {
   const written = scenario("flaw")
     .topologyWith((t) => t.validators(4))
     .operationsWith((ops) =>

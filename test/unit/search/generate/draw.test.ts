@@ -30,7 +30,7 @@ function draws(builder: ScenarioBuilder, length: number, deployer = "sim", famil
   });
 }
 
-test("drawn plans pass the checks without a warning, and cover every kind of fault", () => {
+test("drawn plans pass the checks without a warning, and cover every kind of fault (slow)", () => {
   // Containers have no faults of disks, and only a theme knows the providers of Blend.
   const [ofDisks, ofThemes] = [
     ["disk-full", "power-cut"],
@@ -89,7 +89,7 @@ test("a node with its own patch stays in networks of every size", () => {
     assert.equal(plan.topology.nodes.filter((one) => one.configPatch).length, 1);
 });
 
-test("impossible bounds are refused with their reason", () => {
+test("impossible bounds are refused with their reason (slow)", () => {
   assert.throws(() => five({ nodes: [7, 3], layouts: [] }).build(), /7 is more than 3.*the list is empty/s);
   assert.throws(() => draws(five({ faults: ["bandwidth"] }), 1), /bandwidth can't be drawn .* backend sim/);
   assert.throws(() => draws(five({ nodes: 2, stakes: 1, faults: ["pause"] }), 1), /NR-PLAN-QUORUM/);

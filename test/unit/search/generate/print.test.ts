@@ -120,7 +120,7 @@ test("a user's text stays text in a printed scenario, and a secret comes from it
   assert.throws(() => evaluate(source), /needs the environment variable API_TOKEN/);
 });
 
-test("a printed scenario with thousands of requests can be loaded", () => {
+test("a printed scenario with thousands of requests can be loaded (slow)", () => {
   const { document } = scenario("many")
     .topologyWith((t) => t.validators(1))
     .oddRequestsWith((requests) => {

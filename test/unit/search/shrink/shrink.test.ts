@@ -50,7 +50,7 @@ async function shrunk(outcome: (hasBoth: boolean) => Trial, { isExact = true, jo
   return { ...best, kinds: faultsOf(best).map(({ kind }) => kind) };
 }
 
-test("shrinking leaves the needed faults at round times, whatever the number of workers", async () => {
+test("shrinking leaves the needed faults at round times, whatever the number of workers (slow)", async () => {
   const best = await shrunk((hasBoth) => (hasBoth ? FAILED : PASSED));
   assert.deepEqual(
     faultsOf(best).map(({ kind, atMs, targets }) => [kind, atMs, targets]),
@@ -68,7 +68,7 @@ test("shrinking doesn't slide to another finding of the same expectation", async
   assert.deepEqual((await shrunk((hasBoth) => (hasBoth ? FAILED : other))).kinds, ["wipe", "pause"]);
 });
 
-test("a failure that shows every second time shrinks, even among inconclusive runs", async () => {
+test("a failure that shows every second time shrinks, even among inconclusive runs (slow)", async () => {
   const random = randomStream("coin");
   const outcome = (hasBoth: boolean) =>
     random.pick<Trial>([hasBoth ? FAILED : PASSED, PASSED, { ...PASSED, verdict: "inconclusive" }]);

@@ -44,7 +44,7 @@ async function rejects(work: Promise<unknown>, code: ErrorCode, message: RegExp)
 
 const ranges = async (server: FileServer) => (await server.requests()).map(({ range }) => range);
 
-test("completes a download despite dropped connections, server errors and a file that changes", async (t) => {
+test("completes a download despite dropped connections, server errors and a file that changes (slow)", async (t) => {
   const { folder, body, server, path, get } = await prepare(t);
   const digest = execFileSync("sha256sum", [join(folder, "file.bin")], { encoding: "utf8" }).split(" ")[0] ?? "";
   const asked = async (plan: string) =>
@@ -67,7 +67,7 @@ test("completes a download despite dropped connections, server errors and a file
   }
 });
 
-test("reconnects and resumes when a server stops sending", async (t) => {
+test("reconnects and resumes when a server stops sending (slow)", async (t) => {
   const { body, server, path } = await prepare(t);
   const retries: string[] = [];
   const silenceMs = 30_000;
@@ -103,7 +103,7 @@ test("waits for as long as a rate limit asks, and names one that gives no time",
   await assert.rejects(get("exhausted"), { code: "NR-HOST-DOWNLOAD", hint: /rate limit is used up/ });
 });
 
-test("reports the URL and the server's answer when a download fails", async (t) => {
+test("reports the URL and the server's answer when a download fails (slow)", async (t) => {
   const { server, get } = await prepare(t);
   await rejects(
     get("missing"),

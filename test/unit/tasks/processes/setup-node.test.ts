@@ -27,7 +27,7 @@ async function prepare(t: TestContext, program: string) {
   return { cwd, tar, sha256, url: `url=${server.url}/good`, run };
 }
 
-test("setup-node downloads a release, verifies its checksum, and says how to use it", async (t) => {
+test("setup-node downloads a release, verifies its checksum, and says how to use it (slow)", async (t) => {
   const { cwd, sha256, url, run } = await prepare(t, "logos-blockchain-node");
   const wrong = await run(url, `sha256=${"0".repeat(64)}`);
   assert.match(wrong.stderr, /NR-HOST-CHECKSUM/);
@@ -46,7 +46,7 @@ test("setup-node refuses a local archive that doesn't contain the node binary", 
   assert.equal(existsSync(join(cwd, "node")), false);
 });
 
-test("setup-node installs nothing if the archive isn't the one that the release lists", async (t) => {
+test("setup-node installs nothing if the archive isn't the one that the release lists (slow)", async (t) => {
   const { cwd, tar, sha256, run } = await prepare(t, "logos-blockchain-node");
   let digest = `sha256:${"0".repeat(64)}`;
   const server = createServer(({ url }, response) => {

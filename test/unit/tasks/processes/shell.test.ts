@@ -97,7 +97,7 @@ test("reports a failed command with its last lines of output", async () => {
   assert.equal(commandError(new Error("other"), ""), null);
 });
 
-test("an abort kills commands and all their child processes", async (t) => {
+test("an abort kills commands and all their child processes (slow)", async (t) => {
   const folder = scratch(t);
   const abort = new AbortController();
   const shell = openShell({ folder, env: { ...process.env, MARK: folder }, clock, signal: abort.signal });
@@ -146,7 +146,7 @@ test("a timeout and kill end a command and its children without ps, and print no
   assert.deepEqual([stdout, stderr], ["SIGTERM\nSIGKILL\nSIGTERM\n", ""]);
 });
 
-test("closing kills what a finished command left behind, on systems that hide such programs", async (t) => {
+test("closing kills what a finished command left behind, on systems that hide such programs (slow)", async (t) => {
   const shell = openShell({ folder: "/", env: process.env, clock, signal, killsLeftovers: true });
   const pid = Number((await shell.$`sleep 600 >/dev/null 2>&1 & echo $!`).stdout);
   const left = identify(pid) ?? assert.fail("the program isn't running");

@@ -58,7 +58,7 @@ describe("the connection to an API server", { concurrency: true }, () => {
     assert.deepEqual(await Promise.all(paths.map(outagesOf)), [true, false]);
   });
 
-  it("repeats a renewal of the login that fails, and reports the wait as an outage", async (t) => {
+  it("repeats a renewal of the login that fails, and reports the wait as an outage (slow)", async (t) => {
     const calls = join(scratch(t), "calls");
     const script = `echo >> "$0"; case $(($(wc -l < "$0"))) in 2|3|4) exit 1;; esac; echo '{"status": {"token": "t"}}'`;
     const { api, outages } = await connected(t, [200, 401], { exec: { command: "sh", args: ["-c", script, calls] } });

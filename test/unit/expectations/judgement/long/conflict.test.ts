@@ -53,7 +53,7 @@ test("late blocks cause no more conflicts than the bound when the smaller id bre
   }
 });
 
-test("conflicts at the LIB are as frequent as computed when the first block seen breaks ties", () => {
+test("conflicts at the LIB are as frequent as computed when the first block seen breaks ties (slow)", () => {
   for (const { nodes, k, slots } of [
     { nodes: 2, k: 4, slots: 30 },
     { nodes: 3, k: 4, slots: 45 },

@@ -79,7 +79,7 @@ describe("the fast clock, with the sanitizer for undefined behaviour", { skip, t
     within(await timeOf("spin beside a sleeper", 1), 1_000, 2_000);
   });
 
-  test("computing takes its CPU time, although five other processes share its core", async (t) => {
+  test("computing takes its CPU time, although five other processes share its core (slow)", async (t) => {
     const [, core = "0"] = /Cpus_allowed_list:\s*(\d+)/.exec(readFileSync("/proc/self/status", "utf8")) ?? [];
     for (let i = 0; i < 5; i++) {
       const rival = spawn("taskset", ["-c", core, waits, "compute", "10"]);

@@ -147,7 +147,7 @@ test("kills a guardian that doesn't answer a stop request", async (t) => {
   assert.equal(lookAt(paused), null);
 });
 
-test("reports a process that starts after its caller stopped waiting", async (t) => {
+test("reports a process that starts after its caller stopped waiting (slow)", async (t) => {
   const { id, own: late, hurry } = await hurriedGuardian(t, "late");
   const started: string[] = [];
   const listen = (name: string) => ({
@@ -178,7 +178,7 @@ test("reports a process that starts after its caller stopped waiting", async (t)
 
 const LOG_FLOOD = `i=0; while [ $i -lt 11 ]; do head -c 10000000 /dev/zero | tr '\\0' '\\n'; i=$((i + 1)); done; echo last`;
 
-test("truncates a log that grows too long, reports that once, and keeps the last line", async () => {
+test("truncates a log that grows too long, reports that once, and keeps the last line (slow)", async () => {
   const log = join(folder, "chatty.log");
   let cuts = 0;
   const node = await guardian.spawn(spec("chatty", `${LOG_FLOOD}; exec sleep 600`), {
@@ -222,7 +222,7 @@ test("reports a coded error when the guardian can't start", async () => {
   );
 });
 
-test("kills a guardian that finishes cleaning up but then hangs instead of exiting", async (t) => {
+test("kills a guardian that finishes cleaning up but then hangs instead of exiting (slow)", async (t) => {
   const hang =
     'data:text/javascript,process.on("exit", () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0))';
   const hanging = await startGuardian({

@@ -47,7 +47,7 @@ async function travelTime(
   return performance.now() - start;
 }
 
-test("a blocked link disconnects immediately, stays blocked after a restart, and reconnects when unblocked", async (t) => {
+test("a blocked link disconnects immediately, stays blocked after a restart, and reconnects when unblocked (slow)", async (t) => {
   const network = await layOut(t, { validators: 2 });
   await boot(network);
   const [a, b] = network.nodes as [TestNode, TestNode];
@@ -78,7 +78,7 @@ test("a blocked link disconnects immediately, stays blocked after a restart, and
   });
 });
 
-test("a link delay applies in one direction only, and survives a restart", async (t) => {
+test("a link delay applies in one direction only, and survives a restart (slow)", async (t) => {
   const network = await layOut(t, { validators: 2, wallets: 40, chainStartsIn: 3_600_000 });
   await boot(network);
   const [a, b] = network.nodes as [TestNode, TestNode];

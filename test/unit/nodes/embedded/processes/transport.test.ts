@@ -170,7 +170,7 @@ test("a second connection from the same peer replaces the first", async (t) => {
   await hasPeers(node, 0);
 });
 
-test("two nodes that dial each other at the same time keep one connection", async (t) => {
+test("two nodes that dial each other at the same time keep one connection (slow)", async (t) => {
   const network = await layOut(t, { validators: 4, layout: "full", chainStartsIn: 3_600_000 });
   await boot(network);
   for (const node of network.nodes) {
@@ -184,13 +184,13 @@ test("two nodes that dial each other at the same time keep one connection", asyn
 
 test("unresponsive peer connections time out", { concurrency: true }, async (t) => {
   await Promise.all([
-    t.test("the embedded node closes a connection that never sends a greeting", async (t) => {
+    t.test("the embedded node closes a connection that never sends a greeting (slow)", async (t) => {
       const { node } = await alone(t);
       const stranger = new Stranger(node);
       await stranger.closed;
       await logs(node, "the peer sent no greeting");
     }),
-    t.test("the embedded node disconnects a paused peer, and reconnects when it resumes", async (t) => {
+    t.test("the embedded node disconnects a paused peer, and reconnects when it resumes (slow)", async (t) => {
       const network = await layOut(t, { validators: 2, chainStartsIn: 3_600_000 });
       await boot(network);
       const [a, b] = network.nodes as [TestNode, TestNode];

@@ -18,7 +18,7 @@ const WHOLE: NomosSettings = {
   image: undefined,
 };
 
-test("findInstallation finds the executor next to the node, as well as the circuits and KZG parameters", async () => {
+test("findInstallation finds the executor next to the node, as well as the circuits and KZG parameters (slow)", async () => {
   const found = await findInstallation({ ...WHOLE, executor: undefined }, {}, new Set(["validator", "executor"]));
   assert.deepEqual(
     [...found.programs.values()].map(({ path }) => path),

@@ -43,7 +43,7 @@ export const tagged = network("tagged").tag("smoke").build();`,
   return { root, say, planned };
 }
 
-test("a flag beats the environment, which beats the preset, which beats the project's defaults", async (t) => {
+test("a flag beats the environment, which beats the preset, which beats the project's defaults (slow)", async (t) => {
   const { planned } = project(t);
   assert.equal(await planned(""), "sim of-file 3 12 0.5");
   assert.equal(await planned("--preset plain"), "local of-file 2 12 0.9");

@@ -28,7 +28,7 @@ function suite(t: TestContext, text = FILE) {
   return { run, listed };
 }
 
-test("--list shows each test with its line, its tags, and why it would be skipped", async (t) => {
+test("--list shows each test with its line, its tags, and why it would be skipped (slow)", async (t) => {
   const { stdout, code } = await suite(t).run("tests", "--list");
   assert.equal(
     stdout,

@@ -73,7 +73,7 @@ test("selecting transactions stays fast when thousands of them wait for the same
   assert.ok(common < 5 * own, `${common.toFixed(0)} ms against ${own.toFixed(0)} ms`);
 });
 
-test("holding a block with thousands of missing blobs doesn't take quadratic time", () => {
+test("holding a block with thousands of missing blobs doesn't take quadratic time (slow)", () => {
   const da: DaParams = { shares: 1, needed: 1, members: [["absent"]], samples: 1 };
   const world = createWorld({ nodes: 2, consensus: { f: 1 }, da });
   const [victim, leader] = world.names as [string, string];

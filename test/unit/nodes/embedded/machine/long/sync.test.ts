@@ -38,7 +38,7 @@ for (const topology of ["star", "full"] as const) {
   }
 }
 
-test("a late joiner fetches several batches of blocks within two slots, then proposes", () => {
+test("a late joiner fetches several batches of blocks within two slots, then proposes (slow)", () => {
   const world = createWorld({ nodes: 5, topology: "star", wallets: 10 });
   const late = "validator-4";
   const joined: number[] = [];

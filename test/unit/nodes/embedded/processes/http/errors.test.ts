@@ -190,7 +190,7 @@ test("the embedded node enforces a rate limit", async (t) => {
   assert.ok(answered <= 6 + 0.2 * seconds, `${answered} answers in ${seconds} s`);
 });
 
-test("the embedded node returns status 500 if a subnetwork doesn't acknowledge a dispersed share", async (t) => {
+test("the embedded node returns status 500 if a subnetwork doesn't acknowledge a dispersed share (slow)", async (t) => {
   const network = await layOut(t, { validators: 2, executors: 1 });
   const executor = must(network.nodes[2], "the executor");
   executor.start();
