@@ -225,7 +225,7 @@ export class Findings {
       this.#remember(file, false);
     }
     const who = "path" in origin ? `${session.shown(origin.path)} ${origin.isOwn ? "still" : "now"}` : `trial ${trial}`;
-    session.note(`${who} fails ${identityOf(failure)}${bug === identityOf(failure) ? "" : `: ${bug}`}`);
+    session.note(`${who} fails ${bug.startsWith(identityOf(failure)) ? bug : `${identityOf(failure)}: ${bug}`}`);
     return group;
   }
 

@@ -40,7 +40,7 @@ test("listed actions go to their nodes in order, and each waits until the chain 
     ["odd-requests 0 done", "odd-requests 1 refused", "operations 0 done", "operations 1 done", "operations 2 done"],
   );
   const [split, wrong, twin, payment] = madeIn(run);
-  assert.deepEqual([split?.what, wrong?.flaw, twin?.twinOf], ["7 outputs", "zero-output", [wrong?.tx]]);
+  assert.deepEqual([split?.what, wrong?.flaw, twin?.twinOf], ["a transfer with 7 outputs", "zero-output", [wrong?.tx]]);
   const block = run.events.find((event) => event.type === "block.seen" && event.txs.includes(split?.tx ?? ""));
   assert.ok(Number(block?.seq) < Number(wrong?.seq));
   const offer = run.events.filter((event) => event.type === "operation.offered").find(({ tx }) => tx === wrong?.tx);

@@ -257,7 +257,7 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
   ]),
   "spent-note": withNotes(async (_right, action) => {
     const inputs = await ownNotes(action, 1, 2);
-    await action.send("2 inputs", { inputs });
+    await action.send("a transfer with 2 inputs", { inputs });
     return [inputs];
   }),
   "wrong-depositor": withNotes(async ({ inputs }, { random, others }) => [

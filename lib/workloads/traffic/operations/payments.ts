@@ -35,14 +35,14 @@ export const split: KindOfOperation = {
   async run(action, { count }) {
     await action.aged();
     const pk = action.unknownId();
-    await action.send(`${count} outputs`, { outputs: times(count - 1, (index) => ({ value: 1 + (index % 3), pk })) });
+    await action.send(`a transfer with ${count} outputs`, { outputs: times(count - 1, (index) => ({ value: 1 + (index % 3), pk })) });
   },
 };
 
 /** Splits notes of this value off the wallet. */
 export async function ownNotes(action: ActionRun, count: number, value: number): Promise<OwnedNote[]> {
   const outputs = times(count, () => ({ value, pk: action.wallet.key }));
-  const { tx } = await action.send(`${count + 1} outputs`, { outputs });
+  const { tx } = await action.send(`a transfer with ${count + 1} outputs`, { outputs });
   return times(count, (index) => tx.noteOf(0, index));
 }
 
@@ -53,7 +53,7 @@ export const join: KindOfOperation = {
   async run(action, { count }) {
     const inputs = await ownNotes(action, count - 1, 1);
     await action.perhapsIncluded();
-    await action.send(`${count} inputs`, { inputs });
+    await action.send(`a transfer with ${count} inputs`, { inputs });
   },
 };
 
