@@ -98,7 +98,9 @@ function titleOf({ comparison, trials }: JoinedSearch, { length }: readonly Find
 function sentenceOf({ why, comparison }: JoinedSearch, [worst]: readonly Finding[], runningAt?: string): string {
   if (runningAt)
     return `This is how the search stood at ${runningAt.slice(11, 19)} UTC on ${runningAt.slice(0, 10)}. It had no verdict yet.`;
-  return worst?.harm && !comparison ? `${why}; the worst harm is that ${HARMS[worst.harm]}` : why;
+  // A broken rule is the least harm, and each finding names its own.
+  const harm = !comparison && worst?.harm !== "rule" && worst?.harm;
+  return harm ? `${why}; the worst harm is that ${HARMS[harm]}` : why;
 }
 
 function descriptionOf(search: JoinedSearch): Dashboard["description"] {

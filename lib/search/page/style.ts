@@ -28,6 +28,7 @@ export const SEARCH_STYLE = `
 .entry dd pre { margin: 0 }
 .facts { display: flex; flex-wrap: wrap; gap: 2px 6px; margin: 3px 0; align-items: baseline; font-size: 12px; color: var(--dim) }
 .steps { display: -webkit-box; -webkit-box-orient: vertical; -webkit-line-clamp: 2; overflow: hidden; font-size: 13px }
+.steps span:first-child:not(:only-child) { display: inline-block; max-width: 10.2em; overflow: hidden; white-space: nowrap; text-overflow: ellipsis; vertical-align: bottom }
 .steps span + span::before { color: var(--dim); content: " → " }
 .entry[open] .steps { display: none }
 .course { --gutter: 152px; --margin: 12px }
