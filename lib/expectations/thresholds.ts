@@ -200,7 +200,8 @@ function check(limit: ThresholdLimit, context: Context): Checked {
   const isOwn = subject.kind === "sample";
   const checked = isOwn ? checkSamples(limit, subject, context) : checkNodes(limit, subject, context);
   // The samples that were never recorded may have broken the limit.
-  const observer = isOwn ? subject.piece : "thresholds";
+  const recorder = subject.kind === "usage" ? context.evidence.plan.expectations.find(measuresNodes) : undefined;
+  const observer = isOwn ? subject.piece : (recorder?.name ?? "thresholds");
   const hasStopped = context.evidence.events.some((event) => event.type === "warning" && event.observer === observer);
   return hasStopped && checked.outcome === "passed"
     ? undecided(`${observer} stopped observing early`, checked.value)

@@ -26,7 +26,8 @@ export function guardListeners(
         if (piece.isWorkload) {
           events.emit("workload.ended", { workload: piece.name, outcome: "failed", why: text, figures: {}, ...place });
         } else {
-          events.emit("warning", { text: `expectation ${piece.name} missed evidence: ${text}`, gaveUp: true });
+          const said = `expectation ${piece.name} missed evidence: ${text}`;
+          events.emit("warning", { text: said, gaveUp: true, observer: piece.name });
         }
       }
     };

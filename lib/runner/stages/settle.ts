@@ -97,6 +97,7 @@ async function collect({ recorder }: Run, { context, observers }: Window, signal
         recorder.emit("warning", {
           text: `expectation ${name} failed to collect its evidence: ${errorText(thrown)}`,
           gaveUp: true,
+          observer: name,
         });
       }
     }),
