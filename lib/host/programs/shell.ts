@@ -58,7 +58,7 @@ export function openShell(given: ShellOptions): OpenShell {
   const start = ((command: string, _: readonly string[], options: Parameters<typeof spawn>[2]) => {
     if (signal.aborted) throw signal.reason;
     // zx itself would kill only the shell; close() kills the whole process group.
-    const { signal: _own, shell, ...rest } = options as typeof options & { signal?: AbortSignal };
+    const { signal: aborted, shell, ...rest } = options as typeof options & { signal?: AbortSignal };
     const own = { ...rest, env: { ...rest.env, ...given.marks, ...secrets }, detached: true };
     const child =
       shell === DIRECTLY ? spawnDirectly(command, own) : spawn(command, [], { ...own, ...(shell && { shell }) });
@@ -66,7 +66,10 @@ export function openShell(given: ShellOptions): OpenShell {
     if (pid === undefined) return child;
     running.add(pid);
     ownGroups.add(pid);
+    const abort = () => signalGroup(pid, "SIGTERM");
+    aborted?.addEventListener("abort", abort);
     child.once("close", () => {
+      aborted?.removeEventListener("abort", abort);
       running.delete(pid);
       ownGroups.delete(pid);
       if (killsLeftovers && signalGroup(pid, 0)) leftGroups.add(pid);

@@ -44,6 +44,12 @@ test("a command whose folder is missing says so, and a very long line doesn't ho
   assert.match(stderr, /true couldn't start.*folder/s);
 });
 
+test("a command ends when it is aborted", async (t) => {
+  const cwd = withTask(t, "const sleeping = $`sleep 600`.nothrow(); sleeping.abort(); await sleeping;");
+  const { code, stderr } = await nomosRun(t, ["task", "own"], { cwd });
+  assert.equal(code, 0, stderr);
+});
+
 test("zx's helpers work, and its cd lasts until the task ends", async (t) => {
   const cwd = withTask(t, 'cd("sub"); await $`touch a`; note(YAML.stringify(await glob("*")).trim());');
   mkdirSync(join(cwd, "sub"));
