@@ -36,13 +36,15 @@ export class PortOwners {
     const look = () => keys.map((key) => this.#reading?.owners.get(key)).find((owner) => owner !== undefined);
     const isFresh = this.#reading && systemClock.now() - this.#reading.at < FRESH_MS;
     if (isFresh && look() !== undefined) return look();
-    this.#reading = { owners: this.#read(), at: systemClock.now() };
+    const open = openSockets();
+    if (!open.some(([key]) => keys.includes(key))) return undefined;
+    this.#reading = { owners: this.#read(open), at: systemClock.now() };
     return look();
   }
 
-  #read(): Map<string, string | null> {
+  #read(open: ReturnType<typeof openSockets>): Map<string, string | null> {
     // A socket that closes between these readings is missing from the second, and so isn't taken for a stranger's.
-    const before = new Set(openSockets().map(([, inode]) => inode));
+    const before = new Set(open.map(([, inode]) => inode));
     const holders = holdersIn(this.#runId);
     const lasting = openSockets().filter(([, inode]) => before.has(inode) || holders.has(inode));
     return new Map(lasting.map(([key, inode]) => [key, holders.get(inode) ?? null]));
