@@ -15,6 +15,7 @@ import type { Queue } from "../runs/queue.ts";
 import type { EndedRun, Scenario } from "../runs/table.ts";
 import { bugOf, type Failure, mainFailures } from "../triage/failure.ts";
 import {
+  currentName,
   findingNamed,
   findingOf,
   hasManyCauses,
@@ -124,7 +125,7 @@ export class Comparison {
       ({ side, program, clock }) => side === "old" && program === own?.program && clock === own.clock,
     );
     // Nothing identifies an old build without a version.
-    if (this.identities.old) this.#recalled = new Set(earlier.flatMap(({ seen }) => seen));
+    if (this.identities.old) this.#recalled = new Set(earlier.flatMap(({ seen }) => seen.map(currentName)));
     if (this.isSameFile) session.note("both builds are identical, so they aren't tested together in one network");
     else if (shard.index === 1)
       this.together = new Together(this.#scenarios, queue.table, (one) => this.#hasShown("old", one));

@@ -306,7 +306,10 @@ export class Findings {
     const isDone = shrunk.end === "smallest" || shrunk.end === "lost" || file.isEdited;
     this.#remember(file, isDone, bugOf(file.evidence.failure).replace(APART, ""));
     if (shrunk.shownBy) this.#untie(group, file.evidence.symptoms);
-    for (const symptom of file.evidence.symptoms) group.symptoms.set(bugOf(symptom), symptom);
+    const standsAlone = (one: Failure) =>
+      isLooselyTied(one, file.evidence.failure) && (this.groups.has(bugOf(one)) || this.markOf(one) !== undefined);
+    for (const symptom of file.evidence.symptoms)
+      if (!standsAlone(symptom)) group.symptoms.set(bugOf(symptom), symptom);
     group.symptoms.delete(bugOf(file.failure));
     this.#split(group);
     const linking = [...this.groups].filter(([, other]) => other.file.evidence.otherBugs.includes(bugOf(file.failure)));

@@ -42,14 +42,19 @@ export function isLocal({ topic }: Observation): boolean {
   return ["value", "relation"].includes(topic);
 }
 
+/** Stored pipelines and records call a known bug a known fault. */
+export function currentName(stored: string): string {
+  return stored.replace(/^known fault\b/, "known bug");
+}
+
 export function isAccepted(written: string, accept: readonly string[]): boolean {
-  // Stored pipelines and records call a known bug a known fault.
-  const current = (one: string) => one.replace(/^known fault\b/, "known bug");
-  const name = current(written);
+  const name = currentName(written);
   // The name of a broken rule covers all ways to break it, as it did before those had names.
   const covers = (one: string) =>
     name === one || (/^finding (?!panic$)[\w-]+( \(.*\))?$/.test(one) && name.startsWith(`${one}: `));
-  return accept.map(current).some((one) => (/[*…]$/.test(one) ? name.startsWith(one.replace(/\*$/, "")) : covers(one)));
+  return accept
+    .map(currentName)
+    .some((one) => (/[*…]$/.test(one) ? name.startsWith(one.replace(/\*$/, "")) : covers(one)));
 }
 
 export function findingNamed(bug: string, rest?: string): Observation {

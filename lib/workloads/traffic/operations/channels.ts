@@ -178,6 +178,8 @@ export const withdrawal: KindOfOperation = {
     const acts = [{ type: "withdraw", inputs, ...signed() } as const];
     const { tx } = await action.send(`a withdrawal of ${counted(inputs.length, "note")}`, { acts });
     await action.perhapsIncluded();
-    await action.send("a transfer of notes that left a channel", { inputs: times(inputs.length, (index) => tx.noteOf(0, index)) });
+    await action.send("a transfer of notes that left a channel", {
+      inputs: times(inputs.length, (index) => tx.noteOf(0, index)),
+    });
   },
 };

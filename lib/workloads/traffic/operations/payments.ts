@@ -35,7 +35,9 @@ export const split: KindOfOperation = {
   async run(action, { count }) {
     await action.aged();
     const pk = action.unknownId();
-    await action.send(`a transfer with ${count} outputs`, { outputs: times(count - 1, (index) => ({ value: 1 + (index % 3), pk })) });
+    await action.send(`a transfer with ${count} outputs`, {
+      outputs: times(count - 1, (index) => ({ value: 1 + (index % 3), pk })),
+    });
   },
 };
 
