@@ -57,7 +57,7 @@ const REFUSED_BY_CLUSTER = /\/(first-run|push|refused)\.test\.ts$/;
 const DISRUPTS_CLUSTER = /\/api-server\.test\.ts$/;
 /** Tests that take long. One that started last would leave processors idle. */
 const STARTS_FIRST =
-  /^test\/(needs\/(release\/|compose\/filter\.|k8s\/(node-kinds|rights)\.)|runs\/attach\/|unit\/(host\/processes\/guardian|stand-in|tasks)\/)/;
+  /^test\/(needs\/(release\/|deno\/(equal|loading)\.|compose\/filter\.|k8s\/(node-kinds|rights)\.)|runs\/attach\/|unit\/(host\/processes\/guardian|stand-in|tasks)\/)/;
 
 /** Splits files into those that match and the others. */
 export function split(files: readonly string[], pattern: RegExp): [matching: string[], others: string[]] {

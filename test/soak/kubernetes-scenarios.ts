@@ -5,11 +5,12 @@ import { FAST, ON_K8S, passes } from "../needs/k8s/cluster-world.ts";
 import { scenario } from "../support/program.ts";
 import { undisturbed } from "../support/undisturbed.ts";
 
-/** The tests in test/needs/k8s run the other shipped scenarios, which use every capability that these use. */
+/** The tests in test/needs/k8s run the other shipped scenarios. */
 const SHIPPED = [
   "data-availability",
   "rolling-restart",
   "late-join",
+  "slow-links",
   "custom-expectation",
   "custom-workload",
   "ramp",

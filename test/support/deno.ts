@@ -9,6 +9,8 @@ const SYSTEM = `${process.platform}-${process.arch}`;
 
 const CLI = join(REPOSITORY, "cli.ts");
 
+const CACHE = join(REPOSITORY, "node_modules/.cache/deno");
+
 const DENO = join(REPOSITORY, "node_modules/@deno", PACKAGES[SYSTEM] ?? SYSTEM, "deno");
 
 /** Command that runs the sources with Deno. */
@@ -22,5 +24,8 @@ export function denoAlone(folder: string): Record<string, string> {
   const bin = join(folder, "bin");
   mkdirSync(bin);
   symlinkSync(DENO, join(bin, "deno"));
+  // With an empty cache, Deno compiles all sources first, which takes longer than most tests.
+  for (const needed of [CACHE, join(folder, "home/.cache")]) mkdirSync(needed, { recursive: true });
+  symlinkSync(CACHE, join(folder, "home/.cache/deno"));
   return { PATH: bin, HOME: join(folder, "home"), NO_COLOR: "1" };
 }

@@ -6,11 +6,12 @@ import { after } from "node:test";
 import { denoAlone, UNDER_DENO } from "../../support/deno.ts";
 import { testLoading } from "../../support/loading-cases.ts";
 
-// One home folder for all tests, where Deno caches the compiled program.
 const lab = mkdtempSync(join(tmpdir(), "nomos-run-test-"));
 after(() => rmSync(lab, { recursive: true }));
 const env = denoAlone(lab);
-const [deno, ...underDeno] = UNDER_DENO;
+const [deno] = UNDER_DENO;
+/** The built package starts within a fraction of the time that the sources need. */
+const underDeno = ["run", "-A", join(import.meta.dirname, "../../../dist/npm/package/cli.js")];
 
 /** Deno's type stripper doesn't say what is wrong or where, so these messages come from esbuild. */
 const WORDS = {
@@ -20,7 +21,7 @@ const WORDS = {
 };
 
 testLoading(
-  "the sources under Deno",
+  "the package under Deno",
   (folder, written) =>
     spawnSync(deno, [...underDeno, "plan", written, "--json"], {
       cwd: folder,
