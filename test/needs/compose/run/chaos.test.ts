@@ -98,7 +98,11 @@ test("passes the chaos scenario in containers and removes all of them", (t) =>
     assert.equal(report.verdict, "passed");
     assert.equal(report.deployer, "compose");
     assert.equal(report.inventory.created, report.inventory.removed);
-    assert.deepEqual(report.inventory.items.map(({ kind, name }) => `${kind} ${name}`).toSorted(), [
+    // If one of its two subnets is taken, a run removes the other network and makes both again.
+    const made = report.inventory.items.filter(
+      ({ kind, name }, i, all) => kind !== "network" || all.findLastIndex((other) => other.name === name) === i,
+    );
+    assert.deepEqual(made.map(({ kind, name }) => `${kind} ${name}`).toSorted(), [
       ...NODES.map((node) => `container ${project}_${node}_1`),
       `network ${project}_control`,
       `network ${project}_peers`,
