@@ -38,8 +38,8 @@ export function asWrongUse(thrown: unknown, { topology, wallets }: Plan): unknow
   if (!(thrown instanceof TypeError || thrown instanceof ReferenceError)) return thrown;
   const named = [...new Set(wallets.named?.map(({ name, copyOf }) => copyOf ?? name))];
   const owners = named.length === 0 ? "has no named wallets" : `its wallets are ${names(named)}`;
-  const hint = thrown.message.startsWith("$ is not")
-    ? "Steps run commands with ctx.$."
+  const hint = thrown.message.includes("$ is not")
+    ? "Steps run commands with the $ of their ctx: .steps(async ({ ctx }) => { await ctx.$`ls`; })"
     : `Check the names in this line. The network has ${counted(topology.nodes.length, "node")}, and ${owners}.`;
   return wrongUse(`the steps have a mistake: ${thrown.message}`, hint);
 }
