@@ -71,6 +71,7 @@ const COMPONENTS = {
 } as const;
 type Component = keyof typeof COMPONENTS;
 const NEEDS_COMPONENT = /^test\/needs\//;
+const TESTS_PACKAGE = /^test\/needs\/(deno\/loading|release\/npm-package)\./;
 
 const { values } = parseArgs({
   options: {
@@ -202,6 +203,13 @@ function reportLeftOut(files: readonly string[]): void {
   );
 }
 
+/** Builds the executable, and the npm package if one of these files tests it. */
+async function buildFor(files: readonly string[]): Promise<void> {
+  const build = (...flags: string[]) => promisify(execFile)(process.execPath, ["build.mjs", ...flags]);
+  await build();
+  if (files.some((file) => TESTS_PACKAGE.test(file))) await build("--npm");
+}
+
 async function allTests(files: readonly string[]): Promise<void> {
   const processors = availableParallelism();
   const { inCluster, paced, longSlots, computed, busy } = phasesOf(files, processors, runsAll);
@@ -253,9 +261,10 @@ if (!values["checks-only"]) {
   if (values.quick) {
     await runPhases([quickPhase(files, availableParallelism())]);
   } else {
-    await Promise.all([checking, promisify(execFile)(process.execPath, ["build.mjs"]), bundleStandIns()]);
     const wanted = files.filter((file) => runsAll || !isSlow(file) || MAIN_PATH_TITLES.has(file));
-    await allTests([...wanted, ...chosen(componentTests(required))]);
+    wanted.push(...chosen(componentTests(required)));
+    await Promise.all([checking, buildFor(wanted), bundleStandIns()]);
+    await allTests(wanted);
     if (!runsAll) reportLeftOut(files.filter(isSlow));
   }
   writeDurations();

@@ -32,6 +32,7 @@ const supported = newest.filter((version) => lineOf(version) % 2 === 0 || versio
 
 test("the packed package passes smoke on every line of Node", async (t) => {
   const folder = scratch(t);
+  execFileSync(process.execPath, [join(REPOSITORY, "build.mjs"), "--npm"], { stdio: "pipe" });
   installPacked(folder);
   for (const version of [PINNED.oldestOwn, ...supported]) {
     await t.test(`Node ${version}`, (own) =>

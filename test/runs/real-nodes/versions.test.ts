@@ -21,8 +21,10 @@ export default scenario("versions")
 const RESTORE = `import { scenario } from "nomos-run";
 export default scenario("restore")
   .topologyWith((t) => t.networkFull().validators(2).activeSlotCoeff(0.9).securityParam(100))
-  .steps(async ({ nodes: [, b], expect, snapshots }) => {
+  .steps(async ({ nodes: [, b], expect, sleep, snapshots }) => {
     await expect(b).toReachHeight(5);
+    // A node has two seconds to store a block, and one that began late gets all five at once.
+    await sleep("3s");
     await b.stop();
     await b.restore((await snapshots.save("early", { nodes: [b] })).of(b));
     await b.start();

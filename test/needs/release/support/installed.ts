@@ -39,9 +39,8 @@ export function userWith(node: string, folder: string): NodeJS.ProcessEnv {
   return { ...Object.fromEntries(kept), ...own };
 }
 
-/** Builds and packs the package, and installs the archive in an empty folder. */
+/** Packs the package that `build.mjs --npm` has built, and installs the archive in an empty folder. */
 export function installPacked(folder: string): void {
-  execFileSync(process.execPath, [join(REPOSITORY, "build.mjs"), "--npm"], { stdio: "pipe" });
   const args = ["pack", join(REPOSITORY, "dist/npm/package"), "--silent"];
   install(folder, `./${execFileSync("npm", args, { cwd: folder, encoding: "utf8" }).trim()}`, process.execPath);
 }
