@@ -77,9 +77,10 @@ async function soughtFailure(run: Run, network: Network, sought: SoughtFailure, 
     const evidence = evidenceSoFar(run, network);
     const judgement = kind.judge({ ...evidence, knownFaults: knownFaultsFor(evidence, kind.kind) }, options);
     const { outcome } = new Excuses(evidence.events).weigh(judgement, kind.dependsOnPace);
-    return (
-      outcome === "failed" && kind.results?.kindsOfFinding?.(judgement, evidence).includes(sought.finding) === true
-    );
+    // A rule that waits for something is kept again once that comes, so the whole run might pass.
+    const lasting = judgement.violations?.filter(({ lateSinceMs }) => lateSinceMs === undefined);
+    const certain = lasting && kind.results?.hasKnownFaults ? { ...judgement, violations: lasting } : judgement;
+    return outcome === "failed" && kind.results?.kindsOfFinding?.(certain, evidence).includes(sought.finding) === true;
   };
   // A broken rule stays broken, and a node that was behind for too long stays late even if it catches up.
   const isFinal = ({ kind }: NonNullable<typeof watched>) =>

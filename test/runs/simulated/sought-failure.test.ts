@@ -31,3 +31,19 @@ test("a shrinking run ends once a node has been behind for too long, and not soo
   assert.ok(failuresOf(run.report, run).some(({ finding }) => finding === "node behind"));
   assert.ok(Number(run.events.at(-1)?.t) < 120_000, `it took ${run.events.at(-1)?.t} ms`);
 });
+
+test("a shrinking run doesn't end at a delay, because a whole run might make it up and pass", async () => {
+  const silent = scenario("silent")
+    .topologyWith((t) =>
+      t
+        .validators(3)
+        .securityParam(10)
+        .nodeConfigPatch(2, { misbehave: { kind: "skip-final-blocks" } }),
+    )
+    .withRunDuration("60s")
+    .build();
+  const sought = { expectation: "chain-rules", finding: "final-stream-gap" };
+  const run = await simulate(silent, { seed: "1", endsAt: sought });
+  assert.ok(failuresOf(run.report, run).some(({ finding }) => finding === sought.finding));
+  assert.ok(!run.events.some(({ type }) => type === "window.cut"));
+});
