@@ -134,7 +134,8 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
       route: "POST /wallet/transactions/transfer-funds",
       field: "amount",
       oddity: "0",
-      said: { pattern: "Preverification should not fail.*ZeroValueNote" },
+      // The node's hook for panics exits without waiting for the thread that writes the log.
+      said: said("Preverification should not fail.*ZeroValueNote", "^exit code 1, not by us$"),
     },
     confirmedIn: AUGUST_2026,
   },

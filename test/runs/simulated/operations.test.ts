@@ -159,6 +159,10 @@ test("an exit is blamed on the request that got no answer, unless a fault had hi
   why += "; it panicked: Preverification should not fail.: TransferVerificationError(Outputs(ZeroValueNote))";
   const known = judge({ ...fatal, oddity: "0" });
   assert.deepEqual([known.outcome, known.known?.map(({ id }) => id)], ["passed", ["zero-transfer"]]);
+  why = "exit code 1, not by us";
+  assert.equal(judge({ ...fatal, oddity: "0" }).outcome, "passed", "the node may exit before it has logged the panic");
+  why += "; it panicked: another cause";
+  assert.equal(judge({ ...fatal, oddity: "0" }).outcome, "failed");
   const fault: RunEvent = {
     v: 1,
     seq,
