@@ -24,7 +24,7 @@ export interface Ended extends Pick<RunReport, "name" | "verdict" | "why" | "see
   /** In ISO 8601. A stored simulation has no date. */
   readonly startedAt: string | undefined;
   /** A stored simulation knows only its virtual time. */
-  readonly took: { readonly ms: number; readonly isVirtual: boolean };
+  readonly took: { readonly ms: number; readonly isVirtual: boolean; readonly isOnFastClock?: boolean };
   readonly headlines: Fields;
   /** The notes beside its verdict: known bugs, warnings, and the checks that examined nothing. */
   readonly caveats: Caveats;

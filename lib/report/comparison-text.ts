@@ -16,19 +16,27 @@ export function percentText(percent: number | null, tolerance: number | null = n
   return `${shown === 0 ? "" : percent > 0 ? "+" : "-"}${shown} %`;
 }
 
-function noteOf({ outcome, tolerance }: Change): string {
+const hasOtherClock = ({ plan }: Comparison) => plan.some(({ path }) => path === "clock");
+
+function noteOf({ outcome, tolerance }: Change, comparison: Comparison): string {
   if (outcome === "regressed") return `regressed: tolerance ${tolerance} %`;
   if (outcome === "tolerated") return `within ${tolerance} %`;
   if (outcome === "noise") return "may be noise";
-  if (outcome === "neutral") return "follows the run's length";
+  if (outcome === "neutral") return hasOtherClock(comparison) ? "another clock" : "follows the run's length";
   return outcome === "same" ? "" : outcome;
 }
 
 /** Returns a row for each figure: its name, both values, the change, and what the change means. */
-export function changeRows({ changes }: Comparison): string[][] {
-  return changes.map((change) => {
+export function changeRows(comparison: Comparison): string[][] {
+  return comparison.changes.map((change) => {
     const { name, before, after, unit, percent, tolerance } = change;
-    return [name, valueText(before, unit), valueText(after, unit), percentText(percent, tolerance), noteOf(change)];
+    return [
+      name,
+      valueText(before, unit),
+      valueText(after, unit),
+      percentText(percent, tolerance),
+      noteOf(change, comparison),
+    ];
   });
 }
 
@@ -87,7 +95,7 @@ export function comparisonVerdict(comparisons: readonly Comparison[], screen: Om
   if (outcome === "passed") {
     const isNoisy = changes.some(({ outcome, tolerance }) => outcome === "noise" && tolerance !== null);
     const text = isNoisy ? "that stands out from the noise; more seeds would tell more" : "beyond the tolerance";
-    const open = comparisons.filter(isOneSided).map(({ title }) => title);
+    const open = comparisons.filter((one) => isOneSided(one) || hasOtherClock(one)).map(({ title }) => title);
     return line("green", "NO REGRESSION", open.length === 0 ? text : `${text}; not compared: ${few(open)}`);
   }
   const isUntested = changes.some((one) => one.outcome === "regressed" && one.chance === null && one.after !== null);

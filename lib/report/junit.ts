@@ -85,7 +85,8 @@ function suiteOf(report: WatchedRun): Suite {
   // The repeat has the same title, and build servers drop a suite whose name they have seen.
   const suffix = markedEnd(report)?.state === "repeated" ? ` (repeated, ${runId}, ${startedAt})` : "";
   const tags = report.tags && { tags: report.tags.join(" ") };
-  const properties = { runId, verdict, seed, deployer, nodeKind, profile, build, ...tags };
+  const clock = report.fastClockMs !== undefined && { clock: "fast" };
+  const properties = { runId, verdict, seed, deployer, nodeKind, profile, build, ...clock, ...tags };
   const ms = Date.parse(endedAt) - Date.parse(startedAt) || 0;
   return { name: name + suffix, timestamp: startedAt, ms, properties, cases: markedCases(report) };
 }

@@ -44,7 +44,11 @@ export function highlightsOf(report: RunReport): Omit<Ended, "test" | "folder" |
     ),
     deployer: report.deployer,
     startedAt: isVirtual ? undefined : report.startedAt,
-    took: { ms: Date.parse(report.endedAt) - Date.parse(report.startedAt) || 0, isVirtual },
+    took: {
+      ms: Date.parse(report.endedAt) - Date.parse(report.startedAt) || 0,
+      isVirtual,
+      ...(report.fastClockMs !== undefined && { isOnFastClock: true }),
+    },
     headlines,
     caveats: caveatsOf(expectations),
   };

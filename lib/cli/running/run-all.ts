@@ -273,8 +273,17 @@ function commandOf({ again }: PreparedRun, { settings, world }: Call): string {
 
 function finished(run: PreparedRun, report: RunReport, folder: string, begunAt: number, call: Call): Ended {
   const { test, fields = [] } = run;
-  const real = { startedAt: new Date(begunAt).toISOString(), took: { ms: wallNow() - begunAt, isVirtual: false } };
-  return { test, folder, fields, command: commandOf(run, call), ...highlightsOf(report), ...real };
+  const shown = highlightsOf(report);
+  const took = { ...shown.took, ms: wallNow() - begunAt, isVirtual: false };
+  return {
+    test,
+    folder,
+    fields,
+    command: commandOf(run, call),
+    ...shown,
+    startedAt: new Date(begunAt).toISOString(),
+    took,
+  };
 }
 
 /** Adds `isRepeated` to the report of a run that a repeat replaces. */

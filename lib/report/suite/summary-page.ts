@@ -88,7 +88,8 @@ const badFirst = (runs: readonly Ended[]) => runs.toSorted((a, b) => Number(isBa
 const msOf = (runs: readonly Ended[]) => runs.reduce((sum, { took }) => sum + took.ms, 0);
 
 function timeText(runs: readonly Ended[]): string {
-  return longDuration(msOf(runs)) + (runs.some(({ took }) => took.isVirtual) ? " virtual" : "");
+  const clock = runs.some(({ took }) => took.isOnFastClock) ? " on the fast clock" : "";
+  return longDuration(msOf(runs)) + (runs.some(({ took }) => took.isVirtual) ? " virtual" : clock);
 }
 
 function whyOf(run: Ended): string {

@@ -178,4 +178,5 @@ test("simulations that share an id count once only if their results are equal to
 test("the speeds of runs on different clocks aren't judged", () => {
   const [before, after] = [runs("a", [100]), runs("a", [50], { ...PLAN, clock: "fast" })];
   assert.deepEqual([outcome(before, after), outcomeOf(compareRuns(before, after, TEN))], ["neutral", "inconclusive"]);
+  assert.match(comparisonTables(compareRuns(before, after, TEN)), /another clock/);
 });
