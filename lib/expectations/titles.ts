@@ -25,9 +25,14 @@ type Fields = Finding["fields"];
 
 const MOST_QUOTED = 70;
 
-/** Quotes the start of a message, without its numbers and ids. */
-export function quoted(message: unknown): string {
+/** Quotes the start of a message. Fingerprints have `N` for its numbers and ids, and the templates of logs have `#`. */
+function quotedName(message: unknown): string {
   return `"${wholeWords(ownFingerprint(String(message)), MOST_QUOTED)}"`;
+}
+
+/** Quotes the start of a message for readers, with dots for its numbers and ids. */
+export function quoted(message: unknown): string {
+  return quotedName(message).replace(/\b(?:NxN|N)\b|#(?!\w)/g, "…");
 }
 
 /** Returns the message with which a node has refused a request. It is undefined if the answer has none of its own. */
@@ -240,7 +245,7 @@ const PROCESSES = {
   },
   "panic-at-stop": (fields) => ({
     title: panicTitle(fields, " while it stops,"),
-    way: String(fields["location"] ?? quoted(fields["message"])),
+    way: String(fields["location"] ?? quotedName(fields["message"])),
   }),
   "memory-keeps-growing": "a node's memory use keeps growing with the chain",
   "memory-grows-faster": "a node's memory use grows faster and faster",

@@ -22,7 +22,7 @@ export interface Trial {
   readonly isSkipped?: true;
   /** The names of the tests in a saved file that didn't run. */
   readonly otherTests?: readonly string[] | undefined;
-  /** The text of an error that no other commit can cure. Only `bisect` asks for it. */
+  /** The text of an error that no other commit can cure. Only `bisect` reads it. */
   readonly mistake?: string;
   /** Absent if no run began. */
   readonly run?: {

@@ -38,7 +38,10 @@ test("a rare error stays an open lead with its scenario and logs, also in the ne
   assert.equal(lead?.id, "log-errors: could not compact the store in slot #");
   assert.match(readFileSync(join(cwd, lead.folder ?? "", "logs/validator-0.log"), "utf8"), /could not compact/);
   assert.ok(existsSync(join(cwd, lead.file)));
-  assert.match(readFileSync(join(cwd, first.index ?? ""), "utf8"), /\*\*open\*\* \| \[log-errors: could not compact/);
+  assert.match(
+    readFileSync(join(cwd, first.index ?? ""), "utf8"),
+    /\*\*open\*\* \| \[a node logs the error "could not compact/,
+  );
 
   const next = await explore("--shard", "1/1", "--seed", "2");
   assert.deepEqual([next.saved, next.repeats, next.leads.map(({ file }) => file)], [{}, 1, [lead.file]]);

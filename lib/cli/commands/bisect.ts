@@ -1,10 +1,12 @@
 import { availableParallelism } from "node:os";
+import { resolve } from "node:path";
 import { invalidFlag } from "../../core/refusals.ts";
 import { counted } from "../../model/evidence/text.ts";
 import { chance } from "../../plan/shown.ts";
 import { printable } from "../../report/printable.ts";
 import { markedText } from "../../scenario/suite/outcome.ts";
 import { rowsText } from "../../search/explore/results.ts";
+import { clockInHeading } from "../../search/store/failure-file.ts";
 import { identityOf } from "../../search/triage/failure.ts";
 import { asError, inParallel, runsToRuleOut, type Trial } from "../../search/trial.ts";
 import type { Job } from "../../search/workers/protocol.ts";
@@ -61,13 +63,12 @@ export const bisectCommand: CommandDetail = {
 
     // A wrong flag or variable must stop git, so it is refused here and not in a worker.
     await openSetting({ flags, original: null }, world);
-    await using session = new Session(
-      { flags, original: null, clock: readClock(args) ?? "fast if possible" },
-      args,
-      world,
-    );
+    const file = args.positionals[0] ?? "";
+    // The fast clock may hide a failure that was found in real time, and every commit would then look good.
+    const usual = clockInHeading(resolve(world.folder, file)) === "real" ? "real" : "fast if possible";
+    await using session = new Session({ flags, original: null, clock: readClock(args) ?? usual }, args, world);
     const trials = await repeat(
-      { type: "file", file: args.positionals[0] ?? "", bisect: { expectation: wanted } },
+      { type: "file", file, bisect: { expectation: wanted } },
       { needed, jobs, isBad },
       session,
     );
@@ -97,14 +98,14 @@ export const bisectCommand: CommandDetail = {
     }
     if (bad?.marked) {
       const text = `run ${trials.indexOf(bad) + 1} ${printable(markedText(bad.marked))}`;
-      session.finish(`BAD  ${text}\n${MARK_ADVICE}`);
+      session.finish(`BAD  ${text}${clock}\n${MARK_ADVICE}`);
       return EXIT.failed;
     }
     const others = trials.filter(({ verdict }) => verdict !== "passed");
     const passed = trials.length - others.length;
     const marked = trials.find((trial) => trial.marked)?.marked;
     if (passed >= needed && marked) {
-      session.finish(`GOOD  ${counted(passed, "run")} ${printable(markedText(marked))}\n${MARK_ADVICE}`);
+      session.finish(`GOOD  ${counted(passed, "run")} ${printable(markedText(marked))}${clock}\n${MARK_ADVICE}`);
       return EXIT.passed;
     }
     if (passed >= needed) {
@@ -122,7 +123,7 @@ export const bisectCommand: CommandDetail = {
       world.output,
     );
     session.finish(
-      `SKIP  ${passed} of ${counted(trials.length, "run")} passed, but a good commit needs ${needed}\n${last}`,
+      `SKIP  ${passed} of ${counted(trials.length, "run")} passed${clock}, but a good commit needs ${needed}\n${last}`,
     );
     return BISECT_SKIP;
   },

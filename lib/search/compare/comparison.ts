@@ -30,9 +30,9 @@ import {
 import { failedToStart } from "../triage/start-failure.ts";
 import { asError, hasEndedEarly, type StoppingRule, type Trial } from "../trial.ts";
 import { compareFigures, type Pair } from "./figures.ts";
-import { probeScenarios } from "./probes.ts";
+import { isBlind, probeScenarios } from "./probes.ts";
 import { type Builds, Scenarios } from "./scenarios.ts";
-import { type Background, type Round, type Sighting, Suspect } from "./suspect.ts";
+import { type Background, keyOf, type Round, type Sighting, Suspect } from "./suspect.ts";
 import { Together, WAYS } from "./together.ts";
 
 export interface Against {
@@ -204,6 +204,7 @@ export class Comparison {
 
   /** Runs a suspect's scenarios on both sides, round by round, until it is decided. */
   async #decide(suspect: Suspect): Promise<void> {
+    await this.#trySmaller(suspect);
     for (
       let round = this.#nextRoundOf(suspect);
       round && !this.queue.signalOf(round.purpose).aborted;
@@ -223,6 +224,22 @@ export class Comparison {
         this.#measure(purpose, scenario, suspect.side, until(own)),
       ]);
     }
+  }
+
+  /** Deciding takes eight runs or more, so it is worth a few to find a small scenario that shows the failure too. */
+  async #trySmaller(suspect: Suspect): Promise<void> {
+    const { observation, side, sightings } = suspect;
+    const [{ scenario, first } = {}] = sightings;
+    if (side !== "new" || !observation.failure || hasManyCauses(observation) || scenario === this.#calm) return;
+    if (scenario?.trial === undefined || !first?.run) return;
+    // The small scenario of another failure may show this one too.
+    const found = () => suspect.sightings.find((one) => one.scenario.isShort)?.scenario;
+    const once: StoppingRule = (tally) => (found() || !this.#nextRoundOf(suspect) ? 0 : times(1)(tally));
+    for (const small of this.#scenarios.smaller(first.run.document, observation.failure, scenario.trial))
+      await this.#measure("confirm", small, side, once);
+    // The suspect prefers a scenario in which it has repeated.
+    const small = found();
+    if (small && this.#nextRoundOf(suspect)) await this.#measure("confirm", small, side, times(2));
   }
 
   #nextRoundOf(suspect: Suspect): Round | null {
@@ -296,8 +313,9 @@ export class Comparison {
   #log(scenario: Scenario, side: Side, trial: Trial): void {
     const who = side === "mixed" ? "both builds together" : `the ${side} build`;
     const way = this.together?.wayOf(scenario);
-    const own = scenario === this.#calm ? " in a calm network" : " in a probe of its answers";
-    const place = scenario.trial === NO_TRIAL ? own : scenario.trial === undefined ? "" : ` in trial ${scenario.trial}`;
+    const own = scenario === this.#calm ? "a calm network" : "a probe of its answers";
+    const origin = scenario.trial === NO_TRIAL ? own : `trial ${scenario.trial}`;
+    const place = scenario.trial === undefined ? "" : ` in ${scenario.isShort ? "a part of " : ""}${origin}`;
     const detail =
       trial.verdict === "passed" ? "" : `, ${mainFailures(trial.failures).map(bugOf).join("; ") || trial.why}`;
     this.#options.session.log(`${who}${way ? ` (${way})` : place}: ${trial.verdict}${detail}`);
@@ -319,6 +337,11 @@ export class Comparison {
       openTests.some(({ sighting: { scenario } }) => scenario.renamed && scenarios.includes(scenario));
     for (const [other, ended] of this.#investigations) if (other === suspect || sharesFile(other)) await ended;
     return suspect ? suspect.isShared : this.#hasShown("old", observation);
+  }
+
+  get isProbeBlind(): boolean {
+    const { table } = this.queue;
+    return this.#probes.some((probe) => isBlind(table.resultsOf(probe, "new"), table.resultsOf(probe, "old")));
   }
 
   /** The figures of each run of the old build, with those of the same scenario on the new one. */
@@ -367,10 +390,6 @@ export class Comparison {
     const { state } = this.#suspects.get(keyOf("new", observation)) ?? {};
     return state === "new" || state === "undecided";
   }
-}
-
-function keyOf(side: Side, observation: Observation): string {
-  return JSON.stringify([side, nameOf(observation), observation.value]);
 }
 
 function figuresOf(trial: Trial | undefined): Pair["old"] | undefined {

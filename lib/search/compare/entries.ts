@@ -89,6 +89,7 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
       ...(["new", "old", "mixed"] as const)
         .filter(mostlyFails)
         .map((side) => `most runs of ${side === "mixed" ? "both builds together" : `the ${side} build`} had an error`),
+      ...(comparison.isProbeBlind ? ["a probe couldn't sample the answers of the new build"] : []),
       ...(blinding.length > 0 ? [`the new build breaks assumptions of nomos-run: ${names(blinding)}`] : []),
     ],
   };

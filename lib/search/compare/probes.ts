@@ -14,6 +14,8 @@ import { type Planner, resolvedIfValid } from "../generate/planner.ts";
 import { TRANSFER_WALLETS } from "../generate/themes/basic.ts";
 import { epochMs, throughEpochs, withChain } from "../generate/themes/settings.ts";
 import { withWallets, withWorkload } from "../generate/themes/theme.ts";
+import { wasJudged } from "../triage/observations.ts";
+import { hasEndedEarly, type Trial } from "../trial.ts";
 import { OLDER_BY, PROBE_WALLET } from "./sampler.ts";
 
 /** A run is sampled for this many blocks for each of its first two nodes. */
@@ -42,8 +44,7 @@ const OF_EPOCHS: Script = [
 
 /** Returns a scenario with transfers and channels, and one with epochs and Blend, as far as the nodes can carry them. */
 export function probeScenarios(base: WrittenDocument, planner: Planner): readonly WrittenDocument[] {
-  const { startedBySteps: _, ...topology } = base.topology;
-  const empty = { ...base, topology, workloads: [], expectations: [], without: [] };
+  const empty = emptied(base);
   const resolved = planner.resolve(empty);
   const { plan, forecast } = resolved;
   const nodeKind = planner.kindOf(resolved);
@@ -73,6 +74,13 @@ export function probeScenarios(base: WrittenDocument, planner: Planner): readonl
   return [ofChannels, firstValid(OF_EPOCHS, blended, epochal)].flat();
 }
 
+/** Returns true if a probe gave relations on the old build, but in none of several whole runs of the new one. */
+export function isBlind(mine: readonly Trial[], old: readonly Trial[]): boolean {
+  const hasRelations = ({ run }: Trial) => run?.observed?.facts.some(({ topic }) => topic === "relation") === true;
+  const whole = mine.filter((trial) => wasJudged(trial) && !hasEndedEarly(trial));
+  return whole.length > 1 && !mine.some(hasRelations) && old.some(hasRelations);
+}
+
 function lasting(document: WrittenDocument, ms: number): WrittenDocument {
   return { ...document, durationMs: 1_000 * Math.ceil(ms / 1_000) };
 }
@@ -93,8 +101,14 @@ function withSubmissions(document: WrittenDocument, routes: readonly RouteSample
   return actions.length === 0 ? document : withWorkload({ ...document, wallets }, "odd-requests", { actions });
 }
 
-/** Leaves out the checks that wait for finality, because they would lengthen these often repeated runs. */
-function withoutWaitForFinality(document: WrittenDocument): WrittenDocument {
+/** Returns a scenario's network without its workloads and checks. */
+export function emptied(base: WrittenDocument): WrittenDocument {
+  const { startedBySteps: _, ...topology } = base.topology;
+  return { ...base, topology, workloads: [], expectations: [], without: [] };
+}
+
+/** Leaves out the checks that wait for finality, because they would lengthen an often repeated run. */
+export function withoutWaitForFinality(document: WrittenDocument): WrittenDocument {
   const patient = automaticExpectations(document).filter(
     ({ kind }) => BUILT_IN_EXPECTATIONS.get(kind)?.observing?.awaitsFinality,
   );

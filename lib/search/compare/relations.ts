@@ -38,6 +38,7 @@ export function relationsIn(snapshots: readonly Snapshot[], known: KnownIds): Fa
       const all = table.rows.filter(({ fields }) => fields.has(field));
       if (all.length >= FEWEST_ROWS) add("value", subject, listedValues(all, field, known));
       const rows = all.filter(({ fields }) => fields.get(field) !== null);
+      if (rows.length === 0 && all.length >= FEWEST_ROWS) add("relation", subject, "is null");
       if (rows.length < FEWEST_ROWS) continue;
       const values = columnOf(rows, field);
       const isConstant = byNode(rows, field).every(([, own]) => new Set(own).size === 1);

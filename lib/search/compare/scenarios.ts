@@ -1,16 +1,8 @@
 /** The scenarios that a comparison adds to those of its search. */
 
-import { BUILT_IN_EXPECTATIONS } from "../../expectations/built-in.ts";
 import { roster } from "../../plan/topology/topology.ts";
 import type { WrittenDocument, WrittenProgram } from "../../plan/written.ts";
-import {
-  automaticExpectations,
-  chaosOf,
-  type FixedFault,
-  faultsOf,
-  fixedFault,
-  withFaults,
-} from "../generate/document.ts";
+import { chaosOf, type FixedFault, faultsOf, fixedFault, withFaults } from "../generate/document.ts";
 import { driveFor, RECONNECT_MS } from "../generate/episodes.ts";
 import { type Planner, resolvedIfValid } from "../generate/planner.ts";
 import { TRANSFER_WALLETS } from "../generate/themes/basic.ts";
@@ -18,7 +10,10 @@ import { throughEpochs } from "../generate/themes/settings.ts";
 import { withDrive, withWallets, withWorkload } from "../generate/themes/theme.ts";
 import type { Side } from "../runs/entries.ts";
 import { idOf, type Scenario } from "../runs/table.ts";
+import { accepting, guesses } from "../shrink/guesses.ts";
+import type { Failure } from "../triage/failure.ts";
 import type { Job } from "../workers/protocol.ts";
+import { emptied, withoutWaitForFinality } from "./probes.ts";
 
 /** The two builds, as named programs. */
 export type Builds = Readonly<Record<"old" | "new", WrittenProgram>>;
@@ -30,6 +25,8 @@ const MIXED_BLOCKS = 30;
 const TURN_BLOCKS = 5;
 /** The upgrade starts after at most this many blocks, because waiting for finality takes too long with a large k. */
 const MOST_BLOCKS_BEFORE = 30;
+/** The later guesses are hardly smaller than their scenario. */
+const MOST_GUESSES = 3;
 
 export class Scenarios {
   /** A short run without traffic and faults. */
@@ -44,18 +41,13 @@ export class Scenarios {
   constructor(base: WrittenDocument, builds: Builds, planner: Planner) {
     this.#builds = builds;
     this.#planner = planner;
-    const { startedBySteps: _, ...topology } = base.topology;
-    const empty = { ...base, topology, workloads: [], expectations: [], without: [] };
+    const empty = emptied(base);
     const { plan, forecast } = planner.resolve(empty);
     this.#blockMs = Math.max(plan.consensus.slotMs, forecast.blockIntervalMs);
     this.#k = plan.consensus.k;
     const short = { ...withWallets(empty, TRANSFER_WALLETS), durationMs: this.#timeOf(CALM_BLOCKS) };
-    // Leave out the checks that wait for finality, because they would take most of this often repeated run.
-    const patient = automaticExpectations(short).filter(
-      ({ kind }) => BUILT_IN_EXPECTATIONS.get(kind)?.observing?.awaitsFinality,
-    );
     const valid = (document: WrittenDocument) => (resolvedIfValid(document, planner) ? document : empty);
-    this.calm = valid({ ...short, without: patient.map(({ name }) => name) });
+    this.calm = valid(withoutWaitForFinality(short));
     this.#busy = valid(withWorkload(short, "transactions", { rate: 1 }));
   }
 
@@ -68,6 +60,16 @@ export class Scenarios {
   alone(job: Job, trial?: number): Scenario {
     const programsOf = (side: Side) => [side === "old" ? this.#builds.old : this.#builds.new];
     return { id: idOf([job, "compared"]), trial, jobFor: (side) => ({ ...job, programs: programsOf(side) }) };
+  }
+
+  /** Returns the first guesses with which shrinking would begin. They take a fraction of their scenario's time. */
+  smaller(document: WrittenDocument, failure: Failure, trial: number): readonly Scenario[] {
+    const original = resolvedIfValid(document, this.#planner);
+    const all = original ? guesses(document, failure, accepting(original, failure, this.#planner)) : [];
+    const others = all.filter(([, one]) => resolvedIfValid(one, this.#planner)?.digest !== original?.digest);
+    return others
+      .slice(0, MOST_GUESSES)
+      .map(([, one]) => ({ ...this.alone({ type: "document", document: one }, trial), isShort: true }));
   }
 
   /** Gives every second node the new build. Returns null if the resulting plan is invalid. */

@@ -1,7 +1,8 @@
 /** Something that one build has shown and the other may lack. All that is known about it follows from the table. */
 import type { Purpose, Side } from "../runs/entries.ts";
 import type { Scenario, Table } from "../runs/table.ts";
-import { hasManyCauses, isFault, isLocal, type Observation, showing, shownIn } from "../triage/observations.ts";
+import { bugOf } from "../triage/failure.ts";
+import { hasManyCauses, isFault, isLocal, nameOf, type Observation, showing, shownIn } from "../triage/observations.ts";
 import { type Trial, tallyOf } from "../trial.ts";
 import { type Counts, isBeyondChance, MAX_CHANCE } from "./chance.ts";
 
@@ -67,6 +68,13 @@ const ENOUGH_SHARED = 3;
 /** Limits the memory of a long search, where one scenario can decide for all. */
 const MAX_SIGHTINGS = 4;
 
+/** Names the suspect of an observation. Within one build, the line tells two generic panics of a file apart. */
+export function keyOf(side: Side, observation: Observation): string {
+  const { failure, value } = observation;
+  const place = failure?.trace?.role === "crash" && hasManyCauses(observation) ? bugOf(failure) : "";
+  return JSON.stringify([side, nameOf(observation), value, place]);
+}
+
 const isPromising = ({ hits, repeats }: Counts) => 2 * hits >= repeats;
 
 export class Suspect {
@@ -91,8 +99,13 @@ export class Suspect {
     this.scenarios++;
     const isNeeded = this.#isPerScenario
       ? this.#sharedTests < this.#enoughShared
-      : this.#sightings.length < MAX_SIGHTINGS;
+      : this.#sightings.length < MAX_SIGHTINGS || this.#sightings.every(({ seconds }) => sighting.seconds < seconds);
     if (isNeeded) this.#sightings.push(sighting);
+  }
+
+  /** `observation` comes from the first of them. */
+  get sightings(): readonly Sighting[] {
+    return this.#sightings;
   }
 
   /** True if each scenario must be decided by itself, because the observation can have another cause in each. */

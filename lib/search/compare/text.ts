@@ -33,11 +33,11 @@ export function comparisonText(outcome: Outcome, screen: Screen): string {
   const entries = entriesOf(outcome);
   const rowsOf = (state: State): Row[] => {
     const all = entries[state];
-    const isBrief = ["in both", "accepted", "unconfirmed", "open lead"].includes(state);
+    const isBrief = ["in both", "accepted", "open lead"].includes(state);
     if (isBrief) return [[state, all.map(({ name }) => name).join("; ")]];
     const rows = all.slice(0, MOST_ROWS).flatMap(({ name, what, evidence, path }): Row[] => [
       [state, what && !path ? `${name}: ${what}` : name],
-      ["", state === "differs" ? null : evidence],
+      ["", state === "differs" || state === "unconfirmed" ? null : evidence],
       ["", path, "whole"],
     ]);
     return [...rows, ["", all.length > MOST_ROWS ? `and ${all.length - MOST_ROWS} more, which --json lists` : null]];

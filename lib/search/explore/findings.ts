@@ -24,6 +24,8 @@ export class Findings {
    * The bugs whose saved scenarios are marked with `.fail`, each with its file's name. They don't count as findings.
    */
   readonly known = new Map<string, string>();
+  /** The further words of the marked panics, by their bugs. Undefined if they weren't stored. */
+  readonly #markedRests = new Map<string, (string | undefined)[]>();
   /** The bugs of earlier searches, each with its record. */
   readonly #foundBefore = new Map<string, StoredFinding | undefined>();
   readonly #needRestart = new Set<string>();
@@ -91,6 +93,9 @@ export class Findings {
 
   /** Returns the name of the saved scenario whose `.fail` mark covers this failure. */
   markOf(failure: Failure): string | undefined {
+    const rest = this.#options.session.hide(failure.trace?.rest);
+    // One line can panic for several reasons, and a bug's name has only the start of the message.
+    if (this.#markedRests.get(bugOf(failure))?.every((marked) => (marked ?? rest) !== rest)) return undefined;
     return withFormerName(this.#toldApart(failure)).flatMap((one) => this.known.get(bugOf(one)) ?? [])[0];
   }
 
@@ -122,12 +127,16 @@ export class Findings {
    * too.
    */
   addSaved(runs: readonly SavedRun[]): void {
-    const { memory, saved } = this.#options;
+    const { memory, saved, session } = this.#options;
     this.#savedRuns = runs;
-    for (const { path, bugs, known } of runs) {
+    for (const { path, trial, bugs, known } of runs) {
       const stored = memory?.findingIn(relative(saved, path));
       for (const bug of bugs) this.#foundBefore.set(bug, stored);
-      for (const bug of known) this.known.set(bug, basename(path).replace(/(\.scenario)?\.\w+$/, ""));
+      for (const bug of known) {
+        this.known.set(bug, basename(path).replace(/(\.scenario)?\.\w+$/, ""));
+        const shown = trial.failures.filter((one) => bugOf(one) === bug).flatMap(({ trace }) => trace?.rest ?? []);
+        this.#markedRests.set(bug, [...(this.#markedRests.get(bug) ?? []), stored?.rest, ...session.hide(shown)]);
+      }
       if (stored?.needsRestart) this.#needRestart.add(stored.bug);
     }
     for (const isOwn of [true, false]) {

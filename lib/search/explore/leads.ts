@@ -71,13 +71,14 @@ export class Leads {
   get results(): readonly LeadResult[] {
     const { session, setting, saved } = this.#options;
     const results = this.#byUrgency().flatMap((kept): LeadResult[] => {
-      const { id, kind, text } = kept.lead;
+      const { id, title, kind, text } = kept.lead;
       const { state, why } = kept.conclusion;
       const counts = this.#counts.get(id);
       if (state !== "open" && !counts) return [];
       const file = session.shown(join(saved, LEADS_FOLDER, kept.file));
       const command = runCommand(file, setting, session);
-      return [{ id, kind, text, state, why, trials: counts?.trials ?? 0, file, command, folder: this.#folderOf(kept) }];
+      const trials = counts?.trials ?? 0;
+      return [{ id, title, kind, text, state, why, trials, file, command, folder: this.#folderOf(kept) }];
     });
     return session.hide(results.sort((a, b) => LEAD_STATES.indexOf(a.state) - LEAD_STATES.indexOf(b.state)));
   }
@@ -169,7 +170,10 @@ export class Leads {
     const { leads = [] } = failedToStart(trial) ? {} : trial;
     const hasRoom = ({ id }: Lead) => this.#leads.has(id) || this.#counts.size < MAX_LEADS;
     const [other] = leads.filter((lead) => !hasRoom(lead));
-    return [...leads.filter(hasRoom), ...(other ? [{ ...other, id: OTHER_LEADS, kind: "warning" as const }] : [])];
+    return [
+      ...leads.filter(hasRoom),
+      ...(other ? [{ ...other, id: OTHER_LEADS, title: undefined, kind: "warning" as const }] : []),
+    ];
   }
 
   /** Returns true if a lead is new, or if this trial is better evidence for it than the kept one. */

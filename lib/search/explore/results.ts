@@ -123,6 +123,7 @@ function groupResult(group: Group, findings: Findings) {
     folder,
     ...shrunk?.shownBy,
     bug: bugOf(file.failure),
+    rest: file.failure.trace?.rest,
     title,
     harm,
     symptoms,
@@ -357,8 +358,8 @@ const MOST_OPEN_LEADS = 4;
 export function leadsText(leads: readonly LeadResult[], screen: Screen): string {
   const { open = [], finding = [], explained = [] } = Object.groupBy(leads, ({ state }) => state);
   const more = open.length - MOST_OPEN_LEADS;
-  const rows = open.slice(0, MOST_OPEN_LEADS).flatMap(({ id, why, trials, folder, file }): Row[] => [
-    [trials > 0 ? counted(trials, "trial") : "earlier", `${id}: ${why}`],
+  const rows = open.slice(0, MOST_OPEN_LEADS).flatMap(({ id, title = id, why, trials, folder, file }): Row[] => [
+    [trials > 0 ? counted(trials, "trial") : "earlier", `${title}; ${why}`],
     ["", folder ?? file, "whole"],
   ]);
   const states = [

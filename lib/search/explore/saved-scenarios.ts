@@ -11,7 +11,7 @@ import { every } from "../../report/screen.ts";
 import { folderContent } from "../../scenario/loader/folder.ts";
 import type { Queue } from "../runs/queue.ts";
 import { idOf } from "../runs/table.ts";
-import { namedInHeading, wordsInHeading } from "../store/failure-file.ts";
+import { clockInHeading, namedInHeading, wordsInHeading } from "../store/failure-file.ts";
 import type { Memory, StoredFinding } from "../store/memory.ts";
 import {
   bugOf,
@@ -65,7 +65,7 @@ export async function runSavedScenarios(
 async function runSaved(path: string, options: FindingsOptions, queue: Queue, heedsMarks: boolean): Promise<SavedRun> {
   const { session, setting } = options;
   const words = wordsInHeading(path);
-  const foundOn = words && (valueOf("--clock", words) === "fast" ? "fast" : "real");
+  const foundOn = clockInHeading(path);
   const job = { type: "file", file: session.shown(path), round: 1, saved: { foundOn } } as const;
   const make = async (one: Job) => {
     let refused: SavedRun | undefined;
@@ -83,8 +83,10 @@ async function runSaved(path: string, options: FindingsOptions, queue: Queue, he
   if (foundOn === "fast" || !trial.run?.clock || session.interrupted.aborted) return run;
   session.log(`${job.file} didn't show its bug on the fast clock, so it runs again in real time`);
   const again = await make({ ...job, isInRealTime: true });
+  const shownAgain = again.trial.failures.map(bugOf);
+  if (mainFailures(trial.failures).every((one) => shownAgain.includes(bugOf(one)))) return again;
   // Another failure of the first run still counts.
-  return trial.verdict === "failed" && again.trial.verdict !== "failed" ? run : again;
+  return shownAgain.some((bug) => bugs.includes(bug)) ? { ...run, doubt: "showed its bug only in real time" } : run;
 }
 
 function valueOf(flag: string, words: readonly string[]): string | undefined {

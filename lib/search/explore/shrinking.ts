@@ -59,10 +59,13 @@ export async function shrinkInto(
 ): Promise<{ readonly shrunk: Shrunk; readonly withRealTime: Promise<Shrunk> | undefined }> {
   const shrinking = new Shrinking(file, document, means, onWritten);
   const { end, rateBefore } = await shrinking.shrink();
-  const inRealTime = file.clock === "fast" && repeatInRealTime(file, means);
+  const repeat = () => file.clock === "fast" && repeatInRealTime(file, means);
+  const [smallest, ofSmallest] = [file.written?.document, repeat()];
   // The rate of an edited file says nothing about the scenario on the page.
   const unmeasured = { rate: end === "lost" ? rateBefore : UNMEASURED, shownBy: null };
   const result = end === "lost" || file.isEdited ? unmeasured : await shrinking.measureLikeliest();
+  // The outcome must be that of the scenario on the page.
+  const inRealTime = file.written?.document === smallest ? ofSmallest : repeat();
   const rateOverSeeds = result.rate.failed > 0 ? await shrinking.measureSeeds() : UNMEASURED;
   const sizes = { from: sizeOf(document), to: sizeOf(shrinking.best) };
   const shrunk = { end, ...sizes, rateBefore, ...result, rateOverSeeds, undecided: shrinking.undecided };
@@ -111,7 +114,7 @@ class Shrinking {
     this.#doing("repeating the failure");
     const rateBefore = await this.#shrinker.reproduce();
     this.#doing(`shrinking ${this.#file.failure.expectation}`);
-    if (rateBefore.failed > 0) await this.#shrinker.shrink(rateBefore);
+    if (rateBefore.failed > 0) await this.#shrinker.shrink();
     if (!this.#signal.aborted) return { end: rateBefore.failed > 0 ? "smallest" : "lost", rateBefore };
     return { end: this.#means.session.interrupted.aborted ? "interrupted" : "budget", rateBefore };
   }

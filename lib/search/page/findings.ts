@@ -35,7 +35,7 @@ export function findingsOf({ failures, comparison }: JoinedSearch) {
     const [best] = same.toSorted((a, b) => effort(b) - effort(a) || a.steps.length - b.steps.length);
     const [first] = same.toSorted((a, b) => a.seconds - b.seconds);
     if (!best || !first) return [];
-    const own = nameOf(findingNamed(bug));
+    const own = nameOf(findingNamed(bug, best.rest));
     const entry = entries.find(({ name }) => name === own) ?? entries.find(({ name }) => isAccepted(name, [own]));
     // Only shrinking shows whether a stranger can cause a failure, and one shard may have had no time for it.
     const harm = WORST_FIRST.find((one) => same.some((other) => other.harm === one));

@@ -40,7 +40,7 @@ export async function measure(queue: Queue, measurement: Measurement): Promise<T
   };
   const own: Promise<void>[] = [];
   while (wants() !== "no") {
-    const turn = await queue.turn(purpose, signal, wants);
+    const turn = await queue.turn(purpose, { signal, wants, isShort: scenario.isShort });
     if (!turn) break;
     const run = make(turn);
     own.push(run);

@@ -72,9 +72,14 @@ export interface Turn extends Disposable {
 interface Waiter {
   readonly purpose: Purpose;
   readonly signal: AbortSignal;
-  wants(): "now" | "later" | "no";
+  /** A short run goes before the others of its purpose. */
+  readonly isShort: boolean;
+  /** Is asked again whenever a run starts or ends. */
+  readonly wants: () => "now" | "later" | "no";
   resolve(turn: Turn | null): void;
 }
+
+type TurnOptions = { readonly [Name in "signal" | "wants" | "isShort"]?: Waiter[Name] | undefined };
 
 const ENDED: Trial = { verdict: "interrupted", why: "the search has ended", failures: [] };
 
@@ -148,16 +153,16 @@ export class Queue {
     return [...this.#turns].flatMap(({ request, ...turn }) => (request ? { ...turn, request } : []));
   }
 
-  /**
-   * Waits for room for a run. It resolves with null if there will be none, or if it isn't wanted any more.
-   * @param wants is asked again whenever a run starts or ends
-   */
-  turn(purpose: Purpose, cancel?: AbortSignal, wants: Waiter["wants"] = () => "now"): Promise<Turn | null> {
+  /** Waits for room for a run. It resolves with null if there will be none, or if it isn't wanted any more. */
+  turn(
+    purpose: Purpose,
+    { signal: cancel, wants = () => "now", isShort = false }: TurnOptions = {},
+  ): Promise<Turn | null> {
     const signal = cancel ? AbortSignal.any([cancel, this.signalOf(purpose)]) : this.signalOf(purpose);
     const { promise, resolve } = Promise.withResolvers<Turn | null>();
     const schedule = () => this.#schedule();
     cancel?.addEventListener("abort", schedule);
-    this.#waiters.push({ purpose, signal, wants, resolve });
+    this.#waiters.push({ purpose, signal, wants, isShort, resolve });
     this.#schedule();
     return promise.finally(() => cancel?.removeEventListener("abort", schedule));
   }
@@ -239,7 +244,8 @@ export class Queue {
     const byPurpose = Map.groupBy(ready, ({ purpose }) => purpose);
     if (isLate && FINISHING.some((purpose) => byPurpose.has(purpose))) byPurpose.delete("trial");
     const [purpose] = [...byPurpose.keys()].sort((a, b) => this.#usedShare(a) - this.#usedShare(b));
-    return purpose && byPurpose.get(purpose)?.[0];
+    const waiting = (purpose && byPurpose.get(purpose)) ?? [];
+    return waiting.find(({ isShort }) => isShort) ?? waiting[0];
   }
 
   /** Returns the time of a purpose for each of its shares. The runs in progress and the next one count as usual ones. */

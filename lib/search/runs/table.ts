@@ -19,6 +19,8 @@ export interface Scenario {
   jobFor(side: Side, round: number): Job;
   /** The number of the trial that it comes from. Absent if no finding may be saved from its runs. */
   readonly trial?: number | undefined;
+  /** Set if its runs take a fraction of the usual time. */
+  readonly isShort?: true;
   /** Gives the failures of a saved file the names that the search uses for them. */
   readonly renamed?: (trial: Trial) => Trial;
 }

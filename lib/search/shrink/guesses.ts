@@ -2,11 +2,12 @@
 
 import { hasSteps } from "../../model/steps.ts";
 import type { ResolvedPlan } from "../../plan/resolve.ts";
-import type { WrittenDocument } from "../../plan/written.ts";
+import { RefusedPlan, type WrittenDocument } from "../../plan/written.ts";
 import { actionsOf, type Listed, withActions } from "../generate/actions.ts";
 import { afterFinality } from "../generate/after-finality.ts";
 import { type FixedFault, faultsOf, withFaults } from "../generate/document.ts";
 import { driveFor } from "../generate/episodes.ts";
+import { checked, type Planner } from "../generate/planner.ts";
 import type { Failure } from "../triage/failure.ts";
 import { isOfStart } from "../triage/start-failure.ts";
 import { drivesFor, FEW_ACTIONS, namedAction, plainest, withoutPeriod } from "./action-cuts.ts";
@@ -16,6 +17,18 @@ import { copiesOf, inQuickSuccession, inTurnAt, latestActions, suspectsAmong } f
 
 /** Returns the plan of a candidate, or null if it can't run or can't show the failure. */
 export type Accept = (document: WrittenDocument) => ResolvedPlan | null;
+
+export function accepting(original: ResolvedPlan, failure: Failure, planner: Planner): Accept {
+  const fits = ({ plan }: ResolvedPlan) => plan.fitted?.length ?? 0;
+  return (document) => {
+    const resolved = checked(() => planner.resolve(document), original);
+    // Fitting would undo the change.
+    if (resolved instanceof RefusedPlan || fits(resolved) > fits(original)) return null;
+    const { expectations, workloads } = resolved.plan;
+    const isChecked = [...expectations, ...workloads].some(({ name }) => name === failure.expectation);
+    return isChecked || isOfStart(failure) ? resolved : null;
+  };
+}
 
 /** Most checks compare a node with others, so a guess keeps this many nodes. */
 const LEAST_NODES = 3;

@@ -1,13 +1,11 @@
 import type { ResolvedPlan } from "../../plan/resolve.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
-import { RefusedPlan } from "../../plan/written.ts";
-import { checked, type Planner } from "../generate/planner.ts";
+import type { Planner } from "../generate/planner.ts";
 import type { Failure } from "../triage/failure.ts";
-import { isOfStart } from "../triage/start-failure.ts";
 import { leastRate, type Rate, runsToRuleOut, type StoppingRule, type Tally } from "../trial.ts";
 import type { Candidate, Cut } from "./candidate.ts";
 import { BOLD_CUTS, CUTS } from "./cuts.ts";
-import { type Accept, guesses } from "./guesses.ts";
+import { type Accept, accepting, guesses } from "./guesses.ts";
 import { repeated } from "./repeated.ts";
 
 export interface ShrinkOptions {
@@ -63,6 +61,7 @@ function probabilityOf({ failed, runs }: Rate): number {
 export class Shrinker {
   readonly #options: ShrinkOptions;
   readonly #original: ResolvedPlan;
+  readonly #accept: Accept;
   /** The digests of the plans that were accepted or ruled out. */
   readonly #tried = new Set<string>();
   #best: WrittenDocument;
@@ -76,6 +75,7 @@ export class Shrinker {
     this.#options = options;
     this.#best = document;
     this.#original = options.planner.resolve(document);
+    this.#accept = accepting(this.#original, options.failure, options.planner);
     this.#tried.add(this.#original.digest);
   }
 
@@ -94,13 +94,14 @@ export class Shrinker {
     return isFound ? { failed: 1, runs: 1 } : rate;
   }
 
-  /** Applies all cuts in rounds, until a round changes nothing. @param rate the result of `reproduce` */
-  async shrink(rate: Rate): Promise<void> {
-    const { isExact } = this.#options;
-    const repeats = isExact ? 1 : runsToRuleOut(probabilityOf(rate));
+  /** Applies all cuts in rounds, until a round changes nothing. */
+  async shrink(): Promise<void> {
+    const { isExact, measure, signal } = this.#options;
     if (!isExact) await this.#tryOnce(() => this.#exhaust(ALL_CUTS, 1));
     for (let before: WrittenDocument | undefined; before !== this.#best; ) {
       before = this.#best;
+      // Most runs go to cuts that lose the failure, and a scenario that is known to fail often needs few of them.
+      const repeats = isExact ? 1 : runsToRuleOut(probabilityOf(await measure(before, forRate(false), signal)));
       for (const cut of CUTS) await this.#exhaust(cut, repeats);
       if (isExact && before === this.#best && !this.#original.plan.snapshot) await this.#cutWithOtherSeeds();
     }
@@ -199,17 +200,6 @@ export class Shrinker {
     }
     return false;
   }
-
-  readonly #accept: Accept = (document) => {
-    const { planner, failure } = this.#options;
-    const fits = ({ plan }: ResolvedPlan) => plan.fitted?.length ?? 0;
-    const resolved = checked(() => planner.resolve(document), this.#original);
-    // Fitting would undo the change.
-    if (resolved instanceof RefusedPlan || fits(resolved) > fits(this.#original)) return null;
-    const { expectations, workloads } = resolved.plan;
-    const isChecked = [...expectations, ...workloads].some(({ name }) => name === failure.expectation);
-    return isChecked || isOfStart(failure) ? resolved : null;
-  };
 
   *#worthTrying(candidates: Iterable<Candidate>, rejected: ReadonlySet<string>) {
     const listed = new Set<string>();

@@ -85,6 +85,12 @@ export function wordsInHeading(path: string): readonly string[] | undefined {
   return HEADING.exec(attempt(() => readFileSync(path, "utf8")) ?? "")?.[1]?.split(" ");
 }
 
+/** Returns the clock on which a search found the failure of a file; undefined if no search wrote the file. */
+export function clockInHeading(path: string): ClockName | undefined {
+  const words = wordsInHeading(path);
+  return words && (words.some((word, i) => word === "fast" && words[i - 1] === "--clock") ? "fast" : "real");
+}
+
 /** Returns the heading that a search writes, and the one that earlier versions wrote. */
 function headingsOf(failure: Failure): readonly [string, string] {
   const variant = failure.trace?.variant;
@@ -115,13 +121,13 @@ export class FailureFile {
   readonly failure: Failure;
   /** The path as the user would type it. */
   readonly shown: string;
-  readonly clock: ClockName;
-  readonly command: string;
   readonly path: string;
   /** Records every run that shrinking makes. */
   readonly experiments: Experiments;
   /** Whoever writes another scenario must replace this too. */
   evidence: Evidence;
+  /** Set if the failure doesn't come from the clock of the search. */
+  readonly #clock: ClockName | undefined;
   readonly #setting: SearchSetting;
   readonly #session: SearchSession;
   #written:
@@ -130,23 +136,25 @@ export class FailureFile {
   /** The file's original text, if the file already existed. */
   readonly #found: string | undefined;
 
-  constructor(
-    path: string,
-    failure: Failure,
-    setting: SearchSetting,
-    session: SearchSession,
-    clock = session.workers.clock,
-  ) {
+  constructor(path: string, failure: Failure, setting: SearchSetting, session: SearchSession, clock?: ClockName) {
     this.failure = failure;
     this.shown = session.shown(path);
-    this.clock = clock;
-    this.command = runCommand(this.shown, setting, session, clock);
+    this.#clock = clock;
     this.path = path;
     this.experiments = new Experiments(failure);
     this.evidence = { failure, symptoms: [], otherBugs: [], folder: null };
     this.#setting = setting;
     this.#session = session;
     this.#found = this.#text();
+  }
+
+  /** A search can leave the fast clock with its first run. */
+  get clock(): ClockName {
+    return this.#clock ?? this.#session.workers.clock;
+  }
+
+  get command(): string {
+    return runCommand(this.shown, this.#setting, this.#session, this.clock);
   }
 
   #text(): string | undefined {

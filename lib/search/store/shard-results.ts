@@ -47,6 +47,7 @@ const COUNTS = {
 };
 const lead = v.object({
   id: v.string(),
+  title: v.optional(v.string()),
   kind: v.picklist(LEAD_KINDS),
   text: v.string(),
   state: v.picklist(LEAD_STATES),
@@ -66,6 +67,8 @@ const failure = v.object({
   summary: v.string(),
   file: v.string(),
   bug: v.optional(v.string()),
+  /** The words of a panic that `bug` leaves out. */
+  rest: v.optional(v.string()),
   title: v.optional(v.string()),
   harm: v.optional(v.picklist(WORST_FIRST)),
   steps: strings,

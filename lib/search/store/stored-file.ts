@@ -51,8 +51,6 @@ export interface Format<Content> {
   empty(): Content;
   /** The consequence of a damaged file, for the error message. */
   readonly loss: string;
-  /** True to write the file without indentation, because it is large and not meant for people. */
-  readonly isCompact?: true;
 }
 
 export class StoredFile<Content> {
@@ -96,6 +94,6 @@ export class StoredFile<Content> {
     } catch (thrown) {
       throw writeError(folder, thrown, "findings");
     }
-    writeFileAtomicallySync(this.#path, `${JSON.stringify(content, null, this.#format.isCompact ? 0 : 2)}\n`);
+    writeFileAtomicallySync(this.#path, `${JSON.stringify(content, null, 2)}\n`);
   }
 }

@@ -43,9 +43,9 @@ export function findingIndex(entries: readonly IndexEntry[], leads: readonly Lea
 
 function leadParts(leads: readonly LeadEntry[]): readonly string[] {
   if (leads.length === 0) return [];
-  const rows = leads.map(({ state, id, text, why, trials, path, folder }) => {
+  const rows = leads.map(({ state, id, title = id, text, why, trials, path, folder }) => {
     const logs = folder === null ? "" : prose(folder);
-    const cells = [state === "open" ? "**open**" : state, link(id, path), prose(why), trials];
+    const cells = [state === "open" ? "**open**" : state, link(title, path), prose(why), trials];
     return `| ${[...cells, prose(wholeWords(shortIds(text), 300)), logs].join(" | ")} |`;
   });
   return [

@@ -1,13 +1,11 @@
 /** Gives a finding a title that has its trigger and its symptom. */
 
 import { names, ownFingerprint } from "../../model/evidence/text.ts";
-import { isSteps } from "../../model/steps.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
-import { chaosOf, isChaos } from "../generate/document.ts";
 import type { Failure } from "./failure.ts";
 import type { Trigger } from "./story.ts";
 
-const MOST_TRIGGERS = 3;
+const MOST_TRIGGERS = 2;
 const MOST_KINDS_OF_TRAFFIC = 2;
 
 /**
@@ -22,7 +20,7 @@ export function titleOf(
 ): string {
   const symptom = trace?.title ?? ownFingerprint(summary);
   const causes = causesAmong(triggers, isShrunk);
-  if (causes.length === 0) return `${settingOf(document)}, ${symptom}`;
+  if (causes.length === 0 && document.workloads.length === 0) return `In a calm network, ${symptom}`;
   // A symptom may name its own route or flaw.
   const others = causes.filter(({ name, subject = name }) => !symptom.includes(subject));
   if (others.length === 0) return symptom.charAt(0).toUpperCase() + symptom.slice(1);
@@ -34,17 +32,4 @@ function causesAmong(triggers: readonly Trigger[], isShrunk: boolean): readonly 
   const sent = traffic.length <= MOST_KINDS_OF_TRAFFIC ? traffic : [];
   if (!isShrunk) return node.length > 0 ? node.slice(-1) : sent;
   return [...sent, ...(node.length > 0 ? node : peer)].slice(-MOST_TRIGGERS);
-}
-
-/** Says what the scenario has, for a failure without a known trigger. */
-function settingOf(document: WrittenDocument): string {
-  const { faults, restart } = chaosOf(document);
-  const kinds = new Set([...faults.map(({ kind }) => kind), ...(restart ? ["restart"] : [])]);
-  const parts = [
-    ...document.workloads
-      .filter((one) => !isChaos(one))
-      .map((one) => (isSteps(one) ? "the scenario's steps" : one.name)),
-    ...(kinds.size > 1 ? ["several faults"] : [...kinds].map((kind) => `the fault ${kind}`)),
-  ];
-  return parts.length > 0 ? `With ${names(parts)}` : "In a calm network";
 }

@@ -4,6 +4,7 @@ import * as v from "valibot";
 import { hasTrait } from "../../expectations/built-in.ts";
 import { CLOCK_SLACK_MS } from "../../expectations/log-errors/moments.ts";
 import { FAILED_WRITE } from "../../expectations/log-errors/read.ts";
+import { nameViolation } from "../../expectations/titles.ts";
 import { foldMachineTrouble } from "../../model/evidence/folds/machine-trouble.ts";
 import { Timeline } from "../../model/evidence/folds/timeline.ts";
 import { findWindow } from "../../model/evidence/folds/window.ts";
@@ -25,6 +26,8 @@ export const LEAD_KINDS = ["error", "undecided", "tolerance", "repair", "chance"
 export interface Lead {
   /** A description without numbers, ids or node names, which identifies the lead across runs and builds. */
   readonly id: string;
+  /** One short sentence for readers. Absent if the id is one. */
+  readonly title?: string | undefined;
   readonly kind: (typeof LEAD_KINDS)[number];
   /** The full description from this run. */
   readonly text: string;
@@ -42,6 +45,7 @@ export interface Lead {
 
 export const LeadSchema: v.GenericSchema<unknown, Lead> = v.object({
   id: v.string(),
+  title: v.optional(v.string()),
   kind: v.picklist(LEAD_KINDS),
   text: v.string(),
   count: v.number(),
@@ -54,7 +58,7 @@ export const LeadSchema: v.GenericSchema<unknown, Lead> = v.object({
 export const LEAD_STATES = ["open", "finding", "explained"] as const;
 
 /** A lead in the results of a search. Its paths are for display. */
-export interface LeadResult extends Pick<Lead, "id" | "kind" | "text"> {
+export interface LeadResult extends Pick<Lead, "id" | "title" | "kind" | "text"> {
   readonly state: (typeof LEAD_STATES)[number];
   readonly why: string;
   /** The number of this search's trials that showed the lead. */
@@ -171,12 +175,13 @@ function ofWarning(expectation: string, finding: Finding, recorded: Recorded): L
   const { kind: warning, text, atMs, count = 1, fields } = finding;
   const kind = OF_WARNING[warning];
   if (kind === null) return [];
+  const title = nameViolation(finding)?.title;
   if (kind === "error") {
     const stem = stemOf(String(fields["template"]));
-    return [{ id: `${expectation}: ${stem}`, kind, text, atMs, stem, ...courseOf(finding, recorded) }];
+    return [{ id: `${expectation}: ${stem}`, title, kind, text, atMs, stem, ...courseOf(finding, recorded) }];
   }
   const id = [`${expectation}:`, warning, ...TELLING.flatMap((field) => fields[field] ?? [])].join(" ");
-  return [{ id, kind: kind ?? "warning", text, count, atMs }];
+  return [{ id, title, kind: kind ?? "warning", text, count, atMs }];
 }
 
 /** Turns an undecided check into a lead. Its id omits the summary, whose figures differ from run to run. */

@@ -1,6 +1,6 @@
 import { mkdirSync, renameSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
-import { errorText } from "../../core/errors.ts";
+import { CodedError, errorText } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
 import { jsonOrNull } from "../../host/files/attempt.ts";
 import { writeError } from "../../host/files/disk-errors.ts";
@@ -9,6 +9,7 @@ import { systemClock } from "../../host/machine/system-clock.ts";
 import { checkLatest, pointLatest } from "../../host/run-folder/latest.ts";
 import type { ClockName } from "../../model/plan.ts";
 import { RefusedPlan } from "../../plan/written.ts";
+import { renderError } from "../../report/error-text.ts";
 import { makeTrialFolder } from "../../suites/recorded/trial-folders.ts";
 import type { SearchLines } from "../explore/lines.ts";
 import type { Trial } from "../trial.ts";
@@ -111,7 +112,11 @@ export class Workers implements AsyncDisposable {
   async #onSomeClock(job: Job, signal: AbortSignal, keeps?: (trial: Trial) => boolean): Promise<Attempt> {
     const mayChange = this.#setting.clock === "fast if possible";
     const reply = await this.#attempt(job, signal, keeps);
-    if (!mayChange || "refused" in reply || reply.clockRefusal === undefined) return reply;
+    if ("refused" in reply || reply.clockRefusal === undefined) return reply;
+    if (!mayChange) {
+      const mistake = renderError(new CodedError("NR-CLOCK-UNSUPPORTED", reply.clockRefusal), { debug: false });
+      return { ...reply, trial: { ...reply.trial, mistake } };
+    }
     if (this.clock === "fast") this.onRealTime(reply.clockRefusal);
     this.#setting = { ...this.#setting, clock: "real" };
     return await this.#attempt(job, signal, keeps);

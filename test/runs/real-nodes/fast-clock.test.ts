@@ -101,6 +101,21 @@ describe("runs on the fast clock", { skip, concurrency: 2 }, () => {
     // A busy machine can leave a run in real time undecided.
     assert.ok(code === 0 || code === 2, stdout + stderr);
     assert.deepEqual([JSON.parse(stdout).clock, JSON.parse(stdout).trials], [undefined, 1]);
+
+    const bisected = await nomosRun(t, ["bisect", "a.scenario.ts", "--node-bin", "./node", "--clock", "fast"], { cwd });
+    assert.equal(bisected.code, 128, bisected.stdout);
+    assert.match(bisected.stderr, /NR-CLOCK-UNSUPPORTED/);
+  });
+
+  it("bisect keeps real time for a failure that a search found there", async (t) => {
+    const cwd = project(t, SEARCHED);
+    const path = join(cwd, "a.scenario.ts");
+    writeFileSync(path, `// Fails ledger:\n// nomos-run run a.scenario.ts\n${readFileSync(path, "utf8")}`);
+    const { stdout } = await nomosRun(t, ["bisect", "a.scenario.ts", "--node-bin", LOGOS_NODE, "--rate", "100%"], {
+      cwd,
+    });
+    // A busy machine can leave a run in real time undecided.
+    assert.match(stdout, /^(GOOD|SKIP) .* passed(?! on the fast clock)/m);
   });
 
   it("the page of a finding warns if the finding doesn't repeat in real time", async (t) => {

@@ -123,7 +123,7 @@ test("shrinking reduces random operations to the one action that the violation n
       },
     }),
   );
-  await shrinker.shrink({ failed: 1, runs: 1 });
+  await shrinker.shrink();
   assert.equal(sizes[0], 1);
   assert.deepEqual(stepsInWords(best), [
     'Start 1 validator, with the patch { misbehave: { kind: "accept-double-spends" } } for validator-0',

@@ -187,3 +187,8 @@ test("the shape of an answer doesn't depend on its ids or the length of its list
   assert.equal(shape("a", 1).get("fields GET /x"), "gone, notes, peers");
   assert.equal(shape("a", 1).get("fields GET /x notes.*"), "value");
 });
+
+test("a field that has become null changes a fact", async () => {
+  const changed = regression<object>(await recording(), "GET /cryptarchia/info", (body) => ({ ...body, slot: null }));
+  assert.deepEqual(changed, ["relation GET /cryptarchia/info slot: is null"]);
+});

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { getOrMake } from "../../../../lib/core/get-or-make.ts";
 import { randomStream } from "../../../../lib/core/random.ts";
-import { type Sighting, Suspect } from "../../../../lib/search/compare/suspect.ts";
+import { isBlind } from "../../../../lib/search/compare/probes.ts";
+import { keyOf, type Sighting, Suspect } from "../../../../lib/search/compare/suspect.ts";
 import { Together, WAYS, type Way } from "../../../../lib/search/compare/together.ts";
 import type { Side } from "../../../../lib/search/runs/entries.ts";
 import type { Scenario } from "../../../../lib/search/runs/table.ts";
@@ -26,11 +27,13 @@ const lead = (kind: Lead["kind"] = "error"): Trial => ({
   ...clean(),
   leads: [{ id: "odd", kind, text: "", count: 1 }],
 });
-const answering = (value: string) => (): Trial =>
-  ({
-    ...clean(),
-    run: { ...clean().run, observed: { facts: [{ topic: "value", subject: "limit", value }] } },
-  }) as unknown as Trial;
+const answering =
+  (value: string, topic = "value") =>
+  (): Trial =>
+    ({
+      ...clean(),
+      run: { ...clean().run, observed: { facts: [{ topic, subject: "limit", value }] } },
+    }) as unknown as Trial;
 
 const scenarioNamed = (id: string): Scenario => ({ id, jobFor: () => assert.fail("no job is needed") });
 
@@ -216,6 +219,12 @@ test("a value differs only if it is steady on each build", () => {
   );
 });
 
+test("a probe is blind if only the old build's runs give relations", () => {
+  const sampled = answering("rises", "relation");
+  const blind = (...mine: Trial[]) => isBlind(mine, [sampled()]);
+  assert.deepEqual([blind(clean(), clean()), blind(clean()), blind(clean(), sampled())], [true, false, false]);
+});
+
 test("a delay or a generic panic of the old build excuses the new build only in the same scenario", () => {
   const panic = (message: string) => runWith([`panic in ledger/src/lib.rs:10:5: ${message}`]);
   const runs = [lead("tolerance"), panic("called `Result::unwrap()` on an `Err` …"), lead(), panic("no LIB")];
@@ -223,6 +232,14 @@ test("a delay or a generic panic of the old build excuses the new build only in 
     runs.map((trial) => observationsOf(trial).some(hasManyCauses)),
     [true, true, false, false],
   );
+});
+
+test("two generic panics in one file are two suspects, so that a frequent old one excuses no new one", () => {
+  const keysAt = (line: number) =>
+    observationsOf(runWith([`panic in a/lib.rs:${line}:5: index out of bounds`], {}, "log-errors", "crash")).map(
+      (one) => keyOf("new", one),
+    );
+  assert.notDeepEqual(keysAt(10), keysAt(200));
 });
 
 test("an operation that the old build missed in another scenario excuses the new build only if its miss doesn't repeat", () => {

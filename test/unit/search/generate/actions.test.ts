@@ -51,7 +51,7 @@ async function shrunk(fails: (actions: readonly Action[]) => boolean, wanted: Fa
       },
     }),
   );
-  await shrinker.shrink({ failed: 1, runs: 1 });
+  await shrinker.shrink();
   return { best, tried };
 }
 

@@ -39,6 +39,19 @@ test("measurements of one scenario share their runs, and a later one asks only f
   assert.equal(queue.table.rows.length, 4);
 });
 
+test("the runs of a short scenario go before those that have waited for longer", async () => {
+  const { queue } = scriptedQueue(() => setImmediate(FAILED));
+  const scenario = { ...named("short"), isShort: true } as const;
+  await Promise.all([
+    measured(queue, "long", times(2), "confirm"),
+    measure(queue, { purpose: "confirm", scenario, symptom, until: times(2) }),
+  ]);
+  assert.deepEqual(
+    queue.table.rows.map((row) => row.scenario),
+    ["short", "short", "long", "long"],
+  );
+});
+
 test("the runs of one build don't count for another", async () => {
   const { queue } = scriptedQueue(() => FAILED);
   await measured(queue, "a", times(2));

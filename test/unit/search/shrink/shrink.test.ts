@@ -46,7 +46,8 @@ async function shrunk(outcome: (hasBoth: boolean) => Trial, { isExact = true, jo
       },
     }),
   );
-  await shrinker.shrink(await shrinker.reproduce());
+  await shrinker.reproduce();
+  await shrinker.shrink();
   return { ...best, kinds: faultsOf(best).map(({ kind }) => kind) };
 }
 
@@ -164,7 +165,8 @@ test("a fault that needs a final block waits for one, and the drive keeps room f
       },
     }),
   );
-  await shrinker.shrink(await shrinker.reproduce());
+  await shrinker.reproduce();
+  await shrinker.shrink();
   assert.match(stepsInWords(best)[1] ?? "", /^Kill validator-\d for \S+, as soon as it has a final block$/);
   assert.ok(Number(best.durationMs) > 1.5 * finalMs, `the drive has ${best.durationMs} ms`);
 });
@@ -201,7 +203,7 @@ function ofWipe(jobs: number, onSmaller: (document: WrittenDocument) => void) {
 
 test("outside the simulation, shrinking combines the parallel changes that each kept the failure into one step", async () => {
   const steps: WrittenDocument[] = [];
-  await ofWipe(12, (smaller) => steps.push(smaller)).shrink({ failed: 4, runs: 4 });
+  await ofWipe(12, (smaller) => steps.push(smaller)).shrink();
   const second = steps[1];
   assert.deepEqual(
     [second?.workloads.map(({ name }) => name), second && faultsOf(second).map(({ kind }) => kind)],
@@ -294,4 +296,34 @@ test("a rare failure of an idle network gets several times the blocks of a whole
   const likelier = new Shrinker(written.document, shrinkingWith(options)).likelier({ failed: 1, runs: 2 });
   const blocks = Number(likelier?.durationMs) / planner.resolve(written.document).forecast.blockIntervalMs;
   assert.ok(blocks >= 75, `the drive has ${blocks} blocks`);
+});
+
+test("two passes rule a cut out if the smallest scenario fails in every run", async () => {
+  const written = scenario("certain")
+    .topologyWith((t) => t.networkFull().validators(3))
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.kill({ at: "30s", targets: "validator-1" }))
+    .withRunDuration("2m")
+    .build();
+  const trace = { bug: "behind", role: "proof", node: "validator-1", atMs: 40_000 } as const;
+  const passing: string[] = [];
+  const shrinker = new Shrinker(
+    written.document,
+    shrinkingWith({
+      failure: { ...failure, trace },
+      isExact: false,
+      jobs: 1,
+      planner: plannerOf(written),
+      signal: new AbortController().signal,
+      run(document) {
+        if (faultsOf(document).length > 0) return { ...FAILED, failures: [{ ...failure, trace }] };
+        passing.push(JSON.stringify(document));
+        return PASSED;
+      },
+      onSmaller: () => undefined,
+    }),
+  );
+  await shrinker.reproduce();
+  await shrinker.shrink();
+  assert.equal(Math.max(...[...Map.groupBy(passing, (one) => one).values()].map(({ length }) => length)), 2);
 });

@@ -84,9 +84,9 @@ test("a title has the details that tell bugs apart, but not those of one run", (
       ...failuresIn("resources", { figures: { residentMiB: 9 }, limits: { maxResidentMiB: 5 } }),
     ]),
     [
-      'a node answers POST /a with status 500 "Item N is already there"',
-      'a node panics in ledger/src/lib.rs:7:1: "no block N at a node"',
-      `a node logs the error "can't send # to #"`,
+      'a node answers POST /a with status 500 "Item … is already there"',
+      'a node panics in ledger/src/lib.rs:7:1: "no block … at a node"',
+      `a node logs the error "can't send … to …"`,
       "a node reports a wrong height for its tip",
       "a node stays behind the others",
       'the figure "resident memory" breaks its limit',
@@ -105,8 +105,8 @@ test("a scenario's own checks and workloads get titles, and a violation may brin
     [
       "the check mine finds index-lost",
       "a cache is stale",
-      'the check mine fails with "N caches are stale"',
-      'the workload pay fails with "a node refused N payments"',
+      'the check mine fails with "… caches are stale"',
+      'the workload pay fails with "a node refused … payments"',
     ],
   );
 });
@@ -115,8 +115,8 @@ function titled(title: string): Failure {
   return { expectation: "x", finding: "", summary: "", trace: { bug: "x", role: "proof", title } };
 }
 
-test("a finding's title names only the last trigger until the scenario is shrunk", () => {
-  const triggers = ["a pause", "a restart"].map((name): Trigger => ({ name, of: "node" }));
+test("a finding's title names only the last trigger until the scenario is shrunk, and then the last two", () => {
+  const triggers = ["a partition", "a pause", "a restart"].map((name): Trigger => ({ name, of: "node" }));
   assert.deepEqual(
     [false, true].map((isShrunk) => titleOf(titled("a node lags"), triggers, written.document, isShrunk)),
     ["After a restart, a node lags", "After a pause and a restart, a node lags"],
@@ -151,7 +151,7 @@ test("only a scenario without faults and workloads is called calm", () => {
   const [gap] = failuresIn("liveness", { violations: [{ ...violation("gap-too-long"), lateSinceMs: 1_000 }] });
   assert.deepEqual(
     [written, cut.build()].map(({ document }) => gap && titleOf(gap, [], document, true)),
-    ["In a calm network, no block is made for too long", "With the fault power-cut, no block is made for too long"],
+    ["In a calm network, no block is made for too long", "No block is made for too long"],
   );
 });
 

@@ -6,6 +6,7 @@ import type { JsonObject } from "../../../../../lib/plan/written.ts";
 import { scenario } from "../../../../../lib/scenario/builder/scenario.ts";
 import { outcomeOf } from "../../../../../lib/search/compare/entries.ts";
 import { comparedVerdict, entriesOf, type Outcome } from "../../../../../lib/search/compare/outcome.ts";
+import type { Sighting } from "../../../../../lib/search/compare/suspect.ts";
 import { Exploration } from "../../../../../lib/search/explore/exploring.ts";
 import { exploreResult } from "../../../../../lib/search/explore/results.ts";
 import { Memory } from "../../../../../lib/search/store/memory.ts";
@@ -91,6 +92,15 @@ test("a bug is undecided before it is repeated, new afterwards, and fixed if the
 
   const swapped = await compare(HEALTHY, buggy("panic-in-task"));
   assert.deepEqual([swapped.verdict, swapped.names], ["passed", { fixed: [PANIC] }]);
+});
+
+test("a broken rule is decided in a smaller scenario than the one that showed it", async (t) => {
+  const { verdict, comparison } = await (await comparing(t))(buggy("keep-spent-notes"), HEALTHY);
+  assert.equal(verdict, "failed");
+  const suspect = comparison.suspects.find(({ state, observation }) => state === "new" && observation.failure);
+  const driveOf = (sighting?: Sighting) => Number(sighting?.first.run?.document.durationMs);
+  const drives = suspect?.openTests.filter(({ hits }) => hits > 0).map(({ sighting }) => driveOf(sighting)) ?? [];
+  assert.ok(Math.min(...drives) < driveOf(suspect?.sightings[0]), drives.join());
 });
 
 test("--until-failure ends the runs in progress once a bug is new, unless that is accepted", async (t) => {

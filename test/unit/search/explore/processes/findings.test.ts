@@ -200,6 +200,14 @@ test("failures that begin together after a restart share a page, and a .fail mar
   );
 });
 
+test("a .fail mark covers no other panic of the same line", async (t) => {
+  const { begin } = await searches(t);
+  const panic = (rest: string) => failing("1", [failure("panic", { role: "crash", rest })]);
+  begin().add(panic("InsufficientBalance"), 1);
+  const second = begin({ panic: { ...panic("InsufficientBalance"), expectedFailure: { reason: "tracked" } } });
+  assert.deepEqual([second.isNew(panic("InsufficientBalance")), second.isNew(panic("InvalidProof"))], [false, true]);
+});
+
 test("a rule that breaks soon after another is a finding of its own once the other has broken without it", async (t) => {
   const [lead, alongside, follower] = [
     afterRestart("ledger", 6_000),
