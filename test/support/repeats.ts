@@ -17,5 +17,17 @@ export function repeats({ usual, few = usual, thorough = usual }: Counts): numbe
   return process.env[FEW] === "1" ? few : usual;
 }
 
+interface Variants<T> {
+  /** For the gate and `node --test`. They must reach each path of the code that the series tests. */
+  readonly usual: readonly T[];
+  /** Further releases, versions or inputs that take the same paths. */
+  readonly thorough: readonly T[];
+}
+
+/** Returns the variants that a series tries. */
+export function variants<T>({ usual, thorough }: Variants<T>): readonly T[] {
+  return process.env[THOROUGH] === "1" ? [...usual, ...thorough] : usual;
+}
+
 /** `scripts/test` sets this variable to a file, which gets a line for each run that is repeated because of the machine. */
 export const REPEATS_FILE = "TEST_REPEATS_FILE";
