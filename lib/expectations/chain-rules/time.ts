@@ -121,7 +121,7 @@ export function* chainMoves(facts: Facts): Iterable<Finding> {
   if (!("window" in search) || !lives.some((life) => keepsPlan(facts, life))) return;
   const { openedAt, closedAt } = search.window;
   const growths = lives
-    .flatMap((life) => [...moves(life)].flatMap(([before, after]) => (after.height > before.height ? after.t : [])))
+    .flatMap((life) => [...growthsOf(facts, life)])
     .filter((t) => openedAt < t && t < closedAt)
     .sort((a, b) => a - b);
   // Without steps, `keep-up` prolongs a run that ends in a standstill, and judges it.
@@ -141,6 +141,21 @@ export function* chainMoves(facts: Facts): Iterable<Finding> {
     const fields = { slots: empty.length, chance: Number(chance.toPrecision(2)) };
     const text = `no node's chain grew for ${seconds(to - from)}, beginning ${atTime(from)}; with the stake that was up, that has a probability of ${chance.toExponential(1)}`;
     yield { kind: "chain-stood-still", text, atMs: to, lateSinceMs: from, fields };
+  }
+}
+
+/**
+ * Yields the times at which a node's chain grew. The runner doesn't see that while it reads earlier blocks over a slow
+ * path, or while a pod's answers are on their way. The slots of the blocks then tell.
+ */
+function* growthsOf({ all, blocks, slots }: Facts, life: Life): Iterable<number> {
+  const isInPod = all("node.started").some(({ node, machine }) => node === life.node && machine !== undefined);
+  for (const [before, after] of moves(life)) {
+    if (after.height <= before.height) continue;
+    yield after.t;
+    if (!isInPod && before.askedAt === undefined && after.askedAt === undefined) continue;
+    for (let block = blocks.get(after.tip); block && block.height > before.height; block = blocks.get(block.parent))
+      yield Math.min(slotStart(slots, block.slot), after.t);
   }
 }
 

@@ -307,3 +307,27 @@ test("a wallet that lags behind its node is a known bug while the tip moves, and
   };
   assert.deepEqual([behind(5_000), behind(20_000)], [["known wallet-behind 2"], ["wallet-behind"]]);
 });
+
+test("a chain didn't stand still if it grew while the runner was still reading earlier blocks", () => {
+  /** Returns true if the rule is broken by a node that shows its first block, and then only its 200th. */
+  const gapped = (late: { askedAt?: number; machine?: string }, slotOf = (height: number) => height) => {
+    const run = begun().opened(0, 0);
+    if (late.machine) run.at(200, "node.started", { node, start, handle: "pod", by: "run", machine: late.machine });
+    grown(run, [1]);
+    for (let height = 2; height <= 200; height++) {
+      const [block, parent] = [`b${height}`, `b${height - 1}`];
+      run.at(400_000, "block.seen", { node, block, parent, height, slot: slotOf(height), txs: [], messages: [] });
+    }
+    const shown = { node, tip: "b200", height: 200, slot: slotOf(200), lib: "b198", libHeight: 198 };
+    run.at(2_000 * slotOf(200) + 500, "chain.view", { ...shown, ...(late.askedAt && { askedAt: late.askedAt }) });
+    return kinds(run.closed(slotOf(200) + 1, 200)).includes("chain-stood-still");
+  };
+  assert.equal(gapped({}), true, "the node showed an old tip whenever it was asked");
+  assert.equal(gapped({ askedAt: 390_000 }), false);
+  assert.equal(gapped({ machine: "worker" }), false, "a pod's supervisor sends its answers, which may be late");
+  assert.equal(
+    gapped({ askedAt: 390_000 }, (height) => height + 200),
+    true,
+    "no block has a slot of the standstill",
+  );
+});
