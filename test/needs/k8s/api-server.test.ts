@@ -6,11 +6,11 @@ import { foldMachineTrouble } from "../../../lib/model/evidence/folds/machine-tr
 import { clusterScript } from "../../cluster/cluster.ts";
 import { awaitEvent, latestRun, readEvents, readReport, scratch } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
-import { assertGone, FAST, INSIDE, kubectl, ON_K8S, passes, threeNodes, withKubeconfig } from "./cluster-world.ts";
+import { assertGone, CALM, INSIDE, kubectl, ON_K8S, passes, threeNodes, withKubeconfig } from "./cluster-world.ts";
 
 test("doesn't blame the nodes for an API server that hangs", INSIDE, async (t) => {
   const cwd = scratch(t);
-  const running = withKubeconfig(t, cwd, [threeNodes(cwd), ...FAST]);
+  const running = withKubeconfig(t, cwd, [threeNodes(cwd), ...CALM]);
   await awaitEvent(cwd, "the drive", ({ type }) => type === "window.opened");
   await clusterScript("inside", "pkill", "-STOP", "kube-apiserver");
   try {
@@ -60,7 +60,7 @@ test("survives a restart of the API server without a gap in the logs", INSIDE, (
       return await kubectl(`logs -n ${name} ${name}-validator-0-0`);
     };
     const [{ events, folder }, ofCluster] = await Promise.all([
-      passes(t, cwd, [threeNodes(cwd, calls), ...FAST]),
+      passes(t, cwd, [threeNodes(cwd, calls), ...CALM]),
       restarting(),
     ]);
     assert.ok(events.some(({ type }) => type === "backend.away"));

@@ -3,13 +3,13 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
 import { undisturbed } from "../../support/undisturbed.ts";
-import { FAST, passes, threeNodes } from "./cluster-world.ts";
+import { CALM, passes, threeNodes } from "./cluster-world.ts";
 
 test("a wiped node resyncs on a new volume, and a late joiner starts in a new pod", (t) =>
   undisturbed(t, async (cwd) => {
     const calls = `.topologyWith((t) => t.validators(4)).withKubernetes({ outages: "pod" }).enableNodeControl().withRunDuration("280s")
       .chaosWith((chaos) => chaos.join({ at: "4s", targets: "validator-3" }).wipe({ at: "110s", for: "4s", targets: "validator-1" }))`;
-    const { events, stdout, folder } = await passes(t, cwd, [threeNodes(cwd, calls), ...FAST]);
+    const { events, stdout, folder } = await passes(t, cwd, [threeNodes(cwd, calls), ...CALM]);
     const seen = events.flatMap((event) => (event.type === "fault.effective" ? [event.seen] : []));
     assert.match(seen[1] ?? "", /^validator-1 has processed \d+ blocks since its start/);
     assert.match(stdout, /kubernetes: context \S+ \(https:\S+, v1\.\S+\), new namespace nomos-run-/);

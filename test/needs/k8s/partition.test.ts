@@ -20,7 +20,7 @@ import { scenario, scratch } from "../../support/program.ts";
 import { takesLessThan } from "../../support/takes-less-than.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 import { startOn } from "../../unit/deployers/processes/start-on.ts";
-import { FAST, givenNamespace, INSIDE, kubectl, ON_K8S, passes, refused, withKubeconfig } from "./cluster-world.ts";
+import { CALM, givenNamespace, INSIDE, kubectl, ON_K8S, passes, refused, withKubeconfig } from "./cluster-world.ts";
 
 async function enforce(t: TestContext, packets: "all" | "none"): Promise<void> {
   t.after(() => clusterScript("policies", "new"));
@@ -91,7 +91,7 @@ test("falls back to partitioning inside the nodes if NetworkPolicies have no eff
   await enforce(t, "none");
   await undisturbed(t, async (cwd) =>
     assert.match(
-      (await passes(t, cwd, [scenario("partition"), ...FAST])).stdout,
+      (await passes(t, cwd, [scenario("partition"), ...CALM])).stdout,
       /partitions use the nodes' own links/,
     ),
   );

@@ -11,6 +11,7 @@ import { KUBECONFIG } from "../../cluster/cluster.ts";
 import { scenario, scratch } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 import {
+  CALM,
   clusterEntry,
   FAST,
   givenNamespace,
@@ -54,7 +55,7 @@ test("a run needs only the Role from k8s-rbac, and leaves a restricted namespace
     assert.match(doctor.stdout, /\+ cluster +v1\.\S+, context tester.*\n +\+ rights +enough in the namespace/);
     assert.match(doctor.stdout, /\+ pod +runs \S+, and answers through/);
     assert.equal(doctor.code, 0);
-    await passes(t, cwd, [scenario("partition"), ...FAST, "--set", "kubernetes.storageMiB=64"], env);
+    await passes(t, cwd, [scenario("partition"), ...CALM, "--set", "kubernetes.storageMiB=64"], env);
   });
   assert.equal(await objectsIn(namespace), before);
 });
@@ -75,7 +76,7 @@ test("--in-cluster runs as a Job, streams its events and downloads the run folde
   const before = await objectsIn(namespace);
   await undisturbed(t, async (cwd) => {
     const env = { KUBECONFIG: await kubeconfigOf(cwd, { token }), K8S_RUNNER_NAMESPACE: namespace };
-    const { stdout, folder } = await passes(t, cwd, [scenario("transactions"), ...FAST, "--in-cluster"], env);
+    const { stdout, folder } = await passes(t, cwd, [scenario("transactions"), ...CALM, "--in-cluster"], env);
     assert.match(stdout, /again .* --in-cluster/);
     assert.match(stdout, /the judged window opens/);
     const { nodes } = JSON.parse(readFileSync(join(folder, "binding.json"), "utf8")) as Binding;
