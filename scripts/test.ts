@@ -25,10 +25,10 @@ usage: scripts/test [--quick] [--all] [--thorough] [--only TEXT] [--checks-only]
                     [--require compose,k8s,browser,deno,chroot,machine,etcd,prometheus,vitest,release,pipelines,llvm]
 
   --quick          run only the static checks and the short tests, which start no nodes
-  --all            run all rounds, and all slow tests. --require, --thorough and --only imply it
-  --require LIST   also run the tests that need these components. A missing component or a skipped test is then a failure.
-                   Without this flag, these tests are skipped and listed
-  --thorough       repeat random experiments, such as kills at random moments, more often
+  --all            run the usual rounds, and all slow tests. --require, --thorough and --only imply it
+  --require LIST   also run the tests that need these components, or "all". A missing component or a skipped test is then
+                   a failure. Without this flag, these tests are skipped and listed
+  --thorough       run series at their full length: more seeds and kills, every variant, and the tests marked "(thorough)"
   --only TEXT      run only test files whose path contains TEXT, and no static checks. Includes tests that need
                    components, if these are installed
   --checks-only    run only the static checks: format, lint, types, unused code
@@ -131,7 +131,7 @@ async function staticChecks(): Promise<void> {
 }
 
 /** Time for each process. It leaves time to rest and repeat runs that the machine's host starved. */
-const LIMIT_MS = 900_000;
+const LIMIT_MS = values.thorough ? 3_600_000 : 900_000;
 
 async function runPhases(phases: readonly Phase[]): Promise<void> {
   for (const lanes of phases) await Promise.all(lanes.map(({ groups, atOnce }) => runGroups(groups.values(), atOnce)));
@@ -145,13 +145,18 @@ async function runGroups(queue: IterableIterator<Group>, atOnce: number, lowPrio
   await Promise.all(Array.from({ length: atOnce }, worker));
 }
 
+function skippedMarks(): ("slow" | "thorough")[] {
+  if (values.thorough) return [];
+  return runsAll ? ["thorough"] : ["slow", "thorough"];
+}
+
 async function testGroup(files: Group, lowPriority: boolean): Promise<void> {
   const started = performance.now();
   const [first = ""] = files;
   const reports = join(RESULTS, first.replace(/^test\/|\.test\.ts$/g, "").replaceAll("/", "-"));
   const prints = values.only !== undefined;
   const titles = runsAll || files.length > 1 ? [] : (MAIN_PATH_TITLES.get(first) ?? []);
-  const options = { reports, limitMs: LIMIT_MS, lowPriority, prints, titles, skipsSlow: !runsAll };
+  const options = { reports, limitMs: LIMIT_MS, lowPriority, prints, titles, skips: skippedMarks() };
   const results = await runTestFiles(files, options);
   const tookMs = performance.now() - started;
   // Files that share a process have only their tests' times.
@@ -185,7 +190,8 @@ function componentTests(required: readonly string[]): string[] {
   });
 }
 
-const required = values.require.split(",").filter((name) => name !== "");
+const required =
+  values.require === "all" ? Object.keys(COMPONENTS) : values.require.split(",").filter((name) => name !== "");
 const unknown = required.filter((name) => !(name in COMPONENTS));
 if (unknown.length > 0) {
   console.error(

@@ -15,8 +15,8 @@ export interface Options {
   readonly prints?: boolean;
   /** If there are any, only tests whose title contains one of these texts run. */
   readonly titles?: readonly string[];
-  /** True to leave out the tests whose title ends with "(slow)". */
-  readonly skipsSlow?: boolean;
+  /** Tests are left out if their title ends with one of these marks in parentheses. */
+  readonly skips?: readonly ("slow" | "thorough")[];
 }
 
 export interface Results {
@@ -59,7 +59,7 @@ export function killTests(): void {
 
 /** Runs test files one after the other in one new process, with Node's test runner and reporters. */
 export async function runTestFiles(files: readonly string[], options: Options): Promise<Results> {
-  const { reports, limitMs, lowPriority = false, prints = false, titles = [], skipsSlow = false } = options;
+  const { reports, limitMs, lowPriority = false, prints = false, titles = [], skips = [] } = options;
   const args = [
     "--disable-warning=ExperimentalWarning",
     UNTRACKED_PROMISES,
@@ -67,7 +67,7 @@ export async function runTestFiles(files: readonly string[], options: Options): 
     ...["--test-reporter=spec", "--test-reporter-destination=stdout"],
     ...["--test-reporter=junit", `--test-reporter-destination=${reports}.xml`],
     ...titles.map((title) => `--test-name-pattern=${title.replace(/\W/g, "\\$&")}`),
-    ...(skipsSlow ? ["--test-skip-pattern=\\(slow\\)$"] : []),
+    ...skips.map((mark) => `--test-skip-pattern=\\(${mark}\\)$`),
     ...(files.length > 1 ? [LOADER] : []),
     ...files,
   ];

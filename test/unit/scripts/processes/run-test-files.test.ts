@@ -154,8 +154,9 @@ test("runs only the tests with the given titles, and reports no others as skippe
   assert.equal((await run(t, [file], { titles: ["renamed"] })).failures.length, 1);
 });
 
-test("leaves out the tests that are marked as slow, if it is asked to", { timeout: 60_000 }, async (t) => {
-  const file = fileWith(t, 'for (const title of ["a (slow)", "slow", "(slow) b"]) test(title, () => undefined);');
-  const { passed, skipped, failures } = await run(t, [file], { skipsSlow: true });
+test("leaves out the tests with the given marks", { timeout: 60_000 }, async (t) => {
+  const titles = '["a (slow)", "slow", "(slow) b", "c (thorough)"]';
+  const file = fileWith(t, `for (const title of ${titles}) test(title, () => undefined);`);
+  const { passed, skipped, failures } = await run(t, [file], { skips: ["slow", "thorough"] });
   assert.deepEqual([passed, skipped, failures], [2, [], []]);
 });
