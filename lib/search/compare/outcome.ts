@@ -128,7 +128,12 @@ export function comparedVerdict(outcome: Outcome, named = ({ name }: Entry) => n
   const ending = (verdict: Verdict, start: string, ...states: State[]): Ending => {
     const rest = [...states, "in both", "fixed", "accepted"] as const;
     const counts = rest.flatMap((state) => (entries[state].length > 0 ? `${entries[state].length} ${state}` : []));
-    const nouns = { difference: entries.differs.length, "open lead": entries["open lead"].length };
+    const nouns = {
+      difference: entries.differs.length,
+      // A few pairs of figures often differ by chance.
+      "unconfirmed difference": entries.unconfirmed.filter((entry) => outcome.entries.includes(entry)).length,
+      "open lead": entries["open lead"].length,
+    };
     const others = Object.entries(nouns).flatMap(([noun, count]) => (count > 0 ? counted(count, noun) : []));
     return { verdict, why: [start, [...counts, ...others].join(", ")].filter(Boolean).join("; ") };
   };
