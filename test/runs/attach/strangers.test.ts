@@ -8,6 +8,9 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { it, type TestContext } from "node:test";
 import { nomosRun, readReport, scratch } from "../../support/program.ts";
+import { variants } from "../../support/repeats.ts";
+
+type Stranger = [what: string, url: string, says: RegExp];
 
 /** Starts a server for the rest of the test and returns its URL. */
 async function serve(t: TestContext, server: Server): Promise<string> {
@@ -51,7 +54,7 @@ export default scenario("watch").topologyWith((t) => t.networkStar().validators(
   const closedAt = await serve(t, closed);
   await new Promise((resolve) => closed.close(resolve));
   const json = (body: unknown) => createHttp((_, answer) => answer.end(JSON.stringify(body)));
-  const strangers: [what: string, url: string, says: RegExp][] = [
+  const usual: Stranger[] = [
     ["a web server", /http:\/\/[\d.:]+/.exec(line)?.[0] ?? "", /NR-NODE-STATUS: .*404: .*<!DOCTYPE/],
     [
       "a page for every address",
@@ -62,14 +65,6 @@ export default scenario("watch").topologyWith((t) => t.networkStar().validators(
       /NR-NODE-ANSWER: .*<html>welcome/,
     ],
     ["JSON of something else", await serve(t, json({ status: "ok" })), /NR-NODE-ANSWER: .*status/],
-    [
-      "cut JSON",
-      await serve(
-        t,
-        createHttp((_, answer) => answer.end('{"lib":"00')),
-      ),
-      /NR-NODE-ANSWER/,
-    ],
     [
       "a redirect",
       await serve(
@@ -93,14 +88,6 @@ export default scenario("watch").topologyWith((t) => t.networkStar().validators(
         raw((socket) => socket.on("data", () => socket.destroy())),
       ),
       /NR-NODE-UNREACHABLE/,
-    ],
-    [
-      "a server that never answers",
-      await serve(
-        t,
-        raw(() => undefined),
-      ),
-      /NR-NODE-TIMEOUT: .*longer than 5s/,
     ],
     [
       "a server that answers byte by byte",
@@ -130,7 +117,6 @@ export default scenario("watch").topologyWith((t) => t.networkStar().validators(
       /NR-NODE-ANSWER: the response exceeds the limit of 67108864 bytes|NR-NODE-TIMEOUT/,
     ],
     ["a closed port", closedAt, /NR-NODE-UNREACHABLE: .*ECONNREFUSED/],
-    ["an unknown host name", "http://no-such-host.invalid:1", /NR-NODE-UNREACHABLE: .*(ENOTFOUND|EAI_AGAIN)/],
     [
       "a node without blocks",
       await serve(
@@ -140,7 +126,26 @@ export default scenario("watch").topologyWith((t) => t.networkStar().validators(
       /NR-ATTACH-CHAIN: .*block 1+ is missing/,
     ],
   ];
-  const waiting = [...strangers.entries()];
+  const thorough: Stranger[] = [
+    [
+      "cut JSON",
+      await serve(
+        t,
+        createHttp((_, answer) => answer.end('{"lib":"00')),
+      ),
+      /NR-NODE-ANSWER/,
+    ],
+    [
+      "a server that never answers",
+      await serve(
+        t,
+        raw(() => undefined),
+      ),
+      /NR-NODE-TIMEOUT: .*longer than 5s/,
+    ],
+    ["an unknown host name", "http://no-such-host.invalid:1", /NR-NODE-UNREACHABLE: .*(ENOTFOUND|EAI_AGAIN)/],
+  ];
+  const waiting = [...variants({ usual, thorough }).entries()];
   const worker = async () => {
     for (let next = waiting.shift(); next; next = waiting.shift()) {
       const [i, [what, url, says]] = next;

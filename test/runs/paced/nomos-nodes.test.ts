@@ -10,8 +10,8 @@ const STAND_IN = resolve(import.meta.dirname, "../../stand-in/nomos");
 const SCENARIO = `import { scenario } from "nomos-run";
 export default scenario("december").topologyWith((t) => t.networkFull().validators(2).executors(1))
   .wallets(300).daWith((da) => da.channelRate(5).blobRate(0.5))
-  .transactionsWith((txs) => txs.rate(2).users(6)).inscriptionsWith((messages) => messages.rate(0.5)).enableNodeControl()
-  .chaosWith((chaos) => chaos.restart({ at: "8s", targets: "validator-0" })).withRunDuration("60s").build();
+  .transactionsWith((txs) => txs.rate(1).users(3)).inscriptionsWith((messages) => messages.rate(0.5)).enableNodeControl()
+  .chaosWith((chaos) => chaos.restart({ at: "8s", targets: "validator-0" })).withRunDuration("40s").build();
 `;
 
 test("a bundle runs December 2025 nodes through a restart, and a lost blob is sent again with new bytes", (t) =>
@@ -39,11 +39,11 @@ test("a bundle runs December 2025 nodes through a restart, and a lost blob is se
     assert.match(nodeProgram?.program ?? "", /\/nomos-node$/);
     assert.deepEqual(
       fitted?.slice(0, 1).map(({ path, from, to }) => [path, from, to]),
-      [["workloads.transactions.options.users", 6, 24]],
+      [["workloads.transactions.options.users", 3, 12]],
     );
     assert.match(stdout, /^\[ +[\d.]+s\] nomos nodes, nomos-node \S+; run /);
     assert.match(
       stdout,
-      /\n {2}tested +nomos nodes, \S+\/nomos-node \S+\n {2}fitted +transactions\.users from 6 to 24: /,
+      /\n {2}tested +nomos nodes, \S+\/nomos-node \S+\n {2}fitted +transactions\.users from 3 to 12: /,
     );
   }));

@@ -5,6 +5,8 @@ import { describe, it, type TestContext } from "node:test";
 import { FLAW_KINDS, FLAWS, type Flaw } from "../../../lib/workloads/traffic/operations/flaws.ts";
 import { writeStandIn } from "../../support/planted-builds.ts";
 import { latestRun, nomosRun, readEvents, readReport, scratch } from "../../support/program.ts";
+import { variants } from "../../support/repeats.ts";
+import { STEADY_CLOCK } from "./steady-clock.ts";
 
 /** One node makes all blocks, so that no result depends on a fork. */
 const scenarioWith = (parts: string, nodes = "validators(1)") => `import { scenario } from "nomos-run";
@@ -17,7 +19,12 @@ export default scenario("forms")
 const ADVANCE = ".steps(({ nodes, expect }) => expect(nodes).toAdvance(6))";
 const TWO = "validators(2).stake(0, 1_000_000)";
 
-async function run(t: TestContext, env: Readonly<Record<string, string>>, source: string, flags: string[] = []) {
+async function run(
+  t: TestContext,
+  env: Readonly<Record<string, string>>,
+  source: string,
+  flags: readonly string[] = [],
+) {
   const cwd = scratch(t);
   writeFileSync(join(cwd, "forms.scenario.ts"), source);
   const args = ["forms.scenario.ts", "--node-bin", writeStandIn(join(cwd, "node"), env), ...flags];
@@ -30,11 +37,18 @@ async function run(t: TestContext, env: Readonly<Record<string, string>>, source
 
 describe("a build that reads our files in another way", { concurrency: 3 }, () => {
   const blend = scenarioWith(`.chainWith({ blend: {} })${ADVANCE}`, TWO);
-  for (const [change, source, message] of [
-    ["genesis-time", scenarioWith(ADVANCE), /reports the chain's start time as \S+, but the run expects /],
-    ["note-id", scenarioWith(ADVANCE), /reports the id of a note of the stake of validator-0 as /],
-    ["no-genesis-providers", blend, /the declarations of the genesis as 0 providers, but the run expects 2 providers/],
-  ] as const) {
+  for (const [change, source, message] of variants<[string, string, RegExp]>({
+    usual: [
+      ["note-id", scenarioWith(ADVANCE), /reports the id of a note of the stake of validator-0 as /],
+      [
+        "no-genesis-providers",
+        blend,
+        /the declarations of the genesis as 0 providers, but the run expects 2 providers/,
+      ],
+    ],
+    // The next two tests have this build too.
+    thorough: [["genesis-time", scenarioWith(ADVANCE), /reports the chain's start time as \S+, but the run expects /]],
+  })) {
     it(`a build that misreads its files ends the run with an error before the drive: ${change}`, async (t) => {
       const { code, output, report, events } = await run(t, { STAND_IN_CHANGE: change }, source);
       assert.deepEqual([code, report.errors[0]?.code], [3, "NR-RUN-READ-BACK"], output);
@@ -72,12 +86,13 @@ describe("a build that reads our files in another way", { concurrency: 3 }, () =
     assert.match(report.errors[0]?.message ?? "", /^validator-1 reports the chain's start time/);
   });
 
-  for (const [change, wallets, isRefused] of [
-    ["cheaper-inscription", ".wallets(1)", true],
-    ["dearer-transfer", '.wallet("alice", { notes: [5] })', true],
-    ["dearer-transfer", ".wallets(1)", false],
-    ["cheaper-inscription", '.wallets(1).without("ledger")', false],
-  ] as const) {
+  for (const [change, wallets, isRefused] of variants<[string, string, boolean]>({
+    usual: [
+      ["cheaper-inscription", ".wallets(1)", true],
+      ["dearer-transfer", '.wallet("alice", { notes: [5] })', true],
+    ],
+    thorough: [["cheaper-inscription", '.wallets(1).without("ledger")', false]],
+  })) {
     it(`a build with other gas costs ${isRefused ? "ends" : "doesn't end"} a run with ${wallets}: ${change}`, async (t) => {
       const source = scenarioWith(`${wallets}.steps(async () => {})`);
       const { report, output } = await run(t, { STAND_IN_CHANGE: change }, source);
@@ -111,7 +126,12 @@ describe("operations on other builds", { concurrency: 3 }, () => {
   ] as const) {
     it(`each type of operation is encoded in the format of ${version}`, async (t) => {
       const kinds = 'kinds(["configuration", "withdrawal", "declaration", "funded"])';
-      const { operations, events, output, report } = await run(t, { STAND_IN_VERSION: version }, sending(kinds));
+      const { operations, events, output, report } = await run(
+        t,
+        { STAND_IN_VERSION: version },
+        sending(kinds),
+        STEADY_CLOCK,
+      );
       const probes = events.filter((event) => event.type === "operation.probed");
       assert.deepEqual(
         probes.filter(({ outcome }) => outcome !== "taken"),
@@ -134,7 +154,7 @@ describe("operations on other builds", { concurrency: 3 }, () => {
     it(`a type of operation that the build doesn't accept is reported as untested, and so are its flaws: ${change}`, async (t) => {
       // Only one operation in five is a payment, so the drive must have time for more than five.
       const kinds = 'kinds(["payment", "wrong"]).flaws(["zero-threshold"]).rate(3)';
-      const { operations, output, report } = await run(t, { STAND_IN_CHANGE: change }, sending(kinds));
+      const { operations, output, report } = await run(t, { STAND_IN_CHANGE: change }, sending(kinds), STEADY_CLOCK);
       assert.deepEqual([report.verdict, operations?.figures["wrong"]], ["inconclusive", 0], output);
       assert.ok(Number(operations?.figures["included"]) > 0, output);
       const text = operations?.warnings?.[0]?.text ?? "";
@@ -143,7 +163,7 @@ describe("operations on other builds", { concurrency: 3 }, () => {
     });
   }
 
-  it("the chain rejects each flawed transaction, and includes its valid twin", async (t) => {
+  it("the chain rejects each flawed transaction and includes its valid twin, and a claim may find no reward due", async (t) => {
     // A wallet can declare only once. Wallet 7 does so before the drive, and another wallet for the last flaw.
     const walletOf = (flaw: Flaw, i: number) => (FLAW_KINDS[flaw].needs === "declarations" ? 1 + (i % 6) : i % 8);
     const calls = FLAWS.map((flaw, i) => `send("wrong", { flaw: "${flaw}", wallet: ${walletOf(flaw, i)}, at: "1s" })`);
@@ -152,20 +172,20 @@ describe("operations on other builds", { concurrency: 3 }, () => {
       const declared = async () => Object.keys(await node.get("/mantle/sdp/declarations")).length;
       await expect(declared).toBeGreaterThan((await declared()) + 1, { within: "4m" });
     })`;
-    const source = scenarioWith(`.operationsWith((o) => o.${calls.join(".")}.send("declaration"))${done}`);
-    const { operations, events, output } = await run(t, {}, source);
+    const list = `send("claim", { at: "1s" }).${calls.join(".")}.send("declaration")`;
+    const source = scenarioWith(`.operationsWith((o) => o.${list})${done}`);
+    const { operations, events, output } = await run(t, {}, source, STEADY_CLOCK);
     const wrong = events.filter((event) => event.type === "operation.made").filter(({ role }) => role === "wrong");
     assert.deepEqual([operations?.outcome, operations?.figures["wrong"]], ["passed", wrong.length], output);
     assert.equal(new Set(wrong.map(({ flaw }) => flaw)).size, FLAWS.length);
+    assert.ok(events.some((event) => event.type === "operation.claimed" && event.answer === "early"));
   });
 
-  it("reward claims are reported as untested if the answer has an unknown format, but not if no reward is due", async (t) => {
+  it("reward claims are reported as untested if the answer has an unknown format", async (t) => {
     const source = sending('kinds(["payment", "claim"]).rate(2)');
-    const [changed, early] = await Promise.all([run(t, { STAND_IN_CHANGE: "claim-form" }, source), run(t, {}, source)]);
+    const changed = await run(t, { STAND_IN_CHANGE: "claim-form" }, source, STEADY_CLOCK);
     assert.equal(changed.report.verdict, "inconclusive", changed.output);
     assert.match(changed.operations?.warnings?.[0]?.text ?? "", /^a claim of a reward is untested: .* invalid answer/);
-    assert.equal(early.operations?.outcome, "passed", early.output);
-    assert.ok(early.events.some((event) => event.type === "operation.claimed" && event.answer === "early"));
   });
 
   it("a build that hashes transactions differently gives an error, instead of a failure for lost inscriptions", async (t) => {
@@ -180,9 +200,11 @@ describe("operations on other builds", { concurrency: 3 }, () => {
     assert.deepEqual([report.verdict, report.errors[0]?.code], ["error", "NR-NODE-FORM"], output);
   });
 
-  it("the profile fast lengthens the slots if proofs are slow", async (t) => {
-    const source = scenarioWith(".steps(async () => {})");
-    const { events, output, report } = await run(t, { STAND_IN_PROOF_MS: "250" }, source, ["--profile", "fast"]);
+  it("the profile fast lengthens the slots if proofs are slow, and dearer gas doesn't end a run with .wallets(1)", async (t) => {
+    const source = scenarioWith(".wallets(1).steps(async () => {})");
+    const env = { STAND_IN_PROOF_MS: "250", STAND_IN_CHANGE: "dearer-transfer" };
+    const { events, output, report } = await run(t, env, source, ["--profile", "fast"]);
+    assert.deepEqual(report.errors, [], output);
     assert.match(output, /a proof takes \S+ here, so the profile "fast" has slots of/);
     assert.ok(Number(events.find((event) => event.type === "chain.scheduled")?.slotMs) >= 2_000);
     assert.equal(report.fitted?.find(({ path }) => path === "consensus.slotMs")?.from, 1_000);

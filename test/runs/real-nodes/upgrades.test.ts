@@ -5,7 +5,9 @@ import { describe, it } from "node:test";
 import { checkedDigest } from "../../../lib/host/files/file-digest.ts";
 import { assertNamed, writeBuild } from "../../support/planted-builds.ts";
 import { EXECUTABLE, latestRun, nomosRun, readEvents, scratch } from "../../support/program.ts";
+import { variants } from "../../support/repeats.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
+import { STEADY_CLOCK } from "./steady-clock.ts";
 
 /** The old node has nearly all the stake, so that few blocks have a rival and the run is short. */
 function writeScenario(cwd: string, more = ""): string {
@@ -27,11 +29,14 @@ export default scenario("two").program("old").program("new")
 const named = (old: string, next: string) => ["--node-bin", `old=${old}`, "--node-bin", `new=${next}`];
 
 describe("an upgrade of processes", { concurrency: 2 }, () => {
-  for (const build of ["refuses-blocks", "refuses-state"] as const) {
+  for (const build of variants<"refuses-state" | "refuses-blocks">({
+    usual: ["refuses-state"],
+    thorough: ["refuses-blocks"],
+  })) {
     it(`to the build ${build} fails, and names both versions`, (t) =>
       undisturbed(t, async (cwd) => {
         const args = [writeScenario(cwd), ...named(writeBuild(cwd, "old"), writeBuild(cwd, build))];
-        const { stdout, stderr } = await nomosRun(t, args, { cwd });
+        const { stdout, stderr } = await nomosRun(t, [...args, ...STEADY_CLOCK], { cwd });
         assertNamed(cwd, build, stdout + stderr);
       }));
   }

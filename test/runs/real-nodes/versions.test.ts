@@ -5,6 +5,7 @@ import { describe, it } from "node:test";
 import { writeStandIn } from "../../support/planted-builds.ts";
 import { latestRun, nomosRun, readEvents, readReport, scratch } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
+import { STEADY_CLOCK } from "./steady-clock.ts";
 
 const SCENARIO = `import { scenario } from "nomos-run";
 export default scenario("versions")
@@ -62,7 +63,8 @@ describe("versions of real nodes", { concurrency: 3 }, () => {
 
   it("an unknown version that behaves like a known one runs, and is called untried", (t) =>
     undisturbed(t, async (cwd) => {
-      const { code, stdout, stderr } = await nomosRun(t, prepared(cwd, { STAND_IN_VERSION: "0.4.7" }), { cwd });
+      const args = [...prepared(cwd, { STAND_IN_VERSION: "0.4.7" }), ...STEADY_CLOCK];
+      const { code, stdout, stderr } = await nomosRun(t, args, { cwd });
       assert.equal(code, 0, stdout + stderr);
       assert.match(stdout, /tested +logos nodes,\s+\S+\s+0\.4\.7\s+\(an\s+untried\s+version\)/);
       assert.equal(readReport(latestRun(cwd)).nodeProgram?.isUntried, true);

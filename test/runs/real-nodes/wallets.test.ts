@@ -5,6 +5,7 @@ import test from "node:test";
 import { LOGOS_NODE } from "../../support/logos-node.ts";
 import { latestRun, nomosRun, readReport } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
+import { STEADY_CLOCK } from "./steady-clock.ts";
 
 const SCENARIO = `import { scenario } from "nomos-run";
 export default scenario("fees")
@@ -31,7 +32,8 @@ export default scenario("fees")
 test("logos nodes include the transactions of wallets for the exact fee, and not for less", (t) =>
   undisturbed(t, async (cwd) => {
     writeFileSync(join(cwd, "fees.scenario.ts"), SCENARIO);
-    const { code, stdout, stderr } = await nomosRun(t, ["fees.scenario.ts", "--node-bin", LOGOS_NODE], { cwd });
+    const args = ["fees.scenario.ts", "--node-bin", LOGOS_NODE, ...STEADY_CLOCK];
+    const { code, stdout, stderr } = await nomosRun(t, args, { cwd });
     assert.equal(code, 0, stdout + stderr);
   }));
 
@@ -41,8 +43,14 @@ export default scenario("waits")
   .topologyWith((t) => t.validators(1).activeSlotCoeff(0.9).securityParam(4))
   .wallet("alice", { notes: [10_000] })
   .wallet("bob")
-  .steps(async ({ nodes: [node], wallets: { alice, bob }, expect }) => {
-    await Promise.all([expect(bob).toHaveBalance(10), setTimeout(8_000).then(() => alice.pay(bob, 10))]);
+  .steps(async ({ nodes: [node], wallets: { alice, bob }, expect, ctx }) => {
+    // The run's clock may be slower than real time, and it decides when a wait gives up.
+    const end = ctx.clock.now() + 8_000;
+    const payLate = async () => {
+      while (ctx.clock.now() < end) await setTimeout(1_000);
+      await alice.pay(bob, 10);
+    };
+    await Promise.all([expect(bob).toHaveBalance(10), payLate()]);
     await expect(node).toFinalizeHeight(1);
     await node.restart();
     await expect(node).toBeOnline();
@@ -55,7 +63,8 @@ export default scenario("waits")
 test("waits on logos nodes outlast a real timer and a download, but not a lack of money for the fee", (t) =>
   undisturbed(t, async (cwd) => {
     writeFileSync(join(cwd, "waits.scenario.ts"), WAITS);
-    const { code, stdout, stderr } = await nomosRun(t, ["waits.scenario.ts", "--node-bin", LOGOS_NODE], { cwd });
+    const args = ["waits.scenario.ts", "--node-bin", LOGOS_NODE, ...STEADY_CLOCK];
+    const { code, stdout, stderr } = await nomosRun(t, args, { cwd });
     assert.equal(code, 1, stdout + stderr);
     assert.match(
       readReport(latestRun(cwd)).why,

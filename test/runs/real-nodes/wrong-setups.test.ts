@@ -54,7 +54,7 @@ describe("real nodes with a wrong setup", { concurrency: 3 }, () => {
     assert.match(why, /the last errors in its log:(\n.*)+Failed to bind to address \S+: Address already in use/);
   });
 
-  it("reports a node that never answers", async (t) => {
+  it("reports a node that never answers (thorough)", async (t) => {
     const cwd = scratch(t);
     const why = await whyOf(t, cwd, program(cwd, "exec sleep 600"));
     assert.match(why, /gave up waiting for validator-0 to be ready after \S+; last seen: can't reach validator-0/);

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { describe, it } from "node:test";
 import { STAND_IN } from "../../../support/logos-node.ts";
 import { scratch, start } from "../../../support/program.ts";
+import { variants } from "../../../support/repeats.ts";
 import type { Fact } from "../recorder/record.ts";
 import { factsIn, RECORDINGS } from "../support/recordings.ts";
 
@@ -33,8 +34,15 @@ function comparable(fact: Extract<Fact, { name: string }>): object {
 const named = (facts: Fact[]) =>
   new Map(facts.filter((fact) => "name" in fact).map((fact) => [fact.name, comparable(fact)]));
 
+/** The builds between the oldest and the newest recording. */
+const BETWEEN = ["0.2.1", "0.2.2"];
+const TRIED = variants({
+  usual: RECORDINGS.filter(({ build }) => !BETWEEN.includes(build)),
+  thorough: RECORDINGS.filter(({ build }) => BETWEEN.includes(build)),
+});
+
 describe("the stand-in gives the recorded answers", { concurrency: true }, () => {
-  for (const { build, version, facts } of RECORDINGS) {
+  for (const { build, version, facts } of TRIED) {
     it(`the stand-in's answers match the recording of ${build}`, async (t) => {
       const options = { cwd: scratch(t), program: [process.execPath], env: { STAND_IN_VERSION: version } } as const;
       const { code, stdout, stderr } = await start(t, [RECORDER, "--no-log", STAND_IN], options).finished;

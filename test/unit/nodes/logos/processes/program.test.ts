@@ -243,31 +243,24 @@ describe("findProgram", { concurrency: 2 }, () => {
     );
   });
 
-  it("only a provider gets its declaration, in the setting that the program accepts", async (t) => {
-    const plan = { ...SAMPLE.plan, chain: { blend: { ...DEFAULT_BLEND, providers: 1 } } };
-    for (const [version, setting] of [
-      ["0.3.1", "declaration_id"],
-      ["0.3.6", "declaration"],
-    ] as const) {
+  for (const [version, second, metricsForm, setting] of [
+    ["0.3.1", "1.000000000", "variant", "declaration_id"],
+    ["0.3.6", "1s", "mapping", "declaration"],
+  ] as const) {
+    it(`${version} gets durations and metrics in the forms that it accepts, and only a provider gets its declaration`, async (t) => {
       const found = await find(program(t, reporting(version)));
+      assert.deepEqual([found.dialect.second, found.metricsForm], [second, metricsForm]);
+      const plan = { ...SAMPLE.plan, chain: { blend: { ...DEFAULT_BLEND, providers: 1 } } };
       const chain = await found.define(plan, { ...SAMPLE.binding });
       const keysOf = (name: string) =>
         Object.keys(parse(`${chain.filesOf(name)[0]?.content}`, { logLevel: "silent" }).sdp);
       assert.deepEqual([keysOf("validator-0"), keysOf("validator-1")], [["wallet", setting], ["wallet"]]);
       assert.equal(await refusalOf(found.ask, START, chain.filesOf("validator-0")), null);
-    }
-  });
+    });
+  }
 
-  it("findProgram detects which duration format the program accepts", async (t) => {
-    const secondOf = async (version: string) => (await find(program(t, reporting(version)))).dialect.second;
-    assert.deepEqual([await secondOf("0.3.1"), await secondOf("0.3.6")], ["1.000000000", "1s"]);
-  });
-
-  it("findProgram detects in which form the program takes the setting for metrics", async (t) => {
-    const forms = { "0.2.0": null, "0.3.1": "variant", "0.3.6": "mapping" };
-    for (const [version, form] of Object.entries(forms)) {
-      assert.equal((await find(program(t, reporting(version)))).metricsForm, form, version);
-    }
+  it("findProgram detects that 0.2.0 takes the setting for metrics in no form", async (t) => {
+    assert.equal((await find(program(t, reporting("0.2.0")))).metricsForm, null);
   });
 
   it("findProgram fails if the program rejects the sample configuration", async (t) => {
