@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type TestContext, test } from "node:test";
+import { before, type TestContext, test } from "node:test";
 import type { JsonObject } from "../../../../../lib/plan/written.ts";
 import { scenario } from "../../../../../lib/scenario/builder/scenario.ts";
 import { outcomeOf } from "../../../../../lib/search/compare/entries.ts";
@@ -9,7 +9,10 @@ import { comparedVerdict, entriesOf, type Outcome } from "../../../../../lib/sea
 import type { Sighting } from "../../../../../lib/search/compare/suspect.ts";
 import { Exploration } from "../../../../../lib/search/explore/exploring.ts";
 import { exploreResult } from "../../../../../lib/search/explore/results.ts";
+import { spaceOf } from "../../../../../lib/search/generate/space.ts";
 import { Memory } from "../../../../../lib/search/store/memory.ts";
+import { scratch } from "../../../../support/program.ts";
+import { variants } from "../../../../support/repeats.ts";
 import { openSearch } from "../../../../support/search-session.ts";
 
 const SMALL = scenario("small")
@@ -22,14 +25,32 @@ const HEALTHY = {};
 const HARMLESS = { mempoolCapacity: 5_000 };
 const buggy = (kind: string, more = {}) => ({ misbehave: { kind }, ...more });
 const PANIC = "finding panic in metrics/src/lib.rs: the queue of metrics is closed";
+/** Only the first shard runs probes and mixed networks, which take most of the time. The second has one trial too. */
+const SECOND_SHARD = { trials: 2, shard: { index: 2, count: 2 } };
+const WHOLE = { trials: 1, shard: { index: 1, count: 1 } };
+const EXTENTS = variants({ usual: [SECOND_SHARD], thorough: [WHOLE] });
+
+/** All tests share one worker, because its start and its first runs cost more than most comparisons. */
+let shared: Awaited<ReturnType<typeof openSearch>>;
+before(async (file) => {
+  shared = await openSearch(file as TestContext, SMALL, true);
+});
 
 /** Returns a function that compares two configurations of the embedded node. Its searches share their findings. */
-async function comparing(t: TestContext, plan = SMALL) {
-  const parts = await openSearch(t, plan, true);
+function comparing(t: TestContext, { document } = SMALL) {
+  const space = spaceOf(document, shared.setting.planner.resolve(document), document.explore ?? {}, true);
+  const parts = { ...shared, space, saved: join(scratch(t), "found") };
   return async (
     mine: JsonObject,
     old: JsonObject,
-    { trials = 1, settles = true, untilFailure = false, accept = [] as string[], given: more = {} } = {},
+    {
+      trials = 1,
+      shard = WHOLE.shard,
+      settles = true,
+      untilFailure = false,
+      accept = [] as string[],
+      given: more = {},
+    } = {},
   ) => {
     const builds = {
       new: { name: "new", nodes: [], embeddedPatch: mine },
@@ -38,7 +59,7 @@ async function comparing(t: TestContext, plan = SMALL) {
     const options = {
       ...parts,
       space: { ...parts.space, base: { ...parts.space.base, ...more, programs: [builds.new] } },
-      ...{ seed: "1", trials, shard: { index: 1, count: 1 }, untilFailure, budgetMs: Infinity, shrinkMs: 0 },
+      ...{ seed: "1", trials, shard, untilFailure, budgetMs: Infinity, shrinkMs: 0 },
       memory: new Memory(parts.saved, "small", ""),
     };
     const search = new Exploration({ ...options, against: { builds, accept } });
@@ -61,7 +82,7 @@ function namesIn(outcome: Outcome): Record<string, string[]> {
 }
 
 test("builds that behave alike have no new findings, and work together in one network", async (t) => {
-  const { outcome, verdict, why, names } = await (await comparing(t))(HARMLESS, HEALTHY, { trials: 6 });
+  const { outcome, verdict, why, names } = await comparing(t)(HARMLESS, HEALTHY, { trials: 6 });
   assert.deepEqual([verdict, why, names], ["passed", "nothing new", {}]);
   assert.deepEqual(outcome.together, ["mixed network", "upgrade", "rollback"]);
   assert.equal(outcome.runs.mixed, 4, "two runs try the ways, and every third trial is mixed");
@@ -73,12 +94,12 @@ test("a mixed network in which one build wins no slot is undecided, and not a ne
     .withRunDuration("30s")
     .exploreWith({ nodes: 3, faultCount: 0 })
     .build();
-  const { names } = await (await comparing(t, uneven))(HARMLESS, HEALTHY);
+  const { names } = await comparing(t, uneven)(HARMLESS, HEALTHY);
   assert.deepEqual(names, { undecided: ["mixed network"] });
 });
 
 test("a bug is undecided before it is repeated, new afterwards, and fixed if the builds are swapped", async (t) => {
-  const compare = await comparing(t);
+  const compare = comparing(t);
   const hurried = await compare(buggy("panic-in-task"), HEALTHY, { settles: false });
   assert.equal(hurried.verdict, "inconclusive");
   assert.ok(hurried.names["undecided"]?.includes(PANIC), hurried.why);
@@ -95,7 +116,7 @@ test("a bug is undecided before it is repeated, new afterwards, and fixed if the
 });
 
 test("a broken rule is decided in a smaller scenario than the one that showed it", async (t) => {
-  const { verdict, comparison } = await (await comparing(t))(buggy("keep-spent-notes"), HEALTHY);
+  const { verdict, comparison } = await comparing(t)(buggy("keep-spent-notes"), HEALTHY);
   assert.equal(verdict, "failed");
   const suspect = comparison.suspects.find(({ state, observation }) => state === "new" && observation.failure);
   const driveOf = (sighting?: Sighting) => Number(sighting?.first.run?.document.durationMs);
@@ -104,24 +125,29 @@ test("a broken rule is decided in a smaller scenario than the one that showed it
 });
 
 test("--until-failure ends the runs in progress once a bug is new, unless that is accepted", async (t) => {
-  const compare = await comparing(t);
-  const ends = async (accept: string[]) =>
-    (await compare(buggy("panic-in-task"), HEALTHY, { untilFailure: true, accept })).comparison.hasEnded;
-  assert.deepEqual([await ends([]), await ends([PANIC])], [true, false]);
+  for (const extent of EXTENTS) {
+    const compare = comparing(t);
+    const ends = async (accept: string[]) =>
+      (await compare(buggy("panic-in-task"), HEALTHY, { ...extent, untilFailure: true, accept })).comparison.hasEnded;
+    assert.deepEqual([await ends([]), await ends([PANIC])], [true, false]);
+  }
 });
 
 test("a bug that both builds have doesn't fail the comparison, and isn't shrunk", async (t) => {
-  const { verdict, names, search, comparison } = await (await comparing(t))(
-    buggy("panic-in-task", HARMLESS),
-    buggy("panic-in-task"),
-  );
-  assert.deepEqual([verdict, names], ["passed", { "in both": [PANIC] }]);
-  const isOld = [...search.findings.groups.values()].map(({ file }) => comparison.isOld(file.failure));
-  assert.deepEqual(await Promise.all(isOld), [true]);
+  for (const extent of EXTENTS) {
+    const { verdict, names, search, comparison } = await comparing(t)(
+      buggy("panic-in-task", HARMLESS),
+      buggy("panic-in-task"),
+      extent,
+    );
+    assert.deepEqual([verdict, names], ["passed", { "in both": [PANIC] }]);
+    const isOld = [...search.findings.groups.values()].map(({ file }) => comparison.isOld(file.failure));
+    assert.deepEqual(await Promise.all(isOld), [true]);
+  }
 });
 
 test("the cached results of an old build are used only for that same build, variables and settings", async (t) => {
-  const compare = await comparing(t);
+  const compare = comparing(t);
   const { search } = await compare(buggy("panic-in-task"), HEALTHY, { settles: false });
   const path = join(search.options.saved, "runs.ndjson");
   writeFileSync(path, readFileSync(path, "utf8").replace('"seen":[]', `"seen":["${PANIC}"]`));
@@ -135,13 +161,15 @@ test("the cached results of an old build are used only for that same build, vari
 });
 
 test("an error that only the new build logs is new, although it fails no check", async (t) => {
-  const { verdict, names, search } = await (await comparing(t))(buggy("keep-logging-errors"), HEALTHY);
-  assert.deepEqual([verdict, search.findings.groups.size], ["failed", 0]);
-  assert.match(names["new"]?.join() ?? "", /^lead log-errors: [^,]+$/);
+  for (const extent of EXTENTS) {
+    const { verdict, names, search } = await comparing(t)(buggy("keep-logging-errors"), HEALTHY, extent);
+    assert.deepEqual([verdict, search.findings.groups.size], ["failed", 0]);
+    assert.match(names["new"]?.join() ?? "", /^lead log-errors: [^,]+$/);
+  }
 });
 
 test("builds of one executable are identical only if their genesis tools and templates are too", async (t) => {
-  const { comparison } = await (await comparing(t))(HARMLESS, HEALTHY, { settles: false });
+  const { comparison } = await comparing(t)(HARMLESS, HEALTHY, { settles: false });
   const old = { version: "1", sha256: "a", genesisDigest: "b" };
   for (const [genesisDigest, isSame] of Object.entries({ b: true, c: false })) {
     Object.assign(comparison.identities, { old, new: { ...old, genesisDigest } });
