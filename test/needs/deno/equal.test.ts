@@ -4,27 +4,30 @@ import { join } from "node:path";
 import test from "node:test";
 import { denoAlone, UNDER_DENO, UNDER_NODE } from "../../support/deno.ts";
 import { latestRun, nomosRun, scenario, scratch } from "../../support/program.ts";
+import { variants } from "../../support/repeats.ts";
 
-const NAMES = ["smoke", "chaos", "partition", "transactions", "custom-workload"];
+const NAMES = variants({ usual: ["chaos", "custom-workload"], thorough: ["smoke", "partition", "transactions"] });
 
+// For plans, the executable stands for Node, because it starts much faster than the sources.
 for (const name of NAMES) {
   test(`Deno and Node produce the same plan for ${name}, byte for byte`, async (t) => {
     const cwd = scratch(t);
     const args = ["plan", scenario(name), "--seed", "7", "--json"];
     const ours = await nomosRun(t, args, { cwd, env: denoAlone(cwd), program: UNDER_DENO });
-    const theirs = await nomosRun(t, args, { cwd, program: UNDER_NODE });
+    const theirs = await nomosRun(t, args, { cwd });
     assert.deepEqual([ours.code, ours.stderr], [0, ""]);
     assert.equal(ours.stdout, theirs.stdout);
   });
 }
 
-for (const name of ["smoke", "chaos"]) {
+for (const name of variants({ usual: ["chaos"], thorough: ["smoke"] })) {
   test(`Deno and Node record the same events for a simulated ${name}, byte for byte`, async (t) => {
     const cwd = scratch(t);
     const args = [scenario(name), "--seed", "7", "--deployer", "sim", "--out"];
     const env = denoAlone(cwd);
     const ours = await nomosRun(t, [...args, join(cwd, "deno/.nomos-run")], { cwd, env, program: UNDER_DENO });
     assert.equal(ours.code, 0, ours.stderr);
+    // The events name the build, so Node must run the sources too.
     const theirs = await nomosRun(t, [...args, join(cwd, "node/.nomos-run")], { cwd, program: UNDER_NODE });
     assert.equal(theirs.code, 0, theirs.stderr);
     const events = (folder: string) => readFileSync(join(latestRun(join(cwd, folder)), "events.ndjson"), "utf8");
@@ -66,5 +69,5 @@ test("Deno and Node produce the same plan for a feature file", async (t) => {
   const args = ["plan", feature, "--seed", "7", "--json"];
   const ours = await nomosRun(t, args, { cwd, env: denoAlone(cwd), program: UNDER_DENO });
   assert.deepEqual([ours.code, ours.stderr], [0, ""]);
-  assert.equal(ours.stdout, (await nomosRun(t, args, { cwd, program: UNDER_NODE })).stdout);
+  assert.equal(ours.stdout, (await nomosRun(t, args, { cwd })).stdout);
 });

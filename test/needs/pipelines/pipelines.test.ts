@@ -44,6 +44,15 @@ async function lint(t: TestContext, cwd: string): Promise<void> {
   assert.equal(audit.code, 0, audit.stdout + audit.stderr);
 }
 
+/** Returns the URL of a script that starts the executable. It prints the version itself, as a search asks very often. */
+async function nodeScript(t: TestContext): Promise<string> {
+  const cwd = scratch(t);
+  const { stdout } = await nomosRun(t, ["--version"], { cwd });
+  const script = `#!/bin/sh\n[ "$1" = --version ] || exec '${EXECUTABLE}' "$@"\nprintf %s '${stdout}'\n`;
+  writeFileSync(join(cwd, "node"), script);
+  return pathToFileURL(join(cwd, "node")).href;
+}
+
 interface Step {
   readonly uses?: string;
   readonly run?: string;
@@ -122,7 +131,12 @@ export default scenario("red").topologyWith((t) => t.validators(2)).without("agr
   assert.match(junit, /<testsuites name="nomos-run" tests="\d+" failures="1" errors="0"/);
 
   const night = checkout(t, root);
-  const own = { NOMOS_RUN_URL, NOMOS_NODE_URL: NOMOS_RUN_URL, NOMOS_RUN_DEPLOYER: "local", NOMOS_SEARCH_BUDGET: "0s" };
+  const own = {
+    NOMOS_RUN_URL,
+    NOMOS_NODE_URL: await nodeScript(t),
+    NOMOS_RUN_DEPLOYER: "local",
+    NOMOS_SEARCH_BUDGET: "0s",
+  };
   const search = await runJob("nomos-run:search", night, own);
   assert.match(search.stdout, /no trial ended in time/, search.stderr);
 

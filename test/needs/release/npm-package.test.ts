@@ -14,6 +14,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test, { after, before, describe } from "node:test";
 import { UNDER_DENO } from "../../support/deno.ts";
+import { variants } from "../../support/repeats.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 import {
   assertLibraryPasses,
@@ -121,23 +122,23 @@ export const list = task("list", {
     assert.deepEqual(missing, []);
   });
 
-  for (const wanted of [PINNED.oldestOwn, process.versions.node, PINNED.newest]) {
+  for (const wanted of variants({ usual: [PINNED.oldestOwn, PINNED.newest], thorough: [process.versions.node] })) {
     const node = () => (wanted === process.versions.node ? process.execPath : nodeOf(wanted));
 
     test(`the npm package can plan, simulate and be imported under Node ${wanted}`, () => {
       const version = nomosRun(node(), "--version");
       assert.deepEqual([version.status, version.stderr], [0, ""]);
       assert.match(version.stdout, new RegExp(`^nomos-run \\d+\\.\\d+\\.\\d+ \\(.+\\) .+ Node ${wanted}\n`));
-      const plan = nomosRun(node(), "plan", "smoke.scenario.ts");
-      assert.deepEqual([plan.status, plan.stderr], [0, ""]);
       const run = nomosRun(node(), "run", "smoke.scenario.ts", "--deployer", "sim");
       assert.equal(run.status, 0, `${run.stdout}${run.stderr}`);
+      // Node strips the types of smoke, and esbuild compiles the enum.
       writeFileSync(
         join(folder, "enum.scenario.ts"),
-        `import { scenario } from "nomos-run"; enum N { Two = 2 }
+        `import { scenario } from "nomos-run"; import "./smoke.scenario.ts"; enum N { Two = 2 }
 export default scenario("enum").topologyWith((t) => t.networkStar().validators(N.Two)).build();`,
       );
-      assert.equal(nomosRun(node(), "plan", "enum.scenario.ts").status, 0);
+      const plan = nomosRun(node(), "plan", "enum.scenario.ts");
+      assert.deepEqual([plan.status, plan.stderr], [0, ""]);
       writeFileSync(
         join(folder, "library.mjs"),
         `import { scenario, run } from "nomos-run";
@@ -172,7 +173,7 @@ console.log(plan.document.name, typeof run);`,
     assert.equal(nomosRun(old, "no-such-command").status, 64);
   });
 
-  for (const version of [PINNED.oldest, PINNED.newest]) {
+  for (const version of variants({ usual: [PINNED.oldest], thorough: [PINNED.newest] })) {
     test(`the npm package runs a local network under Node ${version}`, (t) =>
       undisturbed(t, () => assertSmokePasses(folder, nodeOf(version), "--profile", "fast"), folder));
   }
@@ -236,18 +237,20 @@ describe("the manual's examples with the package", { skip: !existsSync(UNDER_DEN
     return stdout;
   };
 
-  test("the README's scenario and task run under Node, and after deno install", (t) => {
+  test("the README's task runs under Node, and its task and scenario run after deno install", (t) => {
     const [install = ""] = /^ {4}tar xzf.*?\n\n/ms.exec(read("docs/reference/executable.md")) ?? [];
     sh(folder, install.replace("VERSION", "*"));
     return undisturbed(t, async (cwd) => {
       const [scenario = "", tasks = ""] = blocks("README.md");
       writeFileSync(join(cwd, "a.scenario.ts"), scenario.replace(".steps(", '.setup("amounts").steps('));
       writeFileSync(join(cwd, "nomos.tasks.ts"), tasks);
-      for (const program of [
-        `${process.execPath} ${folder}/node_modules/nomos-run/cli.js`,
-        `${folder}/deno/bin/nomos-run`,
-      ]) {
+      const underNode = `${process.execPath} ${folder}/node_modules/nomos-run/cli.js`;
+      const underDeno = `${folder}/deno/bin/nomos-run`;
+      for (const program of [underNode, underDeno]) {
         assert.match(sh(cwd, `${program} task amounts --force --verbose`), /^amounts: \$ seq/m);
+      }
+      // Other tests of this file run a local network under Node.
+      for (const program of variants({ usual: [underDeno], thorough: [underNode] })) {
         assert.match(sh(cwd, `${program} a.scenario.ts --profile fast`), /^PASSED {2}late-joiner/m);
       }
     });

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { it, type TestContext } from "node:test";
 import { waitFor } from "../../../lib/core/wait.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
-import { readReport } from "../../support/program.ts";
+import { nomosRun, readReport, scratch } from "../../support/program.ts";
 import { markedProcesses } from "../../support/world.ts";
 
 const EXAMPLES = resolve(import.meta.dirname, "../../../examples");
@@ -21,6 +21,18 @@ function example(t: TestContext): string {
   return copy;
 }
 
+/** Checks the example against the declarations that users get. With the sources, tsc would check all of lib again. */
+async function assertCompiles(t: TestContext, cwd: string): Promise<void> {
+  const kit = scratch(t);
+  const init = await nomosRun(t, ["init"], { cwd: kit });
+  assert.equal(init.code, 0, init.stderr);
+  const paths = { "nomos-run": [join(kit, ".nomos/node_modules/nomos-run/lib/index.d.ts")] };
+  writeFileSync(join(cwd, "declared.json"), JSON.stringify({ extends: "./tsconfig.json", compilerOptions: { paths } }));
+  const tsc = resolve(EXAMPLES, "../node_modules/.bin/tsc");
+  const types = spawnSync(tsc, ["-p", "declared.json", "--checkers", "1"], { cwd, encoding: "utf8" });
+  assert.equal(types.status, 0, types.stdout);
+}
+
 const runsIn = (folder: string): string[] => {
   try {
     return readdirSync(join(folder, ".nomos-run/runs"));
@@ -30,10 +42,9 @@ const runsIn = (folder: string): string[] => {
   }
 };
 
-it("the vitest example compiles, passes and leaves nothing behind", (t) => {
+it("the vitest example compiles, passes and leaves nothing behind", async (t) => {
   const cwd = example(t);
-  const types = spawnSync(resolve(EXAMPLES, "../node_modules/.bin/tsc"), ["-p", "."], { cwd, encoding: "utf8" });
-  assert.equal(types.status, 0, types.stdout);
+  await assertCompiles(t, cwd);
   const { status, stdout, stderr } = spawnSync(
     join(cwd, "node_modules/.bin/vitest"),
     ["run", "--reporter=json", "--outputFile=report.json"],

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { copyFileSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { latestRun, readReport, scenario } from "../../../support/program.ts";
 
@@ -24,11 +24,19 @@ const QUIETLY = ["--no-audit", "--no-fund", "--prefer-offline"];
 /** Returns the path of a version of Node, fetched once for this checkout. */
 export function nodeOf(version: string): string {
   const kept = join(REPOSITORY, "dist/.packages", `node-${version}`);
-  const node = join(kept, "node_modules", NODE_PACKAGE, "bin/node");
+  const node = join(kept, "package/bin/node");
   if (existsSync(node)) return node;
   mkdirSync(kept, { recursive: true });
-  const args = ["install", "--ignore-scripts", ...QUIETLY, "--prefix", kept, `${NODE_PACKAGE}@${version}`];
-  execFileSync("npm", args, { stdio: "pipe" });
+  const lab = mkdtempSync(join(kept, ".fetch-"));
+  try {
+    // `npm install` takes twice as long.
+    const args = ["pack", `${NODE_PACKAGE}@${version}`, "--loglevel=error", ...QUIETLY];
+    const archive = execFileSync("npm", args, { cwd: lab, encoding: "utf8", stdio: "pipe" }).trim();
+    execFileSync("tar", ["-xzf", archive, "--no-same-owner", "package/bin/node"], { cwd: lab });
+    renameSync(join(lab, "package"), join(kept, "package"));
+  } finally {
+    rmSync(lab, { recursive: true, force: true });
+  }
   return node;
 }
 
@@ -42,7 +50,9 @@ export function userWith(node: string, folder: string): NodeJS.ProcessEnv {
 /** Packs the package that `build.mjs --npm` has built, and installs the archive in an empty folder. */
 export function installPacked(folder: string): void {
   const args = ["pack", join(REPOSITORY, "dist/npm/package"), "--silent"];
-  install(folder, `./${execFileSync("npm", args, { cwd: folder, encoding: "utf8" }).trim()}`, process.execPath);
+  const archive = execFileSync("npm", args, { cwd: folder, encoding: "utf8" }).trim();
+  // For a user without a compiler, npm leaves out the optional addons of ssh2, which take long to build.
+  install(folder, `./${archive}`, process.execPath, { CC: "false", CXX: "false" });
 }
 
 /** Installs the checkout's last commit in an empty folder. npm builds the package with this Node. */
@@ -50,8 +60,8 @@ export function installFromGit(folder: string, node: string): void {
   install(folder, `git+file://${REPOSITORY}`, node);
 }
 
-function install(folder: string, what: string, node: string): void {
-  const env = userWith(node, folder);
+function install(folder: string, what: string, node: string, variables: NodeJS.ProcessEnv = {}): void {
+  const env = { ...userWith(node, folder), ...variables };
   execFileSync("npm", ["install", ...QUIETLY, "--prefix", folder, what], { cwd: folder, env, stdio: "pipe" });
   copyFileSync(scenario("smoke"), join(folder, "smoke.scenario.ts"));
 }
